@@ -112,10 +112,11 @@ impl From<Event> for EventV2 {
 
 impl EventV2 {
     /// The engine's event. `current` supplies the settings that an [`Event::Reconfigure`] lacks.
-    pub(crate) fn into_engine(self, current: &crate::engine::config::ConfigV2) -> engine::Event {
+    pub(crate) fn into_engine(self, current: &crate::engine::config::Config) -> engine::Event {
         let event = match self {
             EventV2::V1(event) => event,
             EventV2::Reconfigure { config, changed_elsewhere, kept_elsewhere } => {
+                let config = Box::new((*config).into());
                 return engine::Event::Reconfigure { config, changed_elsewhere, kept_elsewhere };
             }
         };
@@ -133,7 +134,7 @@ impl EventV2 {
             Event::Disconnected { connection } => engine::Event::Disconnected { connection },
             Event::Reconfigure { config, kept_elsewhere } => {
                 let mut wanted = Box::new(current.clone());
-                wanted.v1 = *config;
+                config.apply_to(&mut wanted);
                 engine::Event::Reconfigure { config: wanted, changed_elsewhere: Vec::new(), kept_elsewhere }
             }
         }

@@ -116,12 +116,7 @@ pub mod sidecar {
     };
 }
 
-/// The text files that describe a directory: `topic.toml`, `queue.toml` and `plimsoll.toml`.
-pub mod topic_file {
-    pub use crate::engine::format::topic_file::{
-        FORMAT, FileError, TopicToml, check_data_format, render_data_format, render_format_with_history,
-    };
-}
+pub mod topic_file;
 
 /// The frames of Kafka's transactions (P24): [record batches](super::record_batch) that name their transaction, and
 /// the marker that ends it in one log.

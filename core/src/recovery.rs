@@ -30,7 +30,7 @@ impl Inspector {
 
     /// The same with the settings of a broker. It reads every segment, however few of them that broker's start reads.
     pub fn with_config(config: Config) -> Inspector {
-        Tool { engine: engine::Inspector::with_config(config) }
+        Tool { engine: engine::Inspector::with_config(config.into()) }
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::explore::{self, Preset};
 use crate::promise::Broken;
 pub use crate::promise::Counts;
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 
 /// Runs a seed of [`Preset::STREAMS`]. `change` can change the settings, and `tell` gets everything that happens.
 ///

@@ -2,20 +2,18 @@
 //!
 //! A row makes a field, its default and its range, and says whether a reload may change it. The command line makes the
 //! flag, the variable of the environment, the key in a file and the line of `config show` from the same row, by
-//! [`ROWS_V2`]. Settings of a topic are in [`crate::engine::settings`].
-//!
-//! [`Config`] and [`ROWS`] are closed (decision 21). [`ConfigV2`] and [`ROWS_V2`] have every setting.
+//! [`ROWS`]. Settings of a topic are in [`crate::engine::settings`].
 
 use self::AtReload::{Applied, NeedsRestart};
 use crate::engine::access::Users;
 use crate::engine::format::frame;
 use crate::engine::format::journal::PENDING_CEILING;
 use crate::engine::settings::Unit::{self, Bytes, Count, Milliseconds, Nanoseconds, Or, Words};
-use crate::engine::settings::{MS_MAX, SETTINGS_V2, Settings};
+use crate::engine::settings::{MS_MAX, SETTINGS, Settings};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
-use core::ops::{Deref, DerefMut, RangeInclusive};
+use core::ops::RangeInclusive;
 
 /// One setting of a [`Config`].
 #[derive(Debug)]
@@ -36,28 +34,6 @@ pub struct Row {
     pub get: fn(&Config) -> u64,
     /// Sets the field to a value of the range.
     pub set: fn(&mut Config, u64),
-}
-
-/// Any setting of the broker.
-#[derive(Debug)]
-#[non_exhaustive]
-pub struct RowV2 {
-    /// See [`Row::name`].
-    pub name: &'static str,
-    /// See [`Row::heading`].
-    pub heading: &'static str,
-    /// See [`Row::help`].
-    pub help: &'static str,
-    /// See [`Row::unit`].
-    pub unit: Unit,
-    /// See [`Row::range`].
-    pub range: RangeInclusive<u64>,
-    /// See [`Row::at_reload`].
-    pub at_reload: AtReload,
-    /// Reads the field.
-    pub get: fn(&ConfigV2) -> u64,
-    /// Sets the field to a value of the range.
-    pub set: fn(&mut ConfigV2, u64),
 }
 
 /// What a reload does with a changed value of a setting.
@@ -92,37 +68,20 @@ impl Field for bool {
     }
 }
 
-/// Makes both structs and both tables. A row: what it does; field, type, default, name, unit, range, what a reload
-/// does. If the field alone does not hold its number, two functions follow that get and set it.
+/// Makes [`Config`] and [`ROWS`]. A row: what it does; field, type, default, name, unit, range, what a reload does. If
+/// the field alone does not hold its number, two functions follow that get and set it.
 macro_rules! settings {
     (@first $first:expr $(, $other:expr)?) => { $first };
-    (@row $row:ident, $heading:literal, [$($help:literal)+], $field:ident,
-        $name:expr, $unit:expr, $range:expr, $at_reload:expr $(, $get:expr, $set:expr)?) => {
-        $row {
-            name: $name,
-            heading: $heading,
-            help: concat!($($help),+).trim_ascii(),
-            unit: $unit,
-            range: $range,
-            at_reload: $at_reload,
-            get: settings!(@first $($get,)? |config| config.$field as u64),
-            set: settings!(@first $($set,)? |config, value| config.$field = Field::of(value)),
-        }
-    };
-    (
-        $($heading:literal {$(
-            $(#[doc = $help:literal])+ $field:ident: $type:ty = $default:expr $(, $column:expr)+;
-        )+})+
-        @v2
-        $($added_heading:literal {$(
-            $(#[doc = $added_help:literal])+ $(#[cfg($cfg:meta)])?
-            $added:ident: $added_type:ty = $added_default:expr $(, $added_column:expr)+;
-        )+})*
-    ) => {
-        /// Everything that the broker is told before it starts. Sizes are in bytes, times in milliseconds (`_ms`) or nanoseconds (`_ns`).
+    ($($heading:literal {$(
+        $(#[doc = $help:literal])+ $(#[cfg($cfg:meta)])?
+        $field:ident: $type:ty = $default:expr, $name:expr, $unit:expr, $range:expr, $at_reload:expr
+        $(, $get:expr, $set:expr)?;
+    )+})+) => {
+        /// Everything that the broker is told before it starts. Sizes are in bytes, times in milliseconds (`_ms`) or
+        /// nanoseconds (`_ns`).
         #[derive(Clone, PartialEq, Eq, Debug)]
         pub struct Config {
-            $($($(#[doc = $help])+ pub $field: $type,)+)+
+            $($($(#[doc = $help])+ $(#[cfg($cfg)])? pub $field: $type,)+)+
             /// The settings of topics that have none of their own.
             pub topic_defaults: Settings,
             /// Without `auto_create`: `XADD` still creates its stream, for a user who may create it.
@@ -151,7 +110,7 @@ macro_rules! settings {
         impl Default for Config {
             fn default() -> Config {
                 Config {
-                    $($($field: $default,)+)+
+                    $($($(#[cfg($cfg)])? $field: $default,)+)+
                     topic_defaults: Settings::NONE,
                     auto_create_streams: true,
                     users: None,
@@ -166,33 +125,20 @@ macro_rules! settings {
             }
         }
 
-        /// A [`Config`], whose fields are reached through `Deref`, and all other settings of the broker.
-        #[derive(Clone, PartialEq, Eq, Debug)]
-        #[non_exhaustive]
-        pub struct ConfigV2 {
-            /// The closed set.
-            pub v1: Config,
-            $($($(#[doc = $added_help])+ $(#[cfg($cfg)])? pub $added: $added_type,)+)*
-        }
-
-        impl From<Config> for ConfigV2 {
-            /// The other settings have their defaults.
-            fn from(v1: Config) -> ConfigV2 {
-                ConfigV2 { v1, $($($(#[cfg($cfg)])? $added: $added_default,)+)* }
-            }
-        }
-
-        /// The settings of a [`Config`].
-        pub static ROWS: &[Row] = &[$($(settings!(@row Row, $heading, [$($help)+], $field, $($column),+),)+)+];
-
         /// Every setting of the broker, in the order in which they are shown.
-        pub static ROWS_V2: &[RowV2] = &[
-            $($(settings!(@row RowV2, $heading, [$($help)+], $field, $($column),+),)+)+
-            $($(
-                $(#[cfg($cfg)])?
-                settings!(@row RowV2, $added_heading, [$($added_help)+], $added, $($added_column),+),
-            )+)*
-        ];
+        pub static ROWS: &[Row] = &[$($(
+            $(#[cfg($cfg)])?
+            Row {
+                name: $name,
+                heading: $heading,
+                help: concat!($($help),+).trim_ascii(),
+                unit: $unit,
+                range: $range,
+                at_reload: $at_reload,
+                get: settings!(@first $($get,)? |config| config.$field as u64),
+                set: settings!(@first $($set,)? |config, value| config.$field = Field::of(value)),
+            },
+        )+)+];
     };
 }
 
@@ -330,11 +276,6 @@ settings! {
         /// Maximum number of messages of a work queue that its consumers have. Each takes about 150 bytes of memory.
         /// Those that wait for a retry don't count.
         pending_max: u32 = 100_000, "max-pending", Count, 1..=PENDING_CEILING, Applied;
-    }
-
-    // The rows above are closed. A new setting goes below, under one of their headings or a new one.
-    @v2
-    "Topics and groups" {
         /// Maximum number of Kafka groups of a topic.
         kafka_groups_max: u32 = 100_000, "max-kafka-groups", Count, 0..=u32::MAX as u64, Applied;
         /// Delete the commits of a Kafka group that has had no member and no commit for this time.
@@ -353,27 +294,6 @@ settings! {
     }
 }
 
-impl Default for ConfigV2 {
-    fn default() -> ConfigV2 {
-        Config::default().into()
-    }
-}
-
-impl Deref for ConfigV2 {
-    type Target = Config;
-
-    #[inline]
-    fn deref(&self) -> &Config {
-        &self.v1
-    }
-}
-
-impl DerefMut for ConfigV2 {
-    fn deref_mut(&mut self) -> &mut Config {
-        &mut self.v1
-    }
-}
-
 /// What a new configuration changes while the broker runs.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Reload {
@@ -385,33 +305,7 @@ pub struct Reload {
     pub kept: Vec<&'static str>,
 }
 
-/// What a new [`ConfigV2`] changes while the broker runs.
-#[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
-pub struct ReloadV2 {
-    /// See [`Reload::config`].
-    pub config: ConfigV2,
-    /// See [`Reload::changed`].
-    pub changed: Vec<&'static str>,
-    /// See [`Reload::kept`].
-    pub kept: Vec<&'static str>,
-}
-
 impl Config {
-    /// Takes over from `wanted` what may change while the broker runs.
-    pub fn reload(&self, wanted: &Config) -> Reload {
-        let ReloadV2 { config, changed, kept } = ConfigV2::from(self.clone()).reload(&wanted.clone().into());
-        Reload { config: config.v1, changed, kept }
-    }
-
-    /// Checks every value against its range, and those that depend on each other.
-    ///
-    /// # Errors
-    /// As [`ConfigV2::validate`].
-    pub fn validate(&self) -> Result<(), String> {
-        ConfigV2::from(self.clone()).validate()
-    }
-
     /// Whether topics and groups may use the commit log outside of transactions.
     pub(crate) fn shares_forces(&self) -> bool {
         self.group_commit && self.commit_log_bytes > 0
@@ -423,15 +317,13 @@ impl Config {
         let wanted = if self.commit_log_bytes == 0 { FOR_TRANSACTIONS } else { self.commit_log_bytes };
         if self.memory_bytes == 0 { wanted } else { wanted.min(self.memory_bytes / 4) }
     }
-}
 
-impl ConfigV2 {
     /// Takes over from `wanted` what may change while the broker runs.
-    pub fn reload(&self, wanted: &ConfigV2) -> ReloadV2 {
-        let mut reload = ReloadV2 { config: self.clone(), changed: Vec::new(), kept: Vec::new() };
+    pub fn reload(&self, wanted: &Config) -> Reload {
+        let mut reload = Reload { config: self.clone(), changed: Vec::new(), kept: Vec::new() };
         reload.config.topic_defaults = wanted.topic_defaults;
         reload.config.users = wanted.users.clone();
-        for row in ROWS_V2.iter().filter(|row| (row.get)(self) != (row.get)(wanted)) {
+        for row in ROWS.iter().filter(|row| (row.get)(self) != (row.get)(wanted)) {
             match row.at_reload {
                 Applied => {
                     (row.set)(&mut reload.config, (row.get)(wanted));
@@ -440,7 +332,7 @@ impl ConfigV2 {
                 NeedsRestart(_) => reload.kept.push(row.name),
             }
         }
-        for row in SETTINGS_V2 {
+        for row in SETTINGS {
             let value = |config: &Config| config.topic_defaults.get(row.setting).unwrap_or(row.default);
             if value(self) != value(wanted) {
                 reload.changed.push(row.name);
@@ -457,7 +349,7 @@ impl ConfigV2 {
     /// # Errors
     /// One sentence that begins with the name of the setting and says what it must be.
     pub fn validate(&self) -> Result<(), String> {
-        for row in ROWS_V2 {
+        for row in ROWS {
             let value = (row.get)(self);
             row.unit
                 .check(&row.range, value)
@@ -511,8 +403,8 @@ mod tests {
     /// Also for the ends of its range, which the field must be able to hold.
     #[test]
     fn a_changed_value_is_applied_by_a_reload_or_named_as_one_that_needs_a_restart() {
-        let was = ConfigV2::default();
-        for row in ROWS_V2 {
+        let was = Config::default();
+        for row in ROWS {
             for value in [*row.range.start(), *row.range.end()] {
                 let mut wanted = was.clone();
                 (row.set)(&mut wanted, value);
@@ -522,7 +414,7 @@ mod tests {
                     Applied => (&wanted, Vec::from([row.name]), Vec::new()),
                     NeedsRestart(_) => (&was, Vec::new(), Vec::from([row.name])),
                 };
-                assert_eq!(was.reload(&wanted), ReloadV2 { config: config.clone(), changed, kept });
+                assert_eq!(was.reload(&wanted), Reload { config: config.clone(), changed, kept });
             }
         }
     }
@@ -549,14 +441,5 @@ mod tests {
             let sentence = format!("pad-forces must be off or a power of two from 512 to 16KiB, not {size}");
             assert_eq!(refused(|config| config.pad_forces = size), Some(sentence));
         }
-    }
-
-    #[test]
-    fn an_added_setting_has_a_default_and_a_range_but_no_row_in_the_closed_table() {
-        let mut config = ConfigV2::from(Config::default());
-        assert_eq!(config.test_ms, 7);
-        config.test_ms = 1001;
-        assert_eq!(config.validate(), Err("test-time must be 0ms to 1s, not 1001ms".into()));
-        assert!(ROWS.iter().all(|row| row.name != "test-time"));
     }
 }

@@ -2,7 +2,7 @@
 //! [effects](crate::engine::effect).
 
 use crate::engine::access::Identity;
-use crate::engine::config::ConfigV2;
+use crate::engine::config::Config;
 use crate::engine::effect::{ConnectionId, EffectId, IoError, Outcome};
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -30,11 +30,11 @@ pub enum Event {
     Stop,
     /// The time that [`Broker::next_wake`](crate::engine::broker::Broker::next_wake) returned has come.
     Wake,
-    /// Apply a new configuration, which [`ConfigV2::validate`] has accepted. Only some
+    /// Apply a new configuration, which [`Config::validate`] has accepted. Only some
     /// settings can change while the process runs. Reports say which were changed, and which need a restart.
     Reconfigure {
         /// The complete new configuration.
-        config: Box<ConfigV2>,
+        config: Box<Config>,
         /// Names of the backend's own settings that it has changed.
         changed_elsewhere: Vec<&'static str>,
         /// Names of the backend's own settings that differ too, but need a restart.

@@ -30,6 +30,7 @@ pub mod recovery;
 mod scram;
 pub mod secret;
 mod session;
+pub mod setting_table;
 pub mod settings;
 mod sorted_map;
 #[cfg(test)]

@@ -7,10 +7,12 @@
 
 use super::topic_settings::{self, Flag};
 use super::values;
-use crate::server::{HttpAddress, LogFormat, ProcessOptions, ReloadedV2, ServeOptions, is_address, parse_advertised};
+use crate::server::{
+    HttpAddress, LogFormat, ProcessOptions, ReloadedSettings, ServeOptions, is_address, parse_advertised,
+};
 use crate::text;
 use clap::{Arg, ArgAction, ArgMatches, Command};
-use plimsoll_core::engine::config::{AtReload, Config, ROWS_V2, RowV2};
+use plimsoll_core::engine::config::{AtReload, ROWS, Row};
 use plimsoll_core::engine::copies::Needed;
 use plimsoll_core::engine::settings::Unit;
 use std::env;
@@ -42,7 +44,7 @@ type Set = dyn Fn(&mut ProcessOptions, &str) -> Result<(), String> + Send + Sync
 /// In the order of `--help`.
 static SETTINGS: LazyLock<Vec<Setting>> = LazyLock::new(|| {
     let of_process = of_process().into_iter();
-    of_process.chain(ROWS_V2.iter().map(of_broker)).chain(topic_settings::flags().map(of_topics)).collect()
+    of_process.chain(ROWS.iter().map(of_broker)).chain(topic_settings::flags().map(of_topics)).collect()
 });
 
 /// The data directory, if nothing else is said.
@@ -66,7 +68,7 @@ fn defaults() -> ProcessOptions {
         http: HttpAddress::default(),
         log: LogFormat::Text,
         disk_threads: 4,
-        config: Config::default(),
+        config: Default::default(),
     })
 }
 
@@ -335,7 +337,7 @@ fn number(
     })
 }
 
-fn of_broker(row: &'static RowV2) -> Setting {
+fn of_broker(row: &'static Row) -> Setting {
     let get = |options: &ProcessOptions| (row.get)(&options.config);
     let set = |options: &mut ProcessOptions, number| (row.set)(&mut options.config, number);
     Setting {
@@ -518,7 +520,7 @@ pub(crate) fn resolve(given: &Given) -> Result<Resolved, String> {
 ///
 /// # Errors
 /// As [`resolve`].
-pub(crate) fn reload(given: &Given, first: &ProcessOptions) -> Result<ReloadedV2, String> {
+pub(crate) fn reload(given: &Given, first: &ProcessOptions) -> Result<ReloadedSettings, String> {
     let wanted = resolve(given)?.options;
     let config = wanted.config.clone();
     // The broker decides about its own. All the rest was used once, at the start.
@@ -526,7 +528,7 @@ pub(crate) fn reload(given: &Given, first: &ProcessOptions) -> Result<ReloadedV2
     elsewhere.config = first.config.clone();
     let differs = |setting: &&Setting| (setting.show)(first) != (setting.show)(&elsewhere);
     let kept = SETTINGS.iter().filter(differs).map(|setting| setting.name).collect();
-    Ok(ReloadedV2 { config, kept })
+    Ok(ReloadedSettings { config, kept })
 }
 
 fn read_file(resolved: &mut Resolved, path: &Path, text: &str) -> Result<(), String> {
@@ -622,7 +624,7 @@ mod tests {
     fn each_setting_changes_its_own_value_which_is_read_as_it_is_shown() {
         let shown =
             |options: &ProcessOptions| SETTINGS.iter().map(|of| (of.name, (of.show)(options))).collect::<Vec<_>>();
-        assert_eq!(resolved(&[]).options.config, Config::default().into());
+        assert_eq!(resolved(&[]).options.config, Default::default());
         for setting in SETTINGS.iter() {
             let options = changed(setting);
             let differing = shown(&options).into_iter().zip(shown(&defaults())).filter(|(one, other)| one != other);
@@ -641,7 +643,7 @@ mod tests {
         for setting in SETTINGS.iter() {
             let text = (setting.show)(&changed(setting));
             let given = Given { file: None, flags: vec![(setting.name, text)] };
-            let ReloadedV2 { config, kept } = reload(&given, &defaults()).expect("settings");
+            let ReloadedSettings { config, kept } = reload(&given, &defaults()).expect("settings");
             let of_broker = defaults().config.reload(&config);
             let named = (of_broker.changed.len(), of_broker.kept.len() + kept.len());
             assert_eq!(named, if setting.at_reload == AtReload::Applied { (1, 0) } else { (0, 1) }, "{}", setting.name);

@@ -14,7 +14,7 @@ use clap::{Arg, ArgMatches, Command, Subcommand};
 use plimsoll_client::{Cause, Client, Error};
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::protocol::REDRIVE_QUEUE;
-use plimsoll_core::engine::settings::{DefinitionV2, SETTINGS, Setting, SettingV2, Settings};
+use plimsoll_core::engine::settings::{Definition, SETTINGS, Setting, Settings};
 use std::collections::BTreeSet;
 use std::io::Write;
 
@@ -139,7 +139,7 @@ impl Words {
         }
         let mut settings = Settings::NONE;
         flag.set(&mut settings, text)?;
-        self.0.extend(settings.iter_v2().map(|(row, value)| (row.name, row.show(value))));
+        self.0.extend(settings.iter().map(|(row, value)| (row.name, row.show(value))));
         Ok(())
     }
 }
@@ -317,8 +317,8 @@ fn show(args: &ShowArgs) -> Result<(), Failure> {
         let settings: serde_json::Map<_, _> = shown.iter().map(object).collect();
         return say(escape::json(&serde_json::json!({ "topic": args.topic, "settings": settings })));
     }
-    let find = |row: &DefinitionV2| shown.iter().find(|(name, ..)| name == row.name);
-    let number = |setting: SettingV2| {
+    let find = |row: &Definition| shown.iter().find(|(name, ..)| name == row.name);
+    let number = |setting: Setting| {
         let row = setting.definition();
         find(row).and_then(|(_, value, _)| row.parse(value).ok()).unwrap_or(row.default)
     };

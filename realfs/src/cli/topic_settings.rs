@@ -4,19 +4,19 @@
 //! of their own.
 
 use super::values;
-use plimsoll_core::engine::settings::{DefinitionV2, SETTINGS_V2, SettingV2, Settings};
+use plimsoll_core::engine::settings::{Definition, SETTINGS, Setting, Settings};
 
 /// A flag. It sets one setting of the core's table, or several neighbours.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Flag {
     /// Without its dashes.
     pub(crate) name: &'static str,
-    pub(crate) rows: &'static [DefinitionV2],
+    pub(crate) rows: &'static [Definition],
 }
 
 /// In the order in which they are shown.
 pub(crate) fn flags() -> impl Iterator<Item = Flag> {
-    SETTINGS_V2.chunk_by(|one, next| one.flag == next.flag).map(|rows| Flag { name: rows[0].flag, rows })
+    SETTINGS.chunk_by(|one, next| one.flag == next.flag).map(|rows| Flag { name: rows[0].flag, rows })
 }
 
 /// The parts of `--flush`, which sets two settings: `interval=50ms,messages=500`.
@@ -48,7 +48,7 @@ impl Flag {
     /// # Errors
     /// Half a sentence that says what it must be.
     pub(crate) fn set(self, settings: &mut Settings, text: &str) -> Result<(), String> {
-        let read = |row: &DefinitionV2, text: &str| values::number(row.unit, &(0..=row.max), text);
+        let read = |row: &Definition, text: &str| values::number(row.unit, &(0..=row.max), text);
         let mut numbers = vec![0; self.rows.len()];
         match self.rows {
             [row] => numbers[0] = read(row, text)?,
@@ -68,8 +68,8 @@ impl Flag {
     }
 
     /// Writes a value as [`Flag::set`] reads it.
-    pub(crate) fn show(self, value: impl Fn(SettingV2) -> u64) -> String {
-        let show = |row: &DefinitionV2| row.unit.show(value(row.setting));
+    pub(crate) fn show(self, value: impl Fn(Setting) -> u64) -> String {
+        let show = |row: &Definition| row.unit.show(value(row.setting));
         match self.rows {
             [row] => show(row),
             rows => {

@@ -7,7 +7,7 @@ use super::{Gateway, body};
 use crate::cli::values;
 use hyper::StatusCode;
 use plimsoll_core::engine::effect::FieldValue;
-use plimsoll_core::engine::settings::{DefinitionV2, SETTINGS_V2};
+use plimsoll_core::engine::settings::{Definition, SETTINGS};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -91,8 +91,8 @@ impl Change {
     }
 }
 
-fn definition(name: &str) -> Result<&'static DefinitionV2, Refusal> {
-    let row = SETTINGS_V2.iter().find(|row| row.name == name);
+fn definition(name: &str) -> Result<&'static Definition, Refusal> {
+    let row = SETTINGS.iter().find(|row| row.name == name);
     row.ok_or_else(|| Refusal::invalid(name, "is no setting of a topic; plimsoll topic show lists them"))
 }
 

@@ -19,7 +19,7 @@ use super::listener::{Listener, NewClient};
 use super::local::{Connector, LocalClient};
 use super::memory;
 use super::net::{self, Connection, Flushed, Received};
-use super::options::{ProcessOptions, ReloadV2, ReloadedV2};
+use super::options::{ProcessOptions, ReloadedSettings, SettingsLoader};
 use super::passwords::Passwords;
 use super::secure::{self, Secured, ServerTls};
 use super::signals::Signals;
@@ -90,7 +90,7 @@ pub(super) struct Driver {
     /// When the timer will expire, by `monotonic_ns`.
     alarm: Option<u64>,
     signals: Signals,
-    reload: ReloadV2,
+    reload: SettingsLoader,
     /// The broker was told to stop.
     stopping: bool,
     listeners: Vec<Listener>,
@@ -140,7 +140,7 @@ impl Driver {
         (listeners, addresses): (Vec<Listener>, Vec<String>),
         Directories { first, path, choice, locations, mut copies }: Directories,
         mut signals: Signals,
-        reload: ReloadV2,
+        reload: SettingsLoader,
     ) -> io::Result<Driver> {
         let poll = Poll::new()?;
         let waker = Arc::new(Waker::new(poll.registry(), WAKER)?);
@@ -584,7 +584,7 @@ impl Driver {
     fn read_configuration(&mut self) {
         let wanted = (self.reload)().and_then(|wanted| self.options.validate(&wanted.config).map(|()| wanted));
         match wanted.and_then(|wanted| Ok((wanted, secure::read(&self.options)?))) {
-            Ok((ReloadedV2 { mut config, kept }, secured)) => {
+            Ok((ReloadedSettings { mut config, kept }, secured)) => {
                 secured.warnings.into_iter().for_each(|warning| self.backend.log.warn(warning));
                 let changed_elsewhere = secure::changed(self.tls.as_ref(), secured.tls.as_ref());
                 self.replace_tls(secured.tls);

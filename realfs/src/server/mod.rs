@@ -45,7 +45,7 @@ pub(crate) use listener::lengthen_backlog;
 pub(crate) use local::Connector;
 pub(crate) use memory::budget;
 pub use options::{HttpAddress, Reload, Reloaded, ServeOptions};
-pub(crate) use options::{ProcessOptions, ReloadedV2};
+pub(crate) use options::{ProcessOptions, ReloadedSettings};
 pub use output::end_output;
 pub(crate) use preflight::check;
 pub use report::LogFormat;

@@ -2,7 +2,7 @@
 
 use super::report::LogFormat;
 use crate::http::Allowed;
-use plimsoll_core::engine::config::{Config, ConfigV2};
+use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::copies::Needed;
 use plimsoll_core::engine::settings::Setting;
 use std::path::PathBuf;
@@ -39,7 +39,7 @@ pub struct ServeOptions {
     /// Where the web page is.
     pub http: HttpAddress,
     /// The broker's limits and policies.
-    pub config: Config,
+    pub config: plimsoll_core::config::Config,
     /// The format of the lines on standard output.
     pub log: LogFormat,
     /// How many threads do the work that waits for the disk. So many topics can be forced at the same time.
@@ -63,7 +63,7 @@ pub(crate) struct ProcessOptions {
     pub(crate) tls_key: Option<PathBuf>,
     pub(crate) tls_client_authorities: Option<PathBuf>,
     pub(crate) http: HttpAddress,
-    pub(crate) config: ConfigV2,
+    pub(crate) config: Config,
     pub(crate) log: LogFormat,
     pub(crate) disk_threads: usize,
     pub(crate) http_allowed: Allowed,
@@ -114,7 +114,7 @@ impl ProcessOptions {
     ///
     /// # Errors
     /// One sentence: which setting is wrong, and what it must be.
-    pub(super) fn validate(&self, config: &ConfigV2) -> Result<(), String> {
+    pub(super) fn validate(&self, config: &Config) -> Result<(), String> {
         config.validate()?;
         let has_copies = !self.copies.is_empty() || self.store.is_some() || self.from.is_some();
         match config.topic_defaults.get(Setting::Visible) {
@@ -166,7 +166,7 @@ impl HttpAddress {
 #[derive(Clone, Debug)]
 pub struct Reloaded {
     /// For the broker, which applies what can change without a restart.
-    pub config: Config,
+    pub config: plimsoll_core::config::Config,
     /// Names of other settings that have changed. They need a restart.
     pub kept: Vec<&'static str>,
 }
@@ -174,11 +174,11 @@ pub struct Reloaded {
 /// Reads the settings again. An error is one sentence.
 pub type Reload = Box<dyn FnMut() -> Result<Reloaded, String>>;
 
-/// As [`Reloaded`], with every setting.
-pub(crate) struct ReloadedV2 {
-    pub(crate) config: ConfigV2,
+/// Every setting that was read again. [`Reloaded`] has the released ones.
+pub(crate) struct ReloadedSettings {
+    pub(crate) config: Config,
     pub(crate) kept: Vec<&'static str>,
 }
 
-/// As [`Reload`], with every setting.
-pub(crate) type ReloadV2 = Box<dyn FnMut() -> Result<ReloadedV2, String>>;
+/// Reads every setting again. An error is one sentence.
+pub(crate) type SettingsLoader = Box<dyn FnMut() -> Result<ReloadedSettings, String>>;

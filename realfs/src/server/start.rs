@@ -4,7 +4,7 @@ use super::copies::{self, Refused};
 use super::driver::Driver;
 use super::listener::Listener;
 use super::memory;
-use super::options::{HttpAddress, ProcessOptions, Reload, ReloadV2, Reloaded, ReloadedV2, ServeOptions};
+use super::options::{HttpAddress, ProcessOptions, Reload, Reloaded, ReloadedSettings, ServeOptions, SettingsLoader};
 use super::preflight;
 use super::secure::{self, Secured};
 use super::signals::Signals;
@@ -35,12 +35,12 @@ pub struct Refusal {
 /// # Errors
 /// The broker could not start, or its event loop failed.
 pub fn serve(options: ServeOptions, mut reload: Reload) -> Result<i32, Refusal> {
-    let reload = move || reload().map(|Reloaded { config, kept }| ReloadedV2 { config: config.into(), kept });
+    let reload = move || reload().map(|Reloaded { config, kept }| ReloadedSettings { config: config.into(), kept });
     serve_process(options.into(), Box::new(reload))
 }
 
 /// As [`serve`], with all settings.
-pub(crate) fn serve_process(mut options: ProcessOptions, reload: ReloadV2) -> Result<i32, Refusal> {
+pub(crate) fn serve_process(mut options: ProcessOptions, reload: SettingsLoader) -> Result<i32, Refusal> {
     let halted = |sentence: String| Refusal { exit_code: exit::HALTED, sentence };
     // Who stops the process from now on gets a clean stop.
     let signals = Signals::take().map_err(|error| halted(format!("cannot take over the signals: {error}")))?;

@@ -114,7 +114,7 @@ pub(super) fn stored_value(history: &History, number: usize, cell: Cell, disk: &
     let value = match cell {
         Cell::Subscribed(_) | Cell::AllDone(_) => return None,
         Cell::Exists => of_topic().map(|_| YES),
-        Cell::Partitions => of_topic().map(|toml| toml.settings.get(Setting::Partitions).unwrap_or(1) as i64),
+        Cell::Partitions => of_topic().map(|toml| toml.partitions_if_first().unwrap_or(1) as i64),
         Cell::Setting => of_topic().and_then(|toml| toml.settings.get(Setting::DedupTexts)).map(|value| value as i64),
         Cell::KafkaConfig => of_topic().and_then(|_| image::kafka_config(&log.dir(), "flush.ms", disk)),
         Cell::Committed(group @ Group::Ordered) => {

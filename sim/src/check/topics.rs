@@ -10,7 +10,6 @@ use crate::history::register::{Cell, YES};
 use crate::promise::{Check, broken};
 use crate::stored::image;
 use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::settings::Setting;
 use siphasher::sip128::SipHasher24;
 
 /// Returns how many partitions the topic says that it has. Fewer may exist.
@@ -20,7 +19,7 @@ pub(super) fn find_logs(history: &mut History, topic: usize, disk: &SimDisk) -> 
         let stored_name = history.topics[topic].stored_name(index);
         let Some(toml) = image::settings(&layout::topic(&layout::folder(&stored_name)), disk) else { break };
         if index == 0 {
-            partitions = toml.settings.get(Setting::Partitions).unwrap_or(1) as usize;
+            partitions = toml.partitions_if_first().unwrap_or(1) as usize;
         }
         let known = history.logs.iter().position(|log| log.id == toml.log_id);
         logs.push(known.unwrap_or(history.logs.len()));

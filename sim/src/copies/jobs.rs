@@ -2,7 +2,7 @@
 
 use crate::explore::{self, Preset};
 use crate::promise::{Broken, Counts};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 
 /// Runs a seed of [`Preset::JOBS_WITH_COPIES`].
 /// `change` can change the settings, and `tell` gets everything that happens.

@@ -21,7 +21,7 @@ pub(crate) struct Process {
 
 impl Process {
     pub(crate) fn start(config: Config, disk: SimDisk, now: Now) -> Process {
-        let broker = Broker::new(config.into()).expect("a valid configuration");
+        let broker = Broker::new(config).expect("a valid configuration");
         Process { broker, disk, now, events: [Event::Start].into(), halted: None, ready: false, stopped: false }
     }
 

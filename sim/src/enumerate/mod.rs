@@ -64,6 +64,7 @@ use crash::{Crash, End, Rot, Seeker};
 use explorer::{Explorer, Seen};
 use ledger::Ledger;
 use machine::{Aim, Blind, Machine, Observer};
+use plimsoll_core::config::Config as ReleasedConfig;
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::effect::IoErrorKind;
 use plimsoll_core::engine::settings::Setting;
@@ -146,7 +147,7 @@ pub struct Progress {
 pub fn enumerate(
     workload: &'static Workload,
     settings: &Settings,
-    configure: &(dyn Fn(&mut Config) + Sync),
+    configure: &(dyn Fn(&mut ReleasedConfig) + Sync),
     progress: &(dyn Fn(Progress) + Sync),
 ) -> Result<Findings, String> {
     let findings = Search::new(workload, settings, configure).run(progress)?;
@@ -166,7 +167,7 @@ pub fn enumerate(
 pub fn replay(
     workload: &'static Workload,
     path: &str,
-    configure: &(dyn Fn(&mut Config) + Sync),
+    configure: &(dyn Fn(&mut ReleasedConfig) + Sync),
     say: &mut dyn FnMut(String),
 ) -> Result<Option<Finding>, String> {
     let settings = Settings { depth: Some(0), threads: 1, states_max: u64::MAX, first_only: true };
@@ -243,10 +244,10 @@ impl<'a> Search<'a> {
     fn new(
         workload: &'static Workload,
         settings: &'a Settings,
-        configure: &(dyn Fn(&mut Config) + Sync),
+        configure: &(dyn Fn(&mut ReleasedConfig) + Sync),
     ) -> Search<'a> {
         let mut config = (workload.config)();
-        configure(&mut config);
+        ReleasedConfig::edit(&mut config, configure);
         Search {
             workload,
             settings,

@@ -26,7 +26,7 @@ impl World {
     pub(super) fn age(&mut self) -> Flow {
         self.note(format_args!("weeks begin to pass"));
         self.stop()?;
-        self.machine.kafka_group_expiry_ms = 2 * DAY_MS;
+        self.machine.config.kafka_group_expiry_ms = 2 * DAY_MS;
         // Caches and active segments may grow up to their limits, so these are small. Kafka's groups don't count for
         // the limit of the others.
         let config = &mut self.machine.config;

@@ -14,7 +14,7 @@ use crate::stored::{Layer, StoredLog};
 use plimsoll_core::engine::effect::CopyId;
 use plimsoll_core::engine::format::topic_file::TopicToml;
 use plimsoll_core::engine::format::{frame, layout, names};
-use plimsoll_core::engine::settings::{Setting, SettingV2};
+use plimsoll_core::engine::settings::Setting;
 use serde_json::json;
 
 /// A kind of file of one log.
@@ -150,7 +150,7 @@ impl World {
         let settings = TopicToml::parse(old_toml).expect("it was whole").settings;
         let mut request = format!("ALTER @{}", names::escape(&self.history.topic_of(log).name));
         for setting in [RetainMs, RetainBytes, RetainConsumed, CapacityBytes, OnFull, Compact, MaxDeliveries] {
-            let row = SettingV2::from(setting).definition();
+            let row = setting.definition();
             let value = settings.get(setting).map_or("default".into(), |value| row.show(value));
             request += &format!(" {}={value}", row.name);
         }

@@ -41,7 +41,7 @@ use crate::mutant::Mutant;
 use crate::promise::{Broken, Counts, broken};
 use crate::tape::Decider;
 use crate::world::{Finished, Verdict};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 use state::{End, Flow, World};
 use std::collections::BTreeMap;
 
@@ -83,7 +83,8 @@ pub fn run(decider: Decider, preset: Preset, mutant: Option<Mutant>, keep_words:
 
 /// Runs a seed. `change` can change the settings, and `tell` gets everything that has happened.
 pub(crate) fn run_and_tell(seed: u64, preset: Preset, change: &dyn Fn(&mut Config), tell: &dyn Fn(&str)) -> Explored {
-    let explored = World::new(Decider::seeded(seed, false), preset, None, change, true).explore();
+    let explored =
+        World::new(Decider::seeded(seed, false), preset, None, &|config| Config::edit(config, change), true).explore();
     for line in explored.finished.trace.lines.iter().flatten() {
         tell(&line.text);
     }

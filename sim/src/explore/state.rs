@@ -176,7 +176,7 @@ impl World {
         let mut history = History::default();
         (history.topics, history.padding_bytes) = (plan.draw_topics(&mut dice), config.pad_forces.into());
         history.has_total_capacity = config.total_capacity_bytes > 0;
-        let mut machine = Machine::new(config, plan.needed, plan.directories, &plan.disk);
+        let mut machine = Machine::with_config(config, plan.needed, plan.directories, &plan.disk);
         machine.mutant = mutant.and_then(Mutant::of_copies);
         machine.now.wall_ms += if has_right_clock { UNTIL_CLOCK_COUNTS_MS } else { 0 };
         let mut world = World {
@@ -212,7 +212,7 @@ impl World {
     /// Another machine with the same settings and the same time, and with empty disks.
     pub(super) fn new_machine(&mut self) -> Machine {
         let Plan { needed, directories, ref disk, has_store, .. } = self.plan;
-        let mut machine = Machine::new(self.machine.config.clone(), needed, directories, disk);
+        let mut machine = Machine::with_config(self.machine.config.clone(), needed, directories, disk);
         self.machines += 1;
         (machine.random, machine.mutant, machine.now) = (self.machines, self.machine.mutant, self.machine.now);
         if has_store {

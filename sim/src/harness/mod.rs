@@ -4,7 +4,7 @@
 //! that were not executed. [`Harness`] owns a broker, such a disk, a clock and the clients. It delivers completions in order:
 //!
 //! ```
-//! use plimsoll_core::engine::config::Config;
+//! use plimsoll_core::config::Config;
 //! use plimsoll_core::engine::effect::{Effect, IoErrorKind};
 //! use plimsoll_sim::harness::Harness;
 //!
@@ -29,9 +29,9 @@ use crate::clean_mark;
 use crate::driver::{START_TIME, advance_to, client::Client};
 use crate::passwords;
 use bytes::Bytes;
+use plimsoll_core::config::{Config, ConfigV2};
 use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::broker::Broker;
-use plimsoll_core::engine::config::{Config, ConfigV2};
 use plimsoll_core::engine::effect::{
     ConnectionId, Effect, EffectId, Effects, Halt, IoErrorKind, Outcome, ReplyPart, Report,
 };
@@ -62,7 +62,7 @@ pub struct Harness {
     pub stopped: bool,
     broker: Broker,
     /// That of the last start or reload.
-    config: ConfigV2,
+    config: plimsoll_core::engine::config::Config,
     now: Now,
     todo: VecDeque<(EffectId, Effect)>,
     events: VecDeque<Event>,
@@ -92,8 +92,8 @@ impl Harness {
             reports: Vec::new(),
             halted: None,
             stopped: false,
-            broker: Broker::new(config.clone()).expect("a valid configuration"),
-            config,
+            broker: Broker::new(config.clone().into()).expect("a valid configuration"),
+            config: config.into(),
             now: START_TIME,
             todo: VecDeque::new(),
             events: VecDeque::new(),
@@ -119,7 +119,7 @@ impl Harness {
 
     /// Gives the broker another configuration, and runs until it is quiet.
     pub fn reconfigure(&mut self, config: Config) {
-        self.config.v1 = config;
+        config.apply_to(&mut self.config);
         let config = Box::new(self.config.clone());
         self.tell(Event::Reconfigure { config, changed_elsewhere: Vec::new(), kept_elsewhere: Vec::new() });
         self.run();
@@ -333,7 +333,7 @@ impl Harness {
 
     /// [`Harness::kill_and_restart`] without the start.
     pub fn kill(&mut self, config: Config) {
-        self.config.v1 = config;
+        config.apply_to(&mut self.config);
         self.broker = Broker::new(self.config.clone()).expect("a valid configuration");
         self.disk.close_all();
         self.todo.clear();

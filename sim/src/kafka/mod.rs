@@ -11,7 +11,7 @@ pub mod wire;
 
 use crate::explore::{self, Preset};
 use crate::promise::{Broken, Counts};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 
 /// Runs a seed of [`Preset::KAFKA`]. `change` can change the settings, and `tell` gets everything that happens.
 ///

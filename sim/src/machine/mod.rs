@@ -13,9 +13,10 @@ use crate::driver::{START_TIME, advance_to, client::Client};
 use crate::notice::Notice;
 use crate::passwords;
 use bytes::Bytes;
+use plimsoll_core::config::Config as ReleasedConfig;
 use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::broker::Broker;
-use plimsoll_core::engine::config::{Config, ConfigV2};
+use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Needed, Standby};
 use plimsoll_core::engine::effect::{ConnectionId, CopyId, Effect, EffectId, HaltKind, IoErrorKind, Outcome, Report};
 use plimsoll_core::engine::event::{Event, Now};
@@ -120,8 +121,6 @@ pub struct Machine {
     pub shared_file_system: Vec<CopyId>,
     stalls: BTreeMap<CopyId, Stall>,
     pub(crate) config: Config,
-    /// The setting that a [`Config`] lacks.
-    pub(crate) kafka_group_expiry_ms: u64,
     /// Why the last process has halted, if it has.
     pub(crate) halt: Option<HaltKind>,
     pub(crate) needed: Needed,
@@ -138,7 +137,12 @@ pub struct Machine {
 
 impl Machine {
     /// A machine with empty disks, on which no process runs.
-    pub fn new(config: Config, needed: Needed, directories: usize, options: &Options) -> Machine {
+    pub fn new(config: ReleasedConfig, needed: Needed, directories: usize, options: &Options) -> Machine {
+        Machine::with_config(config.into(), needed, directories, options)
+    }
+
+    /// As [`Machine::new`], with every setting.
+    pub(crate) fn with_config(config: Config, needed: Needed, directories: usize, options: &Options) -> Machine {
         let empty = |_| Directory { disk: SimDisk::new(options.clone()), condition: Condition::Works };
         Machine {
             directories: (0..directories).map(empty).collect(),
@@ -152,7 +156,6 @@ impl Machine {
             shared_file_system: Vec::new(),
             stalls: BTreeMap::new(),
             config,
-            kafka_group_expiry_ms: 0,
             halt: None,
             last_words: None,
             needed,
@@ -436,7 +439,7 @@ impl Machine {
 
     /// The broker reloads its settings.
     pub(crate) fn reconfigure(&mut self) {
-        let config = Box::new(self.broker_config());
+        let config = Box::new(self.config.clone());
         self.events.push_back(Event::Reconfigure { config, changed_elsewhere: Vec::new(), kept_elsewhere: Vec::new() });
         self.handle_events();
     }
@@ -528,14 +531,8 @@ impl Machine {
         }
     }
 
-    fn broker_config(&self) -> ConfigV2 {
-        let mut config = ConfigV2::from(self.config.clone());
-        config.kafka_group_expiry_ms = self.kafka_group_expiry_ms;
-        config
-    }
-
     fn serve(&mut self, choice: Choice) {
-        let mut broker = Broker::new(self.broker_config()).expect("a valid configuration");
+        let mut broker = Broker::new(self.config.clone()).expect("a valid configuration");
         broker.serve_from(&choice);
         let locate = |place: CopyId| {
             let file_system = if self.shared_file_system.contains(&place) { u64::MAX } else { place.0.into() };

@@ -131,7 +131,7 @@ fn differs(topic: &str, what: &str, is: usize, expected: usize) -> Check {
 /// Recovers the copy to the end, without any failure. `None`: the broker does not become ready.
 fn uninterrupted(chain: Chain, mut mutation: Mutation) -> Option<BTreeMap<String, RecoveredTopic>> {
     let Chain { mut disk, config, now, power_lost, .. } = chain;
-    let mut broker = Broker::new(config.into()).ok()?;
+    let mut broker = Broker::new(config).ok()?;
     let mut files: BTreeMap<FileId, String> = BTreeMap::new();
     let mut events = vec![Event::Start];
     loop {

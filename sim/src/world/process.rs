@@ -270,7 +270,7 @@ impl World {
         entropy[..4].copy_from_slice(&self.life.to_be_bytes());
         let config = Config { entropy, ..self.plan.config.clone() };
         self.chain_begins_or_goes_on(&config);
-        let broker = Broker::new(config.into())
+        let broker = Broker::new(config)
             .map_err(|sentence| Verdict::Panicked(format!("the plan has no valid configuration: {sentence}")))?;
         self.process.broker = Some(broker);
         self.checker.process_began();
@@ -286,7 +286,7 @@ impl World {
             return Ok(());
         }
         self.plan.config.memory_bytes = 0;
-        let config = Box::new(self.plan.config.clone().into());
+        let config = Box::new(self.plan.config.clone());
         self.tell(Event::Reconfigure { config, changed_elsewhere: Vec::new(), kept_elsewhere: Vec::new() })
     }
 

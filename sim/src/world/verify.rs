@@ -6,7 +6,7 @@ use crate::driver;
 use crate::harness::{Harness, NaiveDisk};
 use crate::promise::broken;
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::engine::config::Config;
+use plimsoll_core::config::Config;
 use plimsoll_core::engine::effect::Effect;
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::recovery::repair::{Decisions, Options, Repairer};

@@ -51,7 +51,7 @@ impl Run {
     fn new() -> Run {
         let config = Config { reserved_max: 1 << 20, ..Config::default() };
         let now = Now { monotonic_ns: 1_000_000_000, wall_ms: 1_700_000_000_000 };
-        let broker = Broker::new(config.into()).expect("a valid configuration");
+        let broker = Broker::new(config).expect("a valid configuration");
         let events = VecDeque::from([Event::Start]);
         let mut run = Run { broker, files: Files::default(), events, now, replies: Vec::new(), is_counted: false };
         run.go_on();

@@ -2,7 +2,7 @@
 
 use super::metrics::StartResult;
 use super::{Broker, Ended};
-use crate::engine::config::{ConfigV2, ReloadV2};
+use crate::engine::config::{Config, Reload};
 use crate::engine::context::Phase;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
@@ -36,7 +36,7 @@ pub(super) type Recovery = Result<(Started, Option<Rc<Recorder>>, Origin), Halt>
 
 /// A new configuration. See [`Event::Reconfigure`](crate::engine::event::Event::Reconfigure).
 pub(super) struct Wanted {
-    pub(super) config: ConfigV2,
+    pub(super) config: Config,
     pub(super) changed_elsewhere: Vec<&'static str>,
     pub(super) kept_elsewhere: Vec<&'static str>,
 }
@@ -180,7 +180,7 @@ impl Broker {
         if !cx.is_serving() {
             return;
         }
-        let ReloadV2 { config, changed, kept } = cx.config.reload(&wanted.config);
+        let Reload { config, changed, kept } = cx.config.reload(&wanted.config);
         let before = core::mem::replace(&mut cx.config, Rc::new(config));
         cx.memory.set_budget(cx.config.memory_bytes);
         cx.io.set_memory(cx.config.memory_bytes);

@@ -21,7 +21,7 @@ mod routing;
 mod waits;
 
 use crate::engine::commit_log::CommitLog;
-use crate::engine::config::ConfigV2;
+use crate::engine::config::Config;
 use crate::engine::context::Context;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::coordinator::Coordinator;
@@ -87,13 +87,13 @@ impl Broker {
     /// Creates a broker. It does nothing before [`Event::Start`].
     ///
     /// # Errors
-    /// Returns the error of [`ConfigV2::validate`].
-    pub fn new(config: ConfigV2) -> Result<Broker, String> {
+    /// Returns the error of [`Config::validate`].
+    pub fn new(config: Config) -> Result<Broker, String> {
         Broker::with_codecs(config, protocol::codec_for)
     }
 
     /// A broker whose connections get their codecs from this function.
-    pub(crate) fn with_codecs(config: ConfigV2, codec_for: CodecFor) -> Result<Broker, String> {
+    pub(crate) fn with_codecs(config: Config, codec_for: CodecFor) -> Result<Broker, String> {
         config.validate()?;
         let cx = Context::new(config);
         Ok(Broker {
@@ -188,7 +188,7 @@ impl Broker {
     }
 
     /// The configuration that is in effect.
-    pub fn config(&self) -> &ConfigV2 {
+    pub fn config(&self) -> &Config {
         &self.cx.config
     }
 
@@ -329,7 +329,7 @@ mod tests {
     }
 
     impl Rig {
-        fn start(config: ConfigV2, files: Files) -> Rig {
+        fn start(config: Config, files: Files) -> Rig {
             let mut rig = Rig { broker: Broker::new(config).expect("a valid configuration"), files };
             rig.handle(Event::Start);
             rig.handle(Event::Connected { connection: CLIENT, peer: "test:1".into(), identity: Identity::Unknown });
@@ -368,19 +368,29 @@ mod tests {
 
     #[test]
     fn an_added_setting_of_a_topic_is_taken_stored_and_listed() {
-        let mut rig = Rig::start(ConfigV2::default(), Files::default());
+        let mut rig = Rig::start(Config::default(), Files::default());
         assert!(rig.ask("SETTINGS\n").contains("SETTING test-ms 7 default\n"));
         assert_eq!(rig.ask("CREATE @t test-ms=5\n"), "CREATED t\n");
         rig.handle(Event::Stop);
-        let mut rig = Rig::start(ConfigV2::default(), rig.files);
+        let mut rig = Rig::start(Config::default(), rig.files);
         assert!(rig.ask("SETTINGS @t\n").contains("SETTING test-ms 5 topic\n"));
+    }
+
+    #[test]
+    fn an_added_setting_of_a_queue_is_taken_stored_and_listed() {
+        let mut rig = Rig::start(Config::default(), Files::default());
+        rig.ask("OPEN jobs start test-ms=5\n");
+        rig.handle(Event::Stop);
+        let mut rig = Rig::start(Config::default(), rig.files);
+        assert!(rig.ask("CONFIGURE jobs\n").ends_with(" test-ms=5\n"));
+        assert!(rig.ask("CONFIGURE jobs test-ms=default\n").ends_with(" test-ms=7\n"));
     }
 
     #[test]
     fn a_client_gets_the_code_that_stands_for_an_added_one() {
         use crate::engine::error::{CodeV2, RequestErrorV2};
         use crate::engine::protocol::Ticket;
-        let mut rig = Rig::start(ConfigV2::default(), Files::default());
+        let mut rig = Rig::start(Config::default(), Files::default());
         assert_eq!(rig.ask("FETCH group 1 1000\n"), "");
         let error = RequestErrorV2::new(CodeV2::Test, "a sentence");
         rig.broker.cx.outbox.refuse(Ticket { connection: CLIENT, request: 0 }, error);
@@ -390,7 +400,7 @@ mod tests {
     #[test]
     fn p19_a_fenced_broker_names_that_cause() {
         use crate::engine::effect::{Halt, HaltKind};
-        let mut rig = Rig::start(ConfigV2::default(), Files::default());
+        let mut rig = Rig::start(Config::default(), Files::default());
         assert_eq!(rig.ask("ENABLE causes\nFETCH group 1 1000\n"), "ENABLED causes\n");
         rig.broker.cx.halt_with(Halt { kind: HaltKind::Superseded, reason: "a takeover".into() });
         for reply in [rig.handle(Event::Wake), rig.ask("PING\n"), rig.ask("FAILED * 0 1\n")] {
@@ -400,7 +410,7 @@ mod tests {
 
     #[test]
     fn a_backend_that_has_not_opted_in_gets_no_added_effect_and_the_task_goes_on() {
-        let mut rig = Rig::start(ConfigV2::default(), Files::default());
+        let mut rig = Rig::start(Config::default(), Files::default());
         let io = rig.io();
         let mut task = pin!(io.offer(EffectV2::Test));
         assert_eq!(poll(task.as_mut()), None);
@@ -424,7 +434,7 @@ mod tests {
                 effect == EffectV2::Test
             }
         }
-        let mut rig = Rig::start(ConfigV2::default(), Files::default());
+        let mut rig = Rig::start(Config::default(), Files::default());
         let (io, mut backend) = (rig.io(), OptedIn(Vec::new()));
         let mut task = pin!(io.offer(EffectV2::Test));
         assert_eq!(poll(task.as_mut()), None);

@@ -13,7 +13,7 @@ use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout::{self, LogName};
-use crate::engine::format::topic_file::{self, TopicTomlV2};
+use crate::engine::format::topic_file::{self, TopicToml};
 use crate::engine::io::{Home, Io, TaskId};
 use crate::engine::log::create::{self, new_log_id};
 use crate::engine::log::history::Recorder;
@@ -32,7 +32,7 @@ use core::cell::RefCell;
 const MISSED_MIN: u64 = 64;
 
 /// What step 1 leaves.
-type Created = Box<(Log, TopicTomlV2)>;
+type Created = Box<(Log, TopicToml)>;
 
 /// See the module.
 pub(super) struct Creation {
@@ -59,7 +59,7 @@ impl Creation {
             return false;
         }
         let (name, unnamed, recorder) = (layout::COMMIT_LOG, self.unnamed.take(), cx.recorder.clone());
-        let toml = TopicTomlV2::new(new_log_id(&cx.io, &cx.config, name), cx.io.now().wall_ms, Settings::NONE);
+        let toml = TopicToml::new(new_log_id(&cx.io, &cx.config, name), cx.io.now().wall_ms, Settings::NONE);
         let parts = Parts::of_topic(cx.io.clone(), &cx.config, &cx.indexes, name, &toml);
         self.tasks.spawn(cx, None, |io| async move {
             let created = match unnamed {

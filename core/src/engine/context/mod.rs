@@ -13,7 +13,7 @@ use crate::engine::access::RightV2;
 use crate::engine::budget::account::{Account, InUse};
 use crate::engine::budget::limits::{Limit, Limits};
 use crate::engine::budget::memory::{Memory, Use};
-use crate::engine::config::ConfigV2;
+use crate::engine::config::Config;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::sharing::Sharing;
 use crate::engine::context::statistics::Statistics;
@@ -52,7 +52,7 @@ pub(crate) enum Phase {
 /// See the module.
 pub(crate) struct Context {
     pub(crate) io: Io,
-    pub(crate) config: Rc<ConfigV2>,
+    pub(crate) config: Rc<Config>,
     pub(crate) memory: Memory,
     pub(crate) indexes: Indexes,
     pub(crate) unpacked: UnpackedCache,
@@ -118,7 +118,7 @@ impl Disk {
 }
 
 impl Context {
-    pub(crate) fn new(config: ConfigV2) -> Context {
+    pub(crate) fn new(config: Config) -> Context {
         let (io, memory) = (Io::new(), Memory::default());
         memory.set_budget(config.memory_bytes);
         io.set_memory(config.memory_bytes);

@@ -6,7 +6,7 @@
 
 use super::scrub::RootDamage;
 use super::{SharedCopies, caught_up, open_sources, reader};
-use crate::engine::config::ConfigV2;
+use crate::engine::config::Config;
 use crate::engine::effect::CopyId;
 use crate::engine::format::frame::Salt;
 use crate::engine::format::{layout, topic_file};
@@ -190,7 +190,7 @@ impl Mend {
 pub(crate) async fn mend_root(
     io: Io,
     copies: SharedCopies,
-    config: Rc<ConfigV2>,
+    config: Rc<Config>,
     damaged: Vec<RootDamage>,
 ) -> Result<(), Trouble> {
     let recorder = copies.borrow().recorder();

@@ -2,7 +2,7 @@
 //! that the first half leaves out. It changes nothing; what it finds goes to `mend.rs`.
 
 use super::{SharedCopies, State, caught_up, membership, reader};
-use crate::engine::config::ConfigV2;
+use crate::engine::config::Config;
 use crate::engine::effect::{CopyId, Effect, IoErrorKind};
 use crate::engine::format::frame::{HEADER_BYTES, LogId};
 use crate::engine::format::watermark::Watermark;
@@ -39,7 +39,7 @@ pub(crate) type RootDamage = (&'static str, Option<CopyId>);
 pub(crate) async fn scrub_copies(
     io: Io,
     copies: SharedCopies,
-    config: Rc<ConfigV2>,
+    config: Rc<Config>,
     logs: Vec<(Weak<RefCell<Log>>, Vec<SmallFile>)>,
     pace: Rc<Pace>,
 ) -> Vec<RootDamage> {

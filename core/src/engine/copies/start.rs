@@ -8,7 +8,7 @@
 
 use super::location::{Location, Locations};
 use super::{SharedCopies, membership, omitted, open_sources};
-use crate::engine::config::ConfigV2;
+use crate::engine::config::Config;
 use crate::engine::effect::{CopyId, FieldValue, Halt, Report};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::features::FrameFeatures;
@@ -35,7 +35,7 @@ use core::ops::Range;
 /// Starts a broker. `own` is what `copies.toml` says, if there is one. `address`: where the directory is.
 pub(crate) async fn start(
     io: Io,
-    config: Rc<ConfigV2>,
+    config: Rc<Config>,
     indexes: Indexes,
     own: Membership,
     address: String,

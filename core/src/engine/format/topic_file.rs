@@ -6,8 +6,9 @@ use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::{layout, names};
 use crate::engine::kafka_configs::KafkaConfigs;
-use crate::engine::queue_settings::{QUEUE_SETTINGS, QueueDefinition, QueueSettings};
-use crate::engine::settings::{Change, DefinitionV2, SETTINGS_V2, Setting, SettingV2, Settings};
+use crate::engine::queue_settings::{QUEUE_SETTINGS, QueueSetting, QueueSettings};
+use crate::engine::setting_table::{SettingKey, SettingRow, SettingValues};
+use crate::engine::settings::{Change, SETTINGS, Setting, Settings};
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
@@ -66,7 +67,7 @@ const PENDING_SETTINGS: &str = "pending_settings";
 const KAFKA_CONFIGS: &str = "kafka_configs";
 const KAFKA_CONFIGS_FEATURE: &str = "kafka-configs";
 
-/// The content of `topic.toml` or `queue.toml`, without what ties it to other partitions.
+/// The content of `topic.toml` or `queue.toml`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct TopicToml {
     /// The id of the log: 16 random bytes.
@@ -85,18 +86,6 @@ pub struct TopicToml {
     pub name: Option<String>,
     /// For a work queue: its settings.
     pub queue: QueueSettings,
-}
-
-/// The whole content of `topic.toml` or `queue.toml`. [`TopicToml`] explains the fields that it has too.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct TopicTomlV2 {
-    pub(crate) log_id: LogId,
-    pub(crate) created_ms: i64,
-    pub(crate) settings: Settings,
-    pub(crate) paused: BTreeSet<String>,
-    pub(crate) begins: u64,
-    pub(crate) name: Option<String>,
-    pub(crate) queue: QueueSettings,
     /// `None`: its topic has one partition, or an earlier version has written the file.
     pub(crate) partition: Option<PartitionOf>,
     /// For a work queue that was created in all partitions at once: where it begins in each, without the last zeros.
@@ -114,42 +103,14 @@ pub(crate) struct PartitionOf {
     pub(crate) index: u32,
 }
 
-fn queue_key(row: &QueueDefinition) -> String {
-    format!("queue_{}", row.name.replace('-', "_"))
-}
-
 impl TopicToml {
-    /// The text of the file.
-    pub fn render(&self) -> String {
-        let TopicToml { log_id, created_ms, settings, paused, begins, name, queue } = self.clone();
-        TopicTomlV2 { log_id, created_ms, settings, paused, begins, name, queue, ..TopicTomlV2::default() }.render()
-    }
-
-    /// Parses the complete file.
-    ///
-    /// # Errors
-    /// The format is unknown, or the file is damaged: it is empty or no TOML, a key is missing, unknown or of the wrong
-    /// type, a value is out of range, or the checksum is wrong.
-    pub fn parse(file: &[u8]) -> Result<TopicToml, FileError> {
-        let toml = TopicTomlV2::parse(file)?;
-        let is_first = toml.index() == 0;
-        let TopicTomlV2 { log_id, created_ms, mut settings, paused, begins, name, queue, .. } = toml;
-        // Callers take a folder with this setting for partition 0.
-        if !is_first {
-            settings.set(Setting::Partitions, None);
-        }
-        Ok(TopicToml { log_id, created_ms, settings, paused, begins, name, queue })
-    }
-}
-
-impl TopicTomlV2 {
-    pub(crate) fn new(log_id: LogId, created_ms: i64, settings: Settings) -> TopicTomlV2 {
-        TopicTomlV2 { log_id, created_ms, settings, ..TopicTomlV2::default() }
+    pub(crate) fn new(log_id: LogId, created_ms: i64, settings: Settings) -> TopicToml {
+        TopicToml { log_id, created_ms, settings, ..TopicToml::default() }
     }
 
     /// The same for a topic or work queue with this escaped name.
-    pub(crate) fn named(self, name: &str) -> TopicTomlV2 {
-        TopicTomlV2 { name: (names::folder(name) != name).then(|| name.into()), ..self }
+    pub(crate) fn named(self, name: &str) -> TopicToml {
+        TopicToml { name: (names::folder(name) != name).then(|| name.into()), ..self }
     }
 
     /// Its escaped name, if it is in this folder. Somebody may have renamed that.
@@ -160,7 +121,7 @@ impl TopicTomlV2 {
     /// The change that gives another log the values of the pending settings.
     pub(crate) fn pending_change(&self) -> Change {
         let mut change = Change::default();
-        for row in SETTINGS_V2.iter().filter(|row| self.pending_settings.contains(row.name)) {
+        for row in SETTINGS.iter().filter(|row| self.pending_settings.contains(row.name)) {
             change.add(row.setting, self.settings.get(row.setting));
         }
         change
@@ -183,21 +144,19 @@ impl TopicTomlV2 {
         self.partition.map_or(0, |of| of.index)
     }
 
+    /// The setting `partitions`, if this is the first partition of its topic. Tools find a topic by that partition.
+    pub fn partitions_if_first(&self) -> Option<u64> {
+        self.settings.get(Setting::Partitions).filter(|_| self.index() == 0)
+    }
+
     /// The text of the file.
     pub(crate) fn render(&self) -> String {
         let log_id = u128::from_be_bytes(self.log_id);
         let created_ms = self.created_ms;
         let mut text = format!("log_id = \"{log_id:032x}\"\ncreated_ms = {created_ms}\n");
-        for (row, value) in self.settings.iter_v2() {
-            let name = row.name.replace('-', "_");
-            let value = row.show(value);
-            let quote = if row.words.is_empty() { "" } else { "\"" };
-            text.push_str(&format!("{name} = {quote}{value}{quote}\n"));
-        }
-        for (row, value) in self.queue.iter() {
-            let quote = if row.words().is_empty() { "" } else { "\"" };
-            text.push_str(&format!("{} = {quote}{}{quote}\n", queue_key(row), row.show(value)));
-        }
+        let mut features = Vec::new();
+        render_settings(&self.settings, &mut text, &mut features);
+        render_settings(&self.queue, &mut text, &mut features);
         if !self.paused.is_empty() {
             // The name of a group needs no escaping.
             let names: Vec<String> = self.paused.iter().map(|name| format!("\"{name}\"")).collect();
@@ -224,7 +183,7 @@ impl TopicTomlV2 {
         let note = format!(
             "# A Plimsoll topic. Do not edit while a broker runs; who edits it takes out the line {CHECKSUM}.\n"
         );
-        let mut features: Vec<&str> = self.settings.iter_v2().filter_map(|(row, _)| feature_of(row)).collect();
+        let mut features: Vec<&str> = features.iter().map(String::as_str).collect();
         if self.partition.is_some() || self.topic_begins.is_some() || !self.pending_settings.is_empty() {
             features.push(PARTITIONS);
         }
@@ -234,40 +193,36 @@ impl TopicTomlV2 {
         if features.is_empty() { render_with_checksum(&note, &text) } else { render_listing(&note, &text, &features) }
     }
 
-    pub(crate) fn parse(file: &[u8]) -> Result<TopicTomlV2, FileError> {
-        let names: Vec<String> = SETTINGS_V2.iter().map(|row| row.name.replace('-', "_")).collect();
-        let queue_keys = QUEUE_SETTINGS.each_ref().map(queue_key);
+    /// Parses the complete file.
+    ///
+    /// # Errors
+    /// The format is unknown, or the file is damaged: it is empty or no TOML, a key is missing, unknown or of the wrong
+    /// type, a value is out of range, or the checksum is wrong.
+    pub fn parse(file: &[u8]) -> Result<TopicToml, FileError> {
+        let setting_keys: Vec<String> = SETTINGS.iter().map(key_of).chain(QUEUE_SETTINGS.iter().map(key_of)).collect();
         let known: Vec<&str> = ["log_id", "created_ms", PAUSED, BEGINS, NAME]
             .into_iter()
             .chain([TOPIC_ID, PARTITION, TOPIC_BEGINS, PENDING_SETTINGS, KAFKA_CONFIGS])
-            .chain(names.iter().chain(&queue_keys).map(String::as_str))
+            .chain(setting_keys.iter().map(String::as_str))
             .collect();
-        let features: Vec<&str> =
-            SETTINGS_V2.iter().filter_map(feature_of).chain([PARTITIONS, KAFKA_CONFIGS_FEATURE]).collect();
         let keys = Keys::parse(file)?;
         let keys = if keys.get(FEATURES).is_ok() && keys.integer("format")? == FORMAT_WITH_FEATURES {
+            let of_settings: Vec<String> =
+                SETTINGS.iter().filter_map(feature_of).chain(QUEUE_SETTINGS.iter().filter_map(feature_of)).collect();
+            let features: Vec<&str> =
+                of_settings.iter().map(String::as_str).chain([PARTITIONS, KAFKA_CONFIGS_FEATURE]).collect();
             keys.with_features(file, &known, &features, &[])?
         } else {
             Keys::read_checked(file, &known)?
         };
-        let mut settings = Settings::default();
-        for (row, name) in SETTINGS_V2.iter().zip(&names) {
-            if let Some(text) = keys.text(name, row.words.is_empty())? {
-                let value = row.parse(&text).map_err(|reason| damaged(format!("{name} {reason}")))?;
-                settings.set(row.setting, Some(value));
-            }
-        }
-        let mut queue = QueueSettings::default();
-        for ((row, name), value) in QUEUE_SETTINGS.iter().zip(&queue_keys).zip(&mut queue.0) {
-            let parsed = keys.text(name, row.words().is_empty())?.map(|text| row.parse(&text));
-            *value = parsed.transpose().map_err(|reason| damaged(format!("{name} {reason}")))?;
-        }
+        let settings = keys.settings()?;
+        let queue = keys.settings()?;
         let begins = keys.text(BEGINS, true)?.map_or(Ok(0), |text| text.parse());
         let name = keys.text(NAME, false)?;
         if name.as_ref().is_some_and(|name| !names::is_escaped(name)) {
             return Err(damaged(format!("{NAME} is no escaped name")));
         }
-        Ok(TopicTomlV2 {
+        Ok(TopicToml {
             partition: keys.partition()?,
             topic_begins: keys.offsets(TOPIC_BEGINS)?,
             pending_settings: keys.groups(PENDING_SETTINGS)?,
@@ -283,10 +238,45 @@ impl TopicTomlV2 {
     }
 }
 
+/// How the file stores the settings of one table.
+trait StoredSetting: SettingKey {
+    /// What a key or a feature has before the name of its setting.
+    const PREFIX: &str;
+    /// The last row that format 1 has. This never changes.
+    const LAST_OF_FORMAT_1: Self;
+}
+
+impl StoredSetting for Setting {
+    const PREFIX: &str = "";
+    const LAST_OF_FORMAT_1: Setting = Setting::TombstoneMs;
+}
+
+impl StoredSetting for QueueSetting {
+    const PREFIX: &str = "queue-";
+    const LAST_OF_FORMAT_1: QueueSetting = QueueSetting::ExpireMs;
+}
+
+fn key_of<K: StoredSetting>(row: &SettingRow<K>) -> String {
+    [K::PREFIX, row.name].concat().replace('-', "_")
+}
+
 /// An added setting is a feature of the file that has it. An earlier version would take its key for damage, and a
-/// repair by that version would drop all settings of the topic.
-fn feature_of(row: &DefinitionV2) -> Option<&'static str> {
-    (!matches!(row.setting, SettingV2::V1(_))).then_some(row.name)
+/// repair by that version would drop settings.
+fn feature_of<K: StoredSetting>(row: &SettingRow<K>) -> Option<String> {
+    (row.setting > K::LAST_OF_FORMAT_1).then(|| [K::PREFIX, row.name].concat())
+}
+
+/// Appends a line for each value to `text`, and what those lines need to `features`.
+fn render_settings<K: StoredSetting, const N: usize>(
+    settings: &SettingValues<K, N>,
+    text: &mut String,
+    features: &mut Vec<String>,
+) {
+    for (row, value) in settings.iter() {
+        let quote = if row.words.is_empty() { "" } else { "\"" };
+        text.push_str(&format!("{} = {quote}{}{quote}\n", key_of(row), row.show(value)));
+        features.extend(feature_of(row));
+    }
 }
 
 /// A file of `name = value` lines, with a checksum over them. `note` is for people who open it.
@@ -501,11 +491,23 @@ impl<'a> Keys<'a> {
         }
     }
 
+    fn settings<K: StoredSetting, const N: usize>(&self) -> Result<SettingValues<K, N>, FileError> {
+        let mut settings = SettingValues::NONE;
+        for row in K::ROWS {
+            let key = key_of(row);
+            if let Some(text) = self.text(&key, row.words.is_empty())? {
+                let value = row.parse(&text).map_err(|reason| damaged(format!("{key} {reason}")))?;
+                settings.set(row.setting, Some(value));
+            }
+        }
+        Ok(settings)
+    }
+
     fn partition(&self) -> Result<Option<PartitionOf>, FileError> {
         if self.get(TOPIC_ID).is_err() && self.get(PARTITION).is_err() {
             return Ok(None);
         }
-        let count_max = SettingV2::from(Setting::Partitions).definition().max;
+        let count_max = Setting::Partitions.definition().max;
         let index = u32::try_from(self.integer(PARTITION)?).ok().filter(|index| u64::from(*index) < count_max);
         let index = index.ok_or_else(|| damaged(format!("{PARTITION} is out of range")))?;
         Ok(Some(PartitionOf { topic_id: self.log_id(TOPIC_ID)?, index }))
@@ -569,11 +571,14 @@ fn damaged(reason: String) -> FileError {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::engine::settings::SETTING_COUNT;
+    use alloc::string::ToString;
+    use proptest::prelude::*;
 
     #[test]
     fn an_added_setting_is_a_feature_of_its_file_for_as_long_as_it_is_set() {
         let mut toml = TopicToml::default();
-        toml.settings.set(SettingV2::CompactMaxLagMs, Some(5));
+        toml.settings.set(Setting::CompactMaxLagMs, Some(5));
         let text = toml.render();
         assert!(text.ends_with("compact_max_lag_ms = 5\nfeatures = [\"compact-max-lag-ms\"]\nformat = 2\n"), "{text}");
         assert_eq!(TopicToml::parse(text.as_bytes()).as_ref(), Ok(&toml));
@@ -581,27 +586,37 @@ mod tests {
         assert!(matches!(TopicToml::parse(damaged.as_bytes()), Err(FileError::Damaged(_))));
         let newer = render_listing("", "later_ms = 1\n", &["later-ms"]);
         assert_eq!(TopicToml::parse(newer.as_bytes()), Err(FileError::UnknownFormat(2)));
-        toml.settings.set(SettingV2::CompactMaxLagMs, None);
+        toml.settings.set(Setting::CompactMaxLagMs, None);
         assert!(toml.render().contains("\nformat = 1\n"));
     }
-    use crate::engine::settings::SETTING_COUNT;
-    use alloc::string::ToString;
-    use proptest::prelude::*;
+
+    #[test]
+    fn an_added_setting_of_a_queue_is_a_feature_too() {
+        let mut toml = TopicToml::default();
+        toml.queue.set(QueueSetting::ExpireMs, Some(4));
+        assert!(toml.render().contains("\nformat = 1\n"));
+        toml.queue.set(QueueSetting::Test, Some(5));
+        let text = toml.render();
+        assert!(text.ends_with("queue_test_ms = 5\nfeatures = [\"queue-test-ms\"]\nformat = 2\n"), "{text}");
+        assert_eq!(TopicToml::parse(text.as_bytes()), Ok(toml));
+    }
+
+    /// A row that was inserted before the end of its table would be no feature.
+    #[test]
+    fn format_1_gets_no_more_settings() {
+        assert_eq!(SETTINGS.iter().filter(|row| feature_of(row).is_none()).count(), 19);
+        assert_eq!(QUEUE_SETTINGS.iter().filter(|row| feature_of(row).is_none()).count(), 6);
+    }
 
     const TEXT: &str = "# A Plimsoll topic. Do not edit while a broker runs; who edits it takes out the line crc32c.\n\
         format = 1\n\
         crc32c = \"f698e16b\"\n\
         log_id = \"000102030405060708090a0b0c0d0eff\"\n\
         created_ms = 1700000000000\n";
-    const TOPIC: TopicToml = TopicToml {
-        queue: QueueSettings([None; 6]),
-        name: None,
-        log_id: [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 255],
-        created_ms: 1_700_000_000_000,
-        settings: Settings::NONE,
-        paused: BTreeSet::new(),
-        begins: 0,
-    };
+
+    fn example() -> TopicToml {
+        TopicToml::new([0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 255], 1_700_000_000_000, Settings::NONE)
+    }
 
     /// The text after a person has edited it: without the checksum.
     fn edited() -> String {
@@ -617,8 +632,8 @@ mod tests {
 
     #[test]
     fn the_text_is_as_documented() {
-        assert_eq!(TOPIC.render(), TEXT);
-        assert_eq!(TopicToml::parse(TEXT.as_bytes()), Ok(TOPIC));
+        assert_eq!(example().render(), TEXT);
+        assert_eq!(TopicToml::parse(TEXT.as_bytes()), Ok(example()));
         assert_eq!(render_data_format(), "# A Plimsoll data directory. Do not edit.\nformat = 1\n");
         assert_eq!(check_data_format(render_data_format().as_bytes()), Ok(()));
     }
@@ -718,7 +733,7 @@ mod tests {
     #[test]
     fn comments_and_spaces_are_free() {
         let edited = edited().replace("format = 1", "# edited\r\n  format=1 # still");
-        assert_eq!(TopicToml::parse(edited.as_bytes()), Ok(TOPIC));
+        assert_eq!(TopicToml::parse(edited.as_bytes()), Ok(example()));
     }
 
     proptest! {
@@ -728,10 +743,14 @@ mod tests {
             paused in proptest::collection::btree_set("[a-z0-9_-]{1,9}", 0..3), begins in 0..i64::MAX as u64,
         ) {
             let mut settings = Settings::default();
-            for (row, value) in SETTINGS_V2.iter().zip(values) {
+            for (row, value) in SETTINGS.iter().zip(values) {
                 settings.set(row.setting, value.map(|value| value % (row.max + 1)));
             }
-            let topic = TopicToml { log_id, created_ms, settings, paused, begins, name: None, queue: QueueSettings([Some(begins % 9), None, None, Some(3), Some(begins % 2), None]) };
+            let mut queue = QueueSettings::NONE;
+            for (row, value) in QUEUE_SETTINGS.iter().zip(values) {
+                queue.set(row.setting, value.map(|value| value % (row.max + 1)));
+            }
+            let topic = TopicToml { paused, begins, queue, ..TopicToml::new(log_id, created_ms, settings) };
             prop_assert_eq!(TopicToml::parse(topic.render().as_bytes()), Ok(topic));
         }
 
@@ -740,7 +759,7 @@ mod tests {
         fn p7_no_damage_changes_what_is_said(at in 0..200_usize, with: u8, is_cut: bool) {
             let mut settings = Settings::default();
             settings.set(Setting::RetainMs, Some(60_000));
-            let topic = TopicToml { settings, ..TOPIC };
+            let topic = TopicToml { settings, ..example() };
             let mut file = topic.render().into_bytes();
             let at = at % file.len();
             if is_cut {

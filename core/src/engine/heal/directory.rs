@@ -15,7 +15,7 @@ use crate::engine::format::copies_file::Membership;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::{HEADER_BYTES, LogId};
 use crate::engine::format::history::{Epoch, History, Removal};
-use crate::engine::format::topic_file::{self, FileError, TopicTomlV2};
+use crate::engine::format::topic_file::{self, FileError, TopicToml};
 use crate::engine::format::watermark::SEQUENCE_UNFINISHED;
 use crate::engine::format::{layout, names};
 use crate::engine::io::opened::Opened;
@@ -309,8 +309,7 @@ impl Healing {
             let (mut most, mut newest) = (count, None);
             for source in self.sources.iter().filter(|it| it.ancestor(&self.history) == Some(self.history.epoch())) {
                 let file = SmallFile::Toml.whole(&source.io, &dir, &topic.toml.log_id).await.unwrap_or_default();
-                if let Some(mut toml) = TopicTomlV2::parse(&file).ok().filter(|toml| toml.settings.partitions() > most)
-                {
+                if let Some(mut toml) = TopicToml::parse(&file).ok().filter(|toml| toml.settings.partitions() > most) {
                     most = toml.settings.partitions();
                     toml.settings.set(Setting::Partitions, Some(most.min(last + 1).into()));
                     newest = Some((toml.render(), source.name.clone()));

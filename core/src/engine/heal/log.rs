@@ -20,7 +20,7 @@ use super::stage::Stage;
 use crate::engine::config::Config;
 use crate::engine::format::frame::{LogId, Salt};
 use crate::engine::format::history::History;
-use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
 use crate::engine::format::{layout, producers};
 use crate::engine::io::Io;
@@ -305,7 +305,7 @@ impl<'a> Suspect<'a> {
             let is_derived =
                 file == SmallFile::Toml && dir == layout::topic(layout::COMMIT_LOG) && !own.contains(&file);
             if let Some(source) = current.first().filter(|_| is_derived && plan.slot.is_some()) {
-                plan.small.push((file, TopicTomlV2::new(id, io.now().wall_ms, Settings::NONE).render().into(), source));
+                plan.small.push((file, TopicToml::new(id, io.now().wall_ms, Settings::NONE).render().into(), source));
                 continue;
             }
             plan.lacks_small |= file == SmallFile::Toml || own.contains(&file);

@@ -3,7 +3,7 @@
 use crate::engine::format::frame::LogId;
 use crate::engine::format::history::Removal;
 pub(crate) use crate::engine::format::log_file::{SmallFile, Target};
-use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::watermark::{SEQUENCE_UNFINISHED, Slot, Watermark};
 use crate::engine::format::{layout, names, offset_file, producers};
 use crate::engine::io::{Io, IoResult};
@@ -56,7 +56,7 @@ impl SmallFile {
         Ok(read_with_retry(io, &self.path(dir)).await?.filter(|file| match self {
             SmallFile::Producers => producers::parse(file, id).is_some(),
             SmallFile::Group(_) => offset_file::parse_offset(file).is_some(),
-            SmallFile::Toml => TopicTomlV2::parse(file).is_ok_and(|toml| toml.log_id == *id),
+            SmallFile::Toml => TopicToml::parse(file).is_ok_and(|toml| toml.log_id == *id),
             SmallFile::Watermark => slots_of(file, id).current().is_some(),
         }))
     }
@@ -97,7 +97,7 @@ pub(super) async fn committed_max(io: &Io, dir: &str, id: &LogId) -> u64 {
 /// The id of the log in this directory, from any file that still has it.
 pub(crate) async fn log_id(io: &Io, dir: &str) -> Option<LogId> {
     let read = async |path: String| read_with_retry(io, &path).await.unwrap_or_default().unwrap_or_default();
-    match TopicTomlV2::parse(&read(layout::log_toml(dir)).await) {
+    match TopicToml::parse(&read(layout::log_toml(dir)).await) {
         Ok(toml) => Some(toml.log_id),
         Err(_) => Watermark::read(&read(layout::watermark(dir)).await).current().map(|slot| slot.log_id),
     }
@@ -117,12 +117,12 @@ pub(crate) async fn is_of_lost_growth(primary: &Io, copy: &Io, dir: &str) -> boo
     let Some(folder) = folder else { return false };
     // A shortened folder does not show the index.
     let file = read_whole(copy, &layout::log_toml(dir)).await.unwrap_or_default().unwrap_or_default();
-    let long_name = TopicTomlV2::parse(&file).ok().and_then(|toml| toml.name);
+    let long_name = TopicToml::parse(&file).ok().and_then(|toml| toml.name);
     let Some((topic, index)) = names::split_partition(long_name.as_deref().unwrap_or(folder)) else { return false };
     let path = layout::log_toml(&layout::topic(&names::folder(topic)));
     let has_partition = async |io: &Io| {
         let file = read_whole(io, &path).await.ok()??;
-        Some(index < TopicTomlV2::parse(&file).ok()?.settings.partitions())
+        Some(index < TopicToml::parse(&file).ok()?.settings.partitions())
     };
     has_partition(primary).await == Some(false) && has_partition(copy).await == Some(true)
 }

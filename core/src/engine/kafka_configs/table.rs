@@ -1,7 +1,7 @@
 //! Every topic config of Kafka 4.4: its values, its default, and the setting that it stands for.
 
 use crate::engine::format::frame::PAYLOAD_BYTES_CEILING;
-use crate::engine::settings::{Setting, SettingV2};
+use crate::engine::settings::Setting;
 use alloc::format;
 use alloc::string::{String, ToString};
 
@@ -23,12 +23,12 @@ const POLICIES: [&str; 3] = ["delete", "compact", "compact,delete"];
 
 /// A later row needs another feature of the format, because this version takes an unknown name for damage.
 pub(super) static CONFIGS: &[Definition] = &[
-    mapped(CLEANUP_POLICY, Values::Policies, SettingV2::V1(Setting::Compact), Mapping::Policy),
+    mapped(CLEANUP_POLICY, Values::Policies, Setting::Compact, Mapping::Policy),
     stored("compression.gzip.level", Values::GzipLevel, "-1"),
     stored("compression.lz4.level", Values::Int { min: 1, max: 17 }, "9"),
     stored(COMPRESSION_TYPE, Values::Word(&CODECS), "producer"),
     stored("compression.zstd.level", Values::Int { min: -131_072, max: 22 }, "3"),
-    mapped("delete.retention.ms", long(0), SettingV2::V1(Setting::TombstoneMs), Mapping::Number),
+    mapped("delete.retention.ms", long(0), Setting::TombstoneMs, Mapping::Number),
     stored("errors.deadletterqueue.group.enable", Values::Boolean, "false"),
     stored("file.delete.delay.ms", long(0), "60000"),
     stored("flush.messages", long(1), UNLIMITED),
@@ -38,13 +38,13 @@ pub(super) static CONFIGS: &[Definition] = &[
     stored("leader.replication.throttled.replicas", Values::Replicas, ""),
     stored("local.retention.bytes", long(-2), "-2"),
     stored("local.retention.ms", long(-2), "-2"),
-    mapped(MAX_COMPACTION_LAG, long(1), SettingV2::CompactMaxLagMs, Mapping::Limit { off: i64::MAX }),
+    mapped(MAX_COMPACTION_LAG, long(1), Setting::CompactMaxLagMs, Mapping::Limit { off: i64::MAX }),
     stored(MAX_DECOMPRESSED_BYTES, Values::Int { min: 1, max: i32::MAX - 8 }, "2147483639"),
     // Kafka takes more, but no frame could hold such a message.
     mapped(
         MAX_MESSAGE_BYTES,
         Values::Int { min: 0, max: PAYLOAD_BYTES_CEILING as i32 },
-        SettingV2::V1(Setting::MaxMessageBytes),
+        Setting::MaxMessageBytes,
         Mapping::Limit { off: -1 },
     ),
     // Kafka's default is an hour. That would refuse records that earlier versions have taken.
@@ -52,7 +52,7 @@ pub(super) static CONFIGS: &[Definition] = &[
     stored(TIMESTAMP_BEFORE_MAX, long(0), UNLIMITED),
     stored(TIMESTAMP_TYPE, Values::Word(&["CreateTime", LOG_APPEND_TIME]), "CreateTime"),
     stored("min.cleanable.dirty.ratio", Values::Ratio, "0.5"),
-    mapped(MIN_COMPACTION_LAG, long(0), SettingV2::V1(Setting::CompactLagMs), Mapping::Number),
+    mapped(MIN_COMPACTION_LAG, long(0), Setting::CompactLagMs, Mapping::Number),
     stored("min.insync.replicas", int(1), "1"),
     stored("preallocate", Values::Boolean, "false"),
     stored("remote.copy.lag.bytes", long(-1), "-1"),
@@ -60,13 +60,13 @@ pub(super) static CONFIGS: &[Definition] = &[
     stored("remote.log.copy.disable", Values::Boolean, "false"),
     stored("remote.log.delete.on.disable", Values::Boolean, "false"),
     stored("remote.storage.enable", Values::Boolean, "false"),
-    mapped("retention.bytes", long(i64::MIN), SettingV2::V1(Setting::RetainBytes), Mapping::Limit { off: -1 }),
-    mapped("retention.ms", long(-1), SettingV2::V1(Setting::RetainMs), Mapping::Limit { off: -1 }),
+    mapped("retention.bytes", long(i64::MIN), Setting::RetainBytes, Mapping::Limit { off: -1 }),
+    mapped("retention.ms", long(-1), Setting::RetainMs, Mapping::Limit { off: -1 }),
     // The least of Kafka 3, from which topics move in too.
     stored("segment.bytes", int(14), "1073741824"),
     stored("segment.index.bytes", int(4), "10485760"),
     stored("segment.jitter.ms", long(0), "0"),
-    mapped("segment.ms", long(1), SettingV2::V1(Setting::RollMs), Mapping::Limit { off: i64::MAX }),
+    mapped("segment.ms", long(1), Setting::RollMs, Mapping::Limit { off: i64::MAX }),
     stored("unclean.leader.election.enable", Values::Boolean, "false"),
     unlisted("internal.segment.bytes", int(i32::MIN)),
     // Kafka 4 has dropped these two. Topics that move in from Kafka 3 can have them.
@@ -81,7 +81,7 @@ pub(crate) struct Definition {
     pub(crate) values: Values,
     /// Without a default and a setting, it is only listed where it is set.
     pub(super) default: Option<&'static str>,
-    pub(super) setting: Option<(SettingV2, Mapping)>,
+    pub(super) setting: Option<(Setting, Mapping)>,
 }
 
 /// The values that a config can have.
@@ -109,7 +109,7 @@ pub(super) enum Mapping {
     Policy,
 }
 
-const fn mapped(name: &'static str, values: Values, setting: SettingV2, mapping: Mapping) -> Definition {
+const fn mapped(name: &'static str, values: Values, setting: Setting, mapping: Mapping) -> Definition {
     Definition { name, values, default: None, setting: Some((setting, mapping)) }
 }
 

@@ -22,7 +22,7 @@ pub(crate) fn policy(name: &str, own: &Settings, config: &Config) -> Policy {
 pub(crate) fn of_topic(name: &str, config: &Config) -> Settings {
     if name == layout::KAFKA_COMMITS {
         let mut defaults = config.topic_defaults;
-        for (row, value) in of_commits().iter_v2() {
+        for (row, value) in of_commits().iter() {
             defaults.set(row.setting, Some(value));
         }
         defaults
@@ -54,7 +54,7 @@ pub(crate) fn of_commits() -> Settings {
 
 fn of_dead_letters(broker: Settings) -> Settings {
     let mut defaults = broker;
-    for (row, _) in Settings::keeping_all().iter_v2() {
+    for (row, _) in Settings::keeping_all().iter() {
         defaults.set(row.setting, None);
     }
     // A capacity that refuses loses nothing. One that was meant to drop the oldest would refuse letters for good.

@@ -55,11 +55,11 @@ pub(crate) use gather::LastBatchId;
 pub(crate) use handle::LogHandle;
 
 use crate::engine::budget::account::{InUse, Part};
-use crate::engine::config::ConfigV2;
+use crate::engine::config::Config;
 use crate::engine::effect::{FileId, IoError, IoErrorKind};
 use crate::engine::format::frame::{LogId, Salt};
 use crate::engine::format::layout;
-use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::{Io, LogKey};
 use crate::engine::protocol::{ByLevel, Level};
 use abort_room::AbortRoom;
@@ -203,7 +203,7 @@ pub(crate) struct Log {
     dir: String,
     id: LogId,
     io: Io,
-    config: Rc<ConfigV2>,
+    config: Rc<Config>,
     rules: Rules,
     /// The log start offset: the first offset that readers can get.
     start: u64,
@@ -257,7 +257,7 @@ pub(crate) struct Log {
 /// What a new log needs, apart from what its files contain.
 pub(crate) struct Parts {
     pub(crate) io: Io,
-    pub(crate) config: Rc<ConfigV2>,
+    pub(crate) config: Rc<Config>,
     pub(crate) indexes: Indexes,
     pub(crate) name: String,
     pub(crate) dir: String,
@@ -267,7 +267,7 @@ pub(crate) struct Parts {
 
 impl Parts {
     /// For a topic, or for the commit log.
-    pub(crate) fn of_topic(io: Io, config: &Rc<ConfigV2>, indexes: &Indexes, name: &str, toml: &TopicTomlV2) -> Parts {
+    pub(crate) fn of_topic(io: Io, config: &Rc<Config>, indexes: &Indexes, name: &str, toml: &TopicToml) -> Parts {
         let policy = defaults::policy(name, &toml.settings_in_force(), config);
         Parts {
             io,
@@ -283,7 +283,7 @@ impl Parts {
     /// For the journal of a work queue.
     pub(crate) fn of_journal(
         io: Io,
-        config: &Rc<ConfigV2>,
+        config: &Rc<Config>,
         indexes: &Indexes,
         topic: &str,
         group: &str,
@@ -359,7 +359,7 @@ impl Log {
         self.id
     }
 
-    pub(crate) fn config(&self) -> &Rc<ConfigV2> {
+    pub(crate) fn config(&self) -> &Rc<Config> {
         &self.config
     }
 

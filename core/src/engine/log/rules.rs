@@ -5,7 +5,7 @@ use crate::engine::config::Config;
 use crate::engine::format::layout;
 use crate::engine::log::dedup::Window;
 use crate::engine::protocol::Level;
-use crate::engine::settings::{Policy, Setting, SettingV2};
+use crate::engine::settings::{Policy, Setting};
 
 /// For a topic they come from its settings, for a journal from the configuration.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -74,7 +74,7 @@ impl Rules {
             retain_bytes: policy.bound(Setting::RetainBytes),
             retain_consumed: policy.get(Setting::RetainConsumed) == 1,
             roll_ms: policy.bound(Setting::RollMs),
-            compact_max_lag_ms: policy.bound(Setting::Compact).and(policy.bound(SettingV2::CompactMaxLagMs)),
+            compact_max_lag_ms: policy.bound(Setting::Compact).and(policy.bound(Setting::CompactMaxLagMs)),
             capacity_bytes: policy.bound(Setting::CapacityBytes),
             drops_oldest: policy.get(Setting::OnFull) == 1,
             dedup: Window::new(policy, config),

@@ -68,7 +68,7 @@ use crate::engine::effect::{ConnectionId, EffectId};
 use crate::engine::error::RequestError;
 use crate::engine::format::names;
 use crate::engine::format::queue_state::QueueState;
-use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::{Home, IoResult, LogKey, PartitionId, TaskId, Work};
 use crate::engine::log::admit::Sender;
 use crate::engine::log::rules::Rules;
@@ -122,7 +122,7 @@ pub(crate) struct Partition {
 
 impl Partition {
     /// For a log that was just created, or found at the start. `groups`: what their offset files say.
-    pub(crate) fn new(cx: &mut Context, log: SharedLog, toml: TopicTomlV2, groups: Vec<(String, u64)>) -> Partition {
+    pub(crate) fn new(cx: &mut Context, log: SharedLog, toml: TopicToml, groups: Vec<(String, u64)>) -> Partition {
         let (key, name) = (cx.new_log_key(None), String::from(log.borrow().name()));
         let (driver, policy) =
             (Driver::new(cx, key, log), defaults::policy(&name, &toml.settings_in_force(), &cx.config));
@@ -155,7 +155,7 @@ impl Partition {
         cx: &mut Context,
         name: String,
         journal: SharedLog,
-        stored: (TopicTomlV2, QueueState),
+        stored: (TopicToml, QueueState),
     ) {
         self.queues.add(cx, &self.topic, name, journal, stored);
     }
@@ -193,7 +193,7 @@ impl Partition {
     }
 
     /// What `topic.toml` says.
-    pub(crate) fn toml(&self) -> &TopicTomlV2 {
+    pub(crate) fn toml(&self) -> &TopicToml {
         &self.topic.toml
     }
 

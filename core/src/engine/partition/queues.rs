@@ -12,7 +12,7 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout::LogName;
 use crate::engine::format::names;
 use crate::engine::format::queue_state::QueueState;
-use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::{Home, LogKey, TaskId};
 use crate::engine::log::create::{self, new_log_id};
 use crate::engine::log::{Driver, Log, Parts, Progress, SharedLog, Trouble, read};
@@ -44,7 +44,7 @@ pub(super) struct Queues {
     tasks: Tasks<Ended>,
 }
 
-/// What a new work queue stores. See [`TopicTomlV2`].
+/// What a new work queue stores. See [`TopicToml`].
 pub(super) struct Creation {
     pub(super) begins: Offset,
     pub(super) settings: QueueSettings,
@@ -55,7 +55,7 @@ pub(super) struct Creation {
 enum Ended {
     Creation {
         name: String,
-        toml: Box<TopicTomlV2>,
+        toml: Box<TopicToml>,
         opener: Option<Ticket>,
         result: Result<Box<Log>, Trouble>,
     },
@@ -98,7 +98,7 @@ impl Queues {
         self.by_key.get(self.names.get(name)?)
     }
 
-    pub(super) fn toml_of(&self, name: &str) -> Option<&TopicTomlV2> {
+    pub(super) fn toml_of(&self, name: &str) -> Option<&TopicToml> {
         self.find(name).map(Queue::toml)
     }
 
@@ -152,7 +152,7 @@ impl Queues {
         topic: &PartitionState,
         full_name: String,
         log: SharedLog,
-        stored: (TopicTomlV2, QueueState),
+        stored: (TopicToml, QueueState),
     ) {
         self.dir.set_durable();
         let (key, name) = (cx.new_log_key(Some(topic.id())), String::from(names::folder(&full_name)));
@@ -179,11 +179,11 @@ impl Queues {
         topic.log.borrow_mut().cancel_packing();
         self.creating.insert(name.into(), op.caller.address().into());
         let id = new_log_id(&cx.io, &cx.config, &format!("{}", LogName::queue(&topic.name, name)));
-        let toml = TopicTomlV2 {
+        let toml = TopicToml {
             begins: begins.0,
             queue,
             topic_begins,
-            ..TopicTomlV2::new(id, cx.io.now().wall_ms, Settings::NONE)
+            ..TopicToml::new(id, cx.io.now().wall_ms, Settings::NONE)
         };
         let toml = Box::new(toml.named(full_name));
         let parts = Parts::of_journal(cx.io.clone(), &cx.config, &cx.indexes, &topic.name, name, id);

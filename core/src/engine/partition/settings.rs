@@ -9,13 +9,13 @@ use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout;
-use crate::engine::format::topic_file::{PartitionOf, TopicTomlV2};
+use crate::engine::format::topic_file::{PartitionOf, TopicToml};
 use crate::engine::io::{Home, Io, TaskId};
 use crate::engine::kafka_configs::{ConfigChange, KafkaConfigs, TopicConfig};
 use crate::engine::log::{SharedLog, Trouble, clean, defaults, files};
 use crate::engine::operation::Outcome;
 use crate::engine::protocol::{CommandResult, Level, Refusal, Reply, Ticket};
-use crate::engine::settings::{Change, Setting, SettingV2, Settings, all_effective};
+use crate::engine::settings::{Change, Setting, Settings, all_effective};
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
 use alloc::format;
@@ -26,7 +26,7 @@ use bytes::Bytes;
 #[derive(Clone, Debug)]
 pub(super) enum Alteration {
     Settings(Box<Change>),
-    /// The same, and exactly these settings become [pending](TopicTomlV2::pending_settings).
+    /// The same, and exactly these settings become [pending](TopicToml::pending_settings).
     /// Configs, if there are any, replace those of the log.
     PendingSettings(Box<Change>, Option<KafkaConfigs>),
     KafkaConfigs(ConfigChange),
@@ -44,7 +44,7 @@ pub(super) enum Alteration {
 pub(super) struct Alterations {
     /// The first one is being stored. One without an operation is for the catalogue.
     queue: VecDeque<(Alteration, Option<Ticket>)>,
-    tasks: Tasks<Result<TopicTomlV2, Trouble>>,
+    tasks: Tasks<Result<TopicToml, Trouble>>,
     /// What Kafka's configs take. Partition 0 counts them for all.
     memory: Part,
 }
@@ -85,7 +85,7 @@ impl Alterations {
         alterations
     }
 
-    fn count_memory(&mut self, toml: &TopicTomlV2) {
+    fn count_memory(&mut self, toml: &TopicToml) {
         self.memory.set(if toml.index() == 0 { toml.kafka_configs.memory() } else { 0 });
     }
 
@@ -163,7 +163,7 @@ impl Alterations {
 
 impl Alteration {
     /// The file afterwards. Configs are checked again, because the changes before them can have made them invalid.
-    fn apply(&self, cx: &Context, topic: &PartitionState, is_for_catalogue: bool) -> Result<TopicTomlV2, Refusal> {
+    fn apply(&self, cx: &Context, topic: &PartitionState, is_for_catalogue: bool) -> Result<TopicToml, Refusal> {
         let mut toml = topic.toml.clone();
         match self {
             Alteration::Settings(change) => {
@@ -192,7 +192,7 @@ impl Alteration {
 }
 
 /// Replaces `topic.toml` or `queue.toml`.
-pub(super) async fn store(io: Io, log: SharedLog, toml: TopicTomlV2) -> Result<TopicTomlV2, Trouble> {
+pub(super) async fn store(io: Io, log: SharedLog, toml: TopicToml) -> Result<TopicToml, Trouble> {
     clean::clear(&io, &log).await?;
     let dir = String::from(log.borrow().dir());
     files::replace(&io, &dir, &layout::log_toml(&dir), Bytes::from(toml.render())).await?;
@@ -231,7 +231,7 @@ pub(super) fn list(cx: &Context, topic: &PartitionState) -> Reply {
 /// Fails if a topic of this name can't have these settings.
 pub(crate) fn check_settings(cx: &Context, topic: &str, settings: &Settings) -> Result<(), RequestError> {
     let partitions = settings.get(Setting::Partitions);
-    let fewest = *SettingV2::from(Setting::Partitions).definition().range().start();
+    let fewest = *Setting::Partitions.definition().range().start();
     if partitions.is_some_and(|count| count < fewest) {
         return Err(RequestError::new(Code::BadRequest, "a topic has at least one partition; nothing was changed"));
     }

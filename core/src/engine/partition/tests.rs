@@ -42,11 +42,10 @@ fn fetch() -> Request {
 
 impl Rig {
     fn new(settings: Settings) -> Rig {
-        let (mut cx, mut files) =
-            (Context::new(Config { space_ahead: 0, ..Config::default() }.into()), Files::default());
+        let (mut cx, mut files) = (Context::new(Config { space_ahead: 0, ..Config::default() }), Files::default());
         cx.io.set_now(Now { monotonic_ns: 1, wall_ms: 1 });
         cx.enter(Phase::Serving);
-        let toml = TopicTomlV2::new([1; 16], 1, settings);
+        let toml = TopicToml::new([1; 16], 1, settings);
         let parts = Parts::of_topic(cx.io.clone(), &cx.config, &cx.indexes, "orders", &toml);
         let mut creating = pin!(create::create(cx.io.owned_by(Owner::Task(TaskId::ONLY)), parts, toml.render()));
         let log = loop {

@@ -4,7 +4,7 @@ use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::effect::FieldValue;
 use crate::engine::error::{Code, RequestError};
-use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::{layout, names};
 use crate::engine::io::PartitionId;
 use crate::engine::kafka_configs::{KafkaConfigs, TopicConfig};
@@ -22,7 +22,7 @@ pub(super) struct PartitionState {
     /// The [folder](crate::engine::format::names::folder) of its name. Groups and work queues are known by their folders too.
     pub(super) name: String,
     pub(super) log: LogHandle,
-    pub(super) toml: TopicTomlV2,
+    pub(super) toml: TopicToml,
     /// The settings in force: the topic's own, and the broker's defaults for the rest.
     pub(super) policy: Policy,
     pub(super) waiters: Waiters,
@@ -72,8 +72,8 @@ impl PartitionState {
     }
 
     /// Its file with all that its topic was told, even if its own copy of that is not stored yet.
-    pub(super) fn current_toml(&self) -> TopicTomlV2 {
-        TopicTomlV2 { settings: *self.settings(), kafka_configs: self.kafka_configs().clone(), ..self.toml.clone() }
+    pub(super) fn current_toml(&self) -> TopicToml {
+        TopicToml { settings: *self.settings(), kafka_configs: self.kafka_configs().clone(), ..self.toml.clone() }
     }
 
     /// The escaped name of its folder.

@@ -18,7 +18,7 @@ use crate::engine::format::record_batch::wire;
 use crate::engine::format::transactional_id::ProducerEpoch;
 use crate::engine::kafka_configs::{ConfigChange, DescribedConfig, RecordRules};
 use crate::engine::scram::{Challenge, Proof};
-use crate::engine::settings::{DefinitionV2, Origin};
+use crate::engine::settings::{Definition, Origin};
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::rc::Rc;
@@ -527,7 +527,7 @@ pub(crate) enum CommandResult {
     },
     Producers(Vec<ProducerView>),
     /// To `SETTINGS`: every row of the table, with its value.
-    Settings(Vec<(&'static DefinitionV2, u64, Origin)>),
+    Settings(Vec<(&'static Definition, u64, Origin)>),
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -42,7 +42,7 @@ use crate::engine::format::offset_file;
 use crate::engine::format::producers::{self, Closed, Producers};
 use crate::engine::format::queue_state::QueueState;
 use crate::engine::format::scan::{Scan, Step};
-use crate::engine::format::topic_file::{FileError, TopicTomlV2};
+use crate::engine::format::topic_file::{FileError, TopicToml};
 use crate::engine::format::transaction_index::TransactionIndex;
 use crate::engine::format::watermark::{self, Slot, Watermark};
 use crate::engine::io::{Io, side_by_side};
@@ -209,7 +209,7 @@ pub struct TopicFindings {
     pub(crate) has_moved_group: bool,
     /// The ordered groups that have a [placeholder](layout::group_placeholder).
     pub(crate) placeholders: Vec<String>,
-    pub(crate) toml: TopicTomlV2,
+    pub(crate) toml: TopicToml,
     /// That file could be read.
     pub(crate) has_toml: bool,
     /// The file says less about its topic than `toml`.
@@ -263,7 +263,7 @@ impl TopicFindings {
             pending: Pending::default(),
             has_moved_group: false,
             placeholders: Vec::new(),
-            toml: TopicTomlV2::default(),
+            toml: TopicToml::default(),
             has_toml: false,
             is_toml_outdated: false,
             slots: Watermark { running: None, anchored: None },
@@ -686,7 +686,7 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
         }
     }
     let toml = layout::log_toml(&dir);
-    topic.toml = match read_small(io, &toml).await?.map(|bytes| TopicTomlV2::parse(&bytes)) {
+    topic.toml = match read_small(io, &toml).await?.map(|bytes| TopicToml::parse(&bytes)) {
         Some(Ok(file)) => file,
         Some(Err(FileError::UnknownFormat(_))) => return ended(topic.damaged(UNKNOWN_FORMAT, toml, 0, 0)),
         _ => return ended(topic.damaged("topic-unreadable", toml, 0, 0)),

@@ -4,7 +4,7 @@
 use crate::engine::effect::{FieldValue, Report};
 use crate::engine::format::frame::LogId;
 use crate::engine::format::history::Removal;
-use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::watermark::SEQUENCE_UNFINISHED;
 use crate::engine::format::{layout, names};
 use crate::engine::heal::small;
@@ -37,7 +37,7 @@ pub(crate) async fn judge(io: &Io, findings: &mut DirectoryFindings) {
     let Assembly { topics, abandoned, strays } = assemble(io, &folders).await;
     findings.abandoned = findings.topics.extract_if(.., |log| abandoned.contains(&log.name)).collect();
     for stray in &strays {
-        update(findings, stray, |own| TopicTomlV2 { partition: None, settings: Settings::keeping_all(), ..own });
+        update(findings, stray, |own| TopicToml { partition: None, settings: Settings::keeping_all(), ..own });
     }
     for FoundTopic { description, is_legacy, missing, foreign, keeps_legacy_file } in &topics {
         for index in 0..description.count() {
@@ -75,7 +75,7 @@ fn finish_dead_letter_change(findings: &mut DirectoryFindings, topic: &Descripti
     }
 }
 
-fn update(findings: &mut DirectoryFindings, folder: &str, change: impl FnOnce(TopicTomlV2) -> TopicTomlV2) {
+fn update(findings: &mut DirectoryFindings, folder: &str, change: impl FnOnce(TopicToml) -> TopicToml) {
     let at = findings.topics.partition_point(|log| *log.name < *folder);
     if let Some(log) = findings.topics.get_mut(at).filter(|log| log.name == folder && log.has_toml) {
         let wanted = change(log.toml.clone());

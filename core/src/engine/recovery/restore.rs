@@ -19,7 +19,7 @@
 //! Each step can be interrupted and repeated (P9). A log with the clean mark is left alone (see [`clean`]): only step 3 is
 //! done, because the files of a copied data directory may never have been forced.
 
-use crate::engine::config::{Config, ConfigV2};
+use crate::engine::config::Config;
 use crate::engine::effect::{Effect, FieldValue, FileId, Report};
 use crate::engine::format::frame::{self, Salt};
 use crate::engine::format::layout;
@@ -52,7 +52,7 @@ const COPY_BYTES: u64 = 1 << 20;
 /// takes.
 pub(crate) async fn restore(
     io: &Io,
-    config: &Rc<ConfigV2>,
+    config: &Rc<Config>,
     indexes: &Indexes,
     found: &mut TopicFindings,
     is_tight: bool,

@@ -3,12 +3,12 @@
 //!
 //! All topics are read and judged before anything is changed (crash story: *a refusal that changed something*).
 
-use crate::engine::config::ConfigV2;
+use crate::engine::config::Config;
 use crate::engine::effect::{FieldValue, Halt, HaltKind, Report};
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::journal::letters_producer;
 use crate::engine::format::queue_state::QueueState;
-use crate::engine::format::topic_file::{self, TopicTomlV2};
+use crate::engine::format::topic_file::{self, TopicToml};
 use crate::engine::format::{layout, names};
 use crate::engine::heal::stage;
 use crate::engine::io::{Io, IoResult, Owner};
@@ -74,18 +74,18 @@ pub(crate) struct StartedLog {
 pub(crate) enum Role {
     /// It holds the messages of a topic.
     Topic {
-        toml: Box<TopicTomlV2>,
+        toml: Box<TopicToml>,
         /// The ordered groups and their committed offsets.
         groups: Vec<(String, u64)>,
     },
     /// It is the journal of a work queue.
-    Journal { group: String, toml: Box<TopicTomlV2>, state: Box<QueueState> },
+    Journal { group: String, toml: Box<TopicToml>, state: Box<QueueState> },
 }
 
 /// Recovers the data directory, or creates what a first start needs. `inspecting` reads and judges the topics.
 pub(crate) async fn start(
     io: Io,
-    config: Rc<ConfigV2>,
+    config: Rc<Config>,
     indexes: Indexes,
     inspecting: impl Future<Output = IoResult<DirectoryFindings>>,
 ) -> Result<Started, Halt> {
@@ -212,7 +212,7 @@ struct Format {
 /// Makes every log ready to be served: cuts torn tails, and forces what a crash may have left only in the page cache.
 async fn restore_all(
     io: &Io,
-    config: &Rc<ConfigV2>,
+    config: &Rc<Config>,
     indexes: &Indexes,
     room: &Room,
     findings: DirectoryFindings,
@@ -279,7 +279,7 @@ async fn restore_all(
 
 /// The coordinator learns only later which transactions are open. So its log gets back all the space that it had
 /// reserved.
-fn room_for_outcomes(config: &ConfigV2, findings: &DirectoryFindings) -> u64 {
+fn room_for_outcomes(config: &Config, findings: &DirectoryFindings) -> u64 {
     let found = findings.topics.iter().find(|topic| topic.name == layout::KAFKA_COMMITS);
     let Some(found) = found.filter(|_| config.space_ahead > 0) else { return 0 };
     found.segments.last().map_or(0, |last| last.length.saturating_sub(last.end + found.bytes_in_commit_log()))
@@ -308,9 +308,9 @@ async fn remove_leftovers(io: &Io, leftovers: &[String], unfinished: Vec<TopicFi
     io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)
 }
 
-async fn default_topic(io: &Io, config: &Rc<ConfigV2>, indexes: &Indexes) -> Result<StartedLog, Trouble> {
+async fn default_topic(io: &Io, config: &Rc<Config>, indexes: &Indexes) -> Result<StartedLog, Trouble> {
     let name = String::from(layout::DEFAULT_TOPIC);
-    let toml = TopicTomlV2::new(new_log_id(io, config, &name), io.now().wall_ms, Settings::NONE);
+    let toml = TopicToml::new(new_log_id(io, config, &name), io.now().wall_ms, Settings::NONE);
     let parts = Parts::of_topic(io.owned_by(Owner::Nobody), config, indexes, &name, &toml);
     let log = create::create(io.clone(), parts, toml.render()).await?;
     let role = Role::Topic { toml: Box::new(toml), groups: Vec::new() };

@@ -1,7 +1,7 @@
 //! Reads the `topic.toml` of other folders than the one that is being recovered, healed or repaired.
 
 use crate::engine::format::layout;
-use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::Io;
 use crate::engine::recovery::reading::read_whole;
 use crate::engine::settings::Settings;
@@ -10,12 +10,12 @@ use alloc::collections::BTreeMap;
 use alloc::string::String;
 
 /// `None`: the directory has no `topic.toml` that can be read.
-pub(crate) async fn read_toml(io: &Io, dir: &str) -> Option<TopicTomlV2> {
-    TopicTomlV2::parse(&read_whole(io, &layout::log_toml(dir)).await.ok()??).ok()
+pub(crate) async fn read_toml(io: &Io, dir: &str) -> Option<TopicToml> {
+    TopicToml::parse(&read_whole(io, &layout::log_toml(dir)).await.ok()??).ok()
 }
 
 /// The settings of the log in this folder. For a partition, those of partition 0 may be newer than its own copy.
-pub(crate) async fn settings_in_force(io: &Io, folder: &str, own: &TopicTomlV2) -> Settings {
+pub(crate) async fn settings_in_force(io: &Io, folder: &str, own: &TopicToml) -> Settings {
     let Some((topic, index)) = assembly::address(folder, own) else { return own.settings };
     let first = read_toml(io, &layout::topic(&layout::folder(topic))).await;
     first
@@ -24,7 +24,7 @@ pub(crate) async fn settings_in_force(io: &Io, folder: &str, own: &TopicTomlV2) 
 }
 
 /// The files of the wanted folders, by folder.
-pub(super) async fn read_tomls(io: &Io, is_wanted: impl Fn(&str) -> bool) -> BTreeMap<String, Option<TopicTomlV2>> {
+pub(super) async fn read_tomls(io: &Io, is_wanted: impl Fn(&str) -> bool) -> BTreeMap<String, Option<TopicToml>> {
     let mut tomls = BTreeMap::new();
     for entry in io.list(layout::TOPICS).await.unwrap_or_default() {
         if entry.is_dir && layout::is_log_name(&entry.name) && is_wanted(&entry.name) {

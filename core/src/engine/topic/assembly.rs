@@ -24,7 +24,7 @@
 use super::Description;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::names;
-use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::settings::{Setting, Settings};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
@@ -34,7 +34,7 @@ use alloc::vec::Vec;
 #[derive(Clone, Copy)]
 pub(crate) struct Folder<'a> {
     /// `None`: it can't be read.
-    pub(crate) toml: Option<&'a TopicTomlV2>,
+    pub(crate) toml: Option<&'a TopicToml>,
     /// It is known to have had messages.
     pub(crate) is_used: bool,
     /// It may have more than is known.
@@ -43,7 +43,7 @@ pub(crate) struct Folder<'a> {
 
 impl<'a> Folder<'a> {
     /// One whose log was not read.
-    pub(crate) fn unread(toml: Option<&'a TopicTomlV2>) -> Folder<'a> {
+    pub(crate) fn unread(toml: Option<&'a TopicToml>) -> Folder<'a> {
         Folder { toml, is_used: false, is_damaged: true }
     }
 }
@@ -79,7 +79,7 @@ pub(crate) struct Assembly {
 struct Claim<'a> {
     name: &'a str,
     folder: Folder<'a>,
-    toml: &'a TopicTomlV2,
+    toml: &'a TopicToml,
     index: u32,
 }
 
@@ -113,7 +113,7 @@ pub(crate) fn assemble(folders: &Folders<'_>, deleted: &BTreeSet<LogId>) -> Asse
         }
     }
     for (name, folder) in folders {
-        let is_partition = |toml: &TopicTomlV2| toml.index() > 0 || is_legacy_partition(name, toml);
+        let is_partition = |toml: &TopicToml| toml.index() > 0 || is_legacy_partition(name, toml);
         if folder.toml.is_some_and(is_partition) && !taken.contains(*name) && !assembly.abandoned.contains(*name) {
             assembly.strays.insert((*name).into());
         }
@@ -134,12 +134,12 @@ pub(crate) fn without_first(folders: &Folders<'_>) -> BTreeSet<(String, LogId)> 
 }
 
 /// Whether a version without the feature `partitions` has made this folder as a partition.
-pub(crate) fn is_legacy_partition(folder: &str, toml: &TopicTomlV2) -> bool {
+pub(crate) fn is_legacy_partition(folder: &str, toml: &TopicToml) -> bool {
     toml.partition.is_none() && toml.settings == Settings::keeping_all() && address(folder, toml).is_some()
 }
 
 /// The escaped name of the topic, and the index, that the name of a folder would have as a partition.
-pub(crate) fn address<'a>(folder: &'a str, toml: &'a TopicTomlV2) -> Option<(&'a str, u32)> {
+pub(crate) fn address<'a>(folder: &'a str, toml: &'a TopicToml) -> Option<(&'a str, u32)> {
     names::split_partition(toml.name_in(folder)).filter(|(_, index)| *index > 0)
 }
 
@@ -165,7 +165,7 @@ pub(crate) fn duplicate_of<'a>(folder: &str, folders: &Folders<'a>) -> Option<&'
 }
 
 /// Whether another folder was put in the place of partition 0. A topic that was created again is not such a folder.
-fn is_misplaced(topic: &str, first: &TopicTomlV2, claims: &[Claim<'_>], folders: &Folders<'_>) -> bool {
+fn is_misplaced(topic: &str, first: &TopicToml, claims: &[Claim<'_>], folders: &Folders<'_>) -> bool {
     let folder = names::folder(topic);
     if first.index() > 0 {
         return address(&folder, first).is_none_or(|(_, index)| index != first.index());
@@ -177,12 +177,12 @@ fn is_misplaced(topic: &str, first: &TopicTomlV2, claims: &[Claim<'_>], folders:
         && duplicate_of(&folder, folders).is_some()
 }
 
-fn is_legacy_first(toml: &TopicTomlV2) -> bool {
+fn is_legacy_first(toml: &TopicToml) -> bool {
     toml.partition.is_none() && toml.settings.partitions() > 1
 }
 
 /// `first`: what partition 0 says. `None`: no topic has this name.
-fn describe(name: &str, first: Option<&TopicTomlV2>, claims: &[Claim<'_>], all: &Folders<'_>) -> Option<Description> {
+fn describe(name: &str, first: Option<&TopicToml>, claims: &[Claim<'_>], all: &Folders<'_>) -> Option<Description> {
     // An unreadable file may have committed the pending partitions.
     let is_unreadable = first.is_none() && all.contains_key(&*names::folder(name));
     let is_witness = |claim: &&Claim<'_>| {
@@ -211,7 +211,7 @@ fn describe(name: &str, first: Option<&TopicTomlV2>, claims: &[Claim<'_>], all: 
     Some(Description { settings, ..Description::of(name, source) })
 }
 
-fn check(description: Description, first: Option<&TopicTomlV2>, folders: &Folders<'_>) -> FoundTopic {
+fn check(description: Description, first: Option<&TopicToml>, folders: &Folders<'_>) -> FoundTopic {
     let is_legacy = first.is_some_and(is_legacy_first);
     let is_migrated = first.is_some_and(|toml| toml.partition.is_some());
     let (mut missing, mut foreign, mut recognized) = (Vec::new(), Vec::new(), 0);

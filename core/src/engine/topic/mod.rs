@@ -13,7 +13,7 @@ mod template;
 pub(crate) use template::{QueueTemplate, Template};
 
 use crate::engine::format::frame::LogId;
-use crate::engine::format::topic_file::{PartitionOf, TopicTomlV2};
+use crate::engine::format::topic_file::{PartitionOf, TopicToml};
 use crate::engine::format::{layout, names};
 use crate::engine::io::PartitionId;
 use crate::engine::kafka_configs::KafkaConfigs;
@@ -44,7 +44,7 @@ pub(crate) struct Description {
 
 impl Description {
     /// What the file of a partition says about the topic with this escaped name.
-    pub(crate) fn of(name: &str, toml: &TopicTomlV2) -> Description {
+    pub(crate) fn of(name: &str, toml: &TopicToml) -> Description {
         Description {
             id: toml.topic_id(),
             name: name.into(),
@@ -73,10 +73,10 @@ impl Description {
     }
 
     /// What the `topic.toml` of a partition has to say. `own` has what belongs to the partition alone.
-    pub(crate) fn toml(&self, index: u32, own: TopicTomlV2) -> TopicTomlV2 {
+    pub(crate) fn toml(&self, index: u32, own: TopicToml) -> TopicToml {
         let partition = Some(PartitionOf { topic_id: self.id, index });
         let kafka_configs = self.kafka_configs.clone();
-        TopicTomlV2 { partition, settings: self.settings, kafka_configs, ..own }.named(&self.stored_name(index))
+        TopicToml { partition, settings: self.settings, kafka_configs, ..own }.named(&self.stored_name(index))
     }
 }
 

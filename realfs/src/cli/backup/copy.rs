@@ -7,7 +7,6 @@ use indicatif::ProgressBar;
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::format::topic_file::TopicToml;
 use plimsoll_core::engine::format::watermark::Watermark;
-use plimsoll_core::engine::settings::Setting;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::fs::{self, DirBuilder, File, Metadata, Permissions};
@@ -74,8 +73,8 @@ pub(crate) fn held_in(data: &Path) -> Result<Held, Failure> {
             let recorded = records.frames(&slot.log_id).last().map_or(0, |frame| frame.offset + frame.count);
             let file = fs::read(data.join(layout::log_toml(&dir))).unwrap_or_default();
             let toml = TopicToml::parse(&file).unwrap_or_default();
-            let log = toml.name.unwrap_or_else(|| name.to_string_lossy().into_owned());
-            partition_counts.insert(log, toml.settings.get(Setting::Partitions).unwrap_or(1));
+            let log = toml.name.clone().unwrap_or_else(|| name.to_string_lossy().into_owned());
+            partition_counts.insert(log, toml.partitions_if_first().unwrap_or(1));
             held.messages += slot.durable.max(recorded).saturating_sub(slot.start);
         }
     }

@@ -6,7 +6,6 @@ use crate::cli::verify::offline::{Access, open_unused};
 use plimsoll_core::engine::format::topic_file::TopicToml;
 use plimsoll_core::engine::format::{layout, names};
 use plimsoll_core::engine::recovery::repair::Records;
-use plimsoll_core::engine::settings::Setting;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
@@ -60,7 +59,7 @@ impl Directory {
     /// Empty unless the topic has several.
     fn partitions(&self, topic: &str) -> Vec<Log> {
         let Some(toml) = self.toml(&folder(topic)) else { return Vec::new() };
-        let count = toml.settings.get(Setting::Partitions).filter(|count| *count > 1).unwrap_or(0) as u32;
+        let count = toml.partitions_if_first().filter(|count| *count > 1).unwrap_or(0) as u32;
         // A shortened name finds the topic's folder, but those of its partitions are made from the whole name.
         let topic = toml.name.as_deref().map_or_else(|| topic.to_owned(), |name| names::unescape(name).into_owned());
         (0..count).map(|partition| Log { name: format!("{topic}#{partition}"), partition }).collect()

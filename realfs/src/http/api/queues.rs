@@ -9,8 +9,7 @@ use crate::http::body::Object;
 use hyper::StatusCode;
 use plimsoll_client::{Error, SeekTo};
 use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
-use plimsoll_core::engine::settings::Unit;
+use plimsoll_core::engine::queue_settings::{QUEUE_SETTINGS, QueueDefinition, QueueSetting};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use utoipa::ToSchema;
@@ -32,12 +31,12 @@ fn shown_settings_schema() -> RefOr<Schema> {
 
 fn schema_of(row: &QueueDefinition) -> Value {
     // The limits of a broker with its default settings, as for `lease_ms` and `delay_ms` in other requests.
-    let numbers = match row.name {
-        "lease-ms" => 1..=Config::default().lease_ms_max,
-        "retry-ms" | "retry-max-ms" => 0..=Config::default().delay_ms_max,
+    let numbers = match row.setting {
+        QueueSetting::LeaseMs => 1..=Config::default().lease_ms_max,
+        QueueSetting::RetryMs | QueueSetting::RetryMaxMs => 0..=Config::default().delay_ms_max,
         _ => 0..=row.max,
     };
-    setting_schema(if let Unit::Words(words) = row.unit { words } else { &[] }, &numbers, row.help)
+    setting_schema(row.words, &numbers, row.help)
 }
 
 impl QueueSettings {

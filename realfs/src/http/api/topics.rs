@@ -10,7 +10,7 @@ use crate::http::answer::Refusal;
 use crate::http::body::Object;
 use hyper::StatusCode;
 use plimsoll_client::{Cause, Code, Error, TopicStatus, TopicSummary};
-use plimsoll_core::engine::settings::{DefinitionV2, SETTINGS_V2};
+use plimsoll_core::engine::settings::{Definition, SETTINGS};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use utoipa::ToSchema;
@@ -111,7 +111,7 @@ struct Settings(Map<String, Value>);
 
 schema!(Settings as "Settings", {
     "type": "object",
-    "properties": Map::from_iter(SETTINGS_V2.iter().map(|row| (row.name.to_owned(), schema_of(row)))),
+    "properties": Map::from_iter(SETTINGS.iter().map(|row| (row.name.to_owned(), schema_of(row)))),
     "additionalProperties": false,
 });
 
@@ -119,7 +119,7 @@ fn shown_settings_schema() -> RefOr<Schema> {
     extensible::<Settings>()
 }
 
-fn schema_of(row: &DefinitionV2) -> Value {
+fn schema_of(row: &Definition) -> Value {
     setting_schema(row.words, &row.range(), row.help)
 }
 

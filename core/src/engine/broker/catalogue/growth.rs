@@ -17,7 +17,7 @@ use crate::engine::format::layout::{self, LogName};
 use crate::engine::format::names;
 use crate::engine::format::offset_file::encode_offset;
 use crate::engine::format::queue_state::QueueState;
-use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::{Io, PartitionId};
 use crate::engine::log::create::{self, new_log_id};
 use crate::engine::log::{Log, Parts, Trouble, files};
@@ -70,8 +70,8 @@ enum Step {
 /// As much of a new partition as was created.
 #[derive(Default)]
 pub(super) struct NewPartition {
-    log: Option<(Log, TopicTomlV2)>,
-    queues: Vec<(String, Log, TopicTomlV2)>,
+    log: Option<(Log, TopicToml)>,
+    queues: Vec<(String, Log, TopicToml)>,
     groups: Vec<(String, u64)>,
 }
 
@@ -247,13 +247,13 @@ impl Catalogue {
 }
 
 impl NewPartition {
-    async fn create(&mut self, io: Io, parts: Parts, toml: TopicTomlV2, template: Template) -> Result<(), Trouble> {
+    async fn create(&mut self, io: Io, parts: Parts, toml: TopicToml, template: Template) -> Result<(), Trouble> {
         let mut journals = Vec::new();
         for queue in template.queues {
             let folder = names::folder(&queue.name);
             let id = new_log_id(&io, &parts.config, &format!("{}", LogName::queue(&parts.name, &folder)));
             let journal = Parts::of_journal(parts.io.clone(), &parts.config, &parts.indexes, &parts.name, &folder, id);
-            let toml = TopicTomlV2 { queue: queue.settings, ..TopicTomlV2::new(id, io.now().wall_ms, Settings::NONE) };
+            let toml = TopicToml { queue: queue.settings, ..TopicToml::new(id, io.now().wall_ms, Settings::NONE) };
             journals.push((toml.named(&queue.name), journal, queue.name));
         }
         let dir = parts.dir.clone();

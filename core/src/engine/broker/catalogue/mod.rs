@@ -20,7 +20,7 @@ use crate::engine::context::{Context, Phase};
 use crate::engine::error::{Code, CodeV2, RequestError, RequestErrorV2};
 use crate::engine::format::layout::{self, LogName};
 use crate::engine::format::names;
-use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::{Home, PartitionId, TaskId};
 use crate::engine::kafka_configs::TopicConfig;
 use crate::engine::log::admit::only_for_commits;
@@ -77,7 +77,7 @@ pub(super) struct Catalogue {
 
 /// The result of a task.
 enum Ended {
-    Creation(String, Result<Box<(Log, TopicTomlV2)>, Trouble>),
+    Creation(String, Result<Box<(Log, TopicToml)>, Trouble>),
     Partition { topic: String, partition: Box<NewPartition>, result: Result<(), Trouble> },
     Removal(Removed),
 }
@@ -178,7 +178,7 @@ impl Catalogue {
         match partitions.named(name) {
             None if partitions.topics().with_dead_letters(name).is_some() => {
                 let mut change = Change::default();
-                for (row, value) in settings.iter_v2() {
+                for (row, value) in settings.iter() {
                     change.add(row.setting, Some(value));
                 }
                 let reply = Reply::Created { topic: name.into() };
@@ -295,12 +295,12 @@ impl Catalogue {
             return Ok(Outcome::wait([Cause::Capacity]));
         }
         let TopicConfig { settings, kafka } = config.into();
-        let toml = TopicTomlV2 { settings, kafka_configs: kafka, ..new_toml(cx, partitions, full_name) };
+        let toml = TopicToml { settings, kafka_configs: kafka, ..new_toml(cx, partitions, full_name) };
         self.create_log(cx, name, toml, maker);
         Ok(Outcome::wait([Cause::Topic(name.into())]))
     }
 
-    fn create_log(&mut self, cx: &mut Context, name: &str, toml: TopicTomlV2, maker: &str) {
+    fn create_log(&mut self, cx: &mut Context, name: &str, toml: TopicToml, maker: &str) {
         self.creating.insert(name.into());
         self.makers.insert(name.into(), maker.into());
         let (parts, name) = (Parts::of_topic(cx.io.clone(), &cx.config, &cx.indexes, name, &toml), name.into());
@@ -411,10 +411,10 @@ fn settings_of_new(
 }
 
 /// The file of a new log with this escaped name, without settings.
-fn new_toml(cx: &Context, partitions: &Partitions, name: &str) -> TopicTomlV2 {
+fn new_toml(cx: &Context, partitions: &Partitions, name: &str) -> TopicToml {
     // Dead letters that are older than a topic are not its own. That must hold if the clock was set back, too.
     let created_ms = cx.io.now().wall_ms.max(newest_letter_ms(partitions, name).unwrap_or(i64::MIN));
-    TopicTomlV2::new(new_log_id(&cx.io, &cx.config, &names::folder(name)), created_ms, Settings::NONE).named(name)
+    TopicToml::new(new_log_id(&cx.io, &cx.config, &names::folder(name)), created_ms, Settings::NONE).named(name)
 }
 
 /// The time of the newest dead letter that an earlier topic or partition of this name has left.

@@ -287,7 +287,8 @@ impl Queue {
         let mut is_screened = false;
         let cancellations = self.share.cancellations();
         let has_cancelled = cancellations.end() > 0 && taken.iter().any(|it| cancellations.contains(it.offset.0));
-        let needs_screening = read.has_job_header || has_cancelled || self.toml.queue.get(QueueSetting::ExpireMs) > 0;
+        let needs_screening =
+            read.has_job_header || has_cancelled || self.toml.queue.get_or_default(QueueSetting::ExpireMs) > 0;
         if needs_screening && !self.log().is_retired() {
             let out = self.screen(cx, topic, op.id, &mut read.messages);
             read.offsets.retain(|offset| out.binary_search(&offset.0).is_err());

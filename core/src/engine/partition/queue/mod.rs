@@ -47,7 +47,7 @@ use crate::engine::effect::ConnectionId;
 use crate::engine::format::journal::PENDING_CEILING;
 use crate::engine::format::names;
 use crate::engine::format::queue_state::QueueState;
-use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::{Home, LogKey, TaskId};
 use crate::engine::log::{Driver, LogHandle, Progress, Trouble};
 use crate::engine::operation::{Caller, Cause, Consumer, Operation};
@@ -81,8 +81,8 @@ pub(super) struct Queue {
     full_name: String,
     /// The address of the client that has created it since the start. Empty: none.
     maker: String,
-    toml: TopicTomlV2,
-    alterations: Tasks<(Option<Ticket>, Result<TopicTomlV2, Trouble>)>,
+    toml: TopicToml,
+    alterations: Tasks<(Option<Ticket>, Result<TopicToml, Trouble>)>,
     share: LeaseTable,
     look: LookAhead,
     /// Messages that were removed before they were ever delivered, until a consumer is told.
@@ -107,7 +107,7 @@ impl Queue {
         full_name: String,
         maker: String,
         driver: Driver,
-        (toml, state): (TopicTomlV2, QueueState),
+        (toml, state): (TopicToml, QueueState),
     ) -> Queue {
         let mut share = LeaseTable::recovered(state, cx.io.now(), cx.config.delay_ms_max);
         share.join(cx.memory.account(Use::State));

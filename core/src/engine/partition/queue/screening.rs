@@ -28,7 +28,7 @@ impl Queue {
         messages: &mut Messages,
     ) -> Vec<u64> {
         let (name, now_ms) = (self.raw_name(), cx.io.now().wall_ms);
-        let oldest_ms = match self.toml.queue.get(QueueSetting::ExpireMs) {
+        let oldest_ms = match self.toml.queue.get_or_default(QueueSetting::ExpireMs) {
             0 => i64::MIN,
             ms => now_ms.saturating_sub_unsigned(ms),
         };

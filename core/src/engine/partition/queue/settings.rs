@@ -4,7 +4,7 @@ use super::Queue;
 use super::share::Backoff;
 use crate::engine::context::Context;
 use crate::engine::error::{CodeV2, RequestErrorV2};
-use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::{layout, names};
 use crate::engine::io::TaskId;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
@@ -17,7 +17,7 @@ use alloc::format;
 use alloc::string::String;
 
 impl Queue {
-    pub(in crate::engine::partition) fn toml(&self) -> &TopicTomlV2 {
+    pub(in crate::engine::partition) fn toml(&self) -> &TopicToml {
         &self.toml
     }
 
@@ -32,13 +32,13 @@ impl Queue {
 
     #[inline]
     pub(super) fn is_ordered(&self) -> bool {
-        self.toml.queue.own(QueueSetting::Order) == Some(1)
+        self.toml.queue.get(QueueSetting::Order) == Some(1)
     }
 
     /// How often a message is delivered before it becomes a dead letter. `None`: there is no limit.
     #[inline]
     pub(super) fn deliveries_max(&self, topic: &PartitionState) -> Option<u64> {
-        match self.toml.queue.own(QueueSetting::MaxDeliveries) {
+        match self.toml.queue.get(QueueSetting::MaxDeliveries) {
             Some(max) => Some(max).filter(|max| *max > 0),
             None => topic.deliveries_max(),
         }
@@ -47,22 +47,28 @@ impl Queue {
     /// The lease for a request that names this one. 0: that of the queue.
     #[inline]
     pub(in crate::engine::partition) fn lease_ms(&self, cx: &Context, named_ms: u64) -> u64 {
-        if named_ms > 0 { named_ms } else { self.toml.queue.get(QueueSetting::LeaseMs).min(cx.config.lease_ms_max) }
+        if named_ms > 0 {
+            named_ms
+        } else {
+            self.toml.queue.get_or_default(QueueSetting::LeaseMs).min(cx.config.lease_ms_max)
+        }
     }
 
     pub(super) fn apply_settings(&mut self, cx: &Context) {
         let (settings, longest) = (&self.toml.queue, QueueSetting::RetryMaxMs);
-        let first_ms = settings.get(QueueSetting::RetryMs);
-        let longest_ms = settings.own(longest).unwrap_or(settings.get(longest).max(first_ms));
+        let first_ms = settings.get_or_default(QueueSetting::RetryMs);
+        let longest_ms = settings.get(longest).unwrap_or(settings.get_or_default(longest).max(first_ms));
         self.share.backoff = Backoff { first_ms, longest_ms: longest_ms.min(cx.config.delay_ms_max) };
     }
 
     fn configured(&self, cx: &Context, topic: &PartitionState) -> Reply {
-        let mut all =
-            QueueSettings(core::array::from_fn(|at| self.toml.queue.0[at].or(Some(QUEUE_SETTINGS[at].default))));
-        all.0[QueueSetting::LeaseMs as usize] = Some(self.lease_ms(cx, 0));
-        all.0[QueueSetting::MaxDeliveries as usize] = Some(self.deliveries_max(topic).unwrap_or(0));
-        all.0[QueueSetting::RetryMaxMs as usize] = Some(self.share.backoff.longest_ms);
+        let mut all = QueueSettings::NONE;
+        for row in QUEUE_SETTINGS {
+            all.set(row.setting, Some(self.toml.queue.get_or_default(row.setting)));
+        }
+        all.set(QueueSetting::LeaseMs, Some(self.lease_ms(cx, 0)));
+        all.set(QueueSetting::MaxDeliveries, Some(self.deliveries_max(topic).unwrap_or(0)));
+        all.set(QueueSetting::RetryMaxMs, Some(self.share.backoff.longest_ms));
         Reply::Configured(Box::new(all))
     }
 
@@ -77,7 +83,7 @@ impl Queue {
         if !self.alterations.is_empty() {
             return Ok(Outcome::wait([Cause::Reads(self.key())]));
         }
-        let toml = TopicTomlV2 { queue: change.apply(self.toml.queue), ..self.toml.clone() };
+        let toml = TopicToml { queue: change.apply(self.toml.queue), ..self.toml.clone() };
         if toml == self.toml {
             return Ok(Outcome::Done(self.configured(cx, topic)));
         }
@@ -126,10 +132,10 @@ pub(in crate::engine::partition) fn check_settings(
     settings: &QueueSettings,
 ) -> Result<(), RequestErrorV2> {
     let (lease_ms_max, delay_ms_max) = (cx.config.lease_ms_max, cx.config.delay_ms_max);
-    let is_over = |setting, max| settings.own(setting).is_some_and(|value| value > max);
+    let is_over = |setting, max| settings.get(setting).is_some_and(|value| value > max);
     let first_over = |these: [QueueSetting; 2], max| these.into_iter().find(|setting| is_over(*setting, max));
     let (setting, what) =
-        if settings.own(QueueSetting::LeaseMs) == Some(0) || is_over(QueueSetting::LeaseMs, lease_ms_max) {
+        if settings.get(QueueSetting::LeaseMs) == Some(0) || is_over(QueueSetting::LeaseMs, lease_ms_max) {
             (QueueSetting::LeaseMs, format!("lease-ms must be 1 to {lease_ms_max} (--max-lease)"))
         } else if let Some(setting) = first_over([QueueSetting::RetryMs, QueueSetting::RetryMaxMs], delay_ms_max) {
             (setting, format!("retry-ms and retry-max-ms must be at most {delay_ms_max} (--max-delay)"))

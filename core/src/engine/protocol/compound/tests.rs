@@ -87,7 +87,7 @@ struct Rig {
 impl Rig {
     /// With the topics `a` and `b`, and the connections 1 and 2.
     fn new(config: Config) -> Rig {
-        let broker = Broker::with_codecs(config.into(), |_, _, _| Box::<FanOut>::default()).unwrap();
+        let broker = Broker::with_codecs(config, |_, _, _| Box::<FanOut>::default()).unwrap();
         let now = Now { monotonic_ns: 1, wall_ms: 1 };
         let mut rig = Rig { broker, files: Files::default(), now, fails_forces: false, replies: BTreeMap::new() };
         rig.handle(Event::Start);

@@ -17,8 +17,8 @@ pub(super) async fn own_values(exchange: &Exchange, group: &str) -> Outcome<BTre
     let mut record = record_of(exchange, group).await.map_err(|it| it.replacing(INVALID_GROUP_ID, INVALID_REQUEST))?;
     if let Some(settings) = settings_in_force(exchange, group, &record).await {
         for (config, setting) in GroupConfig::OF_QUEUES {
-            if settings.get(setting) != config.number(&record) {
-                record.configs.insert(config.name.into(), settings.get(setting).to_string());
+            if settings.get_or_default(setting) != config.number(&record) {
+                record.configs.insert(config.name.into(), settings.get_or_default(setting).to_string());
             }
         }
     }
@@ -75,7 +75,7 @@ pub(super) async fn alter(
     for queue in record.queues.values() {
         let (settings, mut change) = (settings_for(&record, &queue.topic, queue.is_own), QueueChange::default());
         for &setting in &changed_settings {
-            change.0[setting as usize] = Some(settings.own(setting));
+            change.add(setting, settings.get(setting));
         }
         configure(exchange, group, &queue.topic, change).await?;
     }

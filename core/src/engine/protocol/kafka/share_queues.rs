@@ -122,7 +122,7 @@ async fn inspect(exchange: &Exchange, group: &str, topic: &Arc<str>, newcomer: O
         }
     }
     if let Some(record) = newcomer.filter(|_| count > 0) {
-        let change = QueueChange(settings_for(record, topic, false).0.map(|value| value.map(Some)));
+        let change = QueueChange::to(settings_for(record, topic, false));
         let configured = configure(exchange, group, topic, change).await;
         if configured.error_code() != TOPIC_AUTHORIZATION_FAILED {
             configured?;
@@ -141,7 +141,7 @@ pub(super) fn settings_for(record: &GroupRecord, topic: &str, is_own: bool) -> Q
             // The default lease is the same as Kafka's.
             _ => config.own(record).is_some(),
         };
-        settings.0[setting as usize] = is_set.then(|| config.number(record));
+        settings.set(setting, is_set.then(|| config.number(record)));
     }
     settings
 }

@@ -12,7 +12,8 @@ use crate::engine::protocol::{
     QueueStatus, ReadFrom, ScrubStatus, SeekTo, TopicRef, TopicStatus, decoding, percent,
 };
 use crate::engine::secret::Secret;
-use crate::engine::settings::{Change, Origin, SETTINGS, Setting, Settings};
+use crate::engine::settings::{Change, Origin, Setting, Settings};
+use crate::settings::SETTINGS;
 use alloc::boxed::Box;
 use alloc::rc::Rc;
 use alloc::string::{String, ToString};

@@ -7,9 +7,10 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::format::producers::id_of_text;
 use crate::engine::format::queue_state::ERROR_BYTES_MAX;
 use crate::engine::protocol::{Level, Limits, ReadFrom, SeekTo, TopicRef, percent};
-use crate::engine::queue_settings::{QUEUE_SETTINGS, QueueChange};
+use crate::engine::queue_settings::QueueChange;
 use crate::engine::secret::Secret;
-use crate::engine::settings::{Change, DefinitionV2, SETTING_COUNT, SETTINGS_V2};
+use crate::engine::setting_table::{SettingChange, SettingKey, SettingRow};
+use crate::engine::settings::Change;
 use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -102,51 +103,38 @@ impl<'a> Words<'a> {
 
     /// Reads all remaining words as settings of a topic.
     pub(super) fn change(&mut self) -> Result<Change, RequestError> {
-        let mut change = Change::default();
-        let names: [_; SETTING_COUNT] = core::array::from_fn(|at| SETTINGS_V2[at].name);
-        let find = |name: &str| DefinitionV2::named(name).map(|row| row.setting.index());
-        let values = self.settings(names, find, |at, text| SETTINGS_V2[at].parse(text))?;
-        for (row, value) in SETTINGS_V2.iter().zip(values) {
-            value.into_iter().for_each(|value| _ = change.add(row.setting, value));
-        }
-        Ok(change)
+        self.settings()
     }
 
     /// Reads all remaining words as settings of a work queue.
     pub(super) fn queue_change(&mut self) -> Result<QueueChange, RequestError> {
-        let names = QUEUE_SETTINGS.each_ref().map(|row| row.name);
-        let find = |name: &str| names.iter().position(|known| *known == name.replace('_', "-"));
-        self.settings(names, find, |at, text| QUEUE_SETTINGS[at].parse(text)).map(QueueChange)
+        self.settings()
     }
 
     /// Reads `name=value`, for the rows of a table. The value `default` takes a setting back.
-    fn settings<const N: usize>(
-        &mut self,
-        names: [&str; N],
-        find: impl Fn(&str) -> Option<usize>,
-        parse: impl Fn(usize, &str) -> Result<u64, String>,
-    ) -> Result<[Option<Option<u64>>; N], RequestError> {
-        let mut values = [None; N];
+    fn settings<K: SettingKey, const N: usize>(&mut self) -> Result<SettingChange<K, N>, RequestError> {
+        let mut change = SettingChange::default();
         while let Some(word) = self.next() {
             let (name, value) = str::from_utf8(word)
                 .ok()
                 .and_then(|word| word.split_once('='))
                 .ok_or_else(|| self.wrong(format_args!("{} is not <setting>=<value>", quoted(word))))?;
-            let at = find(name).ok_or_else(|| {
+            let row = SettingRow::<K>::named(name).ok_or_else(|| {
+                let names: Vec<&str> = K::ROWS.iter().map(|row| row.name).collect();
                 self.wrong(format_args!("{} is no setting; there are {}", quoted(name.as_bytes()), names.join(", ")))
             })?;
             let value = match value {
                 "default" => None,
-                value => Some(parse(at, value).map_err(|_| {
-                    let reason = parse(at, &quoted(value.as_bytes()).to_string()).unwrap_err();
+                value => Some(row.parse(value).map_err(|_| {
+                    let reason = row.parse(&quoted(value.as_bytes()).to_string()).unwrap_err();
                     self.wrong(format_args!("{name} {reason}"))
                 })?),
             };
-            if values[at].replace(value).is_some() {
+            if !change.add(row.setting, value) {
                 return Err(self.wrong(format_args!("{name} stands there twice")));
             }
         }
-        Ok(values)
+        Ok(change)
     }
 
     /// Undoes the percent-encoding of a part of this word.

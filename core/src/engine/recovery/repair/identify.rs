@@ -11,7 +11,7 @@ use crate::engine::format::frame::{self, Decoded, HEADER_BYTES, LogId, Salt};
 use crate::engine::format::history::Removal;
 use crate::engine::format::layout::{self, LogName};
 use crate::engine::format::producers;
-use crate::engine::format::topic_file::{FileError, TopicTomlV2};
+use crate::engine::format::topic_file::{FileError, TopicToml};
 use crate::engine::format::watermark::{Slot, Watermark};
 use crate::engine::log::history;
 use crate::engine::recovery::redo::{Pending, Redo};
@@ -29,7 +29,7 @@ const WITNESSES: usize = 100;
 pub(super) struct FoundLog {
     pub(super) name: LogName,
     pub(super) dir: String,
-    pub(super) toml: TopicTomlV2,
+    pub(super) toml: TopicToml,
     /// Why its `topic.toml` must be written again.
     pub(super) toml_damage: Option<String>,
     /// Whether `toml` has all that the file said.
@@ -102,7 +102,7 @@ pub(super) async fn identify(
     let text = originals.read(&path).await?;
     let is_hurt = text.as_ref().is_none_or(|(_, is_hurt)| *is_hurt);
     let text = text.map(|(text, _)| text).unwrap_or_default();
-    let (toml, mut toml_damage) = match TopicTomlV2::parse(&text) {
+    let (toml, mut toml_damage) = match TopicToml::parse(&text) {
         Ok(toml) => (Some(toml), is_hurt.then(|| String::from("a part of it can't be read"))),
         // Only a file with features has its format under the checksum.
         Err(error @ FileError::UnknownFormat(_)) if settings::corrected_with_features(&text).is_none() => {
@@ -172,9 +172,9 @@ pub(super) async fn identify(
         toml_damage = Some("it belongs to another log".into());
     }
     let is_toml_whole = toml.as_ref().is_some_and(|toml| toml.log_id == id || is_new_id);
-    let anew = TopicTomlV2 { log_id: id, created_ms: originals.io.now().wall_ms, ..TopicTomlV2::default() };
+    let anew = TopicToml { log_id: id, created_ms: originals.io.now().wall_ms, ..TopicToml::default() };
     let toml = match toml {
-        Some(toml) if is_toml_whole => TopicTomlV2 { log_id: id, ..toml },
+        Some(toml) if is_toml_whole => TopicToml { log_id: id, ..toml },
         Some(_) => settings::salvaged(&name, &[], anew),
         None => settings::salvaged(&name, &text, anew),
     };

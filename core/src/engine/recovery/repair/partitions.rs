@@ -9,7 +9,7 @@ use crate::engine::format::frame::log_number;
 use crate::engine::format::layout::{self, LogName};
 use crate::engine::format::names;
 use crate::engine::format::offset_file::encode_offset;
-use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
 use crate::engine::recovery::inspect::MISSING_LOG;
 use crate::engine::recovery::partitions::{FOREIGN_PARTITION, assemble};
@@ -99,7 +99,7 @@ impl Survey<'_> {
                 let note = "it gets the settings that it has in the other partitions; if the queue began at a later \
                             offset, it may deliver earlier messages";
                 self.plan.set_note(&path, note.into());
-                self.plan.write_instead(path, TopicTomlV2 { queue, ..toml }.render().into());
+                self.plan.write_instead(path, TopicToml { queue, ..toml }.render().into());
             }
         }
         Ok(())
@@ -162,12 +162,12 @@ impl Survey<'_> {
     }
 
     /// `model`: the file of the queue in another partition.
-    fn create_queue(&mut self, name: &LogName, model: Option<&TopicTomlV2>) {
+    fn create_queue(&mut self, name: &LogName, model: Option<&TopicToml>) {
         let (io, dir) = (&self.originals.io, name.dir());
         let log_id = new_id(io, self.options, &dir);
-        let anew = TopicTomlV2 { log_id, created_ms: io.now().wall_ms, ..TopicTomlV2::default() };
+        let anew = TopicToml { log_id, created_ms: io.now().wall_ms, ..TopicToml::default() };
         let toml = match model {
-            Some(model) => TopicTomlV2 { queue: model.queue, name: model.name.clone(), ..anew },
+            Some(model) => TopicToml { queue: model.queue, name: model.name.clone(), ..anew },
             None => settings::salvaged(name, &[], anew),
         };
         let slot = Slot { log_id, sequence: SEQUENCE_UNFINISHED + 1, start: 0, durable: 0, clean: false };

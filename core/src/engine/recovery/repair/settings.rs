@@ -5,7 +5,7 @@
 
 use super::correction;
 use crate::engine::format::layout::{self, LogName};
-use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::queue_settings::QueueSetting;
 use crate::engine::settings::{Change, Setting, Settings};
 use alloc::format;
@@ -13,31 +13,33 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 /// What a damaged file has said, if its checksum shows that.
-pub(super) fn corrected(file: &[u8]) -> Option<TopicTomlV2> {
+pub(super) fn corrected(file: &[u8]) -> Option<TopicToml> {
     let in_format_1 = [b"format = 1\n", &correction::toml(file)?[..]].concat();
-    TopicTomlV2::parse(&in_format_1).ok().or_else(|| corrected_with_features(file))
+    TopicToml::parse(&in_format_1).ok().or_else(|| corrected_with_features(file))
 }
 
 /// As [`corrected`], for a file of format 2.
-pub(super) fn corrected_with_features(file: &[u8]) -> Option<TopicTomlV2> {
-    TopicTomlV2::parse(&correction::toml(file)?).ok()
+pub(super) fn corrected_with_features(file: &[u8]) -> Option<TopicToml> {
+    TopicToml::parse(&correction::toml(file)?).ok()
 }
 
 /// The new file of a log. `anew` has its id and the time.
-pub(super) fn salvaged(log: &LogName, file: &[u8], anew: TopicTomlV2) -> TopicTomlV2 {
+pub(super) fn salvaged(log: &LogName, file: &[u8], anew: TopicToml) -> TopicToml {
     if is_brokers_own(log) {
         return anew;
     }
-    let TopicTomlV2 { settings, paused, name, queue, kafka_configs, .. } = readable_lines(file);
-    let mut toml = TopicTomlV2 { settings, paused, name, queue, kafka_configs, ..anew };
+    let TopicToml { settings, paused, name, queue, kafka_configs, .. } = readable_lines(file);
+    let mut toml = TopicToml { settings, paused, name, queue, kafka_configs, ..anew };
     if log.queue.is_some() {
-        toml.queue.0[QueueSetting::MaxDeliveries as usize] = Some(0);
-        toml.queue.0[QueueSetting::ExpireMs as usize] = None;
+        toml.queue.set(QueueSetting::MaxDeliveries, Some(0));
+        toml.queue.set(QueueSetting::ExpireMs, None);
         // No broker writes that, and every lease would end at once.
-        toml.queue.0[QueueSetting::LeaseMs as usize].take_if(|lease_ms| *lease_ms == 0);
+        if toml.queue.get(QueueSetting::LeaseMs) == Some(0) {
+            toml.queue.set(QueueSetting::LeaseMs, None);
+        }
     } else {
         let mut change = Change::default();
-        for (row, value) in removing_nothing().iter_v2() {
+        for (row, value) in removing_nothing().iter() {
             change.add(row.setting, Some(value));
         }
         // The other partitions tell that.
@@ -48,7 +50,7 @@ pub(super) fn salvaged(log: &LogName, file: &[u8], anew: TopicTomlV2) -> TopicTo
 }
 
 /// Tells the operator what [`salvaged`] has done, and what to do.
-pub(super) fn advice(log: &LogName, toml: &TopicTomlV2) -> String {
+pub(super) fn advice(log: &LogName, toml: &TopicToml) -> String {
     if is_brokers_own(log) {
         return "it gets the settings that the broker gives this topic".into();
     }
@@ -61,7 +63,7 @@ pub(super) fn advice(log: &LogName, toml: &TopicTomlV2) -> String {
             all.join(", ")
         );
     }
-    let all = Vec::from_iter(toml.settings.iter_v2().map(|(row, value)| format!("{}={}", row.name, row.show(value))));
+    let all = Vec::from_iter(toml.settings.iter().map(|(row, value)| format!("{}={}", row.name, row.show(value))));
     format!(
         "its settings are uncertain, so it keeps all messages, whatever the broker's defaults are, until you set its \
          retention, compaction, capacity and --max-deliveries with plimsoll topic alter; check the others too, it now \
@@ -79,13 +81,12 @@ pub(super) fn is_brokers_own(log: &LogName) -> bool {
     log.queue.is_none() && [layout::KAFKA_COMMITS, layout::COMMIT_LOG].contains(&&log.topic[..])
 }
 
-fn readable_lines(file: &[u8]) -> TopicTomlV2 {
-    let (mut text, mut toml) =
-        (format!("format = 1\nlog_id = \"{:032}\"\ncreated_ms = 0\n", 0), TopicTomlV2::default());
+fn readable_lines(file: &[u8]) -> TopicToml {
+    let (mut text, mut toml) = (format!("format = 1\nlog_id = \"{:032}\"\ncreated_ms = 0\n", 0), TopicToml::default());
     // A line without its end may have lost digits.
     for line in String::from_utf8_lossy(file).split_inclusive('\n').filter(|line| line.ends_with('\n')) {
         let longer = format!("{text}{line}");
-        if let Ok(parsed) = TopicTomlV2::parse(longer.as_bytes()) {
+        if let Ok(parsed) = TopicToml::parse(longer.as_bytes()) {
             (text, toml) = (longer, parsed);
         }
     }

@@ -4,7 +4,7 @@ use super::originals::Originals;
 use super::settings;
 use crate::engine::effect::IoError;
 use crate::engine::format::layout;
-use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::queue_settings::QueueSettings;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
@@ -15,7 +15,7 @@ use alloc::vec::Vec;
 pub(super) struct Siblings {
     count: usize,
     /// The `queue.toml` in each partition that has the queue. `None`: it is damaged.
-    queues: BTreeMap<String, Vec<Option<TopicTomlV2>>>,
+    queues: BTreeMap<String, Vec<Option<TopicToml>>>,
     groups: BTreeSet<String>,
     /// Those that are paused in all. `None`: no `topic.toml` can be read.
     paused: Option<BTreeSet<String>>,
@@ -26,7 +26,7 @@ impl Siblings {
     pub(super) async fn read(originals: &Originals, folders: Vec<String>) -> Result<Siblings, IoError> {
         let mut siblings = Siblings { count: folders.len(), ..Siblings::default() };
         for dir in folders.iter().map(|folder| layout::topic(folder)) {
-            if let Some(TopicTomlV2 { paused, .. }) = read_toml(originals, &dir).await? {
+            if let Some(TopicToml { paused, .. }) = read_toml(originals, &dir).await? {
                 siblings.paused.get_or_insert_with(|| paused.clone()).retain(|name| paused.contains(name));
             }
             for entry in originals.list(&layout::groups(&dir)).await? {
@@ -43,7 +43,7 @@ impl Siblings {
     }
 
     /// The queues that belong to the whole topic, by the rule of `partition/template.rs`, each with a file of it.
-    pub(super) fn queues(&self) -> impl Iterator<Item = (&String, Option<&TopicTomlV2>)> {
+    pub(super) fn queues(&self) -> impl Iterator<Item = (&String, Option<&TopicToml>)> {
         let whole = self.queues.iter().filter(|(_, files)| {
             files.len() == self.count || files.iter().flatten().any(|toml| toml.topic_begins.is_some())
         });
@@ -70,7 +70,7 @@ impl Siblings {
     }
 }
 
-async fn read_toml(originals: &Originals, dir: &str) -> Result<Option<TopicTomlV2>, IoError> {
+async fn read_toml(originals: &Originals, dir: &str) -> Result<Option<TopicToml>, IoError> {
     let (file, _) = originals.read(&layout::log_toml(dir)).await?.unwrap_or_default();
-    Ok(TopicTomlV2::parse(&file).ok().or_else(|| settings::corrected(&file)))
+    Ok(TopicToml::parse(&file).ok().or_else(|| settings::corrected(&file)))
 }

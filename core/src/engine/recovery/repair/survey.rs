@@ -17,7 +17,7 @@ use crate::engine::format::layout::{self, LogName};
 use crate::engine::format::offset_file::{encode_offset, parse_offset};
 use crate::engine::format::producers;
 use crate::engine::format::queue_state::QueueState;
-use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
 use crate::engine::io::Io;
 use crate::engine::log::create::new_log_id;
@@ -52,14 +52,14 @@ pub(super) struct Survey<'a> {
     /// By their folders.
     pub(super) surveyed: BTreeMap<String, Surveyed>,
     /// The new `queue.toml` of each work queue that has lost its settings, by the folders of its topic and its own.
-    pub(super) salvaged_queues: BTreeMap<String, BTreeMap<String, TopicTomlV2>>,
+    pub(super) salvaged_queues: BTreeMap<String, BTreeMap<String, TopicToml>>,
     pub(super) transactions: Transactions,
 }
 
 /// A topic or partition that the survey has looked at.
 pub(super) struct Surveyed {
     /// What its file says after the repair of this folder alone.
-    pub(super) toml: TopicTomlV2,
+    pub(super) toml: TopicToml,
     pub(super) is_toml_whole: bool,
     pub(super) is_used: bool,
 }

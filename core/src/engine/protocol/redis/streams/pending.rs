@@ -123,7 +123,7 @@ impl Run {
     async fn has_delivery_limit(&self, of: &Group) -> bool {
         let (topic, group) = of.parts();
         let reply = self.client.call(Request::Configure { topic, group, change: Box::default() }).await;
-        matches!(reply, Ok(Reply::Configured(settings)) if settings.get(QueueSetting::MaxDeliveries) > 0)
+        matches!(reply, Ok(Reply::Configured(settings)) if settings.get_or_default(QueueSetting::MaxDeliveries) > 0)
     }
 }
 
