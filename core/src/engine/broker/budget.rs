@@ -59,7 +59,7 @@ impl Budget {
         // Let them grow again only when there is clearly room. Otherwise they would be filled and emptied all the time.
         let may_grow = self.caches_max.is_some_and(|max| left / 2 > 2 * max + cx.io.scaled(CACHES_STEP));
         if left < cx.memory.account(Use::Caches).bytes() || may_grow {
-            cx.unpacked.fit_into(&cx.io, &cx.memory);
+            partitions.storage().trim_unpacked(&cx.io, &cx.memory);
             let wanted = cx.config.recent_bytes + cx.config.index_bytes;
             self.caches_max = Some(left / 2).filter(|max| *max < wanted);
             self.bound_caches(cx, partitions);
@@ -72,7 +72,7 @@ impl Budget {
         };
         if cx.now() >= self.forgot.after_ms(every_ms) {
             self.forgot = cx.now();
-            partitions.iter().for_each(|partition| partition.log().borrow_mut().forget_publishes());
+            partitions.iter().for_each(|partition| partition.log().forget_publishes());
         }
         if is_short {
             self.was_short = true;
@@ -107,7 +107,7 @@ impl Budget {
 
     /// Limits the indexes, and divides the memory for the newest messages equally among the partitions.
     pub(super) fn bound_caches(&mut self, cx: &Context, partitions: &Partitions) {
-        cx.indexes.bound(cx.config.index_bytes.min(self.caches_max.unwrap_or(u64::MAX) / 2));
+        partitions.storage().bound_indexes(cx.config.index_bytes.min(self.caches_max.unwrap_or(u64::MAX) / 2));
         self.recent_bytes = self.recent_share(cx, partitions);
         partitions.iter().for_each(|partition| partition.log().set_cache_bytes(self.recent_bytes));
     }

@@ -13,7 +13,7 @@ use crate::engine::log::admit::only_for_commits;
 use crate::engine::log::create::new_log_id;
 use crate::engine::log::defaults;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
-use crate::engine::partition::{NotPublished, Partition, Partitions, leader_epoch};
+use crate::engine::partition::{NotPublished, Partition, Partitions};
 use crate::engine::protocol::{
     Cluster, Command, CommandResult, ExpectedLeader, GrantedRights, GroupCommand, Refusal, Request, TopicPartition,
     TopicView, TransactionCommand, name_of,
@@ -87,17 +87,15 @@ impl Calls<'_> {
                 appended.or_else(|why| not_published(cx, partitions, id, why))
             }
             Command::Slice { place, expected, offset, limits, watch } => {
-                match outdated(cx, partitions, place, *expected)? {
+                match outdated(partitions, place, *expected)? {
                     Some(refusal) => Ok(Outcome::from_result(CommandResult::Refused(refusal))),
                     None => partitions.at(place)?.slice(cx, op, Offset(*offset), *limits, watch),
                 }
             }
-            Command::Locate { place, expected, query, isolation } => {
-                match outdated(cx, partitions, place, *expected)? {
-                    Some(refusal) => Ok(Outcome::from_result(CommandResult::Refused(refusal))),
-                    None => partitions.at(place)?.seek_offset(cx, op, *query, *isolation),
-                }
-            }
+            Command::Locate { place, expected, query, isolation } => match outdated(partitions, place, *expected)? {
+                Some(refusal) => Ok(Outcome::from_result(CommandResult::Refused(refusal))),
+                None => partitions.at(place)?.seek_offset(cx, op, *query, *isolation),
+            },
             Command::Await { watcher, .. } if watcher.has_fired() => Ok(Outcome::from_result(CommandResult::Changed)),
             Command::Await { watcher, wait_ms } => {
                 watcher.wake_at_next_change(op.id.connection);
@@ -191,7 +189,6 @@ pub(super) fn not_published(
 }
 
 fn outdated(
-    cx: &Context,
     partitions: &Partitions,
     place: &TopicPartition,
     expected: ExpectedLeader,
@@ -199,7 +196,7 @@ fn outdated(
     if expected.topic_id.is_some() && expected.topic_id != Some(partitions.topic(&place.topic)?.kafka_topic_id()) {
         return Ok(Some(Refusal::OtherTopicId));
     }
-    Ok(expected.leader_epoch.and_then(|epoch| match epoch.cmp(&leader_epoch(cx)) {
+    Ok(expected.leader_epoch.and_then(|epoch| match epoch.cmp(&partitions.storage().leader_epoch()) {
         Ordering::Less => Some(Refusal::OldLeaderEpoch),
         Ordering::Equal => None,
         Ordering::Greater => Some(Refusal::LaterLeaderEpoch),
@@ -238,7 +235,7 @@ fn cluster(cx: &Context, partitions: &Partitions, op: &Operation, names: Option<
         // The default topic can't be deleted, and every copy has it.
         id: partitions.named(layout::DEFAULT_TOPIC).map_or(0, |default| default.kafka_topic_id() ^ 1),
         address: op.caller.reached(),
-        leader_epoch: leader_epoch(cx),
+        leader_epoch: partitions.storage().leader_epoch(),
         topics: all.into_iter().map(|name| (name.clone(), view(&name))).collect(),
     }
 }

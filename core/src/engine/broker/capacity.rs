@@ -28,7 +28,7 @@ pub(super) fn make_room_for_publish(
     over: &OverTotal,
 ) -> HandlerResult {
     make_room(cx, partitions, over)?;
-    if let Admission::Refused(error) = log.borrow().wait_or_refuse() {
+    if let Admission::Refused(error) = log.wait_or_refuse() {
         return Err(error);
     }
     Ok(Outcome::wait([Cause::Room(log.key()), Cause::Capacity]))
@@ -44,7 +44,7 @@ pub(super) fn make_room_for_topic(
     partitions: &Partitions,
     creating: usize,
 ) -> Result<bool, RequestError> {
-    match over_total_with_topic(cx, creating) {
+    match over_total_with_topic(cx, partitions, creating) {
         Some(over) => make_room(cx, partitions, &over).map(|()| false),
         None => Ok(true),
     }
@@ -52,12 +52,12 @@ pub(super) fn make_room_for_topic(
 
 /// Fails where [`make_room_for_topic`] would, and removes nothing.
 pub(super) fn check_room_for_topic(cx: &Context, partitions: &Partitions, creating: usize) -> Result<(), RequestError> {
-    over_total_with_topic(cx, creating).map_or(Ok(()), |over| choose_oldest(partitions, &over).map(drop))
+    over_total_with_topic(cx, partitions, creating).map_or(Ok(()), |over| choose_oldest(partitions, &over).map(drop))
 }
 
-fn over_total_with_topic(cx: &Context, creating: usize) -> Option<OverTotal> {
+fn over_total_with_topic(cx: &Context, partitions: &Partitions, creating: usize) -> Option<OverTotal> {
     let (capacity, size) = (cx.config.total_capacity_bytes, capacity::new_topic(&cx.config));
-    let bytes = cx.disk.used.bytes() + creating as u64 * size;
+    let bytes = partitions.storage().disk.used_bytes() + creating as u64 * size;
     if capacity == 0 || size == 0 || bytes + size <= capacity {
         return None;
     }
@@ -68,7 +68,7 @@ fn over_total_with_topic(cx: &Context, creating: usize) -> Option<OverTotal> {
 /// can't be freed; then nothing is removed.
 pub(super) fn make_room(cx: &mut Context, partitions: &Partitions, over: &OverTotal) -> Result<(), RequestError> {
     for (log, at) in choose_oldest(partitions, over)? {
-        log.borrow_mut().drop_through(at);
+        log.drop_through(at);
         cx.pump_soon(log.key());
     }
     Ok(())
@@ -80,14 +80,14 @@ fn choose_oldest(partitions: &Partitions, over: &OverTotal) -> Result<Vec<(LogHa
     // For each topic: the oldest segment that would remain, and its size. Sorted by age.
     let mut fronts = BTreeMap::new();
     let front = |log: &LogHandle, at: usize| {
-        let segment = log.borrow().droppable(at)?;
+        let segment = log.droppable(at)?;
         Some(((segment.newest_ms, log.key(), at), (segment.bytes, log.clone())))
     };
     let mut freed = 0;
     for log in partitions.iter().map(|partition| partition.log()) {
-        let (going, at) = log.borrow().going();
+        let (going, at) = log.going();
         freed += going;
-        if log.borrow().drops_oldest() {
+        if log.drops_oldest() {
             fronts.extend(front(log, at));
         }
     }

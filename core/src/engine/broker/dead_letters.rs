@@ -110,7 +110,7 @@ fn publish(
 fn former_topic(partitions: &Partitions, letter: &DeadLetter) -> Option<String> {
     let source = partitions.get(letter.queue.partition).filter(|it| it.index() == 0 && it.count() > 1)?;
     let name = layout::dead_letters(source.topic_name());
-    partitions.named(&name)?.log().borrow().known(&letter.publish)?;
+    partitions.named(&name)?.log().known(&letter.publish)?;
     Some(name)
 }
 

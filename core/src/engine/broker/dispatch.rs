@@ -51,7 +51,9 @@ impl Broker {
                 self.coordinator.room_changed(cx, partitions);
                 self.coordinator.register_assigned(cx, partitions);
             }
-            Notice::Durable(key) if cx.sharing.log == Some(key) => self.commit_log.durable_moved(cx, partitions),
+            Notice::Durable(key) if partitions.storage().sharing.is_commit_log(key) => {
+                self.commit_log.durable_moved(cx, partitions)
+            }
             Notice::Durable(key) => {
                 self.coordinator.durable_moved(cx, partitions, key);
                 if let Some(replication) = replication {

@@ -83,13 +83,14 @@ impl Broker {
         cx.io.set_threshold_divisor(cx.config.threshold_divisor);
         lifecycle.begun = cx.now();
         cx.timers.reset(&mut lifecycle.start_timer, Some(cx.now().after_ms(START_REPORT_MS)), Timer::Start);
-        let (config, indexes, membership) = (cx.config.clone(), cx.indexes.clone(), lifecycle.membership);
+        let (config, storage, membership) =
+            (cx.config.clone(), self.partitions.storage().clone(), lifecycle.membership);
         let copies = self.replication.as_ref().map(Replication::copies);
         let primary = core::mem::take(&mut lifecycle.primary);
         let address = core::mem::take(&mut lifecycle.address);
         let former_primary = lifecycle.former_primary.take();
         let recover = async move |io: Io| -> Recovery {
-            let (started, recorder) = start(io.clone(), config, indexes, membership, address, copies).await?;
+            let (started, recorder) = start(io.clone(), config, storage, membership, address, copies).await?;
             let mut origin = Origin { former_primary, ..Origin::default() };
             if membership.run > 0 {
                 (origin.set, origin.primary) = (membership.set, primary);
@@ -119,11 +120,13 @@ impl Broker {
 
     pub(super) fn started(&mut self, recovery: Recovery) {
         let Broker { cx, lifecycle, partitions, maintenance, replication, .. } = self;
-        let (started, origin);
-        (started, cx.recorder, origin) = match recovery {
+        let (started, recorder, origin) = match recovery {
             Ok(recovered) => recovered,
             Err(halt) => return cx.halt_with(halt),
         };
+        if let Some(recorder) = recorder {
+            partitions.storage().set_recorder(recorder);
+        }
         cx.timers.reset(&mut lifecycle.start_timer, None, Timer::Start);
         let Progress { topics, bytes_read, .. } = cx.io.progress();
         let took_ns = cx.now().ns_since(lifecycle.begun);

@@ -9,6 +9,7 @@ use crate::engine::coordinator::TransactionStatus;
 use crate::engine::copies::CopyStatus;
 use crate::engine::error::Code;
 use crate::engine::format::names::unescape;
+use crate::engine::log::storage::Disk;
 use crate::engine::metric::Kind::{Counter, Gauge, Histogram as Buckets};
 use crate::engine::metric::{Decimal, Histogram, Kind, Measured, Metric, Value};
 use crate::engine::partition::Partition;
@@ -38,6 +39,7 @@ pub(super) struct StartResult {
 /// What the owners of state know about the broker as a whole.
 pub(super) struct OfBroker<'a> {
     pub(super) cx: &'a Context,
+    pub(super) disk: &'a Disk,
     pub(super) connections: usize,
     pub(super) connections_total: u64,
     /// How many operations were refused, in the order of [`Code::ALL`].
@@ -122,7 +124,7 @@ fn broker_rows<'a>() -> [Row<OfBroker<'a>>; 25] {
             number(of.healed)
         }),
         row("disk_bytes", Gauge, "Disk space that all topics take, as it counts towards --total-capacity", |of| {
-            number(of.cx.disk.used.bytes())
+            number(of.disk.used_bytes())
         }),
         row("force_seconds", Buckets, "Time of each force of a log", |of| histogram(&of.cx.statistics.forces)),
         row("force_messages", Buckets, "Messages that each force has made durable", |of| {
@@ -137,7 +139,7 @@ fn broker_rows<'a>() -> [Row<OfBroker<'a>>; 25] {
         row("checkpoints_total", Counter, "Checkpoints of the commit log", |of| number(of.commit_log.checkpoints)),
         row("transactions_total", Counter, "Transactions that were committed", |of| number(of.commit_log.transactions)),
         row("disk_full", Gauge, "1 while publishing is refused because the disk is full, else 0", |of| {
-            number(of.cx.disk.is_full)
+            number(of.disk.is_full())
         }),
         row(
             "forgotten_producers_total",
@@ -407,7 +409,7 @@ impl List {
         let created_ms = u64::try_from(partition.toml().created_ms).unwrap_or(0);
         let whole = OfTopic { status, created_ms, delivered: partition.delivered(), queues: queues.len() as u64 };
         self.add(&TOPIC_SCOPE, &[name], &TOPIC, &whole);
-        let (log, (groups, left_out)) = (partition.log().borrow(), partition.measured_groups(cx));
+        let (log, (groups, left_out)) = (partition.log(), partition.measured_groups(cx));
         self.left_out += left_out;
         for status in groups {
             let holds_retention = log.is_retention_held_at(status.committed);

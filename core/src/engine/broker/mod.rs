@@ -96,13 +96,14 @@ impl Broker {
     pub(crate) fn with_codecs(config: Config, codec_for: CodecFor) -> Result<Broker, String> {
         config.validate()?;
         let cx = Context::new(config);
+        let partitions = Partitions::new(&cx);
         Ok(Broker {
             coordinator: Coordinator::new(&cx),
             cx,
             sessions: Sessions::new(codec_for),
-            partitions: Partitions::default(),
-            commit_log: CommitLog::new(),
-            maintenance: Maintenance::new(),
+            commit_log: CommitLog::new(partitions.storage().clone()),
+            maintenance: Maintenance::new(partitions.storage()),
+            partitions,
             replication: None,
             catalogue: Catalogue::new(),
             lifecycle: Lifecycle::default(),

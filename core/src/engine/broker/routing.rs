@@ -222,7 +222,7 @@ impl Broker {
         if !is_short || !batch.level.definition().needs_copies {
             return Ok(false);
         }
-        Ok(self.partitions.at(place)?.log().borrow().known(batch).is_none())
+        Ok(self.partitions.at(place)?.log().known(batch).is_none())
     }
 
     /// Begins to create the missing topic of a publish. `None`: the settings don't allow that.
@@ -296,6 +296,7 @@ impl Broker {
     fn metrics(&self) -> Content {
         let (connections_total, refused) = self.sessions.counts();
         let broker = OfBroker {
+            disk: &self.partitions.storage().disk,
             cx: &self.cx,
             connections: self.sessions.callers().len(),
             connections_total,

@@ -25,7 +25,6 @@ use crate::engine::operation::Cause;
 use crate::engine::partition::Partitions;
 use crate::engine::units::{Instant, Offset};
 use alloc::vec::Vec;
-use core::mem;
 
 /// How many jobs run at the same time while nobody waits for the checkpoint, and while somebody does.
 const AT_ONCE: usize = 2;
@@ -73,7 +72,7 @@ enum Job {
 impl Checkpoints {
     /// The start has applied the records that `log` has, so the first checkpoint only frees them.
     pub(super) fn new(cx: &Context, log: &LogHandle, kept: Vec<Vec<u8>>) -> Checkpoints {
-        let bytes = if log.start() < log.next() { log.borrow().bytes() } else { 0 };
+        let bytes = if log.start() < log.next() { log.bytes() } else { 0 };
         let mut _kept_memory = cx.memory.part(Use::State);
         _kept_memory.set(kept.iter().map(|record| record.len() as u64).sum());
         Checkpoints { appended: bytes, durable: bytes, kept, _kept_memory, ..Checkpoints::default() }
@@ -106,7 +105,7 @@ impl Checkpoints {
 
     #[inline]
     pub(super) fn advance(&mut self, cx: &mut Context, partitions: &mut Partitions, log: &LogHandle) {
-        if self.running.is_none() && self.durable > self.freed && self.is_due(cx) {
+        if self.running.is_none() && self.durable > self.freed && self.is_due(cx, log) {
             self.begin(cx, partitions, log);
         }
         if self.running.is_some() {
@@ -114,20 +113,24 @@ impl Checkpoints {
         }
     }
 
-    fn is_hurried(&self, cx: &Context) -> bool {
-        !cx.is_serving() || !cx.sharing.waiting.is_empty() || cx.disk.is_full || self.is_full(cx)
+    fn is_hurried(&self, cx: &Context, log: &LogHandle) -> bool {
+        !cx.is_serving()
+            || log.storage().sharing.is_checkpoint_awaited()
+            || log.storage().disk.is_full()
+            || self.is_full(cx)
     }
 
-    fn is_due(&mut self, cx: &mut Context) -> bool {
+    fn is_due(&mut self, cx: &mut Context, log: &LogHandle) -> bool {
         if self.timer.is_none() {
             let at = cx.now().after_ms(cx.io.scaled(AGE_MS_MAX));
             cx.timers.reset(&mut self.timer, Some(at), Timer::Checkpoint);
         }
-        let is_large = self.live_bytes() >= cx.config.commit_log_limit() / 2 || cx.sharing.freed < cx.sharing.inherited;
+        let is_large =
+            self.live_bytes() >= cx.config.commit_log_limit() / 2 || log.storage().sharing.has_inherited_records();
         // Who waits must get an answer, even if that is another refusal.
         self.timer <= Some(cx.now())
-            || !cx.sharing.waiting.is_empty()
-            || (!self.has_failed && (is_large || self.is_hurried(cx)))
+            || log.storage().sharing.is_checkpoint_awaited()
+            || (!self.has_failed && (is_large || self.is_hurried(cx, log)))
     }
 
     fn begin(&mut self, cx: &mut Context, partitions: &Partitions, log: &LogHandle) {
@@ -140,28 +143,30 @@ impl Checkpoints {
             waiting.extend(partition.has_unwritten_groups().then_some(Job::Groups(partition.id())));
         }
         let (end, bytes, carried) = (log.durable(), self.durable, (0, Offset(0)));
-        (cx.sharing.lacks_room, self.has_failed) = (false, false);
+        log.storage().sharing.begin_checkpoint();
+        self.has_failed = false;
         self.running = Some(Checkpoint { end, bytes, waiting, running: Vec::new(), carried, is_freeing: false });
     }
 
     fn go_on(&mut self, cx: &mut Context, partitions: &mut Partitions, log: &LogHandle) {
-        let at_once = if self.is_hurried(cx) { AT_ONCE_IN_A_HURRY } else { AT_ONCE };
+        let at_once = if self.is_hurried(cx, log) { AT_ONCE_IN_A_HURRY } else { AT_ONCE };
         let checkpoint = self.running.as_mut().expect("it is running");
         if !checkpoint.is_freeing {
             let has_forced = checkpoint.run_jobs(cx, partitions, at_once);
             let has_carried = checkpoint.carry(cx, partitions, log, &self.kept);
-            if cx.sharing.lacks_room {
+            if log.storage().sharing.has_checkpoint_failed() {
                 return self.end(cx, partitions, false);
             }
             // The files of a log that is being deleted were not brought up to date, and a crash can still undo that.
-            if !has_forced || !has_carried || cx.sharing.deletions.is_shared() {
+            if !has_forced || !has_carried || log.storage().sharing.has_deletions() {
                 return;
             }
             checkpoint.is_freeing = true;
             log.want_start(cx, checkpoint.end, None);
         }
         if log.start() >= checkpoint.end {
-            (cx.sharing.freed, self.freed) = (checkpoint.end, checkpoint.bytes);
+            log.storage().sharing.free_below(checkpoint.end);
+            self.freed = checkpoint.bytes;
             self.count += 1;
             self.end(cx, partitions, true);
             self.advance(cx, partitions, log);
@@ -174,7 +179,7 @@ impl Checkpoints {
             let at = cx.now().after_ms(cx.config.disk_full_retry_ms);
             cx.timers.reset(&mut self.timer, Some(at), Timer::Checkpoint);
         }
-        for id in mem::take(&mut cx.sharing.waiting) {
+        for id in partitions.storage().sharing.end_checkpoint() {
             partitions.get_mut(id).into_iter().for_each(|partition| partition.checkpoint_ended(cx, has_freed));
         }
         cx.notify(Notice::Wake(Cause::CommitLog));
@@ -187,7 +192,7 @@ impl Checkpoint {
         let before = self.running.len();
         self.running.retain(|job| !job.is_done(partitions));
         // A job that has found the disk full is no progress. It would keep a stop waiting for ever.
-        let has_progressed = self.running.len() < before && !cx.sharing.lacks_room;
+        let has_progressed = self.running.len() < before && !partitions.storage().sharing.has_checkpoint_failed();
         if has_progressed && !cx.is_serving() {
             cx.notify(Notice::Sealed);
         }
@@ -204,11 +209,13 @@ impl Checkpoint {
     fn carry(&mut self, cx: &mut Context, partitions: &mut Partitions, log: &LogHandle, kept: &[Vec<u8>]) -> bool {
         while let Some(record) = kept.get(self.carried.0) {
             if let Some(admission) = make_room(log, record.len() as u64) {
-                cx.sharing.lacks_room |= matches!(admission, Admission::Refused(_));
+                if matches!(admission, Admission::Refused(_)) {
+                    log.storage().sharing.fail_checkpoint();
+                }
                 partitions.pump(cx, log.key());
                 return false;
             }
-            self.carried = (self.carried.0 + 1, Offset(log.borrow_mut().put_value(Kind::Message, record) + 1));
+            self.carried = (self.carried.0 + 1, Offset(log.put_value(Kind::Message, record) + 1));
         }
         log.durable() >= self.carried.1
     }

@@ -17,7 +17,7 @@ use crate::engine::format::topic_file::{self, TopicToml};
 use crate::engine::io::{Home, Io, TaskId};
 use crate::engine::log::create::{self, new_log_id};
 use crate::engine::log::history::Recorder;
-use crate::engine::log::{Log, Parts, Trouble};
+use crate::engine::log::{LogHandle, LogStorage, Parts, Trouble};
 use crate::engine::operation::Cause;
 use crate::engine::partition::{Partition, Partitions, not_created};
 use crate::engine::recovery::data_format::write_format;
@@ -26,41 +26,42 @@ use alloc::boxed::Box;
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::vec::Vec;
-use core::cell::RefCell;
 
 /// So many forces must have met others. A directory in which that is rare needs no commit log.
 const MISSED_MIN: u64 = 64;
 
 /// What step 1 leaves.
-type Created = Box<(Log, TopicToml)>;
+type Created = Box<(LogHandle, TopicToml)>;
 
 /// See the module.
 pub(super) struct Creation {
+    storage: Rc<LogStorage>,
     tasks: Tasks<(Option<Created>, Result<(), Trouble>)>,
     /// The disk was too full for step 2.
     unnamed: Option<Created>,
 }
 
 impl Creation {
-    pub(super) fn new() -> Creation {
-        Creation { tasks: Tasks::new(Home::CommitLog), unnamed: None }
+    pub(super) fn new(storage: Rc<LogStorage>) -> Creation {
+        Creation { storage, tasks: Tasks::new(Home::CommitLog), unnamed: None }
     }
 
     /// Returns whether it has begun.
     #[inline]
     pub(super) fn begin_if_worthwhile(&mut self, cx: &mut Context) -> bool {
-        let is_worthwhile = cx.sharing.missed > 0 && cx.sharing.missed >= cx.io.scaled(MISSED_MIN);
+        let missed = self.storage.sharing.missed_forces();
+        let is_worthwhile = missed > 0 && missed >= cx.io.scaled(MISSED_MIN);
         is_worthwhile && cx.config.shares_forces() && self.begin(cx)
     }
 
     /// Returns whether it has begun now.
     pub(super) fn begin(&mut self, cx: &mut Context) -> bool {
-        if !self.tasks.is_empty() || !cx.is_serving() || cx.disk.is_full {
+        if !self.tasks.is_empty() || !cx.is_serving() || self.storage.disk.is_full() {
             return false;
         }
-        let (name, unnamed, recorder) = (layout::COMMIT_LOG, self.unnamed.take(), cx.recorder.clone());
+        let (name, unnamed, recorder) = (layout::COMMIT_LOG, self.unnamed.take(), self.storage.recorder().cloned());
         let toml = TopicToml::new(new_log_id(&cx.io, &cx.config, name), cx.io.now().wall_ms, Settings::NONE);
-        let parts = Parts::of_topic(cx.io.clone(), &cx.config, &cx.indexes, name, &toml);
+        let parts = Parts::of_topic(cx.io.clone(), &cx.config, &self.storage, name, &toml);
         self.tasks.spawn(cx, None, |io| async move {
             let created = match unnamed {
                 Some(created) => created,
@@ -79,7 +80,8 @@ impl Creation {
     pub(super) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) -> bool {
         let Some((created, result)) = self.tasks.resume(task) else { return false };
         if let Err(trouble) = result {
-            (self.unnamed, cx.sharing.missed) = (created, 0);
+            self.unnamed = created;
+            self.storage.sharing.forget_missed_forces();
             if let Some(error) = not_created(cx, &LogName::topic(layout::COMMIT_LOG), trouble) {
                 let sentence = format!("no room for the commit log: {error}; nothing of the transaction was done");
                 cx.notify(Notice::RefuseWaiters(Cause::CommitLog, RequestError::new(Code::DiskFull, sentence)));
@@ -87,13 +89,13 @@ impl Creation {
             return false;
         }
         let (log, toml) = *created.expect("it was created");
-        partitions.add(Partition::new(cx, Rc::new(RefCell::new(log)), toml, Vec::new()));
+        partitions.add(Partition::new(cx, log, toml, Vec::new()));
         true
     }
 }
 
 /// Step 2.
-async fn name_feature(io: &Io, log: &Log, recorder: Option<&Recorder>) -> Result<(), Trouble> {
+async fn name_feature(io: &Io, log: &LogHandle, recorder: Option<&Recorder>) -> Result<(), Trouble> {
     let text = topic_file::render_format(recorder.is_some(), true);
     write_format(io, text).await?;
     let Some(recorder) = recorder else { return Ok(()) };

@@ -47,7 +47,7 @@ impl CommitLog {
         coordinator: &LogHandle,
         outcome: Batch,
     ) -> Result<(), NoRecord> {
-        if cx.disk.is_full {
+        if partitions.storage().disk.is_full() {
             return Err(NoRecord::NoRoom);
         }
         self.prepare(cx);
@@ -56,11 +56,11 @@ impl CommitLog {
         };
         let outcome = Publish { topic: None, level: Level::Durable, id: None, content: Content::Batch(outcome) };
         let outcome_bytes = frame_bytes(&outcome);
-        let admission = coordinator.borrow_mut().make_room_for_parts(BROKER, 1, outcome_bytes);
+        let admission = coordinator.make_room_for_parts(BROKER, 1, outcome_bytes);
         let mut room = check_room(cx, coordinator, admission);
         // All logs are asked before the first wait, so that thousands get their room at the same time.
         for log in logs {
-            let admission = log.borrow_mut().make_room_for_marker();
+            let admission = log.make_room_for_marker();
             room = check_room(cx, log, admission).and(room);
         }
         room?;
@@ -69,7 +69,7 @@ impl CommitLog {
         let sharers: Vec<&LogHandle> = logs.iter().chain([coordinator]).collect();
         let (mut carried, mut barriers) = (0, Vec::with_capacity(sharers.len()));
         for log in &sharers {
-            let before = carried_bytes(cx, &log.borrow(), carried);
+            let before = carried_bytes(cx, log, carried);
             carried += before.unwrap_or(0);
             barriers.push((*log, before.is_some()));
         }
@@ -80,11 +80,11 @@ impl CommitLog {
         }
         check_room(cx, &own, make_room(&own, bytes))?;
 
-        self.set_barriers(cx, &own, barriers);
+        self.set_barriers(&own, barriers);
         for log in logs {
-            log.borrow_mut().put_marker(decision.transaction, decision.producer_epoch, decision.commits);
+            log.put_marker(decision.transaction, decision.producer_epoch, decision.commits);
         }
-        coordinator.borrow_mut().put_publish(BROKER, &outcome, outcome_bytes);
+        coordinator.put_publish(BROKER, &outcome);
         self.append(partitions, &own, &sharers, Record { bytes, ..Record::default() });
         Ok(())
     }

@@ -24,19 +24,20 @@ mod markers;
 mod transaction;
 
 use crate::engine::context::notice::Notice;
-use crate::engine::context::sharing::Ack;
 use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::format::commit_record;
 use crate::engine::format::frame::{self, Kind};
 use crate::engine::io::{LogKey, TaskId};
 use crate::engine::log::admit::{Admission, BROKER};
-use crate::engine::log::{Boundary, LogHandle};
+use crate::engine::log::storage::Ack;
+use crate::engine::log::{Boundary, LogHandle, LogStorage};
 use crate::engine::operation::{Cause, ReplyAt};
 use crate::engine::partition::Partitions;
 use crate::engine::protocol::Level;
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::VecDeque;
+use alloc::rc::Rc;
 use alloc::vec::Vec;
 use checkpoint::Checkpoints;
 use core::mem;
@@ -90,10 +91,10 @@ pub(crate) struct Status {
 }
 
 impl CommitLog {
-    pub(crate) fn new() -> CommitLog {
+    pub(crate) fn new(storage: Rc<LogStorage>) -> CommitLog {
         CommitLog {
             log: None,
-            creation: Creation::new(),
+            creation: Creation::new(storage),
             checkpoints: Checkpoints::default(),
             records: VecDeque::new(),
             barred: VecDeque::new(),
@@ -108,7 +109,7 @@ impl CommitLog {
     /// The partitions have got the commit log, if there is one. `kept`: the records for topics that are not served.
     pub(crate) fn open(&mut self, cx: &mut Context, partitions: &Partitions, kept: Vec<Vec<u8>>) {
         let Some(log) = partitions.commit_log().map(|partition| partition.log().clone()) else { return };
-        (cx.sharing.log, cx.sharing.freed, cx.sharing.inherited) = (Some(log.key()), log.start(), log.next());
+        log.storage().sharing.set_commit_log(log.key(), log.start(), log.next());
         self.checkpoints = Checkpoints::new(cx, &log, kept);
         (self.round_end, self.log) = (log.next(), Some(log));
     }
@@ -133,14 +134,16 @@ impl CommitLog {
     fn advance_open(&mut self, cx: &mut Context, partitions: &mut Partitions) -> bool {
         let log = &self.log.clone().expect("it is open");
         let is_wanted = cx.config.shares_forces() && cx.is_serving();
-        cx.sharing.is_open = is_wanted && !cx.disk.is_full && !self.checkpoints.is_full(cx) && log.has_space();
-        cx.sharing.is_forcing = log.forced() < self.round_end;
+        let LogStorage { disk, sharing, .. } = &**log.storage();
+        sharing.set_open(is_wanted && !disk.is_full() && !self.checkpoints.is_full(cx) && log.has_space());
+        let is_forcing = log.forced() < self.round_end;
+        sharing.set_forcing(is_forcing);
         self.lift_barriers(cx, partitions, log);
         self.checkpoints.advance(cx, partitions, log);
-        let has_waiting = !cx.sharing.logs.is_empty() || !cx.sharing.acks.is_empty();
-        if has_waiting && !cx.sharing.is_open {
+        let has_waiting = sharing.has_waiting();
+        if has_waiting && !sharing.is_open() {
             leave_to_own_files(cx, partitions);
-        } else if !cx.sharing.is_forcing && (has_waiting || self.round_end < log.next()) && !self.gathers(cx, log) {
+        } else if !is_forcing && (has_waiting || self.round_end < log.next()) && !self.gathers(cx, log) {
             self.begin_round(cx, partitions, log);
         }
         cx.has_work()
@@ -149,22 +152,22 @@ impl CommitLog {
     /// Whether the round waits for clients that are expected to send again (see `log/gather.rs`).
     fn gathers(&mut self, cx: &mut Context, log: &LogHandle) -> bool {
         let now_ns = cx.now().0;
-        let until =
-            log.borrow().gather_bound_ns(now_ns).and_then(|bound_ns| cx.sharing.gather.hold_until(now_ns, bound_ns));
+        let until = log.gather_bound_ns(now_ns).and_then(|bound_ns| log.storage().sharing.hold_until(now_ns, bound_ns));
         cx.timers.reset(&mut self.timer, until.map(Instant), Timer::Round);
         until.is_some()
     }
 
     /// Makes one record of all that waits, and asks for a force of it and of the transactions before it.
     fn begin_round(&mut self, cx: &mut Context, partitions: &mut Partitions, log: &LogHandle) {
-        let mut bytes: u64 = cx.sharing.acks.iter().map(|ack| commit_record::ack_bytes(&ack.group)).sum();
-        let (mut listed, mut sharers, mut taken) = (mem::take(&mut cx.sharing.logs), Vec::new(), 0);
+        let sharing = &log.storage().sharing;
+        let mut bytes = sharing.ack_bytes();
+        let (mut listed, mut sharers, mut taken) = (sharing.take_logs(), Vec::new(), 0);
         while let Some(key) = listed.get(taken).filter(|_| bytes < cx.io.scaled(ROUND_BYTES_MAX) || taken == 0) {
             taken += 1;
             let Some(sharer) = partitions.log(*key) else { continue };
             sharer.unlist();
-            match sharer.borrow().uncovered_bytes() {
-                Some(_) if !sharer.borrow().has_uncovered() => {}
+            match sharer.uncovered_bytes() {
+                Some(_) if !sharer.has_uncovered() => {}
                 Some(uncovered) => {
                     bytes += commit_record::FRAMES_HEAD_BYTES + uncovered;
                     sharers.push(sharer);
@@ -173,12 +176,12 @@ impl CommitLog {
             }
         }
         listed.drain(..taken);
-        (cx.sharing.logs, cx.sharing.leaving) = (listed, None);
+        sharing.defer_logs(listed);
         match (bytes > 0).then(|| make_room(log, bytes)) {
             None => {}
             Some(None) => self.append_round(cx, partitions, log, &sharers, bytes),
             Some(Some(admission)) => {
-                sharers.iter().for_each(|sharer| sharer.list(cx));
+                sharers.iter().for_each(|sharer| sharer.list());
                 match admission {
                     Admission::Refused(_) => leave_to_own_files(cx, partitions),
                     _ => partitions.pump(cx, log.key()),
@@ -188,9 +191,7 @@ impl CommitLog {
         if self.round_end < log.next() {
             self.round_end = log.next();
             log.want_durable(cx, self.round_end - 1);
-            cx.sharing.messages += mem::take(&mut self.messages);
-            cx.sharing.is_forcing = true;
-            cx.sharing.gather.close_batch();
+            sharing.begin_force(mem::take(&mut self.messages));
         }
     }
 
@@ -202,7 +203,7 @@ impl CommitLog {
         sharers: &[&LogHandle],
         bytes: u64,
     ) {
-        let acks = mem::take(&mut cx.sharing.acks);
+        let acks = log.storage().sharing.take_acks();
         self.alone = match sharers {
             [only] if acks.is_empty() && self.round_end == log.next() => {
                 (only.key(), if self.alone.0 == only.key() { self.alone.1 + 1 } else { 1 })
@@ -212,7 +213,7 @@ impl CommitLog {
         self.append(partitions, log, sharers, Record { bytes, acks, ..Record::default() });
         if self.alone.1 >= cx.io.scaled(ROUNDS_ALONE_MAX) {
             sharers[0].stop_sharing(cx);
-            cx.sharing.leaving = Some(self.alone.0);
+            log.storage().sharing.set_leaving(self.alone.0);
         }
     }
 
@@ -221,14 +222,15 @@ impl CommitLog {
         let mut value = Vec::with_capacity(record.bytes as usize);
         record.logs.reserve_exact(sharers.len());
         for sharer in sharers {
-            self.messages += sharer.borrow_mut().share(&mut value);
-            record.logs.push((sharer.key(), sharer.borrow().end()));
+            let (messages, end) = sharer.share(&mut value);
+            self.messages += messages;
+            record.logs.push((sharer.key(), end));
         }
         for Ack { partition, group, offset, .. } in &record.acks {
-            let topic = partitions.get(*partition).expect("a group that waits keeps its topic").log().borrow().id();
+            let topic = partitions.get(*partition).expect("a group that waits keeps its topic").log().id();
             commit_record::encode_ack(&mut value, &topic, group, offset.0);
         }
-        record.offset = Offset(log.borrow_mut().put_value(Kind::Message, &value));
+        record.offset = Offset(log.put_value(Kind::Message, &value));
         record.bytes = (frame::OVERHEAD_BYTES + value.len()) as u64;
         self.checkpoints.appended(record.bytes);
         self.records.push_back(record);
@@ -238,12 +240,12 @@ impl CommitLog {
         while let Some((record, needs)) = self.barred.front() {
             let is_forced = |(key, end): &(LogKey, Offset)| match partitions.log(*key) {
                 Some(needed) => needed.forced() >= *end,
-                None => !cx.sharing.deletions.is_shared(),
+                None => !log.storage().sharing.has_deletions(),
             };
             if !needs.iter().all(is_forced) {
                 return;
             }
-            log.borrow_mut().lift_barriers(record.0 + 1);
+            log.lift_barriers(record.0 + 1);
             cx.pump_soon(log.key());
             self.barred.pop_front();
         }
@@ -286,17 +288,17 @@ impl CommitLog {
 
 /// Finds room for a record whose value has this many bytes. `None`: there is room.
 fn make_room(log: &LogHandle, bytes: u64) -> Option<Admission> {
-    log.borrow_mut().make_room_for_parts(BROKER, 1, frame::OVERHEAD_BYTES as u64 + bytes)
+    log.make_room_for_parts(BROKER, 1, frame::OVERHEAD_BYTES as u64 + bytes)
 }
 
 /// The commit log can't take what waits for it.
 fn leave_to_own_files(cx: &mut Context, partitions: &mut Partitions) {
-    cx.sharing.is_open = false;
-    for key in mem::take(&mut cx.sharing.logs) {
+    partitions.storage().sharing.set_open(false);
+    for key in partitions.storage().sharing.take_logs() {
         partitions.log(key).into_iter().for_each(LogHandle::unlist);
         cx.pump_soon(key);
     }
-    for ack in mem::take(&mut cx.sharing.acks) {
+    for ack in partitions.storage().sharing.take_acks() {
         partitions.get_mut(ack.partition).expect("a group waits").acknowledge_in_file(cx, ack);
     }
 }

@@ -8,14 +8,14 @@
 use super::{CommitLog, Record, make_room};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
-use crate::engine::context::sharing::Ack;
 use crate::engine::error::{Code, RequestErrorV2};
 use crate::engine::format::commit_record::{self, FRAMES_HEAD_BYTES};
 use crate::engine::format::frame::{self, LENGTH_MAX};
 use crate::engine::io::LogKey;
+use crate::engine::log::LogHandle;
 use crate::engine::log::admit::{Admission, frame_bytes};
 use crate::engine::log::capacity::OverTotal;
-use crate::engine::log::{Log, LogHandle};
+use crate::engine::log::storage::Ack;
 use crate::engine::operation::{Cause, Consumer, Operation, Outcome, ReplyAt};
 use crate::engine::partition::{Confirmation, Partitions};
 use crate::engine::protocol::{Level, Publish, Request, Transaction, name_of};
@@ -78,7 +78,7 @@ impl CommitLog {
             let sentence = "no room on the disk; nothing of the transaction was done; try again when there is room";
             NotBegun::Refused(RequestErrorV2::new(Code::DiskFull, sentence))
         };
-        if cx.disk.is_full {
+        if partitions.storage().disk.is_full() {
             return Err(full());
         }
         let mut plan = Plan::check(cx, partitions, op, transaction)?;
@@ -105,13 +105,11 @@ impl CommitLog {
         level: Level,
     ) -> Outcome {
         let log = &self.log.clone().expect("it has room");
-        self.set_barriers(cx, log, plan.needs.values().map(|need| (&need.log, need.is_carried)));
+        self.set_barriers(log, plan.needs.values().map(|need| (&need.log, need.is_carried)));
         let (mut results, mut acks) = (Vec::with_capacity(plan.parts.len()), Vec::new());
         for part in plan.parts {
             results.push(match part {
-                Part::Publish(log, publish) => {
-                    log.borrow_mut().put_publish(op.id.connection, publish, frame_bytes(publish))
-                }
+                Part::Publish(log, publish) => log.put_publish(op.id.connection, publish),
                 Part::Confirm(confirmation) => {
                     let partition = partitions.get_mut(confirmation.journal.key().partition).expect("just checked");
                     partition.confirm_in_transaction(cx, &confirmation)
@@ -129,29 +127,24 @@ impl CommitLog {
         let reply = Some((ReplyAt::committed(op.id, Some(results)), level, op.received));
         let sharers: Vec<&LogHandle> = plan.needs.values().map(|need| &need.log).collect();
         self.append(partitions, log, &sharers, Record { bytes: plan.bytes, acks, reply, ..Record::default() });
-        cx.sharing.expect(&mut op.caller.usage().batch);
+        log.storage().sharing.expect(&mut op.caller.usage().batch);
         if blocks { Outcome::BLOCKING } else { Outcome::Pending }
     }
 
     /// Keeps the parts of the next record out of their files. `log` is the commit log. Each of `logs` comes with
     /// whether the record also takes its earlier frames.
-    pub(super) fn set_barriers<'a>(
-        &mut self,
-        cx: &mut Context,
-        log: &LogHandle,
-        logs: impl IntoIterator<Item = (&'a LogHandle, bool)>,
-    ) {
+    pub(super) fn set_barriers<'a>(&mut self, log: &LogHandle, logs: impl IntoIterator<Item = (&'a LogHandle, bool)>) {
         let mut forced_first = Vec::new();
-        cx.sharing.has_transactions = true;
+        log.storage().sharing.note_transaction();
         for (sharer, is_carried) in logs {
-            sharer.borrow_mut().set_barrier();
+            sharer.set_barrier();
             if !is_carried {
-                sharer.borrow_mut().cover_by_own_force();
+                sharer.cover_by_own_force();
                 forced_first.push((sharer.key(), sharer.next()));
             }
         }
         if !forced_first.is_empty() {
-            log.borrow_mut().set_barrier();
+            log.set_barrier();
             self.barred.push_back((log.next(), forced_first));
         }
     }
@@ -159,8 +152,8 @@ impl CommitLog {
 
 /// What a record needs for the frames of a log that nothing covers, if it has `carried` such bytes of other logs.
 /// `None`: the log has to force them itself.
-pub(super) fn carried_bytes(cx: &Context, log: &Log, carried: u64) -> Option<u64> {
-    let bytes = log.uncovered_bytes()? + log.padding_bytes_max();
+pub(super) fn carried_bytes(cx: &Context, log: &LogHandle, carried: u64) -> Option<u64> {
+    let bytes = log.uncovered_bytes_at_barrier()?;
     (carried + bytes <= cx.io.scaled(CARRIED_BYTES_MAX)).then_some(bytes)
 }
 
@@ -173,7 +166,7 @@ fn answer_repeat(
 ) -> Option<Outcome> {
     let publish = transaction.publishes().find(|publish| publish.id.is_some())?;
     let log = partitions.named(name_of(&publish.topic))?.log();
-    let first = Offset(log.borrow().known(publish)?.offset);
+    let first = Offset(log.known(publish)?.offset);
     if first >= log.durable() {
         log.want_durable(cx, first);
         return Some(Outcome::wait([Cause::Durable(log.key().partition)]));
@@ -200,7 +193,7 @@ impl<'a> Plan<'a> {
             let part = match request {
                 Request::Publish(publish) => {
                     let log = partition.log().clone();
-                    log.borrow().refuse(publish, frame_bytes(publish)).map_or(Ok(()), |error| Err(refused(error)))?;
+                    log.check_publish(publish).map_err(refused)?;
                     plan.need(&log, index, publish.count(), frame_bytes(publish));
                     Part::Publish(log, publish)
                 }
@@ -239,7 +232,7 @@ impl<'a> Plan<'a> {
         let (mut carried, mut growth) = (0, 0);
         for (key, need) in &mut self.needs {
             cx.pump_soon(*key);
-            let mut log = need.log.borrow_mut();
+            let log = &need.log;
             match log.make_room_for_parts(op.id.connection, need.count, need.bytes) {
                 None => {}
                 Some(Admission::Refused(error)) => {
@@ -251,7 +244,7 @@ impl<'a> Plan<'a> {
                 growth += log.growth(need.bytes);
                 log.over_total_by(growth).map_or(Ok(()), |over| Err(NotBegun::OverTotal(need.log.clone(), over)))?;
             }
-            let before = carried_bytes(cx, &log, carried);
+            let before = carried_bytes(cx, log, carried);
             (need.is_carried, carried) = (before.is_some(), carried + before.unwrap_or(0));
             self.bytes += FRAMES_HEAD_BYTES + before.unwrap_or(0) + need.bytes;
         }

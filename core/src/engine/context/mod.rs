@@ -1,31 +1,26 @@
 //! What every owner of state gets as an argument: the boundary, the settings, the budgets, and the places where it
 //! leaves results, timers and notices.
 //!
-//! Architecture invariant: nothing here knows a session, a partition or the broker.
+//! Architecture invariant: nothing here knows a session, a partition, the storage or the broker.
 
 pub(crate) mod notice;
-pub(crate) mod sharing;
 pub(crate) mod statistics;
 pub(crate) mod tasks;
 pub(crate) mod timers;
 
 use crate::engine::access::RightV2;
-use crate::engine::budget::account::{Account, InUse};
+use crate::engine::budget::account::InUse;
 use crate::engine::budget::limits::{Limit, Limits};
 use crate::engine::budget::memory::{Memory, Use};
 use crate::engine::config::Config;
 use crate::engine::context::notice::Notice;
-use crate::engine::context::sharing::Sharing;
 use crate::engine::context::statistics::Statistics;
 use crate::engine::context::timers::Timers;
-use crate::engine::effect::{FieldValue, Halt, HaltKind, IoError, IoErrorKind, Report};
+use crate::engine::effect::{FieldValue, Halt, HaltKind, IoError, Report};
 use crate::engine::error::{Code, CodeV2, RequestError, RequestErrorV2};
 use crate::engine::format::names;
 use crate::engine::io::{Io, LogKey, PartitionId, Progress};
 use crate::engine::log::Trouble;
-use crate::engine::log::history::Recorder;
-use crate::engine::log::sidecar::Indexes;
-use crate::engine::log::unpacked::UnpackedCache;
 use crate::engine::operation::{Caller, Outbox, ReplyAt};
 use crate::engine::protocol::Level;
 use crate::engine::units::Instant;
@@ -54,16 +49,10 @@ pub(crate) struct Context {
     pub(crate) io: Io,
     pub(crate) config: Rc<Config>,
     pub(crate) memory: Memory,
-    pub(crate) indexes: Indexes,
-    pub(crate) unpacked: UnpackedCache,
-    /// `None`: the directory keeps no history.
-    pub(crate) recorder: Option<Rc<Recorder>>,
     /// Whether a message can reach the level `REPLICATED`.
     pub(crate) has_copies: bool,
     /// The largest message that any topic takes. Connections read no larger one.
     pub(crate) message_bytes_max: u32,
-    pub(crate) disk: Disk,
-    pub(crate) sharing: Sharing,
     pub(crate) statistics: Statistics,
     pub(crate) limits: Limits,
     pub(crate) timers: Timers,
@@ -85,38 +74,6 @@ pub(crate) struct Context {
     next_log: u64,
 }
 
-/// The disk that all logs share.
-#[derive(Default)]
-pub(crate) struct Disk {
-    /// What all topics take.
-    pub(crate) used: Account,
-    /// The room that the `producers` files of all topics can need.
-    pub(crate) producers: Account,
-    /// How many such files that is.
-    pub(crate) producers_files: Account,
-    /// The number of logs.
-    pub(crate) logs: Account,
-    /// Space or file descriptors are missing. Only `maintenance/disk_full.rs` sets this and the following.
-    pub(crate) is_full: bool,
-    pub(crate) has_ballast: bool,
-    /// How often the broker has given space back: that of the ballast, or of a probe, which takes all for a moment.
-    pub(crate) releases: u64,
-    pub(crate) is_probing: bool,
-    pub(crate) is_removing_ballast: bool,
-}
-
-impl Disk {
-    /// Whether the broker is about to give space back.
-    pub(crate) fn is_releasing(&self) -> bool {
-        self.is_probing || self.is_removing_ballast
-    }
-
-    /// Whether the space of the ballast is yet to come, and helps against this error.
-    pub(crate) fn can_release(&self, error: &IoError) -> bool {
-        error.kind == IoErrorKind::NoSpace && (self.has_ballast || self.is_removing_ballast)
-    }
-}
-
 impl Context {
     pub(crate) fn new(config: Config) -> Context {
         let (io, memory) = (Io::new(), Memory::default());
@@ -125,15 +82,10 @@ impl Context {
         io.count_buffers_in(memory.account(Use::Caches));
         Context {
             io,
-            indexes: Indexes::new(config.index_stride_bytes, config.index_bytes, memory.part(Use::Caches)),
-            unpacked: UnpackedCache::new(memory.part(Use::Caches)),
             message_bytes_max: config.payload_bytes_max,
             config: Rc::new(config),
             memory,
-            recorder: None,
             has_copies: false,
-            disk: Disk::default(),
-            sharing: Sharing::default(),
             statistics: Statistics::default(),
             limits: Limits::default(),
             timers: Timers::default(),

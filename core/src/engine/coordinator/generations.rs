@@ -22,6 +22,8 @@ use crate::engine::error::RequestError;
 use crate::engine::format::group_commit::shown_name;
 use crate::engine::format::group_parts::Root;
 use crate::engine::format::message::Batch;
+use crate::engine::log::LogHandle;
+use crate::engine::log::storage::Disk;
 use crate::engine::operation::{Cause, Operation};
 use crate::engine::partition::Partitions;
 use crate::engine::protocol::Ticket;
@@ -160,8 +162,8 @@ impl Generations {
         self.held.contains_key(name)
     }
 
-    pub(super) fn next_due(&self, cx: &Context) -> Option<Arc<str>> {
-        self.due.first().or(self.postponed.first().filter(|_| !cx.disk.is_full)).cloned()
+    pub(super) fn next_due(&self, disk: &Disk) -> Option<Arc<str>> {
+        self.due.first().or(self.postponed.first().filter(|_| !disk.is_full())).cloned()
     }
 
     pub(super) fn is_idle(&self) -> bool {
@@ -176,18 +178,19 @@ impl Generations {
         *entry.writer.get_or_insert(op.id) == op.id
     }
 
-    pub(super) fn drop_durable(&mut self, cx: &Context, durable: Offset) {
+    pub(super) fn drop_durable(&mut self, cx: &Context, log: &LogHandle) {
+        let (durable, disk) = (log.durable(), &log.storage().disk);
         while let Some(batch) = self.in_flight.pop_front_if(|batch| batch.end <= durable) {
             self.in_flight_bytes -= batch.bytes;
             if let Some(entry) = self.entries.get_mut(&batch.group).filter(|entry| entry.durable < batch.version) {
                 let was_slow = cx.now().ms_since(entry.waits_since) >= SLOW_MS;
-                entry.is_reported &= was_slow || cx.disk.is_full;
+                entry.is_reported &= was_slow || disk.is_full();
                 (entry.durable, entry.waits_since) = (batch.version, cx.now());
                 self.update_lists(&batch.group);
             }
         }
         self.in_flight.shrink_to(2 * self.in_flight.len());
-        if !cx.disk.is_full {
+        if !disk.is_full() {
             self.bytes_on_full_disk = 0;
         }
         self.recount();
@@ -224,7 +227,7 @@ impl Generations {
         if !self.is_outdated(name) && !self.entries.get(name).is_some_and(|entry| entry.log.is_writing()) {
             return Ok(None);
         }
-        self.drop_durable(sink.cx, own_partition(sink.partitions).log().durable());
+        self.drop_durable(sink.cx, own_partition(sink.partitions).log());
         match self.write(sink, name, group) {
             Ok(()) => Ok(None),
             Err(NotAppended::Wait(cause)) => Ok(Some(cause)),
@@ -266,19 +269,21 @@ impl Generations {
     fn write_members(&mut self, sink: &mut Sink<'_>, name: &Arc<str>, group: &mut Members) -> Result<(), NotAppended> {
         while self.entries[name].appended < self.entries[name].changed {
             let entry = self.entries.get_mut(name).expect("it has changed");
-            if sink.cx.disk.is_full && matches!(entry.log.root(), Root::Unstored { .. }) {
+            if sink.partitions.storage().disk.is_full() && matches!(entry.log.root(), Root::Unstored { .. }) {
                 return self.give_up(sink, name, group);
             }
             if !entry.log.is_writing() {
-                entry.log.begin(sink.cx, sink.store, name, group, self.lineage);
+                entry.log.begin(sink.cx, &sink.partitions.storage().disk, sink.store, name, group, self.lineage);
                 (entry.begun, entry.writer) = (entry.changed, None);
             }
             let allowance = (sink.cx.config.ballast_bytes / 4).saturating_sub(self.bytes_on_full_disk);
-            if sink.cx.disk.is_full && entry.log.bytes_to_write() > allowance {
+            if sink.partitions.storage().disk.is_full() && entry.log.bytes_to_write() > allowance {
                 return self.give_up(sink, name, group);
             }
             match self.append_next_batch(sink, name) {
-                Err(NotAppended::Refused(_)) if sink.cx.disk.is_full => return self.give_up(sink, name, group),
+                Err(NotAppended::Refused(_)) if sink.partitions.storage().disk.is_full() => {
+                    return self.give_up(sink, name, group);
+                }
                 result => result?,
             }
         }
@@ -359,7 +364,7 @@ impl Generations {
         let version = self.entries[name].appended;
         self.in_flight.push_back(InFlight { group: name.clone(), version, end: log.next(), bytes });
         self.in_flight_bytes += bytes;
-        if sink.cx.disk.is_full {
+        if sink.partitions.storage().disk.is_full() {
             self.bytes_on_full_disk += bytes as u64;
         }
         Ok(bytes)

@@ -17,8 +17,8 @@
 //! Transactions survive a takeover, so they go by the [last break](last_break) alone (P24). The repair of a directory
 //! with transactions always records one.
 
-use crate::engine::context::Context;
 use crate::engine::format::frame::LogId;
+use crate::engine::log::LogStorage;
 use alloc::string::String;
 use siphasher::sip::SipHasher24;
 
@@ -35,22 +35,22 @@ pub(crate) struct Origin {
 }
 
 /// Identifies the last restore or repair. 0: none is known.
-pub(super) fn last_break(cx: &Context) -> u64 {
-    let epoch = cx.recorder.as_ref().and_then(|recorder| recorder.get().last_break());
+pub(super) fn last_break(storage: &LogStorage) -> u64 {
+    let epoch = storage.recorder().and_then(|recorder| recorder.get().last_break());
     epoch.map_or(0, |epoch| SipHasher24::new_with_key(&epoch.id).hash(&epoch.number.to_be_bytes()).max(1))
 }
 
 impl Origin {
-    pub(super) fn lineage(&self, cx: &Context) -> u64 {
-        self.lineage_in(cx, &self.primary)
+    pub(super) fn lineage(&self, storage: &LogStorage) -> u64 {
+        self.lineage_in(storage, &self.primary)
     }
 
-    pub(super) fn former_lineage(&self, cx: &Context) -> Option<u64> {
-        self.former_primary.as_ref().map(|primary| self.lineage_in(cx, primary))
+    pub(super) fn former_lineage(&self, storage: &LogStorage) -> Option<u64> {
+        self.former_primary.as_ref().map(|primary| self.lineage_in(storage, primary))
     }
 
-    fn lineage_in(&self, cx: &Context, primary: &str) -> u64 {
-        let last_break = cx.recorder.as_ref().and_then(|recorder| recorder.get().last_break()).unwrap_or_default();
+    fn lineage_in(&self, storage: &LogStorage, primary: &str) -> u64 {
+        let last_break = storage.recorder().and_then(|recorder| recorder.get().last_break()).unwrap_or_default();
         let number = last_break.number.to_be_bytes();
         let parts = [&last_break.id[..], &number[..], &self.set[..], primary.as_bytes(), self.next_repair.as_bytes()];
         SipHasher24::new().hash(&parts.concat())

@@ -142,7 +142,7 @@ impl Load {
     fn read(&mut self, cx: &mut Context, log: &LogHandle, next: u64, hint: Option<Hint>, after_ns: u64) {
         let wanted =
             Wanted { next, limit: log.durable().0, messages_max: u64::MAX, bytes_max: cx.io.scaled(READ_BYTES), hint };
-        let shared = log.shared();
+        let shared = log.clone();
         self.tasks.spawn(cx, log.in_use(), |io| async move {
             if after_ns > 0 {
                 io.sleep(after_ns).await;
@@ -236,7 +236,7 @@ impl Load {
 
 fn register_lost_group(cx: &mut Context, partitions: &mut Partitions, store: &mut Store) {
     let mut registrations = Vec::new();
-    for first in partitions.by_name().filter(|it| it.index() == 0 && it.log().borrow().retains_consumed()) {
+    for first in partitions.by_name().filter(|it| it.index() == 0 && it.log().retains_consumed()) {
         let key = CommitKey { group: LOST_GROUP.into(), topic: first.topic_name().into(), partition: None };
         let value = Some(CommitValue { log: first.log_number(), ..CommitValue::default() });
         registrations.push(GroupCommit { key, value });

@@ -18,6 +18,7 @@ use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::format::group_parts::{PartKey, Root, Text};
 use crate::engine::format::message::Batch;
+use crate::engine::log::storage::Disk;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
@@ -86,8 +87,16 @@ impl MemberLog {
     }
 
     /// Begins to write the members as they are now.
-    pub(super) fn begin(&mut self, cx: &Context, store: &Store, name: &str, group: &mut Members, lineage: u64) {
-        let (target, mut rest) = self.change(cx, group, lineage).unwrap_or_else(|| {
+    pub(super) fn begin(
+        &mut self,
+        cx: &Context,
+        disk: &Disk,
+        store: &Store,
+        name: &str,
+        group: &mut Members,
+        lineage: u64,
+    ) {
+        let (target, mut rest) = self.change(cx, disk, group, lineage).unwrap_or_else(|| {
             let text = group.render_all(lineage, store.assigned_to(name));
             let is_short = text.len_max() <= part_bytes(cx).min(cx.io.scaled(INLINE_BYTES) as usize);
             let slot = usize::from(self.root == Root::Parts { slot: 0 });
@@ -101,9 +110,9 @@ impl MemberLog {
     }
 
     /// `None`: the whole group has to be written.
-    fn change(&self, cx: &Context, group: &mut Members, lineage: u64) -> Option<(Target, Text)> {
+    fn change(&self, cx: &Context, disk: &Disk, group: &mut Members, lineage: u64) -> Option<(Target, Text)> {
         let Root::Parts { slot } = self.root else { return None };
-        if self.change_bytes_left == 0 && !cx.disk.is_full {
+        if self.change_bytes_left == 0 && !disk.is_full() {
             return None;
         }
         let text = group.render_changes(lineage).filter(|text| text.len_max() <= part_bytes(cx))?;

@@ -129,12 +129,12 @@ impl Coordinator {
 
     /// The broker is ready: begins to read the commits.
     pub(crate) fn started(&mut self, cx: &mut Context, partitions: &mut Partitions, origin: &Origin) {
-        self.generations.lineage = origin.lineage(cx);
-        self.former_lineage = origin.former_lineage(cx);
+        self.generations.lineage = origin.lineage(partitions.storage());
+        self.former_lineage = origin.former_lineage(partitions.storage());
         self.load_wait_end = cx.now().after_ms(LOAD_WAIT_MS);
         self.load.begin(cx, partitions);
         self.upkeep.is_loading = partitions.awaits_commits();
-        self.transactions.last_break = lineage::last_break(cx);
+        self.transactions.last_break = lineage::last_break(partitions.storage());
         if !partitions.awaits_commits() {
             self.recover_transactions(cx, partitions);
         }

@@ -75,7 +75,7 @@ impl Records {
         let mut record = self.get(group).clone();
         match change {
             // The ballast is for commits (P11).
-            RecordChange::Configs(_) if cx.disk.is_full => {
+            RecordChange::Configs(_) if partitions.storage().disk.is_full() => {
                 let message = "no room to store the configs of the group; try again";
                 return Err(NotPublished::Refused(RequestError::new(Code::DiskFull, message)));
             }

@@ -120,7 +120,7 @@ impl Coordinator {
     ) -> HandlerResult {
         let log = own_partition(partitions).log().clone();
         let mut causes = Vec::from([Cause::Durable(log.key().partition)]);
-        self.generations.drop_durable(cx, log.durable());
+        self.generations.drop_durable(cx, &log);
         if !self.generations.is_appended(name, wait.version) && self.generations.claim(name, op) {
             let group = self.groups.get_mut(name).map(|(group, ..)| group);
             match self.generations.write(&mut Sink { cx, partitions, store: &mut self.store }, name, group) {
@@ -143,16 +143,16 @@ impl Coordinator {
     /// A broker that stops writes nothing: it refuses heartbeats, so sessions end though their members are alive.
     pub(super) fn write_generations(&mut self, cx: &mut Context, partitions: &mut Partitions) {
         let Some(partition) = partitions.named(KAFKA_COMMITS).filter(|_| cx.is_serving()) else { return };
-        self.generations.drop_durable(cx, partition.log().durable());
+        self.generations.drop_durable(cx, partition.log());
         self.generations.release_held(cx);
         for _ in 0..WRITES_MAX {
-            let Some(name) = self.generations.next_due(cx) else {
+            let Some(name) = self.generations.next_due(&partitions.storage().disk) else {
                 return self.write_generations_in(cx, WRITE_RETRY_MS);
             };
             let group = self.groups.get_mut(&name).map(|(group, ..)| group);
             match self.generations.catch_up(&mut Sink { cx, partitions, store: &mut self.store }, &name, group) {
                 Ok(()) => {}
-                Err(NotAppended::Wait(_)) if !cx.disk.is_full => break,
+                Err(NotAppended::Wait(_)) if !partitions.storage().disk.is_full() => break,
                 Err(_) => return self.write_generations_in(cx, WRITE_RETRY_MS),
             }
         }

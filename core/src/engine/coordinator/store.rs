@@ -122,7 +122,7 @@ impl Store {
             let partition = partitions.at(&commit.place).map_err(NotPublished::Refused)?;
             check_room(cx, partition, group, &commit.metadata).map_err(NotPublished::Refused)?;
             let key = CommitKey { group: group.clone(), topic: topic.clone(), partition: Some(*index) };
-            let value = self.value_of(cx, partition, &key, commit);
+            let value = self.value_of(partition, &key, commit);
             batch.push(key, Some(value));
             topics.insert(topic);
             if batch.batch.size() > BATCH_BYTES_CEILING as usize {
@@ -162,10 +162,10 @@ impl Store {
     }
 
     /// What is stored for a commit.
-    fn value_of(&self, cx: &Context, partition: &Partition, key: &CommitKey, commit: &Commit) -> CommitValue {
+    fn value_of(&self, partition: &Partition, key: &CommitKey, commit: &Commit) -> CommitValue {
         // What the client has read after the end of its epoch is gone, and those offsets name other messages. Some
         // clients send epoch 0 when they know none, and their commits would never advance.
-        let end = commit.leader_epoch.filter(|epoch| *epoch > 0).and_then(|epoch| partition.end_of_epoch(cx, epoch));
+        let end = commit.leader_epoch.filter(|epoch| *epoch > 0).and_then(|epoch| partition.end_of_epoch(epoch));
         let offset = end.map_or(commit.offset, |end| commit.offset.min(end as i64));
         let log = partition.log_number();
         let before = match self.in_flight.get(key) {
@@ -325,7 +325,7 @@ impl Store {
             let partition = partitions.at(&commit.place)?;
             check_room(cx, partition, group, &commit.metadata)?;
             let key = CommitKey { group: group.clone(), topic: topic.clone(), partition: Some(*index) };
-            let value = self.value_of(cx, partition, &key, commit);
+            let value = self.value_of(partition, &key, commit);
             staged.insert(key, value);
         }
         let topics = commits.iter().map(|commit| &commit.place.topic).collect();
@@ -564,7 +564,7 @@ impl Store {
         while let Some(group) = self.unregistered.first().cloned().filter(|_| cx.is_serving()) {
             let mut topics = Vec::from_iter(self.assigned[&group].keys().cloned());
             cx.io.spend(topics.len() as u64 * meter::TOPIC);
-            topics.retain(|topic| partitions.topic(topic).is_ok_and(|first| first.log().borrow().retains_consumed()));
+            topics.retain(|topic| partitions.topic(topic).is_ok_and(|first| first.log().retains_consumed()));
             let lacks_log = !topics.is_empty() && partitions.named(KAFKA_COMMITS).is_none();
             if lacks_log || self.register(cx, partitions, &group, topics.iter().collect(), 0) != Ok(true) {
                 return;

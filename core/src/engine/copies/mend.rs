@@ -17,7 +17,7 @@ use crate::engine::heal::small::SmallFile;
 use crate::engine::heal::source::Source;
 use crate::engine::io::Io;
 use crate::engine::log::mending::NewSegment;
-use crate::engine::log::{SharedLog, Trouble, clean, files};
+use crate::engine::log::{LogHandle, Trouble, clean, files};
 use crate::engine::recovery::data_format::write_format;
 use alloc::collections::BTreeSet;
 use alloc::format;
@@ -34,7 +34,7 @@ const COMPACTED_FURTHER: &str =
 pub(crate) struct Mend {
     pub(crate) io: Io,
     pub(crate) copies: SharedCopies,
-    pub(crate) log: SharedLog,
+    pub(crate) log: LogHandle,
     /// Where it was found damaged. `None` is the primary.
     pub(crate) damaged_in: BTreeSet<Option<CopyId>>,
 }
@@ -56,7 +56,7 @@ impl Mend {
     /// Heals the closed segment with these offsets. It must not be packed or removed meanwhile.
     pub(crate) async fn segment(&self, offsets: Range<u64>) -> Result<Mended, Trouble> {
         let Mend { io, copies, log, .. } = self;
-        let (dir, id, config) = (String::from(log.borrow().dir()), log.borrow().id(), log.borrow().config().clone());
+        let (dir, id, config) = (String::from(log.dir()), log.id(), log.config());
         let path = layout::segment(&dir, offsets.start);
         caught_up(copies).await;
         let sources = open_sources(io, copies, &config).await;
@@ -64,10 +64,10 @@ impl Mend {
             (sources.iter().collect(), copies.borrow().recorder().get().clone());
         let open_merger = async |leaders: Option<Leaders>| {
             let mut merger = Merger::open(io, &config, &history, &sources, &dir, id).await;
-            (merger.leaders, merger.runs_end) = (leaders, log.borrow().end_of_runs().max(offsets.end));
-            merger.transactions = Some(log.borrow().transactions().clone());
+            (merger.leaders, merger.runs_end) = (leaders, log.end_of_runs().max(offsets.end));
+            merger.transactions = Some(log.transaction_index());
             // A checkpoint also writes into a file that was unlinked, and then frees the only other record of these frames.
-            let open = log.borrow().segment_of(offsets.start).map(|segment| (segment.file, segment.end));
+            let open = log.segment_of(offsets.start).map(|segment| (segment.file, segment.end));
             if let Some((file, length)) = open {
                 merger.add_own("memory", Records::of_open_file(io, id, offsets.clone(), file, length));
             }
@@ -78,7 +78,7 @@ impl Mend {
         let mut hole = trial.merge(offsets.clone(), None).await?.hole;
         if hole.is_none() && !trial.needed_leaders.is_empty() {
             trial = open_merger(Some(trial.needed_leaders)).await;
-            let first = log.borrow().segments()[0].base;
+            let first = log.first_base().0;
             trial.merge(first..offsets.start, None).await?;
             if trial.has_dropped_own {
                 return Ok(Mended::Failed(COMPACTED_FURTHER.into()));
@@ -93,7 +93,7 @@ impl Mend {
         clean::clear(io, log).await?;
         let tmp = layout::healing(&path);
         let salt = Salt::new(&id, offsets.start);
-        let index = log.borrow().new_index();
+        let index = log.storage().new_index();
         let replaced = async {
             let mut out = Writer::create(io, &tmp, salt, index).await?;
             let mut merger = open_merger(Some(leaders)).await;
@@ -120,11 +120,11 @@ impl Mend {
     /// Heals a small file from the primary, from what is `known` of it, or else from a copy that has carried out everything.
     pub(crate) async fn small(&self, file: &SmallFile, known: Option<String>) -> Result<Mended, Trouble> {
         let Mend { io, copies, log, .. } = self;
-        let (dir, id, config) = (String::from(log.borrow().dir()), log.borrow().id(), log.borrow().config().clone());
+        let (dir, id, config) = (String::from(log.dir()), log.id(), log.config());
         let path = file.path(&dir);
         if *file == SmallFile::Watermark {
             let kept = self.keep(&path, false).await?;
-            log.borrow_mut().renew_watermark();
+            log.renew_watermark();
             tell(io, &path, kept, "memory");
             return Ok(Mended::Done);
         }
@@ -166,7 +166,7 @@ impl Mend {
         }
         for copy in self.damaged_in.iter().flatten() {
             let (name, is_store) = self.copies.borrow_mut().get_mut(*copy).name_and_kind();
-            let io = reader(&self.io, *copy, self.log.borrow().config());
+            let io = reader(&self.io, *copy, &self.log.config());
             // A copy that fails here fails to follow too.
             kept.push((Some(name), if is_store { None } else { Aside::new(&io).keep(path).await.unwrap_or_default() }));
         }

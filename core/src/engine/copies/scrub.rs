@@ -12,12 +12,12 @@ use crate::engine::heal::small::{SmallFile, Target};
 use crate::engine::io::Io;
 use crate::engine::io::opened::Opened;
 use crate::engine::log::history;
-use crate::engine::log::{Log, SharedLog};
+use crate::engine::log::{LogHandle, WeakLog};
 use crate::engine::recovery::reading::read_whole;
-use alloc::rc::{Rc, Weak};
+use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
-use core::cell::{Cell, RefCell};
+use core::cell::Cell;
 use core::ops::Range;
 
 /// It pauses after so many bytes. A file counts as at least one page.
@@ -40,7 +40,7 @@ pub(crate) async fn scrub_copies(
     io: Io,
     copies: SharedCopies,
     config: Rc<Config>,
-    logs: Vec<(Weak<RefCell<Log>>, Vec<SmallFile>)>,
+    logs: Vec<(WeakLog, Vec<SmallFile>)>,
     pace: Rc<Pace>,
 ) -> Vec<RootDamage> {
     let mut damaged = Vec::new();
@@ -74,15 +74,10 @@ impl Scrub<'_> {
         !self.io.has_timed_out() && self.place.is_none_or(is_member)
     }
 
-    async fn log(&mut self, log: &SharedLog, small: &[SmallFile]) {
-        let (dir, id) = (String::from(log.borrow().dir()), log.borrow().id());
-        let segments: Vec<_> = {
-            let log = log.borrow();
-            // Also what only the commit log has forced: a checkpoint frees that without reading the file.
-            let ends = log.segments().iter().skip(1).map(|next| next.base).chain([log.durable_in_file()]);
-            log.segments().iter().zip(ends).map(|(segment, end)| (segment.file, segment.base..end)).collect()
-        };
-        let (active, durable) = (log.borrow().active().base, log.borrow().durable());
+    async fn log(&mut self, log: &LogHandle, small: &[SmallFile]) {
+        let (dir, id) = (String::from(log.dir()), log.id());
+        let segments = log.durable_segments();
+        let (active, durable) = (log.active_base().0, log.durable().0);
         caught_up(self.copies).await;
         for file in small {
             self.rest(FILE_BYTES).await;
@@ -101,7 +96,7 @@ impl Scrub<'_> {
             if !self.counts() || (self.drop_cache(&path).await && is_whole(self).await) {
                 continue;
             }
-            if log.borrow().segment_of(base).is_some_and(|segment| segment.file == file) {
+            if log.segment_of(base).is_some_and(|segment| segment.file == file) {
                 self.found(log, Target::Segment(base));
             }
         }
@@ -148,9 +143,9 @@ impl Scrub<'_> {
         }
     }
 
-    fn found(&self, log: &SharedLog, target: Target) {
-        if self.counts() && !log.borrow().is_retired() {
-            self.copies.borrow_mut().found_damage(log.borrow().dir().into(), target, self.place);
+    fn found(&self, log: &LogHandle, target: Target) {
+        if self.counts() && !log.is_retired() {
+            self.copies.borrow_mut().found_damage(log.dir().into(), target, self.place);
         }
     }
 

@@ -18,11 +18,10 @@ use crate::engine::heal::aside::{Aside, report};
 use crate::engine::heal::directory::{Healing, Mode};
 use crate::engine::heal::records;
 use crate::engine::io::Io;
-use crate::engine::log::Trouble;
 use crate::engine::log::ballast;
 use crate::engine::log::create::new_log_id;
 use crate::engine::log::history::{self, Recorder};
-use crate::engine::log::sidecar::Indexes;
+use crate::engine::log::{LogStorage, Trouble};
 use crate::engine::recovery::data_format::{may_heal, write_format};
 use crate::engine::recovery::inspect::{TopicFindings, inspect};
 use crate::engine::recovery::partitions;
@@ -36,7 +35,7 @@ use core::ops::Range;
 pub(crate) async fn start(
     io: Io,
     config: Rc<Config>,
-    indexes: Indexes,
+    storage: Rc<LogStorage>,
     own: Membership,
     address: String,
     copies: Option<SharedCopies>,
@@ -66,7 +65,7 @@ pub(crate) async fn start(
         not_found.extend(findings.redo.logs_with_frames().map(Removal::of_log));
         Ok(findings)
     };
-    let mut started = recovery::start(io.clone(), config.clone(), indexes, inspecting).await?;
+    let mut started = recovery::start(io.clone(), config.clone(), storage, inspecting).await?;
     let mut history = match healing {
         Some(healing) => {
             for (dir, offsets) in healing.unfetched {
@@ -86,7 +85,7 @@ pub(crate) async fn start(
     if started.quarantined.is_empty() && !not_found.iter().all(|removal| history.is_removed(removal)) {
         keep_commit_log(&io).await.or_else(Trouble::unless_full).map_err(|trouble| halt(trouble, "healing"))?;
     }
-    let logs = started.logs.iter().map(|found| found.log.borrow()).map(|log| (log.id(), log.dir().into(), log.next()));
+    let logs = started.logs.iter().map(|found| &found.log).map(|log| (log.id(), log.dir().into(), log.next().0));
     // Each run between the last one of this directory and the new one may have been a start elsewhere.
     let missed = own.run.saturating_sub(own.served_run() + 1);
     // Without copies, only the first epoch after a restore gives offsets to other messages.

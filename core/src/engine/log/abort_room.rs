@@ -6,7 +6,7 @@
 //! - A start that has cut or copied the last segment reserves it again, before the ballast and before any client.
 //! - If it is missing nevertheless, the log asks for it whenever space is freed, as when the ballast is removed.
 
-use super::{Log, Roll, SharedLog, Trouble};
+use super::{Log, LogHandle, Roll, Trouble};
 use crate::engine::effect::{Effect, FileId};
 use crate::engine::format::transaction::MARKER_BYTES;
 use crate::engine::io::Io;
@@ -44,6 +44,22 @@ impl Sub for Outcomes {
     }
 }
 
+impl LogHandle {
+    /// For the log of the coordinator: from now on each frame leaves space for these.
+    pub(crate) fn keep_room_for(&self, outcomes: Outcomes) {
+        let log = &mut *self.borrow_mut();
+        if log.config.space_ahead > 0 {
+            log.abort_room.bytes = outcomes.bytes + outcomes.count * log.room_of_end(0);
+        }
+    }
+
+    /// Reserves what is missing of the space.
+    #[inline]
+    pub(crate) fn regain_abort_room(&self) {
+        self.borrow_mut().regain_abort_room();
+    }
+}
+
 impl Log {
     /// The most space that a frame of this size takes at the end of a transaction. Its barrier and its force may each
     /// need padding.
@@ -53,13 +69,6 @@ impl Log {
 
     pub(super) fn room_of_marker(&self) -> u64 {
         self.room_of_end(MARKER_BYTES)
-    }
-
-    /// For the log of the coordinator: from now on each frame leaves space for these.
-    pub(crate) fn keep_room_for(&mut self, outcomes: Outcomes) {
-        if self.config.space_ahead > 0 {
-            self.abort_room.bytes = outcomes.bytes + outcomes.count * self.room_of_end(0);
-        }
     }
 
     /// How long the active segment may get with its reserved space. Frames can use at least half of the segment size,
@@ -74,7 +83,7 @@ impl Log {
     }
 
     /// Reserves what is missing of the space.
-    pub(crate) fn regain_abort_room(&mut self) {
+    pub(super) fn regain_abort_room(&mut self) {
         let room = self.abort_room_to_reserve();
         let needed = self.active().end + room;
         let is_busy = self.space.coming.is_some() || self.roll == Roll::Running || self.is_winding_down;
@@ -85,7 +94,7 @@ impl Log {
 }
 
 /// Reserves the space for a recovered log, and at least `bytes_min`. A full disk does not stop the start.
-pub(crate) async fn reserve_at_start(io: &Io, log: &SharedLog, bytes_min: u64) -> Result<(), Trouble> {
+pub(crate) async fn reserve_at_start(io: &Io, log: &LogHandle, bytes_min: u64) -> Result<(), Trouble> {
     let (file, ready, needed) = {
         let log = log.borrow();
         (log.active().file, log.space.ready, log.active().end + log.abort_room_to_reserve().max(bytes_min))

@@ -8,7 +8,7 @@ mod transactional;
 
 use super::capacity::OverTotal;
 use super::dedup::First;
-use super::{LastBatchId, Log, Roll};
+use super::{LastBatchId, Log, LogHandle, Roll};
 use crate::engine::budget::memory::Use;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::{Code, RequestError};
@@ -68,47 +68,100 @@ pub(crate) enum Appended {
     Full,
 }
 
-impl Log {
+impl LogHandle {
     /// Admits a message or a batch, or says why that is not possible. The offset is that of the first message. `mark`
     /// is the last batch of this connection (see [`Gather`](super::gather::Gather)).
-    pub(crate) fn admit(&mut self, sender: Sender, mark: &mut Option<LastBatchId>, publish: &Publish) -> Admission {
+    pub(crate) fn admit(&self, sender: Sender, mark: &mut Option<LastBatchId>, publish: &Publish) -> Admission {
+        let log = &mut *self.borrow_mut();
         let (Sender::Client(connection) | Sender::Patient(connection) | Sender::Retry(connection)) = sender;
-        if let Some(first) = self.known(publish) {
+        if let Some(first) = log.known(publish) {
             return Admission::Known(first);
         }
         let size = frame_bytes(publish);
-        if let Some(refusal) = self.refuse(publish, size).filter(|refusal| !sender.is_exempt_from(refusal)) {
+        if let Some(refusal) = log.refuse(publish, size).filter(|refusal| !sender.is_exempt_from(refusal)) {
             return Admission::Refused(refusal);
         }
         let admission = match sender {
-            Sender::Client(_) | Sender::Retry(_) => self.queue_is_full(connection, publish.count(), size),
-            Sender::Patient(_) => self.wait_for_queue(connection),
+            Sender::Client(_) | Sender::Retry(_) => log.queue_is_full(connection, publish.count(), size),
+            Sender::Patient(_) => log.wait_for_queue(connection),
         };
-        if let Some(admission) = admission.or_else(|| self.keep_capacity(size)).or_else(|| self.make_room(size)) {
+        if let Some(admission) = admission.or_else(|| log.keep_capacity(size)).or_else(|| log.make_room(size)) {
             return admission;
         }
-        let offset = self.put_publish(connection, publish, size);
-        if !self.is_sharing() {
-            self.commit.gather.count(self.key, mark);
+        let offset = log.put_publish(connection, publish, size);
+        if !log.is_sharing() {
+            log.commit.gather.count(log.key(), mark);
         }
         Admission::Admitted(offset)
+    }
+
+    /// Finds room behind a barrier for the frames of a transaction, which take `count` offsets and `size` bytes. The
+    /// capacity of all topics together is left to the caller. `None`: there is room.
+    pub(crate) fn make_room_for_parts(&self, connection: ConnectionId, count: u32, size: u64) -> Option<Admission> {
+        let log = &mut *self.borrow_mut();
+        let padded = size + log.padding_bytes_max();
+        if !log.has_publishers() {
+            return log.make_room_for_operation(padded);
+        }
+        let admission = log.queue_is_full(connection, count, size).or_else(|| log.keep_own_capacity(size));
+        admission.or_else(|| log.make_room(padded))
+    }
+
+    /// Appends an operation to a journal.
+    pub(crate) fn append(&self, operation: &[u8]) -> Appended {
+        let log = &mut *self.borrow_mut();
+        match log.make_room_for_operation((frame::OVERHEAD_BYTES + operation.len()) as u64) {
+            None => Appended::At(log.put_value(Kind::QueueOperation, operation)),
+            Some(Admission::Refused(_)) => Appended::Full,
+            Some(_) => Appended::Later,
+        }
     }
 
     /// Where this publish was stored before (P16).
     #[inline]
     pub(crate) fn known(&self, publish: &Publish) -> Option<First> {
+        self.borrow().known(publish)
+    }
+
+    /// Stores a frame with nothing but this value. There must be room for it.
+    #[inline]
+    pub(crate) fn put_value(&self, kind: Kind, value: &[u8]) -> u64 {
+        self.borrow_mut().put_value(kind, value)
+    }
+
+    /// For a publish that needs room: it has to wait, or is refused if the disk is full.
+    #[inline]
+    pub(crate) fn wait_or_refuse(&self) -> Admission {
+        self.borrow().wait_or_refuse()
+    }
+
+    /// Fails if this log would refuse the publish even with room for it.
+    pub(crate) fn check_publish(&self, publish: &Publish) -> Result<(), RequestError> {
+        self.borrow().refuse(publish, frame_bytes(publish)).map_or(Ok(()), Err)
+    }
+
+    /// Stores a publish for which [`LogHandle::make_room_for_parts`] has found room. Returns its first offset.
+    pub(crate) fn put_publish(&self, connection: ConnectionId, publish: &Publish) -> u64 {
+        self.borrow_mut().put_publish(connection, publish, frame_bytes(publish))
+    }
+}
+
+impl Log {
+    /// Where this publish was stored before (P16).
+    #[inline]
+    pub(super) fn known(&self, publish: &Publish) -> Option<First> {
         publish.id.and_then(|id| self.dedup.known(id, self.io.now().wall_ms, self.rules.dedup))
     }
 
     /// The error if a message of this publish is too large, empty or due too late, or there is no memory to remember it. `size`: its [`frame_bytes`].
     #[inline(always)]
-    pub(crate) fn refuse(&self, publish: &Publish, size: u64) -> Option<RequestError> {
+    pub(super) fn refuse(&self, publish: &Publish, size: u64) -> Option<RequestError> {
         let max = self.rules.message_bytes_max;
         if size > max && (max == 0 || publish.content.largest() as u64 > max) {
             if max == 0 {
                 return Some(only_for_commits());
             }
-            return Some(too_large(&self.name, publish.content.largest(), max));
+            return Some(too_large(&self.identity.name, publish.content.largest(), max));
         }
         if !self.rules.takes_empty_values && publish.content.has_empty_value() {
             let sentence = "a message has at least one byte, because of --empty-values off; nothing was stored";
@@ -131,26 +184,15 @@ impl Log {
         (wait_ms >= retain_ms).then(|| {
             let sentence = format!(
                 "the message is due in {wait_ms} ms, but topic {} removes it after {retain_ms} ms; nothing was stored; raise its retain-ms",
-                self.name
+                self.identity.name
             );
             RequestError::new(Code::BadRequest, sentence)
         })
     }
 
-    /// Finds room behind a barrier for the frames of a transaction, which take `count` offsets and `size` bytes. The
-    /// capacity of all topics together is left to the caller. `None`: there is room.
-    pub(crate) fn make_room_for_parts(&mut self, connection: ConnectionId, count: u32, size: u64) -> Option<Admission> {
-        let padded = size + self.padding_bytes_max();
-        if !self.has_publishers() {
-            return self.make_room_for_operation(padded);
-        }
-        let admission = self.queue_is_full(connection, count, size).or_else(|| self.keep_own_capacity(size));
-        admission.or_else(|| self.make_room(padded))
-    }
-
     /// Stores a publish for which there is room. `size`: its [`frame_bytes`].
     #[inline]
-    pub(crate) fn put_publish(&mut self, connection: ConnectionId, publish: &Publish, size: u64) -> u64 {
+    pub(super) fn put_publish(&mut self, connection: ConnectionId, publish: &Publish, size: u64) -> u64 {
         let (now, durable, count) = (self.io.now(), self.own_durable(), publish.count());
         let offset = self.put(count, size, |bytes, salt, offset| match &publish.content {
             Content::Message { attributes, value } => {
@@ -181,15 +223,6 @@ impl Log {
         offset
     }
 
-    /// Appends an operation to a journal.
-    pub(crate) fn append(&mut self, operation: &[u8]) -> Appended {
-        match self.make_room_for_operation((frame::OVERHEAD_BYTES + operation.len()) as u64) {
-            None => Appended::At(self.put_value(Kind::QueueOperation, operation)),
-            Some(Admission::Refused(_)) => Appended::Full,
-            Some(_) => Appended::Later,
-        }
-    }
-
     /// Finds room for a frame in a journal or in the commit log. `None`: there is room.
     fn make_room_for_operation(&mut self, size: u64) -> Option<Admission> {
         self.emit_before(1);
@@ -197,7 +230,7 @@ impl Log {
         let (queued, bytes) = self.backlog();
         if queued >= u64::from(self.config.queue_messages) || bytes >= self.config.queue_bytes {
             return Some(if self.commit.write_blocked() {
-                Admission::Refused(disk_full(&self.name))
+                Admission::Refused(disk_full(&self.identity.name))
             } else {
                 Admission::Wait
             });
@@ -206,7 +239,7 @@ impl Log {
     }
 
     /// Stores a frame with nothing but this value. There must be room for it.
-    pub(crate) fn put_value(&mut self, kind: Kind, value: &[u8]) -> u64 {
+    pub(super) fn put_value(&mut self, kind: Kind, value: &[u8]) -> u64 {
         let (durable, wall_ms) = (self.own_durable(), self.io.now().wall_ms);
         self.put(1, (frame::OVERHEAD_BYTES + value.len()) as u64, |bytes, salt, offset| {
             frame::encode(bytes, salt, offset, durable, kind as u8, wall_ms, |out| out.extend_from_slice(value));
@@ -221,7 +254,7 @@ impl Log {
     }
 
     /// The most bytes that one padding takes.
-    pub(crate) fn padding_bytes_max(&self) -> u64 {
+    pub(super) fn padding_bytes_max(&self) -> u64 {
         match self.config.pad_forces {
             0 => 0,
             unit => u64::from(unit) + frame::PADDING_BYTES_MIN,
@@ -282,7 +315,7 @@ impl Log {
             format!(
                 "topic {} has {messages} messages waiting to be written ({bytes} bytes are not written yet); the \
                  limits are {messages_max} and {bytes_max}; try again, or raise --queue-messages and --queue-bytes",
-                self.name
+                self.identity.name
             ),
         )))
     }
@@ -320,7 +353,7 @@ impl Log {
             Code::OverCapacity,
             format!(
                 "topic {} has {bytes} bytes, and capacity-bytes is {capacity}; nothing of the message was stored; PURGE the topic, or raise it",
-                self.name
+                self.identity.name
             ),
         )))
     }
@@ -360,13 +393,13 @@ impl Log {
     }
 
     /// For a publish that needs room: it has to wait, or is refused if the disk is full.
-    pub(crate) fn wait_or_refuse(&self) -> Admission {
+    pub(super) fn wait_or_refuse(&self) -> Admission {
         if self.space.full { self.no_space() } else { Admission::Wait }
     }
 
     /// For a publish that finds the disk full.
     fn no_space(&self) -> Admission {
-        if self.expects_space() { Admission::Wait } else { Admission::Refused(disk_full(&self.name)) }
+        if self.expects_space() { Admission::Wait } else { Admission::Refused(disk_full(&self.identity.name)) }
     }
 
     /// Whether space that is missing now may be there soon.

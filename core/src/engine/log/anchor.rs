@@ -12,7 +12,7 @@ use crate::engine::effect::FileId;
 use crate::engine::format::layout;
 use crate::engine::format::watermark::{self, Slot};
 use crate::engine::io::Io;
-use crate::engine::log::{CleanMark, Log, Roll, SharedLog, Trouble};
+use crate::engine::log::{CleanMark, Log, LogHandle, Roll, Trouble};
 use bytes::Bytes;
 
 /// One of the two slots in the watermark file. Their roles are explained in [`watermark`].
@@ -20,6 +20,14 @@ use bytes::Bytes;
 pub(crate) enum SlotRole {
     Running,
     Anchored,
+}
+
+impl LogHandle {
+    /// Forces the watermark file as it is.
+    pub(crate) async fn force_watermark(&self, io: &Io) -> Result<(), Trouble> {
+        let file = self.borrow().watermark;
+        io.force(file).await.map_err(Trouble::Halt)
+    }
 }
 
 impl Log {
@@ -39,7 +47,7 @@ impl Log {
 
 /// Writes and forces both slots with the log's current values. `first` is written first, unless it is known that a slot
 /// may be torn.
-pub(crate) async fn anchor(io: &Io, log: &SharedLog, first: SlotRole) -> Result<(), Trouble> {
+pub(crate) async fn anchor(io: &Io, log: &LogHandle, first: SlotRole) -> Result<(), Trouble> {
     log.borrow_mut().anchoring = true;
     let result = write_both(io, log, first).await;
     log.borrow_mut().anchoring = false;
@@ -47,7 +55,7 @@ pub(crate) async fn anchor(io: &Io, log: &SharedLog, first: SlotRole) -> Result<
     result
 }
 
-async fn write_both(io: &Io, log: &SharedLog, first: SlotRole) -> Result<(), Trouble> {
+async fn write_both(io: &Io, log: &LogHandle, first: SlotRole) -> Result<(), Trouble> {
     if log.borrow().mending.renews_watermark {
         // Another task may be forcing the old file. That fails if the file loses its name meanwhile.
         while log.borrow().clean == CleanMark::Clearing {
@@ -114,10 +122,10 @@ pub(crate) async fn write_slot(io: &Io, file: FileId, place: SlotRole, slot: &Sl
 /// fails. The next process finds the new file, and removes the segments below its start. A power loss brings back the
 /// old file with the old start. So if nothing was written to a watermark file since it was created, it is replaced once
 /// more.
-pub(crate) async fn renew_watermark(io: &Io, log: &SharedLog) -> Result<(), Trouble> {
+pub(crate) async fn renew_watermark(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
     let (dir, slot) = {
         let mut log = log.borrow_mut();
-        (log.dir.clone(), log.next_slot(false))
+        (log.identity.dir.clone(), log.next_slot(false))
     };
     let path = layout::watermark(&dir);
     let tmp = layout::tmp(&path);

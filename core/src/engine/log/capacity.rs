@@ -15,7 +15,7 @@ use crate::engine::config::Config;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout;
 use crate::engine::format::sidecar;
-use crate::engine::log::Log;
+use crate::engine::log::{Log, LogHandle};
 use alloc::format;
 
 /// The small files and directories of a topic, in blocks: four directories, `topic.toml`, and the watermark file, which has
@@ -116,16 +116,90 @@ pub(crate) struct Droppable {
     pub(crate) bytes: u64,
 }
 
+impl LogHandle {
+    /// How much is certain to be removed, in bytes of the disk and in segments.
+    pub(crate) fn going(&self) -> (u64, usize) {
+        let log = self.borrow();
+        let wanted = log.retention.wanted().max(log.start);
+        if log.deleting {
+            return (log.size.disk.bytes(), log.segments.len());
+        }
+        if wanted >= log.next() {
+            // Space that is reserved in an empty segment stays.
+            let active = if log.size.counted > 0 { log.active_on_disk() } else { 0 };
+            return (log.size.closed - log.small_files() + active, log.segments.len());
+        }
+        let segments = log.segments.partition_point(|segment| segment.base <= wanted).saturating_sub(1);
+        (log.segments.iter().take(segments).map(|segment| log.closed_on_disk(segment.end)).sum(), segments)
+    }
+
+    /// The segment at this index, if it has messages.
+    pub(crate) fn droppable(&self, at: usize) -> Option<Droppable> {
+        let log = self.borrow();
+        let segment = log.segments.get(at)?;
+        let next = log.segments.get(at + 1).map_or(log.next(), |next| next.base);
+        // If the log has no messages after this, it counts as 0, so the padding in the rest is freed too.
+        let is_active = at + 1 == log.segments.len();
+        // If only lengths count, a log without messages counts as 0, whatever padding is left.
+        let is_last =
+            log.config.block_bytes == 0 && log.segments.get(at + 1).is_some_and(|rest| rest.base == log.next());
+        let segment_bytes = if is_active { 0 } else { log.closed_on_disk(segment.end) };
+        let active_bytes = if is_active || is_last { log.active_on_disk() } else { 0 };
+        let (newest_ms, bytes) = (segment.index.time_max_ms(), segment_bytes + active_bytes);
+        (next > segment.base).then_some(Droppable { newest_ms, bytes })
+    }
+
+    /// Asks for the removal of all segments up to and including the one at this index. If that is the active one, it is
+    /// closed first: every message in it is forced, and every DURABLE publish is answered, before it is removed.
+    pub(crate) fn drop_through(&self, at: usize) {
+        let log = &mut *self.borrow_mut();
+        match log.segments.get(at + 1) {
+            Some(next) => {
+                let start = next.base;
+                log.want_start(start);
+            }
+            None => {
+                log.want_roll();
+                log.retention.drops_active = true;
+            }
+        }
+    }
+
+    /// See [`Log::stores_progress`].
+    #[inline]
+    pub(crate) fn stores_progress(&self) -> bool {
+        self.borrow().stores_progress()
+    }
+
+    /// What frames of this size add to its files.
+    #[inline]
+    pub(crate) fn growth(&self, size: u64) -> u64 {
+        self.borrow().growth(size)
+    }
+
+    /// `Some` if files that grow by `size` bytes would exceed the capacity of all topics together.
+    #[inline]
+    pub(crate) fn over_total_by(&self, size: u64) -> Option<OverTotal> {
+        self.borrow().over_total_by(size)
+    }
+
+    /// Whether the oldest messages are removed when there is no room for new ones.
+    #[inline]
+    pub(crate) fn drops_oldest(&self) -> bool {
+        self.borrow().drops_oldest()
+    }
+}
+
 impl Log {
     /// Whether it has the progress of consumers: it is a journal, or has the commits of Kafka's groups.
     /// Consuming makes room, so such a log may exceed the total capacity, and use the space of the ballast (P11).
-    pub(crate) fn stores_progress(&self) -> bool {
-        !self.key.is_of_topic() || self.name == layout::KAFKA_COMMITS
+    pub(super) fn stores_progress(&self) -> bool {
+        !self.key().is_of_topic() || self.identity.name == layout::KAFKA_COMMITS
     }
 
     /// Updates the size. Must be called when segments have grown (`come`) or were removed (`gone`), and when the marks
     /// have moved.
-    pub(crate) fn resize(&mut self, come: u64, gone: u64) {
+    pub(super) fn resize(&mut self, come: u64, gone: u64) {
         let has_messages = self.start < self.next();
         let size = &mut self.size;
         let had_messages = size.counted > 0;
@@ -140,7 +214,7 @@ impl Log {
     }
 
     /// Updates what the log takes on the disk. Must be called when a segment was closed or removed.
-    pub(crate) fn recount_files(&mut self) {
+    pub(super) fn recount_files(&mut self) {
         let closed = self.segments.iter().rev().skip(1);
         let closed: u64 = closed.map(|segment| self.closed_on_disk(segment.end)).sum();
         self.size.closed = closed + self.small_files();
@@ -148,21 +222,21 @@ impl Log {
     }
 
     /// Does the same when only the active segment or its reserved space has changed.
-    pub(crate) fn recount_active(&mut self) {
+    pub(super) fn recount_active(&mut self) {
         let reserved = self.space.ready.max(self.space.coming.unwrap_or(0));
         let is_counted = self.size.counted > 0 || self.config.block_bytes > 0;
         self.size.active = if is_counted { self.active().end.max(reserved) } else { 0 };
         self.size.producers = self.dedup.room.bytes();
         let segments = self.size.closed + file_on_disk(&self.config, self.size.active);
         self.size.disk.set(match self.config.block_bytes {
-            0 if layout::is_queue(&self.dir) => 0,
+            0 if layout::is_queue(&self.identity.dir) => 0,
             0 => segments,
             _ => segments + self.size.producers,
         });
     }
 
     fn small_files(&self) -> u64 {
-        let blocks = if layout::is_queue(&self.dir) { QUEUE_BLOCKS } else { TOPIC_BLOCKS };
+        let blocks = if layout::is_queue(&self.identity.dir) { QUEUE_BLOCKS } else { TOPIC_BLOCKS };
         blocks * self.config.block_bytes
     }
 
@@ -187,14 +261,14 @@ impl Log {
         }
     }
 
-    /// The same for frames that add this much to the files of all topics.
-    pub(crate) fn over_total_by(&self, size: u64) -> Option<OverTotal> {
+    /// `Some` if files that grow by `size` bytes would exceed the capacity of all topics together.
+    pub(super) fn over_total_by(&self, size: u64) -> Option<OverTotal> {
         let (bytes, capacity) = (self.size.disk.account_bytes(), self.config.total_capacity_bytes);
         (capacity > 0 && size > 0 && bytes + size > capacity).then_some(OverTotal { bytes, capacity, size })
     }
 
     /// What frames of this size add to its files.
-    pub(crate) fn growth(&self, size: u64) -> u64 {
+    pub(super) fn growth(&self, size: u64) -> u64 {
         let before = file_on_disk(&self.config, self.size.active);
         let end = self.active().end + size;
         let after = match end > self.rules.segment_bytes && self.next() > self.active().base {
@@ -220,57 +294,12 @@ impl Log {
     }
 
     /// Whether the oldest messages are removed when there is no room for new ones.
-    pub(crate) fn drops_oldest(&self) -> bool {
+    pub(super) fn drops_oldest(&self) -> bool {
         self.rules.drops_oldest
-    }
-
-    /// How much is certain to be removed, in bytes of the disk and in segments.
-    pub(crate) fn going(&self) -> (u64, usize) {
-        let wanted = self.retention.wanted().max(self.start);
-        if self.deleting {
-            return (self.size.disk.bytes(), self.segments.len());
-        }
-        if wanted >= self.next() {
-            // Space that is reserved in an empty segment stays.
-            let active = if self.size.counted > 0 { self.active_on_disk() } else { 0 };
-            return (self.size.closed - self.small_files() + active, self.segments.len());
-        }
-        let segments = self.segments.partition_point(|segment| segment.base <= wanted).saturating_sub(1);
-        (self.segments.iter().take(segments).map(|segment| self.closed_on_disk(segment.end)).sum(), segments)
     }
 
     /// What the removal of the active segment frees. An empty one takes its place.
     fn active_on_disk(&self) -> u64 {
         file_on_disk(&self.config, self.size.active) - file_on_disk(&self.config, 0)
-    }
-
-    /// The segment at this index, if it has messages.
-    pub(crate) fn droppable(&self, at: usize) -> Option<Droppable> {
-        let segment = self.segments.get(at)?;
-        let next = self.segments.get(at + 1).map_or(self.next(), |next| next.base);
-        // If the log has no messages after this, it counts as 0, so the padding in the rest is freed too.
-        let is_active = at + 1 == self.segments.len();
-        // If only lengths count, a log without messages counts as 0, whatever padding is left.
-        let is_last =
-            self.config.block_bytes == 0 && self.segments.get(at + 1).is_some_and(|rest| rest.base == self.next());
-        let segment_bytes = if is_active { 0 } else { self.closed_on_disk(segment.end) };
-        let active_bytes = if is_active || is_last { self.active_on_disk() } else { 0 };
-        let (newest_ms, bytes) = (segment.index.time_max_ms(), segment_bytes + active_bytes);
-        (next > segment.base).then_some(Droppable { newest_ms, bytes })
-    }
-
-    /// Asks for the removal of all segments up to and including the one at this index. If that is the active one, it is
-    /// closed first: every message in it is forced, and every DURABLE publish is answered, before it is removed.
-    pub(crate) fn drop_through(&mut self, at: usize) {
-        match self.segments.get(at + 1) {
-            Some(next) => {
-                let start = next.base;
-                self.want_start(start);
-            }
-            None => {
-                self.want_roll();
-                self.retention.drops_active = true;
-            }
-        }
     }
 }

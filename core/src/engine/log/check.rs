@@ -5,7 +5,7 @@
 
 use super::index::{Index, Places};
 use super::walk::{self, READ_BYTES_MAX, Walked};
-use super::{Checked, Log, SharedLog};
+use super::{Checked, Log, LogHandle, Segment};
 use crate::engine::effect::FileId;
 use crate::engine::format::frame::Salt;
 use crate::engine::io::Io;
@@ -50,9 +50,38 @@ pub(crate) struct Damage {
     pub(crate) reason: String,
 }
 
+impl LogHandle {
+    /// The check of the first closed segment that begins at `from` or later. `unread_only`: leaves out the segments
+    /// that this process has read already.
+    pub(crate) fn next_check(&self, from: u64, unread_only: bool) -> Option<Check> {
+        let log = self.borrow();
+        let segment = log.segments.iter().find(|segment| segment.base >= from && segment.needs_check(unread_only))?;
+        Check::begin(&log, segment.base)
+    }
+
+    /// The size of all segments that [`LogHandle::next_check`] would return.
+    pub(crate) fn bytes_to_check(&self, unread_only: bool) -> u64 {
+        let log = self.borrow();
+        let closed = log.segments.iter().rev().skip(1);
+        closed.filter(|segment| segment.needs_check(unread_only)).map(|segment| segment.end).sum()
+    }
+
+    /// The size of the segments that this process has not read yet.
+    pub(crate) fn unchecked_bytes(&self) -> u64 {
+        let log = self.borrow();
+        log.segments.iter().filter(|segment| segment.checked == Checked::NotYet).map(|segment| segment.end).sum()
+    }
+}
+
+impl Segment {
+    fn needs_check(&self, unread_only: bool) -> bool {
+        !unread_only || self.checked == Checked::NotYet
+    }
+}
+
 impl Check {
     /// `None`: there is no closed segment at `base`.
-    pub(crate) fn begin(log: &Log, base: u64) -> Option<Check> {
+    pub(super) fn begin(log: &Log, base: u64) -> Option<Check> {
         let at = log.segments.partition_point(|segment| segment.base < base);
         let (segment, next) = (log.segments.get(at).filter(|segment| segment.base == base)?, log.segments.get(at + 1)?);
         Some(Check {
@@ -64,7 +93,7 @@ impl Check {
             position: 0,
             expected: base,
             length: log.io.scaled(READ_BYTES_MAX),
-            index: log.indexes.new_index(),
+            index: log.storage.indexes.new_index(),
             removed: 0,
         })
     }
@@ -88,7 +117,7 @@ impl Check {
     }
 
     /// Reads the next piece. At the end of the segment, notes the result in the log.
-    pub(crate) async fn read_on(&mut self, io: &Io, log: &SharedLog) -> Progress {
+    pub(crate) async fn read_on(&mut self, io: &Io, log: &LogHandle) -> Progress {
         if self.position < self.end {
             if !self.is_there(log) {
                 return Progress::Gone;
@@ -144,7 +173,7 @@ impl Check {
     }
 
     /// Only padding can follow. If that is damaged, the segment ends before it, as it does for a start.
-    fn finish_at(&mut self, shared: &SharedLog, position: u64) -> Progress {
+    fn finish_at(&mut self, shared: &LogHandle, position: u64) -> Progress {
         self.position = position;
         let mut log = shared.borrow_mut();
         if let Some(segment) = log.segments.iter_mut().find(|it| it.file == self.file && position < it.end) {
@@ -156,7 +185,7 @@ impl Check {
     }
 
     /// The end of the frames was reached. If they are all there, the log learns what it did not know about the segment.
-    fn finish(&mut self, log: &SharedLog) -> Progress {
+    fn finish(&mut self, log: &LogHandle) -> Progress {
         if self.expected != self.next_base {
             return self.damaged(log, self.position, "the segment ends too early".to_string());
         }
@@ -169,7 +198,7 @@ impl Check {
         Progress::Whole(places)
     }
 
-    fn damaged(&self, log: &SharedLog, position: u64, reason: String) -> Progress {
+    fn damaged(&self, log: &LogHandle, position: u64, reason: String) -> Progress {
         let mut log = log.borrow_mut();
         if let Some(segment) = log.segments.iter_mut().find(|segment| segment.file == self.file) {
             segment.checked = Checked::Damaged;
@@ -178,7 +207,7 @@ impl Check {
     }
 
     /// Whether the log still has this file. Otherwise it may be closed.
-    pub(crate) fn is_there(&self, log: &SharedLog) -> bool {
+    pub(crate) fn is_there(&self, log: &LogHandle) -> bool {
         log.borrow().segment_of(self.base).is_some_and(|segment| segment.file == self.file)
     }
 }

@@ -12,10 +12,10 @@
 
 use crate::engine::io::Io;
 use crate::engine::log::anchor::{SlotRole, write_slot};
-use crate::engine::log::{CleanMark, SharedLog, Trouble};
+use crate::engine::log::{CleanMark, LogHandle, Trouble};
 
 /// Marks the log as clean. Every force in its directory must have succeeded, and nothing may be under way there.
-pub(crate) async fn mark(io: &Io, log: &SharedLog) -> Result<(), Trouble> {
+pub(crate) async fn mark(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
     log.borrow_mut().clean = CleanMark::Outdated;
     let file = log.borrow().watermark;
     let slot = log.borrow_mut().next_slot(true);
@@ -36,7 +36,7 @@ pub(crate) async fn mark(io: &Io, log: &SharedLog) -> Result<(), Trouble> {
 ///
 /// The slot without the mark is forced. Crash story: if it were not, a failed write-back could bring the slot with the
 /// mark back into the page cache, while the change after it is only there.
-pub(crate) async fn clear(io: &Io, log: &SharedLog) -> Result<(), Trouble> {
+pub(crate) async fn clear(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
     log.borrow_mut().last_change_ns = io.now().monotonic_ns;
     // Healing can replace the file at any time.
     let file = || log.borrow().watermark;

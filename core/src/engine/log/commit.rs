@@ -19,7 +19,6 @@
 use crate::engine::budget::account::InUse;
 use crate::engine::budget::memory::Use;
 use crate::engine::config::Config;
-use crate::engine::context::sharing::Sharing;
 use crate::engine::effect::{ConnectionId, Effect, EffectId, IoError, IoErrorKind};
 use crate::engine::format::frame;
 use crate::engine::format::watermark::{self, Slot};
@@ -29,7 +28,8 @@ use crate::engine::log::coverage::{Boundary, CommitLogCoverage};
 use crate::engine::log::gather::Gather;
 use crate::engine::log::recent::{Recent, RecentBatches};
 use crate::engine::log::rules::Flush;
-use crate::engine::log::{CleanMark, Log, Roll, Trouble};
+use crate::engine::log::storage::Sharing;
+use crate::engine::log::{CleanMark, Log, LogHandle, Roll, Trouble};
 use crate::engine::protocol::{ByLevel, Level, Ticket};
 use crate::engine::units::Instant;
 use alloc::collections::VecDeque;
@@ -358,9 +358,17 @@ impl Commit {
     }
 }
 
+impl LogHandle {
+    /// For how long its next force may wait for producers. `None`: the last one is too long ago to expect any.
+    #[inline]
+    pub(crate) fn gather_bound_ns(&self, now_ns: u64) -> Option<u64> {
+        self.borrow().gather_bound_ns(now_ns)
+    }
+}
+
 impl Log {
     /// Emits all writes and forces that can begin now.
-    pub(crate) fn pump(&mut self, sharing: &mut Sharing) -> Pumped {
+    pub(super) fn pump(&mut self, sharing: &Sharing) -> Pumped {
         let wake_ns = if self.shares(sharing) {
             self.pump_shared(sharing)
         } else {
@@ -382,15 +390,15 @@ impl Log {
     /// Whether the commit log takes the place of the next force.
     #[inline]
     fn shares(&mut self, sharing: &Sharing) -> bool {
-        if !sharing.is_open || sharing.log == Some(self.key) {
+        if !sharing.is_open() || sharing.is_commit_log(self.key()) {
             return false;
         }
-        self.commit.share.is_on |= self.commit.force.is_none() && sharing.is_contended(self.key);
+        self.commit.share.is_on |= self.commit.force.is_none() && sharing.is_contended(self.key());
         self.commit.share.is_on && !self.commit.flush_now && self.roll == Roll::No && self.uncovered_bytes().is_some()
     }
 
     /// Asks for a round of the commit log if a force is due. Returns when to look again.
-    fn pump_shared(&mut self, sharing: &mut Sharing) -> Option<u64> {
+    fn pump_shared(&mut self, sharing: &Sharing) -> Option<u64> {
         let due = self.has_uncovered().then(|| self.flush_due(self.io.now().monotonic_ns, self.next()));
         if due == Some(FlushDue::Now) {
             self.list(sharing);
@@ -459,7 +467,7 @@ impl Log {
         let memory = (bytes.capacity() + BATCH_BYTES) as u64;
         let bytes = Bytes::from(bytes);
         let effect = Effect::Write { file: self.active().file, position, bytes: bytes.clone() };
-        let state = WriteState::InFlight(self.io.owned_by(Owner::Log(self.key, Work::Write)).start(effect));
+        let state = WriteState::InFlight(self.io.owned_by(Owner::Log(self.key(), Work::Write)).start(effect));
         let Range { start: first, end } = offsets;
         self.keep_for_record(position, &bytes, memory);
         self.commit.writes.push_back(Write { bytes, position, first, end, memory, state });
@@ -478,7 +486,7 @@ impl Log {
         true
     }
 
-    fn emit_force(&mut self, sharing: &mut Sharing) -> Option<u64> {
+    fn emit_force(&mut self, sharing: &Sharing) -> Option<u64> {
         if !self.can_force() {
             return None;
         }
@@ -493,9 +501,11 @@ impl Log {
         if let Some(until) = self.hold_until(now_ns) {
             return Some(until);
         }
-        let is_for_clients = has_uncovered && !self.commit.flush_now && sharing.log != Some(self.key);
-        sharing.missed += u64::from(is_for_clients && sharing.is_contended(self.key));
-        self.begin_force(is_for_clients.then(|| sharing.own_forces.clone()));
+        let is_for_clients = has_uncovered && !self.commit.flush_now && !sharing.is_commit_log(self.key());
+        if is_for_clients && sharing.is_contended(self.key()) {
+            sharing.count_missed_force();
+        }
+        self.begin_force(is_for_clients.then(|| sharing.begin_own_force()));
         None
     }
 
@@ -503,7 +513,7 @@ impl Log {
         self.emit_padding();
         let (file, now_ns) = (self.active().file, self.io.now().monotonic_ns);
         let commit = &mut self.commit;
-        let id = self.io.owned_by(Owner::Log(self.key, Work::Force)).start(Effect::Force { file });
+        let id = self.io.owned_by(Owner::Log(self.identity.key.get(), Work::Force)).start(Effect::Force { file });
         let since_ns = commit.unforced_since_ns.take().unwrap_or(now_ns);
         let end = Boundary { position: commit.queued_from(), offset: commit.emitted };
         commit.force = Some(Force { id, end, _counted: counted, begun_ns: now_ns, since_ns });
@@ -540,7 +550,7 @@ impl Log {
     }
 
     /// For how long its next force may wait for producers. `None`: the last one is too long ago to expect any.
-    pub(crate) fn gather_bound_ns(&self, now_ns: u64) -> Option<u64> {
+    pub(super) fn gather_bound_ns(&self, now_ns: u64) -> Option<u64> {
         let is_recent = now_ns.saturating_sub(self.commit.last_force_end_ns) <= GATHER_STALE_NS;
         is_recent.then(|| self.config.gather_ns_max.min(self.commit.force_mean_ns / 2))
     }
@@ -595,7 +605,7 @@ impl Log {
             self.clean = CleanMark::Outdated;
         }
         let slot = self.next_slot(false);
-        self.io.owned_by(Owner::Log(self.key, Work::Slot)).start(Effect::Write {
+        self.io.owned_by(Owner::Log(self.key(), Work::Slot)).start(Effect::Write {
             file: self.watermark,
             position: watermark::RUNNING_POSITION,
             bytes: Bytes::copy_from_slice(&watermark::encode(&slot)),
@@ -603,14 +613,14 @@ impl Log {
     }
 
     /// The next slot to write. The watermark of a slot in flight counts already, because everything below it is forced.
-    pub(crate) fn next_slot(&mut self, clean: bool) -> Slot {
+    pub(super) fn next_slot(&mut self, clean: bool) -> Slot {
         self.sequence += 1;
         let durable = self.own_durable().max(self.commit.slot.unwrap_or(0));
-        Slot { log_id: self.id, sequence: self.sequence, start: self.retention.recorded, durable, clean }
+        Slot { log_id: self.identity.id, sequence: self.sequence, start: self.retention.recorded, durable, clean }
     }
 
     /// A write of frames has ended.
-    pub(crate) fn write_ended(&mut self, id: EffectId, result: Result<(), IoError>) -> Result<(), Trouble> {
+    pub(super) fn write_ended(&mut self, id: EffectId, result: Result<(), IoError>) -> Result<(), Trouble> {
         let commit = &mut self.commit;
         let write = commit.writes.iter_mut().find(|write| write.state == WriteState::InFlight(id));
         let Some(write) = write else { return Ok(()) };
@@ -646,9 +656,9 @@ impl Log {
     }
 
     /// There may be disk space again: repeats every write that has failed, in order.
-    pub(crate) fn retry_writes(&mut self) {
+    pub(super) fn retry_writes(&mut self) {
         let file = self.active().file;
-        let io = self.io.owned_by(Owner::Log(self.key, Work::Write));
+        let io = self.io.owned_by(Owner::Log(self.key(), Work::Write));
         // Writes that are in flight are left alone. Writes after a failed one are repeated too, even if they were done.
         let mut failed = false;
         for write in &mut self.commit.writes {
@@ -663,7 +673,7 @@ impl Log {
 
     /// A force has ended. If it failed, the broker halts, unless only an earlier write had failed. Returns what a force that
     /// has succeeded has done.
-    pub(crate) fn force_ended(&mut self, result: Result<(), IoError>) -> Result<Option<Forced>, Trouble> {
+    pub(super) fn force_ended(&mut self, result: Result<(), IoError>) -> Result<Option<Forced>, Trouble> {
         let now_ns = self.io.now().monotonic_ns;
         let (next, durable) = (self.next(), self.own_durable());
         let commit = &mut self.commit;
@@ -709,7 +719,7 @@ impl Log {
     }
 
     /// The write of the running slot has ended. If it succeeded, the durable watermark moves.
-    pub(crate) fn slot_ended(&mut self, result: Result<(), IoError>) -> Result<(), Trouble> {
+    pub(super) fn slot_ended(&mut self, result: Result<(), IoError>) -> Result<(), Trouble> {
         let durable = self.commit.slot.take().expect("a slot write was in flight");
         match result {
             Ok(()) => {

@@ -18,7 +18,7 @@
 
 use super::read::{self, Wanted};
 use super::walk::{self, SegmentPosition};
-use super::{Checked, Log, Segment, SharedLog};
+use super::{Checked, Log, LogHandle, Segment};
 use crate::engine::budget::account::Part;
 use crate::engine::error::RequestError;
 use crate::engine::format::frame::{self, Frame, LogId};
@@ -86,7 +86,7 @@ pub(super) enum Fate {
 }
 
 impl Keys {
-    pub(crate) fn new(log: &Log, expired_ms: i64, memory: Part, batch_memory: Part) -> Keys {
+    pub(crate) fn new(log: &LogHandle, expired_ms: i64, memory: Part, batch_memory: Part) -> Keys {
         Keys {
             log: log.id(),
             latest: BTreeMap::new(),
@@ -103,7 +103,7 @@ impl Keys {
     }
 
     /// For a pass that only settles the transactions below `end`.
-    pub(crate) fn none(log: &Log, end: u64) -> Keys {
+    pub(crate) fn none(log: &LogHandle, end: u64) -> Keys {
         Keys { end, compacts: false, ..Keys::new(log, i64::MIN, Part::default(), Part::default()) }
     }
 
@@ -173,7 +173,7 @@ impl Keys {
 /// Reads a log for a pass.
 pub(crate) struct Reader {
     pub(crate) io: Io,
-    pub(crate) log: SharedLog,
+    pub(crate) log: LogHandle,
 }
 
 /// A compressed frame that a walk has met. A walk can't pause, so it is unpacked afterwards.
@@ -193,7 +193,7 @@ impl Reader {
     ) -> Result<Option<u64>, RequestError> {
         let (mut next, mut hint, mut found) = (offsets.start, None, None);
         while found.is_none() && next < offsets.end {
-            if self.log.borrow().is_packing_cancelled() {
+            if self.log.is_packing_cancelled() {
                 return Ok(Some(next));
             }
             let bytes_max = self.io.scaled(READ_BYTES);
@@ -225,7 +225,7 @@ impl Reader {
                 return Ok(None);
             }
             let segment = log.borrow().segment_of(next).map(|segment| SegmentPosition::new(segment, 0));
-            let Some(place) = segment.filter(|_| !log.borrow().is_packing_cancelled()) else { return Ok(Some(next)) };
+            let Some(place) = segment.filter(|_| !log.is_packing_cancelled()) else { return Ok(Some(next)) };
             let (place, mut stamp) =
                 interrupted.take().filter(|(at, _)| at.file == place.file).unwrap_or((place, None));
             let (first, mut found) = (next, None);
@@ -253,7 +253,7 @@ impl Reader {
                         return false;
                     }
                 }
-                next < keys.end && !log.borrow().is_packing_cancelled()
+                next < keys.end && !log.is_packing_cancelled()
             })
             .await;
             if found.is_none() {
@@ -262,7 +262,7 @@ impl Reader {
             if found.is_some() {
                 return Ok(found);
             }
-            let is_cut_short = next == first && !log.borrow().is_packing_cancelled();
+            let is_cut_short = next == first && !log.is_packing_cancelled();
             if place.is_there(log) && (walked.is_err() || is_cut_short) {
                 let position = walked.err().unwrap_or(place.end);
                 return Err(read::corrupt(log, next, place.origin.base, position, "a damaged or missing record"));
@@ -281,7 +281,7 @@ impl Reader {
         let Reader { io, log } = self;
         let mut buffer = Vec::new();
         for Deferred { position, offset, payload, stamp } in frames {
-            if log.borrow().is_packing_cancelled() {
+            if log.is_packing_cancelled() {
                 return Ok(Some(offset.max(first)));
             }
             let frame = frame::outline(offset, &payload).expect("it was a valid frame");
@@ -299,20 +299,21 @@ impl Reader {
     }
 }
 
-impl Log {
+impl LogHandle {
     /// Where the closed segments end that are stable and at least `lag_ms` old. Also whether a pass is due if the last
     /// one has ended at `clean`: what is new must be overdue, or as large as the rest, or each byte would be rewritten
     /// too often.
     pub(crate) fn to_compact(&self, clean: u64, lag_ms: u64) -> (u64, bool) {
-        let wall_ms = self.io.now().wall_ms;
+        let log = self.borrow();
+        let wall_ms = log.io.now().wall_ms;
         let newest_ms = if lag_ms == 0 { i64::MAX } else { wall_ms.saturating_sub_unsigned(lag_ms) };
         let (mut end, mut old_bytes, mut new_bytes, mut is_overdue) = (clean, 0, 0, false);
-        for (segment, after) in self.segments.iter().zip(self.segments.iter().skip(1)) {
+        for (segment, after) in log.segments.iter().zip(log.segments.iter().skip(1)) {
             if after.base <= clean {
                 old_bytes += segment.end;
-            } else if after.base <= self.stable() && segment.index.time_max_ms() <= Some(newest_ms) {
+            } else if after.base <= log.stable() && segment.index.time_max_ms() <= Some(newest_ms) {
                 (end, new_bytes) = (after.base, new_bytes + segment.end);
-                is_overdue |= self.is_overdue(segment, wall_ms);
+                is_overdue |= log.is_overdue(segment, wall_ms);
             } else {
                 break;
             }
@@ -320,46 +321,50 @@ impl Log {
         (end, end > clean && (new_bytes >= old_bytes || is_overdue))
     }
 
+    /// Whether it has a `compact-max-lag-ms`.
+    pub(crate) fn has_max_lag(&self) -> bool {
+        self.borrow().rules.compact_max_lag_ms.is_some()
+    }
+
+    /// The offsets of the closed segment that has this one. `None`: it is gone, or can't be rewritten now.
+    pub(crate) fn rewritable(&self, offset: u64) -> Option<Range<u64>> {
+        let log = self.borrow();
+        let mut closed = log.segments.iter().zip(log.segments.iter().skip(1));
+        let (segment, after) = closed.find(|(_, after)| offset < after.base)?;
+        let is_free = segment.checked != Checked::Damaged && log.mending.segment.is_none() && !log.packing.is_healed;
+        (is_free && offset >= log.start).then_some(segment.base..after.base)
+    }
+
+    /// Whether [`Log::restart_compaction`] was called since the last call.
+    pub(crate) fn take_compaction_restart(&self) -> bool {
+        core::mem::take(&mut self.borrow_mut().packing.is_healed)
+    }
+
+    /// A pass has done all that it had to below `end`.
+    pub(crate) fn pass_ended(&self, end: u64) {
+        let log = &mut *self.borrow_mut();
+        // A heal can bring records of transactions back, which still need their outcomes.
+        if log.mending.segment.is_none() && !log.packing.is_healed {
+            log.forget_transactions_below(end);
+        }
+    }
+
+    /// A pass begins. From now on [`LogHandle::cancel_packing`] ends it.
+    pub(crate) fn begin_pass(&self) {
+        self.borrow_mut().packing.cancelled = false;
+    }
+}
+
+impl Log {
     /// Whether a segment has a message that is older than `compact-max-lag-ms`.
     pub(super) fn is_overdue(&self, segment: &Segment, wall_ms: i64) -> bool {
         let limit_ms = self.rules.compact_max_lag_ms.map(|lag_ms| wall_ms.saturating_sub_unsigned(lag_ms));
         segment.index.time_min_ms().zip(limit_ms).is_some_and(|(oldest_ms, limit_ms)| oldest_ms <= limit_ms)
     }
 
-    /// Whether it has a `compact-max-lag-ms`.
-    pub(crate) fn has_max_lag(&self) -> bool {
-        self.rules.compact_max_lag_ms.is_some()
-    }
-
-    /// The offsets of the closed segment that has this one. `None`: it is gone, or can't be rewritten now.
-    pub(crate) fn rewritable(&self, offset: u64) -> Option<Range<u64>> {
-        let mut closed = self.segments.iter().zip(self.segments.iter().skip(1));
-        let (segment, after) = closed.find(|(_, after)| offset < after.base)?;
-        let is_free = segment.checked != Checked::Damaged && self.mending.segment.is_none() && !self.packing.is_healed;
-        (is_free && offset >= self.start).then_some(segment.base..after.base)
-    }
-
     /// A segment was healed, and may have replaced values again. Their tombstones must stay until a pass has read
     /// the whole log, so the pass that runs rewrites nothing more.
-    pub(crate) fn restart_compaction(&mut self) {
+    pub(super) fn restart_compaction(&mut self) {
         self.packing.is_healed = true;
-    }
-
-    /// Whether [`Log::restart_compaction`] was called since the last call.
-    pub(crate) fn take_compaction_restart(&mut self) -> bool {
-        core::mem::take(&mut self.packing.is_healed)
-    }
-
-    /// A pass has done all that it had to below `end`.
-    pub(crate) fn pass_ended(&mut self, end: u64) {
-        // A heal can bring records of transactions back, which still need their outcomes.
-        if self.mending.segment.is_none() && !self.packing.is_healed {
-            self.forget_transactions_below(end);
-        }
-    }
-
-    /// A pass begins. From now on [`Log::cancel_packing`] ends it.
-    pub(crate) fn begin_pass(&mut self) {
-        self.packing.cancelled = false;
     }
 }

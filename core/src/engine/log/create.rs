@@ -11,7 +11,7 @@
 //!   written a second time and forced. No client was told of an unfinished topic, so the next start removes it.
 
 use super::files::{make, remove_tree};
-use super::{Log, Parts, Trouble};
+use super::{Log, LogHandle, Parts, Trouble};
 use crate::engine::config::Config;
 use crate::engine::effect::{Effect, FileId, IoErrorKind};
 use crate::engine::format::frame::LogId;
@@ -25,12 +25,12 @@ use siphasher::sip::SipHasher24;
 
 /// Creates the log in its directory. `toml` is the text of its `topic.toml` or `queue.toml`. On `Full` the files that
 /// were created are removed, as far as possible. The next start removes the rest.
-pub(crate) async fn create(io: Io, parts: Parts, toml: String) -> Result<Log, Trouble> {
+pub(crate) async fn create(io: Io, parts: Parts, toml: String) -> Result<LogHandle, Trouble> {
     create_with(io, parts, toml, true).await
 }
 
 /// The same, and a partition gets the directory for work queues only if `has_queues`.
-pub(crate) async fn create_with(io: Io, parts: Parts, toml: String, has_queues: bool) -> Result<Log, Trouble> {
+pub(crate) async fn create_with(io: Io, parts: Parts, toml: String, has_queues: bool) -> Result<LogHandle, Trouble> {
     let dir = parts.dir.clone();
     let tmp = layout::tmp(&dir);
     forget_name(&io, &tmp).await?;
@@ -48,7 +48,7 @@ pub(crate) async fn create_with(io: Io, parts: Parts, toml: String, has_queues: 
             let mut log = Log::new(parts, watermark);
             log.sequence = watermark::SEQUENCE_UNFINISHED + 2;
             log.push_segment(segment, 0);
-            Ok(log)
+            Ok(LogHandle::new(log))
         }
         Err(trouble) => {
             // The next attempt needs the name.

@@ -27,7 +27,7 @@ pub(crate) use crate::engine::format::producers::{First, Id};
 use crate::engine::format::record_batch::producer_id_of;
 use crate::engine::format::transaction_index::TransactionIndex;
 use crate::engine::io::Io;
-use crate::engine::log::{Log, SharedLog, Trouble, clean, files};
+use crate::engine::log::{Log, LogHandle, Trouble, clean, files};
 use crate::engine::protocol::{Publish, Refusal};
 use crate::engine::settings::{Policy, Setting};
 use alloc::collections::{BTreeMap, VecDeque};
@@ -75,20 +75,23 @@ impl Window {
 /// A full disk must not prevent removals, because they free space. So the ballast has room for this file
 /// ([`Dedup::room`]). The segments that are removed afterwards free more than the file has grown: a frame is larger
 /// than its entry in the file.
-pub(crate) async fn store_below(io: &Io, log: &SharedLog, end: u64) -> Result<(), Trouble> {
+pub(crate) async fn store_below(io: &Io, log: &LogHandle, end: u64) -> Result<(), Trouble> {
     let (dir, file) = {
         let mut log = log.borrow_mut();
         // The file must reach at least as far as the last one, because the start may be moving there already.
         let end = log.end_of_removal(end.max(log.packed_below()).max(log.retention.prepared()));
         // Before packing there is a file in any case: it tells healing how far segments may have been rewritten.
-        let is_needed = log.retention.wants_closed_stored() || log.dedup.is_stored || log.is_packing();
+        let is_needed = log.retention.wants_closed_stored() || log.dedup.is_stored || log.packing.segment.is_some();
         let closed = if is_needed { log.closed_below(end) } else { Vec::new() };
         // The active segment may go, and with it the markers of transactions that were open when it began.
         if end == log.next() && end == log.own_durable() {
             log.checkpoint_transactions();
         }
         let (transactions, age_ms_max) = (log.forced_transactions(), log.rules.dedup.age_ms_max);
-        (log.dir.clone(), log.dedup.encode_below(end, closed, &transactions, &log.id, io.now().wall_ms, age_ms_max))
+        (
+            log.identity.dir.clone(),
+            log.dedup.encode_below(end, closed, &transactions, &log.identity.id, io.now().wall_ms, age_ms_max),
+        )
     };
     let Some(file) = file else { return Ok(()) };
     clean::clear(io, log).await?;
@@ -99,19 +102,20 @@ pub(crate) async fn store_below(io: &Io, log: &SharedLog, end: u64) -> Result<()
     Ok(())
 }
 
-impl Log {
+impl LogHandle {
     /// For a Kafka producer, whose batches are stored in the order of their sequences or not at all (P16). The lowest 16 bits of its
     /// number are its epoch. One that is not remembered can begin anywhere: it may have been idle for longer than the window.
     pub(crate) fn out_of_order(&self, publish: &Publish) -> Option<Refusal> {
+        let log = self.borrow();
         let (producer, sequence) = publish.id?;
-        if let Some(first) = self.known(publish) {
+        if let Some(first) = log.known(publish) {
             // A repeated batch has the same first and last sequence. Any other has records that were never stored.
             return (first.count != publish.count()).then_some(Refusal::OutOfOrder);
         }
-        if self.rules.dedup.sequences < KAFKA_IN_FLIGHT {
+        if log.rules.dedup.sequences < KAFKA_IN_FLIGHT {
             return Some(Refusal::NoDedup);
         }
-        let ((latest, last), first) = self.dedup.last_of(producer & !0xffff..=producer | 0xffff)?;
+        let ((latest, last), first) = log.dedup.last_of(producer & !0xffff..=producer | 0xffff)?;
         if latest > producer {
             return Some(Refusal::OldProducerEpoch);
         }
@@ -120,15 +124,21 @@ impl Log {
     }
 
     /// Each producer that is remembered, with its highest sequence.
-    pub(crate) fn highest_sequences(&self) -> impl Iterator<Item = Id> {
-        self.dedup.producers.iter().filter_map(|(producer, entry)| Some((*producer, *entry.firsts.keys().next_back()?)))
+    pub(crate) fn highest_sequences(&self) -> Vec<Id> {
+        self.borrow()
+            .dedup
+            .producers
+            .iter()
+            .filter_map(|(producer, entry)| Some((*producer, *entry.firsts.keys().next_back()?)))
+            .collect()
     }
 
     /// The last batch of each Kafka producer that is remembered, in the order of their ids.
     pub(crate) fn last_kafka_batches(&self) -> Vec<LastBatch> {
+        let log = self.borrow();
         let mut batches: Vec<LastBatch> = Vec::new();
-        for (producer, _) in self.dedup.producers.range(1 << 63..) {
-            let Some(((_, sequence), first)) = self.dedup.last_of(*producer..=*producer) else { continue };
+        for (producer, _) in log.dedup.producers.range(1 << 63..) {
+            let Some(((_, sequence), first)) = log.dedup.last_of(*producer..=*producer) else { continue };
             let (producer_id, producer_epoch) = (producer_id_of(*producer), *producer as i16);
             let last_sequence = next_kafka_sequence(sequence.wrapping_sub(1), first) as i32;
             batches.pop_if(|earlier_epoch| earlier_epoch.producer_id == producer_id);
@@ -138,10 +148,12 @@ impl Log {
     }
 
     /// This producer has sent a batch in Kafka's protocol.
-    pub(crate) fn note_kafka_producer(&mut self, producer: u64) {
-        self.dedup.note_kafka_producer(producer);
+    pub(crate) fn note_kafka_producer(&self, producer: u64) {
+        self.borrow_mut().dedup.note_kafka_producer(producer);
     }
+}
 
+impl Log {
     /// If the log start moves to `start`, the segments below this offset are removed. The segment that contains the
     /// start stays, and a restart takes the publishes from there.
     fn end_of_removal(&self, start: u64) -> u64 {

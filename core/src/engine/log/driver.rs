@@ -2,10 +2,9 @@
 
 use super::anchor::{self, SlotRole};
 use super::commit::Answer;
-use super::handle::LogHandle;
 use super::index::Places;
 use super::retention::{self, Step};
-use super::{Roll, SharedLog, Trouble, clean, dedup, roll, sidecar};
+use super::{LogHandle, Roll, Trouble, clean, dedup, roll, sidecar};
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
@@ -13,6 +12,7 @@ use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{EffectId, FileId};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::io::{Home, IoResult, LogKey, TaskId, Work};
+use crate::engine::log::storage::Disk;
 use crate::engine::operation::{Output, ReplyAt};
 use crate::engine::protocol::{Level, Reply};
 use crate::engine::units::{Instant, Offset};
@@ -58,8 +58,9 @@ impl Progress {
 }
 
 impl Driver {
-    pub(crate) fn new(cx: &Context, key: LogKey, log: SharedLog) -> Driver {
-        Driver { log: LogHandle::new(cx, key, log), tasks: Tasks::new(Home::Log(key)), is_idle_timer_set: false }
+    pub(crate) fn new(cx: &Context, key: LogKey, log: LogHandle) -> Driver {
+        log.register(cx, key);
+        Driver { log, tasks: Tasks::new(Home::Log(key)), is_idle_timer_set: false }
     }
 
     pub(crate) fn log(&self) -> &LogHandle {
@@ -71,7 +72,7 @@ impl Driver {
         if self.log.borrow().has_transactions() {
             self.watch_transactions(cx);
         }
-        let pumped = self.log.borrow_mut().pump(&mut cx.sharing);
+        let pumped = self.log.borrow_mut().pump(&self.log.storage().sharing);
         if let Some(wake_ns) = pumped.wake_ns {
             cx.timers.set(Instant(wake_ns), Timer::Pump(self.log.key()));
         }
@@ -80,7 +81,7 @@ impl Driver {
         }
         if pumped.roll {
             self.log.borrow_mut().roll = Roll::Running;
-            let log = self.log.shared();
+            let log = self.log.clone();
             self.tasks.spawn(cx, self.log.in_use(), |io| async move { Ended::Roll(roll::roll(io, log).await) });
         }
         self.retain(cx);
@@ -98,8 +99,9 @@ impl Driver {
             Work::Force => {
                 let ended = log.force_ended(result);
                 if let Ok(Some(forced)) = &ended {
-                    let is_shared = cx.sharing.log == Some(log.key);
-                    let messages = if is_shared { mem::take(&mut cx.sharing.messages) } else { forced.messages };
+                    let is_shared = self.log.storage().sharing.is_commit_log(log.key());
+                    let messages =
+                        if is_shared { self.log.storage().sharing.take_forced_messages() } else { forced.messages };
                     cx.statistics.forced(forced.took_ns, messages);
                 }
                 ("forcing", ended.map(|_| ()), None)
@@ -124,7 +126,7 @@ impl Driver {
             Ended::Sidecar => Progress::default(),
             Ended::Preparation(start, result) => {
                 self.log.borrow_mut().retention.prepare_ended(start.0, result.is_ok());
-                if matches!(result, Err(Trouble::Full(_))) && !cx.disk.has_ballast {
+                if matches!(result, Err(Trouble::Full(_))) && !self.log.storage().disk.has_ballast() {
                     self.refuse_purges(cx);
                 }
                 self.step_ended(cx, "moving the start of", result)
@@ -154,15 +156,15 @@ impl Driver {
         match result {
             Ok(()) => {}
             Err(Trouble::Full(error)) => {
-                if cx.disk.is_probing {
+                if self.log.storage().disk.is_probing() {
                     self.log.borrow_mut().met_probe();
-                } else if cx.disk.can_release(&error) && cx.is_serving() {
+                } else if self.log.storage().disk.can_release(&error) && cx.is_serving() {
                     self.log.borrow_mut().met_ballast();
                 }
                 // Whether the waiters are refused depends on what maintenance can free, so they are retried after that.
                 cx.notify(Notice::DiskFull(error, Some(self.log.key())));
             }
-            Err(Trouble::Halt(error)) => cx.halt(&format!("{doing} topic {}", self.log.borrow().name), &error),
+            Err(Trouble::Halt(error)) => cx.halt(&format!("{doing} topic {}", self.log.name()), &error),
         }
         cx.pump_soon(self.log.key());
         Progress { has_room, ..Progress::default() }
@@ -197,7 +199,7 @@ impl Driver {
 
     /// Writes the durable watermark and the log start into both slots of the watermark file.
     fn anchor(&mut self, cx: &mut Context, first: SlotRole) {
-        let log = self.log.shared();
+        let log = self.log.clone();
         let anchor = |io| async move { Ended::Anchoring(anchor::anchor(&io, &log, first).await) };
         self.tasks.spawn(cx, self.log.in_use(), anchor);
     }
@@ -215,7 +217,7 @@ impl Driver {
         let closed = log.segments.iter().rev().nth(1).filter(|_| log.has_publishers()).map(|closed| closed.base);
         drop(log);
         if let (Ok(places), Some(base)) = (&result, closed) {
-            let (log, places) = (self.log.shared(), places.clone());
+            let (log, places) = (self.log.clone(), places.clone());
             self.tasks.spawn(cx, self.log.in_use(), |io| async move {
                 sidecar::write(io, log, base, places).await;
                 Ended::Sidecar
@@ -245,7 +247,7 @@ impl Driver {
     fn retain(&mut self, cx: &mut Context) {
         loop {
             let Some(step) = self.log.borrow_mut().begin_retention() else { break };
-            let log = self.log.shared();
+            let log = self.log.clone();
             match step {
                 Step::Prepare(start) => {
                     self.tasks.spawn(cx, self.log.in_use(), |io| async move {
@@ -256,7 +258,7 @@ impl Driver {
                 Step::Remove => {
                     let gone = log.borrow_mut().take_removable();
                     let files: Vec<FileId> = gone.iter().map(|segment| segment.file).collect();
-                    files.iter().for_each(|file| cx.indexes.forget(*file));
+                    files.iter().for_each(|file| self.log.storage().indexes.forget(*file));
                     cx.notify(Notice::CloseFiles(files));
                     let bases = gone.iter().map(|segment| segment.base).collect();
                     let remove = |io| async move { Ended::Removal(retention::remove(&io, &log, bases).await) };
@@ -275,7 +277,7 @@ impl Driver {
         let mut log = self.log.borrow_mut();
         let message = format!(
             "no room to remove messages of topic {}: the ids of their publishes must be stored first; they are removed as soon as there is room",
-            log.name
+            log.identity.name
         );
         for (_, purge) in mem::take(&mut log.retention.purges) {
             cx.outbox.refuse(purge, RequestError::new(Code::DiskFull, message.clone()));
@@ -292,7 +294,7 @@ impl Driver {
     fn arm_idle(&mut self, cx: &mut Context) {
         if !self.is_idle_timer_set && !self.log.borrow().deleting && !self.is_anchored_and_clean() {
             self.is_idle_timer_set = true;
-            cx.timers.set(next_idle_check(cx), Timer::Idle(self.log.key()));
+            cx.timers.set(next_idle_check(cx, &self.log.storage().disk), Timer::Idle(self.log.key()));
         }
     }
 
@@ -307,7 +309,7 @@ impl Driver {
         if self.is_anchored_and_clean() {
             return;
         }
-        let shared = self.log.shared();
+        let shared = self.log.clone();
         let mut log = shared.borrow_mut();
         let is_quiet = cx.now().ms_since(Instant(log.last_change_ns)) >= cx.config.idle_anchor_ms;
         let is_settled = is_quiet && log.is_settled() && !is_altering;
@@ -339,7 +341,7 @@ impl Driver {
     /// The broker stops: records the final durable watermark, and marks the log as clean.
     pub(crate) fn seal(&mut self, cx: &mut Context) {
         assert!(self.is_settled(), "only a log that is forced may be marked as clean");
-        let log = self.log.shared();
+        let log = self.log.clone();
         if log.borrow().is_clean() {
             return;
         }
@@ -355,10 +357,10 @@ impl Driver {
 
 /// When a log looks again whether it is idle. With many logs, all look at the same times, so that the backend can carry
 /// out their forces together.
-fn next_idle_check(cx: &Context) -> Instant {
+fn next_idle_check(cx: &Context, disk: &Disk) -> Instant {
     const MANY_LOGS: u64 = 256;
     let at = cx.now().after_ms(cx.config.idle_anchor_ms);
-    if cx.disk.logs.bytes() < MANY_LOGS {
+    if disk.log_count() < MANY_LOGS {
         return at;
     }
     Instant(at.0 - at.0 % at.ns_since(cx.now()).max(1))

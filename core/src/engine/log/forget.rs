@@ -15,7 +15,8 @@ use core::cmp::Reverse;
 /// Frees `bytes` of the remembered publishes of these logs, as far as they keep `bytes_kept` together. Returns how many
 /// producers were forgotten.
 pub(crate) fn forget_in_logs<'a>(logs: impl Iterator<Item = &'a LogHandle>, bytes: u64, bytes_kept: u64) -> u64 {
-    let mut logs: Vec<RefMut<'_, Log>> = logs.map(|log| log.borrow_mut()).filter(|log| may_forget(&log.name)).collect();
+    let mut logs: Vec<RefMut<'_, Log>> =
+        logs.map(|log| log.borrow_mut()).filter(|log| may_forget(&log.identity.name)).collect();
     let mut remembered: Vec<&mut Dedup> = logs.iter_mut().map(|log| &mut log.dedup).collect();
     let total: u64 = remembered.iter().map(|dedup| dedup.memory()).sum();
     let forgotten = forget_until(&mut remembered, total.saturating_sub(bytes).max(bytes_kept));

@@ -1,60 +1,89 @@
-//! A log as everybody outside this folder sees it.
+//! The general methods of a [`LogHandle`]: names, files, marks, waiting, settings, and the end of a log.
 
 use super::commit::{Answer, Waiter};
 use super::rules::Rules;
-use super::{Boundary, Roll, SharedLog};
+use super::{Boundary, LogHandle, LogStorage, Roll, Segment, Shared};
 use crate::engine::budget::account::InUse;
+use crate::engine::config::Config;
 use crate::engine::context::Context;
 use crate::engine::effect::FileId;
+use crate::engine::format::frame::LogId;
 use crate::engine::format::{frame, layout};
 use crate::engine::io::LogKey;
 use crate::engine::protocol::{Level, Ticket, TopicStatus};
 use crate::engine::units::{Instant, Offset};
+use alloc::rc::{Rc, Weak};
 use alloc::vec::Vec;
 use core::mem;
-use core::ops::Deref;
+use core::ops::Range;
 
-/// A log that the broker serves. It derefs to the shared log, which tasks take.
-#[derive(Clone)]
-pub(crate) struct LogHandle {
-    key: LogKey,
-    log: SharedLog,
+/// A handle that does not keep a deleted log in memory.
+pub(crate) struct WeakLog(Weak<Shared>);
+
+impl WeakLog {
+    pub(crate) fn upgrade(&self) -> Option<LogHandle> {
+        self.0.upgrade().map(LogHandle)
+    }
 }
 
-impl Deref for LogHandle {
-    type Target = SharedLog;
-
-    fn deref(&self) -> &SharedLog {
-        &self.log
-    }
+/// The file of a segment at one moment. Packing, healing and retention can replace or remove it.
+#[derive(Clone, Copy)]
+pub(crate) struct SegmentFile {
+    pub(crate) base: u64,
+    pub(crate) file: FileId,
+    /// The position at which its frames end.
+    pub(crate) end: u64,
 }
 
 impl LogHandle {
     /// Gives a log its key, and counts it in the budgets from now on.
-    pub(super) fn new(cx: &Context, key: LogKey, shared: SharedLog) -> LogHandle {
-        let mut log = shared.borrow_mut();
-        log.key = key;
-        log.unpacked = cx.unpacked.clone();
+    pub(super) fn register(&self, cx: &Context, key: LogKey) {
+        let former_key = self.0.identity.key.replace(key);
+        assert!(former_key == LogKey::NONE, "a log has one driver");
+        let (mut log, disk) = (self.borrow_mut(), &self.storage().disk);
         log.join_memory(&cx.memory);
-        if log.name != layout::COMMIT_LOG {
-            log.size.join(&cx.disk.used);
+        if log.identity.name != layout::COMMIT_LOG {
+            log.size.join(&disk.used);
         }
-        log.counted.join(&cx.disk.logs);
+        log.counted.join(&disk.logs);
         log.counted.set(1);
         if key.is_of_topic() {
-            log.dedup.room.join(&cx.disk.producers);
-            log.dedup.needs_room.join(&cx.disk.producers_files);
+            log.dedup.room.join(&disk.producers);
+            log.dedup.needs_room.join(&disk.producers_files);
         }
-        drop(log);
-        LogHandle { key, log: shared }
     }
 
+    #[inline]
     pub(crate) fn key(&self) -> LogKey {
-        self.key
+        self.0.identity.key.get()
     }
 
-    pub(crate) fn shared(&self) -> SharedLog {
-        self.log.clone()
+    /// For messages to people: the topic's name, or `topic/queue` for a journal.
+    pub(crate) fn name(&self) -> &str {
+        &self.0.identity.name
+    }
+
+    pub(crate) fn dir(&self) -> &str {
+        &self.0.identity.dir
+    }
+
+    pub(crate) fn id(&self) -> LogId {
+        self.0.identity.id
+    }
+
+    /// What this log shares with all others.
+    #[inline]
+    pub(crate) fn storage(&self) -> &Rc<LogStorage> {
+        &self.0.storage
+    }
+
+    /// The broker's current settings, for a task, which has no [`Context`].
+    pub(crate) fn config(&self) -> Rc<Config> {
+        self.borrow().config.clone()
+    }
+
+    pub(crate) fn downgrade(&self) -> WeakLog {
+        WeakLog(Rc::downgrade(&self.0))
     }
 
     /// For a task that works on the log. The log is not deleted, and not marked as clean, while the task has this.
@@ -65,6 +94,48 @@ impl LogHandle {
     /// The active segment may have got a compressed batch.
     pub(crate) fn note_compressed(&self) {
         self.borrow_mut().active_mut().index.note_compressed();
+    }
+
+    // ---- files ----
+
+    /// The size of all segments.
+    pub(crate) fn bytes(&self) -> u64 {
+        self.borrow().bytes()
+    }
+
+    /// The base offset of the oldest segment, which can be below the log start.
+    pub(crate) fn first_base(&self) -> Offset {
+        Offset(self.borrow().segments[0].base)
+    }
+
+    pub(crate) fn has_closed_segments(&self) -> bool {
+        self.borrow().segments.len() > 1
+    }
+
+    /// The segment that contains `offset`. If there is a hole, the segment before the hole.
+    pub(crate) fn segment_of(&self, offset: u64) -> Option<SegmentFile> {
+        self.borrow().segment_of(offset).map(|&Segment { base, file, end, .. }| SegmentFile { base, file, end })
+    }
+
+    /// The file of each segment, with the durable offsets that were written to it.
+    pub(crate) fn durable_segments(&self) -> Vec<(FileId, Range<u64>)> {
+        let log = self.borrow();
+        // Also what only the commit log has forced: a checkpoint frees that without reading the file.
+        let ends = log.segments.iter().skip(1).map(|next| next.base).chain([log.durable_in_file()]);
+        log.segments.iter().zip(ends).map(|(segment, end)| (segment.file, segment.base..end)).collect()
+    }
+
+    pub(crate) fn uses_file(&self, file: FileId) -> bool {
+        self.borrow().files().contains(&file)
+    }
+
+    pub(crate) fn has_producers_file(&self) -> bool {
+        self.borrow().dedup.is_stored
+    }
+
+    /// Whether its watermark file has the [clean mark](super::clean).
+    pub(crate) fn is_clean(&self) -> bool {
+        self.borrow().is_clean()
     }
 
     // ---- marks ----
@@ -105,7 +176,7 @@ impl LogHandle {
         self.borrow().rules.visible
     }
 
-    /// The base offset of the active segment.
+    /// The offset after the last message with a job header that was published since the start.
     #[inline]
     pub(crate) fn scheduled_end(&self) -> Offset {
         Offset(self.borrow().scheduled_end)
@@ -152,13 +223,13 @@ impl LogHandle {
     /// Asks for a force of all messages up to and including this offset, though no client waits for it.
     pub(crate) fn want_durable(&self, cx: &mut Context, offset: Offset) {
         self.borrow_mut().commit.want_durable(offset.0);
-        cx.pump_soon(self.key);
+        cx.pump_soon(self.key());
     }
 
     /// Counts a connection that waits for the next force (see `gather.rs`).
-    pub(crate) fn gather(&self, cx: &mut Context, batch: &mut Option<super::LastBatchId>) {
+    pub(crate) fn gather(&self, batch: &mut Option<super::LastBatchId>) {
         let mut log = self.borrow_mut();
-        if log.is_sharing() { cx.sharing.expect(batch) } else { log.commit.gather.count(self.key, batch) }
+        if log.is_sharing() { self.storage().sharing.expect(batch) } else { log.commit.gather.count(self.key(), batch) }
     }
 
     /// Forces what is there at once, whatever the flush policy says.
@@ -169,8 +240,8 @@ impl LogHandle {
     // ---- the commit log (see `share.rs`) ----
 
     /// Puts it on the list for the next round.
-    pub(crate) fn list(&self, cx: &mut Context) {
-        self.borrow_mut().list(&mut cx.sharing);
+    pub(crate) fn list(&self) {
+        self.borrow_mut().list(&self.storage().sharing);
     }
 
     /// Takes it off the list for the next round.
@@ -181,13 +252,13 @@ impl LogHandle {
     /// It forces its own file again, until it meets the force of another log.
     pub(crate) fn stop_sharing(&self, cx: &mut Context) {
         self.borrow_mut().commit.share.is_on = false;
-        cx.pump_soon(self.key);
+        cx.pump_soon(self.key());
     }
 
     /// The commit log has made everything before `end` durable. The partition has to be told of the progress.
     pub(crate) fn committed(&self, cx: &mut Context, end: Boundary) {
         if self.borrow_mut().committed(end) {
-            cx.pump_soon(self.key);
+            cx.pump_soon(self.key());
         }
     }
 
@@ -201,7 +272,7 @@ impl LogHandle {
         let share = &mut self.borrow_mut().commit.share;
         share.own_wanted = share.own_wanted.max(end.0);
         share.anchor_wanted = share.anchor_wanted.max(end.0);
-        cx.pump_soon(self.key);
+        cx.pump_soon(self.key());
     }
 
     pub(crate) fn owes_anchor(&self) -> bool {
@@ -215,7 +286,7 @@ impl LogHandle {
         let mut log = self.borrow_mut();
         log.retention.purges.extend(purge.map(|ticket| (start.0, ticket)));
         log.want_start(start.0);
-        cx.pump_soon(self.key);
+        cx.pump_soon(self.key());
     }
 
     /// Every group and work queue has acknowledged everything below this offset. `None`: there are none.
@@ -226,13 +297,13 @@ impl LogHandle {
     /// Lets the retention policies look again.
     pub(crate) fn check_retention(&self, cx: &mut Context) {
         self.borrow_mut().retention.due = true;
-        cx.pump_soon(self.key);
+        cx.pump_soon(self.key());
     }
 
     /// Sets whether the files of removed segments are kept, because a snapshot links them.
     pub(crate) fn keep_files(&self, cx: &mut Context, keeps: bool) {
         self.borrow_mut().retention.keeps_files = keeps;
-        cx.pump_soon(self.key);
+        cx.pump_soon(self.key());
     }
 
     /// Applies new rules, and the broker's current settings.
@@ -286,12 +357,12 @@ impl LogHandle {
         // The progress of consumers may use the space of the ballast.
         if log.stores_progress() {
             log.space.full = false;
-            log.space.pace.is_scarce = cx.disk.is_full;
+            log.space.pace.is_scarce = self.storage().disk.is_full();
         }
         if log.commit.write_blocked() {
             log.retry_writes();
         }
-        cx.pump_soon(self.key);
+        cx.pump_soon(self.key());
     }
 
     // ---- the end ----
@@ -303,7 +374,7 @@ impl LogHandle {
         if log.roll == Roll::Wanted {
             log.roll = Roll::No;
         }
-        cx.pump_soon(self.key);
+        cx.pump_soon(self.key());
     }
 
     /// The log is deleted. It finishes its work, and begins none.
@@ -313,7 +384,7 @@ impl LogHandle {
     }
 
     pub(crate) fn is_retired(&self) -> bool {
-        self.borrow().is_retired()
+        self.borrow().deleting
     }
 
     /// Whether its files can be removed. Writes that wait for disk space don't count: perhaps only the removal frees it.
@@ -334,7 +405,7 @@ impl LogHandle {
         let mut orphans: Vec<Ticket> = waiters.into_iter().flatten().map(|waiter| waiter.ticket).collect();
         orphans.extend(mem::take(&mut log.retention.purges).into_iter().map(|(_, ticket)| ticket));
         let files = log.files();
-        files.iter().for_each(|file| log.indexes.forget(*file));
+        files.iter().for_each(|file| log.storage.indexes.forget(*file));
         (files, orphans)
     }
 
@@ -342,8 +413,8 @@ impl LogHandle {
     pub(crate) fn status(&self) -> TopicStatus {
         let log = self.borrow();
         TopicStatus {
-            topic: log.name.clone(),
-            log: frame::log_number(&log.id),
+            topic: log.identity.name.clone(),
+            log: frame::log_number(&log.identity.id),
             start: log.start,
             marks: log.marks(),
             segments: log.segments.len() as u64,
@@ -356,7 +427,7 @@ impl LogHandle {
             pack_failures: log.packing.failed,
             unforced_max: log.commit.unforced_max,
             unforced_ms_max: log.commit.unforced_ns_max / 1_000_000,
-            unchecked_bytes: log.unchecked_bytes(),
+            unchecked_bytes: self.unchecked_bytes(),
             damaged_segments: log.damaged_files(),
             ..TopicStatus::default()
         }

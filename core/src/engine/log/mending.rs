@@ -1,7 +1,7 @@
 //! What a running log has to know about the healing of its files (`copies/mend.rs`).
 
 use super::index::Index;
-use super::{Checked, Log};
+use super::{Checked, Log, LogHandle};
 use crate::engine::effect::{EffectId, FileId};
 use crate::engine::format::log_file::Target;
 use crate::engine::units::{Instant, Offset};
@@ -26,7 +26,7 @@ pub(crate) struct Mending {
 
 /// Whether a segment can be healed.
 pub(crate) enum Healable {
-    /// It is closed, and ends here. From now on it is neither packed nor removed, until [`Log::healing_ended`].
+    /// It is closed, and ends here. From now on it is neither packed nor removed, until [`LogHandle::healing_ended`].
     Now(Offset),
     /// It is being packed.
     Later,
@@ -45,75 +45,87 @@ pub(crate) struct NewSegment {
     pub(crate) removed: u64,
 }
 
-impl Log {
+impl LogHandle {
     /// An offset that a reader could not read since the last call.
     pub(crate) fn take_unreadable(&self) -> Option<Offset> {
-        self.mending.unreadable.take().map(Offset)
+        self.borrow().mending.unreadable.take().map(Offset)
     }
 
     /// Begins to heal the segment with this base offset, if that is possible.
-    pub(crate) fn begin_healing(&mut self, Offset(base): Offset) -> Healable {
-        match self.segments.iter().map(|segment| segment.base).find(|next| *next > base) {
-            Some(next) if next <= self.start => Healable::Gone,
-            Some(_) if self.packing.segment == Some(base) => Healable::Later,
+    pub(crate) fn begin_healing(&self, Offset(base): Offset) -> Healable {
+        let log = &mut *self.borrow_mut();
+        match log.segments.iter().map(|segment| segment.base).find(|next| *next > base) {
+            Some(next) if next <= log.start => Healable::Gone,
+            Some(_) if log.packing.segment == Some(base) => Healable::Later,
             Some(next) => {
-                self.mending.segment = Some(base);
+                log.mending.segment = Some(base);
                 Healable::Now(Offset(next))
             }
-            None => Healable::Active { is_empty: self.next() == base, is_closing: self.retention.rolls },
+            None => Healable::Active { is_empty: log.next() == base, is_closing: log.retention.rolls },
         }
     }
 
     /// An attempt to heal a file has ended. `failed`: when, if it has failed.
-    pub(crate) fn healing_ended(&mut self, file: Target, failed: Option<Instant>) {
-        self.mending.segment = None;
+    pub(crate) fn healing_ended(&self, file: Target, failed: Option<Instant>) {
+        let log = &mut *self.borrow_mut();
+        log.mending.segment = None;
         match failed {
-            Some(at) => self.mending.failed.insert(file, at),
-            None => self.mending.failed.remove(&file),
+            Some(at) => log.mending.failed.insert(file, at),
+            None => log.mending.failed.remove(&file),
         };
     }
 
+    pub(crate) fn forget_failed_heals(&self) {
+        self.borrow_mut().mending.failed.clear();
+    }
+
+    /// The next anchoring replaces the watermark file.
+    pub(crate) fn renew_watermark(&self) {
+        self.borrow_mut().mending.renews_watermark = true;
+    }
+
+    /// Uses a healed file. Returns the old one.
+    pub(crate) fn use_healed(&self, NewSegment { base, file, end, mut index, removed }: NewSegment) -> FileId {
+        let log = &mut *self.borrow_mut();
+        let segment = log.segments.iter_mut().find(|segment| segment.base == base).expect("it was kept");
+        let (old, old_end) = (segment.file, segment.end);
+        index.close();
+        (segment.file, segment.end, segment.index, segment.removed) = (file, end, index, removed);
+        (segment.checked, segment.heals) = (Checked::Whole, segment.heals + 1);
+        log.storage.indexes.forget(old);
+        log.resize(end, old_end);
+        log.restart_compaction();
+        old
+    }
+
     /// When the last attempt to heal this file has failed.
+    #[inline]
     pub(crate) fn healing_failed(&self, file: &Target) -> Option<Instant> {
+        self.borrow().healing_failed(file)
+    }
+
+    /// How many of the files that are still in use could not be healed.
+    pub(crate) fn unhealed_count(&self) -> u64 {
+        self.borrow().unhealed_files().count() as u64
+    }
+}
+
+impl Log {
+    /// When the last attempt to heal this file has failed.
+    pub(super) fn healing_failed(&self, file: &Target) -> Option<Instant> {
         self.mending.failed.get(file).copied()
     }
 
-    pub(crate) fn forget_failed_heals(&mut self) {
-        self.mending.failed.clear();
-    }
-
     /// The files that are still in use, and could not be healed.
-    pub(crate) fn unhealed_files(&self) -> impl Iterator<Item = &Target> {
+    pub(super) fn unhealed_files(&self) -> impl Iterator<Item = &Target> {
         let is_in_use = |file: &&Target| !matches!(file, Target::Segment(base) if self.segment_of(*base).is_none());
         self.mending.failed.keys().filter(is_in_use)
     }
 
     /// The number of segments in which damage was found, and of other files that can't be healed.
-    pub(crate) fn damaged_files(&self) -> u64 {
+    pub(super) fn damaged_files(&self) -> u64 {
         let damaged = self.segments.iter().filter(|segment| segment.checked == Checked::Damaged);
         let files = damaged.map(|segment| Target::Segment(segment.base)).chain(self.unhealed_files().cloned());
         files.collect::<BTreeSet<_>>().len() as u64
-    }
-
-    /// The next anchoring replaces the watermark file.
-    pub(crate) fn renew_watermark(&mut self) {
-        self.mending.renews_watermark = true;
-    }
-
-    /// An empty index for a file that will replace a segment.
-    pub(crate) fn new_index(&self) -> Index {
-        self.indexes.new_index()
-    }
-
-    /// Uses a healed file. Returns the old one.
-    pub(crate) fn use_healed(&mut self, NewSegment { base, file, end, mut index, removed }: NewSegment) -> FileId {
-        let segment = self.segments.iter_mut().find(|segment| segment.base == base).expect("it was kept");
-        let (old, old_end) = (segment.file, segment.end);
-        index.close();
-        (segment.file, segment.end, segment.index, segment.removed) = (file, end, index, removed);
-        (segment.checked, segment.heals) = (Checked::Whole, segment.heals + 1);
-        self.indexes.forget(old);
-        self.resize(end, old_end);
-        old
     }
 }

@@ -6,8 +6,11 @@
 //! offset.
 //!
 //! Each file in this folder does one task of a log: `admit.rs` lets messages in, `commit.rs` writes and forces them,
-//! `share.rs` gives them to the commit log instead, `read.rs` reads them, and `retention.rs` removes them. `driver.rs` starts that work, and `handle.rs` is what others see.
-//! The fields of a log are private to this folder.
+//! `share.rs` gives them to the commit log instead, `read.rs` reads them, and `retention.rs` removes them. `driver.rs`
+//! starts that work, and `storage/` has what all logs share.
+//!
+//! Architecture invariant: [`Log`] is private to this folder. Others have a [`LogHandle`]. Its general methods are in
+//! `handle.rs`, and those for one task are at the top of that task's file.
 
 pub(crate) mod abort_room;
 pub(crate) mod admit;
@@ -44,6 +47,7 @@ mod share;
 pub(crate) mod sidecar;
 pub(crate) mod snapshot;
 mod space;
+pub(crate) mod storage;
 mod transactions;
 pub(crate) mod unpacked;
 pub(crate) mod walk;
@@ -52,7 +56,8 @@ pub(crate) mod weight;
 pub(crate) use coverage::Boundary;
 pub(crate) use driver::{Driver, Progress};
 pub(crate) use gather::LastBatchId;
-pub(crate) use handle::LogHandle;
+pub(crate) use handle::WeakLog;
+pub(crate) use storage::LogStorage;
 
 use crate::engine::budget::account::{InUse, Part};
 use crate::engine::config::Config;
@@ -70,7 +75,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use capacity::Size;
 use commit::Commit;
-use core::cell::RefCell;
+use core::cell::{Cell, Ref, RefCell, RefMut};
 use dedup::Dedup;
 use index::{Index, Places};
 use mending::Mending;
@@ -78,9 +83,7 @@ use pack::PackState;
 use read::Damage;
 use retention::Retention;
 use rules::Rules;
-use sidecar::Indexes;
 use transactions::Transactions;
-use unpacked::UnpackedCache;
 use weight::Weight;
 
 /// Why work on the disk has failed.
@@ -191,17 +194,48 @@ pub(crate) struct Space {
     pace: space::Pace,
 }
 
-/// A log that is shared with the tasks that work on it.
-pub(crate) type SharedLog = Rc<RefCell<Log>>;
+/// A log, as its owner and the tasks that work on it share it. No method keeps the log borrowed after it has returned,
+/// so a caller can hold a handle across an `await`.
+#[derive(Clone)]
+pub(crate) struct LogHandle(Rc<Shared>);
 
-/// A running log. The module documentation explains its marks.
-pub(crate) struct Log {
-    key: LogKey,
+struct Shared {
+    identity: Rc<Identity>,
+    storage: Rc<LogStorage>,
+    log: RefCell<Log>,
+}
+
+impl LogHandle {
+    fn new(log: Log) -> LogHandle {
+        let (identity, storage) = (log.identity.clone(), log.storage.clone());
+        LogHandle(Rc::new(Shared { identity, storage, log: RefCell::new(log) }))
+    }
+
+    #[inline]
+    fn borrow(&self) -> Ref<'_, Log> {
+        self.0.log.borrow()
+    }
+
+    #[inline]
+    fn borrow_mut(&self) -> RefMut<'_, Log> {
+        self.0.log.borrow_mut()
+    }
+}
+
+/// What names a log. None of it changes once the broker serves the log.
+struct Identity {
+    /// [`LogKey::NONE`] until the log gets its [`Driver`].
+    key: Cell<LogKey>,
     /// For messages to people: the topic's name, or `topic/queue` for a journal.
     name: String,
-    /// Its directory.
     dir: String,
     id: LogId,
+}
+
+/// A running log. The module documentation explains its marks.
+struct Log {
+    identity: Rc<Identity>,
+    storage: Rc<LogStorage>,
     io: Io,
     config: Rc<Config>,
     rules: Rules,
@@ -216,10 +250,6 @@ pub(crate) struct Log {
     space: Space,
     roll: Roll,
     commit: Commit,
-    /// The indexes of closed segments, shared with all logs.
-    indexes: Indexes,
-    /// Shared with all logs, from when the log gets its handle.
-    unpacked: UnpackedCache,
     watermark: FileId,
     /// The sequence of the slot that was written last.
     sequence: u64,
@@ -258,7 +288,7 @@ pub(crate) struct Log {
 pub(crate) struct Parts {
     pub(crate) io: Io,
     pub(crate) config: Rc<Config>,
-    pub(crate) indexes: Indexes,
+    pub(crate) storage: Rc<LogStorage>,
     pub(crate) name: String,
     pub(crate) dir: String,
     pub(crate) id: LogId,
@@ -267,12 +297,18 @@ pub(crate) struct Parts {
 
 impl Parts {
     /// For a topic, or for the commit log.
-    pub(crate) fn of_topic(io: Io, config: &Rc<Config>, indexes: &Indexes, name: &str, toml: &TopicToml) -> Parts {
+    pub(crate) fn of_topic(
+        io: Io,
+        config: &Rc<Config>,
+        storage: &Rc<LogStorage>,
+        name: &str,
+        toml: &TopicToml,
+    ) -> Parts {
         let policy = defaults::policy(name, &toml.settings_in_force(), config);
         Parts {
             io,
             config: config.clone(),
-            indexes: indexes.clone(),
+            storage: storage.clone(),
             name: name.into(),
             dir: layout::topic(name),
             id: toml.log_id,
@@ -284,7 +320,7 @@ impl Parts {
     pub(crate) fn of_journal(
         io: Io,
         config: &Rc<Config>,
-        indexes: &Indexes,
+        storage: &Rc<LogStorage>,
         topic: &str,
         group: &str,
         id: LogId,
@@ -292,7 +328,7 @@ impl Parts {
         Parts {
             io,
             config: config.clone(),
-            indexes: indexes.clone(),
+            storage: storage.clone(),
             name: format!("{topic}/{group}"),
             dir: layout::queue(&layout::topic(topic), group),
             id,
@@ -304,13 +340,10 @@ impl Parts {
 impl Log {
     /// Creates a log without segments, with all marks at 0.
     fn new(parts: Parts, watermark: FileId) -> Log {
-        let Parts { io, config, indexes, name, dir, id, rules } = parts;
+        let Parts { io, config, storage, name, dir, id, rules } = parts;
         Log {
-            // The real key is set when the log gets its handle.
-            key: LogKey::NONE,
-            name,
-            dir,
-            id,
+            identity: Rc::new(Identity { key: Cell::new(LogKey::NONE), name, dir, id }),
+            storage,
             io,
             config,
             rules,
@@ -322,8 +355,6 @@ impl Log {
             space: Space::default(),
             roll: Roll::No,
             commit: Commit::default(),
-            indexes,
-            unpacked: UnpackedCache::default(),
             watermark,
             sequence: 0,
             anchored: 0,
@@ -347,59 +378,26 @@ impl Log {
         }
     }
 
-    pub(crate) fn name(&self) -> &str {
-        &self.name
-    }
-
-    pub(crate) fn dir(&self) -> &str {
-        &self.dir
-    }
-
-    pub(crate) fn id(&self) -> LogId {
-        self.id
-    }
-
-    pub(crate) fn config(&self) -> &Rc<Config> {
-        &self.config
-    }
-
-    pub(crate) fn watermark_file(&self) -> FileId {
-        self.watermark
-    }
-
-    pub(crate) fn segments(&self) -> &VecDeque<Segment> {
-        &self.segments
+    #[inline]
+    fn key(&self) -> LogKey {
+        self.identity.key.get()
     }
 
     /// The size of all segments.
-    pub(crate) fn bytes(&self) -> u64 {
+    fn bytes(&self) -> u64 {
         self.size.bytes()
     }
 
-    /// The size of the segments that this process has not read yet.
-    pub(crate) fn unchecked_bytes(&self) -> u64 {
-        self.segments.iter().filter(|segment| segment.checked == Checked::NotYet).map(|segment| segment.end).sum()
-    }
-
-    pub(crate) fn has_producers_file(&self) -> bool {
-        self.dedup.is_stored
-    }
-
-    /// Whether it was deleted, and only finishes its work.
-    pub(crate) fn is_retired(&self) -> bool {
-        self.deleting
-    }
-
     /// Whether it has the clean mark.
-    pub(crate) fn is_clean(&self) -> bool {
+    fn is_clean(&self) -> bool {
         self.clean == CleanMark::Valid
     }
 
-    pub(crate) fn marks(&self) -> ByLevel<u64> {
+    fn marks(&self) -> ByLevel<u64> {
         self.marks
     }
 
-    pub(crate) fn mark(&self, level: Level) -> u64 {
+    fn mark(&self, level: Level) -> u64 {
         self.marks[level]
     }
 
@@ -408,43 +406,43 @@ impl Log {
     }
 
     /// The offset that the next message gets.
-    pub(crate) fn next(&self) -> u64 {
+    fn next(&self) -> u64 {
         self.marks[Level::Accepted]
     }
 
     /// Everything below this offset is written: write() has returned.
-    pub(crate) fn written(&self) -> u64 {
+    fn written(&self) -> u64 {
         self.marks[Level::Written]
     }
 
     /// The durable watermark (the Plimsoll line): everything below it is forced.
-    pub(crate) fn durable(&self) -> u64 {
+    fn durable(&self) -> u64 {
         self.marks[Level::Durable]
     }
 
     /// Everything below this offset is forced in the log's own file, and the watermark file says so. The rest of what is
     /// durable is in the commit log.
-    pub(crate) fn own_durable(&self) -> u64 {
+    fn own_durable(&self) -> u64 {
         self.commit.own_durable
     }
 
     /// Everything below this offset is durable, and was written to the log's own file.
-    pub(crate) fn durable_in_file(&self) -> u64 {
+    fn durable_in_file(&self) -> u64 {
         self.durable().min(self.commit.written)
     }
 
     /// Whether clients publish to it: it is neither a journal nor the commit log.
     fn has_publishers(&self) -> bool {
-        layout::is_of_topic(&self.dir)
+        layout::is_of_topic(&self.identity.dir)
     }
 
     /// Consumers get the messages below this offset. With `visible=replicated` it can be below what they have acknowledged: after a
     /// start the broker does not know what its copies have, until they are complete.
-    pub(crate) fn visible(&self) -> u64 {
+    fn visible(&self) -> u64 {
         self.marks[self.rules.visible].max(self.start)
     }
 
-    pub(crate) fn active(&self) -> &Segment {
+    fn active(&self) -> &Segment {
         self.segments.back().expect("a log has an active segment")
     }
 
@@ -453,7 +451,7 @@ impl Log {
     }
 
     /// The segment that contains `offset`. If there is a hole, the segment before the hole.
-    pub(crate) fn segment_of(&self, offset: u64) -> Option<&Segment> {
+    fn segment_of(&self, offset: u64) -> Option<&Segment> {
         let after = self.segments.partition_point(|segment| segment.base <= offset);
         self.segments.get(after.checked_sub(1)?)
     }
@@ -463,14 +461,14 @@ impl Log {
     fn push_segment(&mut self, file: FileId, base: u64) -> Rc<Places> {
         let closed = self.segments.back_mut().map(|segment| (segment.file, Rc::new(segment.index.close())));
         if let Some((file, places)) = &closed {
-            self.indexes.keep_closed(*file, places);
+            self.storage.indexes.keep_closed(*file, places);
         }
         self.segments.push_back(Segment {
             base,
             file,
-            salt: Salt::new(&self.id, base),
+            salt: Salt::new(&self.identity.id, base),
             end: 0,
-            index: self.indexes.new_index(),
+            index: self.storage.indexes.new_index(),
             removed: 0,
             kept: None,
             heals: 0,
@@ -491,7 +489,7 @@ impl Log {
     }
 
     /// Whether no disk work is in progress and every message is forced.
-    pub(crate) fn is_settled(&self) -> bool {
+    fn is_settled(&self) -> bool {
         self.own_durable() == self.next()
             && self.commit.is_idle()
             && self.space.coming.is_none()
@@ -500,7 +498,7 @@ impl Log {
     }
 
     /// All files that it has open.
-    pub(crate) fn files(&self) -> Vec<FileId> {
+    fn files(&self) -> Vec<FileId> {
         self.segments.iter().map(|segment| segment.file).chain([self.watermark]).collect()
     }
 }

@@ -30,7 +30,7 @@ use crate::engine::format::transaction::Fate;
 use crate::engine::io::Io;
 use crate::engine::log::compact::{DOES_NOT_UNPACK, Keys};
 use crate::engine::log::index::Index;
-use crate::engine::log::{Checked, Log, Segment, SharedLog, Trouble, clean, dedup};
+use crate::engine::log::{Checked, Log, LogHandle, Segment, Trouble, clean, dedup};
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::vec::Vec;
@@ -118,18 +118,19 @@ impl Segment {
     }
 }
 
-impl Log {
+impl LogHandle {
     /// Finds the first closed segment that is worth packing, and returns its offsets. `live` are the messages that are
     /// not confirmed by all work queues, in ascending order. From `next` on there are messages that some work queue has
     /// not delivered yet. A segment with such messages is not packed: consumers are working on it, so it will soon be
     /// removed as a whole.
     pub(crate) fn worth_packing(&self, live: &[u64], next: u64, below_percent: u64) -> Option<Range<u64>> {
-        let next = next.min(self.first_unstable().unwrap_or(u64::MAX));
-        let closed = self.segments.iter().zip(self.segments.iter().skip(1));
+        let log = self.borrow();
+        let next = next.min(log.first_unstable().unwrap_or(u64::MAX));
+        let closed = log.segments.iter().zip(log.segments.iter().skip(1));
         let all = closed.map(|(segment, after)| (segment, segment.offsets(after)));
-        let all = all.filter(|_| self.mending.segment.is_none());
+        let all = all.filter(|_| log.mending.segment.is_none());
         // Segments below the start are about to be removed.
-        let mut settled = all.filter(|(_, offsets)| offsets.end > self.start && offsets.end <= next);
+        let mut settled = all.filter(|(_, offsets)| offsets.end > log.start && offsets.end <= next);
         let found = settled.find(|(segment, offsets)| {
             let live = within(live, offsets.clone()).len() as u64;
             let there = offsets.end - offsets.start - segment.removed;
@@ -141,52 +142,85 @@ impl Log {
         found.map(|(_, offsets)| offsets)
     }
 
-    /// The segment with this base offset was chosen. Retention keeps it until [`Log::packing_ended`].
-    pub(crate) fn begin_packing(&mut self, base: u64) {
-        (self.packing.segment, self.packing.cancelled) = (Some(base), false);
+    /// The segment with this base offset was chosen. Retention keeps it until [`LogHandle::packing_ended`].
+    pub(crate) fn begin_packing(&self, base: u64) {
+        let log = &mut *self.borrow_mut();
+        (log.packing.segment, log.packing.cancelled) = (Some(base), false);
     }
 
     pub(crate) fn is_packing(&self) -> bool {
-        self.packing.segment.is_some()
+        self.borrow().packing.segment.is_some()
     }
 
     /// From this offset on no segment has a run, or damage that is known.
     pub(crate) fn end_of_runs(&self) -> u64 {
-        let mut closed = self.segments.iter().zip(self.segments.iter().skip(1));
+        let log = self.borrow();
+        let mut closed = log.segments.iter().zip(log.segments.iter().skip(1));
         let last = closed.rfind(|(segment, _)| segment.removed > 0 || segment.checked != Checked::Whole);
         last.map_or(0, |(_, after)| after.base)
     }
 
-    pub(crate) fn cancel_packing(&mut self) {
-        self.packing.cancelled = true;
+    pub(crate) fn cancel_packing(&self) {
+        self.borrow_mut().packing.cancelled = true;
     }
 
     pub(crate) fn is_packing_cancelled(&self) -> bool {
-        self.packing.cancelled
+        self.borrow().packing.cancelled
     }
 
-    pub(crate) fn packing_ended(&mut self, has_failed: bool) {
-        self.packing.segment = None;
-        self.packing.failed += u64::from(has_failed);
+    pub(crate) fn packing_ended(&self, has_failed: bool) {
+        let log = &mut *self.borrow_mut();
+        log.packing.segment = None;
+        log.packing.failed += u64::from(has_failed);
     }
 
     /// See [`Packed::Skipped`]. The segment is packed again only when half of these `live` messages are confirmed.
-    pub(crate) fn packing_skipped(&mut self, base: u64, live: u64) {
-        if let Some(segment) = self.segments.iter_mut().find(|segment| segment.base == base) {
+    pub(crate) fn packing_skipped(&self, base: u64, live: u64) {
+        let log = &mut *self.borrow_mut();
+        if let Some(segment) = log.segments.iter_mut().find(|segment| segment.base == base) {
             segment.kept = Some(live);
         }
     }
 
     /// As [`Log::packed_below`], with the segments that were skipped. A merge can make those worth packing.
     pub(crate) fn packing_tried_below(&self) -> u64 {
-        let mut closed = self.segments.iter().zip(self.segments.iter().skip(1));
+        let log = self.borrow();
+        let mut closed = log.segments.iter().zip(log.segments.iter().skip(1));
         let last = closed.rfind(|(segment, _)| segment.removed > 0 || segment.kept.is_some());
         last.map_or(0, |(_, after)| after.base)
     }
 
+    /// Uses the new file in place of the old one. Returns the id of the old file.
+    pub(crate) fn use_packed(
+        &self,
+        base: u64,
+        live: u64,
+        NewFile { file, end, index, removed }: NewFile,
+    ) -> Option<FileId> {
+        let log = &mut *self.borrow_mut();
+        let at = log.segments.iter().position(|segment| segment.base == base)?;
+        // Drop the old messages from memory too. Crash story: a message was removed from the file, but was still in
+        // memory. A new work queue delivered it, and after a restart it was gone.
+        let behind = log.segments.get(at + 1).map_or(u64::MAX, |next| next.base);
+        log.commit.recent.forget_below(behind);
+        let segment = &mut log.segments[at];
+        log.packing.packed += 1;
+        log.packing.saved_bytes += segment.end.saturating_sub(end);
+        log.retention.due = true;
+        let before = core::mem::replace(&mut segment.end, end);
+        (segment.index, segment.removed, segment.kept, segment.checked) = (index, removed, Some(live), Checked::Whole);
+        segment.heals += 1;
+        let old = core::mem::replace(&mut segment.file, file);
+        log.resize(end, before);
+        log.storage.indexes.forget(old);
+        Some(old)
+    }
+}
+
+impl Log {
     /// The end of the last segment that is packed or being packed. Some publishes below this offset may be known only
     /// from the topic's `producers` file.
-    pub(crate) fn packed_below(&self) -> u64 {
+    pub(super) fn packed_below(&self) -> u64 {
         let closed = self.segments.iter().zip(self.segments.iter().skip(1)).rev();
         let is_packed = |segment: &Segment| segment.removed > 0 || self.packing.segment == Some(segment.base);
         let mut packed = closed.filter(|(segment, _)| is_packed(segment));
@@ -202,7 +236,7 @@ pub(crate) fn within(offsets: &[u64], range: Range<u64>) -> &[u64] {
 }
 
 /// Rewrites the segment at `base`.
-pub(crate) async fn pack(io: Io, log: SharedLog, base: u64, keep: Keep) -> Packed {
+pub(crate) async fn pack(io: Io, log: LogHandle, base: u64, keep: Keep) -> Packed {
     if log.borrow().packing.has_unsafe_name {
         let detail = "the start had no room to finish an earlier rewrite; make room, and restart the broker".into();
         return Packed::Failed(IoError { kind: IoErrorKind::Other, detail });
@@ -216,7 +250,7 @@ pub(crate) async fn pack(io: Io, log: SharedLog, base: u64, keep: Keep) -> Packe
 }
 
 /// Replaces the file of the first segment by one for all these offsets.
-async fn rewrite(io: &Io, log: &SharedLog, Range { start: base, end }: Range<u64>, keep: &Keep) -> Packed {
+async fn rewrite(io: &Io, log: &LogHandle, Range { start: base, end }: Range<u64>, keep: &Keep) -> Packed {
     // A merge would keep what is below the log start for longer.
     let is_wanted = || {
         let log = log.borrow();
@@ -226,7 +260,7 @@ async fn rewrite(io: &Io, log: &SharedLog, Range { start: base, end }: Range<u64
     if !is_wanted() {
         return Packed::GivenUp;
     }
-    let path = layout::segment(&log.borrow().dir, base);
+    let path = layout::segment(log.dir(), base);
     while log.borrow().retention.preparing {
         io.sleep(PREPARING_NS).await;
     }
@@ -272,7 +306,7 @@ async fn rewrite(io: &Io, log: &SharedLog, Range { start: base, end }: Range<u64
         }
     };
     // The sidecar describes the old file.
-    let index_path = layout::index(&log.borrow().dir, base);
+    let index_path = layout::index(log.dir(), base);
     let _ = io.remove(&index_path).await;
     match name::replace(io, &path).await {
         Ok(()) => Packed::Done { new, live: keep.live() },
@@ -283,12 +317,12 @@ async fn rewrite(io: &Io, log: &SharedLog, Range { start: base, end }: Range<u64
 /// Writes and forces the new file. The inner error says why the old one stays though nothing has failed.
 async fn write(
     io: &Io,
-    log: &SharedLog,
+    log: &LogHandle,
     offsets: Range<u64>,
     keep: &Keep,
     file: FileId,
 ) -> Result<Result<NewFile, Packed>, IoError> {
-    let (salt, index) = (Salt::new(&log.borrow().id, offsets.start), log.borrow().indexes.new_index());
+    let (salt, index) = (Salt::new(&log.id(), offsets.start), log.storage().indexes.new_index());
     let mut out = Output::new(salt, index, io.now().wall_ms);
     let (mut base, mut written, mut forced) = (offsets.start, 0, 0);
     while base < offsets.end {
@@ -385,30 +419,6 @@ async fn flush(io: &Io, file: FileId, out: &mut Output, written: u64) -> Result<
 fn damaged(position: u64, base: u64, what: &str) -> IoError {
     let kind = crate::engine::effect::IoErrorKind::Other;
     IoError { kind, detail: format!("segment {base} has damage at position {position} ({what}); run plimsoll verify") }
-}
-
-/// Uses the new file in place of the old one. Returns the id of the old file.
-pub(crate) fn replace(
-    log: &mut Log,
-    base: u64,
-    live: u64,
-    NewFile { file, end, index, removed }: NewFile,
-) -> Option<FileId> {
-    let at = log.segments.iter().position(|segment| segment.base == base)?;
-    // Drop the old messages from memory too. Crash story: a message was removed from the file, but was still in memory.
-    // A new work queue delivered it, and after a restart it was gone.
-    let behind = log.segments.get(at + 1).map_or(u64::MAX, |next| next.base);
-    log.commit.recent.forget_below(behind);
-    let segment = &mut log.segments[at];
-    log.packing.packed += 1;
-    log.packing.saved_bytes += segment.end.saturating_sub(end);
-    log.retention.due = true;
-    let before = core::mem::replace(&mut segment.end, end);
-    (segment.index, segment.removed, segment.kept, segment.checked) = (index, removed, Some(live), Checked::Whole);
-    segment.heals += 1;
-    let old = core::mem::replace(&mut segment.file, file);
-    log.resize(end, before);
-    Some(old)
 }
 
 #[cfg(test)]

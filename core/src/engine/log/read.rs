@@ -13,7 +13,7 @@ mod transactional;
 
 use super::unpacked::{BatchLocation, Permit};
 use super::walk::{self, Origin, READ_BYTES_MAX, READ_BYTES_MIN, SegmentPosition, Walked};
-use super::{SharedLog, sidecar};
+use super::{LogHandle, sidecar};
 use crate::engine::effect::{FileId, FileRange, IoError};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::features::FrameFeatures;
@@ -112,11 +112,11 @@ pub(crate) struct Raw {
 }
 
 /// Reads messages from `wanted.next` on.
-pub(crate) fn deliver(io: Io, log: SharedLog, wanted: Wanted) -> impl Future<Output = Delivered> {
+pub(crate) fn deliver(io: Io, log: LogHandle, wanted: Wanted) -> impl Future<Output = Delivered> {
     deliver_with(io, log, wanted, Options::default())
 }
 
-pub(crate) async fn deliver_with(io: Io, log: SharedLog, wanted: Wanted, options: Options<'_>) -> Delivered {
+pub(crate) async fn deliver_with(io: Io, log: LogHandle, wanted: Wanted, options: Options<'_>) -> Delivered {
     let mut sink = Sink {
         delivered: Delivered { next: wanted.next, hint: wanted.hint, ..Delivered::default() },
         walked: 0,
@@ -131,7 +131,7 @@ pub(crate) async fn deliver_with(io: Io, log: SharedLog, wanted: Wanted, options
     };
     'reading: while !sink.is_full() {
         if core::mem::take(&mut sink.needs_permit) {
-            let cache = log.borrow().unpacked.clone();
+            let cache = log.storage().unpacked.clone();
             sink.permit = Some(cache.permit(&io).await);
         }
         // Messages in memory need no effect on the disk, so the task could go on for long.
@@ -253,7 +253,7 @@ pub(crate) async fn deliver_with(io: Io, log: SharedLog, wanted: Wanted, options
 }
 
 /// The last message or gap among these offsets. Hidden offsets at their end take a search backwards.
-pub(crate) async fn last(io: Io, log: SharedLog, mut offsets: Range<u64>, bytes_max: u64) -> Delivered {
+pub(crate) async fn last(io: Io, log: LogHandle, mut offsets: Range<u64>, bytes_max: u64) -> Delivered {
     let (mut last, mut step) = (Delivered::default(), 1);
     while !offsets.is_empty() && last.damage.is_none() {
         let next = offsets.end.saturating_sub(step).max(offsets.start);
@@ -275,12 +275,12 @@ fn needs_unpacking(frame: &Frame<'_>) -> bool {
     !matches!(frame.kind_v2(), KindV2::V1(_))
 }
 
-fn file_of(log: &SharedLog, offset: u64) -> Option<FileId> {
+fn file_of(log: &LogHandle, offset: u64) -> Option<FileId> {
     log.borrow().segment_of(offset).map(|segment| segment.file)
 }
 
 /// After [`deliver`] has met damage: the offset of the next message that may be readable. It is at most `limit`.
-pub(crate) async fn next_readable(io: &Io, log: &SharedLog, delivered: &Delivered, limit: u64) -> u64 {
+pub(crate) async fn next_readable(io: &Io, log: &LogHandle, delivered: &Delivered, limit: u64) -> u64 {
     let damaged = delivered.next;
     let place = log.borrow().segment_of(damaged).map(|segment| SegmentPosition::new(segment, delivered.damaged_at));
     let next = match place {
@@ -291,7 +291,7 @@ pub(crate) async fn next_readable(io: &Io, log: &SharedLog, delivered: &Delivere
 }
 
 /// The first valid frame from `place` on whose offset is at least `expected`. If there is none, the end of the segment.
-async fn behind_damage(io: &Io, log: &SharedLog, place: SegmentPosition, expected: u64) -> Place {
+async fn behind_damage(io: &Io, log: &LogHandle, place: SegmentPosition, expected: u64) -> Place {
     let (known, end) = {
         let log = log.borrow();
         let after = log.segments.partition_point(|segment| segment.base <= place.origin.base);
@@ -337,7 +337,7 @@ async fn behind_damage(io: &Io, log: &SharedLog, place: SegmentPosition, expecte
 /// decodes a compressed batch, gaps or a transaction, and only one that `decodes_all` an empty or null value.
 pub(crate) async fn raw(
     io: Io,
-    log: SharedLog,
+    log: LogHandle,
     offset: u64,
     bytes_max: u64,
     decodes_all: bool,
@@ -358,7 +358,7 @@ pub(crate) async fn raw(
 /// One attempt of [`raw`]. The outer `None`: the segment was packed or removed in the meantime.
 async fn raw_if_unchanged(
     io: &Io,
-    log: &SharedLog,
+    log: &LogHandle,
     offset: u64,
     bytes_max: u64,
     decodes_all: bool,
@@ -418,7 +418,7 @@ async fn raw_if_unchanged(
 }
 
 /// Whether the segment with this offset may have a batch that [needs unpacking](needs_unpacking).
-fn may_have_compressed(io: &Io, log: &SharedLog, offset: u64) -> bool {
+fn may_have_compressed(io: &Io, log: &LogHandle, offset: u64) -> bool {
     // The index of a rewritten segment was not built from its frames alone.
     let may_have = |it: &super::Segment| it.index.may_have_compressed() || it.removed > 0 || it.heals > 0;
     let features = [FrameFeatures::RECORD_BATCHES, FrameFeatures::BATCH_GAPS];
@@ -426,7 +426,7 @@ fn may_have_compressed(io: &Io, log: &SharedLog, offset: u64) -> bool {
 }
 
 /// The first offset below `limit` whose message was accepted at or after `time_ms`, or `limit` if there is none.
-pub(crate) async fn find_time(io: Io, log: SharedLog, time_ms: i64, limit: u64) -> Result<u64, RequestError> {
+pub(crate) async fn find_time(io: Io, log: LogHandle, time_ms: i64, limit: u64) -> Result<u64, RequestError> {
     let mut below = 0;
     loop {
         let base = {
@@ -490,7 +490,7 @@ struct Sink<'a> {
     /// The offset after the last frame that was read, whether it was wanted or not.
     walked: u64,
     full: bool,
-    log: SharedLog,
+    log: LogHandle,
     /// The messages below this offset are taken whatever their size.
     uncut_below: u64,
     /// The compressed batch at which the last walk has stopped.
@@ -639,14 +639,14 @@ impl Sink<'_> {
     }
 }
 
-pub(super) fn corrupt(log: &SharedLog, offset: u64, base: u64, position: u64, what: &str) -> RequestError {
+pub(super) fn corrupt(log: &LogHandle, offset: u64, base: u64, position: u64, what: &str) -> RequestError {
     let log = log.borrow();
     log.mending.unreadable.set(Some(offset));
     RequestError::new(
         Code::Corrupt,
         format!(
             "offset {offset} of topic {} can't be read: {what}, segment {base}, position {position}; stop the broker and run plimsoll verify",
-            log.name
+            log.identity.name
         ),
     )
 }
@@ -660,7 +660,7 @@ struct Located {
     frame_bytes: u64,
 }
 
-async fn locate(io: &Io, log: &SharedLog, offset: u64, hint: Option<Hint>) -> Option<Located> {
+async fn locate(io: &Io, log: &LogHandle, offset: u64, hint: Option<Hint>) -> Option<Located> {
     loop {
         let origin = Origin::of(log.borrow().segment_of(offset)?);
         let (at, position) = match hint {
@@ -706,10 +706,10 @@ impl Stored {
 }
 
 /// Reads one message below the durable watermark. `None`: it is gone.
-pub(crate) async fn message(io: Io, log: SharedLog, offset: u64) -> Result<Option<Stored>, RequestError> {
+pub(crate) async fn message(io: Io, log: LogHandle, offset: u64) -> Result<Option<Stored>, RequestError> {
     loop {
         let is_gone = || offset < log.borrow().start;
-        if file_of(&log, offset).is_some_and(|file| log.borrow().unpacked.contains(file, offset)) {
+        if file_of(&log, offset).is_some_and(|file| log.storage().unpacked.contains(file, offset)) {
             return Box::pin(compressed_message(io, log, offset)).await;
         }
         let Some(Located { mut place, offset: mut walked, .. }) = locate(&io, &log, offset, None).await else {
@@ -752,7 +752,7 @@ pub(crate) async fn message(io: Io, log: SharedLog, offset: u64) -> Result<Optio
 }
 
 /// [`message`] for one in a batch that [needs unpacking](needs_unpacking).
-async fn compressed_message(io: Io, log: SharedLog, offset: u64) -> Result<Option<Stored>, RequestError> {
+async fn compressed_message(io: Io, log: LogHandle, offset: u64) -> Result<Option<Stored>, RequestError> {
     let wanted = Wanted { next: offset, limit: offset + 1, messages_max: 1, bytes_max: 0, hint: None };
     let delivered = deliver(io, log, wanted).await;
     if delivered.is_undecided {

@@ -3,7 +3,7 @@
 use super::commit::Commit;
 use super::dedup::Dedup;
 use super::retention::Retention;
-use super::{CleanMark, Log, Parts, Segment};
+use super::{CleanMark, Log, LogHandle, Parts, Segment};
 use crate::engine::effect::FileId;
 use crate::engine::format::transaction_index::TransactionIndex;
 use crate::engine::protocol::Level;
@@ -27,8 +27,8 @@ pub(crate) struct Recovered {
     pub(crate) ready_bytes: u64,
 }
 
-impl Log {
-    pub(crate) fn recovered(parts: Parts, found: Recovered) -> Log {
+impl LogHandle {
+    pub(crate) fn recovered(parts: Parts, found: Recovered) -> LogHandle {
         let Recovered { start: Offset(start), end: Offset(end), stored_below: Offset(stored_below), .. } = found;
         let mut log = Log::new(parts, found.watermark);
         (log.start, log.sequence, log.dedup, log.segments) = (start, found.sequence, found.dedup, found.segments);
@@ -48,6 +48,6 @@ impl Log {
         log.want_start(start);
         log.retention.active_since_ns = (end > log.active().base).then_some(log.io.now().monotonic_ns);
         log.reset_pace();
-        log
+        LogHandle::new(log)
     }
 }

@@ -24,7 +24,7 @@ use crate::engine::event::Now;
 use crate::engine::format::layout;
 use crate::engine::format::producers::{self, Closed};
 use crate::engine::io::Io;
-use crate::engine::log::{Log, Roll, Segment, SharedLog, Trouble, dedup};
+use crate::engine::log::{Log, LogHandle, Roll, Segment, Trouble, dedup};
 use crate::engine::protocol::Ticket;
 use crate::engine::units::Instant;
 use alloc::vec::Vec;
@@ -149,15 +149,67 @@ impl Retention {
     }
 }
 
-impl Log {
+impl LogHandle {
     /// The latest timestamp of its messages.
     pub(crate) fn newest_ms(&self) -> Option<i64> {
-        self.segments.iter().filter_map(|segment| segment.index.time_max_ms()).max()
+        self.borrow().segments.iter().filter_map(|segment| segment.index.time_max_ms()).max()
     }
 
+    pub(crate) fn retains_consumed(&self) -> bool {
+        self.borrow().rules.retain_consumed
+    }
+
+    /// Whether `retain-consumed` waits for a consumer that has acknowledged everything below `position`: it has
+    /// messages left, and no other consumer is further behind.
+    pub(crate) fn is_retention_held_at(&self, position: u64) -> bool {
+        let log = self.borrow();
+        let lowest = log.retention.consumed.filter(|_| log.rules.retain_consumed).map(|it| it.max(log.start));
+        lowest.is_some_and(|lowest| position <= lowest && lowest < log.durable())
+    }
+
+    /// Time has passed: closes the active segment if it has taken messages for too long, if all its messages are too
+    /// old, or if one must be compacted.
+    pub(crate) fn age(&self, now: Now) {
+        let log = &mut *self.borrow_mut();
+        log.retention.due = true;
+        let is_empty = log.next() == log.active().base;
+        let is_old = log.oldest_ms(now.wall_ms).is_some_and(|oldest| log.active().is_older_than(oldest));
+        let roll_ns = log.rules.roll_ms.map(|ms| ms.saturating_mul(1_000_000));
+        let since_ns = log.retention.active_since_ns.unwrap_or(now.monotonic_ns);
+        let is_due = roll_ns.is_some_and(|roll_ns| now.monotonic_ns - since_ns >= roll_ns);
+        if !is_empty && !log.deleting && (is_due || is_old || log.is_overdue(log.active(), now.wall_ms)) {
+            log.want_roll();
+        }
+    }
+
+    /// How often [`LogHandle::age`] must be called, in milliseconds. `None`: never.
+    pub(crate) fn age_interval_ms(&self) -> Option<u64> {
+        let log = self.borrow();
+        [log.rules.retain_ms, log.rules.roll_ms, log.rules.compact_max_lag_ms].into_iter().flatten().min()
+    }
+
+    /// Whether publishes are being stored before their messages are removed.
+    pub(crate) fn is_preparing_start(&self) -> bool {
+        self.borrow().retention.preparing
+    }
+
+    /// Asks for a roll that closes the active segment, so that it can be removed.
+    #[inline]
+    pub(crate) fn want_roll(&self) {
+        self.borrow_mut().want_roll();
+    }
+
+    /// Whether segments can be removed. A backup can delay that.
+    #[inline]
+    pub(crate) fn is_removable(&self) -> bool {
+        self.borrow().is_removable()
+    }
+}
+
+impl Log {
     /// Asks for a new log start, at or below the durable watermark. Segments that are completely below it will be
     /// removed.
-    pub(crate) fn want_start(&mut self, start: u64) {
+    pub(super) fn want_start(&mut self, start: u64) {
         debug_assert!(start <= self.durable());
         self.retention.wanted = self.retention.wanted.max(start);
         // If everything is purged, close the active segment too. Otherwise its space would stay in use.
@@ -167,7 +219,7 @@ impl Log {
     }
 
     /// Whether the record at this offset is removed, or certain to be.
-    pub(crate) fn is_removing(&self, offset: u64) -> bool {
+    pub(super) fn is_removing(&self, offset: u64) -> bool {
         offset < self.retention.wanted.max(self.retention.recorded) || self.retention.drops_active
     }
 
@@ -200,45 +252,15 @@ impl Log {
         start.max(self.start)
     }
 
-    pub(crate) fn retains_consumed(&self) -> bool {
-        self.rules.retain_consumed
-    }
-
-    /// Whether `retain-consumed` waits for a consumer that has acknowledged everything below `position`: it has
-    /// messages left, and no other consumer is further behind.
-    pub(crate) fn is_retention_held_at(&self, position: u64) -> bool {
-        let lowest = self.retention.consumed.filter(|_| self.rules.retain_consumed).map(|it| it.max(self.start));
-        lowest.is_some_and(|lowest| position <= lowest && lowest < self.durable())
-    }
-
     /// Messages from before this time are too old.
     fn oldest_ms(&self, wall_ms: i64) -> Option<i64> {
         self.rules.retain_ms.map(|ms| wall_ms.saturating_sub(ms as i64))
     }
 
-    /// Time has passed: closes the active segment if it has taken messages for too long, if all its messages are too
-    /// old, or if one must be compacted.
-    pub(crate) fn age(&mut self, now: Now) {
-        self.retention.due = true;
-        let is_empty = self.next() == self.active().base;
-        let is_old = self.oldest_ms(now.wall_ms).is_some_and(|oldest| self.active().is_older_than(oldest));
-        let roll_ns = self.rules.roll_ms.map(|ms| ms.saturating_mul(1_000_000));
-        let since_ns = self.retention.active_since_ns.unwrap_or(now.monotonic_ns);
-        let is_due = roll_ns.is_some_and(|roll_ns| now.monotonic_ns - since_ns >= roll_ns);
-        if !is_empty && !self.deleting && (is_due || is_old || self.is_overdue(self.active(), now.wall_ms)) {
-            self.want_roll();
-        }
-    }
-
-    /// How often [`Log::age`] must be called, in milliseconds. `None`: never.
-    pub(crate) fn age_interval_ms(&self) -> Option<u64> {
-        [self.rules.retain_ms, self.rules.roll_ms, self.rules.compact_max_lag_ms].into_iter().flatten().min()
-    }
-
     /// Asks for the removal of the oldest segments, until this many bytes are free. If that takes the active segment
     /// too, it is closed first: every message in it is forced, and every DURABLE publish is answered, before it is
     /// removed.
-    pub(crate) fn drop_oldest(&mut self, bytes: u64) {
+    pub(super) fn drop_oldest(&mut self, bytes: u64) {
         let (mut freed, mut start) = (0, self.start);
         for (segment, next) in self.segments.iter().zip(self.segments.iter().skip(1)) {
             if freed >= bytes {
@@ -254,7 +276,7 @@ impl Log {
     }
 
     /// Asks for a roll that closes the active segment, so that it can be removed.
-    pub(crate) fn want_roll(&mut self) {
+    pub(super) fn want_roll(&mut self) {
         self.retention.rolls = true;
         if self.roll == Roll::No {
             self.roll = Roll::Wanted;
@@ -262,7 +284,7 @@ impl Log {
     }
 
     /// The next step that can begin now. It counts as begun.
-    pub(crate) fn begin_retention(&mut self) -> Option<Step> {
+    pub(super) fn begin_retention(&mut self) -> Option<Step> {
         if self.deleting {
             return None;
         }
@@ -303,7 +325,7 @@ impl Log {
 
     /// A segment was closed: asks for its publishes to be stored, so that the next start need not read it. If many
     /// publishes are remembered, this waits for more segments, so that it adds little to what is written anyway.
-    pub(crate) fn store_closed(&mut self) {
+    pub(super) fn store_closed(&mut self) {
         const BYTES_PER_STORED_BYTE: u64 = 16;
         let closed = self.segments.iter().rev().skip(1);
         let new = closed.take_while(|segment| segment.base >= self.retention.prepared);
@@ -315,7 +337,7 @@ impl Log {
     }
 
     /// The closed segments below `end`, as the `producers` file has them. A journal has no such file.
-    pub(crate) fn closed_below(&self, end: u64) -> Vec<Closed> {
+    pub(super) fn closed_below(&self, end: u64) -> Vec<Closed> {
         let closed = self.segments.iter().zip(self.segments.iter().skip(1)).filter(|(_, next)| next.base <= end);
         let closed = closed.filter(|_| self.has_publishers());
         closed
@@ -329,18 +351,18 @@ impl Log {
     }
 
     /// If a new log start is wanted and prepared, the next anchoring records it.
-    pub(crate) fn record_start(&mut self) {
+    pub(super) fn record_start(&mut self) {
         let start = self.retention.goal().min(self.retention.prepared);
         self.retention.recorded = self.retention.recorded.max(start);
     }
 
     /// Whether segments can be removed. A backup can delay that.
-    pub(crate) fn is_removable(&self) -> bool {
+    pub(super) fn is_removable(&self) -> bool {
         self.segments.get(1).is_some_and(|second| second.base <= self.start)
     }
 
     /// Takes the segments that are completely below the log start out of the log.
-    pub(crate) fn take_removable(&mut self) -> Vec<Segment> {
+    pub(super) fn take_removable(&mut self) -> Vec<Segment> {
         let mut gone = Vec::new();
         while self.is_removable() {
             gone.extend(self.segments.pop_front());
@@ -350,7 +372,7 @@ impl Log {
     }
 
     /// The clients whose `PURGE` is done: the log start is recorded, and the segments below it are removed.
-    pub(crate) fn purges_done(&mut self) -> Vec<Ticket> {
+    pub(super) fn purges_done(&mut self) -> Vec<Ticket> {
         if self.retention.removing || self.is_removable() {
             return Vec::new();
         }
@@ -361,20 +383,15 @@ impl Log {
         done.into_iter().map(|(_, ticket)| ticket).collect()
     }
 
-    /// Whether publishes are being stored before their messages are removed.
-    pub(crate) fn is_preparing_start(&self) -> bool {
-        self.retention.preparing
-    }
-
     /// Whether a removal is in progress.
-    pub(crate) fn is_moving_start(&self) -> bool {
+    pub(super) fn is_moving_start(&self) -> bool {
         self.retention.preparing || self.retention.removing || !self.retention.purges.is_empty()
     }
 }
 
 /// Prepares the log start for the anchoring in a roll. The roll closes the active segment, so the policies may allow a
 /// higher start than before.
-pub(crate) async fn prepare_at_roll(io: &Io, log: &SharedLog) -> Result<(), Trouble> {
+pub(crate) async fn prepare_at_roll(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
     let start = {
         let mut log = log.borrow_mut();
         let start = log.policy_start(io.now().wall_ms, true);
@@ -394,8 +411,8 @@ pub(crate) async fn prepare_at_roll(io: &Io, log: &SharedLog) -> Result<(), Trou
 ///
 /// The log has no clean mark: the anchoring that moved the start has cleared it, and none is written while segments below the
 /// start are left. To clear it here would not be safe, because it can fail on a full disk. Then these files would stay.
-pub(crate) async fn remove(io: &Io, log: &SharedLog, bases: Vec<u64>) -> Result<(), Trouble> {
-    let dir = &log.borrow().dir.clone();
+pub(crate) async fn remove(io: &Io, log: &LogHandle, bases: Vec<u64>) -> Result<(), Trouble> {
+    let dir = &log.borrow().identity.dir.clone();
     for base in bases {
         // Remove the sidecar first: it is useless without its segment. If that fails, the next start removes it.
         let _ = io.remove(&layout::index(dir, base)).await;

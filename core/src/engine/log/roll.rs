@@ -19,15 +19,15 @@ use crate::engine::format::layout;
 use crate::engine::io::Io;
 use crate::engine::log::anchor::{self, SlotRole};
 use crate::engine::log::index::Places;
-use crate::engine::log::{Roll, SharedLog, Trouble, abort_room, clean, retention};
+use crate::engine::log::{LogHandle, Roll, Trouble, abort_room, clean, retention};
 use alloc::rc::Rc;
 
 /// Rolls, and returns the index of the closed segment. On `Full` nothing is damaged, and the roll can be repeated.
-pub(crate) async fn roll(io: Io, log: SharedLog) -> Result<Rc<Places>, Trouble> {
+pub(crate) async fn roll(io: Io, log: LogHandle) -> Result<Rc<Places>, Trouble> {
     let (file, end, base, dir) = {
         let log = log.borrow();
         debug_assert!(log.own_durable() == log.next());
-        (log.active().file, log.active().end, log.next(), log.dir.clone())
+        (log.active().file, log.active().end, log.next(), log.identity.dir.clone())
     };
     clean::clear(&io, &log).await?;
     let path = layout::segment(&dir, base);
@@ -56,7 +56,7 @@ pub(crate) async fn roll(io: Io, log: SharedLog) -> Result<Rc<Places>, Trouble> 
 }
 
 /// Step 2.
-async fn move_line_and_start(io: &Io, log: &SharedLog) -> Result<(), Trouble> {
+async fn move_line_and_start(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
     retention::prepare_at_roll(io, log).await?;
     log.borrow_mut().record_start();
     anchor::anchor(io, log, SlotRole::Running).await
@@ -69,7 +69,7 @@ struct NextSegment {
 }
 
 /// If transactions are open, does all that needs space while the old segment still has theirs.
-async fn prepare_next(io: &Io, log: &SharedLog, path: &str) -> Result<Option<NextSegment>, Trouble> {
+async fn prepare_next(io: &Io, log: &LogHandle, path: &str) -> Result<Option<NextSegment>, Trouble> {
     let reserved_bytes = log.borrow().abort_room_to_reserve();
     if reserved_bytes == 0 {
         return Ok(None);

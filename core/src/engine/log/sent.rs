@@ -3,7 +3,7 @@
 //! So the first search after a start reads the log up to the message. It notes the highest time of each stretch, and later ones skip those.
 //! The head of a compressed batch has its highest time, so a search unpacks only near its result.
 
-use super::SharedLog;
+use super::LogHandle;
 use super::read::{self, Wanted};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::record_batch::RecordBatch;
@@ -25,7 +25,7 @@ pub(crate) type Times = Rc<RefCell<VecDeque<(Range<u64>, i64)>>>;
 /// One search.
 pub(crate) struct Search<'a> {
     pub(crate) io: Io,
-    pub(crate) log: SharedLog,
+    pub(crate) log: LogHandle,
     pub(crate) times: Times,
     /// It concerns the messages below this offset.
     pub(crate) limit: u64,

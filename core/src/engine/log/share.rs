@@ -13,16 +13,90 @@
 use super::commit::{Commit, HELD_BYTES_MAX};
 use super::coverage::Boundary;
 use super::recent::{self, Recent};
-use super::{Log, Roll};
+use super::{Log, LogHandle, Roll};
 use crate::engine::budget::memory::Use;
-use crate::engine::context::sharing::Sharing;
 use crate::engine::format::commit_record;
+use crate::engine::log::storage::Sharing;
 use crate::engine::protocol::Level;
 use alloc::vec::Vec;
 use bytes::Bytes;
 
 /// To write more than this twice takes about as long as a force.
 const SHARED_BYTES_MAX: u64 = 64 << 10;
+
+impl LogHandle {
+    /// Whether a message that was just admitted needs no pump, because the log waits for the next round anyway.
+    #[inline]
+    pub(crate) fn joins_round(&self) -> bool {
+        let log = &mut *self.borrow_mut();
+        let joins = log.commit.share.is_listed && log.may_hold() && log.commit.is_one_batch_queued();
+        if joins {
+            log.weigh_messages();
+        }
+        joins
+    }
+
+    /// Appends an entry with the frames that nothing covers. Returns how many messages they have, and their end.
+    pub(crate) fn share(&self, record: &mut Vec<u8>) -> (u64, Boundary) {
+        let log = &mut *self.borrow_mut();
+        let (from, to) = (log.commit.share.covered, log.end());
+        commit_record::begin_frames(record, &log.identity.id, to.position - from.position);
+        let kept = log.commit.share.kept.iter().map(|(position, bytes, _)| (*position, &bytes[..]));
+        let before = record.len();
+        copy_from(kept.chain(log.commit.queued()), from.position..to.position, record);
+        assert_eq!((record.len() - before) as u64, to.position - from.position, "a record leaves no hole");
+        log.commit.note_covered(log.io.now().monotonic_ns, to.offset - from.offset);
+        log.commit.share.cover(to);
+        (to.offset - from.offset, to)
+    }
+
+    /// Nothing that is appended from now on is written before [`Log::lift_barriers`]. There must be room for padding.
+    pub(crate) fn set_barrier(&self) {
+        let log = &mut *self.borrow_mut();
+        // A force up to the barrier has to end at the end of a sector.
+        log.queue_padding();
+        let end = log.end();
+        log.commit.share.barriers.push_back(end);
+    }
+
+    /// Leaves what nothing covers to a force of its own file. No later record may be written before that has ended.
+    pub(crate) fn cover_by_own_force(&self) {
+        let log = &mut *self.borrow_mut();
+        let end = log.end();
+        log.commit.share.own_wanted = end.offset;
+        log.commit.share.cover(end);
+    }
+
+    /// Whether it waits for rounds of the commit log rather than for forces of its own.
+    #[inline]
+    pub(crate) fn is_sharing(&self) -> bool {
+        self.borrow().is_sharing()
+    }
+
+    /// Whether it has messages that nothing covers.
+    #[inline]
+    pub(crate) fn has_uncovered(&self) -> bool {
+        self.borrow().has_uncovered()
+    }
+
+    /// How many bytes a record would need for them. `None`: only a force of its own file can cover them.
+    #[inline]
+    pub(crate) fn uncovered_bytes(&self) -> Option<u64> {
+        self.borrow().uncovered_bytes()
+    }
+
+    /// Lifts the barriers before the frames below `end`. Returns whether there were any.
+    #[inline]
+    pub(crate) fn lift_barriers(&self, end: u64) -> bool {
+        self.borrow_mut().lift_barriers(end)
+    }
+
+    /// As [`LogHandle::uncovered_bytes`], with the padding that a barrier may add.
+    pub(crate) fn uncovered_bytes_at_barrier(&self) -> Option<u64> {
+        let log = self.borrow();
+        Some(log.uncovered_bytes()? + log.padding_bytes_max())
+    }
+}
 
 impl Log {
     /// Keeps a write for the next record, unless there is too much for one.
@@ -43,34 +117,24 @@ impl Log {
 
     /// Whether it waits for rounds of the commit log rather than for forces of its own.
     #[inline]
-    pub(crate) fn is_sharing(&self) -> bool {
+    pub(super) fn is_sharing(&self) -> bool {
         self.commit.share.is_on
     }
 
     /// Puts it on the list for the next round.
-    pub(super) fn list(&mut self, sharing: &mut Sharing) {
+    pub(super) fn list(&mut self, sharing: &Sharing) {
         if !core::mem::replace(&mut self.commit.share.is_listed, true) {
-            sharing.logs.push(self.key);
+            sharing.push_log(self.key());
         }
-    }
-
-    /// Whether a message that was just admitted needs no pump, because the log waits for the next round anyway.
-    #[inline]
-    pub(crate) fn joins_round(&mut self) -> bool {
-        let joins = self.commit.share.is_listed && self.may_hold() && self.commit.is_one_batch_queued();
-        if joins {
-            self.weigh_messages();
-        }
-        joins
     }
 
     /// Whether it has messages that nothing covers.
-    pub(crate) fn has_uncovered(&self) -> bool {
+    pub(super) fn has_uncovered(&self) -> bool {
         self.next() > self.commit.share.covered.offset
     }
 
     /// How many bytes a record would need for them. `None`: only a force of its own file can cover them.
-    pub(crate) fn uncovered_bytes(&self) -> Option<u64> {
+    pub(super) fn uncovered_bytes(&self) -> Option<u64> {
         let (Commit { share, .. }, end) = (&self.commit, self.active().end);
         let first = share.kept.front().map_or(self.commit.queued_from(), |(position, ..)| *position);
         let bytes = end - share.covered.position;
@@ -106,19 +170,6 @@ impl Log {
             && (self.commit.is_forcing() || !self.needs_own_force())
     }
 
-    /// Appends an entry with the frames that nothing covers. Returns how many messages they have.
-    pub(crate) fn share(&mut self, record: &mut Vec<u8>) -> u64 {
-        let (from, to) = (self.commit.share.covered, self.end());
-        commit_record::begin_frames(record, &self.id, to.position - from.position);
-        let kept = self.commit.share.kept.iter().map(|(position, bytes, _)| (*position, &bytes[..]));
-        let before = record.len();
-        copy_from(kept.chain(self.commit.queued()), from.position..to.position, record);
-        assert_eq!((record.len() - before) as u64, to.position - from.position, "a record leaves no hole");
-        self.commit.note_covered(self.io.now().monotonic_ns, to.offset - from.offset);
-        self.commit.share.cover(to);
-        to.offset - from.offset
-    }
-
     /// The commit log has made everything before `end` durable. Returns whether more can be written now.
     pub(super) fn committed(&mut self, end: Boundary) -> bool {
         // Otherwise a force of its own file was faster, and there may be another segment by now.
@@ -130,30 +181,15 @@ impl Log {
         self.lift_barriers(end.offset)
     }
 
-    /// Nothing that is appended from now on is written before [`Log::lift_barriers`]. There must be room for padding.
-    pub(crate) fn set_barrier(&mut self) {
-        // A force up to the barrier has to end at the end of a sector.
-        self.queue_padding();
-        let end = self.end();
-        self.commit.share.barriers.push_back(end);
-    }
-
     /// Lifts the barriers before the frames below `end`. Returns whether there were any.
-    pub(crate) fn lift_barriers(&mut self, end: u64) -> bool {
+    pub(super) fn lift_barriers(&mut self, end: u64) -> bool {
         let barriers = &mut self.commit.share.barriers;
         let lifted = barriers.partition_point(|barrier| barrier.offset < end);
         barriers.drain(..lifted);
         lifted > 0
     }
 
-    /// Leaves what nothing covers to a force of its own file. No later record may be written before that has ended.
-    pub(crate) fn cover_by_own_force(&mut self) {
-        let end = self.end();
-        self.commit.share.own_wanted = end.offset;
-        self.commit.share.cover(end);
-    }
-
-    pub(crate) fn end(&self) -> Boundary {
+    pub(super) fn end(&self) -> Boundary {
         Boundary { position: self.active().end, offset: self.next() }
     }
 

@@ -22,7 +22,7 @@ use crate::engine::format::sidecar::Entry;
 use crate::engine::io::Io;
 use crate::engine::log::check::{Check, Progress};
 use crate::engine::log::index::{Index, Places};
-use crate::engine::log::{Segment, SharedLog};
+use crate::engine::log::{LogHandle, Segment};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -159,7 +159,7 @@ struct Closed {
 }
 
 /// The segment at `base`, if it still exists and is closed.
-fn closed(log: &SharedLog, base: u64) -> Option<Closed> {
+fn closed(log: &LogHandle, base: u64) -> Option<Closed> {
     let log = log.borrow();
     let segment: &Segment = log.segment_of(base).filter(|segment| segment.base == base)?;
     (log.active().base != base).then(|| Closed {
@@ -168,20 +168,20 @@ fn closed(log: &SharedLog, base: u64) -> Option<Closed> {
         end: segment.end,
         salt: segment.salt,
         fingerprint: segment.index.fingerprint(),
-        log_id: log.id,
-        path: layout::index(&log.dir, base),
+        log_id: log.identity.id,
+        path: layout::index(&log.identity.dir, base),
     })
 }
 
 /// Where to start reading a segment: at the frame that `pick` chooses from the index, or at the first frame.
-pub(crate) async fn begin(io: &Io, log: &SharedLog, base: u64, pick: impl Fn(&Places) -> Option<Entry>) -> Entry {
+pub(crate) async fn begin(io: &Io, log: &LogHandle, base: u64, pick: impl Fn(&Places) -> Option<Entry>) -> Entry {
     let first = Entry::first(base);
     let Some(closed) = closed(log, base) else {
         let log = log.borrow();
         let active = log.segments.back().filter(|segment| segment.base == base);
         return active.and_then(|segment| pick(segment.index.places())).unwrap_or(first);
     };
-    let indexes = log.borrow().indexes.clone();
+    let indexes = log.storage().indexes.clone();
     if closed.end <= indexes.0.borrow().stride {
         return first;
     }
@@ -219,7 +219,7 @@ async fn load(io: &Io, closed: &Closed) -> Option<Places> {
 }
 
 /// Whether the frame of this entry really is at its position.
-async fn stands(io: &Io, log: &SharedLog, closed: &Closed, entry: Entry) -> bool {
+async fn stands(io: &Io, log: &LogHandle, closed: &Closed, entry: Entry) -> bool {
     const FRAME_BYTES_GUESSED: u64 = 4 << 10;
     let mut wanted = io.scaled(FRAME_BYTES_GUESSED);
     loop {
@@ -239,7 +239,7 @@ async fn stands(io: &Io, log: &SharedLog, closed: &Closed, entry: Entry) -> bool
 
 /// Builds the index from the frames, and writes the sidecar. If there is damage, the index ends before it, and no
 /// sidecar is written. The reader then finds the damage itself.
-async fn rebuild(io: &Io, log: &SharedLog, indexes: &Indexes, segment: &Closed) -> Kept {
+async fn rebuild(io: &Io, log: &LogHandle, indexes: &Indexes, segment: &Closed) -> Kept {
     let check = Check::begin(&log.borrow(), segment.base);
     let Some(mut check) = check else { return Kept { places: Rc::default(), made: true } };
     let (places, is_whole) = loop {
@@ -261,8 +261,8 @@ async fn rebuild(io: &Io, log: &SharedLog, indexes: &Indexes, segment: &Closed) 
 }
 
 /// Writes the sidecar of a segment that a roll has just closed.
-pub(crate) async fn write(io: Io, log: SharedLog, base: u64, places: Rc<Places>) {
-    let indexes = log.borrow().indexes.clone();
+pub(crate) async fn write(io: Io, log: LogHandle, base: u64, places: Rc<Places>) {
+    let indexes = log.storage().indexes.clone();
     // The index of a short segment has one entry, for its beginning. That needs no sidecar.
     if let Some(closed) = closed(&log, base).filter(|_| places.0.len() > 1) {
         store(&io, &log, &indexes, &closed, &places).await;
@@ -270,7 +270,7 @@ pub(crate) async fn write(io: Io, log: SharedLog, base: u64, places: Rc<Places>)
 }
 
 /// Writes the sidecar. If that fails, the file is removed, as far as possible.
-async fn store(io: &Io, log: &SharedLog, indexes: &Indexes, closed: &Closed, places: &Places) {
+async fn store(io: &Io, log: &LogHandle, indexes: &Indexes, closed: &Closed, places: &Places) {
     // Two readers may have found at the same time that there is no sidecar.
     if log.borrow().space.full || !indexes.begin_writing(closed.file) {
         return;
@@ -293,11 +293,11 @@ async fn store(io: &Io, log: &SharedLog, indexes: &Indexes, closed: &Closed, pla
     indexes.end_writing(closed.file);
 }
 
-fn is_there(log: &SharedLog, closed: &Closed) -> bool {
+fn is_there(log: &LogHandle, closed: &Closed) -> bool {
     log.borrow().segment_of(closed.base).is_some_and(|segment| segment.file == closed.file)
 }
 
-async fn create(io: &Io, log: &SharedLog, closed: &Closed) -> Option<FileId> {
+async fn create(io: &Io, log: &LogHandle, closed: &Closed) -> Option<FileId> {
     // Retention removes the sidecar of a segment that it takes out of the log. No new one may be created after that.
     if !is_there(log, closed) {
         return None;

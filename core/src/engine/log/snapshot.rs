@@ -1,12 +1,11 @@
 //! The part of a snapshot that comes from one log. `maintenance/snapshot.rs` explains snapshots.
 //!
-//! 1. [`Log::snapshot`] notes what the log has at one moment.
+//! 1. [`LogHandle::snapshot`] notes what the log has at one moment.
 //! 2. [`link`] gives the files a second name in the snapshot. Until then none of them may be removed or packed.
 //! 3. [`fill`] writes the other files. The active segment still grows, so its frames below the watermark are copied.
 //!
 //! Nothing is forced. After a crash nobody uses the snapshot, and the next start removes it.
 
-use super::Log;
 use crate::engine::effect::{Effect, FileId, IoError, IoErrorKind};
 use crate::engine::format::frame::{LogId, Salt};
 use crate::engine::format::layout;
@@ -16,6 +15,7 @@ use crate::engine::format::scan::{Scan, Step};
 use crate::engine::format::transaction_index::TransactionIndex;
 use crate::engine::format::watermark::{self, Slot};
 use crate::engine::io::{Io, IoResult};
+use crate::engine::log::LogHandle;
 use crate::engine::recovery::reading::read_whole;
 use alloc::format;
 use alloc::string::String;
@@ -65,28 +65,29 @@ impl From<IoError> for SnapshotError {
     }
 }
 
-impl Log {
+impl LogHandle {
     /// Notes what the log has now.
     pub(crate) fn snapshot(&self, toml: Option<String>, groups: Vec<(String, u64)>) -> LogSnapshot {
-        let closed = self.segments.iter().zip(self.segments.iter().skip(1));
+        let log = self.borrow();
+        let closed = log.segments.iter().zip(log.segments.iter().skip(1));
         LogSnapshot {
-            dir: self.dir.clone(),
+            dir: log.identity.dir.clone(),
             toml,
             // The lowest sequence of a finished log (crash story: *the slot of the snapshot*).
             slot: Slot {
-                log_id: self.id,
+                log_id: log.identity.id,
                 sequence: watermark::SEQUENCE_UNFINISHED + 1,
-                start: self.start,
-                durable: self.durable(),
+                start: log.start,
+                durable: log.durable(),
                 clean: false,
             },
-            has_producers: self.dedup.is_stored,
-            transactions: self.forced_transactions(),
+            has_producers: log.dedup.is_stored,
+            transactions: log.forced_transactions(),
             groups,
-            closed: closed.filter(|(_, next)| next.base > self.start).map(|(segment, _)| segment.base).collect(),
-            active: self.active().base,
-            salt: self.active().salt,
-            unwritten: self.unwritten(0..self.commit.share.committed_position),
+            closed: closed.filter(|(_, next)| next.base > log.start).map(|(segment, _)| segment.base).collect(),
+            active: log.active().base,
+            salt: log.active().salt,
+            unwritten: log.unwritten(0..log.commit.share.committed_position),
         }
     }
 }

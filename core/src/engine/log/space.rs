@@ -79,7 +79,7 @@ impl Log {
         self.space.coming = Some(end);
         self.recount_active();
         let effect = Effect::Reserve { file: self.active().file, position: from, length: end - from };
-        self.io.owned_by(Owner::Log(self.key, Work::Reserve)).start(effect);
+        self.io.owned_by(Owner::Log(self.key(), Work::Reserve)).start(effect);
     }
 
     /// How far zeros are written ahead: half the size of the log, up to `--space-ahead`.

@@ -7,12 +7,13 @@
 //! - The index counts towards `--memory`. At the limit no transaction begins, but each can go on and end (P13).
 //!   `maintenance/aborts.rs` keeps old aborts from filling it.
 
-use super::Log;
+use super::{Log, LogHandle};
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::Frame;
 use crate::engine::format::transaction::{Fate, Marker, TransactionKey};
-use crate::engine::format::transaction_index::{ABORTED_BYTES, Checkpoint, TransactionIndex};
+use crate::engine::format::transaction_index::{ABORTED_BYTES, Checkpoint, OpenTransaction, TransactionIndex};
 use alloc::collections::{BTreeMap, VecDeque};
+use alloc::vec::Vec;
 use core::ops::Range;
 
 /// Stands for the offset of an open transaction's marker.
@@ -35,22 +36,82 @@ pub(super) struct Transactions {
     pub(super) memory: u64,
 }
 
-impl Log {
+impl LogHandle {
+    /// Whether a PURGE or `on-full=drop-oldest` may have taken records of an open transaction, which has none below
+    /// `added_at`. Crash story: *the purge that was forgotten*.
+    pub(crate) fn may_lack_records(&self, transaction: TransactionKey, added_at: u64) -> bool {
+        let log = self.borrow();
+        added_at < log.transactions.index.known_from() || self.is_removing_records(transaction)
+    }
+
+    /// The same as far as the index knows.
+    pub(crate) fn is_removing_records(&self, transaction: TransactionKey) -> bool {
+        let log = self.borrow();
+        log.transactions.index.find_open(transaction).is_some_and(|open| log.is_removing(open.first_offset))
+    }
+
+    pub(crate) fn memory_of_aborts(&self) -> u64 {
+        self.borrow().transactions.index.aborted().len() as u64 * ABORTED_BYTES * MEMORY_PER_ENCODED_BYTE
+    }
+
+    /// The offsets of the oldest closed segment that may have frames of transactions.
+    pub(crate) fn oldest_unsettled(&self) -> Option<Range<u64>> {
+        let log = self.borrow();
+        let start = log.transactions.index.forgotten_below().max(log.start);
+        let after = log.segments.get(log.segments.partition_point(|segment| segment.base <= start))?;
+        Some(start..after.base)
+    }
+
     /// Whether it ever had a frame of a transaction.
     #[inline]
     pub(crate) fn has_transactions(&self) -> bool {
+        self.borrow().has_transactions()
+    }
+
+    /// The lowest offset of any transaction without a visible marker.
+    #[inline]
+    pub(crate) fn first_unstable(&self) -> Option<u64> {
+        self.borrow().first_unstable()
+    }
+
+    /// `None`: this transaction has no records here, or has its marker.
+    pub(crate) fn open_transaction(&self, transaction: TransactionKey) -> Option<OpenTransaction> {
+        self.borrow().transactions().find_open(transaction)
+    }
+
+    /// The transactions that have records here, and no marker yet.
+    pub(crate) fn open_transactions(&self) -> Vec<OpenTransaction> {
+        self.borrow().transactions().open().collect()
+    }
+
+    #[inline]
+    pub(crate) fn has_open_transaction_of(&self, producer_id: i64) -> bool {
+        let log = self.borrow();
+        log.has_transactions() && log.transactions().open_of(producer_id).is_some()
+    }
+
+    /// A copy of the index, by which healing judges the records of a copy.
+    pub(crate) fn transaction_index(&self) -> TransactionIndex {
+        self.borrow().transactions().clone()
+    }
+}
+
+impl Log {
+    /// Whether it ever had a frame of a transaction.
+    #[inline]
+    pub(super) fn has_transactions(&self) -> bool {
         self.transactions.index.end() > 0
     }
 
     /// All that has an offset, also what is not visible or durable yet.
-    pub(crate) fn transactions(&self) -> &TransactionIndex {
+    pub(super) fn transactions(&self) -> &TransactionIndex {
         &self.transactions.index
     }
 
     /// The last stable offset: readers of committed messages get those below it. It is between the log start and
     /// [`Log::visible`].
     #[inline]
-    pub(crate) fn stable(&self) -> u64 {
+    pub(super) fn stable(&self) -> u64 {
         if self.transactions.unstable.is_empty() {
             return self.visible();
         }
@@ -58,7 +119,7 @@ impl Log {
     }
 
     /// The lowest offset of any transaction without a visible marker.
-    pub(crate) fn first_unstable(&self) -> Option<u64> {
+    pub(super) fn first_unstable(&self) -> Option<u64> {
         let visible = self.visible();
         self.transactions.unstable.iter().find(|(_, marker)| **marker >= visible).map(|(first, _)| *first)
     }
@@ -66,7 +127,7 @@ impl Log {
     /// What a stored frame is to a reader of committed messages. From [`Log::first_unstable`] on, the records of all
     /// transactions are open.
     #[inline]
-    pub(crate) fn fate(&self, frame: &Frame<'_>) -> Fate {
+    pub(super) fn fate(&self, frame: &Frame<'_>) -> Fate {
         if !frame.is_transactional() {
             return Fate::Committed;
         }
@@ -78,23 +139,12 @@ impl Log {
     }
 
     /// The index for a `producers` file. It covers at least the closed segments, and only what is durable.
-    pub(crate) fn forced_transactions(&self) -> TransactionIndex {
+    pub(super) fn forced_transactions(&self) -> TransactionIndex {
         let mut index = self.transactions.index.at(&self.transactions.forced);
         if self.has_publishers() && self.io.enabled_features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
             index.store_even_if_empty();
         }
         index
-    }
-
-    /// Whether a PURGE or `on-full=drop-oldest` may have taken records of an open transaction, which has none below
-    /// `added_at`. Crash story: *the purge that was forgotten*.
-    pub(crate) fn may_lack_records(&self, transaction: TransactionKey, added_at: u64) -> bool {
-        added_at < self.transactions.index.known_from() || self.is_removing_records(transaction)
-    }
-
-    /// The same as far as the index knows.
-    pub(crate) fn is_removing_records(&self, transaction: TransactionKey) -> bool {
-        self.transactions.index.find_open(transaction).is_some_and(|open| self.is_removing(open.first_offset))
     }
 
     /// The first offset of the unstable transactions that have begun to lose records since the last call.
@@ -112,19 +162,8 @@ impl Log {
         self.transactions.index.open_records_at(first) < self.next() - first
     }
 
-    pub(crate) fn memory_of_aborts(&self) -> u64 {
-        self.transactions.index.aborted().len() as u64 * ABORTED_BYTES * MEMORY_PER_ENCODED_BYTE
-    }
-
-    /// The offsets of the oldest closed segment that may have frames of transactions.
-    pub(crate) fn oldest_unsettled(&self) -> Option<Range<u64>> {
-        let start = self.transactions.index.forgotten_below().max(self.start);
-        let after = self.segments.get(self.segments.partition_point(|segment| segment.base <= start))?;
-        Some(start..after.base)
-    }
-
     /// See [`TransactionIndex::forget_below`].
-    pub(crate) fn forget_transactions_below(&mut self, start: u64) {
+    pub(super) fn forget_transactions_below(&mut self, start: u64) {
         if self.has_transactions() {
             self.transactions.index.forget_below(start);
             self.count_transactions();

@@ -1,6 +1,6 @@
 //! Walks over the frames of a segment that can be packed or removed at the same time.
 
-use super::{Segment, SharedLog};
+use super::{LogHandle, Segment};
 use crate::engine::budget::meter;
 use crate::engine::effect::FileId;
 use crate::engine::format::frame::{self, Decoded, Frame, Salt};
@@ -43,12 +43,12 @@ impl SegmentPosition {
     }
 
     /// Whether the segment still uses this file. Otherwise the file is closed and must not be read.
-    pub(super) fn is_there(&self, log: &SharedLog) -> bool {
+    pub(super) fn is_there(&self, log: &LogHandle) -> bool {
         log.borrow().segment_of(self.origin.base).is_some_and(|segment| segment.file == self.file)
     }
 
     /// Whether a later segment has this offset. A walk that has reached it has only padding left.
-    pub(super) fn ends_before(&self, log: &SharedLog, offset: u64) -> bool {
+    pub(super) fn ends_before(&self, log: &LogHandle, offset: u64) -> bool {
         log.borrow().segment_of(offset).is_some_and(|segment| segment.base > self.origin.base)
     }
 }
@@ -94,7 +94,7 @@ pub(super) fn frames(
 }
 
 /// Reads from a segment. Durable frames that its file does not have yet come from memory.
-pub(super) async fn read(io: &Io, log: &SharedLog, place: SegmentPosition, length: u64) -> IoResult<Bytes> {
+pub(super) async fn read(io: &Io, log: &LogHandle, place: SegmentPosition, length: u64) -> IoResult<Bytes> {
     let SegmentPosition { file, position, .. } = place;
     let is_active = log.borrow().active().file == file;
     let unwritten = is_active.then(|| log.borrow().unwritten(position..position + length)).flatten();
@@ -112,7 +112,7 @@ pub(super) async fn read(io: &Io, log: &SharedLog, place: SegmentPosition, lengt
 /// position of damage.
 pub(super) async fn from(
     io: &Io,
-    log: &SharedLog,
+    log: &LogHandle,
     mut place: SegmentPosition,
     visit: &mut dyn FnMut(u64, Frame<'_>) -> bool,
 ) -> Result<(), u64> {

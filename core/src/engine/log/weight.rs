@@ -4,7 +4,7 @@ use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::{Memory, Use};
 use crate::engine::budget::reserve::Addition;
 use crate::engine::error::RequestError;
-use crate::engine::log::Log;
+use crate::engine::log::{Log, LogHandle};
 
 /// A log without messages: its own state, that of its topic or work queue, and its open files.
 const LOG_BYTES: u64 = 8 << 10;
@@ -25,9 +25,21 @@ pub(crate) struct Weight {
     caches: Part,
 }
 
+impl LogHandle {
+    pub(crate) fn memory_budget(&self) -> Memory {
+        self.borrow().weight.memory.clone()
+    }
+
+    /// Gives back the memory of publishes that need not be remembered any more.
+    #[inline]
+    pub(crate) fn forget_publishes(&self) {
+        self.borrow_mut().forget_publishes();
+    }
+}
+
 impl Log {
     /// Counts the log in this memory from now on. Its files were made or found before.
-    pub(crate) fn join_memory(&mut self, memory: &Memory) {
+    pub(super) fn join_memory(&mut self, memory: &Memory) {
         self.weight = Weight {
             memory: memory.clone(),
             state: memory.part(Use::State),
@@ -38,19 +50,16 @@ impl Log {
         self.recount_files();
     }
 
-    pub(crate) fn memory_budget(&self) -> &Memory {
-        &self.weight.memory
-    }
-
     /// Fails if there is no memory to remember another publish or transaction.
     #[cold]
     pub(super) fn admit_producer_state(&self) -> Result<(), RequestError> {
-        let (object, bytes) = (format_args!("producers {}", self.name), self.dedup.memory() + self.transactions.memory);
+        let (object, bytes) =
+            (format_args!("producers {}", self.identity.name), self.dedup.memory() + self.transactions.memory);
         self.weight.memory.admit(Addition { object, bytes, added_bytes: PUBLISH_STATE_BYTES }).map(drop)
     }
 
     /// Gives back the memory of publishes that need not be remembered any more.
-    pub(crate) fn forget_publishes(&mut self) {
+    pub(super) fn forget_publishes(&mut self) {
         self.dedup.shrink(self.io.now().wall_ms, self.rules.dedup);
         self.weigh();
     }
@@ -63,7 +72,7 @@ impl Log {
     }
 
     /// Updates the parts of the log.
-    pub(crate) fn weigh(&mut self) {
+    pub(super) fn weigh(&mut self) {
         self.release_stable();
         let state =
             LOG_BYTES + self.segments.len() as u64 * SEGMENT_BYTES + self.active().index.memory() + self.dedup.memory();

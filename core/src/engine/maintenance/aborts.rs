@@ -17,7 +17,7 @@ const LOG_BYTES_MAX: u64 = 8 << 20;
 
 /// The partitions that should forget aborts, the one with the most first.
 pub(super) fn to_settle<'a>(cx: &Context, partitions: &'a Partitions) -> Vec<&'a Partition> {
-    let memory_of = |partition: &Partition| partition.log().borrow().memory_of_aborts();
+    let memory_of = |partition: &Partition| partition.log().memory_of_aborts();
     let is_over_share = partitions.iter().map(memory_of).sum::<u64>() > cx.memory.limit(Use::State) / SHARE;
     let bytes_min = if is_over_share { LOG_BYTES_MIN } else { LOG_BYTES_MAX };
     let mut chosen =

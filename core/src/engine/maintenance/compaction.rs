@@ -120,18 +120,18 @@ impl Compaction {
         for partition in behind.into_iter().chain(before) {
             let Some((lag_ms, tombstone_ms)) = partition.compaction() else { continue };
             let (progress, log) = (self.topics.entry(partition.id()).or_default(), partition.log());
-            let must_catch_up = log.borrow().has_max_lag() && core::mem::take(&mut progress.has_skipped);
-            if log.borrow_mut().take_compaction_restart() || must_catch_up {
+            let must_catch_up = log.has_max_lag() && core::mem::take(&mut progress.has_skipped);
+            if log.take_compaction_restart() || must_catch_up {
                 progress.clean = 0;
             }
-            let (end, is_worthwhile) = log.borrow().to_compact(progress.clean, lag_ms);
+            let (end, is_worthwhile) = log.to_compact(progress.clean, lag_ms);
             let expired_ms = cx.io.now().wall_ms.saturating_sub_unsigned(tombstone_ms);
             let has_expired = progress.oldest_stamp_ms.is_some_and(|since_ms| since_ms <= expired_ms);
             let is_due = is_worthwhile || (has_expired && progress.tombstones_not_before <= cx.now());
             // New segments wait for a pass that is due, so that rolls can't keep it from beginning. No merge mixes new
             // and old.
             let new = if is_due { 0..0 } else { progress.clean..end };
-            let to_merge = [0..progress.clean, new].into_iter().find_map(|within| log.borrow().worth_merging(within));
+            let to_merge = [0..progress.clean, new].into_iter().find_map(|within| log.worth_merging(within));
             waits |= to_merge.is_some();
             let is_free = !is_packing && progress.not_before <= cx.now();
             if let Some(offsets) = to_merge.filter(|_| is_free && !(is_due && progress.has_merge_failed)) {
@@ -147,7 +147,7 @@ impl Compaction {
                 self.begin(cx, log, new, expired_ms);
                 return None;
             }
-            let becomes_overdue = end > progress.clean && log.borrow().has_max_lag();
+            let becomes_overdue = end > progress.clean && log.has_max_lag();
             waits |= is_due || becomes_overdue || progress.oldest_stamp_ms.is_some() || end < log.active_base().0;
         }
         if waits {
@@ -161,7 +161,7 @@ impl Compaction {
         self.topics.retain(|id, progress| match partitions.get(*id) {
             Some(partition) if partition.compaction().is_none() => {
                 (progress.clean, progress.oldest_stamp_ms) = (0, None);
-                partition.log().borrow().has_transactions()
+                partition.log().has_transactions()
             }
             compacted => compacted.is_some(),
         });
@@ -178,10 +178,10 @@ impl Compaction {
             if self.topics.get(&partition.id()).is_some_and(|progress| progress.not_before > cx.now()) {
                 continue;
             }
-            let mut log = partition.log().borrow_mut();
+            let log = partition.log();
             match log.oldest_unsettled() {
-                Some(offsets) if offsets.end <= log.stable() => return Some((partition, offsets)),
-                None if log.next() > log.active().base && !cx.disk.is_full => {
+                Some(offsets) if offsets.end <= log.stable().0 => return Some((partition, offsets)),
+                None if log.next() > log.active_base() && !log.storage().disk.is_full() => {
                     log.want_roll();
                     cx.pump_soon(partition.log().key());
                 }
@@ -197,17 +197,17 @@ impl Compaction {
         self.last = partition.id();
         if partition.compaction().is_none()
             && !core::mem::take(&mut progress.has_merge_failed)
-            && let Some(to_merge) = log.borrow().worth_merging(0..offsets.start)
+            && let Some(to_merge) = log.worth_merging(0..offsets.start)
         {
             self.is_merging = true;
             return Some(to_merge);
         }
-        if log.borrow_mut().take_compaction_restart() {
+        if log.take_compaction_restart() {
             progress.clean = 0;
         }
         self.pass = Some(Pass { found: None, rewriting: None });
-        log.borrow_mut().begin_pass();
-        let (keys, shared) = (Rc::new(Keys::none(&log.borrow(), offsets.end)), log.shared());
+        log.begin_pass();
+        let (keys, shared) = (Rc::new(Keys::none(log, offsets.end)), log.clone());
         self.tasks.spawn(cx, log.in_use(), |io| next_to_go(Reader { io, log: shared }, keys, offsets.start));
         None
     }
@@ -215,10 +215,10 @@ impl Compaction {
     fn begin(&mut self, cx: &mut Context, log: &LogHandle, new: Range<u64>, expired_ms: i64) {
         self.last = log.key().partition;
         self.pass = Some(Pass { found: None, rewriting: None });
-        log.borrow_mut().begin_pass();
-        let mut keys = Keys::new(&log.borrow(), expired_ms, cx.memory.part(Use::State), cx.memory.part(Use::Caches));
+        log.begin_pass();
+        let mut keys = Keys::new(log, expired_ms, cx.memory.part(Use::State), cx.memory.part(Use::Caches));
         let max = cx.io.scaled(KEYS_MAX).min(cx.memory.left(Use::State) / 4 / KEY_BYTES).max(1);
-        let shared = log.shared();
+        let shared = log.clone();
         self.tasks.spawn(cx, log.in_use(), |io| async move {
             let reader = Reader { io, log: shared };
             keys.read(&reader, new, max).await?;
@@ -244,9 +244,9 @@ impl Compaction {
                     progress.has_skipped |= keys.has_skipped.get();
                 }
                 if let Some(log) = partitions.get(self.last).map(Partition::log)
-                    && log.borrow().has_transactions()
+                    && log.has_transactions()
                 {
-                    log.borrow_mut().pass_ended(keys.end);
+                    log.pass_ended(keys.end);
                     cx.pump_soon(log.key());
                 }
                 self.end(cx, partitions, 0);
@@ -273,7 +273,7 @@ impl Compaction {
         let (keys, offset) = pass.found.take()?;
         let log =
             partitions.get(self.last).filter(|it| it.compaction().is_some() || !keys.compacts).map(Partition::log);
-        let log = log.map(|log| log.borrow()).filter(|log| !log.is_packing_cancelled());
+        let log = log.filter(|log| !log.is_packing_cancelled());
         let Some(segment) = log.and_then(|log| log.rewritable(offset)) else {
             self.end(cx, partitions, LOOK_MS);
             return None;
@@ -292,7 +292,7 @@ impl Compaction {
         let Some(log) = partitions.get(self.last).filter(|_| is_done && cx.is_serving()).map(Partition::log) else {
             return self.end(cx, partitions, RETRY_MS);
         };
-        let shared = log.shared();
+        let shared = log.clone();
         self.tasks.spawn(cx, log.in_use(), |io| next_to_go(Reader { io, log: shared }, keys, next));
     }
 

@@ -9,15 +9,17 @@ use crate::engine::effect::{Effect, FieldValue, IoError, IoErrorKind};
 use crate::engine::format::layout;
 use crate::engine::io::{Home, Owner, TaskId};
 use crate::engine::log::ballast::{self, Sizes};
-use crate::engine::log::{Progress, Trouble};
+use crate::engine::log::{LogStorage, Progress, Trouble};
 use crate::engine::partition::Partitions;
+use alloc::rc::Rc;
 use core::mem;
 
 /// So much must be free beside the ballast before publishing resumes, and room for the next messages.
 const PROBE_BYTES: u64 = 1 << 16;
 
-/// What is done about the free space of the disk. What others need to know of it is in [`Context::disk`].
+/// What is done about the free space of the disk. What others need to know of it is in `log/storage/disk.rs`.
 pub(super) struct DiskFull {
+    storage: Rc<LogStorage>,
     /// Space is missing, not only file descriptors.
     lacks_space: bool,
     /// The size of the ballast, unless it was removed.
@@ -32,8 +34,9 @@ pub(super) struct DiskFull {
 }
 
 impl DiskFull {
-    pub(super) fn new() -> DiskFull {
+    pub(super) fn new(storage: Rc<LogStorage>) -> DiskFull {
         DiskFull {
+            storage,
             lacks_space: false,
             ballast: 0,
             reserve: 0,
@@ -43,7 +46,8 @@ impl DiskFull {
     }
 
     pub(super) fn started(&mut self, cx: &mut Context, partitions: &mut Partitions, has_ballast: bool, reserve: u64) {
-        (self.ballast, self.reserve, cx.disk.has_ballast) = (self.sizes(cx).ballast, reserve, has_ballast);
+        (self.ballast, self.reserve) = (self.sizes(cx).ballast, reserve);
+        self.storage.disk.started(has_ballast);
         if !has_ballast {
             self.full(
                 cx,
@@ -58,18 +62,17 @@ impl DiskFull {
     pub(super) fn full(&mut self, cx: &mut Context, partitions: &mut Partitions, error: &IoError) {
         // If only file descriptors are missing, removing the ballast does not help.
         let lacks_space = error.kind == IoErrorKind::NoSpace;
-        if lacks_space && mem::take(&mut cx.disk.has_ballast) {
-            cx.disk.is_removing_ballast = true;
+        if lacks_space && self.storage.disk.begin_ballast_removal() {
             self.remove_ballast(cx);
         }
-        if !mem::replace(&mut cx.disk.is_full, true) {
+        if self.storage.disk.mark_full() {
             cx.report("DISK_FULL", [("reason", FieldValue::Text(error.detail.clone()))]);
             arm(cx);
         }
         // Stop publishing in all topics, because they share the disk. The space of the ballast is only for messages
         // that already have an offset, and for ACKs. Confirmations and the commits of Kafka's groups are ACKs too.
         if lacks_space && !mem::replace(&mut self.lacks_space, true) {
-            for partition in partitions.all_mut().filter(|it| !it.log().borrow().stores_progress()) {
+            for partition in partitions.all_mut().filter(|it| !it.log().stores_progress()) {
                 partition.log().set_full(true);
                 partition.progress(cx, partition.log().key(), Progress::ROOM);
             }
@@ -86,16 +89,17 @@ impl DiskFull {
 
     /// How large the ballast and the reserve must be now.
     pub(super) fn sizes(&self, cx: &Context) -> Sizes {
-        let producers = ballast::for_producers(cx.disk.producers.bytes(), cx.disk.producers_files.bytes());
-        let sizes = Sizes::new(&cx.io, &cx.config, cx.disk.logs.bytes() as usize, producers);
+        let sizes =
+            Sizes::new(&cx.io, &cx.config, self.storage.disk.log_count() as usize, self.storage.disk.producers_bytes());
         Sizes { reserve: sizes.reserve.max(self.reserve), ..sizes }
     }
 
     /// Makes both files larger if more publishes are remembered than they have room for.
     pub(super) fn grow_ballast(&mut self, cx: &mut Context) {
         let sizes = self.sizes(cx);
-        let is_small = cx.disk.has_ballast && (self.ballast < sizes.ballast || self.reserve < sizes.reserve);
-        if is_small && !cx.disk.is_full && self.resizing.is_empty() && cx.is_serving() {
+        let is_small =
+            self.storage.disk.has_ballast() && (self.ballast < sizes.ballast || self.reserve < sizes.reserve);
+        if is_small && !self.storage.disk.is_full() && self.resizing.is_empty() && cx.is_serving() {
             self.resize(cx, sizes, None);
         }
     }
@@ -109,7 +113,7 @@ impl DiskFull {
         if !self.resizing.is_empty() {
             return arm(cx);
         }
-        cx.disk.is_probing = true;
+        self.storage.disk.begin_probe();
         let sizes = self.sizes(cx);
         self.resize(cx, sizes, Some(sizes.ballast + cx.config.space_ahead + cx.io.scaled(PROBE_BYTES)));
     }
@@ -131,14 +135,14 @@ impl DiskFull {
     /// Continues a task, if it is this one's.
     pub(super) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) {
         let Some((sizes, result)) = self.resizing.resume(task) else { return };
-        let was_probe = mem::take(&mut cx.disk.is_probing);
+        let was_probe = self.storage.disk.end_probe();
         if result.is_ok() {
             (self.ballast, self.reserve) = (sizes.ballast, sizes.reserve);
         }
         match result {
             Ok(()) if was_probe => {
                 (self.lacks_space, self.removal_waits) = (false, false);
-                (cx.disk.is_full, cx.disk.has_ballast) = (false, sizes.ballast > 0);
+                self.storage.disk.mark_free(sizes.ballast > 0);
                 cx.report("DISK_FREE", []);
                 partitions.logs().for_each(|log| log.set_full(false));
             }
@@ -159,12 +163,11 @@ impl DiskFull {
 }
 
 pub(super) fn ballast_removed(cx: &mut Context, partitions: &mut Partitions) {
-    cx.disk.is_removing_ballast = false;
+    partitions.storage().disk.end_ballast_removal();
     space_released(cx, partitions);
 }
 
 fn space_released(cx: &mut Context, partitions: &mut Partitions) {
-    cx.disk.releases += 1;
     retry_writes(cx, partitions);
     partitions.all_mut().for_each(|partition| partition.probe_ended(cx));
 }

@@ -18,17 +18,19 @@ use crate::engine::effect::CopyId;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::io::{Home, Io, TaskId};
-use crate::engine::log::Trouble;
+use crate::engine::log::{LogStorage, Trouble};
 use crate::engine::operation::{Cause, HandlerResult, Outcome};
 use crate::engine::protocol::CommandResult;
 use crate::engine::recovery::data_format;
 use crate::engine::units::Instant;
+use alloc::rc::Rc;
 
 /// The time between a failed attempt and the next.
 const RETRY_MS: u64 = 1_000;
 
 /// See the module.
 pub(super) struct FeatureUpgrade {
+    storage: Rc<LogStorage>,
     copies: Option<SharedCopies>,
     /// What is enabled when the tasks have ended.
     pending: FrameFeatures,
@@ -43,9 +45,9 @@ enum Ended {
 }
 
 impl FeatureUpgrade {
-    pub(super) fn new() -> FeatureUpgrade {
+    pub(super) fn new(storage: Rc<LogStorage>) -> FeatureUpgrade {
         let tasks = Tasks::new(Home::Maintenance);
-        FeatureUpgrade { copies: None, pending: FrameFeatures::NONE, tasks, not_before: Instant::default() }
+        FeatureUpgrade { storage, copies: None, pending: FrameFeatures::NONE, tasks, not_before: Instant::default() }
     }
 
     /// The start has listed in the primary all that it has found, and no copy follows yet.
@@ -60,7 +62,7 @@ impl FeatureUpgrade {
             return Ok(Outcome::from_result(CommandResult::Done));
         }
         if self.tasks.is_empty() {
-            if cx.disk.is_full || cx.now() < self.not_before {
+            if self.storage.disk.is_full() || cx.now() < self.not_before {
                 return Err(RequestError::new(Code::DiskFull, "the format of the data directory can't be changed now"));
             }
             self.begin(cx, features);

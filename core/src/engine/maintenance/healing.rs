@@ -81,7 +81,7 @@ impl Healing {
     pub(super) fn heal_for_readers(&mut self, cx: &Context, partitions: &Partitions) {
         if self.copies.is_some() {
             for log in partitions.logs() {
-                let unreadable = log.borrow().take_unreadable();
+                let unreadable = log.take_unreadable();
                 unreadable.into_iter().for_each(|offset| self.heal(cx, log, Target::Segment(offset.0), None));
             }
         }
@@ -90,10 +90,10 @@ impl Healing {
     /// Notes a damaged file. A segment is named by any of its offsets.
     pub(super) fn heal(&mut self, cx: &Context, log: &LogHandle, mut file: Target, place: Option<CopyId>) {
         if let Target::Segment(offset) = &mut file {
-            let Some(base) = log.borrow().segment_of(*offset).map(|segment| segment.base) else { return };
+            let Some(base) = log.segment_of(*offset).map(|segment| segment.base) else { return };
             *offset = base;
         }
-        let is_due = log.borrow().healing_failed(&file).is_none_or(|at| at.after_ms(RETRY_MS) <= cx.now());
+        let is_due = log.healing_failed(&file).is_none_or(|at| at.after_ms(RETRY_MS) <= cx.now());
         if self.copies.is_some() && is_due {
             self.waiting.entry((log.key(), file)).or_default().insert(place);
         }
@@ -109,7 +109,7 @@ impl Healing {
         }
         let found = copies.borrow_mut().take_damage();
         for (dir, file, place) in found {
-            if let Some(log) = partitions.logs().find(|log| log.borrow().dir() == dir) {
+            if let Some(log) = partitions.logs().find(|log| log.dir() == dir) {
                 self.heal(cx, log, file, place);
             }
         }
@@ -118,7 +118,7 @@ impl Healing {
     /// Begins to heal the next file that is ready for it. Returns whether anything has changed.
     #[inline]
     pub(super) fn begin_next(&mut self, cx: &mut Context, partitions: &Partitions) -> bool {
-        if !self.without_room.is_empty() && !cx.disk.is_full {
+        if !self.without_room.is_empty() && !partitions.storage().disk.is_full() {
             for (file, places) in core::mem::take(&mut self.without_room) {
                 self.waiting.entry(file).or_default().extend(places);
             }
@@ -141,20 +141,20 @@ impl Healing {
                 (Offset(0), partitions.get(key.partition).and_then(|it| it.known_content(key, small)))
             }
             // Healing relies on the tombstones that it sees in other segments.
-            Target::Segment(_) if log.borrow().is_packing() => return false,
+            Target::Segment(_) if log.is_packing() => return false,
             // A merge has replaced it in every directory.
-            Target::Segment(base) if log.borrow().segment_of(*base).is_some_and(|segment| segment.base < *base) => {
+            Target::Segment(base) if log.segment_of(*base).is_some_and(|segment| segment.base < *base) => {
                 return self.waiting.remove(file).is_some();
             }
             Target::Segment(base) => {
-                let healable = log.borrow_mut().begin_healing(Offset(*base));
+                let healable = log.begin_healing(Offset(*base));
                 let Healable::Now(end) = healable else { return self.make_healable(cx, log, file, healable) };
                 (end, None)
             }
         };
         let (log, damaged_in) = (log.clone(), self.waiting[file].clone());
         self.mending = Some(self.tasks.spawn(cx, log.in_use(), |io| async move {
-            let mend = Mend { io, copies, log: log.shared(), damaged_in };
+            let mend = Mend { io, copies, log: log.clone(), damaged_in };
             let result = match &target {
                 Target::Segment(base) => mend.segment(*base..end.0).await,
                 Target::Small(small) => mend.small(small, known).await,
@@ -171,7 +171,7 @@ impl Healing {
             // An empty segment can't be closed, and messages must not go to a file without a name. A start makes it
             // again, and so does the making of a copy.
             Healable::Active { is_empty: true, .. } => {
-                let detail = format!("{} can't be opened any more", file.1.path(log.borrow().dir()));
+                let detail = format!("{} can't be opened any more", file.1.path(log.dir()));
                 for place in self.waiting.remove(file).unwrap_or_default() {
                     match place {
                         Some(copy) => cx.notify(Notice::CopyLost(copy, detail.clone())),
@@ -182,11 +182,11 @@ impl Healing {
                     }
                 }
             }
-            Healable::Active { .. } if cx.disk.is_full => {
+            Healable::Active { .. } if log.storage().disk.is_full() => {
                 self.mended(cx, log, file.1.clone(), Ok(Mended::Failed("the disk is full".into())));
             }
             Healable::Active { is_closing: false, .. } => {
-                log.borrow_mut().want_roll();
+                log.want_roll();
                 cx.pump_soon(log.key());
             }
             Healable::Active { .. } | Healable::Later | Healable::Now(_) => return false,
@@ -221,30 +221,29 @@ impl Healing {
         let failure: Option<String> = match result {
             Ok(Mended::Done) => None,
             Ok(Mended::Segment(new)) => {
-                cx.notify(Notice::CloseFiles(Vec::from([log.borrow_mut().use_healed(new)])));
-                log.borrow_mut().restart_compaction();
+                cx.notify(Notice::CloseFiles(Vec::from([log.use_healed(new)])));
                 None
             }
             Ok(Mended::Failed(reason)) | Err(Trouble::Full(IoError { detail: reason, .. })) => Some(reason),
             Err(Trouble::Halt(error)) => return cx.halt("healing a file", &error),
         };
         if let Some(reason) = &failure {
-            report(&cx.io, "HEAL_FAILED", &file.path(log.borrow().dir()), None, ("reason", reason));
-            if cx.disk.is_full {
+            report(&cx.io, "HEAL_FAILED", &file.path(log.dir()), None, ("reason", reason));
+            if log.storage().disk.is_full() {
                 self.without_room.entry((log.key(), file.clone())).or_default().extend(places);
             }
         } else {
             self.healed += 1;
             self.copies.iter().for_each(|copies| copies.borrow_mut().retry_soon());
         }
-        log.borrow_mut().healing_ended(file, failure.map(|_| cx.now()));
+        log.healing_ended(file, failure.map(|_| cx.now()));
     }
 
     // ---- the second half of a scrub round ----
 
     /// A round begins: everything is tried again.
     pub(super) fn round_begins(&mut self, partitions: &Partitions) {
-        partitions.logs().for_each(|log| log.borrow_mut().forget_failed_heals());
+        partitions.logs().for_each(|log| log.forget_failed_heals());
         self.pace = Rc::default();
     }
 
@@ -262,7 +261,7 @@ impl Healing {
 
     pub(super) fn scrub_copies(&mut self, cx: &mut Context, partitions: &Partitions) {
         let Some(copies) = self.copies.clone() else { return };
-        let logs = partitions.all().flat_map(|it| it.logs().map(move |log| (Rc::downgrade(log), it.small_files(log))));
+        let logs = partitions.all().flat_map(|it| it.logs().map(move |log| (log.downgrade(), it.small_files(log))));
         let (logs, config, pace) = (logs.collect(), cx.config.clone(), self.pace.clone());
         let scrub = |io| async move { Ended::Scrub(scrub_copies(io, copies, config, logs, pace).await) };
         self.scrubbing = Some(self.tasks.spawn(cx, None, scrub));

@@ -19,10 +19,12 @@ use crate::engine::effect::{ConnectionId, IoError, IoErrorKind};
 use crate::engine::error::RequestError;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::io::{PartitionId, TaskId};
+use crate::engine::log::LogStorage;
 use crate::engine::operation::{HandlerResult, Operation};
 use crate::engine::partition::Partitions;
 use crate::engine::protocol::ScrubStatus;
 use crate::engine::units::Instant;
+use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
 use disk_full::DiskFull;
@@ -48,14 +50,14 @@ pub(crate) struct Maintenance {
 }
 
 impl Maintenance {
-    pub(crate) fn new() -> Maintenance {
+    pub(crate) fn new(storage: &Rc<LogStorage>) -> Maintenance {
         Maintenance {
-            disk: DiskFull::new(),
+            disk: DiskFull::new(storage.clone()),
             snapshot: Snapshot::new(),
             packing: Packing::new(),
             scrub: Scrub::new(),
             healing: Healing::new(),
-            features: FeatureUpgrade::new(),
+            features: FeatureUpgrade::new(storage.clone()),
             omitted_copies: OmittedCopies::new(),
         }
     }
@@ -90,7 +92,7 @@ impl Maintenance {
         if !had_gaps && cx.io.enabled_features().contains(FrameFeatures::BATCH_GAPS) {
             self.packing.gaps_enabled(cx);
         }
-        self.omitted_copies.resume(cx, task);
+        self.omitted_copies.resume(cx, partitions.storage(), task);
         let needed_files = self.snapshot.needs_files();
         self.snapshot.resume(cx, partitions, task);
         let has_packed = self.packing.resume(cx, partitions, task);

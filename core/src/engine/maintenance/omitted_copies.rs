@@ -4,6 +4,7 @@ use crate::engine::context::Context;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::copies::{CopyStatus, omitted};
 use crate::engine::io::{Home, TaskId};
+use crate::engine::log::LogStorage;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -31,10 +32,10 @@ impl OmittedCopies {
     }
 
     /// Continues a task, if it is this one's.
-    pub(super) fn resume(&mut self, cx: &mut Context, task: TaskId) {
+    pub(super) fn resume(&mut self, cx: &mut Context, storage: &LogStorage, task: TaskId) {
         let Some(remaining) = self.polling.resume(task) else { return };
         for forgotten in self.addresses.iter().filter(|address| !remaining.contains(address)) {
-            let recorder = cx.recorder.as_ref().expect("the addresses come from the history");
+            let recorder = storage.recorder().expect("the addresses come from the history");
             recorder.change(|history| history.addresses.retain(|address| address != forgotten));
         }
         self.watch(cx, remaining);

@@ -83,7 +83,7 @@ impl Packing {
     }
 
     fn choose_merge(&mut self, partition: &Partition, Range { start, end }: Range<u64>) {
-        partition.log().borrow_mut().begin_packing(start);
+        partition.log().begin_packing(start);
         let candidate = PackCandidate { base: Offset(start), keep: Keep::All { end }, journals: Vec::new() };
         self.chosen = Some((partition.id(), candidate));
     }
@@ -95,7 +95,7 @@ impl Packing {
         }
         self.chosen = self.compaction.take_candidate(cx, partitions);
         if let Some((id, candidate)) = &self.chosen {
-            partitions.get(*id).expect("it was just asked").log().borrow_mut().begin_packing(candidate.base.0);
+            partitions.get(*id).expect("it was just asked").log().begin_packing(candidate.base.0);
         }
         for (id, earliest) in mem::take(&mut self.due) {
             let Some(partition) = partitions.get(id).filter(|it| it.packs_below().is_some()) else { continue };
@@ -105,7 +105,7 @@ impl Packing {
                 for (key, next) in candidate.journals.iter().filter(|(_, next)| *next > Offset(0)) {
                     partition.log_of(*key).expect("just seen").want_durable(cx, *next - 1);
                 }
-                partition.log().borrow_mut().begin_packing(candidate.base.0);
+                partition.log().begin_packing(candidate.base.0);
                 self.chosen = Some((id, candidate));
             } else if let Some(offsets) = packed_to_merge(partition) {
                 self.choose_merge(partition, offsets);
@@ -121,7 +121,7 @@ impl Packing {
         // A queue can have been deleted meanwhile, and so can the topic.
         let is_forced = |(key, next): &(LogKey, Offset)| partitions.log(*key).is_none_or(|log| log.durable() >= *next);
         let is_ready = |(id, candidate): &mut (PartitionId, PackCandidate)| {
-            let is_free = partitions.get(*id).is_none_or(|partition| !partition.log().borrow().is_preparing_start());
+            let is_free = partitions.get(*id).is_none_or(|partition| !partition.log().is_preparing_start());
             is_free && cx.is_serving() && candidate.journals.iter().all(is_forced)
         };
         let Some((id, PackCandidate { base, keep, .. })) = self.chosen.take_if(is_ready) else { return false };
@@ -130,10 +130,10 @@ impl Packing {
             Keep::Latest(keys) if keys.compacts => partition.compaction().is_some(),
             Keep::Latest(_) | Keep::All { .. } => !partition.log().is_retired(),
         });
-        let log = partition.map(|partition| partition.log().clone()).filter(|log| !log.borrow().is_packing_cancelled());
+        let log = partition.map(|partition| partition.log().clone()).filter(|log| !log.is_packing_cancelled());
         self.tasks.spawn(cx, log.as_ref().and_then(|log| log.in_use()), |io| async move {
             match log {
-                Some(log) => (id, base, pack::pack(io, log.shared(), base.0, keep).await),
+                Some(log) => (id, base, pack::pack(io, log, base.0, keep).await),
                 None => (id, base, Packed::GivenUp),
             }
         });
@@ -160,14 +160,13 @@ impl Packing {
 
     fn ended(&mut self, cx: &mut Context, partition: &Partition, base: Offset, packed: Packed) {
         let id = partition.id();
-        let mut log = partition.log().borrow_mut();
+        let log = partition.log();
         log.packing_ended(matches!(packed, Packed::Failed(_)));
         match packed {
             Packed::Done { new, live } => {
                 // Another segment may be worth packing.
                 self.due.entry(id).or_default();
-                let old = Vec::from_iter(pack::replace(&mut log, base.0, live, new));
-                old.iter().for_each(|old| cx.indexes.forget(*old));
+                let old = Vec::from_iter(log.use_packed(base.0, live, new));
                 cx.notify(Notice::CloseFiles(old));
             }
             Packed::Skipped { live } => {
@@ -208,7 +207,7 @@ impl Packing {
 
 /// Compaction chooses the merges of its topics itself.
 fn packed_to_merge(partition: &Partition) -> Option<Range<u64>> {
-    let log = partition.log().borrow();
+    let log = partition.log();
     if partition.compaction().is_some() { None } else { log.worth_merging(0..log.packing_tried_below()) }
 }
 

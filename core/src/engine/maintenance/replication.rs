@@ -14,6 +14,7 @@ use crate::engine::copies::{
 use crate::engine::effect::{CopyId, DirEntry, EffectId, Effects, FieldValue, Halt, HaltKind, IoError, IoErrorKind};
 use crate::engine::format::layout;
 use crate::engine::io::{Home, IoResult, Owner, TaskId};
+use crate::engine::log::history::Recorder;
 use crate::engine::log::{LogHandle, Trouble};
 use crate::engine::operation::{Cause, ReplyAt};
 use crate::engine::partition::Partitions;
@@ -34,6 +35,8 @@ const HEARTBEAT_MS: u64 = 5_000;
 
 /// The copies of a broker that has some.
 pub(crate) struct Replication {
+    /// `None` until the start has ended.
+    recorder: Option<Rc<Recorder>>,
     copies: SharedCopies,
     tasks: Tasks<Ended>,
     /// [`Timer::Copies`] is set.
@@ -71,6 +74,7 @@ impl Replication {
             start.left_out.iter().for_each(|reason| report_copy(cx, "COPY_LEFT_OUT", &start.name, reason));
         }
         Some(Replication {
+            recorder: None,
             copies: Rc::new(RefCell::new(Copies::new(choice, &cx.memory, cx.config.memory_bytes))),
             tasks: Tasks::new(Home::Replication),
             is_watching: false,
@@ -102,6 +106,7 @@ impl Replication {
 
     /// The broker serves. From now on the copies are made, with a reserve of this size.
     pub(crate) fn started(&mut self, cx: &mut Context, partitions: &Partitions, reserve_bytes: u64) {
+        self.recorder = partitions.storage().recorder().cloned();
         partitions.logs().for_each(|log| self.copies.borrow_mut().durable_is(log.key(), log.durable().0));
         self.hurry();
         self.look(cx, partitions, reserve_bytes);
@@ -181,7 +186,7 @@ impl Replication {
         if mem::take(&mut self.copies.borrow_mut().is_heartbeat_due) {
             self.write_heartbeat(cx);
         }
-        self.copies.borrow_mut().has_transactions = cx.sharing.has_transactions;
+        self.copies.borrow_mut().has_transactions = partitions.storage().sharing.has_transactions();
         let unfit = self.copies.borrow().unfit_for_transactions();
         if let Some(store) = unfit {
             self.give_up(cx, store);
@@ -317,7 +322,7 @@ impl Replication {
 
     /// Saves the changes of the history that no task waits for.
     fn save_history(&mut self, cx: &mut Context) {
-        if let Some(recorder) = cx.recorder.clone().filter(|recorder| recorder.needs_saving() && !cx.has_ended()) {
+        if let Some(recorder) = self.recorder.clone().filter(|recorder| recorder.needs_saving() && !cx.has_ended()) {
             self.tasks.spawn(cx, None, |io| async move { Ended::History(recorder.save(&io).await) });
         }
     }

@@ -16,8 +16,8 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout;
 use crate::engine::heal::small::Target;
 use crate::engine::io::{Home, Io, PartitionId, TaskId};
+use crate::engine::log::LogHandle;
 use crate::engine::log::check::{Check, Progress};
-use crate::engine::log::{Checked, LogHandle, Segment, SharedLog};
 use crate::engine::partition::Partitions;
 use crate::engine::protocol::ScrubStatus;
 use crate::engine::units::{Instant, Offset};
@@ -78,17 +78,11 @@ impl Round {
         let from = self.next.take()?;
         let (partition, check) =
             partitions.iter().filter(|partition| partition.id() >= from.0).find_map(|partition| {
-                let log = partition.log().borrow();
-                let is_wanted =
-                    |segment: &&Segment| (partition.id(), Offset(segment.base)) >= from && self.wants(segment);
-                Some((partition, Check::begin(&log, log.segments().iter().find(is_wanted)?.base)?))
+                let first = if partition.id() == from.0 { from.1 } else { Offset(0) };
+                Some((partition, partition.log().next_check(first.0, self.unread_only)?))
             })?;
         self.next = Some((partition.id(), Offset(check.base() + 1)));
         Some((partition.log(), check))
-    }
-
-    fn wants(&self, segment: &Segment) -> bool {
-        !self.unread_only || segment.checked == Checked::NotYet
     }
 }
 
@@ -100,7 +94,7 @@ impl Scrub {
     /// The broker is ready: begins with what the start has not read.
     pub(super) fn started(&mut self, cx: &mut Context, partitions: &Partitions, healing: &mut Healing) {
         self.last = cx.now();
-        if partitions.iter().any(|partition| partition.log().borrow().unchecked_bytes() > 0) {
+        if partitions.iter().any(|partition| partition.log().unchecked_bytes() > 0) {
             self.begin_round(cx, partitions, healing, true);
         }
         self.arm(cx, partitions);
@@ -109,7 +103,7 @@ impl Scrub {
     /// Sets the timer, if there is something to check now or later.
     pub(super) fn arm(&mut self, cx: &mut Context, partitions: &Partitions) {
         let is_idle = self.timer.is_none() && self.pieces.is_empty();
-        let has_closed = || partitions.iter().any(|partition| partition.log().borrow().segments().len() > 1);
+        let has_closed = || partitions.iter().any(|partition| partition.log().has_closed_segments());
         if is_idle && cx.config.scrub_rate > 0 && cx.is_serving() && (cx.has_copies || has_closed()) {
             self.continue_at(cx, if self.round.is_some() { Instant::ZERO } else { self.next_round(cx) });
         }
@@ -173,14 +167,10 @@ impl Scrub {
             damaged: 0,
             has_second_half: !unread_only && cx.has_copies,
         };
-        let closed_bytes = |log: &LogHandle| {
-            let log = log.borrow();
-            log.segments().iter().rev().skip(1).filter(|segment| round.wants(segment)).map(|it| it.end).sum::<u64>()
-        };
         round.total_bytes = if round.has_second_half {
-            healing.directories(cx) * partitions.logs().map(|log| log.borrow().bytes()).sum::<u64>()
+            healing.directories(cx) * partitions.logs().map(|log| log.bytes()).sum::<u64>()
         } else {
-            partitions.iter().map(|partition| closed_bytes(partition.log())).sum()
+            partitions.iter().map(|partition| partition.log().bytes_to_check(unread_only)).sum()
         };
         healing.round_begins(partitions);
         self.round = Some(round);
@@ -227,9 +217,9 @@ impl Scrub {
             Ok(Progress::Damaged(damage)) => {
                 round.damaged += 1;
                 let fields = [
-                    ("topic", FieldValue::Text(log.borrow().name().into())),
+                    ("topic", FieldValue::Text(log.name().into())),
                     ("offset", FieldValue::Number(damage.offset)),
-                    ("file", FieldValue::Text(layout::segment(log.borrow().dir(), check.base()))),
+                    ("file", FieldValue::Text(layout::segment(log.dir(), check.base()))),
                     ("position", FieldValue::Number(damage.position)),
                     ("reason", FieldValue::Text(damage.reason)),
                 ];
@@ -237,9 +227,9 @@ impl Scrub {
                 healing.heal(cx, &log, Target::Segment(check.base()), None);
             }
             // The broker itself has removed or replaced the segment meanwhile.
-            Err(error) if error.kind == IoErrorKind::NotFound && !log.borrow().files().contains(&check.file()) => {}
+            Err(error) if error.kind == IoErrorKind::NotFound && !log.uses_file(check.file()) => {}
             // Packing renames its new file before the log uses it. Only its end shows who has taken the name.
-            Err(error) if error.kind == IoErrorKind::NotFound && log.borrow().is_packing() => {
+            Err(error) if error.kind == IoErrorKind::NotFound && log.is_packing() => {
                 round.running = Some((log.key().partition, check));
                 return self.continue_at(cx, cx.now().after_ms(PACKING_MS));
             }
@@ -265,7 +255,7 @@ impl Scrub {
             return self.continue_at(cx, cx.now().after_ms(HEALING_MS));
         }
         if cx.has_copies {
-            round.damaged = partitions.logs().map(|log| log.borrow().unhealed_files().count() as u64).sum();
+            round.damaged = partitions.logs().map(|log| log.unhealed_count()).sum();
         }
         if round.checked_bytes > 0 {
             let fields = [
@@ -287,7 +277,7 @@ fn slowdown(cx: &Context, activity: Activity<'_>) -> u64 {
 
 /// Reads the next piece of a segment from the device, and not from a cache that hides damage. The error is that of a failed
 /// force.
-async fn read_piece(io: &Io, log: &SharedLog, check: &mut Check) -> Result<Progress, IoError> {
+async fn read_piece(io: &Io, log: &LogHandle, check: &mut Check) -> Result<Progress, IoError> {
     if !check.is_there(log) {
         return Ok(Progress::Gone);
     }

@@ -80,7 +80,7 @@ impl Snapshot {
 
     pub(super) fn begin(&mut self, cx: &mut Context, partitions: &Partitions, operation: Ticket) -> HandlerResult {
         match self.stage {
-            Stage::No if cx.disk.is_full => {
+            Stage::No if partitions.storage().disk.is_full() => {
                 return Err(RequestError::new(Code::DiskFull, "the disk is full; a backup needs some space there"));
             }
             Stage::No => {}
@@ -93,7 +93,7 @@ impl Snapshot {
         partitions.logs().for_each(|log| log.keep_files(cx, true));
         let given_up = self.enter(Stage::Linking(operation.connection));
         let ids = || log_snapshots.iter().map(LogSnapshot::log_id).collect();
-        let history = cx.recorder.as_ref().map(|recorder| recorder.get().for_backup(&ids()));
+        let history = partitions.storage().recorder().map(|recorder| recorder.get().for_backup(&ids()));
         self.tasks.spawn(cx, None, |io| async move {
             let linking = async {
                 link_all(&io, &log_snapshots, &given_up).await?;

@@ -5,7 +5,7 @@ use super::caller::Caller;
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::permits::{Lane, Waiter};
 use crate::engine::io::Io;
-use crate::engine::log::SharedLog;
+use crate::engine::log::LogHandle;
 use crate::engine::log::read::{self, Delivered, Options, Wanted};
 use alloc::boxed::Box;
 
@@ -14,7 +14,7 @@ const EXCESS_BYTES_MAX: u64 = 16 << 10;
 
 impl Caller {
     /// As [`read::deliver_with`], for a reply to this caller.
-    pub(crate) async fn read(&self, io: &Io, log: &SharedLog, wanted: Wanted, options: Options<'_>) -> Delivered {
+    pub(crate) async fn read(&self, io: &Io, log: &LogHandle, wanted: Wanted, options: Options<'_>) -> Delivered {
         let bytes = {
             let delivered = read::deliver_with(io.clone(), log.clone(), wanted.clone(), options).await;
             if delivered.bytes.saturating_sub(wanted.bytes_max) <= EXCESS_BYTES_MAX || has_room(log, delivered.bytes) {
@@ -29,12 +29,12 @@ impl Caller {
     async fn read_in_turn(
         &self,
         io: &Io,
-        log: &SharedLog,
+        log: &LogHandle,
         wanted: Wanted,
         options: Options<'_>,
         bytes: u64,
     ) -> Delivered {
-        let memory = log.borrow().memory_budget().clone();
+        let memory = log.memory_budget();
         self.set_unused_bytes(wanted.bytes_max.max(options.whole_frame_bytes_max));
         memory.permits().recount(self.connection());
         let id = io.park();
@@ -52,8 +52,7 @@ impl Caller {
 
 /// Whether a reply of this size can be built now: memory is plentiful, or enough and nobody waits for it.
 #[cold]
-fn has_room(log: &SharedLog, bytes: u64) -> bool {
-    let log = log.borrow();
+fn has_room(log: &LogHandle, bytes: u64) -> bool {
     let memory = log.memory_budget();
     let (left_bytes, room_bytes) = (memory.left(Use::Clients), memory.room_for_reply(bytes));
     left_bytes / 4 >= room_bytes || (left_bytes >= room_bytes && memory.permits().try_take(Lane::Replies).is_some())

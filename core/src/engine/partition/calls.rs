@@ -24,11 +24,6 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use siphasher::sip128::SipHasher24;
 
-/// The number of the epoch in the directory's history. Without a history no offset that was read is ever used again (P4).
-pub(crate) fn leader_epoch(cx: &Context) -> u32 {
-    cx.recorder.as_ref().map_or(0, |recorder| recorder.get().epoch().number.min(i32::MAX as u64) as u32)
-}
-
 impl Partition {
     /// The id of its topic for Kafka's clients. That of a log must stay secret, because it keys the checksums.
     pub(crate) fn kafka_topic_id(&self) -> u128 {
@@ -54,7 +49,7 @@ impl Partition {
         options: &AppendOptions,
         serial: Option<u64>,
     ) -> Result<Outcome, NotPublished> {
-        let refusal = self.log().borrow().out_of_order(batch);
+        let refusal = self.log().out_of_order(batch);
         if let Some(refusal) = refusal {
             return Ok(Outcome::from_result(CommandResult::Refused(refusal)));
         }
@@ -62,42 +57,41 @@ impl Partition {
             return Ok(Outcome::from_result(CommandResult::Refused(Refusal::InvalidTransactionState)));
         }
         if let Some(refusal) = &options.refusal_if_new
-            && self.log().borrow().known(batch).is_none()
+            && self.log().known(batch).is_none()
         {
             return Ok(Outcome::from_result(CommandResult::Refused(refusal.clone())));
         }
         if let Some(time_ms) = &options.append_time_ms {
             // A batch that has to wait comes here again, so the last value is that of its frame.
-            time_ms.set(self.log().borrow().known(batch).map_or(cx.io.now().wall_ms, |first| first.time_ms));
+            time_ms.set(self.log().known(batch).map_or(cx.io.now().wall_ms, |first| first.time_ms));
         }
         let outcome = publish::publish_with(cx, self.log(), op, batch, |mark| match serial {
-            Some(serial) => self.log().borrow_mut().admit_in_transaction(op.id.connection, serial, mark, batch),
-            None => self.log().borrow_mut().admit(Sender::Patient(op.id.connection), mark, batch),
+            Some(serial) => self.log().admit_in_transaction(op.id.connection, serial, mark, batch),
+            None => self.log().admit(Sender::Patient(op.id.connection), mark, batch),
         });
         if matches!(&batch.content, Content::Batch(it) if it.kind_byte() == KindV2::RECORD_BATCH) {
             self.log().note_compressed();
         }
         if let Some((producer, _)) = batch.id {
-            self.log().borrow_mut().note_kafka_producer(producer);
+            self.log().note_kafka_producer(producer);
         }
         outcome
     }
 
     /// Whether this is a new batch of a producer that has a transaction open here.
     fn interrupts_transaction(&self, batch: &Publish) -> bool {
-        let log = self.log().borrow();
-        let Some((number, _)) = batch.id.filter(|_| log.has_transactions()) else { return false };
-        log.transactions().open_of(producer_id_of(number)).is_some() && log.known(batch).is_none()
+        let Some((number, _)) = batch.id else { return false };
+        self.log().has_open_transaction_of(producer_id_of(number)) && self.log().known(batch).is_none()
     }
 
     /// See [`Command::Producers`](crate::engine::protocol::Command::Producers).
     pub(crate) fn producers(&self, cx: &Context) -> Vec<ProducerView> {
-        let (log, mut views) = (self.log().borrow(), BTreeMap::new());
+        let (log, mut views) = (self.log(), BTreeMap::new());
         for LastBatch { producer_id: id, producer_epoch: epoch, last_sequence, time_ms } in log.last_kafka_batches() {
             let producer = ProducerEpoch { id, epoch };
             views.insert(id, ProducerView { producer, last_sequence, last_ms: time_ms, open_from: None });
         }
-        for open in log.transactions().open() {
+        for open in log.open_transactions() {
             let producer = ProducerEpoch { id: open.transaction.producer_id, epoch: open.producer_epoch };
             let forgotten = ProducerView { producer, last_sequence: -1, last_ms: -1, open_from: None };
             views.entry(producer.id).or_insert(forgotten).open_from.get_or_insert(open.first_offset);
@@ -125,7 +119,7 @@ impl Partition {
     ) -> Result<bool, RequestError> {
         let publish = Publish { topic: None, level: Level::Durable, id: None, content: Content::Batch(batch) };
         let log = self.log();
-        let admission = log.borrow_mut().admit(Sender::Patient(BROKER), mark, &publish);
+        let admission = log.admit(Sender::Patient(BROKER), mark, &publish);
         cx.pump_soon(log.key());
         match admission {
             Admission::Admitted(_) | Admission::Known(_) => {
@@ -153,7 +147,7 @@ impl Partition {
         let offset = if offset < start { self.log().skip_hidden(offset).min(start) } else { offset };
         self.topic.check_range(offset)?;
         self.watches.add(watch);
-        let (log, leader_epoch) = (self.log().clone(), leader_epoch(cx));
+        let (log, leader_epoch) = (self.log().clone(), self.log().storage().leader_epoch());
         let rules = self.topic.kafka_configs().record_rules();
         let mut slice = Slice {
             start: start.0,
@@ -186,7 +180,7 @@ impl Partition {
             if !rules.is_uncompressed {
                 options.takes_compressed = Some(&takes);
             }
-            let mut delivered = caller.read(&io, &log.shared(), wanted, options).await;
+            let mut delivered = caller.read(&io, &log, wanted, options).await;
             hint.set(delivered.hint);
             // The client would take a gap at the start for one that compaction has left.
             if offset < log.start() && log.skip_hidden(offset) < log.start() {
@@ -218,8 +212,8 @@ impl Partition {
     }
 
     /// Up to where the log has what it had in a leader epoch. `None`: all of it.
-    pub(crate) fn end_of_epoch(&self, cx: &Context, epoch: u32) -> Option<u64> {
-        let history = cx.recorder.as_ref().filter(|_| epoch < leader_epoch(cx))?.get();
+    pub(crate) fn end_of_epoch(&self, epoch: u32) -> Option<u64> {
+        let history = self.log().storage().recorder().filter(|_| epoch < self.log().storage().leader_epoch())?.get();
         // A start lists all its logs, so any other is newer. Crash story: a partition was lost with the disk before a copy had it, and
         // was created again. Its consumers were told that nothing had changed, and skipped the new messages below their positions.
         Some(history.first_offset_after(&self.toml().log_id, epoch.into()).unwrap_or(0))
@@ -233,7 +227,7 @@ impl Partition {
         sought: OffsetQuery,
         isolation: Isolation,
     ) -> HandlerResult {
-        let (visible, leader_epoch) = (self.read_limit(cx, isolation)?, leader_epoch(cx));
+        let (visible, leader_epoch) = (self.read_limit(cx, isolation)?, self.log().storage().leader_epoch());
         let at = |offset| {
             Ok(Outcome::from_result(CommandResult::Located { offset: Some(offset), time_ms: None, leader_epoch }))
         };
@@ -241,7 +235,7 @@ impl Partition {
             OffsetQuery::Start => return at(self.log().start().0),
             OffsetQuery::End => return at(visible.max(self.log().start()).0),
             OffsetQuery::EndOfEpoch(epoch) => {
-                return at(self.end_of_epoch(cx, epoch).unwrap_or(self.log().durable().0));
+                return at(self.end_of_epoch(epoch).unwrap_or(self.log().durable().0));
             }
             OffsetQuery::Time(time_ms) => Some(time_ms),
             OffsetQuery::Latest => None,
@@ -249,7 +243,7 @@ impl Partition {
         let (log, times, caller) = (self.log().clone(), self.reads.sent_times.clone(), op.caller.clone());
         self.reads.answer_with(cx, &self.topic, op, |io| async move {
             let is_wanted = || caller.is_connected();
-            let search = sent::Search { io, log: log.shared(), times, limit: visible.0, is_wanted: &is_wanted };
+            let search = sent::Search { io, log: log.clone(), times, limit: visible.0, is_wanted: &is_wanted };
             let found = search.find(time_ms).await?;
             Ok(CommandResult::Located { offset: found.map(|it| it.0), time_ms: found.map(|it| it.1), leader_epoch })
         });

@@ -185,7 +185,7 @@ impl Partition {
         cx.io.spend(of_kafka.len() as u64 * meter::TOPIC + left_out as u64 * meter::PENDING);
         let mut groups = self.groups.status(&self.topic);
         groups.extend(of_kafka);
-        if self.awaits_commits && log.borrow().retains_consumed() {
+        if self.awaits_commits && log.retains_consumed() {
             let lag = log.message_counts().between(log.start()..log.durable());
             groups.push(self.commits.status_of(UNKNOWN_GROUPS, log.start(), lag));
         }

@@ -2,10 +2,10 @@
 
 use super::Partition;
 use crate::engine::context::Context;
-use crate::engine::context::sharing::Ack;
 use crate::engine::error::RequestError;
 use crate::engine::format::names::folder;
 use crate::engine::io::LogKey;
+use crate::engine::log::storage::Ack;
 use crate::engine::log::{Boundary, Progress};
 use crate::engine::operation::{Cause, Operation};
 use crate::engine::partition::queue::Confirmation;

@@ -14,10 +14,10 @@
 //! takes the higher of the two offsets. So a SEEK or DELETE waits until the commit log has no record of the group (crash
 //! story: *the record that was stale*).
 
-use crate::engine::context::sharing::{Requester, Sharing};
 use crate::engine::effect::ConnectionId;
 use crate::engine::log::count::LastGap;
 use crate::engine::log::read::Hint;
+use crate::engine::log::storage::{Requester, Sharing};
 use crate::engine::operation::{Block, Caller, Consumer};
 use crate::engine::protocol::Ticket;
 use crate::engine::units::{Instant, Offset};
@@ -198,7 +198,7 @@ impl Group {
 
     /// Whether the next replacement is a SEEK or DELETE that only a checkpoint can let begin.
     pub(super) fn needs_checkpoint(&self, sharing: &Sharing) -> bool {
-        let has_records = sharing.freed < self.records_end.max(sharing.inherited);
+        let has_records = sharing.has_records_below(self.records_end);
         has_records && self.wished.front().is_some_and(|next| next.purpose.moves_back())
     }
 

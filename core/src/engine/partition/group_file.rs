@@ -6,7 +6,7 @@ use crate::engine::format::layout;
 use crate::engine::format::offset_file::encode_offset;
 use crate::engine::io::Io;
 use crate::engine::log::history::{self, Recorder};
-use crate::engine::log::{SharedLog, Trouble, clean, files};
+use crate::engine::log::{LogHandle, Trouble, clean, files};
 use crate::engine::units::Offset;
 use alloc::string::String;
 use bytes::Bytes;
@@ -24,9 +24,9 @@ pub(super) struct Commit {
 
 impl Commit {
     /// On `Full` the offset is unchanged.
-    pub(super) async fn write(&mut self, io: &Io, log: &SharedLog, recorder: Option<&Recorder>) -> Result<(), Trouble> {
-        let dir = String::from(log.borrow().dir());
-        let removal = Removal::of_group(log.borrow().id(), &self.group);
+    pub(super) async fn write(&mut self, io: &Io, log: &LogHandle, recorder: Option<&Recorder>) -> Result<(), Trouble> {
+        let dir = String::from(log.dir());
+        let removal = Removal::of_group(log.id(), &self.group);
         clean::clear(io, log).await?;
         if self.purpose != Purpose::Delete {
             self.store(io, &dir).await?;

@@ -9,7 +9,6 @@ use super::group_file::Commit;
 use super::topic::{PartitionState, report_damage};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
-use crate::engine::context::sharing::{Ack, Requester};
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
 use crate::engine::effect::{ConnectionId, IoError};
@@ -17,6 +16,7 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::io::{Home, TaskId};
 use crate::engine::log::Trouble;
 use crate::engine::log::read::{self, Delivered, Wanted};
+use crate::engine::log::storage::{Ack, Requester};
 use crate::engine::operation::{Caller, Cause, Consumer, HandlerResult, Operation, Outcome, ReplyAt};
 use crate::engine::protocol::{GroupStatus, Level, Reply, Request, SeekTo};
 use crate::engine::units::Offset;
@@ -181,7 +181,7 @@ impl Groups {
         let limit = if topic.is_paused(name) { Offset(0) } else { topic.visible(cx)? };
         // Otherwise a restart would forget the group, and `retain-consumed` would not wait for it (P12). In other
         // topics a group that only looks ends with its holder, and does not use up `--max-groups`.
-        if self.by_name[name].awaits_file() && topic.log.borrow().retains_consumed() {
+        if self.by_name[name].awaits_file() && topic.log.retains_consumed() {
             self.store_for_fetch(cx, topic, name);
             return Ok(Outcome::wait([Cause::Group(topic.id())]));
         }
@@ -191,7 +191,7 @@ impl Groups {
         }
         let reply_bytes = cx.reply_bytes_max();
         let wanted = Wanted { next: next.0, limit: limit.0, messages_max: fetch.max, bytes_max: reply_bytes, hint };
-        let (log, op, group) = (topic.log.shared(), op.clone(), String::from(name));
+        let (log, op, group) = (topic.log.clone(), op.clone(), String::from(name));
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
             let delivered = op.caller.read(&io, &log, wanted, read::Options::default()).await;
             Ended::Fetch { op, group, fetch, delivered }
@@ -352,13 +352,13 @@ impl Groups {
             return Err(not_delivered(op, name, offset, committed));
         }
         let (group, requester) = (&self.by_name[name], Requester { operation: op.id, level });
-        if cx.sharing.is_open && group.has_file() && !group.is_moving_back() {
+        if topic.log.storage().sharing.is_open() && group.has_file() && !group.is_moving_back() {
             let ack = Ack { partition: topic.id(), group: name.into(), offset: offset + 1, requester: Some(requester) };
             self.promise(&ack);
-            cx.sharing.acks.push(ack);
-            cx.sharing.expect(&mut op.caller.usage().batch);
+            topic.log.storage().sharing.push_ack(ack);
+            topic.log.storage().sharing.expect(&mut op.caller.usage().batch);
         } else {
-            cx.sharing.missed += 1;
+            topic.log.storage().sharing.count_missed_force();
             self.wish(cx, topic, name, Purpose::Ack, offset + 1, requester);
         }
         // The next FETCH of a named consumer starts at the committed offset, so that must be stored first.
@@ -381,7 +381,7 @@ impl Groups {
             SeekTo::Start => Ok(topic.log.start()),
             SeekTo::End => Ok(topic.log.decided_end()),
             SeekTo::TimeMs(time_ms) => {
-                let (log, limit, op, group) = (topic.log.shared(), topic.log.decided_end(), op.clone(), name.into());
+                let (log, limit, op, group) = (topic.log.clone(), topic.log.decided_end(), op.clone(), name.into());
                 self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
                     Ended::Search { op, group, found: read::find_time(io, log, time_ms, limit.0).await.map(Offset) }
                 });
@@ -503,7 +503,7 @@ impl Groups {
     pub(super) fn checkpoint_ended(&mut self, cx: &mut Context, topic: &PartitionState, has_freed: bool) {
         for name in self.names_if(Group::is_moving_back) {
             let group = self.by_name.get_mut(&name).expect("it was just seen");
-            while !has_freed && group.needs_checkpoint(&cx.sharing) {
+            while !has_freed && group.needs_checkpoint(&topic.log.storage().sharing) {
                 for waiter in group.give_up_next().waiters {
                     cx.outbox.refuse(waiter.operation, no_room(&name, group.committed()));
                 }
@@ -538,10 +538,10 @@ impl Groups {
     /// Starts to replace the offset file of a group, unless a replacement is running or none is wanted.
     fn begin_commit(&mut self, cx: &mut Context, topic: &PartitionState, name: &str) {
         let Some(group) = self.by_name.get_mut(name) else { return };
-        if group.needs_checkpoint(&cx.sharing) {
-            cx.sharing.waiting.insert(topic.id());
+        if group.needs_checkpoint(&topic.log.storage().sharing) {
+            topic.log.storage().sharing.await_checkpoint(topic.id());
         }
-        if let Some((offset, purpose)) = group.begin(&cx.sharing) {
+        if let Some((offset, purpose)) = group.begin(&topic.log.storage().sharing) {
             let (is_first, has_placeholder) = (group.needs_file, group.has_placeholder);
             self.write(cx, topic, Commit { group: name.into(), offset, purpose, is_first, has_placeholder }, 1);
         }
@@ -552,10 +552,12 @@ impl Groups {
         let name = &attempt.commit.group;
         self.by_name.get_mut(name).expect("it is being stored").has_placeholder = attempt.commit.has_placeholder;
         let may_retry = attempt.number < ATTEMPTS_MAX;
-        if may_retry && (attempt.releases != cx.disk.releases || cx.disk.is_releasing()) {
+        if may_retry
+            && (attempt.releases != topic.log.storage().disk.releases() || topic.log.storage().disk.is_releasing())
+        {
             self.awaiting_room.push(attempt);
             self.retry_commits(cx, topic);
-        } else if may_retry && cx.disk.can_release(&error) && cx.is_serving() {
+        } else if may_retry && topic.log.storage().disk.can_release(&error) && cx.is_serving() {
             self.awaiting_room.push(attempt);
             cx.notify(Notice::DiskFull(error, None));
         } else {
@@ -565,7 +567,7 @@ impl Groups {
 
     /// Repeats the commits that have found no room, unless space is still being freed.
     pub(super) fn retry_commits(&mut self, cx: &mut Context, topic: &PartitionState) {
-        if !cx.disk.is_releasing() {
+        if !topic.log.storage().disk.is_releasing() {
             for Attempt { commit, number, .. } in mem::take(&mut self.awaiting_room) {
                 self.write(cx, topic, commit, number + 1);
             }
@@ -573,7 +575,8 @@ impl Groups {
     }
 
     fn write(&mut self, cx: &mut Context, topic: &PartitionState, mut commit: Commit, number: u32) {
-        let (log, recorder, releases) = (topic.log.shared(), cx.recorder.clone(), cx.disk.releases);
+        let (log, recorder, releases) =
+            (topic.log.clone(), topic.log.storage().recorder().cloned(), topic.log.storage().disk.releases());
         self.tasks.spawn(cx, None, |io| async move {
             let result = commit.write(&io, &log, recorder.as_deref()).await;
             Ended::Commit(Attempt { commit, number, releases }, result)
@@ -592,7 +595,9 @@ impl Groups {
             release(topic, name, group);
         }
         let committed = group.committed();
-        cx.sharing.lacks_room |= full.is_some() && done.purpose == Purpose::CatchUp;
+        if full.is_some() && done.purpose == Purpose::CatchUp {
+            topic.log.storage().sharing.fail_checkpoint();
+        }
         if !group.is_due() {
             self.due.remove(name);
         }

@@ -48,7 +48,6 @@ mod tests;
 mod topic;
 mod upkeep;
 
-pub(crate) use calls::leader_epoch;
 pub(crate) use log_set::LogSet;
 pub(crate) use publish::NotPublished;
 pub(crate) use queue::Confirmation;
@@ -72,7 +71,7 @@ use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::{Home, IoResult, LogKey, PartitionId, TaskId, Work};
 use crate::engine::log::admit::Sender;
 use crate::engine::log::rules::Rules;
-use crate::engine::log::{Driver, LogHandle, Progress, SharedLog, defaults};
+use crate::engine::log::{Driver, LogHandle, Progress, defaults};
 use crate::engine::operation::{Caller, Cause, Operation, Outcome, Waiters};
 use crate::engine::protocol::{
     Awaited, Contents, Extent, GroupStatus, Level, Publish, QueueStatus, ReadFrom, Ticket, TopicStatus, WatchList,
@@ -122,8 +121,8 @@ pub(crate) struct Partition {
 
 impl Partition {
     /// For a log that was just created, or found at the start. `groups`: what their offset files say.
-    pub(crate) fn new(cx: &mut Context, log: SharedLog, toml: TopicToml, groups: Vec<(String, u64)>) -> Partition {
-        let (key, name) = (cx.new_log_key(None), String::from(log.borrow().name()));
+    pub(crate) fn new(cx: &mut Context, log: LogHandle, toml: TopicToml, groups: Vec<(String, u64)>) -> Partition {
+        let (key, name) = (cx.new_log_key(None), String::from(log.name()));
         let (driver, policy) =
             (Driver::new(cx, key, log), defaults::policy(&name, &toml.settings_in_force(), &cx.config));
         let (log, waiters) = (driver.log().clone(), Waiters::default());
@@ -131,7 +130,7 @@ impl Partition {
         log.set_rules(cx, Rules::of_named(&name, &policy, &cx.config));
         let topic = PartitionState { name, log, toml, policy, waiters, delivered: 0, part: None, is_growing: false };
         let mut disk = Part::default();
-        disk.join(&cx.disk.used);
+        topic.log.storage().disk.count(&mut disk);
         cx.recount_soon(key.partition);
         Partition {
             driver,
@@ -154,7 +153,7 @@ impl Partition {
         &mut self,
         cx: &mut Context,
         name: String,
-        journal: SharedLog,
+        journal: LogHandle,
         stored: (TopicToml, QueueState),
     ) {
         self.queues.add(cx, &self.topic, name, journal, stored);
@@ -394,7 +393,7 @@ impl Partition {
         self.wake_fetches(cx);
         self.queues.each_named(|queue| queue.has_more(cx, &self.topic));
         // Nobody acknowledges an aborted transaction.
-        if self.log().has_hidden() && self.log().borrow().retains_consumed() {
+        if self.log().has_hidden() && self.log().retains_consumed() {
             cx.recount_soon(self.id());
             self.log().check_retention(cx);
         }
@@ -453,7 +452,7 @@ impl Partition {
         self.topic.policy = defaults::policy(self.name(), &self.topic.settings_in_force(), &cx.config);
         self.log().set_rules(cx, Rules::of_named(self.name(), &self.topic.policy, &cx.config));
         self.log().check_retention(cx);
-        if self.log().borrow().retains_consumed() && cx.is_serving() && !self.log().is_retired() {
+        if self.log().retains_consumed() && cx.is_serving() && !self.log().is_retired() {
             self.groups.store_held(cx, &self.topic);
         }
         for queue in self.queues.all_mut() {
@@ -563,7 +562,7 @@ fn status(cx: &Context, topic: &PartitionState, groups: &Groups, queues: &Queues
     let own = topic.log.status();
     // Only healing, which needs copies, notes damage in a journal.
     let journals = cx.has_copies.then(|| queues.all()).into_iter().flatten();
-    let in_journals: u64 = journals.map(|queue| queue.log().borrow().unhealed_files().count() as u64).sum();
+    let in_journals: u64 = journals.map(|queue| queue.log().unhealed_count()).sum();
     TopicStatus {
         topic: topic.full_name().into(),
         has_copies: cx.has_copies,

@@ -27,10 +27,10 @@ pub(super) fn publish(
     publish: &Publish,
     sender: Sender,
 ) -> Result<Outcome, NotPublished> {
-    publish_with(cx, log, op, publish, |mark| log.borrow_mut().admit(sender, mark, publish))
+    publish_with(cx, log, op, publish, |mark| log.admit(sender, mark, publish))
 }
 
-/// `admit` gets the connection's last batch, as [`Log::admit`](crate::engine::log::Log::admit) does.
+/// `admit` gets the connection's last batch, as [`LogHandle::admit`](crate::engine::log::LogHandle::admit) does.
 #[inline(always)]
 pub(super) fn publish_with(
     cx: &mut Context,
@@ -41,11 +41,11 @@ pub(super) fn publish_with(
 ) -> Result<Outcome, NotPublished> {
     let (level, mut usage) = (publish.level, op.caller.usage());
     let admission = admit(&mut usage.batch);
-    if !(matches!(admission, Admission::Admitted(_)) && level >= Level::Durable && log.borrow_mut().joins_round()) {
+    if !(matches!(admission, Admission::Admitted(_)) && level >= Level::Durable && log.joins_round()) {
         cx.pump_soon(log.key());
     }
-    if log.borrow().is_sharing() {
-        cx.sharing.expect(&mut usage.batch);
+    if log.is_sharing() {
+        log.storage().sharing.expect(&mut usage.batch);
     }
     let (offset, batch) = match admission {
         Admission::Admitted(offset) => (Offset(offset), publish.batch()),
@@ -76,7 +76,7 @@ pub(super) fn publish_with(
 }
 
 pub(super) fn dead_letter(cx: &mut Context, log: &LogHandle, letter: &Publish) -> Result<Option<Offset>, NotPublished> {
-    let admission = log.borrow_mut().admit(Sender::Client(BROKER), &mut None, letter);
+    let admission = log.admit(Sender::Client(BROKER), &mut None, letter);
     cx.pump_soon(log.key());
     let offset = match admission {
         Admission::Admitted(offset) => Offset(offset),

@@ -15,7 +15,7 @@ use crate::engine::format::queue_state::QueueState;
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::{Home, LogKey, TaskId};
 use crate::engine::log::create::{self, new_log_id};
-use crate::engine::log::{Driver, Log, Parts, Progress, SharedLog, Trouble, read};
+use crate::engine::log::{Driver, LogHandle, Parts, Progress, Trouble, read};
 use crate::engine::operation::{Cause, Operation, Outcome};
 use crate::engine::protocol::{Reply, Request, SeekTo, Ticket};
 use crate::engine::queue_settings::QueueSettings;
@@ -28,7 +28,6 @@ use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::cell::RefCell;
 
 /// All work queues of a partition.
 pub(super) struct Queues {
@@ -57,7 +56,7 @@ enum Ended {
         name: String,
         toml: Box<TopicToml>,
         opener: Option<Ticket>,
-        result: Result<Box<Log>, Trouble>,
+        result: Result<LogHandle, Trouble>,
     },
     /// The search for the time at which an OPEN wants to begin.
     Search {
@@ -151,7 +150,7 @@ impl Queues {
         cx: &mut Context,
         topic: &PartitionState,
         full_name: String,
-        log: SharedLog,
+        log: LogHandle,
         stored: (TopicToml, QueueState),
     ) {
         self.dir.set_durable();
@@ -176,7 +175,7 @@ impl Queues {
         let name = &*names::folder(full_name);
         assert!(!self.has(name) && !self.is_changing(name), "its directory must be free");
         // A new queue delivers every message in the log. Cancel a running pack, because it would remove some of them.
-        topic.log.borrow_mut().cancel_packing();
+        topic.log.cancel_packing();
         self.creating.insert(name.into(), op.caller.address().into());
         let id = new_log_id(&cx.io, &cx.config, &format!("{}", LogName::queue(&topic.name, name)));
         let toml = TopicToml {
@@ -186,12 +185,12 @@ impl Queues {
             ..TopicToml::new(id, cx.io.now().wall_ms, Settings::NONE)
         };
         let toml = Box::new(toml.named(full_name));
-        let parts = Parts::of_journal(cx.io.clone(), &cx.config, &cx.indexes, &topic.name, name, id);
+        let parts = Parts::of_journal(cx.io.clone(), &cx.config, topic.log.storage(), &topic.name, name, id);
         let (name, opener) = (String::from(full_name), is_open.then_some(op.id));
-        let (dir, log) = (self.dir.clone(), topic.log.shared());
+        let (dir, log) = (self.dir.clone(), topic.log.clone());
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
             let result = match dir.ensure(&io, &log).await {
-                Ok(()) => create::create(io, parts, toml.render()).await.map(Box::new),
+                Ok(()) => create::create(io, parts, toml.render()).await,
                 Err(trouble) => Err(trouble),
             };
             Ended::Creation { name, toml, opener, result }
@@ -211,7 +210,7 @@ impl Queues {
         name: &str,
         (time_ms, settings): (i64, QueueSettings),
     ) -> Outcome {
-        let (log, limit, op, name) = (topic.log.shared(), topic.log.decided_end(), op.clone(), String::from(name));
+        let (log, limit, op, name) = (topic.log.clone(), topic.log.decided_end(), op.clone(), String::from(name));
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
             Ended::Search { op, name, settings, found: read::find_time(io, log, time_ms, limit.0).await.map(Offset) }
         });
@@ -251,7 +250,7 @@ impl Queues {
         let queue = self.by_key.remove(&key).expect("just found");
         let mut closed = Closed::default();
         closed.add(cx, None, Vec::from([&queue]));
-        let remove = closed.remove(cx, LogName::queue(&topic.name, queue.name()));
+        let remove = closed.remove(topic.log.storage(), LogName::queue(&topic.name, queue.name()));
         self.tasks.spawn_later(cx, None, |io| async move { Ended::Removal(remove(io).await) });
         cx.notify(Notice::SpaceFreed);
         true
@@ -263,7 +262,7 @@ impl Queues {
             None => {}
             Some(Ended::Creation { name, toml, opener, result: Ok(log) }) => {
                 let next = toml.begins;
-                self.add(cx, topic, name.clone(), Rc::new(RefCell::new(*log)), (*toml, QueueState::at(next)));
+                self.add(cx, topic, name.clone(), log, (*toml, QueueState::at(next)));
                 // Its topic was deleted meanwhile, and that waits until this journal is at rest too.
                 if topic.log.is_retired() {
                     let gone = no_topic(&topic.name);
@@ -281,7 +280,7 @@ impl Queues {
                     |what| RequestError::new(Code::DiskFull, format!("{what} {place} could not be made: {error}"));
                 opener.into_iter().for_each(|open| cx.outbox.refuse(open, refusal("work queue")));
                 // A first RESERVE may use the space of the ballast (P11).
-                if cx.disk.can_release(&error) {
+                if topic.log.storage().disk.can_release(&error) {
                     return topic.wake(cx, &Cause::Queue(topic.id(), name));
                 }
                 topic.refuse(cx, &Cause::Queue(topic.id(), name), &refusal("topic"));

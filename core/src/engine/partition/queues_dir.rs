@@ -14,7 +14,7 @@
 use crate::engine::effect::{Effect, EffectId, IoErrorKind};
 use crate::engine::format::layout;
 use crate::engine::io::Io;
-use crate::engine::log::{SharedLog, Trouble, clean};
+use crate::engine::log::{LogHandle, Trouble, clean};
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
@@ -42,7 +42,7 @@ impl QueuesDir {
     }
 
     /// Returns when the directory of this partition's log has it, durably.
-    pub(super) async fn ensure(&self, io: &Io, log: &SharedLog) -> Result<(), Trouble> {
+    pub(super) async fn ensure(&self, io: &Io, log: &LogHandle) -> Result<(), Trouble> {
         while self.is_being_created.get() {
             let parked = io.park();
             self.waiting.borrow_mut().push(parked);
@@ -63,9 +63,9 @@ impl QueuesDir {
     }
 }
 
-async fn create(io: &Io, log: &SharedLog) -> Result<(), Trouble> {
+async fn create(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
     clean::clear(io, log).await?;
-    let dir = String::from(log.borrow().dir());
+    let dir = String::from(log.dir());
     let path = layout::queues(&dir);
     match io.call(Effect::RemoveDir { path: path.clone() }).await {
         // It has an entry.

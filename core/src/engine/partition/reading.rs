@@ -150,7 +150,7 @@ impl Reads {
                     break;
                 }
                 let wanted = Wanted { next: *next, limit: log.stable().0, messages_max, bytes_max, hint: None };
-                let delivered = reader.caller.read(&io, &log.shared(), wanted, read::Options::default()).await;
+                let delivered = reader.caller.read(&io, &log, wanted, read::Options::default()).await;
                 if let Some(partition) = partition.filter(|_| !delivered.messages.is_empty()) {
                     parts[index].push_partition(name_of(topic).into(), partition);
                 } else if request.resolved.len() > 1 && !delivered.messages.is_empty() {
@@ -188,7 +188,7 @@ impl Reads {
         if offset >= active || visible < active {
             return Ok(Outcome::Done(nothing));
         }
-        let log = topic.log.shared();
+        let log = topic.log.clone();
         self.spawn(cx, topic, op, |io| async move {
             let raw = read::raw(io, log, offset.0, bytes_max, decodes_all).await?;
             let frames = raw.map(|raw| Reply::Frames { first: raw.first, frames: Some((raw.range, raw.salt)) });
@@ -198,7 +198,7 @@ impl Reads {
     }
 
     pub(super) fn find(&mut self, cx: &mut Context, topic: &PartitionState, op: &Operation, time_ms: i64) -> Outcome {
-        let (log, limit) = (topic.log.shared(), topic.log.decided_end());
+        let (log, limit) = (topic.log.clone(), topic.log.decided_end());
         self.spawn(cx, topic, op, |io| async move {
             Ok(Ended::Reply(Reply::Found { offset: read::find_time(io, log, time_ms, limit.0).await? }, None))
         });
@@ -216,12 +216,12 @@ impl Reads {
         max: u64,
     ) -> Outcome {
         let ready = |offset| (offset, WaitingState::Ready);
-        if !topic.log.borrow().has_transactions() {
+        if !topic.log.has_transactions() {
             listed.extend(unseen.map(ready).take(max as usize - listed.len()));
             return Outcome::Done(Reply::Waiting(listed));
         }
         // Only the frames tell which of the older offsets are markers and aborted records (P24).
-        let (log, caller, reply_bytes) = (topic.log.shared(), op.caller.clone(), cx.reply_bytes_max());
+        let (log, caller, reply_bytes) = (topic.log.clone(), op.caller.clone(), cx.reply_bytes_max());
         self.spawn(cx, topic, op, |io| async move {
             let (mut next, mut hint) = (unseen.start, None);
             while next < unseen.end && (listed.len() as u64) < max && caller.is_connected() {
@@ -249,7 +249,7 @@ impl Reads {
 
     /// Answers with the state of the partition, its first and its last message.
     pub(super) fn describe(&mut self, cx: &mut Context, topic: &PartitionState, op: &Operation) -> HandlerResult {
-        let (log, start, limit) = (topic.log.shared(), topic.log.start(), topic.visible(cx)?);
+        let (log, start, limit) = (topic.log.clone(), topic.log.start(), topic.visible(cx)?);
         let reply_bytes = cx.reply_bytes_max();
         let wanted = Wanted { next: start.0, limit: limit.0, messages_max: 1, bytes_max: reply_bytes, hint: None };
         self.spawn(cx, topic, op, |io| async move {

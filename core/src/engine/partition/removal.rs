@@ -20,7 +20,7 @@ use crate::engine::format::history;
 use crate::engine::format::layout::LogName;
 use crate::engine::io::{Io, side_by_side};
 use crate::engine::log::history::remove;
-use crate::engine::log::{LogHandle, Trouble, create, files};
+use crate::engine::log::{LogHandle, LogStorage, Trouble, create, files};
 use crate::engine::protocol::{Reply, Ticket};
 use alloc::format;
 use alloc::string::String;
@@ -47,10 +47,10 @@ pub(crate) struct Closed {
 impl Closed {
     /// Closes a partition with all its queues, or one queue. Partition 0 must come first.
     pub(super) fn add(&mut self, cx: &mut Context, partition: Option<&LogHandle>, queues: Vec<&Queue>) {
-        self.dirs.push(partition.unwrap_or_else(|| queues[0].log()).borrow().dir().into());
+        self.dirs.push(partition.unwrap_or_else(|| queues[0].log()).dir().into());
         self.orphans.extend(queues.iter().flat_map(|queue| queue.unrecorded()));
         for log in partition.into_iter().chain(queues.into_iter().map(Queue::log)) {
-            self.removals.push(history::Removal::of_log(log.borrow().id()));
+            self.removals.push(history::Removal::of_log(log.id()));
             let (files, waiting) = log.close();
             self.orphans.extend(waiting);
             cx.notify(Notice::CloseFiles(files));
@@ -60,13 +60,13 @@ impl Closed {
 
     /// Returns the task for steps 3 and 4. Start it with [`spawn_later`](crate::engine::context::tasks::Tasks::spawn_later),
     /// because the files must be closed before.
-    pub(crate) fn remove(self, cx: &Context, name: LogName) -> impl AsyncFnOnce(Io) -> Removed + use<> {
+    pub(crate) fn remove(self, storage: &LogStorage, name: LogName) -> impl AsyncFnOnce(Io) -> Removed + use<> {
         let Closed { dirs, mut removals, orphans } = self;
         if dirs.len() > 1 {
             // A full history forgets its oldest removals, and that of partition 0 is the evidence.
             removals.reverse();
         }
-        let (recorder, deletion) = (cx.recorder.clone(), cx.sharing.deletions.clone());
+        let (recorder, deletion) = (storage.recorder().cloned(), storage.sharing.begin_deletion());
         async move |io: Io| {
             let removing = async {
                 let unname = |io: Io, dir: String| async move { create::unname(&io, &dir).await };

@@ -12,7 +12,7 @@ use crate::engine::format::layout;
 use crate::engine::format::topic_file::{PartitionOf, TopicToml};
 use crate::engine::io::{Home, Io, TaskId};
 use crate::engine::kafka_configs::{ConfigChange, KafkaConfigs, TopicConfig};
-use crate::engine::log::{SharedLog, Trouble, clean, defaults, files};
+use crate::engine::log::{LogHandle, Trouble, clean, defaults, files};
 use crate::engine::operation::Outcome;
 use crate::engine::protocol::{CommandResult, Level, Refusal, Reply, Ticket};
 use crate::engine::settings::{Change, Setting, Settings, all_effective};
@@ -110,7 +110,7 @@ impl Alterations {
         while let Some((alteration, operation)) = self.queue.front().filter(|_| self.tasks.is_empty()) {
             match alteration.apply(cx, topic, operation.is_none()) {
                 Ok(toml) => {
-                    let log = topic.log.shared();
+                    let log = topic.log.clone();
                     self.tasks.spawn(cx, None, |io| store(io, log, toml));
                     return;
                 }
@@ -192,9 +192,9 @@ impl Alteration {
 }
 
 /// Replaces `topic.toml` or `queue.toml`.
-pub(super) async fn store(io: Io, log: SharedLog, toml: TopicToml) -> Result<TopicToml, Trouble> {
+pub(super) async fn store(io: Io, log: LogHandle, toml: TopicToml) -> Result<TopicToml, Trouble> {
     clean::clear(&io, &log).await?;
-    let dir = String::from(log.borrow().dir());
+    let dir = String::from(log.dir());
     files::replace(&io, &dir, &layout::log_toml(&dir), Bytes::from(toml.render())).await?;
     Ok(toml)
 }

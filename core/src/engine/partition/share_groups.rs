@@ -1,7 +1,6 @@
 //! What a share group needs of its work queue in one partition. `queue` is always the folder of the queue's name.
 
 use super::Partition;
-use super::calls::leader_epoch;
 use super::queue::{Holding, Reserve};
 use crate::engine::context::Context;
 use crate::engine::error::RequestError;
@@ -55,7 +54,7 @@ impl Partition {
         if let Outcome::Blocking { .. } = outcome {
             let acquired = Acquired {
                 partition,
-                leader_epoch: leader_epoch(cx),
+                leader_epoch: self.topic.log.storage().leader_epoch(),
                 uses_append_time: self.topic.kafka_configs().record_rules().uses_append_time,
                 reply_bytes_max: cx.reply_bytes_max(),
             };

@@ -7,7 +7,7 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout;
 use crate::engine::format::names::folder;
 use crate::engine::io::{LogKey, PartitionId};
-use crate::engine::log::LogHandle;
+use crate::engine::log::{LogHandle, LogStorage};
 use crate::engine::operation::{Caller, Consumer};
 use crate::engine::recovery::inspect::Damage;
 use crate::engine::sorted_map::{Key, SortedMap};
@@ -15,6 +15,7 @@ use crate::engine::topic::Topics;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
+use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Bound;
@@ -26,8 +27,8 @@ impl Key for PartitionId {
 }
 
 /// The table of partitions. `broker/catalogue/` decides what is in it.
-#[derive(Default)]
 pub(crate) struct Partitions {
+    storage: Rc<LogStorage>,
     /// Also those that are pending, and those that are being deleted, until their files are closed.
     by_id: SortedMap<PartitionId, Box<Partition>>,
     /// Those that requests can find, by their folders.
@@ -43,6 +44,25 @@ pub(crate) struct Partitions {
 }
 
 impl Partitions {
+    pub(crate) fn new(cx: &Context) -> Partitions {
+        Partitions {
+            storage: LogStorage::new(&cx.config, &cx.memory),
+            by_id: SortedMap::default(),
+            names: SortedMap::default(),
+            commit_log: None,
+            quarantined: BTreeMap::default(),
+            topics: Topics::default(),
+            awaits_commits: false,
+            turn: u32::default(),
+        }
+    }
+
+    /// What the logs of all partitions share.
+    #[inline]
+    pub(crate) fn storage(&self) -> &Rc<LogStorage> {
+        &self.storage
+    }
+
     pub(crate) fn add(&mut self, partition: Partition) {
         let id = partition.id();
         if partition.toml().index() == 0 {
@@ -215,7 +235,7 @@ impl Partitions {
     pub(crate) fn expected_paths(&self) -> BTreeSet<String> {
         let mut paths: BTreeSet<String> = self.quarantined.keys().map(|name| layout::topic(name)).collect();
         for (partition, log) in self.all().flat_map(|partition| partition.logs().map(move |log| (partition, log))) {
-            let dir = String::from(log.borrow().dir());
+            let dir = String::from(log.dir());
             paths.extend(partition.small_files(log).iter().map(|file| file.path(&dir)));
             paths.insert(dir);
         }

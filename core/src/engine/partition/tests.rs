@@ -5,16 +5,14 @@ use crate::engine::config::Config;
 use crate::engine::effect::Effect;
 use crate::engine::event::Now;
 use crate::engine::io::{Owner, poll};
-use crate::engine::log::{Parts, create};
+use crate::engine::log::{LogStorage, Parts, create};
 use crate::engine::operation::{CallerControl, HandlerResult, Output, Principal};
 use crate::engine::protocol::{Attributes, Body, Content, Reply, Request};
 use crate::engine::settings::{Setting, Settings};
 use crate::engine::testing::Files;
 use crate::engine::units::Instant;
 use alloc::collections::VecDeque;
-use alloc::rc::Rc;
 use bytes::Bytes;
-use core::cell::RefCell;
 use core::pin::pin;
 
 struct Rig {
@@ -46,7 +44,8 @@ impl Rig {
         cx.io.set_now(Now { monotonic_ns: 1, wall_ms: 1 });
         cx.enter(Phase::Serving);
         let toml = TopicToml::new([1; 16], 1, settings);
-        let parts = Parts::of_topic(cx.io.clone(), &cx.config, &cx.indexes, "orders", &toml);
+        let parts =
+            Parts::of_topic(cx.io.clone(), &cx.config, &LogStorage::new(&cx.config, &cx.memory), "orders", &toml);
         let mut creating = pin!(create::create(cx.io.owned_by(Owner::Task(TaskId::ONLY)), parts, toml.render()));
         let log = loop {
             if let Some(log) = poll(creating.as_mut()) {
@@ -56,7 +55,7 @@ impl Rig {
             cx.io.drain(&mut effects);
             effects.iter().for_each(|(id, effect)| drop(cx.io.complete(*id, files.carry_out(effect).unwrap())));
         };
-        let partition = Partition::new(&mut cx, Rc::new(RefCell::new(log)), toml, Vec::new());
+        let partition = Partition::new(&mut cx, log, toml, Vec::new());
         Rig { cx, partition, files, effects: VecDeque::new(), notices: Vec::new(), results: Vec::new(), operations: 0 }
     }
 

@@ -35,7 +35,7 @@ impl Partition {
     /// A probe for free space has ended, or the ballast was removed.
     pub(crate) fn probe_ended(&mut self, cx: &mut Context) {
         self.groups.retry_commits(cx, &self.topic);
-        if !cx.disk.is_full && cx.is_serving() && !self.log().is_retired() {
+        if !self.log().storage().disk.is_full() && cx.is_serving() && !self.log().is_retired() {
             self.groups.store_kept(cx, &self.topic);
         }
         // No request repeats what a queue records by itself: what it has looked at, dying messages, and checkpoints.
@@ -88,7 +88,7 @@ impl Partition {
         let next = self.queues.by_name().map(|queue| queue.unconfirmed(&mut live)).min()?;
         live.sort_unstable();
         live.dedup();
-        let offsets = self.log().borrow().worth_packing(&live, next.0, below_percent)?;
+        let offsets = self.log().worth_packing(&live, next.0, below_percent)?;
         let journals = self.queues.by_name().map(|queue| (queue.key(), queue.log().next())).collect();
         let base = Offset(offsets.start);
         Some(PackCandidate { base, keep: Keep::Offsets(pack::within(&live, offsets).to_vec()), journals })
@@ -100,16 +100,16 @@ impl Partition {
     pub(crate) fn snapshots(&self) -> impl Iterator<Item = LogSnapshot> {
         let groups = self.groups.by_name().iter().filter(|(_, group)| group.has_file() || group.needs_file);
         let committed = groups.map(|(name, group)| (name.clone(), group.committed().0)).collect();
-        let journals = self.queues.by_name().map(|queue| queue.log().borrow().snapshot(None, Vec::new()));
+        let journals = self.queues.by_name().map(|queue| queue.log().snapshot(None, Vec::new()));
         let toml = self.topic.current_toml();
-        [self.log().borrow().snapshot(Some(toml.render()), committed)].into_iter().chain(journals)
+        [self.log().snapshot(Some(toml.render()), committed)].into_iter().chain(journals)
     }
 
     /// The small files that one of its logs has.
     pub(crate) fn small_files(&self, log: &LogHandle) -> Vec<SmallFile> {
         let groups = self.groups.by_name().iter().filter(|(_, group)| group.has_file() && log.key().is_of_topic());
         let groups = groups.map(|(name, _)| SmallFile::Group(name.clone()));
-        let producers = log.borrow().has_producers_file().then_some(SmallFile::Producers);
+        let producers = log.has_producers_file().then_some(SmallFile::Producers);
         [SmallFile::Toml, SmallFile::Watermark].into_iter().chain(producers).chain(groups).collect()
     }
 

@@ -29,12 +29,11 @@ use crate::engine::format::watermark::Slot;
 use crate::engine::format::{offset_file, packed, producers};
 use crate::engine::io::{Io, Owner};
 use crate::engine::log::anchor::{self, SlotRole, renew_watermark};
-use crate::engine::log::create;
 use crate::engine::log::files::{remove_tree, replace};
 use crate::engine::log::pack::{merge, name};
 use crate::engine::log::recovered::Recovered;
-use crate::engine::log::sidecar::Indexes;
-use crate::engine::log::{Checked, Log, Parts, Segment, SharedLog, Trouble, clean};
+use crate::engine::log::{Checked, LogHandle, Parts, Segment, Trouble, clean};
+use crate::engine::log::{LogStorage, create};
 use crate::engine::recovery::in_place;
 use crate::engine::recovery::inspect::{FoundSegment, TopicFindings};
 use crate::engine::recovery::reading::read_whole;
@@ -44,7 +43,6 @@ use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
-use core::cell::RefCell;
 
 const COPY_BYTES: u64 = 1 << 20;
 
@@ -53,10 +51,10 @@ const COPY_BYTES: u64 = 1 << 20;
 pub(crate) async fn restore(
     io: &Io,
     config: &Rc<Config>,
-    indexes: &Indexes,
+    storage: &Rc<LogStorage>,
     found: &mut TopicFindings,
     is_tight: bool,
-) -> Result<SharedLog, Trouble> {
+) -> Result<LogHandle, Trouble> {
     let dir = found.dir();
     let watermark =
         |found: &TopicFindings| found.watermark.expect("a topic that is not corrupt has its watermark file");
@@ -74,7 +72,7 @@ pub(crate) async fn restore(
         if in_place::is_needed(io, config, found, is_tight) {
             in_place::keep_tail(io, config, found).await?;
         } else {
-            copy_tail(io, config, indexes, found, &dir, is_tight).await?;
+            copy_tail(io, config, storage, found, &dir, is_tight).await?;
         }
         cut_segments(io, found).await?;
         let groups = layout::groups(&dir);
@@ -96,8 +94,8 @@ pub(crate) async fn restore(
 
     let io_of_log = io.owned_by(Owner::Nobody);
     let parts = match &found.group {
-        None => Parts::of_topic(io_of_log, config, indexes, &found.name, &found.toml),
-        Some(group) => Parts::of_journal(io_of_log, config, indexes, &found.name, group, found.toml.log_id),
+        None => Parts::of_topic(io_of_log, config, storage, &found.name, &found.toml),
+        Some(group) => Parts::of_journal(io_of_log, config, storage, &found.name, group, found.toml.log_id),
     };
     let (mut segments, mut ready_bytes) = (VecDeque::new(), 0);
     let last = found.segments.len() - 1;
@@ -132,7 +130,7 @@ pub(crate) async fn restore(
         segments,
         ready_bytes,
     };
-    Ok(Rc::new(RefCell::new(Log::recovered(parts, recovered))))
+    Ok(LogHandle::recovered(parts, recovered))
 }
 
 /// Replaces a `producers` file that is ahead of its log, which a later start would believe once the log has grown. With
@@ -184,8 +182,8 @@ async fn force_everything(io: &Io, found: &TopicFindings, dir: &str) -> Result<(
 }
 
 /// Step 4. Every directory up to the data directory must have been forced before.
-pub(crate) async fn settle(io: &Io, log: &SharedLog, found: &TopicFindings) -> Result<(), Trouble> {
-    if log.borrow().is_clean() {
+pub(crate) async fn settle(io: &Io, log: &LogHandle, found: &TopicFindings) -> Result<(), Trouble> {
+    if log.is_clean() {
         return Ok(());
     }
     if found.slots.starts_differ() || found.slots.is_renewed() {
@@ -193,8 +191,7 @@ pub(crate) async fn settle(io: &Io, log: &SharedLog, found: &TopicFindings) -> R
     } else {
         // If a process crash has interrupted a write, the slot may look unchanged but be only in the page cache
         // (crash story: *both slots torn*).
-        let file = log.borrow().watermark_file();
-        io.force(file).await.map_err(Trouble::Halt)?;
+        log.force_watermark(io).await?;
         anchor::anchor(io, log, first_to_write(found)).await?;
     }
     remove_below_start(io, found).await?;
@@ -221,7 +218,7 @@ pub(crate) async fn settle(io: &Io, log: &SharedLog, found: &TopicFindings) -> R
             io.force_dir(&path).await.map_err(Trouble::Halt)?;
         }
     }
-    if log.borrow().is_removable() {
+    if log.is_removable() {
         // The last segment was divided where the log starts. So its first part will be removed, which changes the directory.
         return Ok(());
     }
@@ -289,7 +286,7 @@ fn first_to_write(found: &TopicFindings) -> SlotRole {
 async fn copy_tail(
     io: &Io,
     config: &Config,
-    indexes: &Indexes,
+    storage: &Rc<LogStorage>,
     found: &mut TopicFindings,
     dir: &str,
     is_tight: bool,
@@ -306,7 +303,7 @@ async fn copy_tail(
     let tmp = layout::tmp(&path);
     io.remove(&tmp).await.map_err(Trouble::Halt)?;
     let file = io.create(tmp.clone()).await.map_err(Trouble::full_or_halt)?;
-    let copied = copy_frames(io, config, indexes, found, base, from, file).await;
+    let copied = copy_frames(io, config, storage, found, base, from, file).await;
     let new = match copied {
         Ok(new) => new,
         Err(trouble) => {
@@ -369,7 +366,7 @@ async fn store_publishes(io: &Io, found: &mut TopicFindings, dir: &str) -> Resul
 async fn copy_frames(
     io: &Io,
     config: &Config,
-    indexes: &Indexes,
+    storage: &Rc<LogStorage>,
     found: &TopicFindings,
     base: u64,
     from: u64,
@@ -379,7 +376,7 @@ async fn copy_frames(
     let mut scan = Scan::new(Salt::new(&found.toml.log_id, last.base), from, base);
     let salt = Salt::new(&found.toml.log_id, base);
     let piece = io.scaled(COPY_BYTES);
-    let mut index = indexes.new_index();
+    let mut index = storage.new_index();
     let mut out = Vec::new();
     let (mut read_to, mut written, mut end) = (from, 0, 0);
     while scan.position() < last.end {

@@ -13,8 +13,7 @@ use crate::engine::format::{layout, names};
 use crate::engine::heal::stage;
 use crate::engine::io::{Io, IoResult, Owner};
 use crate::engine::log::create::{self, new_log_id};
-use crate::engine::log::sidecar::Indexes;
-use crate::engine::log::{Parts, SharedLog, Trouble, abort_room, files};
+use crate::engine::log::{LogHandle, LogStorage, Parts, Trouble, abort_room, files};
 use crate::engine::recovery::data_format::{Refusal, adopt_features, check_format, write_format};
 use crate::engine::recovery::inspect::{Conclusion, Damage, DirectoryFindings, TopicFindings};
 use crate::engine::recovery::partitions;
@@ -28,7 +27,6 @@ use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
-use core::cell::RefCell;
 
 /// What the broker serves after a start.
 pub(crate) struct Started {
@@ -63,7 +61,7 @@ pub(crate) struct Quarantined {
 
 /// A log after a start.
 pub(crate) struct StartedLog {
-    pub(crate) log: SharedLog,
+    pub(crate) log: LogHandle,
     pub(crate) topic: String,
     pub(crate) role: Role,
     /// The ordered groups for whose offsets the disk had no room.
@@ -86,7 +84,7 @@ pub(crate) enum Role {
 pub(crate) async fn start(
     io: Io,
     config: Rc<Config>,
-    indexes: Indexes,
+    storage: Rc<LogStorage>,
     inspecting: impl Future<Output = IoResult<DirectoryFindings>>,
 ) -> Result<Started, Halt> {
     let directory = |refusal: Refusal| Halt { kind: HaltKind::Directory, reason: refusal.0 };
@@ -136,13 +134,13 @@ pub(crate) async fn start(
     }
     let topics = core::mem::take(&mut findings.descriptions);
     let room = Room::new(&io, &config, &findings);
-    let mut logs = restore_all(&io, &config, &indexes, &room, findings, format)
+    let mut logs = restore_all(&io, &config, &storage, &room, findings, format)
         .await
         .map_err(|trouble| halt(trouble, "recovery"))?;
     skip_used_sequences(&mut logs);
     let is_default = |topic: &str| topic == layout::DEFAULT_TOPIC;
     if !logs.iter().any(|log| is_default(&log.topic)) && !quarantined.iter().any(|other| is_default(&other.topic)) {
-        let made = room.retry(&io, async || default_topic(&io, &config, &indexes).await).await;
+        let made = room.retry(&io, async || default_topic(&io, &config, &storage).await).await;
         logs.push(made.map_err(|trouble| halt(trouble, "making topic default"))?);
     }
     let (reserve_bytes, ballast) = room.end(&io).await.map_err(|trouble| halt(trouble, "making the ballast"))?;
@@ -169,14 +167,14 @@ fn skip_used_sequences(logs: &mut [StartedLog]) {
     let (mut topics, mut next_sequences) = (Vec::new(), BTreeMap::new());
     for StartedLog { log, role, .. } in logs {
         match role {
-            Role::Topic { .. } => topics.push(Rc::clone(log)),
+            Role::Topic { .. } => topics.push(log.clone()),
             Role::Journal { toml, state, .. } => {
                 next_sequences.insert(letters_producer(&toml.log_id), &mut state.replayed.sequence);
             }
         }
     }
     for topic in topics {
-        for (producer, used) in topic.borrow().highest_sequences() {
+        for (producer, used) in topic.highest_sequences() {
             if let Some(next) = next_sequences.get_mut(&producer) {
                 **next = used.saturating_add(1).max(**next);
             }
@@ -213,7 +211,7 @@ struct Format {
 async fn restore_all(
     io: &Io,
     config: &Rc<Config>,
-    indexes: &Indexes,
+    storage: &Rc<LogStorage>,
     room: &Room,
     findings: DirectoryFindings,
     format: Format,
@@ -230,7 +228,7 @@ async fn restore_all(
         room.retry(io, async || write_format(io, format.text.clone()).await).await?;
     }
     // A topic comes before its queues, because it forces the directory that contains them.
-    let mut topics: Vec<(Vec<TopicFindings>, Vec<SharedLog>)> = Vec::new();
+    let mut topics: Vec<(Vec<TopicFindings>, Vec<LogHandle>)> = Vec::new();
     for log in found {
         match topics.last_mut() {
             Some((topic, _)) if log.group.is_some() => topic.push(log),
@@ -244,7 +242,7 @@ async fn restore_all(
     for topics in <[_; 2]>::from(topics.split_at_mut(first)) {
         let restored = room.retry_each(io, topics, async |io, (logs, restored)| {
             for found in &mut logs[restored.len()..] {
-                restored.push(restore::restore(io, config, indexes, found, room.is_tight()).await?);
+                restored.push(restore::restore(io, config, storage, found, room.is_tight()).await?);
             }
             Ok(())
         });
@@ -264,7 +262,7 @@ async fn restore_all(
         });
         reserved.await?;
     }
-    let started = |(found, log): (TopicFindings, SharedLog)| {
+    let started = |(found, log): (TopicFindings, LogHandle)| {
         let role = match found.group {
             Some(group) => {
                 let name = found.toml.name.clone().filter(|name| names::folder(name) == group);
@@ -308,13 +306,13 @@ async fn remove_leftovers(io: &Io, leftovers: &[String], unfinished: Vec<TopicFi
     io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)
 }
 
-async fn default_topic(io: &Io, config: &Rc<Config>, indexes: &Indexes) -> Result<StartedLog, Trouble> {
+async fn default_topic(io: &Io, config: &Rc<Config>, storage: &Rc<LogStorage>) -> Result<StartedLog, Trouble> {
     let name = String::from(layout::DEFAULT_TOPIC);
     let toml = TopicToml::new(new_log_id(io, config, &name), io.now().wall_ms, Settings::NONE);
-    let parts = Parts::of_topic(io.owned_by(Owner::Nobody), config, indexes, &name, &toml);
+    let parts = Parts::of_topic(io.owned_by(Owner::Nobody), config, storage, &name, &toml);
     let log = create::create(io.clone(), parts, toml.render()).await?;
     let role = Role::Topic { toml: Box::new(toml), groups: Vec::new() };
-    Ok(StartedLog { log: Rc::new(RefCell::new(log)), topic: name, role, placeholders: Vec::new() })
+    Ok(StartedLog { log, topic: name, role, placeholders: Vec::new() })
 }
 
 /// Creates the first files. Each step is forced before the next one. So if there is a format, there is a topics

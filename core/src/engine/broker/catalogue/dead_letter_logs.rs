@@ -43,7 +43,7 @@ impl Catalogue {
         only: Option<&str>,
     ) -> Outcome {
         let mut outcome = Outcome::from_result(CommandResult::Done);
-        if cx.disk.is_full {
+        if partitions.storage().disk.is_full() {
             return outcome;
         }
         let mut topics = BTreeSet::from_iter(only);

@@ -124,7 +124,7 @@ impl Catalogue {
         toml.settings = job.change.apply(Settings::NONE);
         toml.kafka_configs = job.kafka_configs.clone().unwrap_or_default();
         toml.pending_settings = job.change.names().map(String::from).collect();
-        self.create_log(cx, &names::folder(&job.name), toml, &job.maker);
+        self.create_log(cx, partitions, &names::folder(&job.name), toml, &job.maker);
     }
 
     /// The log in this folder was created or changed, perhaps for a [`DeadLetterChange`].

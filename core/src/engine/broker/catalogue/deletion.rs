@@ -136,7 +136,7 @@ impl Catalogue {
         for id in deletion.partitions.drain(..) {
             partitions.remove(id).expect("just found").close(cx, &mut closed);
         }
-        let remove = closed.remove(cx, LogName::topic(key));
+        let remove = closed.remove(partitions.storage(), LogName::topic(key));
         self.tasks.spawn_later(cx, None, |io| async move { Ended::Removal(remove(io).await) });
         cx.notify(Notice::TopicsChanged);
         cx.notify(Notice::SpaceFreed);

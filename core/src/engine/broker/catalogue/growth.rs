@@ -20,7 +20,7 @@ use crate::engine::format::queue_state::QueueState;
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::{Io, PartitionId};
 use crate::engine::log::create::{self, new_log_id};
-use crate::engine::log::{Log, Parts, Trouble, files};
+use crate::engine::log::{LogHandle, Parts, Trouble, files};
 use crate::engine::operation::Cause;
 use crate::engine::partition::{Partition, Partitions, not_created};
 use crate::engine::protocol::{Reply, Ticket};
@@ -29,10 +29,8 @@ use crate::engine::topic::{Description, Template};
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
 use alloc::format;
-use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
-use core::cell::RefCell;
 use core::mem;
 
 /// A creation or growth that is under way.
@@ -70,8 +68,8 @@ enum Step {
 /// As much of a new partition as was created.
 #[derive(Default)]
 pub(super) struct NewPartition {
-    log: Option<(Log, TopicToml)>,
-    queues: Vec<(String, Log, TopicToml)>,
+    log: Option<(LogHandle, TopicToml)>,
+    queues: Vec<(String, LogHandle, TopicToml)>,
     groups: Vec<(String, u64)>,
 }
 
@@ -174,7 +172,7 @@ impl Catalogue {
             let count_before = growth.alter.as_ref().map_or(1, |alter| alter.count_before);
             toml.settings.set(Setting::Partitions, Some(count_before.into()));
         }
-        let parts = Parts::of_topic(cx.io.clone(), &cx.config, &cx.indexes, &folder, &toml);
+        let parts = Parts::of_topic(cx.io.clone(), &cx.config, partitions.storage(), &folder, &toml);
         let template = growth.template.clone();
         growth.running += 1;
         self.tasks.spawn(cx, None, |io| async move {
@@ -252,7 +250,7 @@ impl NewPartition {
         for queue in template.queues {
             let folder = names::folder(&queue.name);
             let id = new_log_id(&io, &parts.config, &format!("{}", LogName::queue(&parts.name, &folder)));
-            let journal = Parts::of_journal(parts.io.clone(), &parts.config, &parts.indexes, &parts.name, &folder, id);
+            let journal = Parts::of_journal(parts.io.clone(), &parts.config, &parts.storage, &parts.name, &folder, id);
             let toml = TopicToml { queue: queue.settings, ..TopicToml::new(id, io.now().wall_ms, Settings::NONE) };
             journals.push((toml.named(&queue.name), journal, queue.name));
         }
@@ -272,9 +270,9 @@ impl NewPartition {
 
     fn open(self, cx: &mut Context) -> Option<Partition> {
         let (log, toml) = self.log?;
-        let mut partition = Partition::new(cx, Rc::new(RefCell::new(log)), toml, self.groups);
+        let mut partition = Partition::new(cx, log, toml, self.groups);
         for (name, journal, toml) in self.queues {
-            partition.add_queue(cx, name, Rc::new(RefCell::new(journal)), (toml, QueueState::at(0)));
+            partition.add_queue(cx, name, journal, (toml, QueueState::at(0)));
         }
         partition.add_paused_groups(cx);
         Some(partition)

@@ -26,7 +26,7 @@ use crate::engine::kafka_configs::TopicConfig;
 use crate::engine::log::admit::only_for_commits;
 use crate::engine::log::create::{self, new_log_id};
 use crate::engine::log::weight::NEW_LOG_BYTES;
-use crate::engine::log::{Log, Parts, Trouble};
+use crate::engine::log::{LogHandle, Parts, Trouble};
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::engine::partition::{Partition, Partitions, Removed, check_settings, not_created};
 use crate::engine::protocol::Reply;
@@ -36,10 +36,8 @@ use crate::engine::units::Instant;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
-use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
-use core::cell::RefCell;
 use dead_letters::DeadLetterChange;
 use deletion::Deletion;
 use growth::{Alter, Growth, NewPartition};
@@ -77,7 +75,7 @@ pub(super) struct Catalogue {
 
 /// The result of a task.
 enum Ended {
-    Creation(String, Result<Box<(Log, TopicToml)>, Trouble>),
+    Creation(String, Result<Box<(LogHandle, TopicToml)>, Trouble>),
     Partition { topic: String, partition: Box<NewPartition>, result: Result<(), Trouble> },
     Removal(Removed),
 }
@@ -126,7 +124,7 @@ impl Catalogue {
             Some(Ended::Creation(name, Ok(created))) => {
                 let (log, toml) = *created;
                 self.creating.remove(&name);
-                partitions.add(Partition::new(cx, Rc::new(RefCell::new(log)), toml, Vec::new()));
+                partitions.add(Partition::new(cx, log, toml, Vec::new()));
                 self.dead_letter_step_ended(cx, &name, Ok(()));
                 cx.notify(Notice::TopicCreated(name.clone()));
                 cx.notify(Notice::Wake(Cause::Topic(name)));
@@ -137,7 +135,9 @@ impl Catalogue {
                 self.makers.remove(&name);
                 if let Some(error) = not_created(cx, &LogName::topic(&name), trouble) {
                     // The first commit of a Kafka group may use the space of the ballast (P11).
-                    if name == layout::KAFKA_COMMITS && (cx.disk.can_release(&error) || cx.disk.is_probing) {
+                    if name == layout::KAFKA_COMMITS
+                        && (partitions.storage().disk.can_release(&error) || partitions.storage().disk.is_probing())
+                    {
                         return cx.notify(Notice::Wake(Cause::Topic(name)));
                     }
                     let refusal = RequestError::new(Code::DiskFull, format!("topic {name} could not be made: {error}"));
@@ -296,14 +296,15 @@ impl Catalogue {
         }
         let TopicConfig { settings, kafka } = config.into();
         let toml = TopicToml { settings, kafka_configs: kafka, ..new_toml(cx, partitions, full_name) };
-        self.create_log(cx, name, toml, maker);
+        self.create_log(cx, partitions, name, toml, maker);
         Ok(Outcome::wait([Cause::Topic(name.into())]))
     }
 
-    fn create_log(&mut self, cx: &mut Context, name: &str, toml: TopicToml, maker: &str) {
+    fn create_log(&mut self, cx: &mut Context, partitions: &Partitions, name: &str, toml: TopicToml, maker: &str) {
         self.creating.insert(name.into());
         self.makers.insert(name.into(), maker.into());
-        let (parts, name) = (Parts::of_topic(cx.io.clone(), &cx.config, &cx.indexes, name, &toml), name.into());
+        let (parts, name) =
+            (Parts::of_topic(cx.io.clone(), &cx.config, partitions.storage(), name, &toml), name.into());
         self.tasks.spawn(cx, None, |io| async move {
             Ended::Creation(name, create::create(io, parts, toml.render()).await.map(|log| Box::new((log, toml))))
         });
@@ -370,7 +371,7 @@ impl Catalogue {
     pub(super) fn arm_age<'a>(&mut self, cx: &mut Context, partitions: impl Iterator<Item = &'a Partition>) {
         const MIN_MS: u64 = 10;
         const MAX_MS: u64 = 60_000;
-        let limit_ms = partitions.filter_map(|partition| partition.log().borrow().age_interval_ms()).min();
+        let limit_ms = partitions.filter_map(|partition| partition.log().age_interval_ms()).min();
         if let Some(limit_ms) = limit_ms.filter(|_| cx.is_serving()) {
             cx.timers.advance(&mut self.age_timer, cx.now().after_ms((limit_ms / 8).clamp(MIN_MS, MAX_MS)), Timer::Age);
         }
@@ -379,8 +380,8 @@ impl Catalogue {
     pub(super) fn age_timer(&mut self, cx: &mut Context, partitions: &Partitions) {
         self.age_timer = None;
         for log in partitions.iter().map(Partition::log) {
-            if cx.is_serving() && log.borrow().age_interval_ms().is_some() {
-                log.borrow_mut().age(cx.io.now());
+            if cx.is_serving() && log.age_interval_ms().is_some() {
+                log.age(cx.io.now());
                 cx.pump_soon(log.key());
             }
         }
@@ -419,6 +420,6 @@ fn new_toml(cx: &Context, partitions: &Partitions, name: &str) -> TopicToml {
 
 /// The time of the newest dead letter that an earlier topic or partition of this name has left.
 fn newest_letter_ms(partitions: &Partitions, name: &str) -> Option<i64> {
-    let newest_of = |origin: &str| partitions.named(&layout::dead_letters(origin))?.log().borrow().newest_ms();
+    let newest_of = |origin: &str| partitions.named(&layout::dead_letters(origin))?.log().newest_ms();
     newest_of(name).max(newest_of(&names::partition(name, 0)))
 }

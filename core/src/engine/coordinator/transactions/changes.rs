@@ -105,11 +105,11 @@ impl Coordinator {
             self.append_end(cx, storage, id, &mut next, op)
         } else {
             // A transaction begins only with the space for its abort.
-            log.borrow_mut().keep_room_for(self.transactions.ids.outcomes_with(id, &next));
+            log.keep_room_for(self.transactions.ids.outcomes_with(id, &next));
             self.append_state(cx, storage.partitions, id, &next).map(|()| Vec::new())
         };
-        let unmarked = appended.inspect_err(|_| log.borrow_mut().keep_room_for(self.transactions.ids.outcomes))?;
-        cx.sharing.has_transactions = true;
+        let unmarked = appended.inspect_err(|_| log.keep_room_for(self.transactions.ids.outcomes))?;
+        log.storage().sharing.note_transaction();
         self.store.hold_offsets(&next.parts);
         let mut entry = self.transactions.ids.take(id).unwrap_or_default();
         assert!(entry.change.is_none(), "an id has one change at a time");
@@ -121,9 +121,9 @@ impl Coordinator {
             entry.is_revoked = false;
             entry.delays = DelayGuard::default();
         }
-        let is_in_record = !log.borrow().has_uncovered();
-        if let Some(op) = op.filter(|_| is_in_record || log.borrow().is_sharing()) {
-            entry.join_round(cx, op);
+        let is_in_record = !log.has_uncovered();
+        if let Some(op) = op.filter(|_| is_in_record || log.is_sharing()) {
+            entry.join_round(&log.storage().sharing, op);
         }
         entry.changed_ms = cx.io.now().wall_ms;
         let reply = requester.map(|requester| (requester.op.id, requester.result));
@@ -173,7 +173,7 @@ impl Coordinator {
         let mut unmarked = Vec::new();
         let own = own_partition(storage.partitions).log().clone();
         // Only from here on may a frame take the space that was kept for this outcome.
-        own.borrow_mut().keep_room_for(self.transactions.ids.outcomes_with(id, next));
+        own.keep_room_for(self.transactions.ids.outcomes_with(id, next));
         if logs.is_empty() || !append_record(cx, storage, decision, &logs, &batch, op)? {
             self.append_outcome(cx, &own, &batch)?;
             unmarked.extend(logs.iter().map(LogHandle::key));
@@ -188,7 +188,7 @@ impl Coordinator {
         cx.io.spend(u64::from(batch.batch.count()) * meter::TOPIC);
         let content = Content::Batch(batch.batch.clone());
         let publish = Publish { topic: None, level: Level::Durable, id: None, content };
-        let admission = own.borrow_mut().admit_outcome(&mut self.transactions.sender, &publish);
+        let admission = own.admit_outcome(&mut self.transactions.sender, &publish);
         cx.pump_soon(own.key());
         match admission {
             Admission::Admitted(_) => {
@@ -299,7 +299,7 @@ fn logs_with_records(cx: &Context, partitions: &mut Partitions, open: &IdState) 
         match partitions.at(&place).map(|partition| partition.log().clone()) {
             // A log of dead letters has two names, and needs only one marker.
             Ok(log) if is_of_dead_letters(&place.topic) && logs.iter().any(|it: &LogHandle| it.key() == log.key()) => {}
-            Ok(log) if log.borrow().transactions().find_open(open.transaction()).is_some() => logs.push(log),
+            Ok(log) if log.open_transaction(open.transaction()).is_some() => logs.push(log),
             Ok(_) => {}
             Err(_) => are_all_served = false,
         }

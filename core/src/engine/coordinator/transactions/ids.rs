@@ -9,6 +9,7 @@ use crate::engine::format::transactional_id::{IdState, Parts};
 use crate::engine::io::LogKey;
 use crate::engine::log::LastBatchId;
 use crate::engine::log::abort_room::Outcomes;
+use crate::engine::log::storage::Sharing;
 use crate::engine::operation::Operation;
 use crate::engine::protocol::{CommandResult, Ticket};
 use crate::engine::units::Instant;
@@ -75,8 +76,8 @@ pub(super) struct Change {
 impl Entry {
     /// Counts its producer for the next round of the commit log. If each of its connections counted, a round would wait
     /// for a request that the producer sends only after that round.
-    pub(super) fn join_round(&mut self, cx: &mut Context, op: &Operation) {
-        cx.sharing.expect(&mut self.round);
+    pub(super) fn join_round(&mut self, sharing: &Sharing, op: &Operation) {
+        sharing.expect(&mut self.round);
         op.caller.usage().batch = self.round;
     }
 

@@ -59,11 +59,11 @@ impl Coordinator {
             return;
         };
         cx.pump_soon(key);
-        if log.borrow_mut().make_room_for_marker().is_some() {
+        if log.make_room_for_marker().is_some() {
             self.transactions.markers.queued.push_back(marker);
         } else {
             let Decision { transaction, producer_epoch, commits } = marker.decision;
-            let offset = Offset(log.borrow_mut().put_marker(transaction, producer_epoch, commits));
+            let offset = Offset(log.put_marker(transaction, producer_epoch, commits));
             log.want_durable(cx, offset);
             if let Some(id) = marker.owner {
                 self.transactions.markers.in_flight.insert((key, offset), id);

@@ -34,7 +34,9 @@ impl Coordinator {
     /// The topic of the commits was read to its end, or there is none.
     pub(in crate::engine::coordinator) fn recover_transactions(&mut self, cx: &mut Context, partitions: &Partitions) {
         let mut unmarked = find_unmarked(partitions);
-        cx.sharing.has_transactions |= !unmarked.is_empty();
+        if !unmarked.is_empty() {
+            partitions.storage().sharing.note_transaction();
+        }
         let mut markers = Vec::new();
         for (id, loaded) in self.load.take_transactional_ids() {
             cx.io.spend(meter::TOPIC);
@@ -58,10 +60,10 @@ impl Coordinator {
                         forgotten.insert(0);
                         entry.is_revoked = true;
                     }
-                    entry.is_revoked |= partition.log().borrow().is_removing_records(transaction);
+                    entry.is_revoked |= partition.log().is_removing_records(transaction);
                 }
                 self.store.hold_offsets(&entry.state.parts);
-                cx.sharing.has_transactions = true;
+                partitions.storage().sharing.note_transaction();
             }
             let markers_before = markers.len();
             for &transaction in &entry.state.commits {
@@ -83,7 +85,7 @@ impl Coordinator {
             }
         }
         if let Some(own) = partitions.named(KAFKA_COMMITS) {
-            let mut log = own.log().borrow_mut();
+            let log = own.log();
             log.keep_room_for(self.transactions.ids.outcomes);
             log.regain_abort_room();
         }
@@ -97,8 +99,8 @@ impl Coordinator {
 fn find_unmarked(partitions: &Partitions) -> Unmarked {
     let mut unmarked = Unmarked::new();
     for partition in partitions.iter() {
-        let log = partition.log().borrow();
-        for open in log.transactions().open() {
+        let log = partition.log();
+        for open in log.open_transactions() {
             unmarked.entry(open.transaction).or_default().push((partition.log().key(), open.producer_epoch));
         }
     }

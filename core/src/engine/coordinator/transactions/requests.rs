@@ -113,8 +113,8 @@ impl Coordinator {
         }
         let entry = self.transactions.ids.known_mut(id);
         entry.delays.admit_batch(op)?;
-        if partitions.at(place)?.log().borrow().is_sharing() {
-            entry.join_round(cx, op);
+        if partitions.at(place)?.log().is_sharing() {
+            entry.join_round(&partitions.storage().sharing, op);
         }
         Ok(entry.state.serial)
     }
@@ -299,7 +299,7 @@ fn is_complete(partitions: &mut Partitions, state: &IdState) -> Result<bool, Req
         let exists = partitions.count_if_several(&place.topic).is_some_and(|count| place.index < count);
         let added_at = state.parts.partitions[&place.topic][&place.index];
         match partitions.at(&place) {
-            Ok(partition) if partition.log().borrow().may_lack_records(state.transaction(), added_at) => {
+            Ok(partition) if partition.log().may_lack_records(state.transaction(), added_at) => {
                 return Ok(false);
             }
             Err(error) if exists || error.code == Code::Corrupt => {

@@ -43,7 +43,7 @@ impl Coordinator {
         cx.io.spend(ids.unfinished.len() as u64 * meter::REQUEST);
         for id in ids.unfinished.clone() {
             let state = &ids.entries[&id].state;
-            if state.is_open() && log.borrow().is_removing_records(state.transaction()) {
+            if state.is_open() && log.is_removing_records(state.transaction()) {
                 let mut entry = ids.take(&id).expect("just found");
                 (entry.has_lost_records, entry.deadline) = (true, cx.now());
                 ids.put(&id, entry);

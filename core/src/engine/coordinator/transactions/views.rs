@@ -149,7 +149,7 @@ impl Transactions {
             cx.io.spend(meter::TOPIC);
             if cx.allows(caller, Right::Observe, &place.topic) {
                 let log = partitions.at(&place).ok().map(|partition| partition.log());
-                let open = log.and_then(|log| log.borrow().transactions().find_open(shown.transaction()));
+                let open = log.and_then(|log| log.open_transaction(shown.transaction()));
                 places.push((place, open.map(|open| open.first_offset)));
             }
         }

@@ -9,73 +9,92 @@ use crate::engine::format::frame;
 use crate::engine::format::producers::First;
 use crate::engine::format::record_batch::flag;
 use crate::engine::format::transaction::{MARKER_BYTES, Marker, TransactionKey};
-use crate::engine::log::{LastBatchId, Log, Roll};
+use crate::engine::log::{LastBatchId, Log, LogHandle, Roll};
 use crate::engine::protocol::{Content, Publish};
 
-impl Log {
-    /// As [`Log::admit`] for a patient sender, with a transactional batch. Its frame gets `serial`.
+impl LogHandle {
+    /// As [`LogHandle::admit`] for a patient sender, with a transactional batch. Its frame gets `serial`.
     pub(crate) fn admit_in_transaction(
-        &mut self,
+        &self,
         connection: ConnectionId,
         serial: u64,
         mark: &mut Option<LastBatchId>,
         publish: &Publish,
     ) -> Admission {
+        let log = &mut *self.borrow_mut();
         let Content::Batch(batch) = &publish.content else { unreachable!("a Kafka producer sends batches") };
         let head = batch.head().filter(|head| head.has(flag::TRANSACTIONAL)).expect("the batch of a transaction");
-        if let Some(first) = self.known(publish) {
+        if let Some(first) = log.known(publish) {
             return Admission::Known(first);
         }
         let (transaction, size) = (TransactionKey { producer_id: head.producer_id, serial }, frame_bytes(publish));
-        let begins = self.transactions().find_open(transaction).is_none();
-        let lacks_memory = || if begins { self.admit_producer_state().err() } else { None };
-        if let Some(refusal) = self.refuse(publish, size).or_else(lacks_memory) {
+        let begins = log.transactions().find_open(transaction).is_none();
+        let lacks_memory = || if begins { log.admit_producer_state().err() } else { None };
+        if let Some(refusal) = log.refuse(publish, size).or_else(lacks_memory) {
             return Admission::Refused(refusal);
         }
-        let needed = if begins { size + self.room_of_marker() } else { size };
-        let admission = self.wait_for_queue(connection).or_else(|| self.keep_capacity(size));
-        if let Some(admission) = admission.or_else(|| self.make_room(needed)) {
+        let needed = if begins { size + log.room_of_marker() } else { size };
+        let admission = log.wait_for_queue(connection).or_else(|| log.keep_capacity(size));
+        if let Some(admission) = admission.or_else(|| log.make_room(needed)) {
             return admission;
         }
-        let (durable, time_ms, count) = (self.own_durable(), self.io.now().wall_ms, head.count);
-        let offset = self.put(count, size, |bytes, salt, offset| {
+        let (durable, time_ms, count) = (log.own_durable(), log.io.now().wall_ms, head.count);
+        let offset = log.put(count, size, |bytes, salt, offset| {
             let kind = batch.kind_byte();
             frame::encode(bytes, salt, offset, durable, kind, time_ms, |out| batch.encode_with_serial(out, serial));
         });
-        self.active_mut().index.note_compressed();
-        self.note_records(offset..self.next(), transaction, head.producer_epoch);
+        log.active_mut().index.note_compressed();
+        log.note_records(offset..log.next(), transaction, head.producer_epoch);
         if let Some(id) = publish.id {
-            self.dedup.note(id, First { offset, count, time_ms }, self.rules.dedup);
+            log.dedup.note(id, First { offset, count, time_ms }, log.rules.dedup);
         }
         if batch.due().needs_look_ahead() {
-            self.scheduled_end = self.next();
+            log.scheduled_end = log.next();
         }
-        self.commit.share_queue(connection);
-        if !self.is_sharing() {
-            self.commit.gather.count(self.key, mark);
+        log.commit.share_queue(connection);
+        if !log.is_sharing() {
+            log.commit.gather.count(log.key(), mark);
         }
         Admission::Admitted(offset)
     }
 
     /// Admits the batch with which the coordinator ends a transaction. Its space must no longer be kept.
-    pub(crate) fn admit_outcome(&mut self, mark: &mut Option<LastBatchId>, publish: &Publish) -> Admission {
+    pub(crate) fn admit_outcome(&self, mark: &mut Option<LastBatchId>, publish: &Publish) -> Admission {
+        let log = &mut *self.borrow_mut();
         let size = frame_bytes(publish);
         // With its offsets, a commit can be larger than the space that was kept for it.
-        if let Some(admission) = self.make_room_for_end(size, self.abort_room.bytes) {
+        if let Some(admission) = log.make_room_for_end(size, log.abort_room.bytes) {
             return admission;
         }
-        let offset = self.put_publish(BROKER, publish, size);
-        if !self.is_sharing() {
-            self.commit.gather.count(self.key, mark);
+        let offset = log.put_publish(BROKER, publish, size);
+        if !log.is_sharing() {
+            log.commit.gather.count(log.key(), mark);
         }
         Admission::Admitted(offset)
     }
 
     /// Finds room for a barrier and one marker. `None`: there is room. After a refusal the caller has to try again.
-    pub(crate) fn make_room_for_marker(&mut self) -> Option<Admission> {
-        self.make_room_for_end(MARKER_BYTES, 0)
+    pub(crate) fn make_room_for_marker(&self) -> Option<Admission> {
+        self.borrow_mut().make_room_for_end(MARKER_BYTES, 0)
     }
 
+    /// Ends a transaction in this log, also one without records here. There must be room. Returns the marker's offset.
+    pub(crate) fn put_marker(&self, transaction: TransactionKey, producer_epoch: i16, commits: bool) -> u64 {
+        let log = &mut *self.borrow_mut();
+        let first_offset = log.transactions().find_open(transaction).map_or(log.next(), |open| open.first_offset);
+        let marker = Marker { transaction, producer_epoch, first_offset, commits };
+        let (durable, wall_ms) = (log.own_durable(), log.io.now().wall_ms);
+        let batch = marker.to_batch(wall_ms);
+        let offset = log.put(1, MARKER_BYTES, |bytes, salt, offset| {
+            frame::encode(bytes, salt, offset, durable, batch.kind_byte(), wall_ms, |out| batch.encode(out));
+        });
+        log.active_mut().index.note_compressed();
+        log.note_marker(offset, marker);
+        offset
+    }
+}
+
+impl Log {
     /// `kept`: the reserved space that must be left after the frame.
     fn make_room_for_end(&mut self, size: u64, kept: u64) -> Option<Admission> {
         // On a full disk a roll may never begin.
@@ -105,19 +124,5 @@ impl Log {
             }
         }
         Some(Admission::Wait)
-    }
-
-    /// Ends a transaction in this log, also one without records here. There must be room. Returns the marker's offset.
-    pub(crate) fn put_marker(&mut self, transaction: TransactionKey, producer_epoch: i16, commits: bool) -> u64 {
-        let first_offset = self.transactions().find_open(transaction).map_or(self.next(), |open| open.first_offset);
-        let marker = Marker { transaction, producer_epoch, first_offset, commits };
-        let (durable, wall_ms) = (self.own_durable(), self.io.now().wall_ms);
-        let batch = marker.to_batch(wall_ms);
-        let offset = self.put(1, MARKER_BYTES, |bytes, salt, offset| {
-            frame::encode(bytes, salt, offset, durable, batch.kind_byte(), wall_ms, |out| batch.encode(out));
-        });
-        self.active_mut().index.note_compressed();
-        self.note_marker(offset, marker);
-        offset
     }
 }

@@ -21,7 +21,7 @@ use crate::engine::format::log_file::Target;
 use crate::engine::format::{layout, packed};
 use crate::engine::io::opened::Opened;
 use crate::engine::io::{Io, IoResult};
-use crate::engine::log::{Checked, Log, Segment, SharedLog, Trouble, files};
+use crate::engine::log::{Checked, Log, LogHandle, Segment, Trouble, files};
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
@@ -39,21 +39,24 @@ const MOSTLY_RUNS_BYTES: u64 = 4 * packed::RUN_BYTES;
 /// How often to look whether a snapshot has linked its files.
 const SNAPSHOT_NS: u64 = 1_000_000;
 
-impl Log {
+impl LogHandle {
     /// The offsets of the first row of closed segments within these offsets that is worth merging.
     pub(crate) fn worth_merging(&self, within: Range<u64>) -> Option<Range<u64>> {
-        if self.mending.segment.is_some() {
+        let log = self.borrow();
+        if log.mending.segment.is_some() {
             return None;
         }
-        let first = self.segments.partition_point(|segment| segment.base < within.start.max(self.start));
+        let first = log.segments.partition_point(|segment| segment.base < within.start.max(log.start));
         // The last of these only says where the one before it ends.
-        let end = self.segments.partition_point(|segment| segment.base <= within.end).saturating_sub(1);
+        let end = log.segments.partition_point(|segment| segment.base <= within.end).saturating_sub(1);
         (first..end).find_map(|at| {
-            let count = self.count_to_merge(at..end.min(at + SEGMENTS_MAX))?;
-            Some(self.segments[at].base..self.segments[at + count].base)
+            let count = log.count_to_merge(at..end.min(at + SEGMENTS_MAX))?;
+            Some(log.segments[at].base..log.segments[at + count].base)
         })
     }
+}
 
+impl Log {
     /// How many of the segments at these places should be merged, from the first on.
     fn count_to_merge(&self, places: Range<usize>) -> Option<usize> {
         let limits = [self.rules.retain_bytes, self.rules.capacity_bytes].into_iter().flatten();
@@ -97,13 +100,13 @@ impl Log {
         (segment.kept, segment.checked, segment.heals) = (None, Checked::Whole, segment.heals + 1);
         self.resize(new.end, old_bytes);
         self.retention.due = true;
-        old.iter().for_each(|(_, file)| self.indexes.forget(*file));
+        old.iter().for_each(|(_, file)| self.storage.indexes.forget(*file));
         old
     }
 }
 
 /// Merges the segments with these offsets.
-pub(crate) async fn merge(io: Io, log: SharedLog, offsets: Range<u64>) -> Packed {
+pub(crate) async fn merge(io: Io, log: LogHandle, offsets: Range<u64>) -> Packed {
     let keep = Keep::All { end: offsets.end };
     let new = match rewrite(&io, &log, offsets.clone(), &keep).await {
         Packed::Done { new, .. } => new,
@@ -115,7 +118,7 @@ pub(crate) async fn merge(io: Io, log: SharedLog, offsets: Range<u64>) -> Packed
     while log.borrow().retention.keeps_files {
         io.sleep(SNAPSHOT_NS).await;
     }
-    let dir = String::from(log.borrow().dir());
+    let dir = String::from(log.dir());
     for (base, _) in &old[1..] {
         // The sidecar is useless now. If it stays, the next start removes it.
         let _ = io.remove(&layout::index(&dir, *base)).await;
@@ -140,8 +143,8 @@ pub(crate) async fn merge(io: Io, log: SharedLog, offsets: Range<u64>) -> Packed
 /// A start has found the temporary name of step 2. The last force of the directory may have failed, and another one
 /// does nothing for the names that were changed before it. So the segment gets its name back for a moment, and loses it
 /// again.
-pub(crate) async fn finish_removal(io: &Io, log: &SharedLog) -> IoResult<()> {
-    let dir = String::from(log.borrow().dir());
+pub(crate) async fn finish_removal(io: &Io, log: &LogHandle) -> IoResult<()> {
+    let dir = String::from(log.dir());
     let header = match Opened::open(io, &packed::merged(&dir)).await {
         Ok(Some((opened, _))) => io.read(opened.file, 0, HEADER_BYTES as u32).await.unwrap_or_default(),
         _ => Bytes::new(),

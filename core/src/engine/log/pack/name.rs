@@ -10,7 +10,7 @@ use super::READ_BYTES;
 use crate::engine::effect::FileId;
 use crate::engine::format::layout;
 use crate::engine::io::{Io, IoResult};
-use crate::engine::log::{SharedLog, Trouble, files};
+use crate::engine::log::{LogHandle, Trouble, files};
 use alloc::format;
 use alloc::string::String;
 
@@ -38,7 +38,7 @@ pub(super) async fn replace(io: &Io, segment: &str) -> IoResult<()> {
 ///
 /// The old file has made room for the copy. If something else has taken that room, the result is `Full`. Then the
 /// marker must stay, and no segment is rewritten before the next start.
-pub(crate) async fn finish(io: &Io, log: &SharedLog, leftover: &str, all: &[String]) -> Result<(), Trouble> {
+pub(crate) async fn finish(io: &Io, log: &LogHandle, leftover: &str, all: &[String]) -> Result<(), Trouble> {
     let Some(path) = leftover.strip_suffix(MARKER) else { return Ok(()) };
     let base = path.rsplit('/').next().and_then(layout::parse_segment);
     let Some(at) = log.borrow().segments.iter().position(|segment| Some(segment.base) == base) else { return Ok(()) };
@@ -60,7 +60,7 @@ pub(crate) async fn finish(io: &Io, log: &SharedLog, leftover: &str, all: &[Stri
     let mut log = log.borrow_mut();
     log.segments[at].file = new;
     log.packing.has_unsafe_name = false;
-    log.indexes.forget(old);
+    log.storage.indexes.forget(old);
     io.close(old);
     Ok(())
 }

@@ -84,14 +84,14 @@ impl Sink<'_> {
     #[inline]
     pub(super) fn take_cached(&mut self, io: &Io) -> bool {
         // Only the head of a batch tells whether this reader wants it unpacked.
-        if self.options.takes_compressed.is_some() || self.log.borrow().unpacked.is_empty() {
+        if self.options.takes_compressed.is_some() || self.log.storage().unpacked.is_empty() {
             return false;
         }
         file_of(&self.log, self.delivered.next).is_some_and(|file| self.take_cached_from(io, file))
     }
 
     fn take_cached_from(&mut self, io: &Io, file: FileId) -> bool {
-        let cache = self.log.borrow().unpacked.clone();
+        let cache = self.log.storage().unpacked.clone();
         let is_hit = cache.read(file, self.delivered.next, |piece, location| {
             self.take_piece(io, piece, location);
             self.delivered.next
@@ -132,7 +132,7 @@ impl Sink<'_> {
         let unpacked_bytes = frame.record_batch().map_or(0, |it| it.head.plain_bytes.max(it.head.unpacked_bytes));
         let largest_form = bytes.len().max(unpacked_bytes as usize);
         let is_large = largest_form as u64 > io.scaled(SMALL_BATCH_BYTES);
-        let cache = self.log.borrow().unpacked.clone();
+        let cache = self.log.storage().unpacked.clone();
         let _permit = match self.permit.take() {
             None if is_large && cache.is_busy() => {
                 self.needs_permit = true;

@@ -120,7 +120,7 @@ impl Queue {
             return Err(RequestError::new(Code::DiskFull, message));
         }
         if self.log().durable() < self.log().next() {
-            self.log().gather(cx, &mut op.caller.usage().batch);
+            self.log().gather(&mut op.caller.usage().batch);
             self.answer_when_safe(cx, op, self.log().next() - 1);
         } else {
             cx.answer_at(cx.has_copies.then_some(Level::Replicated), ReplyAt::confirmed(op.id, 0));

@@ -89,7 +89,7 @@ impl DeadLetters {
                 || (retries && *state == Move::Damaged)
             {
                 *state = Move::Reading;
-                let log = topic.log.shared();
+                let log = topic.log.clone();
                 self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
                     (offset, read::message(io, log, offset.0).await)
                 });
@@ -136,7 +136,7 @@ impl DeadLetters {
 
 /// The producer id of the dead letters of the queue with this journal.
 pub(super) fn producer(journal: &Journal) -> u64 {
-    letters_producer(&journal.log().borrow().id())
+    letters_producer(&journal.log().id())
 }
 
 /// Builds the dead letter: the message with headers that say where it comes from, how often it was delivered, and what

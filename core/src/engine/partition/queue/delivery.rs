@@ -12,7 +12,7 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::format::journal::{self, Run};
 use crate::engine::format::queue_state::Extension;
 use crate::engine::io::Io;
-use crate::engine::log::SharedLog;
+use crate::engine::log::LogHandle;
 use crate::engine::log::read::{self, Wanted};
 use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome, Output, Wait};
 use crate::engine::partition::topic::{PartitionState, no_topic, report_damage};
@@ -269,7 +269,7 @@ impl Queue {
             reply_bytes = reply_bytes.min(bytes);
         }
         // Not the visible offset: a message that was delivered before may be above that after a restart.
-        let (log, limit, op) = (topic.log.shared(), topic.log.durable(), op.clone());
+        let (log, limit, op) = (topic.log.clone(), topic.log.durable(), op.clone());
         self.deliveries.spawn(cx, topic.log.in_use(), |io| async move {
             let mut read = read_taken(io, log, &op, &taken, limit, reply_bytes).await;
             read.offsets.sort_unstable();
@@ -462,7 +462,7 @@ impl Queue {
 /// queue has no order, so this goes on behind a damaged message.
 async fn read_taken(
     io: Io,
-    log: SharedLog,
+    log: LogHandle,
     op: &Operation,
     taken: &[Taken],
     Offset(limit): Offset,

@@ -224,7 +224,7 @@ impl Journal {
     }
 
     fn append_now(&self, cx: &mut Context, record: &[u8]) -> Appended {
-        let appended = self.log().borrow_mut().append(record);
+        let appended = self.log().append(record);
         if !cx.is_serving() {
             self.log().flush();
         }

@@ -59,7 +59,7 @@ impl Queue {
             cx.outbox.push(op.id, Output::Held(confirmed(count)));
             Answer::Held
         };
-        self.log().gather(cx, &mut op.caller.usage().batch);
+        self.log().gather(&mut op.caller.usage().batch);
         self.log().wait(Level::Durable, at, op.id, answer);
         self.finish(cx, topic, &offsets, at);
         Ok(Outcome::Pending)
@@ -142,7 +142,7 @@ impl Queue {
         topic: &PartitionState,
         part: &Confirmation,
     ) -> u64 {
-        let at = self.log().borrow_mut().put_value(Kind::QueueOperation, &part.record);
+        let at = self.log().put_value(Kind::QueueOperation, &part.record);
         self.finish(cx, topic, &part.offsets, Offset(at));
         part.offsets.len() as u64
     }

@@ -18,7 +18,7 @@ use crate::engine::format::journal;
 use crate::engine::format::message::Message;
 use crate::engine::format::queue_state::Extension;
 use crate::engine::io::{Home, Io, LogKey, TaskId};
-use crate::engine::log::SharedLog;
+use crate::engine::log::LogHandle;
 use crate::engine::log::admit::Appended;
 use crate::engine::log::read::{self, Wanted};
 use crate::engine::operation::Cause;
@@ -134,7 +134,7 @@ impl Queue {
         let is_idle = !self.look.is_reading() && self.look.found.is_empty();
         if is_idle && (!is_enough || next < self.look.needed) && !self.is_cramped(cx) && self.is_open(cx) {
             let offsets = next.0..topic.log.stable().0.min(next.0 + cx.io.scaled(STEP_MESSAGES));
-            let (log, name, is_ordered) = (topic.log.shared(), self.raw_name(), self.is_ordered());
+            let (log, name, is_ordered) = (topic.log.clone(), self.raw_name(), self.is_ordered());
             self.look.tasks.spawn(cx, topic.log.in_use(), |io| look(io, log, offsets, name, is_ordered));
         }
     }
@@ -249,7 +249,7 @@ impl Queue {
 
 /// An entry for each of the first of these offsets, and at least one. A message that is gone or damaged is ready: its delivery
 /// finds that out.
-async fn look(io: Io, log: SharedLog, offsets: Range<u64>, queue: String, is_ordered: bool) -> Found {
+async fn look(io: Io, log: LogHandle, offsets: Range<u64>, queue: String, is_ordered: bool) -> Found {
     let Range { start, end } = offsets;
     let wanted = Wanted { next: start, limit: end, messages_max: end - start, bytes_max: STEP_BYTES, hint: None };
     let delivered = read::deliver(io.clone(), log.clone(), wanted).await;

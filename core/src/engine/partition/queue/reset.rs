@@ -12,7 +12,6 @@ use crate::engine::format::cancellations;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::log::commit::Answer;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output};
-use crate::engine::partition::leader_epoch;
 use crate::engine::partition::topic::PartitionState;
 use crate::engine::protocol::{CommandResult, Level, QueueProgress, Reply};
 use crate::engine::units::Offset;
@@ -35,7 +34,7 @@ impl Queue {
                 + status.delayed
                 + status.blocked
                 + topic.log.held_back(self.share.next()),
-            leader_epoch: leader_epoch(cx),
+            leader_epoch: topic.log.storage().leader_epoch(),
             has_consumers: status.reserved + status.waiting > 0,
         }
     }

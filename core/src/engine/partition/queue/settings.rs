@@ -90,7 +90,7 @@ impl Queue {
         if let Err(error) = check_settings(cx, topic, &change.apply(QueueSettings::default())) {
             return Ok(Outcome::Refused(error));
         }
-        let (log, id) = (self.log().shared(), op.id);
+        let (log, id) = (self.log().clone(), op.id);
         self.alterations.spawn(cx, None, |io| async move { (Some(id), store(io, log, toml).await) });
         Ok(Outcome::BLOCKING)
     }
@@ -98,7 +98,7 @@ impl Queue {
     /// Begins to store that it is no longer to be created in the partitions that lack it. Returns what to wait for.
     pub(in crate::engine::partition) fn clear_topic_begins(&mut self, cx: &mut Context) -> Option<Cause> {
         if !self.is_configuring() && self.toml.topic_begins.take().is_some() {
-            let (log, toml) = (self.log().shared(), self.toml.clone());
+            let (log, toml) = (self.log().clone(), self.toml.clone());
             self.alterations.spawn(cx, None, |io| async move { (None, store(io, log, toml).await) });
         }
         self.is_configuring().then(|| Cause::Reads(self.key()))

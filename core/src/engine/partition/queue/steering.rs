@@ -71,7 +71,7 @@ impl Queue {
         // Retention and packing must spare at once what is to be delivered again.
         self.journal.unconfirm_from(self.share.floor());
         self.journal.confirmed_below(self.share.floor(), at);
-        topic.log.borrow_mut().cancel_packing();
+        topic.log.cancel_packing();
         cx.recount_soon(topic.id());
         Ok(Some(at))
     }

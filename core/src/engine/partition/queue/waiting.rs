@@ -52,7 +52,7 @@ impl Queue {
             return Err(RequestError::new(Code::OutOfRange, message));
         }
         // A transaction can stay open for longer than a request may wait (P22).
-        if last >= visible && topic.log.borrow().first_unstable().is_some_and(|first| first <= last.0) {
+        if last >= visible && topic.log.first_unstable().is_some_and(|first| first <= last.0) {
             let message = format!(
                 "message {last} of topic {} waits for an open transaction; nothing was cancelled; try again",
                 topic.name

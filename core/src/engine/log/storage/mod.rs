@@ -1,0 +1,75 @@
+//! What the logs of one data directory share: the disk, the way into the commit log, two caches, and the history.
+//!
+//! The table of partitions owns the [`LogStorage`], and every log refers to it. So only code that is given a log or the
+//! partitions can reach it, which a session or a codec never is.
+//!
+//! Architecture invariant: nothing here refers to a log, other than by its key.
+
+mod disk;
+mod sharing;
+
+pub(crate) use disk::Disk;
+pub(crate) use sharing::{Ack, Requester, Sharing};
+
+use super::history::Recorder;
+use super::index::Index;
+use super::sidecar::Indexes;
+use super::unpacked::UnpackedCache;
+use crate::engine::budget::memory::{Memory, Use};
+use crate::engine::config::Config;
+use crate::engine::io::Io;
+use alloc::rc::Rc;
+use core::cell::OnceCell;
+
+/// See the module.
+pub(crate) struct LogStorage {
+    pub(crate) disk: Disk,
+    pub(crate) sharing: Sharing,
+    pub(super) indexes: Indexes,
+    pub(super) unpacked: UnpackedCache,
+    recorder: OnceCell<Rc<Recorder>>,
+}
+
+impl LogStorage {
+    pub(crate) fn new(config: &Config, memory: &Memory) -> Rc<LogStorage> {
+        Rc::new(LogStorage {
+            disk: Disk::default(),
+            sharing: Sharing::default(),
+            indexes: Indexes::new(config.index_stride_bytes, config.index_bytes, memory.part(Use::Caches)),
+            unpacked: UnpackedCache::new(memory.part(Use::Caches)),
+            recorder: OnceCell::new(),
+        })
+    }
+
+    /// The start has ended, and the directory keeps this history.
+    pub(crate) fn set_recorder(&self, recorder: Rc<Recorder>) {
+        let is_first = self.recorder.set(recorder).is_ok();
+        assert!(is_first, "a broker starts once");
+    }
+
+    /// `None`: the directory keeps no history, or the start has not ended.
+    pub(crate) fn recorder(&self) -> Option<&Rc<Recorder>> {
+        self.recorder.get()
+    }
+
+    /// Kafka's leader epoch of every partition: the number of the epoch in the history. Without a history no offset
+    /// that was read is ever used again (P4).
+    pub(crate) fn leader_epoch(&self) -> u32 {
+        self.recorder().map_or(0, |recorder| recorder.get().epoch().number.min(i32::MAX as u64) as u32)
+    }
+
+    /// An empty index for a file that will become a segment.
+    pub(crate) fn new_index(&self) -> Index {
+        self.indexes.new_index()
+    }
+
+    /// Limits the memory for the indexes of closed segments.
+    pub(crate) fn bound_indexes(&self, bytes_max: u64) {
+        self.indexes.bound(bytes_max);
+    }
+
+    /// Drops decompressed batches until they fit into the memory that is left.
+    pub(crate) fn trim_unpacked(&self, io: &Io, memory: &Memory) {
+        self.unpacked.fit_into(io, memory);
+    }
+}
