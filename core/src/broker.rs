@@ -4,6 +4,7 @@ pub mod metrics;
 
 use crate::config::{Config, ConfigV2};
 use crate::copies::{Choice, Location};
+use crate::effect::convert::ReleasedBackend;
 use crate::effect::{CopyId, Effects};
 use crate::engine::broker as engine;
 use crate::event::{Event, EventV2, Now};
@@ -79,7 +80,7 @@ impl Broker {
     /// As [`Broker::handle`], for any event.
     pub fn handle_v2(&mut self, now: Now, event: EventV2, effects: &mut dyn Effects) {
         let event = event.into_engine(self.engine.config());
-        self.engine.handle(now, event, effects);
+        self.engine.handle(now, event, &mut ReleasedBackend(effects));
     }
 
     /// The time of the next [`Event::Wake`], in `monotonic_ns`. `None` if no timer is set. If the last call of
@@ -97,6 +98,7 @@ impl Broker {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::effect::convert::released_result;
     use crate::engine::testing::Files;
     use alloc::boxed::Box;
     use alloc::collections::VecDeque;
@@ -108,7 +110,7 @@ mod tests {
             let mut effects = Vec::new();
             broker.handle_v2(Now::default(), event, &mut effects);
             for (id, effect) in effects {
-                if let Some(result) = files.carry_out(&effect) {
+                if let Some(result) = files.carry_out(&effect.into()).map(released_result) {
                     events.push_back(Event::Completed { id, result }.into());
                 }
             }

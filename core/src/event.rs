@@ -2,6 +2,7 @@
 
 use crate::access::Identity;
 use crate::config::{Config, ConfigV2};
+use crate::effect::convert::engine_result;
 use crate::effect::{ConnectionId, EffectId, IoError, Outcome};
 use crate::engine::event as engine;
 use alloc::boxed::Box;
@@ -124,7 +125,7 @@ impl EventV2 {
             Event::Start => engine::Event::Start,
             Event::Stop => engine::Event::Stop,
             Event::Wake => engine::Event::Wake,
-            Event::Completed { id, result } => engine::Event::Completed { id, result },
+            Event::Completed { id, result } => engine::Event::Completed { id, result: engine_result(result) },
             Event::Connected { connection, peer, identity } => engine::Event::Connected { connection, peer, identity },
             Event::Reached { connection, address } => engine::Event::Reached { connection, address },
             Event::Identified { connection, name } => engine::Event::Identified { connection, name },

@@ -443,7 +443,7 @@ impl Mutation {
             Mutant::DropWriteOfJournal => 4,
             _ => 1,
         };
-        let happens = self.is_nth(every, is_concerned && EffectKind::of(effect) == Some(kind));
+        let happens = self.is_nth(every, is_concerned && EffectKind::for_effect(effect) == Some(kind));
         if happens { tampering } else { Tampering::None }
     }
 

@@ -112,7 +112,7 @@ impl Demo {
     }
 
     fn execute(&mut self, id: EffectId) {
-        let result = self.process.disk.execute(id, None);
+        let result = self.process.disk.run(id, None);
         self.process.now.monotonic_ns += EFFECT_NS;
         self.process.events.push_back(Event::Completed { id, result });
         self.handle_events();

@@ -27,7 +27,7 @@
 //! - After an `Open` or `Create`, the broker refers to the file only by its [`FileId`], until `CloseFile`. A rename
 //!   does not change the id. The backend may close and reopen the descriptor behind an id, as long as this loses no
 //!   unforced write and no error of a write.
-//! - A backend may decline any effect that is no [`Effect`]: see [`Effects::try_emit`].
+//! - A backend may decline an effect that is only offered: see [`Effects::try_emit`].
 
 use crate::engine::secret::Secret;
 use alloc::boxed::Box;
@@ -67,16 +67,10 @@ pub trait Effects {
     /// Is offered an effect that the broker can do without. Returns whether it takes it, and so will complete it. Must
     /// not call the broker.
     ///
-    /// A backend overrides this to take the added effects that it knows. Otherwise it never gets one.
-    fn try_emit(&mut self, id: EffectId, effect: EffectV2) -> bool {
-        match effect {
-            EffectV2::V1(effect) => {
-                self.emit(id, effect);
-                true
-            }
-            #[allow(unreachable_patterns, reason = "a build can be without an added effect")]
-            _ => false,
-        }
+    /// An offered effect has no order with other effects. Copies don't repeat it, so it must not change the data
+    /// directory.
+    fn try_emit(&mut self, _id: EffectId, _effect: Effect) -> bool {
+        false
     }
 }
 
@@ -89,7 +83,7 @@ impl Effects for Vec<(EffectId, Effect)> {
 /// One action for the backend. Paths are relative to the data directory and use `/`. `""` is the data directory itself.
 /// `".."` is its parent, which is only ever forced. All positions and lengths are in bytes.
 ///
-/// The type is closed (decision 21): see [`EffectV2`].
+/// A released backend knows no new variant (decision 21), so the broker only [offers](Effects::try_emit) one.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Effect {
     /// List a directory. Completes with [`Outcome::Listed`], sorted by name.
@@ -268,19 +262,6 @@ pub enum Effect {
     Stopped,
 }
 
-/// Any effect. The broker offers an added one through [`Effects::try_emit`], and has a fallback if it is declined.
-///
-/// An added effect has no order with other effects. Copies don't repeat it, so it must not change the data directory.
-#[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
-pub enum EffectV2 {
-    /// One of the closed set.
-    V1(Effect),
-    /// Only for the tests of this crate.
-    #[cfg(test)]
-    Test,
-}
-
 /// A range of a file whose bytes don't change any more.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct FileRange {
@@ -345,6 +326,9 @@ pub struct Halt {
     pub reason: String,
 }
 
+/// A completed effect: its id and its result.
+pub type Completion = (EffectId, Result<Outcome, IoError>);
+
 /// The result of a completed effect.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Outcome {
@@ -389,6 +373,8 @@ pub enum IoErrorKind {
     AfterFailedWrite,
     /// Another process has claimed the object store.
     Superseded,
+    /// An object store has answered a read, and does not have these bytes. A retry will not help.
+    LostContent,
     /// Anything else: EIO, EROFS, EACCES, …
     Other,
 }
@@ -400,20 +386,6 @@ pub struct IoError {
     pub kind: IoErrorKind,
     /// What failed and why, with the path, for people.
     pub detail: String,
-}
-
-impl IoError {
-    /// It is no kind of its own, because programs match on all kinds.
-    const LOST_CONTENT: &str = "content is lost: ";
-
-    /// For an [`Effect::Read`] of an object store that has answered, and does not have these bytes. To try again will not help.
-    pub fn lost_content(reason: &str) -> IoError {
-        IoError { kind: IoErrorKind::Other, detail: [IoError::LOST_CONTENT, reason].concat() }
-    }
-
-    pub(crate) fn is_lost_content(&self) -> bool {
-        self.detail.starts_with(IoError::LOST_CONTENT)
-    }
 }
 
 impl fmt::Display for IoError {

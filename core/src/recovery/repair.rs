@@ -97,7 +97,8 @@ impl Healer {
         Tool { engine: engine::Healer::new(copies, topic, in_place, entropy, compacts) }
     }
 
-    /// Where the directories and the store were at the last start, from the content of [`layout::HISTORY`].
+    /// Where the directories and the store were at the last start, from the content of
+    /// [`HISTORY`](crate::format::layout::HISTORY).
     pub fn addresses(history: &[u8]) -> Vec<String> {
         engine::Healer::addresses(history)
     }

@@ -1,6 +1,7 @@
 //! Runs one of the engine's tools with the released events and effects.
 
 use crate::effect::Effects;
+use crate::effect::convert::{ReleasedBackend, engine_result};
 use crate::engine;
 use crate::event::{Event, Now};
 use alloc::string::String;
@@ -16,10 +17,10 @@ impl<T> Tool<T> {
     pub fn handle(&mut self, now: Now, event: Event, effects: &mut dyn Effects) -> Option<Result<T, String>> {
         let event = match event {
             Event::Start => engine::event::Event::Start,
-            Event::Completed { id, result } => engine::event::Event::Completed { id, result },
+            Event::Completed { id, result } => engine::event::Event::Completed { id, result: engine_result(result) },
             _ => return None,
         };
-        self.engine.handle(now, event, effects)
+        self.engine.handle(now, event, &mut ReleasedBackend(effects))
     }
 }
 

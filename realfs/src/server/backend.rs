@@ -104,7 +104,7 @@ impl Backend {
         self.waiting.answered(&mut connection.turn);
         match part {
             ReplyPart::Bytes(bytes) => connection.push_bytes(bytes),
-            ReplyPart::FileRange { file, position, length } => match self.disk.descriptor_to_send(file) {
+            ReplyPart::FileRange { file, position, length } => match self.disk.shared_descriptor(file) {
                 Ok(fd) => connection.push_file(fd, position, length),
                 // The start of the reply has announced these bytes. Without them the client can't find the next reply.
                 Err(_) => connection.cut = true,
@@ -166,7 +166,7 @@ impl Effects for Backend {
             }
             Effect::CheckPassword { password, hash } => self.passwords.check(id, password, hash),
             Effect::OnCopy { copy, effect } => self.copies.submit(copy, id, *effect),
-            on_disk => self.disk.submit(id, on_disk),
+            on_disk => self.disk.enqueue(id, on_disk),
         }
     }
 }

@@ -7,7 +7,6 @@ use super::Disk;
 use super::clock::now;
 use super::copy_watch::{self, Found};
 use super::directory::{Directory, Unopened, named_twice};
-use super::disk::Completion;
 use super::options::ProcessOptions;
 use super::store::{FirstRead, Store, is_address};
 use super::{
@@ -16,7 +15,7 @@ use super::{
 };
 use mio::Waker;
 use plimsoll_core::engine::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Standby};
-use plimsoll_core::engine::effect::{CopyId, Effect, EffectId, IoError, IoErrorKind, Report};
+use plimsoll_core::engine::effect::{Completion, CopyId, Effect, EffectId, IoError, IoErrorKind, Report};
 use plimsoll_core::engine::event::Event;
 use plimsoll_core::engine::recovery::Tool;
 use std::collections::{BTreeMap, VecDeque};
@@ -482,7 +481,7 @@ fn carry_out(mut disk: Disk, todo: &Receiver<Work>, done: &Sender<Completion>, w
             match work {
                 Work::Effect(id, effect) => {
                     running += 1;
-                    disk.submit(id, effect);
+                    disk.enqueue(id, effect);
                 }
                 Work::Retire(directory) => retired = Some(directory),
                 Work::Look => {}
@@ -493,7 +492,7 @@ fn carry_out(mut disk: Disk, todo: &Receiver<Work>, done: &Sender<Completion>, w
         // Before the completions are passed on, because each time wakes up the event loop.
         disk.run_deferred();
         let mut has_completed = false;
-        while let Some(completion) = disk.next_completion() {
+        while let Some(completion) = disk.take_completion() {
             has_completed = true;
             running -= 1;
             if done.send(completion).is_err() {

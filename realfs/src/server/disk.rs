@@ -22,11 +22,14 @@
 //! If no file can lose its descriptor, work waits until other work frees one. It fails only if no other work is running.
 
 mod pool;
+mod released;
 mod together;
+
+pub use released::Completion;
 
 use crate::calls::{self, Reading, failure};
 use bytes::Bytes;
-use plimsoll_core::engine::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome, ZEROED_BYTES_MAX};
+use plimsoll_core::engine::effect::{self, Effect, EffectId, FileId, IoError, IoErrorKind, Outcome, ZEROED_BYTES_MAX};
 use plimsoll_core::engine::format::layout;
 use pool::{Class, Pool};
 use rustix::fd::{AsFd, OwnedFd};
@@ -50,9 +53,6 @@ const INLINE_READ_BYTES: u32 = 1 << 20;
 const INLINE_FORCE: Duration = Duration::from_millis(1);
 const RECENT_FORCES: u32 = u8::BITS;
 
-/// A completed effect: its id and its result.
-pub type Completion = (EffectId, Result<Outcome, IoError>);
-
 /// The data directory, and the files that are open in it.
 pub struct Disk {
     root: Arc<OwnedFd>,
@@ -70,7 +70,7 @@ pub struct Disk {
     /// Results of the threads that are still to be handled.
     finished: VecDeque<Finished>,
     /// Completions for the broker.
-    completed: VecDeque<Completion>,
+    completed: VecDeque<effect::Completion>,
     /// What [`Disk::warm`] has finished.
     warmed: Vec<u64>,
     /// How many jobs the threads have, or have finished and not been asked about.
@@ -231,8 +231,8 @@ impl Disk {
         })
     }
 
-    /// Begins to carry out an effect. [`Disk::next_completion`] returns its completion, even if it is done at once.
-    pub fn submit(&mut self, id: EffectId, effect: Effect) {
+    /// Begins to carry out an effect. [`Disk::take_completion`] returns its completion, even if it is done at once.
+    pub(crate) fn enqueue(&mut self, id: EffectId, effect: Effect) {
         match effect {
             Effect::List { dir } => self.queue_name(id, dir, NameWork::List),
             Effect::ForceDir { dir } => self.queue_name(id, dir, NameWork::Force),
@@ -279,7 +279,7 @@ impl Disk {
     }
 
     /// The next effect that has completed.
-    pub fn next_completion(&mut self) -> Option<Completion> {
+    pub(crate) fn take_completion(&mut self) -> Option<effect::Completion> {
         self.completed.pop_front()
     }
 
@@ -369,7 +369,7 @@ impl Disk {
     ///
     /// # Errors
     /// The file had lost its descriptor and can't be opened again.
-    pub fn descriptor_to_send(&mut self, file: FileId) -> Result<Arc<OwnedFd>, IoError> {
+    pub(crate) fn shared_descriptor(&mut self, file: FileId) -> Result<Arc<OwnedFd>, IoError> {
         let result = self.descriptor(file, false);
         self.settle(file);
         result?.ok_or_else(|| not_open("send from", file))

@@ -273,7 +273,7 @@ impl Driver {
     fn complete(&mut self) {
         self.backend.disk.collect();
         let mut end_ns = None;
-        while let Some((id, result)) = self.backend.disk.next_completion() {
+        while let Some((id, result)) = self.backend.disk.take_completion() {
             self.tell(Event::Completed { id, result });
             if self.told_ns >= *end_ns.get_or_insert(self.told_ns + STEP_NS) {
                 break;

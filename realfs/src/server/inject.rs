@@ -35,9 +35,9 @@
 //! `PLIMSOLL_INJECT_FORCED` names a copy of the data directory. After each force of a file the file is copied there. So the copy has
 //! exactly the bytes that were forced. (It doesn't follow changes of names: a new file appears in it with its first force.)
 
-use super::disk::{self, Completion};
+use super::disk;
 use crate::calls;
-use plimsoll_core::engine::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::engine::effect::{Completion, Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
 use rustix::fd::OwnedFd;
 use rustix::io::Errno;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -140,8 +140,8 @@ impl Disk {
         })
     }
 
-    /// See [`disk::Disk::submit`].
-    pub(crate) fn submit(&mut self, id: EffectId, effect: Effect) {
+    /// See [`disk::Disk::enqueue`].
+    pub(crate) fn enqueue(&mut self, id: EffectId, effect: Effect) {
         let (kind, path, file) = self.about(&effect);
         let place = format!("{}/{path}", self.data.file_name().unwrap_or_default().display());
         let rule = self.rules.iter_mut().find_map(|rule| rule.concerns(kind, &place));
@@ -150,7 +150,7 @@ impl Disk {
             Some((Action::CrashWithin(bytes_written), rule)) => {
                 if let Effect::Write { file, position, bytes } = &effect {
                     let bytes = bytes.slice(..bytes_written.min(bytes.len()));
-                    self.real.submit(id, Effect::Write { file: *file, position: *position, bytes });
+                    self.real.enqueue(id, Effect::Write { file: *file, position: *position, bytes });
                 }
                 self.crash(&rule);
             }
@@ -200,12 +200,12 @@ impl Disk {
             }
             _ => {}
         }
-        self.real.submit(id, effect);
+        self.real.enqueue(id, effect);
     }
 
-    /// See [`disk::Disk::next_completion`].
-    pub(crate) fn next_completion(&mut self) -> Option<Completion> {
-        let (id, result) = self.completed.pop_front().or_else(|| self.real.next_completion())?;
+    /// See [`disk::Disk::take_completion`].
+    pub(crate) fn take_completion(&mut self) -> Option<Completion> {
+        let (id, result) = self.completed.pop_front().or_else(|| self.real.take_completion())?;
         if let Some((from, to)) = self.renames.remove(&id) {
             for path in self.paths.values_mut() {
                 if let Some(rest) = path.strip_prefix(&from).filter(|rest| rest.is_empty() || rest.starts_with('/')) {

@@ -260,7 +260,9 @@ impl Files {
             change => {
                 let claim = self.claimed()?;
                 match self.change(change).await {
-                    Err(error) if error.kind == IoErrorKind::Other => Err(claim.lose(error)),
+                    Err(error) if matches!(error.kind, IoErrorKind::Other | IoErrorKind::LostContent) => {
+                        Err(claim.lose(error))
+                    }
                     changed => changed.map(|()| Outcome::Done),
                 }
             }

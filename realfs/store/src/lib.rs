@@ -20,25 +20,24 @@ mod objects;
 mod place;
 mod probe;
 mod reading;
+mod released;
 mod verify;
 
 pub use database::FirstRead;
 pub use monitor::Monitor;
 pub use probe::Checked;
+pub use released::{Completion, Store};
 
 use claim::Claim;
 use files::Files;
-use plimsoll_core::engine::effect::{Effect, EffectId, IoError, Outcome};
+use plimsoll_core::engine::effect::{self, Effect, EffectId, IoError, Outcome};
 use slatedb::object_store::{ObjectStore, ObjectStoreExt};
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
-/// A completed effect.
-pub type Completion = (EffectId, Result<Outcome, IoError>);
-
-type Done = Arc<dyn Fn(Vec<Completion>) + Send + Sync>;
+type Done = Arc<dyn Fn(Vec<effect::Completion>) + Send + Sync>;
 
 /// At most so many effects are carried out before their completions are passed on. Each time wakes another thread.
 const AT_ONCE: usize = 1024;
@@ -49,30 +48,27 @@ const SCRUB_WAIT: Duration = Duration::from_secs(2);
 /// How long the probe of a store may take.
 const CHECK_TIME: Duration = Duration::from_secs(30);
 
-/// A store that is in use. It ends when this is dropped.
-pub struct Store {
+/// A [`Store`] with the engine's effects and results. Like the engine, it is internal.
+#[doc(hidden)]
+pub struct EngineStore {
     work: UnboundedSender<Vec<(EffectId, Effect)>>,
 }
 
-impl Store {
-    /// Begins to use a store, in threads of its own. `done` gets the completions, some at a time.
-    ///
-    /// # Errors
-    /// One sentence: the address is wrong, or there are no threads. Whether the store answers shows the first effect.
-    pub fn open(address: &str, done: impl Fn(Vec<Completion>) + Send + Sync + 'static) -> Result<Store, String> {
-        Store::open_since(address, None, done)
+impl EngineStore {
+    /// See [`Store::open`].
+    pub fn open(
+        address: &str,
+        done: impl Fn(Vec<effect::Completion>) + Send + Sync + 'static,
+    ) -> Result<EngineStore, String> {
+        EngineStore::open_since(address, None, done)
     }
 
-    /// As [`Store::open`], for a standby. Its first claim fails if another process has claimed the store since any
-    /// `Store` with this `first_read` first read it.
-    ///
-    /// # Errors
-    /// As [`Store::open`].
+    /// See [`Store::open_since`].
     pub fn open_since(
         address: &str,
         first_read: Option<FirstRead>,
-        done: impl Fn(Vec<Completion>) + Send + Sync + 'static,
-    ) -> Result<Store, String> {
+        done: impl Fn(Vec<effect::Completion>) + Send + Sync + 'static,
+    ) -> Result<EngineStore, String> {
         let place = place::parse(address)?;
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(2)
@@ -90,7 +86,7 @@ impl Store {
             .name("store".into())
             .spawn(serve)
             .map_err(|error| format!("cannot start a thread for {address}: {error}"))?;
-        Ok(Store { work })
+        Ok(EngineStore { work })
     }
 
     /// Begins to carry out effects.

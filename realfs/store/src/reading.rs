@@ -7,7 +7,7 @@ use crate::keys::{PIECE, hash_key, is_hash_of, number, page_key};
 use crate::place::Place;
 use bytes::{Bytes, BytesMut};
 use object_store::ObjectStoreExt;
-use plimsoll_core::engine::effect::IoError;
+use plimsoll_core::engine::effect::{IoError, IoErrorKind};
 use std::ops::Range;
 
 pub(crate) enum ReadError {
@@ -114,6 +114,6 @@ impl Reading {
     fn damaged(&self, message: String) -> ReadError {
         self.ledger.suspect(self.file);
         // Not `NotFound`: that would say that the file was removed.
-        ReadError::Damaged(IoError::lost_content(&message))
+        ReadError::Damaged(IoError { kind: IoErrorKind::LostContent, detail: format!("content is lost: {message}") })
     }
 }

@@ -66,7 +66,7 @@ impl EffectKind {
     }
 
     /// The kind of an effect. `None`: the disk doesn't execute it.
-    pub fn of(effect: &Effect) -> Option<EffectKind> {
+    pub(crate) fn for_effect(effect: &Effect) -> Option<EffectKind> {
         Some(match effect {
             Effect::List { .. } => EffectKind::List,
             Effect::MakeDir { .. } => EffectKind::MakeDir,
@@ -109,8 +109,16 @@ pub enum Target<'a> {
 }
 
 impl Target<'_> {
+    /// Its path. `name` finds that of an open file.
+    pub(crate) fn path(self, name: impl FnOnce(FileId) -> String) -> String {
+        match self {
+            Target::Path(path) => path.to_owned(),
+            Target::File(file) => name(file),
+        }
+    }
+
     /// The target of an effect. `None`: the disk doesn't execute it.
-    pub fn of(effect: &Effect) -> Option<Target<'_>> {
+    pub(crate) fn for_effect(effect: &Effect) -> Option<Target<'_>> {
         match effect {
             Effect::List { dir: path }
             | Effect::MakeDir { path }

@@ -49,7 +49,7 @@
 //!
 //! ```
 //! use bytes::Bytes;
-//! use plimsoll_core::engine::effect::{Effect, EffectId, FileId};
+//! use plimsoll_core::effect::{Effect, EffectId, FileId};
 //! use plimsoll_sim::disk::{Options, POSIX, SimDisk};
 //!
 //! /// Appends one record to a new log and answers "durable".
@@ -99,6 +99,7 @@ mod kind;
 mod membership;
 mod names;
 mod profile;
+mod released;
 #[cfg(test)]
 mod tests;
 
@@ -117,7 +118,7 @@ pub(crate) use hash::StateHash;
 use names::{Dir, Ino};
 use plimsoll_core::engine::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 const ROOT: Ino = 1;
 /// How many removed files are remembered, because their content may show through as stale.
@@ -150,16 +151,16 @@ impl Options {
 pub enum Fault {
     /// It fails, and nothing of it was done. A force fails in the first way that the profile lists
     /// ([`failed_force`](Profile::failed_force)). A failed directory force leaves its operations soft.
-    Error(IoErrorKind),
+    Error(plimsoll_core::effect::IoErrorKind),
     /// It fails after a part was done: the first `bytes` of a write. Effects on names, truncations and `CloseFile` are done
     /// completely and fail all the same. Reads and forces fail as with `Error`.
     Partial {
         /// The error.
-        kind: IoErrorKind,
+        kind: plimsoll_core::effect::IoErrorKind,
         /// How much of a write was done.
         bytes: u64,
     },
-    /// Only for `Force`: it fails in this way, with [`IoErrorKind::Other`].
+    /// Only for `Force`: it fails in this way, with the error kind `Other`.
     Force(FailedForce),
 }
 
@@ -204,6 +205,8 @@ struct Pending {
     id: EffectId,
     seq: u64,
     effect: Effect,
+    /// The converted effect, which [`SimDisk::pending`] lends.
+    released: OnceLock<plimsoll_core::effect::Effect>,
 }
 
 impl SimDisk {
@@ -236,29 +239,15 @@ impl SimDisk {
         self.options.capacity_bytes = bytes;
     }
 
-    /// The path that an effect is about: its own (for a rename the new one), or the name of its file according to `name`. `None`:
-    /// the effect is not about the disk.
-    pub fn path_in(effect: &Effect, name: impl FnOnce(FileId) -> String) -> Option<String> {
-        Target::of(effect).map(|target| match target {
-            Target::Path(path) => path.to_owned(),
-            Target::File(file) => name(file),
-        })
-    }
-
-    /// Whether an effect is about the disk, so that it will be completed.
-    pub fn takes(effect: &Effect) -> bool {
-        EffectKind::of(effect).is_some()
-    }
-
-    /// Submits an effect. This fixes what a force covers. Panics if the effect is [not about the disk](SimDisk::takes).
-    pub fn submit(&mut self, id: EffectId, effect: Effect) {
-        assert!(SimDisk::takes(&effect), "not an effect on the disk: {effect:?}");
+    /// [`SimDisk::submit`] with the engine's types.
+    pub(crate) fn enqueue(&mut self, id: EffectId, effect: Effect) {
+        assert!(EffectKind::for_effect(&effect).is_some(), "not an effect on the disk: {effect:?}");
         self.seq += 1;
-        self.pending.push(Pending { id, seq: self.seq, effect });
+        self.pending.push(Pending { id, seq: self.seq, effect, released: OnceLock::new() });
     }
 
-    /// The effects that were submitted and not executed, in the order of submission.
-    pub fn pending(&self) -> impl Iterator<Item = (EffectId, &Effect)> {
+    /// [`SimDisk::pending`] with the engine's types.
+    pub(crate) fn queued(&self) -> impl Iterator<Item = (EffectId, &Effect)> {
         self.pending.iter().map(|pending| (pending.id, &pending.effect))
     }
 
@@ -268,14 +257,8 @@ impl SimDisk {
         self.runnable_places().into_iter().map(|at| self.pending[at].id).collect()
     }
 
-    /// Executes a [runnable](SimDisk::runnable) effect, and returns its completion.
-    ///
-    /// # Panics
-    /// The effect is not runnable. Then the driver is wrong, and not the program under test.
-    ///
-    /// # Errors
-    /// The error of the fault, or of a correct disk: `NotFound`, `Exists`, `NoSpace`, `AfterFailedWrite`.
-    pub fn execute(&mut self, id: EffectId, fault: Option<Fault>) -> Result<Outcome, IoError> {
+    /// [`SimDisk::execute`] with the engine's types.
+    pub(crate) fn run(&mut self, id: EffectId, fault: Option<Fault>) -> Result<Outcome, IoError> {
         let at = self.runnable_places().into_iter().find(|at| self.pending[*at].id == id);
         let pending = self.pending.remove(at.unwrap_or_else(|| panic!("{id:?} is not runnable")));
         self.carry_out(pending.seq, &pending.effect, fault)
@@ -283,12 +266,12 @@ impl SimDisk {
 
     /// Submits an effect and executes it at once, under an id that no process reaches.
     pub(crate) fn apply(&mut self, effect: Effect) -> Result<Outcome, IoError> {
-        self.submit(EffectId(u64::MAX), effect);
-        self.execute(EffectId(u64::MAX), None)
+        self.enqueue(EffectId(u64::MAX), effect);
+        self.run(EffectId(u64::MAX), None)
     }
 
-    /// Executes all pending effects in the order of submission, without faults.
-    pub fn execute_all(&mut self) -> Vec<(EffectId, Result<Outcome, IoError>)> {
+    /// [`SimDisk::execute_all`] with the engine's types.
+    pub(crate) fn run_all(&mut self) -> Vec<(EffectId, Result<Outcome, IoError>)> {
         let pending = std::mem::take(&mut self.pending);
         pending.iter().map(|pending| (pending.id, self.carry_out(pending.seq, &pending.effect, None))).collect()
     }
@@ -314,11 +297,8 @@ impl SimDisk {
         self.forget_process();
     }
 
-    /// The bytes of a file range in a reply. Call it when the reply is emitted, because the file may be closed later.
-    ///
-    /// # Errors
-    /// The file is not open, or its sectors can't be read.
-    pub fn range(&self, file: FileId, position: u64, length: u64) -> Result<Bytes, IoError> {
+    /// [`SimDisk::range`] with the engine's types.
+    pub(crate) fn read_range(&self, file: FileId, position: u64, length: u64) -> Result<Bytes, IoError> {
         let ino = self.handle(file)?.ino;
         self.read(ino, position, length).map(Bytes::from)
     }
@@ -555,7 +535,7 @@ fn not_open(file: FileId) -> IoError {
     error(IoErrorKind::Other, "not an open file", &format!("{file:?}"))
 }
 
-pub(crate) fn error(kind: IoErrorKind, what: &str, path: &str) -> IoError {
+fn error(kind: IoErrorKind, what: &str, path: &str) -> IoError {
     IoError { kind, detail: format!("{what}: {path}") }
 }
 

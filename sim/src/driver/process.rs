@@ -43,7 +43,7 @@ impl Process {
                     let bytes = match part {
                         ReplyPart::Bytes(bytes) => bytes,
                         ReplyPart::FileRange { file, position, length } => {
-                            self.disk.range(file, position, length).expect("a file that is open")
+                            self.disk.read_range(file, position, length).expect("a file that is open")
                         }
                     };
                     self.events.push_back(Event::Sent { connection, bytes: bytes.len() as u64 });
@@ -53,7 +53,7 @@ impl Process {
                 Effect::Halt(halt) => self.halted = Some(halt),
                 Effect::Stopped => self.stopped = true,
                 Effect::SetReading { .. } | Effect::Disconnect { .. } => {}
-                effect => self.disk.submit(id, effect),
+                effect => self.disk.enqueue(id, effect),
             }
         }
         Some(replies)

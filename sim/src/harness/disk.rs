@@ -1,8 +1,8 @@
 //! A disk in memory that never fails by itself.
 
-use crate::disk::{SimDisk, base_name, error, parent};
+use crate::disk::{SimDisk, base_name, parent};
 use bytes::Bytes;
-use plimsoll_core::engine::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome, ReplyPart};
+use plimsoll_core::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome, ReplyPart};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A disk in memory that executes each effect at once and correctly.
@@ -318,6 +318,10 @@ fn write_at(content: &mut Vec<u8>, position: u64, bytes: &[u8]) {
         content.resize(end, 0);
     }
     content[position as usize..end].copy_from_slice(bytes);
+}
+
+fn error(kind: IoErrorKind, what: &str, path: &str) -> IoError {
+    IoError { kind, detail: format!("{what}: {path}") }
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@
 //!
 //! ```
 //! use plimsoll_core::config::Config;
-//! use plimsoll_core::engine::effect::{Effect, IoErrorKind};
+//! use plimsoll_core::effect::{Effect, IoErrorKind};
 //! use plimsoll_sim::harness::Harness;
 //!
 //! let mut h = Harness::new(Config { gather_ns_max: 0, ..Config::default() });
@@ -30,11 +30,10 @@ use crate::driver::{START_TIME, advance_to, client::Client};
 use crate::passwords;
 use bytes::Bytes;
 use plimsoll_core::config::{Config, ConfigV2};
+use plimsoll_core::effect::convert::{ReleasedBackend, engine_result};
+use plimsoll_core::effect::{ConnectionId, Effect, EffectId, Effects, Halt, IoErrorKind, Outcome, ReplyPart, Report};
 use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::broker::Broker;
-use plimsoll_core::engine::effect::{
-    ConnectionId, Effect, EffectId, Effects, Halt, IoErrorKind, Outcome, ReplyPart, Report,
-};
 use plimsoll_core::engine::event::{Event, Now};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -356,12 +355,12 @@ impl Harness {
     }
 
     fn on_connection(&mut self, connection: ConnectionId, effect: Effect) {
-        self.clients.get_mut(&connection).expect("a known connection").carry_out(effect, &mut self.events);
+        self.clients.get_mut(&connection).expect("a known connection").carry_out(effect.into(), &mut self.events);
     }
 
     fn handle(&mut self, event: Event) {
         let mut emitted = Vec::new();
-        self.broker.handle(self.now, event, &mut emitted);
+        self.broker.handle(self.now, event, &mut ReleasedBackend(&mut emitted));
         self.effects.extend(emitted.iter().cloned());
         self.todo.extend(emitted);
     }
@@ -380,10 +379,11 @@ impl Harness {
             Effect::Stopped => self.stopped = true,
             Effect::CheckPassword { password, hash } => {
                 let result = Ok(Outcome::Checked(passwords::is_right(&password, &hash)));
-                self.events.push_back(Event::Completed { id, result });
+                self.events.push_back(Event::Completed { id, result: engine_result(result) });
             }
             effect => {
-                let checked = clean_mark::check(&effect, || path.into(), |path| Some(self.disk.file(path)?.to_vec()));
+                let read = |path: &str| Some(self.disk.file(path)?.to_vec());
+                let checked = clean_mark::check(&effect.clone().into(), || path.into(), read);
                 checked.unwrap_or_else(|broken| panic!("{}: {}", broken.promise, broken.what));
                 let hold = self.hold.as_ref().is_some_and(|matches| matches(&effect, path));
                 let failure = self.failures.iter().position(|(matches, _)| matches(&effect, path));
@@ -391,7 +391,7 @@ impl Harness {
                     Some(index) => self.disk.fail(&effect, self.failures.remove(index).1),
                     None => self.disk.execute(&effect),
                 };
-                let event = Event::Completed { id, result };
+                let event = Event::Completed { id, result: engine_result(result) };
                 if hold {
                     self.held.push(event);
                 } else {
@@ -413,7 +413,7 @@ impl Effects for Harness {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use plimsoll_core::engine::effect::FileId;
+    use plimsoll_core::effect::FileId;
 
     fn s(path: &str) -> String {
         path.to_owned()

@@ -8,17 +8,18 @@ pub use stall::Stall;
 pub use store::Store;
 
 use crate::copies::mutant::CopyMutant;
-use crate::disk::{Choices, EffectKind, Fault, Options, Seeded, SimDisk};
+use crate::disk::{Choices, EffectKind, Fault, Options, Seeded, SimDisk, Target};
 use crate::driver::{START_TIME, advance_to, client::Client};
 use crate::notice::Notice;
 use crate::passwords;
 use bytes::Bytes;
 use plimsoll_core::config::Config as ReleasedConfig;
+use plimsoll_core::effect::IoErrorKind;
 use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::broker::Broker;
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Needed, Standby};
-use plimsoll_core::engine::effect::{ConnectionId, CopyId, Effect, EffectId, HaltKind, IoErrorKind, Outcome, Report};
+use plimsoll_core::engine::effect::{ConnectionId, CopyId, Effect, EffectId, HaltKind, Outcome, Report};
 use plimsoll_core::engine::event::{Event, Now};
 use plimsoll_core::engine::recovery::Tool;
 use std::cell::RefCell;
@@ -292,7 +293,7 @@ impl Machine {
 
     fn is_stalled(&self, copy: CopyId, id: EffectId) -> bool {
         let Some(stall) = self.stalls.get(&copy) else { return false };
-        self.directories[copy.0 as usize].disk.pending().any(|(of, effect)| of == id && stall.holds(effect))
+        self.directories[copy.0 as usize].disk.queued().any(|(of, effect)| of == id && stall.holds(effect))
     }
 
     /// The number of the copy in the object store.
@@ -307,18 +308,20 @@ impl Machine {
 
     /// The kind of a runnable effect.
     pub(crate) fn kind_of(&self, effect: (CopyId, EffectId)) -> Option<EffectKind> {
-        EffectKind::of(self.peek(effect)?.0)
+        EffectKind::for_effect(self.peek(effect)?.0)
     }
 
     /// The path that a runnable effect is about.
     pub(crate) fn path_of(&self, effect: (CopyId, EffectId)) -> String {
         let Some((effect, disk)) = self.peek(effect) else { return String::new() };
-        SimDisk::path_in(effect, |file| disk.path_of(file).unwrap_or_default()).unwrap_or_default()
+        Target::for_effect(effect)
+            .map(|target| target.path(|file| disk.path_of(file).unwrap_or_default()))
+            .unwrap_or_default()
     }
 
     fn peek(&self, (copy, id): (CopyId, EffectId)) -> Option<(&Effect, &SimDisk)> {
         match self.directories.get(copy.0 as usize) {
-            Some(Directory { disk, .. }) => Some((disk.pending().find(|(of, _)| *of == id)?.1, disk)),
+            Some(Directory { disk, .. }) => Some((disk.queued().find(|(of, _)| *of == id)?.1, disk)),
             None => self.store.as_ref()?.access.peek(),
         }
     }
@@ -335,10 +338,10 @@ impl Machine {
         }
         let Directory { disk, condition } = &mut self.directories[copy.0 as usize];
         // A file is closed whatever the disk does.
-        let closes = disk.pending().any(|(of, effect)| of == id && matches!(effect, Effect::CloseFile { .. }));
+        let closes = disk.queued().any(|(of, effect)| of == id && matches!(effect, Effect::CloseFile { .. }));
         let fails = *condition == Condition::Fails && !closes;
         let fault = fails.then_some(Fault::Error(IoErrorKind::Other)).or(fault);
-        let result = disk.execute(id, fault);
+        let result = disk.run(id, fault);
         self.pass(EFFECT_NS);
         self.events.push_back(Event::Completed { id, result });
         self.handle_events();
@@ -517,10 +520,10 @@ impl Machine {
                 Effect::OnCopy { copy, effect } if copy == self.store_id() => {
                     self.store.as_mut().expect("it was given").access.submit(id, *effect);
                 }
-                Effect::OnCopy { copy, effect } => self.directories[copy.0 as usize].disk.submit(id, *effect),
-                effect if SimDisk::takes(&effect) => {
+                Effect::OnCopy { copy, effect } => self.directories[copy.0 as usize].disk.enqueue(id, *effect),
+                effect if EffectKind::for_effect(&effect).is_some() => {
                     let first = first.expect("a chooser names the directory");
-                    self.directories[first.0 as usize].disk.submit(id, effect);
+                    self.directories[first.0 as usize].disk.enqueue(id, effect);
                 }
                 Effect::CheckPassword { password, hash } => {
                     let result = Ok(Outcome::Checked(passwords::is_right(&password, &hash)));

@@ -132,7 +132,7 @@ impl Access {
                 Ok(Outcome::Done)
             }
             Effect::Compare { file, position, bytes } => {
-                Ok(Outcome::Compared(self.seen.range(file, position, bytes.len() as u64)? == bytes))
+                Ok(Outcome::Compared(self.seen.read_range(file, position, bytes.len() as u64)? == bytes))
             }
             Effect::List { dir: ref path } | Effect::Open { ref path, .. } => {
                 // Open files stay open, unless somebody asks whose the store is.
@@ -177,8 +177,8 @@ impl Access {
     }
 
     fn apply(&mut self, id: EffectId, effect: Effect) -> Result<Outcome, IoError> {
-        self.seen.submit(id, effect);
-        self.seen.execute(id, None)
+        self.seen.enqueue(id, effect);
+        self.seen.run(id, None)
     }
 
     /// The process is gone.

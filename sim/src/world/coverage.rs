@@ -110,7 +110,7 @@ impl World {
                 (true, true) => Phase::RecoveryOfRecovery,
             };
         }
-        let Some(kind) = EffectKind::of(effect) else { return Phase::Serving };
+        let Some(kind) = EffectKind::for_effect(effect) else { return Phase::Serving };
         // Only a roll truncates a file, also where the directory was forced for retention meanwhile.
         if kind == EffectKind::Truncate {
             return Phase::Roll;

@@ -48,7 +48,7 @@ impl World {
 
     /// The broker emits an effect on the disk.
     pub(super) fn submit(&mut self, id: EffectId, kind: EffectKind, effect: Effect) {
-        let path = match Target::of(&effect) {
+        let path = match Target::for_effect(&effect) {
             Some(Target::Path(path)) => path,
             Some(Target::File(file)) => self.process.files.get(&file).map_or("a closed file", String::as_str),
             None => "",
@@ -83,7 +83,7 @@ impl World {
             self.trace.bytes(&position.to_be_bytes());
             self.trace.bytes(bytes);
         }
-        self.disk.submit(id, effect);
+        self.disk.enqueue(id, effect);
         self.process.pending.insert(id, Pending { ready_ns: self.now_ns + base * times[slow], label });
     }
 
@@ -91,8 +91,8 @@ impl World {
     pub(super) fn execute(&mut self, id: EffectId) -> Flow {
         let Pending { label, .. } = self.process.pending.remove(&id).expect("an effect that is pending");
         let effect =
-            self.disk.pending().find(|(other, _)| *other == id).map(|(_, effect)| effect.clone()).expect("pending");
-        let kind = EffectKind::of(&effect).expect("an effect on the disk");
+            self.disk.queued().find(|(other, _)| *other == id).map(|(_, effect)| effect.clone()).expect("pending");
+        let kind = EffectKind::for_effect(&effect).expect("an effect on the disk");
         let is_force = matches!(kind, EffectKind::Force | EffectKind::ForceDir);
         let fault = self.fault(&effect, &label);
         if fault.is_some() {
@@ -106,7 +106,7 @@ impl World {
                 |path| self.disk.cached_file(path, 0, u64::MAX),
             )?;
         }
-        let result = self.disk.execute(id, fault);
+        let result = self.disk.run(id, fault);
         self.check_removal(&effect, result.is_ok())?;
         if is_force {
             self.checker.find_retries(&self.disk)?;
@@ -180,7 +180,7 @@ impl World {
 
     /// The path that an effect is about; `""` when its file is closed.
     pub(super) fn path_of<'a>(&'a self, effect: &'a Effect) -> &'a str {
-        match Target::of(effect) {
+        match Target::for_effect(effect) {
             Some(Target::Path(path)) => path,
             Some(Target::File(file)) => self.process.files.get(&file).map_or("", String::as_str),
             None => "",

@@ -5,7 +5,8 @@ use super::coverage::Phase;
 use super::plan::Trouble;
 use crate::disk::{EffectKind, FailedForce, Fault};
 use crate::tape::Concern;
-use plimsoll_core::engine::effect::{Effect, IoErrorKind};
+use plimsoll_core::effect::IoErrorKind;
+use plimsoll_core::engine::effect::Effect;
 
 /// One way in which an effect may fail.
 struct Failure {
@@ -18,7 +19,7 @@ struct Failure {
 impl World {
     /// Decides whether an effect fails, and how.
     pub(super) fn fault(&mut self, effect: &Effect, label: &str) -> Option<Fault> {
-        let kind = EffectKind::of(effect)?;
+        let kind = EffectKind::for_effect(effect)?;
         let general = general_trouble(kind)?;
         let failures = failures(effect, general, self.plan.profile.failed_force);
         let is_packing = self.phase_of(effect) == Phase::Packing;

@@ -8,7 +8,7 @@
 //! nothing, because the page cache may then differ from the disk (P10).
 
 use super::{Flow, World};
-use crate::disk::SimDisk;
+use crate::disk::{EffectKind, SimDisk};
 use crate::mutant::{Mutation, Tampering};
 use crate::notice::Notice;
 use crate::promise::{Check, broken};
@@ -156,11 +156,11 @@ fn uninterrupted(chain: Chain, mut mutation: Mutation) -> Option<BTreeMap<String
             if tampering != Tampering::None {
                 events.push(Event::Completed { id, result: Ok(Outcome::Done) });
             }
-            if tampering != Tampering::Lost && SimDisk::takes(&effect) {
-                disk.submit(id, effect);
+            if tampering != Tampering::Lost && EffectKind::for_effect(&effect).is_some() {
+                disk.enqueue(id, effect);
             }
         }
-        for (id, result) in disk.execute_all() {
+        for (id, result) in disk.run_all() {
             if !mutation.was_answered(id) {
                 events.push(Event::Completed { id, result });
             }

@@ -69,7 +69,7 @@ impl World {
     }
 
     fn carry_out(&mut self, id: EffectId, effect: Effect) -> Flow {
-        if let Some(kind) = EffectKind::of(&effect) {
+        if let Some(kind) = EffectKind::for_effect(&effect) {
             self.note_intent(&effect);
             self.submit(id, kind, effect);
             return Ok(());
@@ -79,7 +79,7 @@ impl World {
                 let (bytes, in_memory) = match part {
                     ReplyPart::Bytes(bytes) => (bytes, true),
                     ReplyPart::FileRange { file, position, length } => {
-                        (self.disk.range(file, position, length).unwrap_or_default(), false)
+                        (self.disk.read_range(file, position, length).unwrap_or_default(), false)
                     }
                 };
                 self.reply(connection, bytes, in_memory)

@@ -313,7 +313,7 @@ impl Broker {
 mod tests {
     use super::*;
     use crate::engine::access::Identity;
-    use crate::engine::effect::{EffectId, EffectV2, ReplyPart};
+    use crate::engine::effect::{EffectId, FileId, ReplyPart};
     use crate::engine::io::{Owner, TaskId, poll};
     use crate::engine::recovery::Tool;
     use crate::engine::testing::Files;
@@ -321,6 +321,7 @@ mod tests {
     use core::pin::pin;
 
     const NOW: Now = Now { monotonic_ns: 1, wall_ms: 1 };
+    const OFFERED: Effect = Effect::DropCache { file: FileId(0) };
     const CLIENT: ConnectionId = ConnectionId(1);
 
     /// A started broker with one client. Its backend implements only [`Effects::emit`].
@@ -413,7 +414,7 @@ mod tests {
     fn a_backend_that_has_not_opted_in_gets_no_added_effect_and_the_task_goes_on() {
         let mut rig = Rig::start(Config::default(), Files::default());
         let io = rig.io();
-        let mut task = pin!(io.offer(EffectV2::Test));
+        let mut task = pin!(io.offer(OFFERED));
         assert_eq!(poll(task.as_mut()), None);
         let mut effects: Vec<(EffectId, Effect)> = Vec::new();
         rig.broker.handle(NOW, Event::Wake, &mut effects);
@@ -430,14 +431,14 @@ mod tests {
                 panic!("{effect:?}");
             }
 
-            fn try_emit(&mut self, id: EffectId, effect: EffectV2) -> bool {
+            fn try_emit(&mut self, id: EffectId, effect: Effect) -> bool {
                 self.0.push(id);
-                effect == EffectV2::Test
+                effect == OFFERED
             }
         }
         let mut rig = Rig::start(Config::default(), Files::default());
         let (io, mut backend) = (rig.io(), OptedIn(Vec::new()));
-        let mut task = pin!(io.offer(EffectV2::Test));
+        let mut task = pin!(io.offer(OFFERED));
         assert_eq!(poll(task.as_mut()), None);
         rig.broker.handle(NOW, Event::Wake, &mut backend);
         rig.handle(Event::Wake);
@@ -448,7 +449,7 @@ mod tests {
 
     #[test]
     fn a_tool_always_uses_the_fallback() {
-        let mut tool = Tool::running(|io| async move { Ok(io.offer(EffectV2::Test).await) });
+        let mut tool = Tool::running(|io| async move { Ok(io.offer(OFFERED).await) });
         assert_eq!(tool.handle(NOW, Event::Start, &mut Vec::new()), Some(Ok(None)));
     }
 }

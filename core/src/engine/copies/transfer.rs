@@ -1,6 +1,6 @@
 //! Lists, compares and copies files from one directory into `topics.new` of another: to make a copy, and to take over.
 
-use crate::engine::effect::{DirEntry, Effect, IoError};
+use crate::engine::effect::{DirEntry, Effect, IoError, IoErrorKind};
 use crate::engine::format::layout;
 use crate::engine::format::sidecar::FILE_BYTES_MAX;
 use crate::engine::io::opened::Opened;
@@ -91,7 +91,7 @@ async fn copy_range(from: &Opened, to: &Opened, mut position: u64, end: u64) -> 
         let Some((at, length, read)) = reads.pop_front() else { return result.map(|()| position) };
         // Also after an error: what was read takes memory until somebody takes it.
         let read = match from.io.wait_read(read).await {
-            Err(error) if error.is_lost_content() => salvage(from, at, length).await,
+            Err(error) if error.kind == IoErrorKind::LostContent => salvage(from, at, length).await,
             read => read,
         };
         let read = read.map_err(Unmade::First);
@@ -115,7 +115,7 @@ async fn salvage(from: &Opened, position: u64, length: u32) -> IoResult<Bytes> {
     for at in (0..length).step_by(PAGE as usize) {
         let wanted = PAGE.min(length - at);
         match from.io.read(from.file, position + u64::from(at), wanted).await {
-            Err(error) if error.is_lost_content() => bytes.resize((at + wanted) as usize, 0),
+            Err(error) if error.kind == IoErrorKind::LostContent => bytes.resize((at + wanted) as usize, 0),
             read => bytes.extend_from_slice(&read?),
         }
     }

@@ -9,7 +9,7 @@ pub(crate) mod opened;
 use crate::engine::budget::account::{Account, Part};
 use crate::engine::budget::meter::Meter;
 use crate::engine::effect::{
-    CopyId, DirEntry, Effect, EffectId, EffectV2, Effects, FieldValue, FileId, IoError, IoErrorKind, Outcome, Report,
+    CopyId, DirEntry, Effect, EffectId, Effects, FieldValue, FileId, IoError, IoErrorKind, Outcome, Report,
 };
 use crate::engine::event::Now;
 use crate::engine::format::compression::Decoders;
@@ -169,7 +169,7 @@ impl Drop for FileLock<'_> {
 /// See [`Io::offer`].
 struct Offer {
     id: EffectId,
-    effect: EffectV2,
+    effect: Effect,
     is_taken: Rc<Cell<bool>>,
 }
 
@@ -641,10 +641,10 @@ impl Io {
         self.wait(id).await
     }
 
-    /// Offers an added effect to the backend, and waits for it. `None`: it was not carried out, and the caller has to
+    /// Offers an effect to the backend, and waits for it. `None`: it was not carried out, and the caller has to
     /// use its fallback.
-    #[cfg_attr(not(test), expect(dead_code, reason = "only the tests have an added effect"))]
-    pub(crate) async fn offer(&self, effect: EffectV2) -> Option<IoResult> {
+    #[cfg_attr(not(test), expect(dead_code, reason = "only the tests offer an effect"))]
+    pub(crate) async fn offer(&self, effect: Effect) -> Option<IoResult> {
         // A tool is called only for completions, so it could not go on after a declined offer.
         if self.owner == Owner::Task(TaskId::ONLY) {
             return None;

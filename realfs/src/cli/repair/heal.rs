@@ -2,10 +2,9 @@
 
 use crate::cli::backup::backups;
 use crate::cli::verify::offline::{Access, Offline};
-use crate::server::disk::Completion;
 use crate::server::is_address;
 use crate::server::store::Store;
-use plimsoll_core::engine::effect::{Effect, EffectId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::engine::effect::{Completion, Effect, EffectId, IoError, IoErrorKind, Outcome};
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::recovery::repair::{Healed, Healer, Options};
 use std::fs;
