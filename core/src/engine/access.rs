@@ -17,9 +17,7 @@ use core::num::NonZeroU32;
 /// The word of a user's line that has its SCRAM verifier begins with this.
 const SCRAM_PREFIX: &str = "scram=";
 
-/// What a user may do with a topic. Each of the other rights includes [`Right::Observe`].
-///
-/// The type is closed (decision 21): see [`RightV2`].
+/// What a user may do. Each right for a topic includes [`Right::Observe`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Right {
     /// Publish messages.
@@ -30,51 +28,22 @@ pub enum Right {
     Manage,
     /// See that the topic exists, and its state.
     Observe,
-}
-
-impl Right {
-    /// Every right with its word in the file of users, in the order of the enum.
-    pub const ALL: [(Right, &'static str); 4] = [
-        (Right::Publish, "publish"),
-        (Right::Consume, "consume"),
-        (Right::Manage, "manage"),
-        (Right::Observe, "observe"),
-    ];
-}
-
-/// Any right. One that is no [`Right`] does not include [`Right::Observe`].
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-#[non_exhaustive]
-pub enum RightV2 {
-    /// One of the closed set.
-    V1(Right),
     /// Use a transactional id of Kafka's. This right names ids where the others name topics.
     Transact,
 }
 
-impl RightV2 {
+impl Right {
     /// Every right with its word in the file of users, in the order of the enum.
-    pub const ALL: &[(RightV2, &str)] = &[
-        (RightV2::V1(Right::Publish), "publish"),
-        (RightV2::V1(Right::Consume), "consume"),
-        (RightV2::V1(Right::Manage), "manage"),
-        (RightV2::V1(Right::Observe), "observe"),
-        (RightV2::Transact, "transact"),
+    pub const ALL: &[(Right, &str)] = &[
+        (Right::Publish, "publish"),
+        (Right::Consume, "consume"),
+        (Right::Manage, "manage"),
+        (Right::Observe, "observe"),
+        (Right::Transact, "transact"),
     ];
 
-    /// Its index in [`RightV2::ALL`].
-    fn index(self) -> usize {
-        match self {
-            RightV2::V1(right) => right as usize,
-            RightV2::Transact => Right::ALL.len(),
-        }
-    }
-}
-
-impl From<Right> for RightV2 {
-    fn from(right: Right) -> RightV2 {
-        RightV2::V1(right)
-    }
+    /// The rights that name topics.
+    const FOR_TOPICS: [Right; 4] = [Right::Publish, Right::Consume, Right::Manage, Right::Observe];
 }
 
 /// The topics that a right is for, by their escaped names.
@@ -118,7 +87,7 @@ impl Topics {
 
 /// What a user may do.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Rights([Vec<Topics>; RightV2::ALL.len()]);
+pub struct Rights([Vec<Topics>; Right::ALL.len()]);
 
 impl Rights {
     /// Adds a right for the topics that `topics` names: `orders`, `orders.*` for all names that begin so, or `*` for all
@@ -126,32 +95,34 @@ impl Rights {
     ///
     /// # Errors
     /// One sentence that says what is wrong with `topics`.
-    pub fn add(&mut self, right: impl Into<RightV2>, topics: &str) -> Result<(), String> {
-        self.0[right.into().index()].push(Topics::parse(topics)?);
+    #[doc(hidden)]
+    pub fn grant(&mut self, right: Right, topics: &str) -> Result<(), String> {
+        self.0[right as usize].push(Topics::parse(topics)?);
         Ok(())
     }
 
     /// Whether the user has this right for the topic with this [escaped](names::escape) name.
-    pub fn allow(&self, right: impl Into<RightV2>, topic: &str) -> bool {
-        self.some(right.into(), |topics| topics.has(topic))
+    #[doc(hidden)]
+    pub fn permit(&self, right: Right, topic: &str) -> bool {
+        self.some(right, |topics| topics.has(topic))
     }
 
     /// Whether the user has this right for all topics.
-    pub fn allow_everywhere(&self, right: impl Into<RightV2>) -> bool {
-        self.some(right.into(), |topics| matches!(topics, Topics::Beginning(begin) if begin.is_empty()))
+    pub(crate) fn permit_everywhere(&self, right: Right) -> bool {
+        self.some(right, |topics| matches!(topics, Topics::Beginning(begin) if begin.is_empty()))
     }
 
-    fn some(&self, right: RightV2, fits: impl Fn(&Topics) -> bool) -> bool {
-        let has = |right: RightV2| self.0[right.index()].iter().any(&fits);
+    fn some(&self, right: Right, fits: impl Fn(&Topics) -> bool) -> bool {
+        let has = |right: Right| self.0[right as usize].iter().any(&fits);
         match right {
-            RightV2::V1(Right::Observe) => Right::ALL.iter().any(|(right, _)| has(RightV2::V1(*right))),
+            Right::Observe => Right::FOR_TOPICS.iter().any(|right| has(*right)),
             right => has(right),
         }
     }
 
     /// The rights as they stand in the file of users: `publish=orders,bills consume=mails`.
     pub fn show(&self) -> String {
-        let given = RightV2::ALL.iter().zip(&self.0).filter(|(_, topics)| !topics.is_empty());
+        let given = Right::ALL.iter().zip(&self.0).filter(|(_, topics)| !topics.is_empty());
         let words = given.map(|((_, word), topics)| {
             format!("{word}={}", topics.iter().map(Topics::show).collect::<Vec<_>>().join(","))
         });
@@ -223,12 +194,12 @@ impl Users {
                     continue;
                 }
                 let (right, topics) = word.split_once('=').unwrap_or_default();
-                let (right, _) = RightV2::ALL.iter().find(|(_, word)| *word == right).ok_or_else(|| {
-                    let known = RightV2::ALL.iter().map(|(_, word)| *word).collect::<Vec<_>>().join(", ");
+                let (right, _) = Right::ALL.iter().find(|(_, word)| *word == right).ok_or_else(|| {
+                    let known = Right::ALL.iter().map(|(_, word)| *word).collect::<Vec<_>>().join(", ");
                     wrong(format!("a right of {name} is none of {known}; write publish=orders"))
                 })?;
                 for topics in topics.split(',') {
-                    rights.add(*right, topics).map_err(wrong)?;
+                    rights.grant(*right, topics).map_err(wrong)?;
                 }
             }
             let user = User { name: name.into(), hash: Secret::new(hash.into()), rights };
@@ -392,23 +363,22 @@ nobody $argon2id$third
     #[test]
     fn a_right_is_for_the_topics_that_it_names() {
         let users = Users::parse(FILE).expect("a valid file");
-        let may = |name: &str, right, topic: &str| users.get(name).expect("a user").rights.allow(right, topic);
+        let may = |name: &str, right, topic: &str| users.get(name).expect("a user").rights.permit(right, topic);
         for (topic, publishes) in [("orders", true), ("orders2", false), ("bills.eu", true), ("bills", false)] {
             assert_eq!(may("anna", Right::Publish, topic), publishes, "{topic}");
             assert!(!may("anna", Right::Consume, topic) && !may("anna", Right::Manage, topic));
             assert!(may("anna", Right::Observe, topic) && may("bert", Right::Observe, topic));
             assert!(may("bert", Right::Manage, topic) && !may("bert", Right::Publish, topic));
-            assert!(Right::ALL.iter().all(|(right, _)| !may("nobody", *right, topic)));
+            assert!(Right::FOR_TOPICS.iter().all(|right| !may("nobody", *right, topic)));
         }
         let rights = &users.get("anna").expect("a user").rights;
-        assert!(rights.allow_everywhere(Right::Observe) && !rights.allow_everywhere(Right::Publish));
+        assert!(rights.permit_everywhere(Right::Observe) && !rights.permit_everywhere(Right::Publish));
     }
 
     #[test]
     fn the_table_of_rights_begins_with_the_closed_one_and_is_in_the_order_of_the_enum() {
-        assert!(RightV2::ALL.starts_with(&Right::ALL.map(|(right, word)| (right.into(), word))));
-        for (index, (right, word)) in RightV2::ALL.iter().enumerate() {
-            assert_eq!(right.index(), index, "{word}");
+        for (index, (right, word)) in Right::ALL.iter().enumerate() {
+            assert_eq!(*right as usize, index, "{word}");
         }
     }
 
@@ -418,8 +388,8 @@ nobody $argon2id$third
         let users = Users::parse(line).expect("a valid file");
         let anna = users.get("anna").expect("a user");
         assert_eq!(anna.line().expose(), line);
-        assert!(anna.rights.allow(RightV2::Transact, "orders") && !anna.rights.allow(RightV2::Transact, "bills"));
-        assert!(Right::ALL.iter().all(|(right, _)| !anna.rights.allow(*right, "orders")));
+        assert!(anna.rights.permit(Right::Transact, "orders") && !anna.rights.permit(Right::Transact, "bills"));
+        assert!(Right::FOR_TOPICS.iter().all(|right| !anna.rights.permit(*right, "orders")));
     }
 
     #[test]

@@ -8,7 +8,7 @@ use crate::server::USERS_BYTES_MAX;
 use crate::{calls, text};
 use argon2::password_hash::SaltString;
 use argon2::{Argon2, PasswordHasher};
-use plimsoll_core::engine::access::{Right, RightV2, Rights, User, Users, is_user_name};
+use plimsoll_core::engine::access::{Right, Rights, User, Users, is_user_name};
 use plimsoll_core::engine::secret::Secret;
 use ring::pbkdf2;
 use rustix::fs::FlockOperation;
@@ -134,15 +134,15 @@ fn add(args: &AddArgs) -> Result<(), Failure> {
     }
     let mut rights = Rights::default();
     // The length lets the compiler find a right that has no flag.
-    let given: [(RightV2, _); RightV2::ALL.len()] = [
-        (Right::Publish.into(), publish),
-        (Right::Consume.into(), consume),
-        (Right::Manage.into(), manage),
-        (Right::Observe.into(), observe),
-        (RightV2::Transact, transact),
+    let given: [(Right, _); Right::ALL.len()] = [
+        (Right::Publish, publish),
+        (Right::Consume, consume),
+        (Right::Manage, manage),
+        (Right::Observe, observe),
+        (Right::Transact, transact),
     ];
     for (right, topics) in given {
-        topics.iter().try_for_each(|topics| rights.add(right, topics)).map_err(Failure::Usage)?;
+        topics.iter().try_for_each(|topics| rights.grant(right, topics)).map_err(Failure::Usage)?;
     }
     let password = password(name)?;
     let user = User { name: name.clone(), hash: hash(&password)?, rights };
@@ -187,9 +187,9 @@ fn lost_rights(path: &Path, user: &User) -> Option<String> {
     let before = users.iter().find(|old| old.name == user.name)?.rights.show();
     let mut lost = Vec::new();
     for (word, topics) in before.split(' ').filter_map(|right| right.split_once('=')) {
-        let &(right, _) = RightV2::ALL.iter().find(|(_, name)| *name == word)?;
+        let &(right, _) = Right::ALL.iter().find(|(_, name)| *name == word)?;
         lost.extend(
-            topics.split(',').filter(|topic| !user.rights.allow(right, topic)).map(|topic| format!("{word}={topic}")),
+            topics.split(',').filter(|topic| !user.rights.permit(right, topic)).map(|topic| format!("{word}={topic}")),
         );
     }
     Some(lost.join(" "))

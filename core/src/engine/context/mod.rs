@@ -8,7 +8,7 @@ pub(crate) mod statistics;
 pub(crate) mod tasks;
 pub(crate) mod timers;
 
-use crate::engine::access::RightV2;
+use crate::engine::access::Right;
 use crate::engine::budget::account::InUse;
 use crate::engine::budget::limits::{Limit, Limits};
 use crate::engine::budget::memory::{Memory, Use};
@@ -204,7 +204,7 @@ impl Context {
     }
 
     /// Whether a client has a right. Without users everybody has.
-    pub(crate) fn allows(&self, caller: &Caller, right: impl Into<RightV2>, name: &str) -> bool {
+    pub(crate) fn allows(&self, caller: &Caller, right: Right, name: &str) -> bool {
         self.config.users.is_none() || caller.may(right, name)
     }
 

@@ -3,7 +3,7 @@
 //! Everybody can read a [`Caller`]. Only its session has the [`CallerControl`] that changes it.
 
 use super::consumer::Consumer;
-use crate::engine::access::{RightV2, User, Users, host};
+use crate::engine::access::{Right, User, Users, host};
 use crate::engine::effect::ConnectionId;
 use crate::engine::io::{LogKey, PartitionId};
 use crate::engine::log::LastBatchId;
@@ -129,9 +129,9 @@ impl Caller {
     }
 
     /// Whether it has a right, if it was allowed to ask.
-    pub(crate) fn may(&self, right: impl Into<RightV2>, topic: &str) -> bool {
+    pub(crate) fn may(&self, right: Right, topic: &str) -> bool {
         match &*self.principal() {
-            Principal::User(user) => user.rights.allow(right, topic),
+            Principal::User(user) => user.rights.permit(right, topic),
             Principal::Unknown | Principal::Operator => true,
         }
     }

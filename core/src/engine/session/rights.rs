@@ -1,6 +1,6 @@
 //! Which right each request needs.
 
-use crate::engine::access::{Right, RightV2, Rights};
+use crate::engine::access::{Right, Rights};
 use crate::engine::format::{group_commit, names};
 use crate::engine::protocol::{
     Command, GroupCommand, JobsRequest, OffsetQuery, RecordChange, Request, TopicCommand, TopicRef, TopicRequest,
@@ -31,9 +31,9 @@ pub(super) fn check_unknown(request: &Request) -> Result<(), Missing<'_>> {
 /// Fails if a user with these rights may not send this request.
 pub(super) fn check<'a>(topics: &Topics, request: &'a Request, rights: &Rights) -> Result<(), Missing<'a>> {
     let may_for_name =
-        |right, name: &'a str| need(rights.allow(right, topics.topic_of(name)), Missing::Topic(right, name));
+        |right, name: &'a str| need(rights.permit(right, topics.topic_of(name)), Missing::Topic(right, name));
     let may = |right, topic: &'a TopicRef| may_for_name(right, name_of(topic));
-    let may_everywhere = |right| need(rights.allow_everywhere(right), Missing::AllTopics(right));
+    let may_everywhere = |right| need(rights.permit_everywhere(right), Missing::AllTopics(right));
     match request {
         // `TOPICS` lists only what the client may see.
         Request::Auth { .. } | Request::Ping | Request::Hello | Request::Quit | Request::Reset => Ok(()),
@@ -87,16 +87,16 @@ pub(super) fn check<'a>(topics: &Topics, request: &'a Request, rights: &Rights) 
 
 /// A group of Kafka's has no topic. Its rights are those for the name `kafka:<group>`.
 fn check_call<'a>(topics: &Topics, command: &'a Command, rights: &Rights) -> Result<(), Missing<'a>> {
-    let may = |right, topic: &'a str| need(rights.allow(right, topic), Missing::Topic(right, topic));
+    let may = |right, topic: &'a str| need(rights.permit(right, topic), Missing::Topic(right, topic));
     let may_for_log = |right, log: &'a TopicRef| {
-        need(rights.allow(right, topics.topic_of(name_of(log))), Missing::Topic(right, name_of(log)))
+        need(rights.permit(right, topics.topic_of(name_of(log))), Missing::Topic(right, name_of(log)))
     };
     match command {
         Command::Partitioned(request) => match request {
             TopicRequest::Jobs(topic, JobsRequest::NoteRetried { .. }) => may_for_log(Right::Publish, topic),
             TopicRequest::Partitions(topic) | TopicRequest::Jobs(topic, _) => may_for_log(Right::Observe, topic),
             TopicRequest::DeleteTopic(topic) => {
-                need(rights.allow(Right::Manage, topics.topic_of(topic)), Missing::Topic(Right::Manage, topic))
+                need(rights.permit(Right::Manage, topics.topic_of(topic)), Missing::Topic(Right::Manage, topic))
             }
             TopicRequest::At { request, .. } => check(topics, request, rights),
             TopicRequest::DeleteQueue { topic, .. } | TopicRequest::AwaitDeletion { topic, .. } => {
@@ -120,7 +120,7 @@ fn check_call<'a>(topics: &Topics, command: &'a Command, rights: &Rights) -> Res
         // Without `--auto-create on`, the second of these is checked again.
         Command::Ensure(topic) => may(Right::Publish, topic).or_else(|_| may(Right::Manage, topic)),
         Command::Contents { topic, .. } => {
-            need(rights.allow(Right::Observe, topics.topic_of(topic)), Missing::Topic(Right::Observe, topic))
+            need(rights.permit(Right::Observe, topics.topic_of(topic)), Missing::Topic(Right::Observe, topic))
         }
         Command::May(right, topic) => may(*right, topic),
         Command::Topic(topic, TopicCommand::Describe) => may(Right::Observe, topic),
@@ -144,7 +144,7 @@ fn check_call<'a>(topics: &Topics, command: &'a Command, rights: &Rights) -> Res
         Command::Purge(place, _) => may(Right::Manage, &place.topic),
         Command::Group(group, command) => {
             let may_for_group =
-                |right| need(rights.allow(right, &group_commit::shown_name(group)), Missing::KafkaGroup(right, group));
+                |right| need(rights.permit(right, &group_commit::shown_name(group)), Missing::KafkaGroup(right, group));
             match command {
                 GroupCommand::Describe
                 | GroupCommand::Report(_)
@@ -179,9 +179,12 @@ fn check_call<'a>(topics: &Topics, command: &'a Command, rights: &Rights) -> Res
 }
 
 fn check_transaction<'a>(id: &'a str, command: &'a TransactionCommand, rights: &Rights) -> Result<(), Missing<'a>> {
-    let may = |right, topic: &'a str| need(rights.allow(right, topic), Missing::Topic(right, topic));
+    let may = |right, topic: &'a str| need(rights.permit(right, topic), Missing::Topic(right, topic));
     let may_commit_for = |group: &'a str| {
-        need(rights.allow(Right::Consume, &group_commit::shown_name(group)), Missing::KafkaGroup(Right::Consume, group))
+        need(
+            rights.permit(Right::Consume, &group_commit::shown_name(group)),
+            Missing::KafkaGroup(Right::Consume, group),
+        )
     };
     match command {
         TransactionCommand::Describe => may_transact(rights, id, Some(Right::Observe)),
@@ -206,8 +209,8 @@ fn check_transaction<'a>(id: &'a str, command: &'a TransactionCommand, rights: &
 
 /// `or_everywhere`: this right for all topics is enough too.
 fn may_transact<'a>(rights: &Rights, id: &'a str, or_everywhere: Option<Right>) -> Result<(), Missing<'a>> {
-    let has_right = rights.allow(RightV2::Transact, &names::escape(id))
-        || or_everywhere.is_some_and(|right| rights.allow_everywhere(right));
+    let has_right = rights.permit(Right::Transact, &names::escape(id))
+        || or_everywhere.is_some_and(|right| rights.permit_everywhere(right));
     need(has_right, Missing::TransactionalId(id, or_everywhere))
 }
 

@@ -2,7 +2,7 @@
 
 use super::changes::ms_since;
 use super::{NotDone, Transactions, partitions_of};
-use crate::engine::access::{Right, RightV2};
+use crate::engine::access::Right;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::coordinator::Coordinator;
@@ -77,7 +77,7 @@ impl Coordinator {
             cx.io.spend(meter::TOPIC);
             items += 1;
             let may_see =
-                cx.allows(caller, RightV2::Transact, &names::escape(id)) || cx.allows(caller, Right::Observe, "");
+                cx.allows(caller, Right::Transact, &names::escape(id)) || cx.allows(caller, Right::Observe, "");
             if (may_see || with_blockers)
                 && let Some(view) = self.transactions.view(cx, partitions, caller, id)
             {
