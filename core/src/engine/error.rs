@@ -1,12 +1,13 @@
 //! The errors that a request can be answered with. An I/O error is none of them: it halts the broker, or is turned into
 //! one of these.
 
+use crate::engine::protocol::GroupType;
 use alloc::string::String;
 use core::fmt;
 
 /// The code of an `ERR` reply. Codes never change, because clients compare them.
 ///
-/// The type is closed (decision 21): see [`CodeV2`].
+/// Clients decide by the code whether anything was stored, and whether to try again. So the set never grows.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Code {
     /// The request can't be parsed.
@@ -107,29 +108,44 @@ impl fmt::Display for Code {
     }
 }
 
-/// A refused request: the code and a sentence that says what to do about it.
+/// The one way to refuse a request: what is wrong, and a sentence that says what to do about it.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{code} {sentence}")]
-pub struct RequestError {
-    /// For programs.
-    pub code: Code,
+pub(crate) struct RequestError {
+    pub(crate) kind: ErrorKind,
+    /// The code of `kind`.
+    pub(crate) code: Code,
+    /// The part of a transaction that was refused, counted from 1.
+    pub(crate) part: Option<u32>,
     /// For people; one line.
-    pub sentence: String,
+    pub(crate) sentence: String,
 }
 
 impl RequestError {
-    /// Creates an error.
-    pub fn new(code: Code, sentence: impl Into<String>) -> RequestError {
-        RequestError { code, sentence: sentence.into() }
+    pub(crate) fn new(kind: impl Into<ErrorKind>, sentence: impl Into<String>) -> RequestError {
+        let kind = kind.into();
+        RequestError { kind, code: kind.code(), part: None, sentence: sentence.into() }
+    }
+
+    pub(crate) fn invalid_config(reason: String) -> RequestError {
+        RequestError::new(KafkaError::InvalidConfig, reason + "; nothing was changed")
+    }
+
+    /// Whether it has this code, or a special case of it.
+    pub(crate) fn is(&self, code: Code) -> bool {
+        self.code == code
+    }
+
+    pub(crate) fn for_kafka(&self) -> Option<KafkaError> {
+        if let ErrorKind::Kafka(error) = self.kind { Some(error) } else { None }
     }
 }
 
-/// Any code. An added one is a special case of a [`Code`], which is what a client gets unless it has asked for more.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-#[non_exhaustive]
-pub enum CodeV2 {
-    /// One of the closed set.
-    V1(Code),
+/// What exactly is wrong. Each kind is a case of a [`Code`], which is what a client gets unless it has asked for more.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum ErrorKind {
+    /// The code says all.
+    Plain(Code),
     /// [`Code::Halted`], because another broker has taken over (P19).
     Fenced,
     /// [`Code::Denied`], because the client has not signed in.
@@ -152,72 +168,103 @@ pub enum CodeV2 {
     RedisErr,
     /// The same with the word `NOGROUP`.
     RedisNoGroup,
-    /// Only for the tests of this crate.
-    #[cfg(test)]
-    Test,
+    /// [`Code::OverMemory`]: the result of a query was dropped, and its script repeats it. No client gets this.
+    ResultDropped,
+    Kafka(KafkaError),
 }
 
-impl CodeV2 {
-    /// The code of the closed set that stands for it. Clients decide by that one whether anything was stored, and
-    /// whether to try again.
-    pub fn to_v1(self) -> Code {
+impl ErrorKind {
+    pub(crate) fn code(self) -> Code {
         match self {
-            CodeV2::V1(code) => code,
-            CodeV2::Fenced => Code::Halted,
-            CodeV2::SignInRequired => Code::Denied,
-            CodeV2::BadHeaderName => Code::BadName,
-            CodeV2::UnknownVerb
-            | CodeV2::OtherSettings
-            | CodeV2::DelayTooLong
-            | CodeV2::BadQueueSetting(_)
-            | CodeV2::BadHeader
-            | CodeV2::BadNulls
-            | CodeV2::RedisErr
-            | CodeV2::RedisNoGroup => Code::BadRequest,
-            #[cfg(test)]
-            CodeV2::Test => Code::NoCopies,
+            ErrorKind::Plain(code) => code,
+            ErrorKind::Fenced => Code::Halted,
+            ErrorKind::SignInRequired => Code::Denied,
+            ErrorKind::BadHeaderName => Code::BadName,
+            ErrorKind::ResultDropped => Code::OverMemory,
+            ErrorKind::UnknownVerb
+            | ErrorKind::OtherSettings
+            | ErrorKind::DelayTooLong
+            | ErrorKind::BadQueueSetting(_)
+            | ErrorKind::BadHeader
+            | ErrorKind::BadNulls
+            | ErrorKind::RedisErr
+            | ErrorKind::RedisNoGroup
+            | ErrorKind::Kafka(_) => Code::BadRequest,
         }
     }
 }
 
-impl From<Code> for CodeV2 {
-    fn from(code: Code) -> CodeV2 {
-        CodeV2::V1(code)
+impl From<Code> for ErrorKind {
+    fn from(code: Code) -> ErrorKind {
+        ErrorKind::Plain(code)
     }
 }
 
-/// A refused request with any code.
-#[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
-pub struct RequestErrorV2 {
-    /// For programs.
-    pub code: CodeV2,
-    /// The part of a transaction that was refused, counted from 1.
-    pub part: Option<u32>,
-    /// For people; one line.
-    pub sentence: String,
+/// The errors that only Kafka's protocol has. Most are ordinary steps of it, such as a rebalance, so the metrics don't
+/// count them as refusals. `protocol/kafka/failure.rs` has their numbers, and a message for those without a sentence.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum KafkaError {
+    OutOfOrder,
+    OldProducerEpoch,
+    /// The topic remembers too few publishes to recognise a repeat.
+    NoDedup,
+    InvalidConfig,
+    /// A record has a time outside the bounds of its topic.
+    InvalidTimestamp,
+    /// A batch has waited in vain for enough copies, and is not stored.
+    TooFewCopies,
+    OldLeaderEpoch,
+    /// The client has met a broker that has taken over from this one.
+    LaterLeaderEpoch,
+    OtherTopicId,
+    /// The commits are still being read.
+    Loading,
+    UnknownMember,
+    /// Another process has joined as this instance.
+    FencedInstance,
+    OldGeneration,
+    Rebalancing,
+    OtherProtocol,
+    HasMembers,
+    /// The group has this type, and the request is for another one.
+    OtherType(GroupType),
+    /// The member has to give up its partitions, and join again.
+    FencedEpoch,
+    /// The member can try again with the epoch from its next heartbeat.
+    StaleEpoch,
+    /// A static member with this instance has not left.
+    InstanceInUse,
+    GroupFull,
+    NoSession,
+    OtherSessionEpoch,
+    SessionLimit,
+    /// An open transaction has offsets of the group.
+    HasPendingOffsets,
+    NoGroup,
+    /// Only to a description.
+    NoTransactionalId,
+    /// The transactional id is unknown, or has another producer id.
+    OtherProducer,
+    /// It has another epoch. A batch gets [`KafkaError::OldProducerEpoch`] instead.
+    FencedProducer,
+    /// No such transaction is open, or it lacks this partition or group, or it has ended the other way.
+    InvalidTransactionState,
+    InvalidTransactionTimeout,
+    /// The request may be delayed, and meant for an earlier state. Nothing was done, and its connection must be closed.
+    OldConnection,
+    /// The change is durable, but too few copies have it. The client has to repeat the request.
+    NotReplicated,
 }
 
-impl RequestErrorV2 {
-    /// Creates an error.
-    pub fn new(code: impl Into<CodeV2>, sentence: impl Into<String>) -> RequestErrorV2 {
-        RequestErrorV2 { code: code.into(), part: None, sentence: sentence.into() }
-    }
-
-    /// Whether it has this code, or a special case of it.
-    pub(crate) fn is(&self, code: Code) -> bool {
-        self.code.to_v1() == code
-    }
-
-    /// The same sentence with [`CodeV2::to_v1`].
-    pub fn to_v1(&self) -> RequestError {
-        RequestError::new(self.code.to_v1(), &self.sentence)
+impl From<KafkaError> for ErrorKind {
+    fn from(error: KafkaError) -> ErrorKind {
+        ErrorKind::Kafka(error)
     }
 }
 
-impl From<RequestError> for RequestErrorV2 {
-    fn from(error: RequestError) -> RequestErrorV2 {
-        RequestErrorV2::new(error.code, error.sentence)
+impl From<KafkaError> for RequestError {
+    fn from(error: KafkaError) -> RequestError {
+        RequestError::new(error, "")
     }
 }
 

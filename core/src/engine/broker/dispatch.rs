@@ -41,7 +41,7 @@ impl Broker {
                 waits.take(&cause).into_iter().for_each(|id| cx.notify(Notice::Refuse(id, error.clone())));
             }
             // A stop has ended all waits before this one.
-            Notice::Park(parked) if !cx.is_serving() => cx.outbox.answer(parked.0.id, Reply::nothing()),
+            Notice::Park(parked) if !cx.is_serving() => cx.outbox.answer(parked.0.id, Reply::no_messages()),
             Notice::Park(parked) => self.park(parked.0, parked.1),
             Notice::Continue(next) => self.run(&next.0, &next.1),
             Notice::Ready(queue) => self.wake_consumer(queue),

@@ -15,7 +15,6 @@ use crate::engine::io::{Io, Progress};
 use crate::engine::log::history::Recorder;
 use crate::engine::maintenance::replication::Replication;
 use crate::engine::partition::Partition;
-use crate::engine::protocol::Reply;
 use crate::engine::recovery::start::{Role, Started, StartedLog};
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
@@ -212,9 +211,11 @@ impl Broker {
         self.cx.enter(Phase::Stopping);
         self.arm_stop();
         for id in self.waits.ids() {
-            let is_for_messages = self.unpark(id).is_some_and(|parked| parked.is_for_messages());
-            let reply = if is_for_messages { Reply::nothing() } else { Reply::Error(self.cx.refusal()) };
-            self.cx.outbox.answer(id, reply);
+            let result = match self.unpark(id) {
+                Some(parked) if parked.is_for_messages() => parked.request.result_at_deadline(),
+                _ => Err(self.cx.refusal()),
+            };
+            self.cx.outbox.finish(id, result);
         }
         self.sessions.check_next_password(&mut self.cx);
         self.sessions.serve_all();

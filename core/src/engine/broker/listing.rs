@@ -13,7 +13,7 @@ use crate::engine::context::Context;
 use crate::engine::io::Io;
 use crate::engine::operation::{Operation, Output};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::{Reply, ScrubStatus, TopicReply, TopicStatus};
+use crate::engine::protocol::{Reply, ScrubStatus, TopicStatus};
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -92,7 +92,7 @@ impl Listing {
                 *count += topics.len() as u64;
                 if self.op.knows_partitions {
                     let sets: Vec<_> = topics.iter().map(|status| partitions.set_of(&status.topic)).collect();
-                    TopicReply::Topics(topics.into_iter().zip(sets).collect()).into()
+                    Reply::TopicsWithPartitions(topics.into_iter().zip(sets).collect())
                 } else {
                     Reply::Topics(topics)
                 }

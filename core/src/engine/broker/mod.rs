@@ -7,16 +7,16 @@
 //! code that runs a request, begin in `routing.rs`.
 
 mod budget;
-mod calls;
 mod capacity;
 mod catalogue;
 mod dead_letters;
 mod dispatch;
+mod global;
+mod kafka;
 mod lifecycle;
 mod listing;
 pub mod metrics;
 mod partitioned;
-mod reading;
 mod routing;
 mod waits;
 
@@ -33,7 +33,6 @@ use crate::engine::io::Home;
 use crate::engine::maintenance::Maintenance;
 use crate::engine::maintenance::replication::Replication;
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::{self, CodecFor};
 use crate::engine::session::Sessions;
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -89,18 +88,13 @@ impl Broker {
     /// # Errors
     /// Returns the error of [`Config::validate`].
     pub fn new(config: Config) -> Result<Broker, String> {
-        Broker::with_codecs(config, protocol::codec_for)
-    }
-
-    /// A broker whose connections get their codecs from this function.
-    pub(crate) fn with_codecs(config: Config, codec_for: CodecFor) -> Result<Broker, String> {
         config.validate()?;
         let cx = Context::new(config);
         let partitions = Partitions::new(&cx);
         Ok(Broker {
             coordinator: Coordinator::new(&cx),
             cx,
-            sessions: Sessions::new(codec_for),
+            sessions: Sessions::new(),
             commit_log: CommitLog::new(partitions.storage().clone()),
             maintenance: Maintenance::new(partitions.storage()),
             partitions,
@@ -390,13 +384,13 @@ mod tests {
 
     #[test]
     fn a_client_gets_the_code_that_stands_for_an_added_one() {
-        use crate::engine::error::{CodeV2, RequestErrorV2};
+        use crate::engine::error::{ErrorKind, RequestError};
         use crate::engine::protocol::Ticket;
         let mut rig = Rig::start(Config::default(), Files::default());
         assert_eq!(rig.ask("FETCH group 1 1000\n"), "");
-        let error = RequestErrorV2::new(CodeV2::Test, "a sentence");
+        let error = RequestError::new(ErrorKind::DelayTooLong, "a sentence");
         rig.broker.cx.outbox.refuse(Ticket { connection: CLIENT, request: 0 }, error);
-        assert_eq!(rig.handle(Event::Wake), "ERR NO_COPIES a sentence\n");
+        assert_eq!(rig.handle(Event::Wake), "ERR BAD_REQUEST a sentence\n");
     }
 
     #[test]

@@ -2,12 +2,13 @@
 
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
-use crate::engine::error::{RequestError, RequestErrorV2};
+use crate::engine::error::RequestError;
 use crate::engine::format::names;
 use crate::engine::operation::{Consumer, HandlerResult, Operation, Outcome, Output, Wait};
 use crate::engine::partition::{LogSet, Partitions};
 use crate::engine::protocol::{
-    FanOut, Label, PartitionName, Reply, Request, SeekTo, TopicReply, TopicRequest, Transaction, name_of,
+    BrokerCommand, FanOut, GroupCommand, Label, LogCommand, PartitionList, PartitionName, QueueCommand, Reply, Request,
+    SeekTo, TopicCommand, TopicRef, Transaction, command, name_of,
 };
 use crate::engine::session::audit_request;
 use alloc::boxed::Box;
@@ -20,11 +21,11 @@ pub(super) fn run_in_all(
     op: &Operation,
     request: &Request,
 ) -> Option<HandlerResult> {
-    let delivers = matches!(request, Request::Fetch { .. } | Request::Reserve { .. } | Request::Claim { .. });
+    let delivers = request.is_delivery();
     if !delivers && !fans_out(request) {
         return None;
     }
-    let named = request.verb_and_topic().1?;
+    let named = request.topic()?;
     // A partition that had nothing to deliver after all continues the request under its own name.
     let resumed = if op.is_in_rotation { partitions.set_of(named) } else { None };
     let name = resumed.as_ref().map_or(named, |set| &set.name);
@@ -38,7 +39,7 @@ pub(super) fn run_in_all(
         return None;
     };
     if delivers {
-        if let Request::Reserve { group, wait_ms, .. } = request
+        if let Request::Queue { group, command: QueueCommand::Reserve { wait_ms, .. }, .. } = request
             && let Some(pause) = set.pause_for_lone_job(cx, partitions, op, &names::folder(group), *wait_ms)
         {
             return Some(Ok(pause));
@@ -47,12 +48,12 @@ pub(super) fn run_in_all(
         let reserved = if has_name { 0 } else { partitions.reserved_by(&op.caller) };
         return Some(partitions.deliver_from_any(cx, op, &set, request, reserved));
     }
-    if let Request::Delete { group: Some(group), .. } = request
+    if let Request::Group { topic, group, command: GroupCommand::DeleteGroup } = request
         && set.has_queue(partitions, &names::folder(group))
     {
-        return Some(delete_queue(cx, partitions, op, &set, request));
+        return Some(delete_queue(cx, partitions, op, &set, topic, group));
     }
-    if let Request::Seek { group, .. } = request
+    if let Request::Group { group, command: GroupCommand::Seek { .. }, .. } = request
         && let Err(error) = set.check_not_queue(partitions, &names::folder(group))
     {
         return Some(Err(error));
@@ -63,121 +64,72 @@ pub(super) fn run_in_all(
     Some(Ok(Outcome::Pending))
 }
 
-fn delete_queue(
+pub(super) fn delete_queue(
     cx: &mut Context,
     partitions: &mut Partitions,
     op: &Operation,
     set: &LogSet,
-    request: &Request,
+    topic: &TopicRef,
+    group: &str,
 ) -> HandlerResult {
-    let Request::Delete { topic, group: Some(group) } = request else { unreachable!("the caller has checked it") };
+    let request = command::DeleteGroup { topic: topic.clone(), group: group.into() };
     let group = &*names::folder(group);
     if let Some(wait) = partitions.delete_queue_in(cx, set, group)? {
         return Ok(wait);
     }
-    audit_request(cx, &op.caller, request);
-    Ok(await_deletion(cx, partitions, topic, group))
+    audit_request(cx, &op.caller, &request.into());
+    Ok(await_deletion(cx, partitions, name_of(topic), group))
 }
 
-fn await_deletion(cx: &Context, partitions: &Partitions, topic: &str, group: &str) -> Outcome {
+pub(super) fn await_deletion(cx: &Context, partitions: &Partitions, topic: &str, group: &str) -> Outcome {
     cx.io.spend(u64::from(partitions.count_if_several(topic).unwrap_or(1)) * meter::TOPIC);
     let Some(cause) = partitions.log_set(topic).and_then(|set| set.deletion_of(partitions, group)) else {
         return Outcome::Done(Reply::Deleted { topic: topic.into(), group: Some(group.into()) });
     };
-    let request = TopicRequest::AwaitDeletion { topic: topic.into(), group: group.into() };
+    let request = command::AwaitDeletion { topic: Some(topic.into()), group: group.into() };
     Outcome::Wait(Wait { causes: [cause].into(), deadline: None, request: Some(Box::new(request.into())) })
 }
 
 /// Whether a request means the same in each partition.
 fn fans_out(request: &Request) -> bool {
     match request {
-        Request::Open { at, .. } | Request::OpenWith { at, .. } | Request::Seek { to: at, .. } => {
-            !matches!(at, SeekTo::Offset(_))
-        }
-        Request::Find { .. } | Request::Configure { .. } | Request::Pause { .. } | Request::Status { .. } => true,
-        Request::Delete { group, .. } => group.is_some(),
-        Request::Call(_) => {
-            matches!(request.for_topic(), Some(TopicRequest::PurgeAll(_) | TopicRequest::ExtendQueue { .. }))
-        }
+        Request::Queue { command: QueueCommand::Open { at, .. }, .. }
+        | Request::Group { command: GroupCommand::Seek { to: at }, .. } => !matches!(at, SeekTo::Offset(_)),
+        Request::Topic { command: TopicCommand::PurgeAll | TopicCommand::ExtendQueue { .. }, .. }
+        | Request::Log { command: LogCommand::Find { .. } | LogCommand::Status, .. }
+        | Request::Group { command: GroupCommand::Pause { .. } | GroupCommand::DeleteGroup, .. }
+        | Request::Queue { command: QueueCommand::Configure { .. }, .. } => true,
         _ => request.is_list(),
     }
 }
 
-/// What has become of a [`TopicRequest`].
-pub(super) enum Resolved {
-    Outcome(Outcome),
-    /// It means the same as this one.
-    Request(Box<Request>),
-}
-
-pub(super) fn resolve(
-    cx: &mut Context,
-    partitions: &mut Partitions,
-    op: &Operation,
-    request: &TopicRequest,
-) -> Result<Resolved, RequestError> {
-    let request = match request {
-        TopicRequest::Partitions(topic) => {
-            return Ok(Resolved::Outcome(Outcome::Done(list(cx, partitions, name_of(topic))?.into())));
-        }
-        TopicRequest::CreateQueue(topic, queue) => {
-            let set = partitions.log_set(name_of(topic)).ok_or_else(|| partitions.missing(name_of(topic)))?;
-            return partitions.create_queue_in(cx, op, &set, queue).map(Resolved::Outcome);
-        }
-        TopicRequest::AwaitDeletion { topic, group } => {
-            return Ok(Resolved::Outcome(await_deletion(cx, partitions, topic, group)));
-        }
-        TopicRequest::DeleteQueue { topic, group } => {
-            let request = Request::Delete { topic: topic.as_str().into(), group: Some(group.clone()) };
-            if let Some(set) = partitions.log_set(topic).filter(|set| !set.is_empty()) {
-                return delete_queue(cx, partitions, op, &set, &request).map(Resolved::Outcome);
-            }
-            partitions.find(topic)?.check_queue(&names::folder(group))?;
-            request
-        }
-        TopicRequest::Jobs(topic, request) => {
-            // If a plain topic has grown since the script began, its jobs are those of partition 0.
-            let name = name_of(topic);
-            let Some(partition) = partitions.named_mut(name) else { return Err(partitions.missing(name)) };
-            return partition.run_for_jobs(cx, op, request).map(Resolved::Outcome);
-        }
-        TopicRequest::DeleteTopic(topic) => Request::Delete { topic: topic.as_str().into(), group: None },
-        TopicRequest::At { indexes, request } => at_positions(partitions, indexes, request)?,
-        TopicRequest::PurgeAll(topic) => {
-            Request::Purge { topic: topic.clone(), before: partitions.find(name_of(topic))?.log().durable().0 }
-        }
-        // A single log has nothing to extend the queue to.
-        TopicRequest::ExtendQueue { topic, group, at } => {
-            partitions.find(name_of(topic))?.check_queue(&names::folder(group))?;
-            Request::Open { topic: topic.clone(), group: group.clone(), at: *at, makes_topic: false }
-        }
-    };
-    Ok(Resolved::Request(Box::new(request)))
-}
-
-fn list(cx: &Context, partitions: &Partitions, name: &str) -> Result<TopicReply, RequestError> {
+pub(super) fn list(cx: &Context, partitions: &Partitions, name: &str) -> Result<PartitionList, RequestError> {
     if let Some(set) = partitions.log_set(name) {
         let logs = set.names(partitions);
         cx.io.spend(logs.len() as u64 * meter::TOPIC);
-        return Ok(TopicReply::Partitions { logs, is_plain: false });
+        return Ok(PartitionList { logs, is_plain: false });
     }
     partitions.named(name).ok_or_else(|| partitions.missing(name))?;
     let index = partitions.set_of(name).map(|set| set.index);
     let logs = Vec::from([PartitionName { name: name.into(), index: index.unwrap_or(0) }]);
-    Ok(TopicReply::Partitions { logs, is_plain: index.is_none() })
+    Ok(PartitionList { logs, is_plain: index.is_none() })
 }
 
 /// The request with the names of the logs that its positions mean.
-fn at_positions(partitions: &Partitions, indexes: &[Option<u32>], request: &Request) -> Result<Request, RequestError> {
+pub(super) fn at_positions(
+    partitions: &Partitions,
+    indexes: &[Option<u32>],
+    request: &Request,
+) -> Result<Request, RequestError> {
     let log = |name: &str, index: Option<u32>| index.map_or_else(|| Ok(name.into()), |it| partitions.log_at(name, it));
-    let Request::Read { from, max, wait_ms, meta } = request else {
-        return Ok(request.in_log(&log(request.verb_and_topic().1.expect("an offset has a topic"), indexes[0])?));
+    let Request::Broker { command: BrokerCommand::Read { from, max, wait_ms, meta } } = request else {
+        return Ok(request.in_log(&log(request.topic().expect("an offset has a topic"), indexes[0])?));
     };
     let mut from = from.clone();
     for ((topic, _), index) in from.iter_mut().zip(indexes) {
         *topic = Some(log(name_of(topic), *index)?.into());
     }
-    Ok(Request::Read { from, max: *max, wait_ms: *wait_ms, meta: *meta })
+    Ok(command::Read { from, max: *max, wait_ms: *wait_ms, meta: *meta }.into())
 }
 
 /// The transaction with the name of a log in each part. `None`: it has only plain topics and bare offsets.
@@ -186,8 +138,8 @@ pub(super) fn resolve_parts(
     partitions: &mut Partitions,
     op: &Operation,
     transaction: &Transaction,
-) -> Result<Option<Transaction>, RequestErrorV2> {
-    let is_plain = |part: &Request| part.for_topic().is_none() && index_of(partitions, part).is_none();
+) -> Result<Option<Transaction>, RequestError> {
+    let is_plain = |part: &Request| !matches!(part, Request::At { .. }) && index_of(partitions, part).is_none();
     if transaction.parts.iter().all(is_plain) {
         return Ok(None);
     }
@@ -204,7 +156,7 @@ pub(super) fn resolve_parts(
 }
 
 fn resolve_part(partitions: &mut Partitions, part: &Request) -> Result<Request, RequestError> {
-    if let Some(TopicRequest::At { indexes, request }) = part.for_topic() {
+    if let Request::At { indexes, request } = part {
         return at_positions(partitions, indexes, request);
     }
     if let Request::Publish(publish) = part
@@ -216,5 +168,5 @@ fn resolve_part(partitions: &mut Partitions, part: &Request) -> Result<Request, 
 }
 
 fn index_of(partitions: &Partitions, request: &Request) -> Option<u32> {
-    Some(partitions.set_of(request.verb_and_topic().1?)?.index)
+    Some(partitions.set_of(request.topic()?)?.index)
 }

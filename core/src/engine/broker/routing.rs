@@ -1,25 +1,21 @@
-//! Routing: finds who runs an operation, and acts on the outcome. This is the index of all requests; those on one
-//! partition continue in `partition/requests.rs`.
+//! Routing: finds who runs an operation, and acts on the outcome. This is the index of all subjects.
 
-use super::calls::{Calls, not_published};
-use super::listing::{Content, Listing};
-use super::metrics::{List, OfBroker};
-use super::partitioned::{self, Resolved};
+use super::kafka::{KafkaCommands, not_published};
+use super::partitioned::{self};
 use super::waits::Parked;
-use super::{Broker, Ended, capacity};
+use super::{Broker, capacity};
 use crate::engine::budget::limits::Limit;
 use crate::engine::commit_log::NotBegun;
 use crate::engine::context::Context;
 use crate::engine::effect::ConnectionId;
-use crate::engine::error::{Code, CodeV2, RequestError, RequestErrorV2};
+use crate::engine::error::{Code, ErrorKind, KafkaError, RequestError};
 use crate::engine::format::{layout, names};
 use crate::engine::log::admit::only_for_commits;
-use crate::engine::operation::{
-    Block, Caller, Cause, Consumer, HandlerResult, Operation, Outcome, Output, ReplyAt, Wait,
-};
+use crate::engine::operation::{Block, Caller, Cause, Consumer, HandlerResult, Operation, Outcome, Output, Wait};
 use crate::engine::partition::{no_topic, several};
 use crate::engine::protocol::{
-    Command, Hello, Label, Level, Publish, Reply, Request, Ticket, TopicPartition, TopicRequest, Transaction, name_of,
+    BrokerCommand, GroupCommand, KafkaTopicCommand, Label, LogCommand, PartitionCommand, Publish, QueueCommand, Reply,
+    Request, ShareCommand, Ticket, TopicCommand, TopicPartition, TopicRef, Transaction, command, name_of,
 };
 use crate::engine::session::audit_request;
 use crate::engine::settings::{Setting, Settings};
@@ -33,7 +29,7 @@ impl Broker {
     pub(super) fn run(&mut self, op: &Operation, request: &Request) {
         let authorized = self.sessions.authorize(&mut self.cx, self.partitions.topics(), &op.caller, request);
         let outcome = match (authorized, request) {
-            (Err(denial), _) => Ok(Outcome::Refused(denial)),
+            (Err(denial), _) => Err(denial),
             (Ok(()), Request::Publish(publish)) => self.publish(op, publish),
             (Ok(()), Request::As { consumer, request }) => {
                 self.sessions.consume_as(op.id.connection, consumer);
@@ -44,7 +40,6 @@ impl Broker {
         };
         match outcome {
             Ok(Outcome::Done(reply)) => self.cx.outbox.answer(op.id, reply),
-            Ok(Outcome::Refused(error)) => self.cx.outbox.refuse(op.id, error),
             Ok(Outcome::Pending) => {}
             Ok(Outcome::Blocking { reply_bytes }) => self.sessions.block(op.id, Block::Running, reply_bytes),
             Ok(Outcome::Wait(mut wait)) => {
@@ -57,21 +52,19 @@ impl Broker {
 
     #[inline(never)]
     fn route_to_partitions(&mut self, op: &Operation, request: &Request) -> HandlerResult {
-        if let Err(error) = check_limits(&self.cx, request) {
-            return Ok(Outcome::Refused(error));
-        }
+        check_limits(&self.cx, request)?;
         if let Some(result) = partitioned::run_in_all(&mut self.cx, &mut self.partitions, op, request) {
             return result;
         }
         let mut outcome = self.route_and_audit(op, request)?;
         // If a plain topic grows, its next dead letters go to other logs.
-        if let (Outcome::Wait(wait), Request::Fetch { topic, .. } | Request::Reserve { topic, .. }) =
-            (&mut outcome, request)
+        if let Outcome::Wait(wait) = &mut outcome
+            && request.delivery_wait_ms().is_some()
             && wait.deadline.is_some()
-            && layout::is_of_dead_letters(name_of(topic))
+            && request.topic().is_some_and(layout::is_of_dead_letters)
         {
             if op.deadline.is_some_and(|deadline| deadline <= self.cx.now()) {
-                return Ok(Outcome::Done(Reply::nothing()));
+                return Ok(Outcome::Done(Reply::no_messages()));
             }
             wait.causes.push(Cause::Topics);
         }
@@ -81,75 +74,145 @@ impl Broker {
     #[inline]
     fn route_and_audit(&mut self, op: &Operation, request: &Request) -> HandlerResult {
         self.route(op, request).inspect(|outcome| {
-            if !matches!(outcome, Outcome::Wait(_) | Outcome::Refused(_)) {
+            if !matches!(outcome, Outcome::Wait(_)) {
                 audit_request(&self.cx, &op.caller, request);
             }
         })
     }
 
     fn route(&mut self, op: &Operation, request: &Request) -> HandlerResult {
-        let Broker { cx, sessions, partitions, catalogue, maintenance, .. } = self;
-        if let Err(error) = check_limits(cx, request) {
-            return Ok(Outcome::Refused(error));
-        }
+        check_limits(&self.cx, request)?;
+        let Broker { cx, sessions, partitions, catalogue, coordinator, .. } = self;
         match request {
-            Request::Auth { .. } | Request::Consumer { .. } | Request::Reset | Request::Ping | Request::Quit => {
-                Ok(sessions.execute(cx, op, request))
+            Request::Publish(_) | Request::As { .. } => unreachable!("`run` has a shorter way for it"),
+            Request::Transaction(transaction) => self.transact(op, transaction),
+            Request::Session { command } => sessions.execute(cx, op, command),
+            Request::Broker { command } => self.run_global(op, command),
+            Request::Topic { topic, command } => self.run_for_topic(op, topic, command),
+            Request::Log { topic, .. } | Request::Group { topic, .. } | Request::Queue { topic, .. } => {
+                self.run_in_log(op, name_of(topic), request)
             }
-            Request::Hello => Ok(Outcome::Done(self.hello())),
+            Request::Jobs { topic, command } => {
+                let name = name_of(topic);
+                let Some(partition) = partitions.named_mut(name) else { return Err(partitions.missing(name)) };
+                let (id, result) = (partition.id(), partition.run_for_jobs(cx, op, command));
+                result.or_else(|why| not_published(cx, partitions, id, why))
+            }
+            Request::KafkaTopic { topic, command } => {
+                if matches!(command, KafkaTopicCommand::EnsureTopic)
+                    && partitions.named(topic).is_none()
+                    && partitions.topics().named(topic).is_none()
+                    && let Some(creation) = self.auto_create(op, topic, Settings::NONE)
+                {
+                    return creation;
+                }
+                self.kafka().run_for_topic(op, topic, command)
+            }
+            Request::Config { topic, command } => catalogue.run(cx, partitions, op, topic, command),
+            Request::Partition { place, command } => {
+                if let PartitionCommand::Append { publish, options } = &**command
+                    && self.lacks_copies_for(place, publish)?
+                {
+                    return self.await_copies(op, options.wait_ms);
+                }
+                self.kafka().run_in_partition(op, place, command)
+            }
+            Request::KafkaGroup { group, command } => self.kafka().run_for_group(op, group, command),
+            Request::Share { group, member, command } => {
+                sessions.consume_as(op.id.connection, member);
+                coordinator.run_share_session(cx, partitions, op, group, member, command)
+            }
+            Request::KafkaTransaction { id, command } => self.kafka().run_for_transaction(op, id, command),
+            Request::At { indexes, request } => {
+                let request = partitioned::at_positions(partitions, indexes, request)?;
+                self.route_and_audit(op, &request)
+            }
+        }
+    }
 
-            Request::Call(call) => self.call(op, call.command()),
-            Request::Alter { .. }
-            | Request::Delete { group: None, .. }
-            | Request::Purge { .. }
-            | Request::Trim { .. }
-                if request.verb_and_topic().1 == Some(layout::KAFKA_COMMITS) =>
+    fn kafka(&mut self) -> KafkaCommands<'_> {
+        let Broker { cx, partitions, catalogue, coordinator, commit_log, .. } = self;
+        KafkaCommands { cx, partitions, catalogue, coordinator, commit_log }
+    }
+
+    #[inline]
+    fn run_in_log(&mut self, op: &Operation, name: &str, request: &Request) -> HandlerResult {
+        let Broker { cx, partitions, .. } = self;
+        let mut reserved = 0;
+        match request {
+            Request::Log { command: LogCommand::Purge { .. } | LogCommand::Trim { .. }, .. }
+                if name == layout::KAFKA_COMMITS =>
             {
+                return Err(only_for_commits());
+            }
+            Request::Group { group, command: GroupCommand::DeleteGroup, .. } => {
+                partitions.named(name).ok_or_else(|| no_topic(name))?;
+                if let Some(wait) = partitions.prepare_queue_deletion(cx, name, &names::folder(group)) {
+                    return Ok(wait);
+                }
+            }
+            Request::Queue { topic: Some(_), command: QueueCommand::Open { makes_topic: true, .. }, .. }
+                if partitions.named(name).is_none() =>
+            {
+                return self.create_if_allowed(op, name, initial_settings(&self.cx, op));
+            }
+            Request::Queue { command: QueueCommand::Reserve { .. } | QueueCommand::Claim { .. }, .. }
+                if matches!(op.caller.consumer(), Consumer::Connection(_)) =>
+            {
+                reserved = partitions.reserved_by(&op.caller)
+            }
+            _ => {}
+        }
+        partitions.find(name)?.execute(cx, op, request, reserved)
+    }
+
+    #[inline(never)]
+    fn run_for_topic(&mut self, op: &Operation, topic: &TopicRef, command: &TopicCommand) -> HandlerResult {
+        let Broker { cx, partitions, catalogue, .. } = self;
+        let name = name_of(topic);
+        match command {
+            TopicCommand::Create { settings } => catalogue.create(cx, partitions, op, name, **settings),
+            TopicCommand::Alter { .. } | TopicCommand::DeleteTopic { .. } if name == layout::KAFKA_COMMITS => {
                 Err(only_for_commits())
             }
-            Request::Alter { topic, change } => match catalogue.alter(cx, partitions, op, topic, change)? {
+            TopicCommand::Alter { change } => match catalogue.alter(cx, partitions, op, name, change)? {
                 Some(wait) => Ok(wait),
-                None => partitions.named_mut(topic).expect("it was checked").execute(cx, op, request, 0),
+                None => Ok(partitions.named_mut(name).expect("it was checked").alter(cx, op, change)),
             },
-            Request::Settings { topic } if partitions.with_settings_of(name_of(topic)).is_some() => {
-                let id = partitions.with_settings_of(name_of(topic));
-                id.and_then(|id| partitions.get_mut(id)).expect("just found").execute(cx, op, request, 0)
+            TopicCommand::DeleteTopic { covers_dead_letters } => {
+                let knows_partitions = op.knows_partitions || *covers_dead_letters;
+                catalogue.delete(cx, partitions, &Operation { knows_partitions, ..op.clone() }, name)
             }
-            Request::Create { topic, settings } => catalogue.create(cx, partitions, op, topic, **settings),
-            Request::Delete { topic, group: None } => catalogue.delete(cx, partitions, op, topic),
-            Request::Delete { topic, .. } if partitions.named(topic).is_none() => Err(no_topic(topic)),
-            Request::Delete { topic, group: Some(group) } => {
-                match partitions.prepare_queue_deletion(cx, topic, &names::folder(group)) {
-                    Some(wait) => Ok(wait),
-                    None => partitions.find(topic)?.execute(cx, op, request, 0),
+            TopicCommand::ListSettings => {
+                let partition = match partitions.with_settings_of(name) {
+                    Some(id) => partitions.get_mut(id).expect("just found"),
+                    None => partitions.find(name)?,
+                };
+                Ok(Outcome::Done(partition.list_settings(cx)))
+            }
+            TopicCommand::Partitions => Ok(Outcome::Done(Reply::Partitions(partitioned::list(cx, partitions, name)?))),
+            TopicCommand::PurgeAll => {
+                let before = partitions.find(name)?.log().durable().0;
+                self.route_and_audit(op, &command::Purge { topic: topic.clone(), before }.into())
+            }
+            // With several partitions it has fanned out. A single log has nothing to extend the queue to.
+            TopicCommand::ExtendQueue { group, at } => {
+                partitions.find(name)?.check_queue(&names::folder(group))?;
+                let (topic, group) = (topic.clone(), group.clone());
+                self.route(op, &command::Open { topic, group, at: *at, makes_topic: false, settings: None }.into())
+            }
+            TopicCommand::CreateQueue { queue } => {
+                let set = partitions.log_set(name).ok_or_else(|| partitions.missing(name))?;
+                partitions.create_queue_in(cx, op, &set, queue)
+            }
+            TopicCommand::DeleteQueue { group } => {
+                if let Some(set) = partitions.log_set(name).filter(|set| !set.is_empty()) {
+                    return partitioned::delete_queue(cx, partitions, op, &set, topic, group);
                 }
+                partitions.find(name)?.check_queue(&names::folder(group))?;
+                self.route_and_audit(op, &command::DeleteGroup { topic: topic.clone(), group: group.clone() }.into())
             }
-            Request::Open { topic: Some(topic), makes_topic: true, .. } if partitions.named(topic).is_none() => {
-                self.create_if_allowed(op, topic, initial_settings(&self.cx, op))
-            }
-
-            Request::Transaction(transaction) => self.transact(op, transaction),
-            Request::Read { from, max, wait_ms, meta } => self.read(op, from, *max, *wait_ms, *meta),
-            Request::Await { awaited, wait_ms } => self.await_any(op, awaited, *wait_ms),
-            Request::Force { level } => Ok(self.force(op, *level)),
-            Request::Topics => Ok(self.list(Listing::new(op, Content::Topics(0)))),
-            Request::Metrics => Ok(self.list(Listing::new(op, self.metrics()))),
-            Request::Scrub { now } => {
-                if *now {
-                    maintenance.scrub_now(cx, partitions)?;
-                }
-                let content = Content::Scrub(maintenance.scrub_status(cx));
-                Ok(self.list(Listing::new(op, content)))
-            }
-            Request::Snapshot { end } => maintenance.snapshot(cx, partitions, op, *end),
-
-            _ => {
-                let reserves = matches!(request, Request::Reserve { .. } | Request::Claim { .. });
-                let has_no_name = || matches!(op.caller.consumer(), Consumer::Connection(_));
-                let reserved = if reserves && has_no_name() { partitions.reserved_by(&op.caller) } else { 0 };
-                let topic = request.verb_and_topic().1.expect("every other request names a topic");
-                partitions.find(topic)?.execute(cx, op, request, reserved)
-            }
+            TopicCommand::AwaitDeletion { group } => Ok(partitioned::await_deletion(cx, partitions, name, group)),
         }
     }
 
@@ -179,40 +242,15 @@ impl Broker {
         published.or_else(|why| not_published(cx, partitions, id, why))
     }
 
-    fn call(&mut self, op: &Operation, command: &Command) -> HandlerResult {
-        if let Command::Partitioned(request) = command {
-            let knows_partitions = op.knows_partitions || matches!(request, TopicRequest::DeleteTopic(_));
-            return match partitioned::resolve(&mut self.cx, &mut self.partitions, op, request)? {
-                Resolved::Outcome(outcome) => Ok(outcome),
-                Resolved::Request(request) => {
-                    self.route_and_audit(&Operation { knows_partitions, ..op.clone() }, &request)
-                }
-            };
+    fn await_copies(&mut self, op: &Operation, wait_ms: u64) -> HandlerResult {
+        let error = "there are too few copies, so nothing is stored for Kafka's producers with acks=all; bring a \
+                     copy back, or lower --copies-needed";
+        self.cx.limits.refused(&self.cx.io, Limit::Copies, error);
+        if wait_ms == 0 || op.caller.has_ended() {
+            return Err(KafkaError::TooFewCopies.into());
         }
-        if let Command::EnableFeatures(features) = command {
-            return self.maintenance.enable_features(&mut self.cx, *features);
-        }
-        if let Command::Ensure(topic) = command
-            && self.partitions.named(topic).is_none()
-            && self.partitions.topics().named(topic).is_none()
-            && let Some(creation) = self.auto_create(op, topic, Settings::NONE)
-        {
-            return creation;
-        }
-        if let Command::Append(place, batch, options) = command
-            && self.lacks_copies_for(place, batch)?
-        {
-            let error = "there are too few copies, so nothing is stored for Kafka's producers with acks=all; bring a \
-                         copy back, or lower --copies-needed";
-            self.cx.limits.refused(&self.cx.io, Limit::Copies, error);
-            if options.wait_ms == 0 || op.caller.has_ended() {
-                return Ok(Outcome::Done(Reply::nothing()));
-            }
-            let deadline = Some(self.cx.now().after_ms(options.wait_ms));
-            return Ok(Outcome::Wait(Wait { causes: [Cause::Copies].into(), deadline, request: None }));
-        }
-        let Broker { cx, sessions, partitions, catalogue, coordinator, commit_log, .. } = self;
-        Calls { cx, sessions, partitions, catalogue, coordinator, commit_log }.run(op, command)
+        let deadline = Some(self.cx.now().after_ms(wait_ms));
+        Ok(Outcome::Wait(Wait { causes: [Cause::Copies].into(), deadline, request: None }))
     }
 
     /// Whether a batch must not be stored now. Kafka's clients send a batch again that has not reached its level, so
@@ -236,10 +274,8 @@ impl Broker {
 
     fn create_if_allowed(&mut self, op: &Operation, name: &str, settings: Settings) -> HandlerResult {
         let Broker { cx, sessions, partitions, catalogue, .. } = self;
-        let create = Request::Create { topic: name.into(), settings: Box::default() };
-        if let Err(denial) = sessions.authorize(cx, partitions.topics(), &op.caller, &create) {
-            return Ok(Outcome::Refused(denial));
-        }
+        let create = command::Create { topic: Some(name.into()), settings: Box::default() };
+        sessions.authorize(cx, partitions.topics(), &op.caller, &create.into())?;
         catalogue.begin_topic(cx, partitions, name, settings, op.caller.address())
     }
 
@@ -253,85 +289,14 @@ impl Broker {
             return creation;
         }
         let Broker { cx, partitions, commit_log, .. } = self;
-        let resolved = match op.knows_partitions.then(|| partitioned::resolve_parts(cx, partitions, op, transaction)) {
-            Some(Err(error)) => return Ok(Outcome::Refused(error)),
-            Some(Ok(resolved)) => resolved,
-            None => None,
-        };
+        let resolved =
+            if op.knows_partitions { partitioned::resolve_parts(cx, partitions, op, transaction)? } else { None };
         let transaction = resolved.as_ref().unwrap_or(transaction);
         commit_log.transact(cx, partitions, op, transaction).or_else(|not_begun| match not_begun {
-            NotBegun::Refused(error) => Ok(Outcome::Refused(error)),
+            NotBegun::Refused(error) => Err(error),
             NotBegun::Wait(cause) => Ok(Outcome::wait([cause])),
             NotBegun::OverTotal(log, over) => capacity::make_room_for_publish(cx, partitions, &log, &over),
         })
-    }
-
-    /// FORCE: answers when everything that the connection has published has reached a level. So a client can publish
-    /// quickly at a lower level, and wait once.
-    fn force(&mut self, op: &Operation, level: Level) -> Outcome {
-        let unforced = &mut op.caller.usage().unforced;
-        unforced.retain(|id, end| {
-            let log = self.partitions.get(*id).map(|partition| partition.log()).filter(|log| log.durable() < *end);
-            log.inspect(|log| log.want_durable(&mut self.cx, *end - 1)).is_some()
-        });
-        if let Some(id) = unforced.keys().next() {
-            return Outcome::wait([Cause::Durable(*id)]);
-        }
-        self.cx.answer_at(Some(level), ReplyAt::forced(op.id));
-        Outcome::Pending
-    }
-
-    /// Goes on with a list. If its turn ends, a task brings it back after the others have had theirs.
-    pub(super) fn list(&mut self, listing: Listing) -> Outcome {
-        if let Some(mut listing) = listing.advance(&mut self.cx, &self.partitions) {
-            let memory = self.cx.memory.clone();
-            self.tasks.spawn(&mut self.cx, None, |io| async move {
-                listing.pause(&io, &memory).await;
-                Ended::Pause(Box::new(listing))
-            });
-        }
-        Outcome::BLOCKING
-    }
-
-    fn metrics(&self) -> Content {
-        let (connections_total, refused) = self.sessions.counts();
-        let broker = OfBroker {
-            disk: &self.partitions.storage().disk,
-            cx: &self.cx,
-            connections: self.sessions.callers().len(),
-            connections_total,
-            refused,
-            topics: self.partitions.len(),
-            quarantined: self.partitions.quarantined().len(),
-            commit_log: self.commit_log.status(),
-            kafka_transactions: self.coordinator.transaction_status(&self.cx),
-            oldest_transaction: self.coordinator.oldest_transaction(&self.cx),
-            healed: self.maintenance.healed(),
-            start: self.lifecycle.start_result(),
-            copies: self
-                .replication
-                .iter()
-                .flat_map(|replication| replication.status(&self.cx))
-                .chain(self.maintenance.omitted_copies())
-                .collect(),
-        };
-        Content::Metrics(List::new(&broker), self.maintenance.scrub_status(&self.cx))
-    }
-
-    /// Clients with several addresses choose their broker by this reply.
-    fn hello(&self) -> Reply {
-        let config = &self.cx.config;
-        let hello = Box::new(Hello {
-            version: env!("CARGO_PKG_VERSION"),
-            payload_bytes_max: self.cx.message_bytes_max,
-            publish_batch_bytes_max: config.publish_batch_bytes_max,
-            queue_messages: config.queue_messages,
-            unanswered_max: config.unanswered_max,
-            fetch_wait_ms_max: config.fetch_wait_ms_max,
-            fetch_bytes_max: config.fetch_bytes_max,
-        });
-        let is_detached = self.replication.as_ref().is_some_and(|replication| replication.is_detached());
-        if is_detached { Reply::DetachedHello(hello) } else { Reply::Hello(hello) }
     }
 
     // ---- waits ----
@@ -357,7 +322,7 @@ impl Broker {
         }
     }
 
-    /// Ends a wait with a reply without messages: the time is over, or the client has closed its sending side.
+    /// Ends a wait that was in vain: the time is over, or the client has closed its sending side.
     pub(super) fn give_up(&mut self, id: Ticket) {
         let Some(parked) = self.unpark(id) else { return };
         let is_over = parked.op.deadline.is_some_and(|deadline| deadline <= self.cx.now());
@@ -366,12 +331,12 @@ impl Broker {
             return self.run(&parked.op, &parked.request);
         }
         let Parked { op, request, .. } = parked;
-        if let Request::Fetch { topic, group, .. } = &*request
+        if let Request::Group { topic, group, command: GroupCommand::Fetch { .. } } = &*request
             && let Some(partition) = self.partitions.named_mut(name_of(topic))
         {
             partition.fetch_ended(&self.cx, &op.caller, &names::folder(group));
         }
-        self.cx.outbox.answer(id, Reply::nothing());
+        self.cx.outbox.finish(id, request.result_at_deadline());
     }
 
     /// A client has closed its sending side. Waits without a limit end now. So do those for copies: a producer that has
@@ -380,8 +345,8 @@ impl Broker {
         self.sessions.input_ended(&mut self.cx, connection);
         for id in self.sessions.caller(connection).map(Caller::waiting).unwrap_or_default() {
             let ends = |parked: &Parked| match &*parked.request {
-                Request::Await { .. } => true,
-                Request::Call(call) if call.is_share_fetch() => true,
+                Request::Broker { command: BrokerCommand::Await { .. } } => true,
+                Request::Share { command, .. } if let ShareCommand::Acquire { .. } = **command => true,
                 _ => parked.causes == [Cause::Copies],
             };
             if self.waits.get(id).is_some_and(ends) {
@@ -398,20 +363,23 @@ impl Broker {
 }
 
 /// Fails if a request asks for more than this broker gives, whatever its topic.
-fn check_limits(cx: &Context, request: &Request) -> Result<(), RequestErrorV2> {
-    let lease = |ms, consequence| Ok(within("a lease", ms, "--max-lease", cx.config.lease_ms_max, consequence)?);
-    match *request {
-        Request::Ack { level: Some(level), .. }
-        | Request::Confirm { level: Some(level), .. }
-        | Request::Force { level } => Ok(cx.can_reach(level)?),
-        Request::Reserve { lease_ms, .. } | Request::Claim { lease_ms, .. } | Request::Reassign { lease_ms, .. } => {
-            lease(lease_ms, "nothing was reserved")
-        }
-        Request::Extend { lease_ms, .. } => lease(lease_ms, "the lease was not extended"),
-        Request::Abort { delay_ms, .. } | Request::Fail { delay_ms, .. } => {
-            within("a delay", delay_ms, "--max-delay", cx.config.delay_ms_max, "nothing was given back")
-                .map_err(|error| RequestErrorV2::new(CodeV2::DelayTooLong, error.sentence))
-        }
+fn check_limits(cx: &Context, request: &Request) -> Result<(), RequestError> {
+    let lease = |ms, consequence| within("a lease", ms, "--max-lease", cx.config.lease_ms_max, consequence);
+    match request {
+        Request::Group { command: GroupCommand::Ack { level: Some(level), .. }, .. }
+        | Request::Broker { command: BrokerCommand::Force { level } } => cx.can_reach(*level),
+        Request::Queue { command, .. } => match *command {
+            QueueCommand::Confirm { level: Some(level), .. } => cx.can_reach(level),
+            QueueCommand::Reserve { lease_ms: Some(lease_ms), .. }
+            | QueueCommand::Claim { lease_ms, .. }
+            | QueueCommand::Reassign { lease_ms, .. } => lease(lease_ms, "nothing was reserved"),
+            QueueCommand::Extend { lease_ms: Some(lease_ms), .. } => lease(lease_ms, "the lease was not extended"),
+            QueueCommand::Abort { delay_ms: Some(delay_ms), .. } => {
+                within("a delay", delay_ms, "--max-delay", cx.config.delay_ms_max, "nothing was given back")
+                    .map_err(|error| RequestError::new(ErrorKind::DelayTooLong, error.sentence))
+            }
+            _ => Ok(()),
+        },
         _ => Ok(()),
     }
 }

@@ -8,7 +8,7 @@
 use super::{CommitLog, Record, make_room};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{Code, RequestError};
 use crate::engine::format::commit_record::{self, FRAMES_HEAD_BYTES};
 use crate::engine::format::frame::{self, LENGTH_MAX};
 use crate::engine::io::LogKey;
@@ -18,7 +18,7 @@ use crate::engine::log::capacity::OverTotal;
 use crate::engine::log::storage::Ack;
 use crate::engine::operation::{Cause, Consumer, Operation, Outcome, ReplyAt};
 use crate::engine::partition::{Confirmation, Partitions};
-use crate::engine::protocol::{Level, Publish, Request, Transaction, name_of};
+use crate::engine::protocol::{GroupCommand, Level, Publish, QueueCommand, Request, Transaction, name_of};
 use crate::engine::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -28,7 +28,7 @@ const CARRIED_BYTES_MAX: u64 = 1 << 20;
 
 /// Why a transaction has not begun. Nothing of it was done.
 pub(crate) enum NotBegun {
-    Refused(RequestErrorV2),
+    Refused(RequestError),
     Wait(Cause),
     /// There is room only if messages are removed.
     OverTotal(LogHandle, OverTotal),
@@ -76,7 +76,7 @@ impl CommitLog {
         }
         let full = || {
             let sentence = "no room on the disk; nothing of the transaction was done; try again when there is room";
-            NotBegun::Refused(RequestErrorV2::new(Code::DiskFull, sentence))
+            NotBegun::Refused(RequestError::new(Code::DiskFull, sentence))
         };
         if partitions.storage().disk.is_full() {
             return Err(full());
@@ -189,7 +189,7 @@ impl<'a> Plan<'a> {
         let (mut plan, mut confirmed, mut acked) = (Plan::default(), BTreeSet::new(), BTreeMap::new());
         for (index, request) in transaction.parts.iter().enumerate() {
             let refused = |error| NotBegun::Refused(transaction.refusal(index, error));
-            let partition = partitions.find(request.verb_and_topic().1.unwrap_or_default()).map_err(refused)?;
+            let partition = partitions.find(request.topic().unwrap_or_default()).map_err(refused)?;
             let part = match request {
                 Request::Publish(publish) => {
                     let log = partition.log().clone();
@@ -197,7 +197,7 @@ impl<'a> Plan<'a> {
                     plan.need(&log, index, publish.count(), frame_bytes(publish));
                     Part::Publish(log, publish)
                 }
-                Request::Confirm { group, offsets, any, .. } => {
+                Request::Queue { group, command: QueueCommand::Confirm { offsets, any, .. }, .. } => {
                     let checked = partition.check_confirm(cx, op, group, (offsets, *any), &mut confirmed);
                     let confirmation = checked.map_err(refused)?.map_err(NotBegun::Wait)?;
                     plan.need(
@@ -208,7 +208,7 @@ impl<'a> Plan<'a> {
                     );
                     Part::Confirm(confirmation)
                 }
-                Request::Ack { group, offset, .. } => {
+                Request::Group { group, command: GroupCommand::Ack { offset, .. }, .. } => {
                     plan.bytes += commit_record::ack_bytes(group);
                     let earlier = acked.insert((partition.id(), group), Offset(offset.saturating_add(1)));
                     let checked = partition.check_ack(cx, op, group, Offset(*offset), earlier.unwrap_or(Offset(0)));
@@ -251,7 +251,7 @@ impl<'a> Plan<'a> {
         if self.bytes + frame::PREFIX_BYTES as u64 > u64::from(LENGTH_MAX) {
             let sentence =
                 "the transaction takes more than 16 MiB on the disk; nothing of it was done; send fewer parts";
-            return Err(NotBegun::Refused(RequestErrorV2::new(Code::TooLarge, sentence)));
+            return Err(NotBegun::Refused(RequestError::new(Code::TooLarge, sentence)));
         }
         Ok(())
     }

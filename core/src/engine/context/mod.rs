@@ -17,7 +17,7 @@ use crate::engine::context::notice::Notice;
 use crate::engine::context::statistics::Statistics;
 use crate::engine::context::timers::Timers;
 use crate::engine::effect::{FieldValue, Halt, HaltKind, IoError, Report};
-use crate::engine::error::{Code, CodeV2, RequestError, RequestErrorV2};
+use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::names;
 use crate::engine::io::{Io, LogKey, PartitionId, Progress};
 use crate::engine::log::Trouble;
@@ -287,19 +287,14 @@ impl Context {
 
     /// The error for a request that arrives while the broker starts or stops, or after it has halted.
     pub(crate) fn refusal(&self) -> RequestError {
-        self.refusal_v2().to_v1()
-    }
-
-    /// The same with its cause.
-    pub(crate) fn refusal_v2(&self) -> RequestErrorV2 {
         match self.phase {
             // P19. A client that knows no better sees any halt, and so does not take the request for refused. Released
             // clients look for the first word of the sentence.
-            Phase::Halted if self.is_fenced => RequestErrorV2::new(
-                CodeV2::Fenced,
+            Phase::Halted if self.is_fenced => RequestError::new(
+                ErrorKind::Fenced,
                 "fenced: another broker has taken over, so connect to that one; what was not answered REPLICATED may or may not be there",
             ),
-            Phase::Halted => RequestErrorV2::new(
+            Phase::Halted => RequestError::new(
                 Code::Halted,
                 "the broker has halted on an I/O failure; what was not answered before may or may not be stored",
             ),
@@ -309,9 +304,9 @@ impl Context {
                     "the broker is starting: {topics_read} of {topics} topics and {} MiB are read; nothing of this request was done; try again",
                     bytes_read >> 20
                 );
-                RequestErrorV2::new(Code::Starting, message)
+                RequestError::new(Code::Starting, message)
             }
-            _ => RequestErrorV2::new(
+            _ => RequestError::new(
                 Code::Stopping,
                 "the broker is stopping; nothing of this request was done; try again after its restart",
             ),

@@ -14,16 +14,16 @@
 use super::changes::Changes;
 use crate::engine::budget::reserve::Addition;
 use crate::engine::context::Context;
-use crate::engine::error::RequestError;
+use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::group_members::{StoredGeneration, StoredMember};
 use crate::engine::format::group_parts::Text;
 use crate::engine::log::create::new_log_id;
 use crate::engine::operation::Operation;
 use crate::engine::protocol::{
-    AssignedPartitions, CommandResult, GroupState, GroupView, JoinGroup as Join, MemberIdentity, MemberView, Refusal,
-    Reply, Ticket,
+    AssignedPartitions, GroupState, GroupView, JoinGroup, MemberIdentity, MemberView, Reply, SyncResult, Ticket,
 };
 use crate::engine::units::Instant;
+use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::String;
@@ -35,7 +35,7 @@ const MEMBER_BYTES: usize = 512;
 const GROUP_BYTES: u64 = 4096;
 
 /// The result of an operation. `None`: it goes to the outbox later.
-pub(super) type Answer = Result<Option<CommandResult>, Refusal>;
+pub(super) type Answer = Result<Option<Reply>, KafkaError>;
 
 /// See the module.
 #[derive(Default)]
@@ -62,7 +62,7 @@ pub(super) struct Group {
 
 struct Member {
     /// Its last request.
-    join: Join,
+    join: JoinGroup,
     host: String,
     assignment: Bytes,
     /// Its operation that waits for the others: to join while the group is preparing, and to sync while it is completing.
@@ -95,15 +95,15 @@ impl Member {
         self.expires = cx.now().after_ms(self.join.session_ms);
     }
 
-    fn answer(&mut self, cx: &mut Context, result: impl FnOnce(&Member) -> CommandResult) {
+    fn answer(&mut self, cx: &mut Context, result: impl FnOnce(&Member) -> Result<Reply, KafkaError>) {
         if let Some(operation) = self.waiting.take() {
             self.heard(cx);
-            cx.outbox.answer(operation, Reply::from_result(result(self)));
+            cx.outbox.finish(operation, result(self).map_err(RequestError::from));
         }
     }
 }
 
-fn bytes_of(join: &Join) -> usize {
+fn bytes_of(join: &JoinGroup) -> usize {
     let protocols: usize = join.protocols.iter().map(|(name, metadata)| 64 + name.len() + metadata.len()).sum();
     MEMBER_BYTES + join.client.len() + join.kind.len() + join.who.instance.as_ref().map_or(0, String::len) + protocols
 }
@@ -124,7 +124,7 @@ impl Group {
     }
 
     /// Fails if there is no memory for a join. A full memory does not break up a group (P13).
-    pub(super) fn admit_join(&self, cx: &Context, name: &str, join: &Join) -> Result<(), RequestError> {
+    pub(super) fn admit_join(&self, cx: &Context, name: &str, join: &JoinGroup) -> Result<(), RequestError> {
         let before = self.members.get(&join.who.member).map(|member| bytes_of(&member.join));
         let group_bytes = if self.len() == 0 { GROUP_BYTES + join.kind.len() as u64 } else { 0 };
         let added_bytes = group_bytes + bytes_of(join).saturating_sub(before.unwrap_or(0)) as u64;
@@ -262,7 +262,7 @@ impl Group {
         let mut members = BTreeMap::new();
         for member in stored.members {
             let StoredMember { id, host, assignment, replaced, .. } = member;
-            let join = Join {
+            let join = JoinGroup {
                 who: MemberIdentity { instance: member.instance, ..MemberIdentity::default() },
                 client: member.client,
                 session_ms: member.session_ms,
@@ -303,7 +303,13 @@ impl Group {
 
     /// `newest_ms`: for a static member that has restarted, when the newest partition of the group's topics was
     /// created.
-    pub(super) fn join(&mut self, cx: &mut Context, op: &Operation, join: &Join, newest_ms: Option<i64>) -> Answer {
+    pub(super) fn join(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        join: &JoinGroup,
+        newest_ms: Option<i64>,
+    ) -> Answer {
         let before = match (&join.who.member[..], &join.who.instance) {
             ("", Some(instance)) => self.id_of(instance).cloned(),
             ("", None) => None,
@@ -316,14 +322,14 @@ impl Group {
             || others().any(|other| other.join.kind != join.kind)
             || !join.protocols.iter().any(is_common)
         {
-            return Err(Refusal::OtherProtocol);
+            return Err(KafkaError::OtherProtocol);
         }
         let is_new = join.who.member.is_empty();
         let id = if is_new { new_id(cx, &join.client) } else { join.who.member.clone() };
         let expires = cx.now().after_ms(join.session_ms);
         if is_new && join.who.instance.is_none() && join.takes_id_first {
             self.expected.insert(id.clone(), expires);
-            return Err(Refusal::IdRequired(id));
+            return Ok(Some(Reply::MemberIdRequired(id)));
         }
         self.expected.remove(&id);
         for changed in before.iter().chain([&id]) {
@@ -342,9 +348,7 @@ impl Group {
         };
         let (leader, mut goes_on) = (self.leader.clone(), false);
         if let Some((before, mut old)) = before.and_then(|id| self.members.remove_entry(&id)) {
-            old.answer(cx, |_| {
-                CommandResult::Refused(if is_new { Refusal::FencedInstance } else { Refusal::Rebalancing })
-            });
+            old.answer(cx, |_| Err(if is_new { KafkaError::FencedInstance } else { KafkaError::Rebalancing }));
             let is_same = old.join.protocols == join.protocols;
             goes_on = match self.state {
                 // A leader that was away when a partition was created takes it for assigned.
@@ -370,12 +374,12 @@ impl Group {
             // An older client does not learn that it is the leader again. It would assign, and nobody would get that.
             let skips_assignment = is_new && id == self.leader && join.can_skip_assignment;
             let leader = if skips_assignment { id.clone() } else { leader };
-            return Ok(Some(CommandResult::Group(GroupView {
+            return Ok(Some(Reply::KafkaGroup(Box::new(GroupView {
                 member: id.clone(),
                 leader: leader.clone(),
                 skips_assignment,
                 ..self.view(id == leader)
-            })));
+            }))));
         }
         self.prepare(cx, join.rebalance_ms);
         self.members.insert(id, member);
@@ -387,25 +391,25 @@ impl Group {
         self.members.iter().find(|(_, member)| member.join.who.instance.as_deref() == Some(instance)).map(|(id, _)| id)
     }
 
-    fn member(&mut self, who: &MemberIdentity) -> Result<&mut Member, Refusal> {
+    fn member(&mut self, who: &MemberIdentity) -> Result<&mut Member, KafkaError> {
         match who.instance.as_deref().map(|instance| self.id_of(instance)) {
-            Some(None) => Err(Refusal::UnknownMember),
+            Some(None) => Err(KafkaError::UnknownMember),
             Some(Some(id)) if *id != who.member => {
                 let holder = &self.members[id];
                 // A fenced client ends for good, and an unknown one joins again.
                 let may_be_newer = holder.standing == Standing::Restored && holder.replaced != who.member;
-                Err(if may_be_newer { Refusal::UnknownMember } else { Refusal::FencedInstance })
+                Err(if may_be_newer { KafkaError::UnknownMember } else { KafkaError::FencedInstance })
             }
-            _ => self.members.get_mut(&who.member).ok_or(Refusal::UnknownMember),
+            _ => self.members.get_mut(&who.member).ok_or(KafkaError::UnknownMember),
         }
     }
 
     /// A member of this generation was heard of.
-    fn current(&mut self, cx: &Context, who: &MemberIdentity) -> Result<&mut Member, Refusal> {
+    fn current(&mut self, cx: &Context, who: &MemberIdentity) -> Result<&mut Member, KafkaError> {
         let generation = self.generation;
         let member = self.member(who)?;
         if who.generation != generation || member.standing == Standing::Absent {
-            return Err(Refusal::OldGeneration);
+            return Err(KafkaError::OldGeneration);
         }
         member.standing = Standing::Present;
         member.heard(cx);
@@ -420,9 +424,7 @@ impl Group {
     /// Step 1, unless it has begun.
     fn prepare(&mut self, cx: &mut Context, least_ms: u64) {
         if self.state != GroupState::Preparing {
-            self.members
-                .values_mut()
-                .for_each(|member| member.answer(cx, |_| CommandResult::Refused(Refusal::Rebalancing)));
+            self.members.values_mut().for_each(|member| member.answer(cx, |_| Err(KafkaError::Rebalancing)));
             self.state = GroupState::Preparing;
             self.until = Some(cx.now().after_ms(self.rebalance_ms().max(least_ms)));
         }
@@ -458,7 +460,10 @@ impl Group {
                 member.standing = Standing::Absent;
             }
             member.answer(cx, |_| {
-                CommandResult::Group(GroupView { member: id.clone(), ..views[usize::from(*id == self.leader)].clone() })
+                Ok(Reply::KafkaGroup(Box::new(GroupView {
+                    member: id.clone(),
+                    ..views[usize::from(*id == self.leader)].clone()
+                })))
             });
         }
     }
@@ -483,10 +488,10 @@ impl Group {
         who: &MemberIdentity,
         kind: Option<&str>,
         protocol: Option<&str>,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), KafkaError> {
         self.member(who)?;
         let is_other = kind.is_some_and(|it| it != self.kind()) || protocol.is_some_and(|it| it != self.protocol);
-        if is_other && who.generation == self.generation { Err(Refusal::OtherProtocol) } else { Ok(()) }
+        if is_other && who.generation == self.generation { Err(KafkaError::OtherProtocol) } else { Ok(()) }
     }
 
     /// Step 3, if it is the leader.
@@ -498,16 +503,18 @@ impl Group {
         assignments: &[(String, Bytes)],
     ) -> Answer {
         let (state, kind, protocol) = (self.state, String::from(self.kind()), self.protocol.clone());
-        let result = |member: &Member| CommandResult::Assignment {
-            kind: kind.clone(),
-            protocol: protocol.clone(),
-            assignment: member.assignment.clone(),
+        let result = |member: &Member| {
+            Reply::Assignment(Box::new(SyncResult {
+                kind: kind.clone(),
+                protocol: protocol.clone(),
+                assignment: member.assignment.clone(),
+            }))
         };
         let member = self.current(cx, who)?;
         match state {
             GroupState::Stable => return Ok(Some(result(member))),
-            GroupState::Completing => member.answer(cx, |_| CommandResult::Refused(Refusal::Rebalancing)),
-            _ => return Err(Refusal::Rebalancing),
+            GroupState::Completing => member.answer(cx, |_| Err(KafkaError::Rebalancing)),
+            _ => return Err(KafkaError::Rebalancing),
         }
         member.waiting = Some(operation);
         if who.member == self.leader {
@@ -518,7 +525,7 @@ impl Group {
             (self.state, self.until) = (GroupState::Stable, None);
             self.changes.note_all();
             self.has_changed = true;
-            self.members.values_mut().for_each(|member| member.answer(cx, result));
+            self.members.values_mut().for_each(|member| member.answer(cx, |member| Ok(result(member))));
         }
         Ok(None)
     }
@@ -530,33 +537,33 @@ impl Group {
 
     pub(super) fn heartbeat(&mut self, cx: &Context, who: &MemberIdentity) -> Answer {
         self.current(cx, who)?;
-        if self.state == GroupState::Preparing { Err(Refusal::Rebalancing) } else { Ok(Some(CommandResult::Done)) }
+        if self.state == GroupState::Preparing { Err(KafkaError::Rebalancing) } else { Ok(Some(Reply::Done)) }
     }
 
     /// Members commit until they join again. A client that is no member can commit only for a group that has none.
-    pub(super) fn check_commit(&mut self, cx: &Context, who: &MemberIdentity) -> Result<(), Refusal> {
+    pub(super) fn check_commit(&mut self, cx: &Context, who: &MemberIdentity) -> Result<(), KafkaError> {
         if who.generation < 0 && self.members.is_empty() {
             return Ok(());
         }
         self.current(cx, who)?;
-        if self.state == GroupState::Completing { Err(Refusal::Rebalancing) } else { Ok(()) }
+        if self.state == GroupState::Completing { Err(KafkaError::Rebalancing) } else { Ok(()) }
     }
 
     /// An operator names only the instance.
     pub(super) fn leave(&mut self, cx: &mut Context, who: &MemberIdentity) -> Answer {
         if self.expected.remove(&who.member).is_some() {
             self.complete_if_joined(cx);
-            return Ok(Some(CommandResult::Done));
+            return Ok(Some(Reply::Done));
         }
         let named = who.instance.as_deref().filter(|_| who.member.is_empty()).and_then(|instance| self.id_of(instance));
         let who = MemberIdentity { member: named.unwrap_or(&who.member).clone(), ..who.clone() };
-        self.member(&who)?.answer(cx, |_| CommandResult::Refused(Refusal::UnknownMember));
+        self.member(&who)?.answer(cx, |_| Err(KafkaError::UnknownMember));
         self.members.remove(&who.member);
         self.changes.note(&who.member, self.members.len());
         self.has_changed = true;
         self.prepare(cx, 0);
         self.complete_if_joined(cx);
-        Ok(Some(CommandResult::Done))
+        Ok(Some(Reply::Done))
     }
 
     /// Removes those whose time is over.

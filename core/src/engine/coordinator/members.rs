@@ -3,8 +3,9 @@
 use super::group::Group;
 use super::modern::ModernGroup;
 use crate::engine::context::Context;
+use crate::engine::error::KafkaError;
 use crate::engine::format::group_parts::Text;
-use crate::engine::protocol::{AssignedPartitions, Commit, GroupType, GroupView, MemberIdentity, Refusal};
+use crate::engine::protocol::{AssignedPartitions, Commit, GroupType, GroupView, MemberIdentity};
 use crate::engine::units::Instant;
 
 /// See the module.
@@ -38,10 +39,10 @@ impl Members {
     }
 
     /// For a request of a classic member.
-    pub(super) fn classic(&mut self) -> Result<&mut Group, Refusal> {
+    pub(super) fn classic(&mut self) -> Result<&mut Group, KafkaError> {
         match self {
             Members::Classic(group) => Ok(group),
-            Members::Modern(_) => Err(Refusal::UnknownMember),
+            Members::Modern(_) => Err(KafkaError::UnknownMember),
         }
     }
 
@@ -57,7 +58,7 @@ impl Members {
         cx: &Context,
         who: &MemberIdentity,
         commits: &[Commit],
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), KafkaError> {
         match self {
             Members::Classic(group) => group.check_commit(cx, who),
             Members::Modern(group) => group.check_commit(who, commits),

@@ -55,15 +55,18 @@ use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
 use crate::engine::effect::ConnectionId;
+use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::layout::KAFKA_COMMITS;
 use crate::engine::format::names;
 use crate::engine::io::{LogKey, TaskId};
-use crate::engine::operation::{Cause, Operation, Outcome};
+use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::engine::partition::{NotPublished, Partitions};
 use crate::engine::protocol::{
-    CommandResult, Commit, GroupCommand, GroupType, RecordChange, Refusal, TopicPartition, subscribed_topics,
+    Commit, GroupReport, GroupType, KafkaGroupCommand, RecordChange, Reply, ShareCommand, TopicPartition,
+    subscribed_topics,
 };
 use crate::engine::units::Instant;
+use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 use emptied::Emptied;
@@ -240,64 +243,57 @@ impl Coordinator {
         partitions: &mut Partitions,
         op: &Operation,
         name: &Arc<str>,
-        command: &GroupCommand,
+        command: &KafkaGroupCommand,
     ) -> Result<Outcome, NotPublished> {
-        let refused = |refusal| Ok(Outcome::from_result(CommandResult::Refused(refusal)));
-        if !self.load.is_done(partitions).map_err(NotPublished::Refused)? {
-            if cx.now() < self.load_wait_end && is_of_member(command) {
-                cx.timers.advance(&mut self.timer, self.load_wait_end, Timer::Members);
-                return Ok(Outcome::wait([load_cause()]));
-            }
-            return refused(Refusal::Loading);
+        if let Some(wait) = self.await_load(cx, partitions, is_of_member(command))? {
+            return Ok(wait);
         }
         let result = match command {
-            _ if self.awaits_unknown_members(name, command) => Err(Refusal::Loading),
-            GroupCommand::MemberHeartbeat(heartbeat) => {
+            _ if self.awaits_unknown_members(name, command) => Err(KafkaError::Loading),
+            KafkaGroupCommand::ModernHeartbeat { heartbeat } => {
                 return self.member_heartbeat(cx, partitions, op, name, heartbeat).map_err(NotPublished::Refused);
             }
-            GroupCommand::Session(member, command) => {
-                let call = SessionCall { op, group: name, member, record: self.records.get(name) };
-                return self.share_sessions.run(cx, partitions, &call, command).map_err(NotPublished::Refused);
+            KafkaGroupCommand::GetRecord => {
+                Ok(Some(Reply::GroupRecord(Box::new(self.records.current(cx, partitions, name)))))
             }
-            GroupCommand::Record => Ok(Some(CommandResult::Record(self.records.current(cx, partitions, name)))),
-            GroupCommand::ChangeRecord(change) => return self.change_record(cx, partitions, op, name, change),
-            GroupCommand::QueueProgress(topic) => {
+            KafkaGroupCommand::ChangeRecord { change } => return self.change_record(cx, partitions, op, name, change),
+            KafkaGroupCommand::DescribeQueue { topic } => {
                 return Coordinator::queue_progress(cx, partitions, name, topic).map_err(NotPublished::Refused);
             }
-            GroupCommand::ResetQueue { place, offset, validate_only } => {
+            KafkaGroupCommand::ResetQueue { place, offset, validate_only } => {
                 let reset = self.reset_queue(cx, partitions, op, name, (place, *offset), *validate_only);
                 return reset.map_err(NotPublished::Refused);
             }
-            GroupCommand::Forget(None) if self.has_lost_its_queues(cx, partitions, name) => {
+            KafkaGroupCommand::Forget { places: None } if self.has_lost_its_queues(cx, partitions, name) => {
                 return self.change_record(cx, partitions, op, name, &RecordChange::DeleteShareGroup);
             }
-            GroupCommand::Commit(..) | GroupCommand::Reset(_) | GroupCommand::Forget(_) | GroupCommand::Report(_)
+            KafkaGroupCommand::StoreCommits { .. }
+            | KafkaGroupCommand::ResetCommits { .. }
+            | KafkaGroupCommand::Forget { .. }
+            | KafkaGroupCommand::Report { .. }
                 if self.is_share_group(name) =>
             {
-                Err(Refusal::OtherType(GroupType::Share))
+                Err(KafkaError::OtherType(GroupType::Share))
             }
-            GroupCommand::CheckMember(who) => match self.members(name) {
-                Some(Members::Modern(group)) => group.check_commit(who, &[]).map(|()| Some(CommandResult::Done)),
-                None if self.without_members(name).group_type == GroupType::Consumer => Err(Refusal::UnknownMember),
-                _ => Ok(Some(CommandResult::Done)),
+            KafkaGroupCommand::CheckMember { who } => match self.members(name) {
+                Some(Members::Modern(group)) => group.check_commit(who, &[]).map(|()| Some(Reply::Done)),
+                None if self.without_members(name).group_type == GroupType::Consumer => Err(KafkaError::UnknownMember),
+                _ => Ok(Some(Reply::Done)),
             },
-            GroupCommand::Join(_) if self.fixed_type(name).is_some_and(|it| it != GroupType::Classic) => {
-                Err(Refusal::OtherProtocol)
+            KafkaGroupCommand::Join { .. } if self.fixed_type(name).is_some_and(|it| it != GroupType::Classic) => {
+                Err(KafkaError::OtherProtocol)
             }
-            GroupCommand::Join(join) => {
-                self.classic(name)
-                    .unwrap_or(&Group::default())
-                    .admit_join(cx, name, join)
-                    .map_err(NotPublished::Refused)?;
+            KafkaGroupCommand::Join { join } => {
+                self.classic(name).unwrap_or(&Group::default()).admit_join(cx, name, join)?;
                 let is_restarted = join.who.member.is_empty() && join.who.instance.is_some();
                 let newest_ms = if is_restarted { self.store.newest_partition_ms(cx, partitions, name) } else { None };
                 self.change(cx, partitions, name, |group, cx| group.classic()?.join(cx, op, join, newest_ms))
             }
-            GroupCommand::Sync { who, kind, protocol, assignments, topics } => {
+            KafkaGroupCommand::Sync { who, kind, protocol, assignments, topics } => {
                 if let Some(group) = self.classic(name) {
                     let held_bytes =
                         || (store::memory_of(name, &self.store.assigned_to(name)), store::memory_of(name, topics));
-                    group.admit_sync(cx, name, who, assignments, held_bytes).map_err(NotPublished::Refused)?;
+                    group.admit_sync(cx, name, who, assignments, held_bytes)?;
                 }
                 let assigns = self.classic(name).is_some_and(|group| group.awaits_partitions_from(who));
                 let synced = self.change(cx, partitions, name, |group, cx| {
@@ -312,42 +308,79 @@ impl Coordinator {
                 }
                 synced
             }
-            GroupCommand::Heartbeat(who) => {
+            KafkaGroupCommand::Heartbeat { who } => {
                 self.change(cx, partitions, name, |group, cx| group.classic()?.heartbeat(cx, who))
             }
-            GroupCommand::Leave(who) => self.change(cx, partitions, name, |members, cx| match members {
+            KafkaGroupCommand::Leave { who } => self.change(cx, partitions, name, |members, cx| match members {
                 Members::Classic(group) => group.leave(cx, who),
-                Members::Modern(group) => group.evict(cx, who).map(|()| Some(CommandResult::Done)),
+                Members::Modern(group) => group.evict(cx, who).map(|()| Some(Reply::Done)),
             }),
-            GroupCommand::PendingVersion => {
-                Ok(Some(CommandResult::PendingVersion(self.generations.pending_version(name))))
+            KafkaGroupCommand::PendingVersion => {
+                Ok(Some(Reply::PendingVersion(self.generations.pending_version(name))))
             }
-            GroupCommand::AwaitStored(wait) => {
+            KafkaGroupCommand::AwaitStored { wait } => {
                 return self.await_stored(cx, partitions, op, name, wait).map_err(NotPublished::Refused);
             }
-            GroupCommand::Describe => Ok(Some(CommandResult::Group(self.describe(name)))),
-            GroupCommand::Report(topic) => {
+            KafkaGroupCommand::DescribeGroup => Ok(Some(Reply::KafkaGroup(Box::new(self.describe(name))))),
+            KafkaGroupCommand::Report { topic } => {
                 let offsets = self.store.offsets(cx, partitions, op, name, topic.as_ref());
-                Ok(Some(CommandResult::GroupReport(self.describe(name), offsets)))
+                Ok(Some(Reply::GroupReport(Box::new(GroupReport { view: self.describe(name), offsets }))))
             }
-            GroupCommand::Commit(who, commits) => {
+            KafkaGroupCommand::StoreCommits { who, commits } => {
                 match self.change(cx, partitions, name, |group, cx| group.check_commit(cx, who, commits)) {
                     Ok(()) => return self.commit(cx, partitions, op, name, commits),
                     Err(refusal) => Err(refusal),
                 }
             }
-            GroupCommand::Settle => return Ok(self.store.settle(cx, op)),
-            GroupCommand::Committed => Ok(Some(self.store.committed(cx, partitions, op, name))),
-            GroupCommand::Reset(_) if self.members(name).is_some_and(Members::has_members) => Err(Refusal::HasMembers),
-            // The commit of that transaction would undo it.
-            GroupCommand::Reset(_) if self.store.is_unstable(name) => Err(Refusal::HasPendingOffsets),
-            GroupCommand::Forget(places) if self.store.is_unstable_in(name, places.as_deref()) => {
-                Err(Refusal::HasPendingOffsets)
+            KafkaGroupCommand::Settle => return Ok(self.store.settle(cx, op)),
+            KafkaGroupCommand::ListCommits => Ok(Some(self.store.committed(cx, partitions, op, name))),
+            KafkaGroupCommand::ResetCommits { .. } if self.members(name).is_some_and(Members::has_members) => {
+                Err(KafkaError::HasMembers)
             }
-            GroupCommand::Reset(commits) => return self.commit(cx, partitions, op, name, commits),
-            GroupCommand::Forget(places) => return self.forget(cx, partitions, op, name, places.as_deref()),
+            // The commit of that transaction would undo it.
+            KafkaGroupCommand::ResetCommits { .. } if self.store.is_unstable(name) => {
+                Err(KafkaError::HasPendingOffsets)
+            }
+            KafkaGroupCommand::Forget { places } if self.store.is_unstable_in(name, places.as_deref()) => {
+                Err(KafkaError::HasPendingOffsets)
+            }
+            KafkaGroupCommand::ResetCommits { commits } => return self.commit(cx, partitions, op, name, commits),
+            KafkaGroupCommand::Forget { places } => return self.forget(cx, partitions, op, name, places.as_deref()),
         };
-        result.map_or_else(refused, |result| Ok(result.map_or(Outcome::BLOCKING, Outcome::from_result)))
+        Ok(result?.map_or(Outcome::BLOCKING, Outcome::Done))
+    }
+
+    pub(crate) fn run_share_session(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        op: &Operation,
+        group: &Arc<str>,
+        member: &Arc<str>,
+        command: &ShareCommand,
+    ) -> HandlerResult {
+        if let Some(wait) = self.await_load(cx, partitions, true)? {
+            return Ok(wait);
+        }
+        let call = SessionCall { op, group, member, record: self.records.get(group) };
+        self.share_sessions.run(cx, partitions, &call, command)
+    }
+
+    /// While the groups are being read, a member waits for a short time, and any other client is refused.
+    fn await_load(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        is_member: bool,
+    ) -> Result<Option<Outcome>, RequestError> {
+        if self.load.is_done(partitions)? {
+            return Ok(None);
+        }
+        if cx.now() >= self.load_wait_end || !is_member {
+            return Err(KafkaError::Loading.into());
+        }
+        cx.timers.advance(&mut self.timer, self.load_wait_end, Timer::Members);
+        Ok(Some(Outcome::wait([load_cause()])))
     }
 
     fn classic(&self, name: &str) -> Option<&Group> {
@@ -391,16 +424,16 @@ impl Coordinator {
         places: Option<&[TopicPartition]>,
     ) -> Result<Outcome, NotPublished> {
         if !self.exists(name) {
-            return Ok(Outcome::from_result(CommandResult::Refused(Refusal::NoGroup)));
+            return Err(KafkaError::NoGroup.into());
         }
         if let Some(group) = self.members(name).filter(|group| group.has_members()) {
             let Some(places) = places.filter(|_| self.classic(name).is_none_or(|group| group.kind() == "consumer"))
             else {
-                return Ok(Outcome::from_result(CommandResult::Refused(Refusal::HasMembers)));
+                return Err(KafkaError::HasMembers.into());
             };
             let subscribed = subscribed_among(cx, group, places);
             if !subscribed.is_empty() {
-                return Ok(Outcome::from_result(CommandResult::Subscribed(subscribed)));
+                return Ok(Outcome::Done(Reply::Subscribed(subscribed)));
             }
         }
         if let Some(wait) = self.revoke_outdated(cx, partitions, name)? {
@@ -479,11 +512,14 @@ fn load_cause() -> Cause {
     Cause::Topic(KAFKA_COMMITS.into())
 }
 
-fn is_of_member(command: &GroupCommand) -> bool {
+fn is_of_member(command: &KafkaGroupCommand) -> bool {
     match command {
-        GroupCommand::Join(_) | GroupCommand::Sync { .. } | GroupCommand::Heartbeat(_) | GroupCommand::Leave(_) => true,
-        GroupCommand::MemberHeartbeat(_) | GroupCommand::Session(..) => true,
-        GroupCommand::Commit(who, _) => who.generation >= 0,
+        KafkaGroupCommand::Join { .. }
+        | KafkaGroupCommand::Sync { .. }
+        | KafkaGroupCommand::Heartbeat { .. }
+        | KafkaGroupCommand::Leave { .. } => true,
+        KafkaGroupCommand::ModernHeartbeat { .. } => true,
+        KafkaGroupCommand::StoreCommits { who, .. } => who.generation >= 0,
         _ => false,
     }
 }

@@ -13,7 +13,7 @@ use crate::engine::format::group_record::{GroupRecord, UsedQueue};
 use crate::engine::kafka_configs::GroupConfig;
 use crate::engine::operation::{Operation, Outcome};
 use crate::engine::partition::{NotPublished, Partitions};
-use crate::engine::protocol::{CommandResult, RecordChange, Refusal};
+use crate::engine::protocol::RecordChange;
 use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::sync::Arc;
@@ -84,7 +84,7 @@ impl Records {
                 let (lock, max) = (GroupConfig::LOCK, cx.config.lease_ms_max);
                 if lock.own(&record).is_some() && lock.number(&record) > max {
                     let reason = format!("{} must be at most {max} (--max-lease)", lock.name);
-                    return Ok(Outcome::from_result(CommandResult::Refused(Refusal::InvalidConfig(reason))));
+                    return Err(RequestError::invalid_config(reason).into());
                 }
             }
             RecordChange::AddQueues(queues) => {
@@ -104,7 +104,7 @@ impl Records {
         }
         let (object, bytes) = (format_args!("record {group}"), memory_of(group, self.get(group)));
         let added_bytes = memory_of(group, &record).saturating_sub(bytes);
-        cx.memory.admit(Addition { object, bytes, added_bytes }).map_err(NotPublished::Refused)?;
+        cx.memory.admit(Addition { object, bytes, added_bytes })?;
         let mut batch = CommitBatch::default();
         record.push_to(&mut batch.batch, group);
         let outcome = store.append(cx, partitions, op, batch)?;

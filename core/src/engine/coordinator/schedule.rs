@@ -12,7 +12,7 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout::KAFKA_COMMITS;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Wait};
 use crate::engine::partition::{NotPublished, Partitions};
-use crate::engine::protocol::{CommandResult, GroupCommand, GroupType, MemberHeartbeat, StoreWait};
+use crate::engine::protocol::{GroupType, KafkaGroupCommand, MemberHeartbeat, Reply, StoreWait};
 use crate::engine::units::Instant;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -67,12 +67,12 @@ impl Coordinator {
     }
 
     /// Whether a command would take a group for empty whose members, unknown to this process, may still read (P25).
-    pub(super) fn awaits_unknown_members(&self, name: &str, command: &GroupCommand) -> bool {
+    pub(super) fn awaits_unknown_members(&self, name: &str, command: &KafkaGroupCommand) -> bool {
         let needs_all_members = match command {
-            GroupCommand::MemberHeartbeat(heartbeat) => heartbeat.epoch == MemberHeartbeat::JOIN,
-            GroupCommand::Join(join) => join.who.member.is_empty(),
-            GroupCommand::Commit(who, _) => who.generation < 0,
-            GroupCommand::Reset(_) | GroupCommand::Forget(_) => true,
+            KafkaGroupCommand::ModernHeartbeat { heartbeat } => heartbeat.epoch == MemberHeartbeat::JOIN,
+            KafkaGroupCommand::Join { join } => join.who.member.is_empty(),
+            KafkaGroupCommand::StoreCommits { who, .. } => who.generation < 0,
+            KafkaGroupCommand::ResetCommits { .. } | KafkaGroupCommand::Forget { .. } => true,
             _ => false,
         };
         needs_all_members && self.generations.is_held(name)
@@ -87,7 +87,7 @@ impl Coordinator {
     ) -> Result<Option<Outcome>, NotPublished> {
         let group = self.groups.get_mut(name).map(|(group, ..)| group);
         let cause = self.generations.supersede(&mut Sink { cx, partitions, store: &mut self.store }, name, group);
-        Ok(cause.map_err(NotPublished::Refused)?.map(|cause| Outcome::wait([cause])))
+        Ok(cause?.map(|cause| Outcome::wait([cause])))
     }
 
     /// When this wait for the disk ends. A member sends no heartbeats while it waits, and must not time out.
@@ -130,7 +130,7 @@ impl Coordinator {
             }
         }
         if self.generations.is_durable(name, wait.version) {
-            return Ok(Outcome::from_result(CommandResult::PendingVersion(None)));
+            return Ok(Outcome::Done(Reply::MembersStored { is_durable: true }));
         }
         if wait.is_repeated && !log.has_space() {
             self.generations.report_no_room(cx, name);

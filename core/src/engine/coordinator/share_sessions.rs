@@ -13,7 +13,7 @@ use crate::engine::budget::reserve::Addition;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::effect::ConnectionId;
-use crate::engine::error::{Code, RequestError};
+use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::format::group_record::GroupRecord;
 use crate::engine::format::names;
 use crate::engine::io::LogKey;
@@ -21,8 +21,8 @@ use crate::engine::kafka_configs::GroupConfig;
 use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome};
 use crate::engine::partition::{Partition, Partitions};
 use crate::engine::protocol::{
-    Acknowledgement, AcquireLimits, Call, Command, CommandResult, GroupCommand, Refusal, Reply, Request,
-    SessionCommand, SessionView, Ticket, TopicIdPartition, TopicPartition, Verdict,
+    Acknowledgement, AcquireLimits, Reply, SessionView, ShareCommand, Ticket, TopicIdPartition, TopicPartition,
+    Verdict, command,
 };
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -80,27 +80,27 @@ impl ShareSessions {
         cx: &mut Context,
         partitions: &mut Partitions,
         call: &SessionCall<'_>,
-        command: &SessionCommand,
+        command: &ShareCommand,
     ) -> HandlerResult {
         let key = (call.group.clone(), call.op.caller.consumer());
         let result = match command {
-            SessionCommand::Advance { epoch, added, forgotten } => {
+            ShareCommand::Advance { epoch, added, forgotten } => {
                 let advanced = self.advance(cx, call.op, key, *epoch, added, forgotten);
-                advanced.map(|session| CommandResult::Session(session.view(cx, partitions, call)))
+                advanced.map(|session| Reply::ShareSession(session.view(cx, partitions, call)))
             }
-            SessionCommand::Acknowledge(partition, acknowledgements) => {
+            ShareCommand::Acknowledge { partition, acknowledgements } => {
                 return call.acknowledge(cx, partitions, *partition, acknowledgements);
             }
-            SessionCommand::Acquire { limits, excluded } => match self.sessions.get_mut(&key) {
+            ShareCommand::Acquire { limits, excluded } => match self.sessions.get_mut(&key) {
                 Some(session) => return Ok(session.acquire(cx, partitions, call, *limits, excluded)),
-                None => Err(Refusal::NoSession),
+                None => Err(KafkaError::NoSession),
             },
-            SessionCommand::Close => {
+            ShareCommand::Close => {
                 self.close(cx, partitions, &key);
-                Ok(CommandResult::Done)
+                Ok(Reply::Done)
             }
         };
-        Ok(Outcome::from_result(result.unwrap_or_else(CommandResult::Refused)))
+        Ok(Outcome::Done(result?))
     }
 
     pub(super) fn disconnected(&mut self, cx: &mut Context, partitions: &mut Partitions, connection: ConnectionId) {
@@ -123,26 +123,26 @@ impl ShareSessions {
         epoch: i32,
         added: &[TopicIdPartition],
         forgotten: &[TopicIdPartition],
-    ) -> Result<&Session, Refusal> {
-        if epoch == SessionCommand::FIRST_EPOCH {
+    ) -> Result<&Session, KafkaError> {
+        if epoch == ShareCommand::FIRST_EPOCH {
             if added.len() > PARTITIONS_MAX {
-                return Err(Refusal::SessionLimit);
+                return Err(KafkaError::SessionLimit);
             }
             self.check_room(cx, op, usize::from(!self.sessions.contains_key(&key)), added.len())?;
             self.open(cx, op, &key);
         }
-        let session = self.sessions.get(&key).ok_or(Refusal::NoSession)?;
-        if epoch == SessionCommand::LAST_EPOCH {
+        let session = self.sessions.get(&key).ok_or(KafkaError::NoSession)?;
+        if epoch == ShareCommand::LAST_EPOCH {
             return Ok(&self.sessions[&key]);
         }
         if epoch != session.next_epoch {
-            return Err(Refusal::OtherSessionEpoch);
+            return Err(KafkaError::OtherSessionEpoch);
         }
         let new = added.iter().filter(|partition| !session.partitions.contains(partition)).count();
         if session.partitions.len() + new > PARTITIONS_MAX {
-            return Err(Refusal::SessionLimit);
+            return Err(KafkaError::SessionLimit);
         }
-        if new > 0 && epoch != SessionCommand::FIRST_EPOCH {
+        if new > 0 && epoch != ShareCommand::FIRST_EPOCH {
             self.check_room(cx, op, 0, new)?;
         }
         let session = self.sessions.get_mut(&key).expect("just found");
@@ -156,7 +156,7 @@ impl ShareSessions {
     }
 
     /// Fails if the caller can't have so many more sessions and partitions (P13).
-    fn check_room(&self, cx: &Context, op: &Operation, sessions: usize, partitions: usize) -> Result<(), Refusal> {
+    fn check_room(&self, cx: &Context, op: &Operation, sessions: usize, partitions: usize) -> Result<(), KafkaError> {
         let (principal, added_bytes) =
             (op.caller.principal(), (sessions * SESSION_BYTES + partitions * ENTRY_BYTES) as u64);
         let user = principal.name();
@@ -174,7 +174,7 @@ impl ShareSessions {
             return Ok(());
         };
         cx.limits.refused(&cx.io, Limit::Memory, &error);
-        Err(Refusal::SessionLimit)
+        Err(KafkaError::SessionLimit)
     }
 
     /// A member that opens its session again keeps its jobs.
@@ -183,7 +183,7 @@ impl ShareSessions {
         user_memory.join(self.by_user.entry(op.caller.principal().name().into()).or_default());
         let session = Session {
             connection,
-            next_epoch: SessionCommand::FIRST_EPOCH,
+            next_epoch: ShareCommand::FIRST_EPOCH,
             partitions: BTreeSet::new(),
             next_partition: TopicIdPartition { topic_id: 0, index: 0 },
             queues: self.remove(cx, key).map(|before| before.queues).unwrap_or_default(),
@@ -245,7 +245,7 @@ impl Session {
     ) -> Outcome {
         // A client that has closed its sending side can't acknowledge.
         if call.op.caller.has_ended() {
-            return Outcome::Done(Reply::nothing());
+            return Outcome::Done(Reply::no_messages());
         }
         let (queue, mut causes) = (call.queue(), Vec::new());
         let in_queue = |journal: &LogKey| partitions.get(journal.partition)?.holding(cx, *journal, &call.op.caller);
@@ -268,7 +268,7 @@ impl Session {
             }
         }
         if call.op.deadline.is_some_and(|deadline| deadline <= cx.now()) {
-            return Outcome::Done(Reply::nothing());
+            return Outcome::Done(Reply::no_messages());
         }
         self.waiting = Some(call.op.id);
         causes.push(Cause::Rotation);
@@ -310,7 +310,7 @@ impl SessionCall<'_> {
         let found = match self.find(cx, partitions, partition) {
             Ok(found) => found,
             Err(Some(error)) => return Err(error),
-            Err(None) => return Ok(Outcome::from_result(CommandResult::Refused(Refusal::OtherTopicId))),
+            Err(None) => return Err(KafkaError::OtherTopicId.into()),
         };
         if acknowledgements.iter().any(|it| it.verdict == Verdict::Renew) && !GroupConfig::RENEW.is_true(self.record) {
             let message = format!("the group has {}=false; nothing was acknowledged", GroupConfig::RENEW.name);
@@ -324,9 +324,9 @@ impl SessionCall<'_> {
         }
         let mut outcome = found.await_force(cx, self.op, &queue)?;
         if let Outcome::Wait(wait) = &mut outcome {
-            let only_force =
-                GroupCommand::Session(self.member.clone(), SessionCommand::Acknowledge(partition, Vec::new()));
-            wait.request = Some(Box::new(Request::Call(Call::new(Command::Group(self.group.clone(), only_force)))));
+            let (group, member) = (self.group.clone(), self.member.clone());
+            let only_force = command::Acknowledge { group, member, partition, acknowledgements: Vec::new() };
+            wait.request = Some(Box::new(only_force.into()));
         }
         Ok(outcome)
     }

@@ -32,9 +32,10 @@ use crate::engine::log::{LastBatchId, LogHandle};
 use crate::engine::operation::{Cause, Operation, Outcome, Output};
 use crate::engine::partition::{NotPublished, Partition, Partitions};
 use crate::engine::protocol::{
-    AssignedPartitions, CommandResult, Commit, Content, GroupOffset, Level, Publish, Reply, TopicPartition,
+    AssignedPartitions, Commit, Content, GroupCommits, GroupOffset, Level, Publish, Reply, TopicPartition,
 };
 use crate::engine::units::Offset;
+use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::format;
 use alloc::sync::Arc;
@@ -102,8 +103,8 @@ impl Store {
 
     /// Answers when the commits that were made so far are durable. So the next owner of a partition gets the last one.
     pub(super) fn settle(&self, cx: &mut Context, op: &Operation) -> Outcome {
-        let Some((log, end, _)) = self.pending.back() else { return Outcome::from_result(CommandResult::Done) };
-        cx.outbox.push(op.id, Output::Held(Reply::from_result(CommandResult::Done)));
+        let Some((log, end, _)) = self.pending.back() else { return Outcome::Done(Reply::Done) };
+        cx.outbox.push(op.id, Output::Held(Reply::Done));
         log.wait(Level::Durable, *end - 1, op.id, Answer::Held);
         Outcome::Pending
     }
@@ -119,8 +120,8 @@ impl Store {
         let (mut batch, mut topics) = (CommitBatch::default(), BTreeSet::new());
         for commit in commits {
             let TopicPartition { topic, index } = &commit.place;
-            let partition = partitions.at(&commit.place).map_err(NotPublished::Refused)?;
-            check_room(cx, partition, group, &commit.metadata).map_err(NotPublished::Refused)?;
+            let partition = partitions.at(&commit.place)?;
+            check_room(cx, partition, group, &commit.metadata)?;
             let key = CommitKey { group: group.clone(), topic: topic.clone(), partition: Some(*index) };
             let value = self.value_of(partition, &key, commit);
             batch.push(key, Some(value));
@@ -130,7 +131,7 @@ impl Store {
                 return Err(NotPublished::Refused(error));
             }
         }
-        if !self.register(cx, partitions, group, topics, commits.len()).map_err(NotPublished::Refused)? {
+        if !self.register(cx, partitions, group, topics, commits.len())? {
             return Ok(Outcome::wait([Cause::Room(own_partition(partitions).log().key())]));
         }
         self.append(cx, partitions, op, batch)
@@ -220,7 +221,7 @@ impl Store {
         partitions: &mut Partitions,
         op: &Operation,
         group: &Arc<str>,
-    ) -> CommandResult {
+    ) -> Reply {
         let may_see = |partitions: &Partitions, name: &str| {
             cx.allows(&op.caller, Right::Observe, partitions.topics().topic_of(name))
         };
@@ -254,7 +255,7 @@ impl Store {
         let visible = partitions.quarantined().keys().filter(|folder| may_see(partitions, folder));
         let set_aside = visible.map(|folder| names::folder(&partitions.topics().address_of(folder)).into()).collect();
         let unstable = self.unstable_of(group).filter(|key| may_see(partitions, &key.topic)).map(place_of).collect();
-        CommandResult::Committed { commits, unreadable, set_aside, unstable }
+        Reply::Commits(Box::new(GroupCommits { commits, unreadable, set_aside, unstable }))
     }
 
     /// When the newest partition was created among the topics that the group is known to read.
@@ -383,7 +384,7 @@ impl Store {
         CommitBatch { commits, batch }: CommitBatch,
     ) -> Result<Outcome, NotPublished> {
         if batch.count() == 0 {
-            return Ok(Outcome::from_result(CommandResult::Done));
+            return Ok(Outcome::Done(Reply::Done));
         }
         cx.io.spend(u64::from(batch.count()) * meter::TOPIC);
         let level = if cx.has_copies { Level::Replicated } else { Level::Durable };

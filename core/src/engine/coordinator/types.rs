@@ -7,11 +7,13 @@ use super::share_sessions::{allowance, queue_of};
 use crate::engine::budget::meter;
 use crate::engine::budget::reserve::Addition;
 use crate::engine::context::Context;
+use crate::engine::error::KafkaError;
 use crate::engine::kafka_configs::GroupConfig;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
 use crate::engine::partition::{NotPublished, Partitions};
-use crate::engine::protocol::{CommandResult, GroupType, MemberHeartbeat, RecordChange, Refusal, TopicPartition};
+use crate::engine::protocol::{GroupType, MemberHeartbeat, RecordChange, Reply, TopicPartition};
 use crate::engine::units::Offset;
+use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -37,12 +39,12 @@ impl Coordinator {
         record.is_share_group && self.is_share_group(name) && !used.any(|partition| partition.has_queue(&queue))
     }
 
-    fn check_type(&self, name: &Arc<str>, wanted: GroupType) -> Result<(), Refusal> {
+    fn check_type(&self, name: &Arc<str>, wanted: GroupType) -> Result<(), KafkaError> {
         let has_commits = || self.store.index.active_ms(name).is_some() || self.store.is_committing(name);
         match self.fixed_type(name) {
-            Some(GroupType::Classic) if wanted == GroupType::Share => Err(Refusal::OtherType(GroupType::Consumer)),
-            Some(other) if other != wanted => Err(Refusal::OtherType(other)),
-            None if wanted == GroupType::Share && has_commits() => Err(Refusal::OtherType(GroupType::Consumer)),
+            Some(GroupType::Classic) if wanted == GroupType::Share => Err(KafkaError::OtherType(GroupType::Consumer)),
+            Some(other) if other != wanted => Err(KafkaError::OtherType(other)),
+            None if wanted == GroupType::Share && has_commits() => Err(KafkaError::OtherType(GroupType::Consumer)),
             _ => Ok(()),
         }
     }
@@ -64,9 +66,7 @@ impl Coordinator {
         name: &Arc<str>,
         heartbeat: &MemberHeartbeat,
     ) -> HandlerResult {
-        if let Err(refusal) = self.check_type(name, heartbeat.group_type) {
-            return Ok(Outcome::from_result(CommandResult::Refused(refusal)));
-        }
+        self.check_type(name, heartbeat.group_type)?;
         let may_grow = match self.members(name) {
             Some(Members::Modern(group)) => heartbeat.epoch >= 0 && !group.stays_as_large(heartbeat),
             _ => heartbeat.epoch == MemberHeartbeat::JOIN,
@@ -94,7 +94,7 @@ impl Coordinator {
             }
             result
         });
-        Ok(Outcome::from_result(result.unwrap_or_else(CommandResult::Refused)))
+        Ok(Outcome::Done(Reply::Heartbeat(Box::new(result?))))
     }
 
     /// Drops the queues of deleted topics from a group's record. No deletion may be under way, because a crash can undo
@@ -116,9 +116,7 @@ impl Coordinator {
             RecordChange::AddQueues(_) => self.check_type(name, GroupType::Share),
             RecordChange::RemoveQueue { .. } | RecordChange::DeleteShareGroup => self.check_idle_share_group(name),
         };
-        if let Err(refusal) = checked {
-            return Ok(Outcome::from_result(CommandResult::Refused(refusal)));
-        }
+        checked?;
         // A restart must not bring back the members of an earlier type (P23).
         if let Some(wait) = self.revoke_outdated(cx, partitions, name)? {
             return Ok(wait);
@@ -131,9 +129,9 @@ impl Coordinator {
         Ok(outcome)
     }
 
-    fn check_idle_share_group(&self, name: &Arc<str>) -> Result<(), Refusal> {
+    fn check_idle_share_group(&self, name: &Arc<str>) -> Result<(), KafkaError> {
         self.check_type(name, GroupType::Share)?;
-        if self.members(name).is_some_and(Members::has_members) { Err(Refusal::HasMembers) } else { Ok(()) }
+        if self.members(name).is_some_and(Members::has_members) { Err(KafkaError::HasMembers) } else { Ok(()) }
     }
 
     pub(super) fn reset_queue(
@@ -145,10 +143,8 @@ impl Coordinator {
         (place, offset): (&TopicPartition, u64),
         validate_only: bool,
     ) -> HandlerResult {
-        match self.check_idle_share_group(name) {
-            Ok(()) => partitions.at(place)?.reset_queue(cx, op, &queue_of(name), Offset(offset), validate_only),
-            Err(refusal) => Ok(Outcome::from_result(CommandResult::Refused(refusal))),
-        }
+        self.check_idle_share_group(name)?;
+        partitions.at(place)?.reset_queue(cx, op, &queue_of(name), Offset(offset), validate_only)
     }
 
     pub(super) fn queue_progress(
@@ -163,6 +159,6 @@ impl Coordinator {
             let partition = partitions.at(&TopicPartition { topic: topic.clone(), index });
             all.push(partition.ok().and_then(|partition| partition.progress_of(cx, &queue)));
         }
-        Ok(Outcome::from_result(CommandResult::QueueProgress(all)))
+        Ok(Outcome::Done(Reply::QueueProgress(all)))
     }
 }

@@ -5,10 +5,11 @@ use super::modern::ModernGroup;
 use crate::engine::access::Right;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
+use crate::engine::error::KafkaError;
 use crate::engine::format::group_commit::shown_name;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::{CommandResult, GroupState, GroupType, GroupView, Refusal};
+use crate::engine::protocol::{GroupState, GroupType, GroupView, Reply};
 use alloc::collections::BTreeSet;
 use alloc::sync::Arc;
 
@@ -40,7 +41,7 @@ impl Coordinator {
     /// All groups, as far as the client may see them. One that has only configs is `Dead`.
     pub(crate) fn list(&self, cx: &Context, partitions: &Partitions, op: &Operation) -> HandlerResult {
         if !self.load.is_done(partitions)? {
-            return Ok(Outcome::from_result(CommandResult::Refused(Refusal::Loading)));
+            return Err(KafkaError::Loading.into());
         }
         let mut names: BTreeSet<&str> = self.groups.keys().map(|name| &**name).collect();
         names.extend(self.store.index.groups().chain(self.emptied.names()).map(|name| &**name));
@@ -52,6 +53,6 @@ impl Coordinator {
             None if self.exists(name) => self.without_members(name),
             None => GroupView { name: name.into(), ..GroupView::default() },
         };
-        Ok(Outcome::from_result(CommandResult::Groups(names.into_iter().map(view).collect())))
+        Ok(Outcome::Done(Reply::KafkaGroups(names.into_iter().map(view).collect())))
     }
 }

@@ -20,6 +20,7 @@
 
 use crate::engine::budget::account::Part;
 use crate::engine::config::Config;
+use crate::engine::error::KafkaError;
 use crate::engine::format::frame::{Frame, Kind, LogId};
 use crate::engine::format::layout;
 use crate::engine::format::producers::{self, Closed, Producers};
@@ -28,7 +29,7 @@ use crate::engine::format::record_batch::producer_id_of;
 use crate::engine::format::transaction_index::TransactionIndex;
 use crate::engine::io::Io;
 use crate::engine::log::{Log, LogHandle, Trouble, clean, files};
-use crate::engine::protocol::{Publish, Refusal};
+use crate::engine::protocol::Publish;
 use crate::engine::settings::{Policy, Setting};
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
@@ -105,22 +106,22 @@ pub(crate) async fn store_below(io: &Io, log: &LogHandle, end: u64) -> Result<()
 impl LogHandle {
     /// For a Kafka producer, whose batches are stored in the order of their sequences or not at all (P16). The lowest 16 bits of its
     /// number are its epoch. One that is not remembered can begin anywhere: it may have been idle for longer than the window.
-    pub(crate) fn out_of_order(&self, publish: &Publish) -> Option<Refusal> {
+    pub(crate) fn out_of_order(&self, publish: &Publish) -> Option<KafkaError> {
         let log = self.borrow();
         let (producer, sequence) = publish.id?;
         if let Some(first) = log.known(publish) {
             // A repeated batch has the same first and last sequence. Any other has records that were never stored.
-            return (first.count != publish.count()).then_some(Refusal::OutOfOrder);
+            return (first.count != publish.count()).then_some(KafkaError::OutOfOrder);
         }
         if log.rules.dedup.sequences < KAFKA_IN_FLIGHT {
-            return Some(Refusal::NoDedup);
+            return Some(KafkaError::NoDedup);
         }
         let ((latest, last), first) = log.dedup.last_of(producer & !0xffff..=producer | 0xffff)?;
         if latest > producer {
-            return Some(Refusal::OldProducerEpoch);
+            return Some(KafkaError::OldProducerEpoch);
         }
         let expected = if latest == producer { next_kafka_sequence(last, first) } else { 0 };
-        (sequence != expected).then_some(Refusal::OutOfOrder)
+        (sequence != expected).then_some(KafkaError::OutOfOrder)
     }
 
     /// Each producer that is remembered, with its highest sequence.

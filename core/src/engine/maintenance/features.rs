@@ -20,7 +20,7 @@ use crate::engine::format::features::FrameFeatures;
 use crate::engine::io::{Home, Io, TaskId};
 use crate::engine::log::{LogStorage, Trouble};
 use crate::engine::operation::{Cause, HandlerResult, Outcome};
-use crate::engine::protocol::CommandResult;
+use crate::engine::protocol::Reply;
 use crate::engine::recovery::data_format;
 use crate::engine::units::Instant;
 use alloc::rc::Rc;
@@ -59,7 +59,7 @@ impl FeatureUpgrade {
     /// Answers when frames with these features may be stored.
     pub(super) fn enable(&mut self, cx: &mut Context, features: FrameFeatures) -> HandlerResult {
         if cx.io.enabled_features().contains(features) {
-            return Ok(Outcome::from_result(CommandResult::Done));
+            return Ok(Outcome::Done(Reply::Done));
         }
         if self.tasks.is_empty() {
             if self.storage.disk.is_full() || cx.now() < self.not_before {

@@ -2,7 +2,7 @@
 //!
 //! A session turns a request on the wire into one or more operations. Each has an id, its [`Ticket`], and exactly one
 //! result. Whoever runs an operation either returns that result or leaves it in the [`Outbox`] later. The session puts
-//! the results in order, and joins those of one request.
+//! the results in order.
 
 mod caller;
 mod consumer;
@@ -16,8 +16,8 @@ pub(crate) use outbox::{Outbox, Output, ReplyAt};
 pub(crate) use waiters::{Cause, Waiters};
 
 use crate::engine::config::Config;
-use crate::engine::error::{RequestError, RequestErrorV2};
-use crate::engine::protocol::{CommandResult, Reply, Request, Ticket};
+use crate::engine::error::RequestError;
+use crate::engine::protocol::{Reply, Request, Ticket};
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -45,8 +45,6 @@ pub(crate) struct Operation {
 pub(crate) enum Outcome {
     /// This is its result.
     Done(Reply),
-    /// It is refused with an error that says more than that of a [`HandlerResult`] can.
-    Refused(RequestErrorV2),
     /// The result goes to the outbox. The next request of the session can run meanwhile.
     Pending,
     /// The result goes to the outbox, and the session runs no further request before. Until then `reply_bytes` count as
@@ -63,7 +61,7 @@ pub(crate) type HandlerResult = Result<Outcome, RequestError>;
 pub(crate) struct Wait {
     /// It runs again when any of these happens. Never empty.
     pub(crate) causes: Vec<Cause>,
-    /// When to give up and reply that there are no messages.
+    /// When to give up and answer with [`Request::result_at_deadline`].
     pub(crate) deadline: Option<Instant>,
     /// What to run then, if it is not the same request.
     pub(crate) request: Option<Box<Request>>,
@@ -73,10 +71,6 @@ impl Outcome {
     /// [`Outcome::Blocking`] with a small reply.
     pub(crate) const BLOCKING: Outcome = Outcome::Blocking { reply_bytes: 0 };
 
-    pub(crate) fn from_result(result: CommandResult) -> Outcome {
-        Outcome::Done(Reply::from_result(result))
-    }
-
     /// A wait without a deadline.
     pub(crate) fn wait(causes: impl Into<Vec<Cause>>) -> Outcome {
         Outcome::Wait(Wait { causes: causes.into(), deadline: None, request: None })
@@ -85,7 +79,7 @@ impl Outcome {
     /// For a FETCH, READ or RESERVE that finds no message: it waits for as long as it asks, within the limit.
     pub(crate) fn no_messages(config: &Config, now: Instant, causes: impl Into<Vec<Cause>>, wait_ms: u64) -> Outcome {
         if wait_ms == 0 {
-            return Outcome::Done(Reply::nothing());
+            return Outcome::Done(Reply::no_messages());
         }
         let deadline = Some(now.after_ms(wait_ms.min(config.fetch_wait_ms_max)));
         Outcome::Wait(Wait { causes: causes.into(), deadline, request: None })

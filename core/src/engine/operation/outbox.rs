@@ -1,8 +1,8 @@
 //! The one way from an operation to its session.
 
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::names;
-use crate::engine::protocol::{CommandResult, FanOut, Label, Level, Refusal, Reply, Ticket};
+use crate::engine::protocol::{FanOut, Label, Level, Reply, Ticket};
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -16,8 +16,8 @@ pub(crate) struct Outbox(Vec<(Ticket, Output)>);
 pub(crate) enum Output {
     /// The result.
     Reply(Reply),
-    /// The result is an error. [`Reply::Error`] could not hold an added code.
-    Refused(RequestErrorV2),
+    /// The result is an error.
+    Refused(RequestError),
     /// The result [`Reply::Published`]. Most are of this kind, and a whole reply takes long to move.
     Published {
         offset: Offset,
@@ -26,6 +26,8 @@ pub(crate) enum Output {
     },
     /// The publish stores nothing, because its id is known (P16). Its result follows.
     Duplicate,
+    /// The broker's time of a script's batch. Its result follows. This replaces the time of an earlier attempt.
+    AppendTime(i64),
     /// The result follows, and has to tell its partition. This replaces the label of an earlier attempt.
     Label(Label),
     /// There is no result: the session runs the request in each partition instead.
@@ -35,18 +37,6 @@ pub(crate) enum Output {
     /// One more part of a long list. It is sent after [`Output::Release`].
     Part(Reply),
     Release,
-}
-
-impl Output {
-    /// The code and the sentence, if the result is an error.
-    #[inline]
-    pub(crate) fn error(&self) -> Option<(Code, &str)> {
-        match self {
-            Output::Refused(error) => Some((error.code.to_v1(), &error.sentence)),
-            Output::Reply(Reply::Error(error)) => Some((error.code, &error.sentence)),
-            _ => None,
-        }
-    }
 }
 
 impl Outbox {
@@ -60,10 +50,16 @@ impl Outbox {
         self.push(operation, Output::Reply(reply));
     }
 
-    pub(crate) fn refuse(&mut self, operation: Ticket, error: impl Into<RequestErrorV2>) {
-        let mut error = error.into();
-        // The broker works with escaped names, and people read the sentence.
-        error.sentence = names::unescape_in_sentence(&error.sentence);
+    pub(crate) fn finish(&mut self, operation: Ticket, result: Result<Reply, RequestError>) {
+        self.push(operation, result.map_or_else(Output::Refused, Output::Reply));
+    }
+
+    /// Refuses with a sentence that may have escaped names, which people should see unescaped.
+    pub(crate) fn refuse(&mut self, operation: Ticket, mut error: RequestError) {
+        // Kafka's errors quote only what the client has sent.
+        if error.for_kafka().is_none() {
+            error.sentence = names::unescape_in_sentence(&error.sentence);
+        }
         self.push(operation, Output::Refused(error));
     }
 
@@ -96,7 +92,7 @@ enum Unleveled {
     Confirmed(u64),
     Forced,
     Committed(Option<Vec<u64>>),
-    IfReplicated(Box<CommandResult>),
+    IfReplicated(Box<Result<Reply, RequestError>>),
 }
 
 impl ReplyAt {
@@ -117,8 +113,8 @@ impl ReplyAt {
         ReplyAt { operation, result: Unleveled::Committed(results) }
     }
 
-    /// For a client that can't be told of a lower level. It gets [`Refusal::NotReplicated`] instead.
-    pub(crate) fn if_replicated(operation: Ticket, result: CommandResult) -> ReplyAt {
+    /// For a client that can't be told of a lower level. It gets [`KafkaError::NotReplicated`] instead.
+    pub(crate) fn if_replicated(operation: Ticket, result: Result<Reply, RequestError>) -> ReplyAt {
         ReplyAt { operation, result: Unleveled::IfReplicated(Box::new(result)) }
     }
 
@@ -130,8 +126,10 @@ impl ReplyAt {
             Unleveled::Confirmed(count) => Reply::Confirmed { count, level },
             Unleveled::Forced => Reply::Forced { level: reached },
             Unleveled::Committed(results) => Reply::Committed { level: reached, results },
-            Unleveled::IfReplicated(result) if reached == Level::Replicated => Reply::from_result(*result),
-            Unleveled::IfReplicated(_) => Reply::from_result(CommandResult::Refused(Refusal::NotReplicated)),
+            Unleveled::IfReplicated(result) if reached == Level::Replicated => {
+                return outbox.finish(self.operation, *result);
+            }
+            Unleveled::IfReplicated(_) => return outbox.refuse(self.operation, KafkaError::NotReplicated.into()),
         };
         outbox.answer(self.operation, reply);
     }

@@ -4,7 +4,7 @@ use super::{NotPublished, Partition, publish};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
-use crate::engine::error::{Code, RequestError};
+use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::format::compression::Compression;
 use crate::engine::format::frame::KindV2;
 use crate::engine::format::message::Batch;
@@ -14,12 +14,13 @@ use crate::engine::log::admit::{Admission, BROKER, Sender};
 use crate::engine::log::dedup::LastBatch;
 use crate::engine::log::read::{self, Wanted};
 use crate::engine::log::sent;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
+use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output};
 use crate::engine::protocol::{
-    AppendOptions, CommandResult, Content, Isolation, Level, Messages, OffsetQuery, ProduceRules, ProducerEpoch,
-    ProducerView, Publish, Refusal, Slice, SliceLimits, Watch,
+    AppendOptions, Content, FoundOffset, Isolation, Level, Messages, OffsetQuery, ProduceRules, ProducerEpoch,
+    ProducerView, Publish, Reply, Slice, SliceLimits, Watch,
 };
 use crate::engine::units::Offset;
+use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use siphasher::sip128::SipHasher24;
@@ -40,7 +41,7 @@ impl Partition {
         }
     }
 
-    /// See [`Command::Append`](crate::engine::protocol::Command::Append). `serial`: that of the batch's transaction.
+    /// See the command `Append`. `serial`: that of the batch's transaction.
     pub(crate) fn append(
         &mut self,
         cx: &mut Context,
@@ -51,19 +52,20 @@ impl Partition {
     ) -> Result<Outcome, NotPublished> {
         let refusal = self.log().out_of_order(batch);
         if let Some(refusal) = refusal {
-            return Ok(Outcome::from_result(CommandResult::Refused(refusal)));
+            return Err(refusal.into());
         }
         if serial.is_none() && self.interrupts_transaction(batch) {
-            return Ok(Outcome::from_result(CommandResult::Refused(Refusal::InvalidTransactionState)));
+            return Err(KafkaError::InvalidTransactionState.into());
         }
         if let Some(refusal) = &options.refusal_if_new
             && self.log().known(batch).is_none()
         {
-            return Ok(Outcome::from_result(CommandResult::Refused(refusal.clone())));
+            return Err(refusal.clone().into());
         }
-        if let Some(time_ms) = &options.append_time_ms {
+        if options.wants_append_time {
             // A batch that has to wait comes here again, so the last value is that of its frame.
-            time_ms.set(self.log().known(batch).map_or(cx.io.now().wall_ms, |first| first.time_ms));
+            let time_ms = self.log().known(batch).map_or(cx.io.now().wall_ms, |first| first.time_ms);
+            cx.outbox.push(op.id, Output::AppendTime(time_ms));
         }
         let outcome = publish::publish_with(cx, self.log(), op, batch, |mark| match serial {
             Some(serial) => self.log().admit_in_transaction(op.id.connection, serial, mark, batch),
@@ -84,7 +86,7 @@ impl Partition {
         self.log().has_open_transaction_of(producer_id_of(number)) && self.log().known(batch).is_none()
     }
 
-    /// See [`Command::Producers`](crate::engine::protocol::Command::Producers).
+    /// See the command `ListProducers`.
     pub(crate) fn producers(&self, cx: &Context) -> Vec<ProducerView> {
         let (log, mut views) = (self.log(), BTreeMap::new());
         for LastBatch { producer_id: id, producer_epoch: epoch, last_sequence, time_ms } in log.last_kafka_batches() {
@@ -132,7 +134,7 @@ impl Partition {
         }
     }
 
-    /// See [`Command::Slice`](crate::engine::protocol::Command::Slice).
+    /// See the command `ReadSlice`.
     pub(crate) fn slice(
         &mut self,
         cx: &mut Context,
@@ -162,7 +164,7 @@ impl Partition {
             uses_append_time: rules.uses_append_time,
         };
         if offset >= limit || bytes_max == 0 {
-            return Ok(Outcome::from_result(CommandResult::Slice(slice)));
+            return Ok(Outcome::Done(Reply::Slice(Box::new(slice))));
         }
         let (bytes_max, whole_frame_bytes_max) =
             if Slice::is_for_one_batch(bytes_max) { (0, reply_bytes_max) } else { (bytes_max.min(reply_bytes_max), 0) };
@@ -195,7 +197,7 @@ impl Partition {
             slice.messages = delivered.messages;
             slice.next = delivered.next;
             slice.unfiltered_bytes = if delivered.hidden.is_empty() { 0 } else { delivered.bytes };
-            delivered.damage.filter(|_| slice.messages.is_empty()).map_or(Ok(CommandResult::Slice(slice)), Err)
+            delivered.damage.filter(|_| slice.messages.is_empty()).map_or(Ok(Reply::Slice(Box::new(slice))), Err)
         });
         Ok(Outcome::Blocking { reply_bytes: bytes_max.max(whole_frame_bytes_max) })
     }
@@ -219,7 +221,7 @@ impl Partition {
         Some(history.first_offset_after(&self.toml().log_id, epoch.into()).unwrap_or(0))
     }
 
-    /// See [`Command::Locate`](crate::engine::protocol::Command::Locate).
+    /// See the command `Locate`.
     pub(crate) fn seek_offset(
         &mut self,
         cx: &mut Context,
@@ -229,7 +231,7 @@ impl Partition {
     ) -> HandlerResult {
         let (visible, leader_epoch) = (self.read_limit(cx, isolation)?, self.log().storage().leader_epoch());
         let at = |offset| {
-            Ok(Outcome::from_result(CommandResult::Located { offset: Some(offset), time_ms: None, leader_epoch }))
+            Ok(Outcome::Done(Reply::Located(FoundOffset { offset: Some(offset), time_ms: None, leader_epoch })))
         };
         let time_ms = match sought {
             OffsetQuery::Start => return at(self.log().start().0),
@@ -245,7 +247,11 @@ impl Partition {
             let is_wanted = || caller.is_connected();
             let search = sent::Search { io, log: log.clone(), times, limit: visible.0, is_wanted: &is_wanted };
             let found = search.find(time_ms).await?;
-            Ok(CommandResult::Located { offset: found.map(|it| it.0), time_ms: found.map(|it| it.1), leader_epoch })
+            Ok(Reply::Located(FoundOffset {
+                offset: found.map(|it| it.0),
+                time_ms: found.map(|it| it.1),
+                leader_epoch,
+            }))
         });
         Ok(Outcome::Blocking { reply_bytes: sent::READ_BYTES })
     }

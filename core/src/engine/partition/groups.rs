@@ -18,7 +18,7 @@ use crate::engine::log::Trouble;
 use crate::engine::log::read::{self, Delivered, Wanted};
 use crate::engine::log::storage::{Ack, Requester};
 use crate::engine::operation::{Caller, Cause, Consumer, HandlerResult, Operation, Outcome, ReplyAt};
-use crate::engine::protocol::{GroupStatus, Level, Reply, Request, SeekTo};
+use crate::engine::protocol::{GroupStatus, Level, Reply, SeekTo, command};
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -233,7 +233,7 @@ impl Groups {
             // The log knows these hidden offsets now. So the FETCH waits, or gets the messages of another partition.
             None if messages.is_empty() && !hidden.is_empty() && cx.is_serving() => {
                 let (topic, group) = (Some(topic.full_name().into()), full_name.unwrap_or_else(|| name.into()));
-                let request = Request::Fetch { topic, group, max, wait_ms, meta };
+                let request = command::Fetch { topic, group, max, wait_ms, meta }.into();
                 cx.notify(Notice::Continue(Box::new((op.clone(), request))));
             }
             _ => cx.outbox.answer(op.id, Reply::Messages { messages, meta }),

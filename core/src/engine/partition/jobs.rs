@@ -3,31 +3,38 @@
 use super::Partition;
 use crate::engine::context::Context;
 use crate::engine::format::names;
-use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome, Wait};
-use crate::engine::protocol::{CommandResult, JobsRequest, TopicReply};
+use crate::engine::operation::{Cause, Consumer, Operation, Outcome, Wait};
+use crate::engine::partition::NotPublished;
+use crate::engine::protocol::{JobsCommand, Reply};
 use crate::engine::units::Offset;
 
 /// Dead letters can be stuck, for example on a full disk. A request waits at most so long for them (P22).
 const DEAD_LETTERS_WAIT_MS: u64 = 2_000;
 
 impl Partition {
-    pub(crate) fn run_for_jobs(&mut self, cx: &mut Context, op: &Operation, request: &JobsRequest) -> HandlerResult {
-        match request {
-            JobsRequest::DeliversAlone { queue, own } => {
+    pub(crate) fn run_for_jobs(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        command: &JobsCommand,
+    ) -> Result<Outcome, NotPublished> {
+        match command {
+            JobsCommand::Republish { publish } => self.republish(cx, op, publish),
+            JobsCommand::DeliversAlone { queue, own } => {
                 let own = own.as_ref().map(|(name, from)| (Consumer::Named(op.caller.full_name(name)), Offset(*from)));
                 let (queue, topic) = self.queue(&names::folder(queue))?;
-                Ok(Outcome::Done(TopicReply::DeliversAlone(queue.delivers_alone(cx, topic, own)).into()))
+                Ok(Outcome::Done(Reply::DeliversAlone(queue.delivers_alone(cx, topic, own))))
             }
-            JobsRequest::AwaitDeadLetters => {
+            JobsCommand::AwaitDeadLetters => {
                 let deadline = Some(op.received.after_ms(DEAD_LETTERS_WAIT_MS)).filter(|at| cx.now() < *at);
                 if deadline.is_none() || !self.queues.by_name().any(|queue| queue.has_dying(op.received)) {
-                    return Ok(Outcome::from_result(CommandResult::Done));
+                    return Ok(Outcome::Done(Reply::Done));
                 }
                 Ok(Outcome::Wait(Wait { causes: [Cause::DeadLetter(self.id())].into(), deadline, request: None }))
             }
-            JobsRequest::NoteRetried { queue, jobs } => {
+            JobsCommand::NoteRetried { queue, jobs } => {
                 let (queue, topic) = self.queue(&names::folder(queue))?;
-                queue.note_retried(cx, topic, op, jobs)
+                Ok(queue.note_retried(cx, topic, op, jobs)?)
             }
         }
     }

@@ -9,9 +9,10 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::format::{layout, names};
 use crate::engine::io::PartitionId;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
-use crate::engine::protocol::{NewQueue, PartitionName, QueueScope, TopicReply};
+use crate::engine::protocol::{NewQueue, PartitionName, QueueScope, Reply};
 use crate::engine::topic::Topic;
 use crate::engine::units::Offset;
+use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
@@ -285,9 +286,7 @@ impl Partitions {
                 if queue.extends && existing.is_none() {
                     return Err(no_queue(&partition.topic, folder));
                 }
-                if let Err(error) = check_settings(cx, &partition.topic, &settings) {
-                    return Ok(Outcome::Refused(error));
-                }
+                check_settings(cx, &partition.topic, &settings)?;
                 lacking.push((partition.id(), begins));
             }
             all_begins.push(partition.queues.toml_of(folder).map_or(begins.0, |toml| toml.begins));
@@ -302,6 +301,6 @@ impl Partitions {
             partition.queues.create(cx, &partition.topic, op, &queue.name, creation, false);
             new_logs.insert(partition.full_name().into());
         }
-        Ok(Outcome::Done(TopicReply::QueueScope(QueueScope { logs, settings, new_logs }).into()))
+        Ok(Outcome::Done(Reply::QueueScope(Box::new(QueueScope { logs, settings, new_logs }))))
     }
 }

@@ -231,7 +231,7 @@ impl Partition {
         publish::publish(cx, &self.topic.log, op, publish, Sender::Client(op.id.connection))
     }
 
-    /// See [`Command::Republish`](crate::engine::protocol::Command::Republish).
+    /// See the command `Republish`.
     pub(crate) fn republish(
         &mut self,
         cx: &mut Context,
@@ -489,7 +489,7 @@ impl Partition {
         self.queues.by_name().map(|queue| (queue.status(cx, &self.topic), queue.dead_letters()))
     }
 
-    /// See [`Command::Contents`](crate::engine::protocol::Command::Contents).
+    /// See the command `CountContents`.
     pub(crate) fn contents(&self, cx: &Context, with_queues: bool) -> Contents {
         let queues = with_queues.then(|| self.queues.by_name()).into_iter().flatten();
         Contents {

@@ -19,6 +19,12 @@ pub(crate) enum NotPublished {
     OverTotal(OverTotal),
 }
 
+impl<E: Into<RequestError>> From<E> for NotPublished {
+    fn from(error: E) -> NotPublished {
+        NotPublished::Refused(error.into())
+    }
+}
+
 #[inline]
 pub(super) fn publish(
     cx: &mut Context,

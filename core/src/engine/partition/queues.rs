@@ -17,7 +17,7 @@ use crate::engine::io::{Home, LogKey, TaskId};
 use crate::engine::log::create::{self, new_log_id};
 use crate::engine::log::{Driver, LogHandle, Parts, Progress, Trouble, read};
 use crate::engine::operation::{Cause, Operation, Outcome};
-use crate::engine::protocol::{Reply, Request, SeekTo, Ticket};
+use crate::engine::protocol::{Reply, SeekTo, Ticket, command};
 use crate::engine::queue_settings::QueueSettings;
 use crate::engine::settings::Settings;
 use crate::engine::units::Offset;
@@ -289,7 +289,8 @@ impl Queues {
                 let (topic, at) = (Some(topic.full_name().into()), SeekTo::Offset(offset));
                 cx.notify(Notice::Continue(Box::new((
                     op,
-                    Request::OpenWith { topic, group: name, at, settings: Box::new(settings) },
+                    command::Open { topic, group: name, at, makes_topic: false, settings: Some(Box::new(settings)) }
+                        .into(),
                 ))));
             }
             Some(Ended::Search { op, found: Err(error), .. }) => cx.outbox.refuse(op.id, error),

@@ -12,7 +12,8 @@ use crate::engine::log::read::{self, Hint, Wanted};
 use crate::engine::log::sent::Times;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
 use crate::engine::protocol::{
-    CommandResult, Item, Messages, ReadFrom, Reply, Request, Ticket, TopicRef, TopicStatus, WaitingState, name_of,
+    Description, Item, Messages, ReadFrom, Reply, Request, Ticket, TopicRef, TopicStatus, WaitingState, command,
+    name_of,
 };
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
@@ -33,6 +34,8 @@ pub(super) struct Reads {
 enum Ended {
     /// The result, and the damage that was met.
     Reply(Reply, Option<RequestError>),
+    /// It has failed. `is_damage`: the operator has to be told.
+    Failed { error: RequestError, is_damage: bool },
     /// The first and the last message.
     Ends(Messages, Messages),
     /// A READ has found only hidden offsets. The log knows them now, so it waits when it runs again.
@@ -90,11 +93,17 @@ impl Reads {
                 damage.iter().for_each(|damage| report_damage(cx, damage));
                 reply
             }
-            Ended::Ends(first, last) => Reply::Description { status: Box::new(status(cx)), first, last },
+            Ended::Failed { error, is_damage } => {
+                if is_damage {
+                    report_damage(cx, &error);
+                }
+                return cx.outbox.finish(operation, Err(error));
+            }
+            Ended::Ends(first, last) => Reply::Description(Box::new(Description { status: status(cx), first, last })),
             Ended::Again(again) if cx.is_serving() && again.0.caller.is_connected() => {
                 return cx.notify(Notice::Continue(again));
             }
-            Ended::Again(_) => Reply::nothing(),
+            Ended::Again(_) => Reply::no_messages(),
         };
         cx.outbox.answer(operation, reply);
     }
@@ -106,11 +115,11 @@ impl Reads {
         let operation = op.id;
         self.tasks.spawn(cx, topic.log.in_use(), |io| {
             let read = read(io);
-            async move { (operation, read.await.unwrap_or_else(|error| Ended::Reply(Reply::Error(error), None))) }
+            async move { (operation, read.await.unwrap_or_else(|error| Ended::Failed { error, is_damage: false })) }
         });
     }
 
-    /// Runs a read whose result answers a call.
+    /// Runs a read whose result answers a command of Kafka's.
     pub(super) fn answer_with<F>(
         &mut self,
         cx: &mut Context,
@@ -118,16 +127,14 @@ impl Reads {
         op: &Operation,
         read: impl FnOnce(Io) -> F,
     ) where
-        F: Future<Output = Result<CommandResult, RequestError>> + 'static,
+        F: Future<Output = Result<Reply, RequestError>> + 'static,
     {
         self.spawn(cx, topic, op, |io| {
             let read = read(io);
             async move {
                 Ok(match read.await {
-                    Ok(told) => Ended::Reply(Reply::from_result(told), None),
-                    Err(error) => {
-                        Ended::Reply(Reply::Error(error.clone()), (error.code == Code::Corrupt).then_some(error))
-                    }
+                    Ok(told) => Ended::Reply(told, None),
+                    Err(error) => Ended::Failed { is_damage: error.is(Code::Corrupt), error },
                 })
             }
         });
@@ -166,10 +173,12 @@ impl Reads {
             parts.for_each(|part| messages.append(part));
             if has_skipped && messages.is_empty() && damage.is_none() && request.wait_ms > 0 {
                 let Read { resolved: from, max, wait_ms, meta, .. } = request;
-                return Ok(Ended::Again(Box::new((reader, Request::Read { from, max, wait_ms, meta }))));
+                return Ok(Ended::Again(Box::new((reader, command::Read { from, max, wait_ms, meta }.into()))));
             }
-            let error = damage.clone().filter(|_| messages.is_empty());
-            Ok(Ended::Reply(error.map_or(Reply::Messages { messages, meta: request.meta }, Reply::Error), damage))
+            Ok(match damage {
+                Some(error) if messages.is_empty() => Ended::Failed { error, is_damage: true },
+                damage => Ended::Reply(Reply::Messages { messages, meta: request.meta }, damage),
+            })
         });
         Outcome::Blocking { reply_bytes }
     }

@@ -14,8 +14,9 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names;
 use crate::engine::log::weight::NEW_LOG_BYTES;
 use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome};
-use crate::engine::protocol::{Reply, Request, SeekTo};
+use crate::engine::protocol::{GroupCommand, LogCommand, QueueCommand, Reply, Request, SeekTo};
 use crate::engine::queue_settings::QueueSettings;
+use crate::engine::settings::Change;
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
 use alloc::format;
@@ -36,112 +37,140 @@ impl Partition {
         if let Some(wait) = self.wait_for_growth(request) {
             return Ok(wait);
         }
-        let done = |reply| Ok(Outcome::Done(reply));
-        let full_name = request.group().unwrap_or_default();
+        match request {
+            Request::Log { command, .. } => self.run_for_log(cx, op, command),
+            Request::Group { group, command, .. } => self.run_for_group(cx, op, group, command),
+            Request::Queue { group, command, .. } => self.run_for_queue(cx, op, group, command, reserved),
+            _ => unreachable!("the broker runs {} itself", request.verb()),
+        }
+    }
+
+    #[inline(never)]
+    fn run_for_log(&mut self, cx: &mut Context, op: &Operation, command: &LogCommand) -> HandlerResult {
+        match *command {
+            LogCommand::Status => done(Reply::Status(Box::new(self.status(cx)))),
+            LogCommand::Describe => self.reads.describe(cx, &self.topic, op),
+            LogCommand::Groups => done(Reply::Groups(self.group_status())),
+            LogCommand::Queues => done(Reply::Queues(self.queue_status(cx).map(|(status, _)| status).collect())),
+            LogCommand::Find { time_ms } => Ok(self.reads.find(cx, &self.topic, op, time_ms)),
+            LogCommand::Purge { before } | LogCommand::Trim { before } => self.purge(cx, op, Offset(before)),
+            LogCommand::CountContents { with_queues } => {
+                done(Reply::Contents(Box::new(self.contents(cx, with_queues))))
+            }
+            LogCommand::ReadRaw { offset, max_bytes, decodes_all } => {
+                self.reads.raw(cx, &self.topic, op, (Offset(offset), max_bytes), decodes_all)
+            }
+        }
+    }
+
+    fn run_for_group(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        full_name: &str,
+        command: &GroupCommand,
+    ) -> HandlerResult {
         let group = &*names::folder(full_name);
-        match *request {
-            Request::Fetch { max, wait_ms, meta, .. } => {
+        match *command {
+            GroupCommand::Fetch { max, wait_ms, meta } => {
                 self.ensure_group(cx, op, group)?;
                 let full_name = (full_name != group).then(|| full_name.into());
                 self.groups.fetch(cx, &self.topic, op, group, Fetch { max, wait_ms, meta, full_name })
             }
-            Request::Ack { offset, level, .. } => {
+            GroupCommand::Ack { offset, level } => {
                 self.check_not_queue(group)?;
                 self.groups.ack(cx, &self.topic, op, group, Offset(offset), level)
             }
-            Request::Seek { to, .. } => {
+            GroupCommand::Seek { to } => {
                 self.ensure_group(cx, op, group)?;
                 self.groups.seek(cx, &self.topic, op, group, to)
             }
-            Request::Groups { .. } => done(Reply::Groups(self.group_status())),
+            GroupCommand::Pause { pauses } => self.pause(cx, op, group, pauses),
+            GroupCommand::DeleteGroup => self.delete_group(cx, op, group),
+        }
+    }
 
-            Request::Open { at, .. } => self.open(cx, op, full_name, at, QueueSettings::default()),
-            Request::OpenWith { at, ref settings, .. } => {
-                if let Err(error) = queue::check_settings(cx, &self.topic, settings) {
-                    return Ok(Outcome::Refused(error));
-                }
+    fn run_for_queue(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        full_name: &str,
+        command: &QueueCommand,
+        reserved: u64,
+    ) -> HandlerResult {
+        let group = &*names::folder(full_name);
+        match *command {
+            QueueCommand::Open { at, settings: None, .. } => self.open(cx, op, full_name, at, QueueSettings::default()),
+            QueueCommand::Open { at, settings: Some(ref settings), .. } => {
+                queue::check_settings(cx, &self.topic, settings)?;
                 self.open(cx, op, full_name, at, **settings)
             }
-            Request::Configure { ref change, .. } => {
+            QueueCommand::Reserve { makes: true, .. } if !self.has_group(group) => {
+                self.create_queue(cx, op, full_name, (Offset(0), QueueSettings::default()), false)
+            }
+            QueueCommand::Configure { ref change } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.configure(cx, topic, op, change)
             }
-            Request::Reserve { makes: true, .. } if !self.has_group(group) => {
-                self.create_queue(cx, op, full_name, (Offset(0), QueueSettings::default()), false)
-            }
-            Request::Reserve { max, wait_ms, lease_ms, meta, .. } => {
+            QueueCommand::Reserve { max, wait_ms, lease_ms, meta, .. } => {
                 let (queue, topic) = self.queue(group)?;
                 let lease_ms = queue.lease_ms(cx, lease_ms);
                 queue.reserve(cx, topic, op, Reserve { max, wait_ms, lease_ms, meta, share_bytes_max: None }, reserved)
             }
-            Request::Claim { ref claim, lease_ms, meta, .. } => {
+            QueueCommand::Claim { ref claim, lease_ms, meta } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.claim(cx, topic, op, (claim, lease_ms, meta), reserved)
             }
-            Request::Confirm { ref offsets, any, level, .. } => {
+            QueueCommand::Reassign { ref claim, lease_ms } => {
+                let (queue, topic) = self.queue(group)?;
+                done(queue.reassign(cx, topic, op, (claim, lease_ms)))
+            }
+            QueueCommand::Confirm { ref offsets, any, level } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.confirm(cx, topic, op, offsets.iter().copied().map(Offset).collect(), any, level)
             }
-            Request::Abort { offset, delay_ms, .. } => {
+            QueueCommand::Extend { offset, lease_ms } => {
                 let (queue, topic) = self.queue(group)?;
-                queue.abort(cx, topic, op, Offset(offset), (delay_ms, None))
+                queue.extend(cx, topic, op, Offset(offset), queue.lease_ms(cx, lease_ms))
             }
-            Request::Fail { offset, delay_ms, ref error, .. } => {
-                let (queue, topic) = self.queue(group)?;
-                queue.abort(cx, topic, op, Offset(offset), (delay_ms, Some(error)))
-            }
-            Request::Cancel { ref offsets, .. } => {
+            QueueCommand::Cancel { ref offsets } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.cancel(cx, topic, op, offsets)
             }
-            Request::Waiting { kind, from, max, .. } => {
+            QueueCommand::Steal { offset } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.steal(cx, topic, Offset(offset))
+            }
+            QueueCommand::Move { to } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.move_to(cx, topic, op, topic.check_durable(Offset(to))?)
+            }
+            QueueCommand::Member { ref consumer, is_listed } => {
+                done(Reply::Member { was_listed: self.queue(group)?.0.set_member(cx, op, consumer, is_listed) })
+            }
+            QueueCommand::Waiting { kind, from, max } => {
                 let (queue, topic) = self.queue(group)?;
                 let (listed, unseen) = queue.waiting(cx, topic, kind, (from, max));
                 Ok(self.reads.list_waiting(cx, &self.topic, op, listed, unseen, max))
             }
-            Request::Extend { offset, lease_ms, .. } => {
-                let (queue, topic) = self.queue(group)?;
-                queue.extend(cx, topic, op, Offset(offset), queue.lease_ms(cx, lease_ms))
-            }
-            Request::Steal { offset, .. } => {
-                let (queue, topic) = self.queue(group)?;
-                queue.steal(cx, topic, Offset(offset))
-            }
-            Request::Queues { .. } => done(Reply::Queues(self.queue_status(cx).map(|(status, _)| status).collect())),
-            Request::Pending { from, max, idle_ms, ref consumer, .. } => {
+            QueueCommand::Pending { from, max, idle_ms, ref consumer } => {
                 let of = consumer.as_ref().map(|name| Consumer::Named(op.caller.full_name(name)));
                 done(Reply::Pending(self.queue(group)?.0.pending(cx, op, (Offset(from), max), (idle_ms, of.as_ref()))))
             }
-            Request::Consumers { .. } => done(Reply::Consumers(self.queue(group)?.0.consumers(cx, op))),
-            Request::Move { to, .. } => {
+            QueueCommand::Consumers => done(Reply::Consumers(self.queue(group)?.0.consumers(cx, op))),
+            QueueCommand::Abort { offset, delay_ms, ref error } => {
                 let (queue, topic) = self.queue(group)?;
-                queue.move_to(cx, topic, op, topic.check_durable(Offset(to))?)
+                queue.abort(cx, topic, op, Offset(offset), (delay_ms, error.as_deref()))
             }
-            Request::Reassign { ref claim, lease_ms, .. } => {
-                let (queue, topic) = self.queue(group)?;
-                done(queue.reassign(cx, topic, op, (claim, lease_ms)))
-            }
-            Request::Member { ref consumer, is_listed, .. } => {
-                done(Reply::Member { was_listed: self.queue(group)?.0.set_member(cx, op, consumer, is_listed) })
-            }
-
-            Request::ReadRaw { offset, max_bytes, .. } | Request::ReadRawAll { offset, max_bytes, .. } => {
-                let decodes_all = matches!(request, Request::ReadRawAll { .. });
-                self.reads.raw(cx, &self.topic, op, (Offset(offset), max_bytes), decodes_all)
-            }
-            Request::Find { time_ms, .. } => Ok(self.reads.find(cx, &self.topic, op, time_ms)),
-            Request::Describe { .. } => self.reads.describe(cx, &self.topic, op),
-            Request::Status { .. } => done(Reply::Status(Box::new(self.status(cx)))),
-
-            Request::Settings { .. } => done(settings::list(cx, &self.topic)),
-            Request::Alter { ref change, .. } => {
-                Ok(self.alterations.push(cx, &self.topic, op.id, Alteration::Settings(change.clone())))
-            }
-            Request::Pause { pauses, .. } => self.pause(cx, op, group, pauses),
-            Request::Purge { before, .. } | Request::Trim { before, .. } => self.purge(cx, op, Offset(before)),
-            Request::Delete { .. } => self.delete_group(cx, op, group),
-            _ => unreachable!("the broker runs {} itself", request.verb_and_topic().0),
         }
+    }
+
+    pub(crate) fn list_settings(&self, cx: &Context) -> Reply {
+        settings::list(cx, &self.topic)
+    }
+
+    pub(crate) fn alter(&mut self, cx: &mut Context, op: &Operation, change: &Change) -> Outcome {
+        self.alterations.push(cx, &self.topic, op.id, Alteration::Settings(Box::new(*change)))
     }
 
     /// Whether there is an ordered group or a work queue of this name.
@@ -325,4 +354,8 @@ impl Partition {
 /// The error for a verb that belongs to the other kind of group.
 fn wrong_kind(group: &str, is: &str, verbs: &str) -> RequestError {
     RequestError::new(Code::WrongKind, format!("{group} is {is}; its verbs are {verbs}"))
+}
+
+fn done(reply: Reply) -> HandlerResult {
+    Ok(Outcome::Done(reply))
 }

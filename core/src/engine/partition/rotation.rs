@@ -14,7 +14,7 @@ use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output};
-use crate::engine::protocol::{Awaited, Label, NewQueue, Reply, Request};
+use crate::engine::protocol::{Awaited, GroupCommand, Label, NewQueue, QueueCommand, Reply, Request};
 use alloc::vec::Vec;
 
 /// What the logs have answered, as long as none has delivered.
@@ -52,16 +52,15 @@ impl Partitions {
             && (set.is_of_dead_letters || set.topic_begins(self, group).is_some());
         // Whether the logs that lack the group are left out.
         let keeps_scope = match request {
-            Request::Fetch { .. } => {
+            Request::Group { command: GroupCommand::Fetch { .. }, .. } => {
                 let is_paused = !self.hold_group_in(cx, op, set, group)?;
                 if let Some(wait) = self.store_group_in(cx, set, group) {
                     return Ok(wait);
                 }
                 is_paused
             }
-            Request::Reserve { makes: true, .. } if is_new || is_incomplete => {
+            Request::Queue { command: QueueCommand::Reserve { makes: true, .. }, .. } if is_new || is_incomplete => {
                 match self.create_queue_in(cx, op, set, &NewQueue { name: name.into(), ..NewQueue::default() }) {
-                    Ok(Outcome::Refused(error)) => round.error = Some(error.to_v1()),
                     Err(error) => round.error = Some(error),
                     Ok(Outcome::Wait(wait)) if is_new => round.unfinished.extend(wait.causes),
                     Ok(_) => {}
@@ -186,15 +185,12 @@ impl Partition {
 
 impl Round {
     fn finish(mut self, cx: &Context, op: &Operation, set: &LogSet, request: &Request) -> HandlerResult {
-        let wait_ms = match request {
-            Request::Fetch { wait_ms, .. } | Request::Reserve { wait_ms, .. } => *wait_ms,
-            _ => 0,
-        };
+        let wait_ms = request.delivery_wait_ms().unwrap_or(0);
         // A consumer that holds too many messages can't confirm any while it waits.
         let is_stuck = self.error.as_ref().is_some_and(|error| !self.is_served || error.code == Code::TooManyReserved);
         let is_over = op.deadline.is_some_and(|deadline| deadline <= cx.now());
         if is_stuck || is_over || (wait_ms == 0 && self.unfinished.is_empty()) {
-            return self.error.map_or(Ok(Outcome::Done(Reply::nothing())), Err);
+            return self.error.map_or(Ok(Outcome::Done(Reply::no_messages())), Err);
         }
         // One cause is enough, and each would ask all logs again.
         if wait_ms == 0 {

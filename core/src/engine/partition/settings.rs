@@ -14,12 +14,13 @@ use crate::engine::io::{Home, Io, TaskId};
 use crate::engine::kafka_configs::{ConfigChange, KafkaConfigs, TopicConfig};
 use crate::engine::log::{LogHandle, Trouble, clean, defaults, files};
 use crate::engine::operation::Outcome;
-use crate::engine::protocol::{CommandResult, Level, Refusal, Reply, Ticket};
+use crate::engine::protocol::{Level, Reply, SettingValue, Ticket};
 use crate::engine::settings::{Change, Setting, Settings, all_effective};
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
 use alloc::format;
 use alloc::string::String;
+use alloc::vec::Vec;
 use bytes::Bytes;
 
 /// A change to what `topic.toml` says.
@@ -116,7 +117,7 @@ impl Alterations {
                 }
                 Err(refusal) => {
                     let operation = operation.expect("only clients change configs");
-                    cx.outbox.answer(operation, Reply::from_result(CommandResult::Refused(refusal)));
+                    cx.outbox.refuse(operation, refusal);
                     self.queue.pop_front();
                 }
             }
@@ -163,7 +164,7 @@ impl Alterations {
 
 impl Alteration {
     /// The file afterwards. Configs are checked again, because the changes before them can have made them invalid.
-    fn apply(&self, cx: &Context, topic: &PartitionState, is_for_catalogue: bool) -> Result<TopicToml, Refusal> {
+    fn apply(&self, cx: &Context, topic: &PartitionState, is_for_catalogue: bool) -> Result<TopicToml, RequestError> {
         let mut toml = topic.toml.clone();
         match self {
             Alteration::Settings(change) => {
@@ -180,7 +181,7 @@ impl Alteration {
             }
             Alteration::KafkaConfigs(change) => {
                 let defaults = defaults::for_kafka(&topic.name, &cx.config);
-                let after = change.apply(&topic.config(), &defaults).map_err(Refusal::InvalidConfig)?;
+                let after = change.apply(&topic.config(), &defaults).map_err(RequestError::invalid_config)?;
                 (toml.settings, toml.kafka_configs) = (after.settings, after.kafka);
             }
             Alteration::CopyOfSettings => toml = topic.current_toml(),
@@ -223,9 +224,12 @@ pub(super) fn refusal(cx: &mut Context, of: &str, trouble: Trouble) -> Option<Re
 
 /// The reply to SETTINGS.
 pub(super) fn list(cx: &Context, topic: &PartitionState) -> Reply {
-    Reply::from_result(CommandResult::Settings(
-        all_effective(&topic.settings_in_force(), &defaults::of_topic(&topic.name, &cx.config)).into(),
-    ))
+    let mut values = Vec::new();
+    for (row, value, origin) in all_effective(&topic.settings_in_force(), &defaults::of_topic(&topic.name, &cx.config))
+    {
+        values.push(SettingValue { name: row.name, value: row.show(value), origin });
+    }
+    Reply::Settings(values)
 }
 
 /// Fails if a topic of this name can't have these settings.

@@ -16,7 +16,7 @@ impl Partition {
 
     /// `None`: it has no such queue.
     pub(crate) fn lease_ms_of(&mut self, cx: &Context, queue: &str) -> Option<u64> {
-        Some(self.queues.named(queue)?.lease_ms(cx, 0))
+        Some(self.queues.named(queue)?.lease_ms(cx, None))
     }
 
     pub(crate) fn progress_of(&mut self, cx: &Context, queue: &str) -> Option<QueueProgress> {
@@ -43,7 +43,7 @@ impl Partition {
         AcquireLimits { records, bytes, wait_ms }: AcquireLimits,
     ) -> Option<(LogKey, Outcome)> {
         let queue = self.queues.named(queue)?;
-        let lease_ms = queue.lease_ms(cx, 0);
+        let lease_ms = queue.lease_ms(cx, None);
         let request = Reserve { max: records, wait_ms, lease_ms, meta: true, share_bytes_max: Some(bytes) };
         let outcome = match queue.reserve(cx, &self.topic, op, request, 0) {
             Ok(outcome) => outcome,

@@ -6,7 +6,7 @@ use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::format::names;
 use crate::engine::operation::{Cause, Outcome};
-use crate::engine::protocol::Request;
+use crate::engine::protocol::{GroupCommand, QueueCommand, Request};
 use crate::engine::topic::{QueueTemplate, Template};
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
@@ -62,11 +62,17 @@ impl Partition {
             return None;
         }
         let changes_template = match request {
-            Request::Configure { .. } | Request::Pause { .. } | Request::Delete { .. } => true,
-            Request::Open { group, .. } | Request::OpenWith { group, .. } | Request::Reserve { group, .. } => {
+            Request::Queue { command: QueueCommand::Configure { .. }, .. }
+            | Request::Group { command: GroupCommand::Pause { .. }, .. }
+            | Request::Group { command: GroupCommand::DeleteGroup, .. } => true,
+            Request::Queue { group, command: QueueCommand::Open { .. }, .. }
+            | Request::Queue { group, command: QueueCommand::Reserve { .. }, .. } => {
                 !self.queues.has(&names::folder(group))
             }
-            Request::Fetch { group, .. } | Request::Seek { group, .. } => !self.has_group(&names::folder(group)),
+            Request::Group { group, command: GroupCommand::Fetch { .. }, .. }
+            | Request::Group { group, command: GroupCommand::Seek { .. }, .. } => {
+                !self.has_group(&names::folder(group))
+            }
             _ => false,
         };
         changes_template.then(|| self.end_of_growth())

@@ -31,11 +31,12 @@ fn caller(connection: u64) -> CallerControl {
 }
 
 fn reserve() -> Request {
-    Request::Reserve { topic: None, group: "q".into(), makes: true, max: 9, wait_ms: 9, lease_ms: 9, meta: false }
+    command::Reserve { topic: None, group: "q".into(), makes: true, max: 9, wait_ms: 9, lease_ms: Some(9), meta: false }
+        .into()
 }
 
 fn fetch() -> Request {
-    Request::Fetch { topic: None, group: "g".into(), max: 9, wait_ms: 9, meta: false }
+    command::Fetch { topic: None, group: "g".into(), max: 9, wait_ms: 9, meta: false }.into()
 }
 
 impl Rig {
@@ -96,7 +97,7 @@ impl Rig {
                 let reply = match *output {
                     Output::Published { offset, level, batch } => Reply::Published { offset: offset.0, level, batch },
                     Output::Reply(ref reply) | Output::Held(ref reply) => reply.clone(),
-                    Output::Refused(ref error) => Reply::Error(error.to_v1()),
+                    Output::Refused(ref error) => panic!("{operation:?} was refused: {error}"),
                     _ => return,
                 };
                 self.results.push((operation.request, reply));
@@ -193,7 +194,11 @@ fn p15_a_dead_letter_is_a_notice_and_stays_pending_until_it_is_published() {
     let (mut rig, worker) = (Rig::with_queue(settings), caller(1));
     rig.execute(&worker, &reserve()).unwrap();
     rig.run();
-    rig.execute(&worker, &Request::Abort { topic: None, group: "q".into(), offset: 0, delay_ms: 0 }).unwrap();
+    rig.execute(
+        &worker,
+        &command::Abort { topic: None, group: "q".into(), offset: 0, delay_ms: None, error: None }.into(),
+    )
+    .unwrap();
     let has_letter = |rig: &Rig| rig.notices.iter().any(|notice| matches!(notice, Notice::DeadLetter(_)));
 
     rig.run_until(|effect| matches!(effect, Effect::Force { .. }));

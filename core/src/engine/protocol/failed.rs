@@ -11,10 +11,13 @@
 
 use super::redrive::{self, CheckLimits, Redriven};
 use super::script::{Client, Order, Script};
-use super::{Attributes, Body, Content, Item, Level, Messages, Publish, ReadFrom, Reply, Request, SeekTo, TopicRef};
-use super::{Call, Command, Contents, JobsRequest, PartitionName, TopicReply, TopicRequest, WaitingKind, name_of};
+use super::{
+    Attributes, Body, Content, Item, Level, Messages, PartitionList, Publish, ReadFrom, Reply, Request, SeekTo,
+    TopicRef, command,
+};
+use super::{Contents, PartitionName, WaitingKind, name_of};
 use super::{PendingState, PendingStatus};
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{Code, RequestError};
 use crate::engine::format::message::Message;
 use crate::engine::format::{job, layout, names};
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -126,7 +129,7 @@ impl Queues {
 struct Retry {
     letter: u64,
     /// The ways to publish it. The next one is tried if the message is over a limit.
-    attempts: Vec<Result<Request, RequestErrorV2>>,
+    attempts: Vec<Result<Request, RequestError>>,
     /// See [`Queues::job_of`].
     job: Option<(String, u64)>,
 }
@@ -142,10 +145,7 @@ fn noted<'a>(letter: &Message<'a>, what: &str) -> Option<&'a [u8]> {
 
 impl Failed {
     /// `encode` appends the reply in the form of the protocol.
-    pub(super) fn script(
-        self,
-        encode: impl FnOnce(&mut Vec<u8>, Result<Response, RequestErrorV2>) + 'static,
-    ) -> Script {
+    pub(super) fn script(self, encode: impl FnOnce(&mut Vec<u8>, Result<Response, RequestError>) + 'static) -> Script {
         Script::new(Order::Alone, async move |client| {
             let mut out = Vec::new();
             encode(&mut out, self.run(&client).await);
@@ -153,7 +153,7 @@ impl Failed {
         })
     }
 
-    async fn run(self, client: &Client) -> Result<Response, RequestErrorV2> {
+    async fn run(self, client: &Client) -> Result<Response, RequestError> {
         let (action, is_redrive, mut progress) = (self.action, self.is_redrive(), Progress::default());
         let messages = if self.scope == Scope::Unpartitioned {
             let dead = layout::dead_letters(name_of(&self.topic));
@@ -174,17 +174,14 @@ impl Failed {
     }
 
     /// An error in one partition does not stop the others. The result is then the first error.
-    async fn run_in_partitions(mut self, client: &Client, progress: &mut Progress) -> Result<Messages, RequestErrorV2> {
-        let TopicReply::Partitions { logs: partitions, is_plain } =
-            TopicReply::to(client, TopicRequest::Partitions(self.topic.clone())).await?
-        else {
-            unreachable!("that is its reply")
-        };
+    async fn run_in_partitions(mut self, client: &Client, progress: &mut Progress) -> Result<Messages, RequestError> {
+        let PartitionList { logs: partitions, is_plain } =
+            client.call(command::Partitions { topic: self.topic.clone() }).await?;
         let jobs = core::mem::take(&mut self.jobs);
         let is_unknown = |index: u32| partitions.binary_search_by_key(&index, |partition| partition.index).is_err();
         if let Some((index, _)) = jobs.iter().find(|(index, _)| is_unknown(*index)) {
             let message = format!("{} has no partition {index}; nothing was done", name_of(&self.topic));
-            return Err(RequestErrorV2::new(Code::NoTopic, message));
+            return Err(RequestError::new(Code::NoTopic, message));
         }
         let (mut list, mut failure, mut no_group, mut has_group) = (Messages::default(), None, None, false);
         for (partition, dead) in self.logs(&partitions) {
@@ -232,16 +229,16 @@ impl Failed {
         client: &Client,
         dead: &str,
         progress: &mut Progress,
-    ) -> Result<Messages, RequestErrorV2> {
+    ) -> Result<Messages, RequestError> {
         let queues = self.queues(client).await?;
         // A redrive names letters that are stored already.
         if !self.is_redrive() {
-            client.call(TopicRequest::Jobs(self.topic.clone(), JobsRequest::AwaitDeadLetters).into()).await?;
+            client.call(command::AwaitDeadLetters { topic: self.topic.clone() }).await?;
         }
         let dead: TopicRef = Some(dead.into());
-        match client.call(Request::Status { topic: dead.clone() }).await {
+        match client.call(command::Status { topic: dead.clone() }).await {
             // A job that fails again at once is not retried a second time.
-            Ok(Reply::Status(status)) => {
+            Ok(status) => {
                 self.range = self.range.start.max(status.start)..self.range.end.min(status.marks[Level::Durable]);
             }
             Err(error) if !error.is(Code::NoTopic) => return Err(error),
@@ -274,7 +271,7 @@ impl Failed {
                 settle(client, &self, &dead, chosen, retries, progress).await.map_err(|error| {
                     match progress.count {
                         0 if self.is_redrive() => error,
-                        count => RequestErrorV2::new(error.code, format!("after {count} letters: {}", error.sentence)),
+                        count => RequestError::new(error.code, format!("after {count} letters: {}", error.sentence)),
                     }
                 })?;
             }
@@ -282,14 +279,15 @@ impl Failed {
         Ok(list)
     }
 
-    async fn queues(&self, client: &Client) -> Result<Queues, RequestErrorV2> {
-        let Contents { queues: all, created_ms, .. } = Contents::of(client, &self.topic, true).await?;
+    async fn queues(&self, client: &Client) -> Result<Queues, RequestError> {
+        let Contents { queues: all, created_ms, .. } =
+            client.call(command::CountContents { topic: self.topic.clone(), with_queues: true }).await?;
         if let Some(group) = self.group.as_ref().filter(|group| all.iter().all(|queue| queue.name != **group)) {
             let topic = name_of(&self.topic);
             let message = format!(
                 "topic {topic} has no work queue {group}; name its @TOPIC, or * for all queues, also deleted ones"
             );
-            return Err(RequestErrorV2::new(Code::NoGroup, message));
+            return Err(RequestError::new(Code::NoGroup, message));
         }
         let producers =
             all.iter().map(|queue| (names::unescape(&queue.name).as_bytes().into(), queue.letters_producer));
@@ -301,7 +299,7 @@ impl Failed {
         &mut self,
         client: &Client,
         dead: &TopicRef,
-    ) -> Result<Option<(Messages, BTreeSet<u64>)>, RequestErrorV2> {
+    ) -> Result<Option<(Messages, BTreeSet<u64>)>, RequestError> {
         let from = self.only.range(self.range.start..).next().copied().unwrap_or(self.range.start);
         if from >= self.range.end {
             return Ok(None);
@@ -309,11 +307,7 @@ impl Failed {
         let open = open_letters(client, dead, from).await?;
         let Some(&first) = open.first().filter(|first| **first < self.range.end) else { return Ok(None) };
         let (from, max) = (Vec::from([(dead.clone(), ReadFrom::Offset(first))]), AT_ONCE.min(self.range.end - first));
-        let Reply::Messages { mut messages, .. } =
-            client.call(Request::Read { from, max, wait_ms: 0, meta: true }).await?
-        else {
-            unreachable!("that is its reply")
-        };
+        let mut messages = client.call(command::Read { from, max, wait_ms: 0, meta: true }).await?;
         // The list of open letters says nothing about those behind it.
         let (mut end, known) = (first, first + AT_ONCE);
         messages.for_each(|item| match item {
@@ -364,16 +358,16 @@ impl Failed {
         let content =
             Content::message(attributes, &nulls, Body::from(Bytes::copy_from_slice(letter.value)), letter.producer);
         let publish = Publish { topic: self.topic.clone(), level: Level::Accepted, id: letter.producer, content };
-        Request::Call(Call::new(Command::Republish(publish)))
+        command::Republish { topic: self.topic.clone(), publish }.into()
     }
 }
 
 /// The first offsets from `from` on that were not dealt with.
-async fn open_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTreeSet<u64>, RequestErrorV2> {
+async fn open_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTreeSet<u64>, RequestError> {
     let (topic, group, max) = (dead.clone(), String::from(REDRIVE_QUEUE), AT_ONCE);
     let mut open = BTreeSet::new();
-    match client.call(Request::Waiting { topic, group, kind: WaitingKind::All, from, max }).await {
-        Ok(Reply::Waiting(waiting)) => open.extend(waiting.iter().map(|(offset, _)| offset)),
+    match client.call(command::Waiting { topic, group, kind: WaitingKind::All, from, max }).await {
+        Ok(waiting) => open.extend(waiting.iter().map(|(offset, _)| offset)),
         Err(error) if !error.is(Code::NoGroup) => return Err(error),
         _ => return Ok((from..from + max).collect()),
     }
@@ -382,26 +376,23 @@ async fn open_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTr
 }
 
 /// The letters that a consumer of the queue `redrive` holds, among the first that are pending from `from` on.
-async fn reserved_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTreeSet<u64>, RequestErrorV2> {
+async fn reserved_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTreeSet<u64>, RequestError> {
     let mut pending = pending_letters(client, dead, from).await?;
     pending.retain(|letter| matches!(letter.state, PendingState::Reserved { .. }));
     Ok(pending.iter().map(|letter| letter.offset).collect())
 }
 
-async fn pending_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<Vec<PendingStatus>, RequestErrorV2> {
+async fn pending_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<Vec<PendingStatus>, RequestError> {
     let (topic, group) = (dead.clone(), String::from(REDRIVE_QUEUE));
-    match client.call(Request::Pending { topic, group, from, max: AT_ONCE, idle_ms: 0, consumer: None }).await? {
-        Reply::Pending(pending) => Ok(pending),
-        _ => Ok(Vec::new()),
-    }
+    client.call(command::Pending { topic, group, from, max: AT_ONCE, idle_ms: 0, consumer: None }).await
 }
 
 /// Returns the offset of the new message, or the error of the last attempt.
-async fn publish(client: &Client, attempts: Vec<Result<Request, RequestErrorV2>>) -> Result<u64, RequestErrorV2> {
+async fn publish(client: &Client, attempts: Vec<Result<Request, RequestError>>) -> Result<u64, RequestError> {
     let mut attempts = attempts.into_iter();
     loop {
         let reply = match attempts.next().expect("the last attempt ends the loop") {
-            Ok(request) => client.call(request).await,
+            Ok(request) => client.run(request).await,
             Err(error) => Err(error),
         };
         match reply {
@@ -422,10 +413,16 @@ async fn settle(
     mut offsets: Vec<u64>,
     mut retries: Vec<Retry>,
     progress: &mut Progress,
-) -> Result<(), RequestErrorV2> {
+) -> Result<(), RequestError> {
     let (topic, group) = (dead.clone(), String::from(REDRIVE_QUEUE));
     client
-        .call(Request::Open { topic: topic.clone(), group: group.clone(), at: SeekTo::Start, makes_topic: false })
+        .call(command::Open {
+            topic: topic.clone(),
+            group: group.clone(),
+            at: SeekTo::Start,
+            makes_topic: false,
+            settings: None,
+        })
         .await?;
     // The `queue redrive` of earlier releases reserves the letters that it publishes.
     if let Some(first) = retries.first().filter(|_| request.is_redrive()) {
@@ -442,7 +439,7 @@ async fn settle(
         if request.is_redrive() {
             progress.redriven.push(Redriven { letter, stored });
         } else if let Err(error) = stored {
-            result = Err(RequestErrorV2::new(error.code, format!("letter {letter}: {}", error.sentence)));
+            result = Err(RequestError::new(error.code, format!("letter {letter}: {}", error.sentence)));
             break;
         }
         if let Some((queue, offset)) = job {
@@ -450,18 +447,16 @@ async fn settle(
         }
     }
     // Crash story: *the retry that was lost*.
-    client.call(Request::Force { level: Level::Durable }).await?;
+    client.call(command::Force { level: Level::Durable }).await?;
     for (queue, jobs) in retried {
-        let noted =
-            client.call(TopicRequest::Jobs(request.topic.clone(), JobsRequest::NoteRetried { queue, jobs }).into());
+        let noted = client.call(command::NoteRetried { topic: request.topic.clone(), queue, jobs });
         // A queue that was deleted meanwhile can't be reset either.
         if let Some(error) = noted.await.err().filter(|error| !error.is(Code::NoGroup)) {
             return Err(error);
         }
     }
-    if !offsets.is_empty()
-        && let Reply::Cancelled { count: cancelled } = client.call(Request::Cancel { topic, group, offsets }).await?
-    {
+    if !offsets.is_empty() {
+        let cancelled = client.call(command::Cancel { topic, group, offsets }).await?;
         progress.count += cancelled;
     }
     result

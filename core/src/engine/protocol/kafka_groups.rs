@@ -1,15 +1,15 @@
 //! Lists, resets and deletes Kafka's groups for the clients of other protocols. Each command is a
 //! [script](super::script).
 
-use super::call::{
-    Call, Command, CommandResult, Commit, ExpectedLeader, GroupCommand, GroupOffset, GroupState, GroupView,
-    OffsetQuery, Refusal, TopicPartition,
-};
 use super::kafka::Assignment;
 use super::script::{Client, Order, Script};
-use super::{GroupType, Reply, Request, SeekTo};
+use super::{
+    Command, Commit, ExpectedLeader, FoundOffset, GroupOffset, GroupReport, GroupState, GroupView, OffsetQuery,
+    TopicPartition, command,
+};
+use super::{GroupType, SeekTo};
 use crate::engine::budget::meter;
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::format::{group_commit, names};
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -45,7 +45,7 @@ pub(super) enum Response {
     /// The new offsets by the indexes of their partitions.
     Reset(BTreeMap<u32, u64>),
     Deleted,
-    Refused(RequestErrorV2),
+    Refused(RequestError),
 }
 
 /// A group, with the partitions that were asked for and that the client may see.
@@ -95,7 +95,7 @@ async fn list(
     only: Option<Arc<str>>,
     out: &mut Vec<u8>,
     encode: &dyn Fn(&mut Vec<u8>, &Response),
-) -> Result<Response, RequestErrorV2> {
+) -> Result<Response, RequestError> {
     let scope = match topic {
         Some(name) => Some(Scope::of(client, &name).await?),
         None => None,
@@ -103,9 +103,7 @@ async fn list(
     let groups: Vec<Arc<str>> = match &only {
         Some(group) => Vec::from([group.clone()]),
         None => {
-            let CommandResult::Groups(all) = run_command(client, Command::Groups).await? else {
-                unreachable!("they were asked for")
-            };
+            let all = run_command(client, command::ListKafkaGroups {}).await?;
             all.into_iter().filter(|view| view.group_type != GroupType::Share).map(|view| view.name).collect()
         }
     };
@@ -130,11 +128,13 @@ async fn list(
     Ok(Response::End(count))
 }
 
-async fn report(client: &Client, group: &Arc<str>, scope: Option<&Scope>) -> Result<Report, RequestErrorV2> {
-    let request = GroupCommand::Report(scope.map(|scope| scope.topic.clone()));
-    let CommandResult::GroupReport(view, mut offsets) = ask_group(client, group, request).await? else {
-        unreachable!("it was asked for")
-    };
+async fn report(client: &Client, group: &Arc<str>, scope: Option<&Scope>) -> Result<Report, RequestError> {
+    let GroupReport { view, mut offsets } = ask_group(
+        client,
+        group,
+        command::Report { group: group.clone(), topic: scope.map(|scope| scope.topic.clone()) },
+    )
+    .await?;
     offsets.retain(|offset| scope.is_none_or(|scope| scope.indexes.contains(&offset.place.index)));
     client.keep(size_of_val(&offsets[..]) + size_of_val(&view.members[..]));
     let mut owners = BTreeMap::new();
@@ -163,9 +163,9 @@ async fn report(client: &Client, group: &Arc<str>, scope: Option<&Scope>) -> Res
 }
 
 /// All offsets are one commit, so a crash or a refusal leaves either all of them or none.
-async fn reset(client: &Client, name: &str, group: &Arc<str>, to: Target) -> Result<Response, RequestErrorV2> {
+async fn reset(client: &Client, name: &str, group: &Arc<str>, to: Target) -> Result<Response, RequestError> {
     // A search can read whole logs, so fail before it if the group can't be reset.
-    ask_group(client, group, GroupCommand::Reset(Vec::new())).await?;
+    ask_group(client, group, command::ResetCommits { group: group.clone(), commits: Vec::new() }).await?;
     let Scope { topic, indexes } = Scope::of(client, name).await?;
     let targets: Vec<(u32, SeekTo)> = match to {
         Target::All(SeekTo::Offset(offset)) if indexes.len() > 1 => {
@@ -191,11 +191,11 @@ async fn reset(client: &Client, name: &str, group: &Arc<str>, to: Target) -> Res
         offsets.insert(index, offset);
         commits.push(Commit { place, offset: offset as i64, leader_epoch: None, metadata: Vec::new() });
     }
-    ask_group(client, group, GroupCommand::Reset(commits)).await?;
+    ask_group(client, group, command::ResetCommits { group: group.clone(), commits }).await?;
     Ok(Response::Reset(offsets))
 }
 
-async fn offset_of(client: &Client, place: &TopicPartition, to: SeekTo) -> Result<u64, RequestErrorV2> {
+async fn offset_of(client: &Client, place: &TopicPartition, to: SeekTo) -> Result<u64, RequestError> {
     let start = locate(client, place, OffsetQuery::Start).await?.expect("a log has a start");
     // Before a search, so that one that finds nothing skips no message that comes meanwhile.
     let end = locate(client, place, OffsetQuery::End).await?.expect("a log has an end");
@@ -215,28 +215,26 @@ async fn offset_of(client: &Client, place: &TopicPartition, to: SeekTo) -> Resul
     }
 }
 
-async fn locate(client: &Client, place: &TopicPartition, query: OffsetQuery) -> Result<Option<u64>, RequestErrorV2> {
-    let request = Command::Locate {
+async fn locate(client: &Client, place: &TopicPartition, query: OffsetQuery) -> Result<Option<u64>, RequestError> {
+    let request = command::Locate {
         place: place.clone(),
         expected: ExpectedLeader::default(),
         query,
         isolation: super::Isolation::Committed,
     };
-    let CommandResult::Located { offset, .. } = run_command(client, request).await? else {
-        unreachable!("it was asked for")
-    };
+    let FoundOffset { offset, .. } = run_command(client, request).await?;
     Ok(offset)
 }
 
 /// One batch can be too small for all commits, and misses those that were not durable yet. A crash between two batches
 /// leaves the group with some of its commits, and the client without a reply.
-async fn delete(client: &Client, group: &Arc<str>) -> Result<Response, RequestErrorV2> {
+async fn delete(client: &Client, group: &Arc<str>) -> Result<Response, RequestError> {
     for batch in 0..DELETE_BATCHES_MAX {
-        match ask_group(client, group, GroupCommand::Forget(None)).await {
+        match ask_group(client, group, command::Forget { group: group.clone(), places: None }).await {
             Err(error) if batch > 0 && error.is(Code::NoGroup) => return Ok(Response::Deleted),
             result => result?,
         };
-        ask_group(client, group, GroupCommand::Settle).await?;
+        ask_group(client, group, command::Settle { group: group.clone() }).await?;
     }
     let name = group_commit::shown_name(group);
     Err(refusal(Code::GroupBusy, format!("group {name} keeps committing; stop its consumers first")))
@@ -249,7 +247,7 @@ struct Scope {
 }
 
 impl Scope {
-    async fn of(client: &Client, name: &str) -> Result<Scope, RequestErrorV2> {
+    async fn of(client: &Client, name: &str) -> Result<Scope, RequestError> {
         let error = match partition_count(client, name).await {
             Ok(count) => return Ok(Scope { topic: name.into(), indexes: 0..count }),
             Err(error) => error,
@@ -263,64 +261,62 @@ impl Scope {
     }
 }
 
-async fn partition_count(client: &Client, topic: &str) -> Result<u32, RequestErrorV2> {
-    let request = Command::Topics(Some(Vec::from([topic.into()])));
-    let CommandResult::Cluster(mut cluster) = run_command(client, request).await? else {
-        unreachable!("it was asked for")
-    };
+async fn partition_count(client: &Client, topic: &str) -> Result<u32, RequestError> {
+    let request = command::DescribeCluster { topics: Some(Vec::from([topic.into()])) };
+    let mut cluster = run_command(client, request).await?;
     let (_, view) = cluster.topics.remove(0);
     view.map(|view| view.partitions).map_err(|error| refusal(error.code, error.sentence))
 }
 
-async fn ask_group(client: &Client, group: &Arc<str>, request: GroupCommand) -> Result<CommandResult, RequestErrorV2> {
-    match run_command(client, Command::Group(group.clone(), request)).await? {
-        CommandResult::Refused(Refusal::NoGroup) => Err(no_group(group)),
-        CommandResult::Refused(Refusal::OtherType(_)) => {
+async fn ask_group<C: Command>(client: &Client, group: &str, command: C) -> Result<C::Output, RequestError> {
+    run_command(client, command).await.map_err(|error| in_words_of_line(group, error))
+}
+
+/// Gives a code and a sentence to the errors that only Kafka's clients know by number.
+fn in_words_of_line(group: &str, error: RequestError) -> RequestError {
+    match error.for_kafka() {
+        Some(KafkaError::NoGroup) => no_group(group),
+        Some(KafkaError::OtherType(_)) => {
             let name = group_commit::shown_name(group);
             let message = format!(
                 "{name} is a share group; plimsoll queue list --all shows its work queues, and it can be deleted \
                  after them"
             );
-            Err(refusal(Code::BadName, message))
+            refusal(Code::BadName, message)
         }
-        CommandResult::Refused(Refusal::HasPendingOffsets) => {
+        Some(KafkaError::HasPendingOffsets) => {
             let message = format!(
                 "an open transaction has offsets of group {}; wait for its end, or abort it with plimsoll transactions",
                 group_commit::shown_name(group)
             );
-            Err(refusal(Code::GroupBusy, message))
+            refusal(Code::GroupBusy, message)
         }
-        CommandResult::Refused(Refusal::HasMembers) => {
+        Some(KafkaError::HasMembers) => {
             let message = format!(
                 "group {} has members; stop its consumers first (one that was killed stays for its session.timeout.ms)",
                 group_commit::shown_name(group)
             );
-            Err(refusal(Code::GroupBusy, message))
+            refusal(Code::GroupBusy, message)
         }
-        result => Ok(result),
+        _ => error,
     }
 }
 
-pub(super) async fn run_command(client: &Client, request: Command) -> Result<CommandResult, RequestErrorV2> {
-    let request = Request::Call(Call::new(request));
-    let reply = if request.is_query() { client.query(request).await } else { client.call(request).await };
-    let Reply::Called(called) = reply? else {
-        return Ok(CommandResult::Done);
-    };
-    match *called.0 {
-        CommandResult::Refused(Refusal::Loading) => {
-            Err(refusal(Code::Starting, "Kafka's groups and transactions are still being read; try again"))
+pub(super) async fn run_command<C: Command>(client: &Client, command: C) -> Result<C::Output, RequestError> {
+    client.call(command).await.map_err(|error| match error.for_kafka() {
+        Some(KafkaError::Loading) => {
+            refusal(Code::Starting, "Kafka's groups and transactions are still being read; try again")
         }
-        result => Ok(result),
-    }
+        _ => error,
+    })
 }
 
-fn no_group(group: &str) -> RequestErrorV2 {
+fn no_group(group: &str) -> RequestError {
     let name = group_commit::shown_name(group);
     refusal(Code::NoGroup, format!("there is no group {name}; plimsoll groups --kafka lists Kafka's groups"))
 }
 
 /// People read the message, and only the outbox unescapes names by itself.
-fn refusal(code: Code, message: impl AsRef<str>) -> RequestErrorV2 {
-    RequestErrorV2::new(code, names::unescape_in_sentence(message.as_ref()))
+fn refusal(code: Code, message: impl AsRef<str>) -> RequestError {
+    RequestError::new(code, names::unescape_in_sentence(message.as_ref()))
 }

@@ -1,11 +1,11 @@
 //! Lists and aborts Kafka's open transactions for the clients of other protocols. Each command is a
 //! [script](super::script).
 
-use super::call::{Command, CommandResult, Refusal, TransactionCommand, TransactionState, TransactionView};
 use super::kafka_groups::{LIST_BYTES_MAX, run_command};
 use super::script::{Client, Order, Script};
+use super::{TransactionPage, TransactionState, TransactionView, command};
 use crate::engine::budget::meter;
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{Code, KafkaError, RequestError};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -23,7 +23,7 @@ pub(super) enum Response {
     Aborted {
         was_open: bool,
     },
-    Refused(RequestErrorV2),
+    Refused(RequestError),
 }
 
 /// Appends a response in the form of a protocol.
@@ -57,17 +57,15 @@ pub(super) fn state_name(state: TransactionState) -> Option<&'static str> {
     }
 }
 
-async fn list(client: &Client, out: &mut Vec<u8>, encode: &Encode) -> Result<Response, RequestErrorV2> {
+async fn list(client: &Client, out: &mut Vec<u8>, encode: &Encode) -> Result<Response, RequestError> {
     let (mut after, mut count) = (None, 0);
     loop {
-        let command = Command::Transactions { only_open: true, with_blockers: true, after };
-        let CommandResult::Transactions { page, next } = run_command(client, command).await? else {
-            unreachable!("they were asked for")
-        };
+        let command = command::ListTransactions { only_open: true, with_blockers: true, after };
+        let TransactionPage { page, next } = run_command(client, command).await?;
         for view in page {
             if out.len() > LIST_BYTES_MAX {
                 let message = "the list of Kafka's open transactions is too long; name a transactional id";
-                return Err(RequestErrorV2::new(Code::TooLarge, message));
+                return Err(RequestError::new(Code::TooLarge, message));
             }
             client.pause(meter::REQUEST + view.partitions.len() as u64 * meter::PENDING).await;
             encode(out, &Response::Transaction(view));
@@ -81,14 +79,10 @@ async fn list(client: &Client, out: &mut Vec<u8>, encode: &Encode) -> Result<Res
     }
 }
 
-async fn list_one(
-    client: &Client,
-    id: Arc<str>,
-    out: &mut Vec<u8>,
-    encode: &Encode,
-) -> Result<Response, RequestErrorV2> {
-    match run_command(client, Command::Transaction(id, TransactionCommand::Describe)).await? {
-        CommandResult::Transaction(view) if state_name(view.state).is_some() => {
+async fn list_one(client: &Client, id: Arc<str>, out: &mut Vec<u8>, encode: &Encode) -> Result<Response, RequestError> {
+    match run_command(client, command::DescribeTransaction { id }).await {
+        Err(error) if error.for_kafka().is_none() => Err(error),
+        Ok(view) if state_name(view.state).is_some() => {
             encode(out, &Response::Transaction(view));
             Ok(Response::End(1))
         }
@@ -96,14 +90,15 @@ async fn list_one(
     }
 }
 
-async fn abort(client: &Client, id: Arc<str>, serial: Option<u64>) -> Result<Response, RequestErrorV2> {
-    match run_command(client, Command::Transaction(id, TransactionCommand::Abort { serial })).await? {
-        CommandResult::Refused(Refusal::NotReplicated) => {
+async fn abort(client: &Client, id: Arc<str>, serial: Option<u64>) -> Result<Response, RequestError> {
+    match run_command(client, command::AbortTransaction { id, serial }).await {
+        Err(error) if error.for_kafka() == Some(KafkaError::NotReplicated) => {
             let message =
                 "too few copies have the end of this transaction, so a takeover could reopen it; bring one back";
-            Err(RequestErrorV2::new(Code::NoCopies, message))
+            Err(RequestError::new(Code::NoCopies, message))
         }
-        CommandResult::Refused(_) => Ok(Response::Aborted { was_open: false }),
-        _ => Ok(Response::Aborted { was_open: true }),
+        Err(error) if error.for_kafka().is_some() => Ok(Response::Aborted { was_open: false }),
+        Err(error) => Err(error),
+        Ok(()) => Ok(Response::Aborted { was_open: true }),
     }
 }

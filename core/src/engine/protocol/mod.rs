@@ -2,27 +2,21 @@
 //! replies.
 //!
 //! Only this folder knows the bytes of a protocol (`tests/house_rules` checks this). To add a protocol, write a
-//! [`Codec`] and add a row to `PROTOCOLS`. There are the line protocol, that of Redis, and that of Kafka.
+//! `Codec` and add a row to `PROTOCOLS`. There are the line protocol, that of Redis, and that of Kafka.
 
-mod call;
-mod compound;
-#[cfg(test)]
-mod decoding;
+mod data;
 mod failed;
 mod features;
-mod group_calls;
 mod input;
 mod kafka;
 mod kafka_groups;
 mod kafka_transactions;
-mod last_error;
 mod level;
 pub mod line;
 mod messages;
-mod partitioned;
 mod publish;
 mod queries;
-pub mod redis;
+pub(crate) mod redis;
 mod redrive;
 mod reply;
 mod request;
@@ -32,40 +26,51 @@ mod watch;
 pub(crate) use crate::engine::format::consumer_group::TopicIdPartition;
 pub(crate) use crate::engine::format::percent;
 pub(crate) use crate::engine::format::transactional_id::ProducerEpoch;
-pub(crate) use call::{AppendOptions, AppendTime, DryRun, ProduceRules, TopicCommand};
-pub(crate) use call::{AssignedPartitions, DeliveryCounter, Extent, GroupOffset, SaslStep};
-pub use call::{Call, Called};
-pub(crate) use call::{
-    Cluster, Command, CommandResult, Commit, Contents, ExpectedLeader, GrantedRights, GroupCommand, GroupState,
-    GroupView, Join as JoinGroup, MemberIdentity, MemberView, OffsetQuery, QueueContents, Refusal, Slice, SliceLimits,
-    TopicPartition, TopicView,
+pub(crate) use data::arguments::name_of;
+pub use data::arguments::{Awaited, Claim, ReadFrom, SeekTo, Ticket, WaitingKind};
+pub(crate) use data::group_type::GroupType;
+pub(crate) use data::kafka_groups::{
+    AssignedPartitions, Commit, GroupCommits, GroupOffset, GroupReport, GroupState, GroupView, JoinGroup, JoinResult,
+    MemberIdentity, MemberView, SyncResult,
 };
-pub(crate) use call::{ProducerView, TransactionCommand, TransactionState, TransactionView};
-pub use compound::{Compound, Join};
+pub(crate) use data::kafka_topics::{
+    AppendOptions, Appended, Cluster, DeliveryCounter, DryRun, ExpectedLeader, FoundOffset, GrantedRights, OffsetQuery,
+    ProduceRules, ProducerView, Slice, SliceLimits, TopicConfigs, TopicPartition, TopicView,
+};
+pub(crate) use data::kafka_transactions::{TransactionPage, TransactionState, TransactionView};
+pub(crate) use data::modern_groups::{
+    Acknowledgement, AcquireLimits, Acquired, HeartbeatResult, MemberDetails, MemberHeartbeat, Membership,
+    QueueProgress, RecordChange, Resolution, SessionView, StoreWait, TopicAssignment, Verdict,
+};
+pub use data::status::{
+    ConsumerStatus, GroupStatus, Hello, PendingState, PendingStatus, QueueStatus, ScrubStatus, TopicStatus,
+    WaitingState,
+};
+pub(crate) use data::topics::{
+    Contents, Description, Extent, Label, NewQueue, PartitionList, PartitionName, QueueContents, QueueScope,
+    SettingValue,
+};
 pub use failed::REDRIVE_QUEUE;
 pub use features::Features;
-pub(crate) use group_calls::{
-    Acknowledgement, AcquireLimits, Acquired, GroupType, MemberDetails, MemberHeartbeat, Membership, QueueProgress,
-    RecordChange, Resolution, SessionCommand, SessionView, StoreWait, TopicAssignment, Verdict,
-};
 pub use input::{Body, BodyReader, Input};
 pub(crate) use kafka::subscribed_topics;
 pub use level::{ByLevel, LEVELS, Level};
 pub(crate) use messages::{Isolation, StoredItem};
 pub use messages::{Item, Messages};
-pub(crate) use partitioned::{
-    FanOut, JobsRequest, Label, NewQueue, PartitionName, QueueScope, TopicReply, TopicRequest,
-};
 pub use publish::{Attributes, Content, Publish, TopicRef};
 pub(crate) use queries::ResultSize;
-pub use reply::*;
-pub use request::*;
+pub(crate) use reply::Reply;
+pub(crate) use request::{
+    AsConsumer, BrokerCommand, Command, ConfigCommand, FanOut, GroupCommand, JobsCommand, KafkaGroupCommand,
+    KafkaTopicCommand, LogCommand, PartRole, PartitionCommand, QueueCommand, Request, SessionCommand, ShareCommand,
+    TopicCommand, Transaction, TransactionCommand, TransactionPart, command,
+};
 pub use script::Script;
 pub(crate) use script::{Need, Order, Step};
 pub(crate) use watch::{Watch, WatchList, Watcher};
 
 use crate::engine::effect::ConnectionId;
-use crate::engine::error::{RequestError, RequestErrorV2};
+use crate::engine::error::RequestError;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 use kafka::KafkaCodec;
@@ -73,25 +78,10 @@ use line::LineCodec;
 use redis::{RedisCodec, StreamForm};
 
 /// Reads the requests of one connection, and writes its replies.
-pub trait Codec {
+pub(crate) trait Codec {
     /// Takes the next request from the front of `input`. The next call must get the same `input`, with the bytes that
     /// were left in it.
     fn next(&mut self, input: &mut Input) -> Next;
-
-    /// The other operations of the request that [`Codec::next`] has just returned, if it has several.
-    fn compound(&mut self) -> Option<Compound> {
-        None
-    }
-
-    /// What carries out the command for which [`Codec::next`] has just returned [`Next::Answered`] without bytes.
-    fn script(&mut self) -> Option<Script> {
-        None
-    }
-
-    /// The error that [`Codec::next`] has just returned, with its added code if it has one.
-    fn widen(&mut self, error: RequestError) -> RequestErrorV2 {
-        error.into()
-    }
 
     /// The memory of a request that the codec has begun to take from the input, over several calls of [`Codec::next`]. `None`:
     /// there is no such request. It counts as the connection's memory, and must be complete within `--request-time` (P13).
@@ -124,11 +114,8 @@ pub trait Codec {
         self.encode(out, reply);
     }
 
-    /// Appends the reply to a request that the broker has refused. Unless a codec overrides this, its clients get only
-    /// the codes of the closed set.
-    fn encode_error(&self, out: &mut Vec<u8>, error: &RequestErrorV2) {
-        self.encode(out, &Reply::Error(error.to_v1()));
-    }
+    /// Appends the reply to a request that is refused. `form`: if the request wants another one than usual.
+    fn encode_error(&self, out: &mut Vec<u8>, error: &RequestError, form: Option<&Form>);
 
     /// What the connection has enabled. It changes only when [`Codec::next`] returns [`Next::Answered`].
     fn features(&self) -> Features {
@@ -152,7 +139,7 @@ pub struct Traits {
 
 /// The form of a reply, if the request wants another one than usual.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Form {
+pub(crate) enum Form {
     /// There is no reply (`QUIET`).
     Nothing,
     /// As a command for streams of Redis expects it.
@@ -162,16 +149,18 @@ pub enum Form {
 }
 
 /// What a codec finds at the front of the input.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Next {
+#[derive(Debug)]
+pub(crate) enum Next {
     /// The input does not have a complete request yet.
     NeedMore,
     /// A request.
     Request(Request),
     /// A request whose reply has another form than usual.
     InForm(Request, Form),
-    /// A request that concerns only the protocol, and its encoded reply. If that is empty, [`Codec::script`] will write it.
+    /// A request that concerns only the protocol, and its encoded reply.
     Answered(Vec<u8>),
+    /// A request that takes several operations. The script runs them, and writes the reply.
+    Script(Script),
     /// A request with an error. The next request follows it.
     Refused(RequestError),
     /// An error after which the codec can't find the next request. Send the error and close the connection.
@@ -209,9 +198,6 @@ static PROTOCOLS: [Protocol; 3] = [
     },
     Protocol { begins_with: |_| true, codec: |limits, _| Box::new(LineCodec::new(limits)) },
 ];
-
-/// What makes the codec of a connection: [`codec_for`], or that of a test.
-pub(crate) type CodecFor = fn(u8, Limits, ConnectionId) -> Box<dyn Codec>;
 
 /// The codec for a connection that begins with this byte.
 pub(crate) fn codec_for(first: u8, limits: Limits, connection: ConnectionId) -> Box<dyn Codec> {

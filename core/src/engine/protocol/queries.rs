@@ -1,8 +1,8 @@
 //! Queries: the commands whose results grow with the state of the broker, and not with the request (P13).
 
-use super::call::{Command, CommandResult, GroupCommand, GroupView};
-use super::group_calls::TopicAssignment;
 use super::request::Request;
+use super::{BrokerCommand, PartitionCommand, TopicAssignment, TransactionPage};
+use super::{GroupView, KafkaGroupCommand, Reply};
 use alloc::sync::Arc;
 
 /// The memory for a topic or a partition in a result, with the maps that a handler builds from it.
@@ -21,49 +21,54 @@ pub(crate) struct ResultSize {
 impl Request {
     #[inline]
     pub(super) fn is_query(&self) -> bool {
-        let Request::Call(call) = self else { return false };
-        matches!(
-            call.command(),
-            Command::Topics(None)
-                | Command::Groups
-                | Command::Group(_, GroupCommand::Describe | GroupCommand::Report(_) | GroupCommand::Committed)
-                | Command::Transactions { .. }
-                | Command::Producers(_)
-        )
+        match self {
+            Request::Broker { command } => matches!(
+                command,
+                BrokerCommand::DescribeCluster { topics: None }
+                    | BrokerCommand::ListKafkaGroups
+                    | BrokerCommand::ListTransactions { .. }
+            ),
+            Request::KafkaGroup { command, .. } => matches!(
+                **command,
+                KafkaGroupCommand::DescribeGroup | KafkaGroupCommand::Report { .. } | KafkaGroupCommand::ListCommits
+            ),
+            Request::Partition { command, .. } => matches!(**command, PartitionCommand::ListProducers),
+            _ => false,
+        }
     }
 }
 
 impl ResultSize {
-    pub(crate) fn of(result: &CommandResult) -> ResultSize {
+    pub(crate) fn of(result: &Reply) -> ResultSize {
         let mut size = ResultSize::default();
         match result {
-            CommandResult::Cluster(cluster) => {
+            Reply::Cluster(cluster) => {
                 for (name, view) in &cluster.topics {
                     let partitions = view.as_ref().map_or(0, |view| view.partitions as usize);
                     size.own_bytes += ENTRY_BYTES + name.len();
                     size.shared_bytes += partitions * PARTITION_METADATA_BYTES;
                 }
             }
-            CommandResult::Groups(groups) => {
+            Reply::KafkaGroups(groups) => {
                 for group in groups {
                     size.add_group(group);
                 }
             }
-            CommandResult::Group(group) => size.add_group(group),
-            CommandResult::GroupReport(group, offsets) => {
-                size.add_group(group);
-                size.own_bytes += offsets.len() * ENTRY_BYTES;
+            Reply::KafkaGroup(group) => size.add_group(group),
+            Reply::GroupReport(report) => {
+                size.add_group(&report.view);
+                size.own_bytes += report.offsets.len() * ENTRY_BYTES;
             }
-            CommandResult::Committed { commits, .. } => {
-                size.own_bytes = commits.iter().map(|commit| ENTRY_BYTES + commit.metadata.len()).sum();
+            Reply::Commits(all) => {
+                size.own_bytes = all.commits.iter().map(|commit| ENTRY_BYTES + commit.metadata.len()).sum();
             }
-            CommandResult::Transactions { page, .. } => {
+            Reply::Transactions(TransactionPage { page, .. }) => {
                 for view in page {
                     size.own_bytes += size_of_val(view) + size_of_val(&view.partitions[..]);
                     size.shared_bytes += view.id.len();
                 }
             }
-            CommandResult::Producers(producers) => size.own_bytes = size_of_val(&producers[..]),
+            Reply::Producers(producers) => size.own_bytes = size_of_val(&producers[..]),
             _ => {}
         }
         size

@@ -4,7 +4,7 @@
 //! has left unfinished stores nothing twice (P16).
 
 use super::{Attributes, Body, Content, Level, Publish, Request, TopicRef};
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{Code, RequestError};
 use crate::engine::format::job;
 use crate::engine::format::message::Message;
 use alloc::rc::Rc;
@@ -12,14 +12,14 @@ use alloc::vec::Vec;
 use bytes::Bytes;
 
 /// Fails if a client could not publish a message with these attributes, and a value of so many bytes.
-pub(super) type CheckLimits = Rc<dyn Fn(&Attributes, usize) -> Result<(), RequestErrorV2>>;
+pub(super) type CheckLimits = Rc<dyn Fn(&Attributes, usize) -> Result<(), RequestError>>;
 
 /// What a redrive has done with one letter.
 pub(super) struct Redriven {
     /// The letter's offset in the dead-letter log.
     pub(super) letter: u64,
     /// The offset of the new message, or why the letter stays.
-    pub(super) stored: Result<u64, RequestErrorV2>,
+    pub(super) stored: Result<u64, RequestError>,
 }
 
 /// The id of the new message. It is the same each time that this letter is redriven.
@@ -38,7 +38,7 @@ pub(super) fn attempts(
     letter: &Message<'_>,
     id: (u64, u32),
     check_limits: &CheckLimits,
-) -> Vec<Result<Request, RequestErrorV2>> {
+) -> Vec<Result<Request, RequestError>> {
     let value = Bytes::copy_from_slice(letter.value);
     let publish = |attributes: Attributes| {
         check_limits(&attributes, value.len())?;
@@ -57,6 +57,6 @@ pub(super) fn attempts(
 }
 
 /// Whether a publish was refused for its size or for the number of its headers.
-pub(super) fn is_over_a_limit(error: &RequestErrorV2) -> bool {
-    matches!(error.code.to_v1(), Code::TooLarge | Code::LineTooLong | Code::BadRequest)
+pub(super) fn is_over_a_limit(error: &RequestError) -> bool {
+    matches!(error.code, Code::TooLarge | Code::LineTooLong | Code::BadRequest)
 }

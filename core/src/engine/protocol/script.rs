@@ -3,8 +3,8 @@
 //! A script is a client inside its connection: it can do nothing that the connection could not do with single requests, and each of
 //! them is checked on its own. A crash between two of them is the same as a crash between two requests of any client.
 
-use super::{Label, Reply, Request};
-use crate::engine::error::RequestErrorV2;
+use super::{Command, Label, Reply, Request};
+use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::event::Now;
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
@@ -65,15 +65,39 @@ pub(crate) struct Client(Rc<Exchange>);
 #[derive(Default)]
 struct Exchange {
     step: Cell<Option<Step>>,
-    replies: RefCell<VecDeque<(u32, Result<Reply, RequestErrorV2>)>>,
+    replies: RefCell<VecDeque<(u32, Result<Reply, RequestError>)>>,
     now: Cell<Now>,
     label: Cell<Option<Label>>,
     bytes: Cell<u64>,
 }
 
 impl Client {
-    /// Runs a request. A list that the broker writes in parts comes as one reply.
-    pub(crate) async fn call(&self, request: Request) -> Result<Reply, RequestErrorV2> {
+    /// Runs a command, and returns its result.
+    pub(crate) async fn call<C: Command>(&self, command: C) -> Result<C::Output, RequestError> {
+        self.run(command.into()).await.map(C::output)
+    }
+
+    /// Runs a request whose reply the script passes on. A list that the broker writes in parts comes as one reply.
+    pub(crate) async fn run(&self, request: Request) -> Result<Reply, RequestError> {
+        if request.is_query() {
+            return Box::pin(self.query(request)).await;
+        }
+        self.run_once(request).await
+    }
+
+    /// Runs a request that changes nothing, and whose result can be large. The session drops a result for which there
+    /// is no memory yet, so the request may run twice.
+    async fn query(&self, request: Request) -> Result<Reply, RequestError> {
+        loop {
+            self.need(Need::Query, 0).await;
+            match self.run_once(request.clone()).await {
+                Err(error) if error.kind == ErrorKind::ResultDropped => {}
+                result => return result,
+            }
+        }
+    }
+
+    async fn run_once(&self, request: Request) -> Result<Reply, RequestError> {
         self.step(Step::Run(0, request)).await;
         // The replies to requests that it has begun stay.
         let take = || {
@@ -84,17 +108,6 @@ impl Client {
         poll_fn(|_| take().map_or(Poll::Pending, Poll::Ready)).await.1
     }
 
-    /// Runs a command that changes nothing, and whose result can be large. The session drops a result for which there
-    /// is no memory yet, so the command may run twice.
-    pub(crate) async fn query(&self, request: Request) -> Result<Reply, RequestErrorV2> {
-        loop {
-            self.need(Need::Query, 0).await;
-            if let reply @ Reply::Called(_) = self.call(request.clone()).await? {
-                return Ok(reply);
-            }
-        }
-    }
-
     /// Begins a request beside others. `index` comes back with its reply, and is from 1 to a million. If the request
     /// has to wait, so does the script. The next request of the connection begins when the script waits for a reply. It
     /// has to take all before it ends.
@@ -103,12 +116,12 @@ impl Client {
     }
 
     /// The next reply to a request that it has begun.
-    pub(crate) async fn next(&self) -> (u32, Result<Reply, RequestErrorV2>) {
+    pub(crate) async fn next(&self) -> (u32, Result<Reply, RequestError>) {
         poll_fn(|_| self.finished().map_or(Poll::Pending, Poll::Ready)).await
     }
 
     /// The same if one is there already.
-    pub(crate) fn finished(&self) -> Option<(u32, Result<Reply, RequestErrorV2>)> {
+    pub(crate) fn finished(&self) -> Option<(u32, Result<Reply, RequestError>)> {
         self.0.replies.borrow_mut().pop_front()
     }
 
@@ -185,7 +198,7 @@ impl Script {
     }
 
     /// Takes the reply to its request with this index.
-    pub(crate) fn give(&self, index: u32, reply: Result<Reply, RequestErrorV2>) {
+    pub(crate) fn give(&self, index: u32, reply: Result<Reply, RequestError>) {
         self.client.0.replies.borrow_mut().push_back((index, reply));
     }
 

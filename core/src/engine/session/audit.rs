@@ -10,7 +10,9 @@ use crate::engine::effect::FieldValue;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::{group_commit, layout, names};
 use crate::engine::operation::{Caller, Principal};
-use crate::engine::protocol::{GroupCommand, RecordChange, Request, SeekTo, name_of};
+use crate::engine::protocol::{
+    GroupCommand, KafkaGroupCommand, LogCommand, QueueCommand, RecordChange, Request, SeekTo, TopicCommand, name_of,
+};
 use crate::engine::topic::Topics;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
@@ -47,7 +49,7 @@ impl Refusals {
             Principal::Unknown => rights::check_unknown(request),
         };
         let Err(missing) = checked else { return Ok(()) };
-        let verb = request.verb_and_topic().0;
+        let verb = request.verb();
         self.count(cx, caller, principal.name(), verb);
         Err(denial(principal.name(), verb, missing))
     }
@@ -119,22 +121,31 @@ fn report_refusal(cx: &Context, (user, host, verb): &Kind, times: u64) {
 /// Tells the operator who has sent this request, if it removes or changes something for others.
 pub(crate) fn audit_request(cx: &Context, caller: &Caller, request: &Request) {
     let details = match request {
-        Request::Purge { before, .. } => Vec::from([("before", FieldValue::Number(*before))]),
-        Request::Delete { group, .. } => group.iter().map(|group| ("group", text(group))).collect(),
-        Request::Alter { change, .. } => Vec::from([("settings", FieldValue::Text(change.show()))]),
-        Request::Configure { group, change, .. } if !change.is_empty() => {
+        Request::Log { command: LogCommand::Purge { before }, .. } => {
+            Vec::from([("before", FieldValue::Number(*before))])
+        }
+        Request::Topic { command: TopicCommand::DeleteTopic { .. }, .. } => Vec::new(),
+        Request::Group { group, command: GroupCommand::DeleteGroup, .. } => Vec::from([("group", text(group))]),
+        Request::Topic { command: TopicCommand::Alter { change }, .. } => {
+            Vec::from([("settings", FieldValue::Text(change.show()))])
+        }
+        Request::Queue { group, command: QueueCommand::Configure { change }, .. } if !change.is_empty() => {
             Vec::from([("group", text(group)), ("settings", FieldValue::Text(change.show()))])
         }
         // That is the end of a RETRY or DROP. Other cancellations are the everyday work of programs.
-        Request::Cancel { topic, group, offsets } if layout::is_of_dead_letters(name_of(topic)) => {
+        Request::Queue { topic, group, command: QueueCommand::Cancel { offsets } }
+            if layout::is_of_dead_letters(name_of(topic)) =>
+        {
             Vec::from([("group", text(group)), ("messages", FieldValue::Number(offsets.len() as u64))])
         }
-        Request::Pause { group, .. } => Vec::from([("group", text(group))]),
-        Request::Steal { group, offset, .. } => {
+        Request::Group { group, command: GroupCommand::Pause { .. }, .. } => Vec::from([("group", text(group))]),
+        Request::Queue { group, command: QueueCommand::Steal { offset }, .. } => {
             Vec::from([("group", text(group)), ("offset", FieldValue::Number(*offset))])
         }
-        Request::Move { group, to, .. } => Vec::from([("group", text(group)), ("to", text(&to.to_string()))]),
-        Request::Seek { group, to, .. } => {
+        Request::Queue { group, command: QueueCommand::Move { to }, .. } => {
+            Vec::from([("group", text(group)), ("to", text(&to.to_string()))])
+        }
+        Request::Group { group, command: GroupCommand::Seek { to }, .. } => {
             let to = match to {
                 SeekTo::Offset(offset) => offset.to_string(),
                 SeekTo::Start => "start".into(),
@@ -145,8 +156,7 @@ pub(crate) fn audit_request(cx: &Context, caller: &Caller, request: &Request) {
         }
         _ => return,
     };
-    let (verb, topic) = request.verb_and_topic();
-    report_change(cx, caller, verb, topic.unwrap_or_default(), details);
+    report_change(cx, caller, request.verb(), request.topic().unwrap_or_default(), details);
 }
 
 /// Tells the operator who has changed Kafka's configs of a topic.
@@ -162,29 +172,29 @@ fn report_change(cx: &Context, caller: &Caller, verb: &str, topic: &str, details
 }
 
 /// Tells the operator who has reset one of Kafka's groups, or deleted its commits.
-pub(crate) fn audit_kafka_group(cx: &Context, caller: &Caller, group: &str, command: &GroupCommand) {
+pub(crate) fn audit_kafka_group(cx: &Context, caller: &Caller, group: &str, command: &KafkaGroupCommand) {
     let group = || ("group", FieldValue::Text(group_commit::shown_name(group)));
     let mut fields = match command {
-        GroupCommand::Reset(commits) => {
+        KafkaGroupCommand::ResetCommits { commits } => {
             let topic = commits.first().map_or("", |commit| &*commit.place.topic);
             let to: Vec<String> = commits.iter().map(|it| format!("{}:{}", it.place.index, it.offset)).collect();
             Vec::from([("action", text("KAFKARESET")), ("topic", text(topic)), group(), ("to", text(&to.join(",")))])
         }
-        GroupCommand::ResetQueue { place, offset, .. } => {
+        KafkaGroupCommand::ResetQueue { place, offset, .. } => {
             let to = text(&format!("{}:{offset}", place.index));
             Vec::from([("action", text("KAFKARESET")), ("topic", text(&place.topic)), group(), ("to", to)])
         }
-        GroupCommand::ChangeRecord(RecordChange::DeleteShareGroup) => {
+        KafkaGroupCommand::ChangeRecord { change: RecordChange::DeleteShareGroup } => {
             Vec::from([("action", text("KAFKADELETE")), group()])
         }
-        GroupCommand::ChangeRecord(RecordChange::Configs(configs)) => {
+        KafkaGroupCommand::ChangeRecord { change: RecordChange::Configs(configs) } => {
             let mut changes = Vec::new();
             for (name, value) in configs {
                 changes.push(format!("{name}={}", value.as_deref().unwrap_or("default").escape_debug()));
             }
             Vec::from([("action", text("CONFIGURE")), group(), ("settings", text(&changes.join(",")))])
         }
-        GroupCommand::Forget(places) => {
+        KafkaGroupCommand::Forget { places } => {
             let mut fields = Vec::from([("action", text("KAFKADELETE")), group()]);
             fields.extend(places.as_ref().map(|places| ("partitions", FieldValue::Number(places.len() as u64))));
             fields

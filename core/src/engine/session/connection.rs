@@ -9,10 +9,10 @@ use crate::engine::config::Config;
 use crate::engine::context::Context;
 use crate::engine::context::timers::Timer;
 use crate::engine::effect::{Effect, FileId};
-use crate::engine::error::{Code, CodeV2, RequestError, RequestErrorV2};
+use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::operation::{CallerControl, Operation, Output, Principal};
 use crate::engine::protocol::{
-    Codec, CodecFor, Compound, FanOut, Form, Input, Limits, Next, Reply, Request, Step, Ticket, Traits,
+    Codec, FanOut, Form, Input, Limits, Next, Request, Script, Step, Ticket, Traits, codec_for,
 };
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
@@ -136,9 +136,9 @@ impl Session {
 
     /// Takes the next request from the input, and puts it into `next`.
     #[inline]
-    pub(super) fn decode(&mut self, cx: &Context, codec_for: CodecFor, next: &mut Next) {
+    pub(super) fn decode(&mut self, cx: &Context, next: &mut Next) {
         *next = Next::NeedMore;
-        self.choose_codec(cx, codec_for);
+        self.choose_codec(cx);
         let (bytes_before, must_sign_in) = (self.input.len(), self.must_sign_in(cx));
         let Some(codec) = self.codec.as_mut().filter(|_| !self.input.is_empty()) else { return };
         // There is nothing to drop. An assignment would keep the request aside meanwhile, and so move it twice.
@@ -156,25 +156,16 @@ impl Session {
                 self.unfinished_since.get_or_insert(now);
             }
             // A client can't keep a request open by sending it in parts that are answered (P13).
-            Next::Answered(_) | Next::Refused(_) if codec.unfinished_bytes().is_some() => {
+            Next::Answered(_) | Next::Script(_) | Next::Refused(_) if codec.unfinished_bytes().is_some() => {
                 (self.unfinished_since, self.last_request) = (self.unfinished_since.or(Some(now)), now);
             }
             _ => (self.unfinished_since, self.last_request) = (None, now),
         }
     }
 
-    /// The error that [`Session::decode`] has just found, with its cause.
-    pub(super) fn widen(&mut self, error: RequestError) -> RequestErrorV2 {
-        // A codec knows nothing of users, so this is `too_large_before_sign_in`.
-        if error.code == Code::Denied {
-            return RequestErrorV2::new(CodeV2::SignInRequired, error.sentence);
-        }
-        self.codec.as_mut().expect("it has just decoded").widen(error)
-    }
-
     /// Does nothing if it has one, or the client has sent nothing.
     #[inline]
-    fn choose_codec(&mut self, cx: &Context, codec_for: CodecFor) {
+    fn choose_codec(&mut self, cx: &Context) {
         if self.codec.is_none()
             && let Some(first) = self.input.first_piece().first()
         {
@@ -203,8 +194,7 @@ impl Session {
     }
 
     /// Gives a place among the replies to the script that was just decoded.
-    pub(super) fn open_script(&mut self) {
-        let script = self.codec.as_mut().and_then(|codec| codec.script()).expect("the codec has announced it");
+    pub(super) fn open_script(&mut self, script: Script) {
         self.scripts.add(self.replies.open(None), script);
     }
 
@@ -240,19 +230,6 @@ impl Session {
         }
     }
 
-    /// The other operations of the request that was just opened. They have the next ids.
-    #[inline]
-    pub(super) fn open_rest(&mut self) -> Option<Vec<Request>> {
-        let Compound { rest, join } = self.codec.as_mut()?.compound()?;
-        self.replies.open_rest(rest.len(), join);
-        Some(rest)
-    }
-
-    /// Whether the operation with this number has no result yet.
-    pub(super) fn is_open(&mut self, number: u64) -> bool {
-        self.replies.is_open(number)
-    }
-
     /// Changes the limits for its next requests.
     pub(super) fn reconfigure(&mut self, cx: &Context) {
         self.limits = limits(cx);
@@ -286,6 +263,8 @@ impl Session {
                 self.replies.mark_duplicate(number);
                 return false;
             }
+            // The script that has asked for it has ended.
+            Output::AppendTime(_) => return false,
             Output::Label(label) => {
                 self.replies.label(number, label);
                 return false;
@@ -315,7 +294,7 @@ impl Session {
     }
 
     /// Answers every open operation with this reply, because the broker halts (P10).
-    pub(super) fn refuse_all(&mut self, error: &RequestErrorV2) {
+    pub(super) fn refuse_all(&mut self, error: &RequestError) {
         self.caller.unblock_all();
         self.scripts = Scripts::default();
         if let Some(codec) = &self.codec {
@@ -346,7 +325,7 @@ impl Session {
     /// Call this before files are closed. A client that is still being sent a part of one is disconnected: the file stays
     /// open and takes disk space until the client has read it, which may take any time. Replies that have not been started
     /// are replaced by `instead`.
-    pub(super) fn let_go_of(&mut self, cx: &Context, files: &[FileId], instead: &Reply) {
+    pub(super) fn let_go_of(&mut self, cx: &Context, files: &[FileId], instead: &RequestError) {
         let is_sending = self.codec.as_ref().is_some_and(|codec| self.replies.let_go_of(files, &**codec, instead));
         if is_sending && !self.caller.is_cut_off() {
             self.cut_off(cx);
@@ -385,7 +364,7 @@ impl Session {
     }
 
     /// The same, with an error as the last reply.
-    pub(super) fn close_with(&mut self, cx: &mut Context, error: impl Into<RequestErrorV2>) {
+    pub(super) fn close_with(&mut self, cx: &mut Context, error: RequestError) {
         self.close();
         cx.outbox.refuse(self.open(None), error);
     }
@@ -419,8 +398,8 @@ impl Session {
     }
 
     /// Disconnects the client because it takes too much memory. If it has only sent a part of a request, it is told so.
-    pub(super) fn evict(&mut self, cx: &mut Context, codec_for: CodecFor) {
-        self.choose_codec(cx, codec_for);
+    pub(super) fn evict(&mut self, cx: &mut Context) {
+        self.choose_codec(cx);
         if self.codec.is_none()
             || self.stage != Stage::Open
             || self.is_waiting_for_replies()
@@ -495,7 +474,7 @@ fn too_large_before_sign_in() -> RequestError {
         "sign in first, with AUTH <user> <password>; until then a request may have {BEFORE_SIGN_IN_BYTES_MAX} bytes; \
          the connection is closed"
     );
-    RequestError::new(Code::Denied, sentence)
+    RequestError::new(ErrorKind::SignInRequired, sentence)
 }
 
 /// The limits for requests, as `HELLO` tells them.

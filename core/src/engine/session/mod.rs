@@ -31,10 +31,10 @@ use crate::engine::budget::memory::Use;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::effect::{ConnectionId, Effect, FileId, ReplyPart};
-use crate::engine::error::{Code, CodeV2, RequestError, RequestErrorV2};
+use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::io::TaskId;
-use crate::engine::operation::{Block, Caller, CallerControl, Operation, Outcome, Principal};
-use crate::engine::protocol::{CodecFor, CommandResult, Reply, Request, SaslStep, Ticket};
+use crate::engine::operation::{Block, Caller, CallerControl, HandlerResult, Operation, Outcome, Output, Principal};
+use crate::engine::protocol::{Reply, Request, SessionCommand, Ticket, codec_for};
 use crate::engine::sorted_map::{Key, SortedMap};
 use crate::engine::topic::Topics;
 use crate::engine::units::Instant;
@@ -69,7 +69,6 @@ impl Key for ConnectionId {
 pub(crate) struct Sessions {
     by_id: SortedMap<ConnectionId, Box<Session>>,
     newcomers: Newcomers,
-    codec_for: CodecFor,
     turns: Turns,
     /// Whether requests are answered, if only with an error. Those that arrive earlier wait.
     takes_requests: bool,
@@ -82,11 +81,10 @@ pub(crate) struct Sessions {
 }
 
 impl Sessions {
-    pub(crate) fn new(codec_for: CodecFor) -> Sessions {
+    pub(crate) fn new() -> Sessions {
         Sessions {
             by_id: SortedMap::default(),
             newcomers: Newcomers::default(),
-            codec_for,
             turns: Turns::default(),
             takes_requests: false,
             sign_ins: SignIns::new(),
@@ -139,7 +137,7 @@ impl Sessions {
         let Err(refusal) = self.check_place(cx, &newcomer) else { return self.admit(cx, newcomer) };
         report_refused_connection(cx, &refusal);
         let (connection, mut bytes) = (newcomer.connection, Vec::new());
-        (self.codec_for)(first, connection::limits(cx), connection).encode(&mut bytes, &Reply::Error(refusal));
+        codec_for(first, connection::limits(cx), connection).encode_error(&mut bytes, &refusal, None);
         if !bytes.is_empty() {
             cx.io.tell(Effect::Reply { connection, part: ReplyPart::Bytes(Bytes::from(bytes)) });
         }
@@ -290,7 +288,7 @@ impl Sessions {
     #[inline]
     pub(crate) fn next_operation(&mut self, cx: &mut Context, turn: &mut Turn) -> Option<Operation> {
         while let Some(session) = self.by_id.get_mut(&turn.connection()) {
-            match turn.step(cx, session, self.codec_for) {
+            match turn.step(cx, session) {
                 Step::Run(op) => return Some(op),
                 Step::Answered => self.deliver(cx),
                 Step::End { is_cut_short } => {
@@ -318,7 +316,7 @@ impl Sessions {
         topics: &Topics,
         caller: &Caller,
         request: &Request,
-    ) -> Result<(), RequestErrorV2> {
+    ) -> Result<(), RequestError> {
         if cx.config.users.is_none() {
             return Ok(());
         }
@@ -328,8 +326,8 @@ impl Sessions {
         }
         let mut authorize = |request| {
             self.refusals.authorize(cx, topics, caller, request).map_err(|denial| match *caller.principal() {
-                Principal::Unknown => RequestErrorV2::new(CodeV2::SignInRequired, denial.sentence),
-                _ => denial.into(),
+                Principal::Unknown => RequestError::new(ErrorKind::SignInRequired, denial.sentence),
+                _ => denial,
             })
         };
         match request {
@@ -343,33 +341,48 @@ impl Sessions {
     }
 
     /// Runs an operation that concerns only its session.
-    pub(crate) fn execute(&mut self, cx: &mut Context, op: &Operation, request: &Request) -> Outcome {
-        let Some(session) = self.by_id.get_mut(&op.id.connection) else { return Outcome::Pending };
-        Outcome::Done(match request {
+    pub(crate) fn execute(&mut self, cx: &mut Context, op: &Operation, command: &SessionCommand) -> HandlerResult {
+        let Some(session) = self.by_id.get_mut(&op.id.connection) else { return Ok(Outcome::Pending) };
+        Ok(Outcome::Done(match command {
             // Clients may send passwords before the broker has users. So they can be changed first.
-            Request::Auth { user, .. } if cx.config.users.is_none() => Reply::Authenticated { user: user.clone() },
-            Request::Auth { user, password } => {
+            SessionCommand::Auth { user, .. } if cx.config.users.is_none() => {
+                Reply::Authenticated { user: user.clone() }
+            }
+            SessionCommand::Auth { user, password } => {
                 let credential = Credential::Password(password.clone());
                 self.sign_ins.push(cx, SignIn { op: op.clone(), name: user.clone() }, credential);
-                return Outcome::BLOCKING;
+                return Ok(Outcome::BLOCKING);
             }
+            SessionCommand::BeginScram { user } => {
+                let Some(challenge) = sign_in::challenge(cx, user) else {
+                    // The client would check the broker's signature, which needs the verifier.
+                    let reason = "this broker has no users, so connect without SASL, or start it with --users";
+                    return Err(self.refuse_sign_in(cx, op, user, reason));
+                };
+                Reply::ScramChallenge(Box::new(challenge))
+            }
+            SessionCommand::ProveScram { user, proof } => {
+                let credential = Credential::Scram((**proof).clone());
+                self.sign_ins.push(cx, SignIn { op: op.clone(), name: user.clone() }, credential);
+                return Ok(Outcome::BLOCKING);
+            }
+            SessionCommand::RejectSignIn { user, reason } => return Err(self.refuse_sign_in(cx, op, user, reason)),
             // A pool of connections can lend it to somebody else after this.
-            Request::Reset => {
+            SessionCommand::Reset => {
                 session.caller.set_principal(sign_in::principal(cx, &session.identity));
                 session.caller.set_name(None);
                 Reply::Reset
             }
-            Request::Consumer { name } => {
+            SessionCommand::Consumer { name } => {
                 session.caller.set_name(Some(name));
                 Reply::Consuming { name: name.clone() }
             }
-            Request::Quit => {
+            SessionCommand::Quit => {
                 session.close();
                 Reply::Bye
             }
-            Request::Ping => Reply::Pong,
-            _ => unreachable!("the broker runs {} itself", request.verb_and_topic().0),
-        })
+            SessionCommand::Ping => Reply::Pong,
+        }))
     }
 
     /// The next operations of the connection come from the consumer of this name.
@@ -398,12 +411,13 @@ impl Sessions {
         cx.outbox.drain(|operation, output| {
             let session = self.by_id.get_mut(&operation.connection);
             // To a script a missing topic is an answer.
-            if let Some((code, sentence)) = output.error()
-                && !(code == Code::NoTopic && session.as_ref().is_some_and(|it| it.is_of_script(operation.request)))
+            if let Output::Refused(error) = output
+                && error.for_kafka().is_none()
+                && !(error.is(Code::NoTopic) && session.as_ref().is_some_and(|it| it.is_of_script(operation.request)))
             {
-                self.refused[code as usize] += 1;
-                if let Some(limit) = Limit::of(code) {
-                    cx.limits.refused(&cx.io, limit, sentence);
+                self.refused[error.code as usize] += 1;
+                if let Some(limit) = Limit::of(error.code) {
+                    cx.limits.refused(&cx.io, limit, &error.sentence);
                 }
             }
             if let Some(session) = session
@@ -416,24 +430,6 @@ impl Sessions {
 
     // ---- sign-in ----
 
-    /// Runs a step of a Kafka client's sign-in.
-    #[cold]
-    pub(crate) fn sasl(&mut self, cx: &mut Context, op: &Operation, user: &str, step: &SaslStep) -> Outcome {
-        let reason = match step {
-            SaslStep::Challenge => match sign_in::challenge(cx, user) {
-                Some(challenge) => return Outcome::from_result(CommandResult::ScramChallenge(challenge)),
-                // The client would check the broker's signature, which needs the verifier.
-                None => "this broker has no users, so connect without SASL, or start it with --users",
-            },
-            SaslStep::Prove(proof) => {
-                self.sign_ins.push(cx, SignIn { op: op.clone(), name: user.into() }, Credential::Scram(proof.clone()));
-                return Outcome::BLOCKING;
-            }
-            SaslStep::Reject(reason) => reason,
-        };
-        Outcome::Refused(self.refuse_sign_in(cx, op, user, reason).into())
-    }
-
     /// Continues the check of a password.
     pub(crate) fn resume(&mut self, cx: &mut Context, task: TaskId) {
         let Some((SignIn { op, name }, verdict)) = self.sign_ins.resume(cx, task) else { return };
@@ -444,7 +440,7 @@ impl Sessions {
                 // A name belongs to the user who has given it.
                 session.caller.set_name(None);
                 let reply = match signature {
-                    Some(signature) => Reply::from_result(CommandResult::ScramSignature(signature)),
+                    Some(signature) => Reply::ScramSignature(signature),
                     None => Reply::Authenticated { user: name },
                 };
                 cx.outbox.answer(op.id, reply);
@@ -529,20 +525,20 @@ impl Sessions {
     /// Disconnects a client because it takes too much memory.
     pub(crate) fn evict(&mut self, cx: &mut Context, id: ConnectionId) {
         if let Some(session) = self.by_id.get_mut(&id) {
-            session.evict(cx, self.codec_for);
+            session.evict(cx);
         }
     }
 
     /// Call this before files are closed, from which replies may be sent.
     pub(crate) fn let_go_of(&mut self, cx: &Context, files: &[FileId]) {
         let message = "what was to be read was removed meanwhile; ask STATUS for the start of the log";
-        let instead = Reply::Error(RequestError::new(Code::OutOfRange, message));
+        let instead = RequestError::new(Code::OutOfRange, message);
         self.by_id.values_mut().for_each(|session| session.let_go_of(cx, files, &instead));
     }
 
     /// The broker has halted: every reply that was not sent yet becomes its error (P10).
     pub(crate) fn halted(&mut self, cx: &Context) {
-        let error = cx.refusal_v2();
+        let error = cx.refusal();
         self.by_id.values_mut().for_each(|session| session.refuse_all(&error));
         self.serve_all();
     }

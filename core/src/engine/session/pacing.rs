@@ -6,7 +6,7 @@ use crate::engine::budget::memory::{Memory, Use};
 use crate::engine::budget::permits::{Lane, Permit, Waiter};
 use crate::engine::effect::ConnectionId;
 use crate::engine::operation::Output;
-use crate::engine::protocol::{Need, Reply, ResultSize};
+use crate::engine::protocol::{Need, ResultSize};
 use core::mem;
 
 /// A reply of this size never needs a permit.
@@ -66,10 +66,10 @@ impl Pacing {
     /// Whether a script that has `script_bytes` may keep this result. If not, it repeats its query when it has the
     /// permit.
     pub(super) fn admits(&mut self, output: &Output, script_bytes: u64) -> bool {
-        let (true, Output::Reply(Reply::Called(called))) = (mem::take(&mut self.is_querying), output) else {
+        let (true, Output::Reply(reply)) = (mem::take(&mut self.is_querying), output) else {
             return true;
         };
-        let ResultSize { own_bytes, shared_bytes } = ResultSize::of(&called.0);
+        let ResultSize { own_bytes, shared_bytes } = ResultSize::of(reply);
         self.pace_reply(script_bytes + (own_bytes + shared_bytes) as u64);
         if self.is_waiting() {
             return false;

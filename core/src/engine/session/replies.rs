@@ -1,14 +1,12 @@
 //! The replies to one client, in the order of its requests (P14). Each operation has a slot. Replies are sent from the
-//! front, up to the first slot that is not ready. The slots of a compound request are sent together, as one reply.
+//! front, up to the first slot that is not ready.
 
 use crate::engine::effect::{FileId, FileRange, ReplyPart};
-use crate::engine::error::RequestErrorV2;
-use crate::engine::protocol::{Codec, Form, Join, Label, Level, Reply};
-use alloc::boxed::Box;
+use crate::engine::error::RequestError;
+use crate::engine::protocol::{Codec, Form, Label, Level, Reply};
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use bytes::Bytes;
-use core::ops::Range;
 
 /// The slot of one operation.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -31,10 +29,9 @@ enum ReplySlot {
 const PUBLISHED_BYTES: u64 = 50;
 
 impl ReplySlot {
-    /// For an operation of a compound request.
-    fn part(joined: &Joined, number: u64, reply: &Reply) -> ReplySlot {
+    fn error(codec: &dyn Codec, error: &RequestError, form: Option<Form>) -> ReplySlot {
         let mut bytes = Vec::new();
-        joined.encode(number, &mut bytes, reply);
+        codec.encode_error(&mut bytes, error, form.as_ref());
         ReplySlot::Bytes(bytes)
     }
 
@@ -81,29 +78,10 @@ fn encode(out: &mut Vec<u8>, codec: &dyn Codec, reply: &Reply, form: Option<&For
     }
 }
 
-/// A compound request whose reply was not emitted yet.
-struct Joined {
-    /// The numbers of its operations.
-    numbers: Range<u64>,
-    join: Box<dyn Join>,
-}
-
-impl Joined {
-    fn of(all: &VecDeque<Joined>, number: u64) -> Option<&Joined> {
-        all.get(all.partition_point(|joined| joined.numbers.end <= number)).filter(|it| it.numbers.contains(&number))
-    }
-
-    fn encode(&self, number: u64, out: &mut Vec<u8>, reply: &Reply) {
-        self.join.part((number - self.numbers.start) as usize, out, reply);
-    }
-}
-
 /// The replies to one client.
 #[derive(Default)]
 pub(super) struct Replies {
     slots: VecDeque<ReplySlot>,
-    /// In order.
-    joined: VecDeque<Joined>,
     /// For operations without a result, by their numbers. They are not in the slots, so plain topics don't pay for
     /// them.
     labels: BTreeMap<u64, Label>,
@@ -169,13 +147,6 @@ impl Replies {
         self.first + self.slots.len() as u64 - 1
     }
 
-    /// Adds the slots for the other operations of the request that was opened last.
-    pub(super) fn open_rest(&mut self, count: usize, join: Box<dyn Join>) {
-        let first = self.first + self.slots.len() as u64 - 1;
-        self.slots.extend(core::iter::repeat_n(ReplySlot::Waiting(None), count));
-        self.joined.push_back(Joined { numbers: first..first + 1 + count as u64, join });
-    }
-
     /// Whether the operation has no result yet.
     pub(super) fn is_open(&mut self, number: u64) -> bool {
         self.slot_mut(number).is_some_and(|slot| slot.is_waiting())
@@ -209,29 +180,19 @@ impl Replies {
         if !self.labels.is_empty() && self.answer_with_label(number, codec, reply) {
             return;
         }
-        if let Some(part) = Joined::of(&self.joined, number).map(|joined| ReplySlot::part(joined, number, reply)) {
-            return self.fill(number, |_| part);
-        }
         self.fill(number, |form| ReplySlot::new(codec, reply, form));
     }
 
-    /// The same for an error. A compound request and a reply with a special form get only codes of the closed set.
-    pub(super) fn refuse(&mut self, number: u64, codec: &dyn Codec, error: &RequestErrorV2) {
+    /// Stores the error of an operation.
+    pub(super) fn refuse(&mut self, number: u64, codec: &dyn Codec, error: &RequestError) {
         self.labels.remove(&number);
-        let has_form = matches!(self.slot_mut(number), Some(ReplySlot::Waiting(Some(_))));
-        if has_form || Joined::of(&self.joined, number).is_some() {
-            return self.answer(number, codec, &Reply::Error(error.to_v1()));
-        }
-        let mut bytes = Vec::new();
-        codec.encode_error(&mut bytes, error);
-        self.answer_with(number, bytes);
+        self.fill(number, |form| ReplySlot::error(codec, error, form));
     }
 
     /// The same for the result of a publish.
     #[inline]
     pub(super) fn published(&mut self, number: u64, codec: &dyn Codec, offset: u64, level: Level, batch: Option<u32>) {
-        let has_label = !self.labels.is_empty() && self.labels.contains_key(&number);
-        if has_label || (!self.joined.is_empty() && Joined::of(&self.joined, number).is_some()) {
+        if !self.labels.is_empty() && self.labels.contains_key(&number) {
             return self.answer(number, codec, &Reply::Published { offset, level, batch });
         }
         let Some(place) = self.slot_mut(number) else { return };
@@ -272,10 +233,7 @@ impl Replies {
         }
         if let ReplySlot::Held(bytes) = place {
             let before = bytes.len();
-            match Joined::of(&self.joined, number) {
-                Some(joined) => joined.encode(number, bytes, part),
-                None => codec.encode(bytes, part),
-            }
+            codec.encode(bytes, part);
             let added = bytes.len() - before;
             self.owed += added as u64;
         }
@@ -284,7 +242,7 @@ impl Replies {
     /// Drops all replies that were not emitted: the connection is being closed.
     pub(super) fn forget(&mut self) {
         self.first += self.slots.len() as u64;
-        (self.slots, self.joined, self.owed) = (VecDeque::new(), VecDeque::new(), 0);
+        (self.slots, self.owed) = (VecDeque::new(), 0);
     }
 
     /// Allows a held reply to be sent.
@@ -298,18 +256,9 @@ impl Replies {
 
     /// Replaces every reply that was not emitted yet by this error, because the broker halts. That includes replies
     /// that are ready and wait for an earlier request: from now on nothing is acknowledged (P10).
-    pub(super) fn refuse_rest(&mut self, codec: &dyn Codec, error: &RequestErrorV2) {
-        let reply = Reply::Error(error.to_v1());
-        for (number, place) in (self.first..).zip(&mut self.slots) {
-            *place = match (Joined::of(&self.joined, number), place.take_form()) {
-                (Some(joined), _) => ReplySlot::part(joined, number, &reply),
-                (None, None) => {
-                    let mut bytes = Vec::new();
-                    codec.encode_error(&mut bytes, error);
-                    ReplySlot::Bytes(bytes)
-                }
-                (None, form) => ReplySlot::new(codec, &reply, form),
-            };
+    pub(super) fn refuse_rest(&mut self, codec: &dyn Codec, error: &RequestError) {
+        for slot in &mut self.slots {
+            *slot = ReplySlot::error(codec, error, slot.take_form());
         }
         self.owed = self.slots.iter().map(ReplySlot::bytes).sum();
     }
@@ -317,10 +266,10 @@ impl Replies {
     /// Call this before these files are closed. A reply that would send a part of one is replaced by `instead`. Returns
     /// whether such a reply was already emitted and may not be completely sent. Only closing the connection stops that
     /// one.
-    pub(super) fn let_go_of(&mut self, files: &[FileId], codec: &dyn Codec, instead: &Reply) -> bool {
+    pub(super) fn let_go_of(&mut self, files: &[FileId], codec: &dyn Codec, instead: &RequestError) -> bool {
         for slot in &mut self.slots {
             if matches!(slot, ReplySlot::Range { range, .. } if files.contains(&range.file)) {
-                let other = ReplySlot::new(codec, instead, None);
+                let other = ReplySlot::error(codec, instead, None);
                 self.owed = self.owed - slot.bytes() + other.bytes();
                 *slot = other;
             }
@@ -341,13 +290,7 @@ impl Replies {
     /// Removes the replies at the front that can be sent, and returns them. They count as emitted.
     pub(super) fn take_due(&mut self, codec: &dyn Codec) -> Vec<ReplyPart> {
         let mut parts = Vec::new();
-        let mut due = self.slots.iter().take_while(|slot| slot.is_due()).count();
-        while let Some(joined) = self.joined.pop_front_if(|joined| joined.numbers.end <= self.first + due as u64) {
-            self.join(&joined);
-        }
-        if let Some(unfinished) = self.joined.front() {
-            due = due.min((unfinished.numbers.start - self.first) as usize);
-        }
+        let due = self.slots.iter().take_while(|slot| slot.is_due()).count();
         if due == 0 {
             return parts;
         }
@@ -391,19 +334,6 @@ impl Replies {
             }
         }
         parts
-    }
-
-    /// All operations of a compound request have their results. Its first slot gets the reply, and the others are empty.
-    fn join(&mut self, joined: &Joined) {
-        let (from, to) = ((joined.numbers.start - self.first) as usize, (joined.numbers.end - self.first) as usize);
-        let take = |slot: &mut ReplySlot| match slot {
-            ReplySlot::Bytes(bytes) => core::mem::take(bytes),
-            _ => unreachable!("a part that is due is encoded"),
-        };
-        let (parts, mut reply) = (self.slots.range_mut(from..to).map(take).collect::<Vec<_>>(), Vec::new());
-        joined.join.join(&mut reply, &parts);
-        self.owed = self.owed + reply.len() as u64 - parts.iter().map(|part| part.len() as u64).sum::<u64>();
-        self.slots[from] = ReplySlot::Bytes(reply);
     }
 
     /// `make` gets the form that the request wants.

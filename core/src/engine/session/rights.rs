@@ -1,10 +1,10 @@
-//! Which right each request needs.
+//! Checks the right that the tables in `protocol/request/` name for a command, and those for its other topics.
 
 use crate::engine::access::{Right, Rights};
 use crate::engine::format::{group_commit, names};
 use crate::engine::protocol::{
-    Command, GroupCommand, JobsRequest, OffsetQuery, RecordChange, Request, TopicCommand, TopicRef, TopicRequest,
-    TransactionCommand, name_of,
+    BrokerCommand, KafkaGroupCommand, KafkaTopicCommand, PartitionCommand, RecordChange, Request, SessionCommand,
+    TopicRef, TransactionCommand, name_of,
 };
 use crate::engine::topic::Topics;
 
@@ -22,189 +22,103 @@ pub(super) enum Missing<'a> {
 /// Fails if a client that has not signed in may not send this request.
 pub(super) fn check_unknown(request: &Request) -> Result<(), Missing<'_>> {
     match request {
-        Request::Auth { .. } | Request::Ping | Request::Quit | Request::Reset => Ok(()),
-        Request::Call(call) if call.is_sign_in() => Ok(()),
+        Request::Session { command: SessionCommand::Consumer { .. } } => Err(Missing::SignIn),
+        Request::Session { .. } => Ok(()),
         _ => Err(Missing::SignIn),
     }
 }
 
 /// Fails if a user with these rights may not send this request.
 pub(super) fn check<'a>(topics: &Topics, request: &'a Request, rights: &Rights) -> Result<(), Missing<'a>> {
-    let may_for_name =
-        |right, name: &'a str| need(rights.permit(right, topics.topic_of(name)), Missing::Topic(right, name));
-    let may = |right, topic: &'a TopicRef| may_for_name(right, name_of(topic));
-    let may_everywhere = |right| need(rights.permit_everywhere(right), Missing::AllTopics(right));
+    // A partition has the rights of its topic.
+    let for_log = |right: Option<Right>, log: &'a TopicRef| {
+        let Some(right) = right else { return Ok(()) };
+        need(rights.permit(right, topics.topic_of(name_of(log))), Missing::Topic(right, name_of(log)))
+    };
+    let for_all_topics = |right: Option<Right>| {
+        let Some(right) = right else { return Ok(()) };
+        need(rights.permit_everywhere(right), Missing::AllTopics(right))
+    };
     match request {
-        // `TOPICS` lists only what the client may see.
-        Request::Auth { .. } | Request::Ping | Request::Hello | Request::Quit | Request::Reset => Ok(()),
-        Request::Topics | Request::Consumer { .. } | Request::Force { .. } => Ok(()),
-        Request::As { request, .. } => check(topics, request, rights),
+        Request::Publish(publish) => for_log(Some(Right::Publish), &publish.topic),
         Request::Transaction(transaction) => transaction.parts.iter().try_for_each(|part| check(topics, part, rights)),
-        Request::Publish(publish) => may(Right::Publish, &publish.topic),
-        Request::Fetch { topic, .. }
-        | Request::Ack { topic, .. }
-        | Request::Seek { topic, .. }
-        | Request::Open { topic, .. }
-        | Request::Reserve { topic, .. }
-        | Request::Claim { topic, .. }
-        | Request::Confirm { topic, .. }
-        | Request::Abort { topic, .. }
-        | Request::Fail { topic, .. }
-        | Request::Cancel { topic, .. }
-        | Request::OpenWith { topic, .. }
-        | Request::Extend { topic, .. }
-        | Request::ReadRaw { topic, .. }
-        | Request::ReadRawAll { topic, .. }
-        | Request::Move { topic, .. }
-        | Request::Reassign { topic, .. }
-        | Request::Member { topic, .. }
-        | Request::Describe { topic }
-        | Request::Find { topic, .. } => may(Right::Consume, topic),
-        Request::Read { from, .. } => from.iter().try_for_each(|(topic, _)| may(Right::Consume, topic)),
-        Request::Await { awaited, .. } => awaited.iter().try_for_each(|(topic, _)| may(Right::Consume, topic)),
-        Request::Status { topic }
-        | Request::Groups { topic }
-        | Request::Queues { topic }
-        | Request::Pending { topic, .. }
-        | Request::Waiting { topic, .. }
-        | Request::Consumers { topic, .. }
-        | Request::Settings { topic } => may(Right::Observe, topic),
-        Request::Configure { topic, change, .. } => {
-            may(if change.is_empty() { Right::Observe } else { Right::Manage }, topic)
+        Request::At { request, .. } | Request::As { request, .. } => check(topics, request, rights),
+        Request::Session { command } => for_all_topics(command.right()),
+        Request::Broker { command: BrokerCommand::Read { from, .. } } => {
+            from.iter().try_for_each(|(topic, _)| for_log(Some(Right::Consume), topic))
         }
-        Request::Steal { topic, .. }
-        | Request::Purge { topic, .. }
-        | Request::Trim { topic, .. }
-        | Request::Pause { topic, .. } => may(Right::Manage, topic),
-        Request::Create { topic, .. } | Request::Alter { topic, .. } | Request::Delete { topic, .. } => {
-            may_for_name(Right::Manage, topic)
+        Request::Broker { command: BrokerCommand::Await { awaited, .. } } => {
+            awaited.iter().try_for_each(|(topic, _)| for_log(Some(Right::Consume), topic))
         }
-        Request::Call(call) => check_call(topics, call.command(), rights),
-        Request::Scrub { now: false } | Request::Metrics => may_everywhere(Right::Observe),
-        Request::Scrub { now: true } | Request::Snapshot { .. } => may_everywhere(Right::Manage),
+        Request::Broker { command } => for_all_topics(command.right()),
+        Request::Topic { topic, command } => for_log(command.right(), topic),
+        Request::Log { topic, command } => for_log(command.right(), topic),
+        Request::Group { topic, command, .. } => for_log(command.right(), topic),
+        Request::Queue { topic, command, .. } => for_log(command.right(), topic),
+        Request::Jobs { topic, command } => for_log(command.right(), topic),
+        // Without `--auto-create on`, routing checks the right to manage before it creates the topic.
+        Request::KafkaTopic { topic, command: KafkaTopicCommand::EnsureTopic }
+            if rights.permit(Right::Publish, topic) =>
+        {
+            Ok(())
+        }
+        Request::KafkaTopic { topic, command } => for_topic(rights, command.right(), topic),
+        Request::Config { topic, command } => for_topic(rights, command.right(), topic),
+        Request::Partition { place, command } => {
+            for_topic(rights, command.right(), &place.topic)?;
+            match &**command {
+                PartitionCommand::Append { options, .. } if let Some(id) = &options.transactional_id => {
+                    may_transact(rights, id, None)
+                }
+                _ => Ok(()),
+            }
+        }
+        Request::KafkaGroup { group, command } => check_group(group, command, rights),
+        Request::Share { group, command, .. } => for_group(rights, command.right(), group),
+        Request::KafkaTransaction { id, command } => check_transaction(id, command, rights),
     }
 }
 
-/// A group of Kafka's has no topic. Its rights are those for the name `kafka:<group>`.
-fn check_call<'a>(topics: &Topics, command: &'a Command, rights: &Rights) -> Result<(), Missing<'a>> {
-    let may = |right, topic: &'a str| need(rights.permit(right, topic), Missing::Topic(right, topic));
-    let may_for_log = |right, log: &'a TopicRef| {
-        need(rights.permit(right, topics.topic_of(name_of(log))), Missing::Topic(right, name_of(log)))
-    };
+fn check_group<'a>(group: &'a str, command: &'a KafkaGroupCommand, rights: &Rights) -> Result<(), Missing<'a>> {
+    let right = command.right();
+    for_group(rights, right, group)?;
     match command {
-        Command::Partitioned(request) => match request {
-            TopicRequest::Jobs(topic, JobsRequest::NoteRetried { .. }) => may_for_log(Right::Publish, topic),
-            TopicRequest::Partitions(topic) | TopicRequest::Jobs(topic, _) => may_for_log(Right::Observe, topic),
-            TopicRequest::DeleteTopic(topic) => {
-                need(rights.permit(Right::Manage, topics.topic_of(topic)), Missing::Topic(Right::Manage, topic))
-            }
-            TopicRequest::At { request, .. } => check(topics, request, rights),
-            TopicRequest::DeleteQueue { topic, .. } | TopicRequest::AwaitDeletion { topic, .. } => {
-                may(Right::Manage, topic)
-            }
-            TopicRequest::PurgeAll(topic) => may_for_log(Right::Manage, topic),
-            TopicRequest::ExtendQueue { topic, .. } | TopicRequest::CreateQueue(topic, _) => {
-                may_for_log(Right::Consume, topic)
-            }
-        },
-        Command::Sasl { .. } => Ok(()),
-        // `ProduceRules`, `MayTransact` or `ResetQueue` comes first.
-        Command::EnableFeatures(_) => Ok(()),
-        // Lists have only what the client may see.
-        Command::Topics(_)
-        | Command::CompleteDeadLetters(_)
-        | Command::Groups
-        | Command::Transactions { .. }
-        | Command::Producer
-        | Command::Rights(_) => Ok(()),
-        // Without `--auto-create on`, the second of these is checked again.
-        Command::Ensure(topic) => may(Right::Publish, topic).or_else(|_| may(Right::Manage, topic)),
-        Command::Contents { topic, .. } => {
-            need(rights.permit(Right::Observe, topics.topic_of(topic)), Missing::Topic(Right::Observe, topic))
+        KafkaGroupCommand::StoreCommits { commits, .. } | KafkaGroupCommand::ResetCommits { commits } => {
+            commits.iter().try_for_each(|commit| for_topic(rights, right, &commit.place.topic))
         }
-        Command::May(right, topic) => may(*right, topic),
-        Command::Topic(topic, TopicCommand::Describe) => may(Right::Observe, topic),
-        Command::Topic(topic, _) => may(Right::Manage, topic),
-        Command::ProduceRules(topic) => may(Right::Publish, topic),
-        Command::Append(place, _, options) => {
-            may(Right::Publish, &place.topic)?;
-            options.transactional_id.as_deref().map_or(Ok(()), |id| may_transact(rights, id, None))
+        KafkaGroupCommand::DescribeQueue { topic } => for_topic(rights, right, topic),
+        KafkaGroupCommand::ResetQueue { place, .. } => for_topic(rights, right, &place.topic),
+        KafkaGroupCommand::ChangeRecord { change: RecordChange::AddQueues(queues) } => {
+            queues.values().try_for_each(|queue| for_topic(rights, right, &queue.topic))
         }
-        Command::MayTransact(id) => may_transact(rights, id, None),
-        Command::Transaction(id, command) => check_transaction(id, command, rights),
-        Command::TransactionIn(place, _) | Command::Producers(place) => may(Right::Observe, &place.topic),
-        Command::Republish(publish) => may_for_log(Right::Publish, &publish.topic),
-        Command::Slice { place, .. }
-        | Command::Locate { place, query: OffsetQuery::Time(_) | OffsetQuery::Latest, .. } => {
-            may(Right::Consume, &place.topic)
-        }
-        Command::Locate { place, .. } => may(Right::Observe, &place.topic),
-        // Only `Slice` sets a watch.
-        Command::Await { .. } => Ok(()),
-        Command::Purge(place, _) => may(Right::Manage, &place.topic),
-        Command::Group(group, command) => {
-            let may_for_group =
-                |right| need(rights.permit(right, &group_commit::shown_name(group)), Missing::KafkaGroup(right, group));
-            match command {
-                GroupCommand::Describe
-                | GroupCommand::Report(_)
-                | GroupCommand::Settle
-                | GroupCommand::Committed
-                | GroupCommand::CheckMember(_)
-                | GroupCommand::Record => may_for_group(Right::Observe),
-                GroupCommand::Join(_)
-                | GroupCommand::Sync { .. }
-                | GroupCommand::Heartbeat(_)
-                | GroupCommand::PendingVersion
-                | GroupCommand::AwaitStored(_)
-                | GroupCommand::MemberHeartbeat(_)
-                | GroupCommand::Session(..)
-                | GroupCommand::Leave(_) => may_for_group(Right::Consume),
-                GroupCommand::Commit(_, offsets) | GroupCommand::Reset(offsets) => {
-                    may_for_group(Right::Consume)?;
-                    offsets.iter().try_for_each(|commit| may(Right::Consume, &commit.place.topic))
-                }
-                GroupCommand::QueueProgress(topic) => may_for_group(Right::Observe).and(may(Right::Observe, topic)),
-                GroupCommand::ResetQueue { place, .. } => {
-                    may_for_group(Right::Consume).and(may(Right::Consume, &place.topic))
-                }
-                GroupCommand::ChangeRecord(RecordChange::AddQueues(queues)) => {
-                    may_for_group(Right::Consume)?;
-                    queues.values().try_for_each(|queue| may(Right::Consume, &queue.topic))
-                }
-                GroupCommand::Forget(_) | GroupCommand::ChangeRecord(_) => may_for_group(Right::Manage),
-            }
-        }
+        _ => Ok(()),
     }
 }
 
 fn check_transaction<'a>(id: &'a str, command: &'a TransactionCommand, rights: &Rights) -> Result<(), Missing<'a>> {
-    let may = |right, topic: &'a str| need(rights.permit(right, topic), Missing::Topic(right, topic));
-    let may_commit_for = |group: &'a str| {
-        need(
-            rights.permit(Right::Consume, &group_commit::shown_name(group)),
-            Missing::KafkaGroup(Right::Consume, group),
-        )
-    };
+    may_transact(rights, id, command.right())?;
     match command {
-        TransactionCommand::Describe => may_transact(rights, id, Some(Right::Observe)),
-        // It can have records in any topic. Whoever may use the id could also abort it by starting a producer.
-        TransactionCommand::Abort { .. } => may_transact(rights, id, Some(Right::Manage)),
-        TransactionCommand::Init { .. } | TransactionCommand::End { .. } => may_transact(rights, id, None),
-        TransactionCommand::AddPartitions(_, places) => {
-            may_transact(rights, id, None)?;
-            places.iter().try_for_each(|place| may(Right::Publish, &place.topic))
+        TransactionCommand::AddPartitions { places, .. } => {
+            places.iter().try_for_each(|place| for_topic(rights, Some(Right::Publish), &place.topic))
         }
-        TransactionCommand::AddOffsets(_, group) => {
-            may_transact(rights, id, None)?;
-            may_commit_for(group)
-        }
+        TransactionCommand::AddOffsets { group, .. } => for_group(rights, Some(Right::Consume), group),
         TransactionCommand::CommitOffsets { group, commits, .. } => {
-            may_transact(rights, id, None)?;
-            may_commit_for(group)?;
-            commits.iter().try_for_each(|commit| may(Right::Consume, &commit.place.topic))
+            for_group(rights, Some(Right::Consume), group)?;
+            commits.iter().try_for_each(|commit| for_topic(rights, Some(Right::Consume), &commit.place.topic))
         }
+        _ => Ok(()),
     }
+}
+
+fn for_topic<'a>(rights: &Rights, right: Option<Right>, topic: &'a str) -> Result<(), Missing<'a>> {
+    let Some(right) = right else { return Ok(()) };
+    need(rights.permit(right, topic), Missing::Topic(right, topic))
+}
+
+/// A group of Kafka's has no topic. Its rights are those for the name `kafka:<group>`.
+fn for_group<'a>(rights: &Rights, right: Option<Right>, group: &'a str) -> Result<(), Missing<'a>> {
+    let Some(right) = right else { return Ok(()) };
+    need(rights.permit(right, &group_commit::shown_name(group)), Missing::KafkaGroup(right, group))
 }
 
 /// `or_everywhere`: this right for all topics is enough too.

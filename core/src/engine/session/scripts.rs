@@ -3,10 +3,10 @@
 use super::pacing::Pacing;
 use crate::engine::budget::memory::Memory;
 use crate::engine::effect::ConnectionId;
-use crate::engine::error::RequestErrorV2;
+use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::event::Now;
 use crate::engine::operation::Output;
-use crate::engine::protocol::{Need, Order, Reply, Script, Step};
+use crate::engine::protocol::{Appended, Need, Order, Reply, Script, Step};
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
 use core::mem;
@@ -49,7 +49,9 @@ pub(super) struct Scripts {
 struct Running {
     script: Script,
     /// The results that are held or incomplete, by the indexes of their operations.
-    held: BTreeMap<u32, Result<Reply, RequestErrorV2>>,
+    held: BTreeMap<u32, Reply>,
+    /// The broker's times of the batches that have no result yet, by the indexes of their operations.
+    append_times_ms: BTreeMap<u32, i64>,
     is_ready: bool,
 }
 
@@ -57,19 +59,15 @@ impl Running {
     /// Takes a step towards a result.
     fn prepare(&mut self, index: u32, output: &Output) {
         match (output, self.held.get_mut(&index)) {
-            (Output::Part(Reply::Topics(more)), Some(Ok(Reply::Topics(topics)))) => topics.extend_from_slice(more),
+            (Output::Part(Reply::Topics(more)), Some(Reply::Topics(topics))) => topics.extend_from_slice(more),
             (Output::Part(Reply::End(_)) | Output::Duplicate, _) => {}
-            (Output::Held(reply) | Output::Part(reply), _) => drop(self.held.insert(index, result_of(reply))),
+            (Output::Held(reply) | Output::Part(reply), _) => drop(self.held.insert(index, reply.clone())),
+            (Output::AppendTime(time_ms), _) => {
+                self.append_times_ms.insert(index, *time_ms);
+            }
             (Output::Label(label), _) => self.script.give_label(label.clone()),
             _ => unreachable!("a script names single logs"),
         }
-    }
-}
-
-fn result_of(reply: &Reply) -> Result<Reply, RequestErrorV2> {
-    match reply {
-        Reply::Error(error) => Err(error.clone().into()),
-        reply => Ok(reply.clone()),
     }
 }
 
@@ -91,7 +89,8 @@ impl Scripts {
             self.waiting = Some(number);
         }
         self.bytes += script.bytes();
-        self.running.insert(number, Running { script, held: BTreeMap::new(), is_ready });
+        self.running
+            .insert(number, Running { script, held: BTreeMap::new(), append_times_ms: BTreeMap::new(), is_ready });
     }
 
     /// Whether the next request has to wait. Nothing follows a script that runs alone, so only the last one can be such.
@@ -123,11 +122,14 @@ impl Scripts {
         let running = self.running.get_mut(&number).expect("the session has asked");
         let is_dropped = self.pacing.as_mut().is_some_and(|pacing| !pacing.admits(output, running.script.bytes()));
         let result = match output {
-            _ if is_dropped => Ok(Reply::nothing()),
-            Output::Reply(reply) => result_of(reply),
+            _ if is_dropped => Err(RequestError::new(ErrorKind::ResultDropped, "")),
+            Output::Reply(reply) => Ok(reply.clone()),
             Output::Refused(error) => Err(error.clone()),
-            &Output::Published { offset, level, batch } => Ok(Reply::Published { offset: offset.0, level, batch }),
-            Output::Release => running.held.remove(&index).expect("an operation has a result"),
+            &Output::Published { offset, level, batch } => Ok(match running.append_times_ms.remove(&index) {
+                None => Reply::Published { offset: offset.0, level, batch },
+                append_time_ms => Reply::Appended(Appended { offset: offset.0, level, append_time_ms }),
+            }),
+            Output::Release => Ok(running.held.remove(&index).expect("an operation has a result")),
             _ => {
                 running.prepare(index, output);
                 return false;

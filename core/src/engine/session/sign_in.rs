@@ -98,7 +98,7 @@ impl SignIns {
         self.is_busy = false;
         while let Some((sign_in, credential)) = self.next() {
             if cx.phase() > Phase::Serving {
-                cx.outbox.refuse(sign_in.op.id, cx.refusal_v2());
+                cx.outbox.refuse(sign_in.op.id, cx.refusal());
             } else if sign_in.op.caller.is_connected() {
                 self.is_busy = true;
                 return self.check(cx, sign_in, credential);

@@ -4,13 +4,9 @@ use super::connection::Session;
 use crate::engine::budget::meter;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::ConnectionId;
-use crate::engine::error::{Code, RequestErrorV2};
 use crate::engine::operation::Operation;
-use crate::engine::protocol::{CodecFor, Form, Next, Request, Ticket};
-use alloc::boxed::Box;
-use alloc::collections::{BTreeSet, VecDeque};
-use alloc::string::String;
-use alloc::vec;
+use crate::engine::protocol::{Form, Next, Request, SessionCommand, Ticket};
+use alloc::collections::VecDeque;
 use core::mem;
 
 /// The sessions that wait for a turn.
@@ -54,7 +50,7 @@ impl Turns {
 
     pub(super) fn begin(&mut self, connection: ConnectionId) -> Turn {
         assert!(self.current.replace(connection).is_none(), "one session is served at a time");
-        Turn { connection, next: Next::NeedMore, work: 0, rest: None }
+        Turn { connection, next: Next::NeedMore, work: 0 }
     }
 
     pub(super) fn end(&mut self) {
@@ -69,25 +65,6 @@ pub(crate) struct Turn {
     next: Next,
     /// Its work, which counts when it has run.
     work: u64,
-    /// If it has several operations.
-    rest: Option<Box<Rest>>,
-}
-
-/// A compound request whose operations are being started.
-struct Rest {
-    requests: vec::IntoIter<Request>,
-    /// The id of the last one.
-    last: Ticket,
-    /// The topics of those before.
-    topics: BTreeSet<String>,
-}
-
-impl Rest {
-    /// Whether an operation can run beside those before it. They are not ordered once one of them waits.
-    fn is_independent(&mut self, request: &Request) -> bool {
-        let topic = request.verb_and_topic().1.filter(|_| !matches!(request, Request::As { .. }));
-        topic.is_some_and(|topic| self.topics.insert(topic.into()))
-    }
 }
 
 /// What a session has found in its input.
@@ -116,10 +93,7 @@ impl Turn {
     }
 
     #[inline]
-    pub(super) fn step(&mut self, cx: &mut Context, session: &mut Session, codec_for: CodecFor) -> Step {
-        if let Some(id) = self.next_of_compound(session) {
-            return self.admit(cx, session, id, false);
-        }
+    pub(super) fn step(&mut self, cx: &mut Context, session: &mut Session) -> Step {
         if self.work > 0 && cx.io.spend(mem::take(&mut self.work)) {
             return Step::End { is_cut_short: true };
         }
@@ -148,14 +122,16 @@ impl Turn {
             }
         }
         let before = session.input_bytes();
-        session.decode(cx, codec_for, &mut self.next);
+        session.decode(cx, &mut self.next);
         self.work = meter::REQUEST + meter::bytes(before - session.input_bytes());
         let id = match &mut self.next {
             Next::NeedMore => return Step::End { is_cut_short: false },
             Next::Request(_) => session.open(None),
             Next::InForm(_, form) => session.open(Some(form.clone())),
-            Next::Answered(reply) if reply.is_empty() => {
-                session.open_script();
+            Next::Script(_) => {
+                if let Next::Script(script) = mem::replace(&mut self.next, Next::NeedMore) {
+                    session.open_script(script);
+                }
                 return Step::Answered;
             }
             Next::Answered(reply) => {
@@ -163,58 +139,31 @@ impl Turn {
                 return Step::Answered;
             }
             Next::Refused(error) => {
-                let error = session.widen(error.clone());
-                cx.outbox.refuse(session.open(None), error);
+                cx.outbox.refuse(session.open(None), error.clone());
                 return Step::Answered;
             }
             Next::Broken(error) => {
-                let error = session.widen(error.clone());
-                session.close_with(cx, error);
+                session.close_with(cx, error.clone());
                 return Step::Answered;
             }
         };
-        if let Some(rest) = session.open_rest() {
-            self.rest = Some(Box::new(Rest { requests: rest.into_iter(), last: id, topics: BTreeSet::new() }));
-        }
         self.admit(cx, session, id, matches!(self.next, Next::InForm(_, Form::Id | Form::Stream(_))))
-    }
-
-    /// The next operation of the last request. They all run in one turn, whatever flow control says.
-    #[inline]
-    fn next_of_compound(&mut self, session: &mut Session) -> Option<Ticket> {
-        let Rest { requests, last: id, .. } = &mut **self.rest.as_mut()?;
-        id.request += 1;
-        // A halt has answered the rest already, and a client that is cut off gets nothing.
-        let Some(request) = requests.next().filter(|_| session.is_open(id.request)) else {
-            self.rest = None;
-            return None;
-        };
-        (self.next, self.work) = (Next::Request(request), self.work + meter::REQUEST);
-        Some(*id)
     }
 
     /// Refuses an operation that can't run now. Clients can sign in while the broker starts.
     #[inline]
-    fn admit(&mut self, cx: &mut Context, session: &Session, id: Ticket, is_for_streams: bool) -> Step {
-        let (Next::Request(request) | Next::InForm(request, _)) = &self.next else { unreachable!("it has an id") };
-        let is_sign_in = || match request {
-            Request::Call(call) => call.is_sign_in(),
-            _ => matches!(request, Request::Auth { .. } | Request::Consumer { .. }),
-        };
-        let error = if !(cx.is_serving()
-            || (matches!(request, Request::Quit) && session.has_scripts())
-            || (cx.phase() == Phase::Starting && is_sign_in()))
-        {
-            cx.refusal_v2()
-        } else if self.rest.as_mut().is_some_and(|rest| !rest.is_independent(request)) {
-            RequestErrorV2::new(
-                Code::BadRequest,
-                "each part of a request needs a topic of its own; send this part alone",
-            )
-        } else {
+    fn admit(&self, cx: &mut Context, session: &Session, id: Ticket, is_for_streams: bool) -> Step {
+        let may_run = cx.is_serving()
+            || match self.request() {
+                Request::Session { command: SessionCommand::Quit } => session.has_scripts(),
+                Request::Session { command: SessionCommand::Reset | SessionCommand::Ping } => false,
+                Request::Session { .. } => cx.phase() == Phase::Starting,
+                _ => false,
+            };
+        if may_run {
             return Step::Run(session.operation(id, is_for_streams));
-        };
-        cx.outbox.refuse(id, error);
+        }
+        cx.outbox.refuse(id, cx.refusal());
         Step::Answered
     }
 }

@@ -9,7 +9,7 @@ use crate::engine::format::names;
 use crate::engine::log::defaults::LETTERS_KNOWN;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::CommandResult;
+use crate::engine::protocol::Reply;
 use crate::engine::settings::{Setting, Settings};
 use alloc::collections::BTreeSet;
 use alloc::string::String;
@@ -33,7 +33,7 @@ impl Catalogue {
         self.begin_creation(cx, partitions, name, settings, maker)
     }
 
-    /// See [`Command::CompleteDeadLetters`](crate::engine::protocol::Command::CompleteDeadLetters). A log that can't be created
+    /// See the command `CompleteDeadLetters`. A log that can't be created
     /// stays missing. The client gets an error for that partition, and looks the topic up again.
     pub(in crate::engine::broker) fn complete_dead_letters(
         &mut self,
@@ -42,7 +42,7 @@ impl Catalogue {
         op: &Operation,
         only: Option<&str>,
     ) -> Outcome {
-        let mut outcome = Outcome::from_result(CommandResult::Done);
+        let mut outcome = Outcome::Done(Reply::Done);
         if partitions.storage().disk.is_full() {
             return outcome;
         }

@@ -13,7 +13,7 @@ use crate::engine::log::admit::only_for_commits;
 use crate::engine::log::defaults;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
 use crate::engine::partition::{Partitions, check_settings};
-use crate::engine::protocol::{CommandResult, Refusal, Reply, TopicCommand};
+use crate::engine::protocol::{ConfigCommand, Reply, TopicConfigs};
 use crate::engine::session::audit_configs;
 use crate::engine::settings::{Setting, Settings};
 use alloc::string::String;
@@ -28,17 +28,14 @@ impl Catalogue {
         partitions: &mut Partitions,
         op: &Operation,
         name: &str,
-        command: &TopicCommand,
+        command: &ConfigCommand,
     ) -> HandlerResult {
         cx.io.spend(CONFIGS_WORK);
         match command {
-            TopicCommand::Describe => Ok(described(cx, name, &partitions.topic(name)?.config())),
+            ConfigCommand::DescribeConfigs => Ok(described(cx, name, &partitions.topic(name)?.config())),
             _ if name == layout::KAFKA_COMMITS => Err(only_for_commits()),
-            TopicCommand::Create { count, change, dry_run } => {
-                let mut config = match config_of_new(cx, name, *count, change) {
-                    Ok(config) => config,
-                    Err(reason) => return Ok(invalid(reason)),
-                };
+            ConfigCommand::CreateWithConfigs { count, change, dry_run } => {
+                let mut config = config_of_new(cx, name, *count, change).map_err(RequestError::invalid_config)?;
                 let Some(dry_run) = dry_run else { return self.create(cx, partitions, op, name, config) };
                 check_settings(cx, name, &config.settings)?;
                 config.settings = settings_of_new(cx, partitions, name, config.settings)?;
@@ -46,7 +43,7 @@ impl Catalogue {
                 self.check_room(cx, partitions, new + dry_run.earlier_partitions, op.caller.address())?;
                 Ok(described(cx, name, &config))
             }
-            TopicCommand::BeginCreation { count, change } => {
+            ConfigCommand::BeginCreation { count, change } => {
                 let logs =
                     self.creating.len() as u64 + u64::from(count.unwrap_or(cx.config.topic_defaults.partitions()));
                 // What a name of dead letters means depends on the topics before it, so it waits for its turn.
@@ -58,15 +55,15 @@ impl Catalogue {
                     check_settings(cx, name, &config.settings)?;
                     self.begin_topic(cx, partitions, name, config, op.caller.address())?;
                 }
-                Ok(Outcome::from_result(CommandResult::Done))
+                Ok(Outcome::Done(Reply::Done))
             }
-            TopicCommand::CheckGrowth { count, dry_run } => {
+            ConfigCommand::CheckGrowth { count, dry_run } => {
                 check_settings(cx, name, &Settings::NONE.with(Setting::Partitions, (*count).into()))?;
                 let new = count_new(cx, partitions, name, partitions.first_of(name)?.count(), *count)?;
                 self.check_room(cx, partitions, new + dry_run.earlier_partitions, op.caller.address())?;
-                Ok(Outcome::from_result(CommandResult::Done))
+                Ok(Outcome::Done(Reply::Done))
             }
-            TopicCommand::Alter { change, validate_only } => {
+            ConfigCommand::AlterConfigs { change, validate_only } => {
                 self.alter_configs(cx, partitions, op, name, change, *validate_only)
             }
         }
@@ -88,19 +85,17 @@ impl Catalogue {
         if let Some(cause) = self.busy_with(&names::folder(name)) {
             return Ok(Outcome::wait([cause]));
         }
-        let after = match change.apply(&before, &defaults::for_kafka(name, &cx.config)) {
-            Ok(after) => after,
-            Err(reason) => return Ok(invalid(reason)),
-        };
+        let after =
+            change.apply(&before, &defaults::for_kafka(name, &cx.config)).map_err(RequestError::invalid_config)?;
         let covers_other_logs = partitions.topics().with_dead_letters(name).is_some();
         // MirrorMaker sets the same values again and again, and each time would rewrite a file in every partition.
         if validate_only || (after == before && !covers_other_logs) {
-            return Ok(Outcome::from_result(CommandResult::Done));
+            return Ok(Outcome::Done(Reply::Done));
         }
         let shown = change.show(&before, &after);
         let outcome = if covers_other_logs {
             let change = (change.of_settings(&after), Some(after.kafka));
-            self.change_dead_letters(cx, partitions, op, name, change, Reply::from_result(CommandResult::Done))?
+            self.change_dead_letters(cx, partitions, op, name, change, Reply::Done)?
         } else {
             partitions.named_mut(name).expect("just found").alter_configs(cx, op.id, change.clone())
         };
@@ -145,9 +140,5 @@ fn count_new(
 
 fn described(cx: &Context, name: &str, config: &TopicConfig) -> Outcome {
     let configs = config.describe(&defaults::for_kafka(name, &cx.config));
-    Outcome::from_result(CommandResult::Configs { partitions: config.settings.partitions(), configs })
-}
-
-fn invalid(reason: String) -> Outcome {
-    Outcome::from_result(CommandResult::Refused(Refusal::InvalidConfig(reason)))
+    Outcome::Done(Reply::Configs(TopicConfigs { partitions: config.settings.partitions(), configs }))
 }

@@ -17,7 +17,7 @@ use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
-use crate::engine::error::{Code, CodeV2, RequestError, RequestErrorV2};
+use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::layout::{self, LogName};
 use crate::engine::format::names;
 use crate::engine::format::topic_file::TopicToml;
@@ -188,10 +188,10 @@ impl Catalogue {
             Some(partition) if are_its(partition) || config == TopicConfig::default() => {
                 Ok(Outcome::Done(Reply::Created { topic: name.into() }))
             }
-            Some(_) => Ok(Outcome::Refused(RequestErrorV2::new(
-                CodeV2::OtherSettings,
+            Some(_) => Err(RequestError::new(
+                ErrorKind::OtherSettings,
                 format!("topic {name} is there already, with other settings; see SETTINGS @{name}, and use ALTER"),
-            ))),
+            )),
         }
     }
 

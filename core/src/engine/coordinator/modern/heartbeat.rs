@@ -6,9 +6,10 @@ use crate::engine::budget::meter;
 use crate::engine::budget::reserve::Addition;
 use crate::engine::context::Context;
 use crate::engine::coordinator::group::new_id;
+use crate::engine::error::KafkaError;
 use crate::engine::format::consumer_group::{Subscription, distinct};
 use crate::engine::operation::Operation;
-use crate::engine::protocol::{CommandResult, GroupType, MemberHeartbeat, Membership, Refusal, Resolution};
+use crate::engine::protocol::{GroupType, HeartbeatResult, MemberHeartbeat, Membership, Resolution};
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
@@ -46,15 +47,15 @@ impl ModernGroup {
         op: &Operation,
         heartbeat: &MemberHeartbeat,
         conditions: Conditions,
-    ) -> Result<CommandResult, Refusal> {
+    ) -> Result<HeartbeatResult, KafkaError> {
         let (found, member) = self.find(heartbeat)?.map(|(id, member)| (id.clone(), member)).unzip();
         // A delayed heartbeat lists the partitions of an earlier time, and would release those that came since (P25).
         let is_delayed = member.is_some_and(|member| !member.is_paused() && member.connection > Some(op.id.connection));
         if is_delayed && self.group_type == GroupType::Consumer {
-            return Err(Refusal::OldConnection);
+            return Err(KafkaError::OldConnection);
         }
         if heartbeat.epoch < 0 {
-            return Ok(CommandResult::Membership(self.leave(cx, heartbeat)));
+            return Ok(HeartbeatResult::Accepted(self.leave(cx, heartbeat)));
         }
         let joins = heartbeat.epoch == MemberHeartbeat::JOIN;
         let mut subscription = subscription_after(member, heartbeat);
@@ -72,7 +73,12 @@ impl ModernGroup {
                 member.expires = expires;
             }
             let version = Some(conditions.version);
-            return Ok(CommandResult::Resolve(Resolution { subscription, version, since_ms, topics: BTreeMap::new() }));
+            return Ok(HeartbeatResult::Resolve(Resolution {
+                subscription,
+                version,
+                since_ms,
+                topics: BTreeMap::new(),
+            }));
         }
 
         // Topics and partitions that are created while the memory is full have to wait.
@@ -107,7 +113,7 @@ impl ModernGroup {
         if is_first && membership.assignment.is_none() {
             membership.assignment = Some(self.assignment_of(&self.members[&membership.member]));
         }
-        Ok(CommandResult::Membership(membership))
+        Ok(HeartbeatResult::Accepted(membership))
     }
 
     /// An equal value that a member has in this field, or else the value itself.
@@ -117,7 +123,7 @@ impl ModernGroup {
     }
 
     /// The member that sends this heartbeat, or whose place it takes. `None`: it joins as a new one.
-    fn find(&self, heartbeat: &MemberHeartbeat) -> Result<Option<(&String, &Member)>, Refusal> {
+    fn find(&self, heartbeat: &MemberHeartbeat) -> Result<Option<(&String, &Member)>, KafkaError> {
         let by_id = self.members.get_key_value(&heartbeat.member).map(|(id, member)| (id, &**member));
         let holder = heartbeat.instance.as_deref().and_then(|instance| self.holder_of(instance));
         let rival = holder.filter(|(id, _)| **id != heartbeat.member).map(|(_, member)| member);
@@ -126,16 +132,17 @@ impl ModernGroup {
         if heartbeat.epoch == MemberHeartbeat::JOIN {
             return match rival {
                 Some(rival) if rival.is_paused() && by_id.is_none() => Ok(holder),
-                Some(_) if is_in_doubt => Err(Refusal::Loading),
-                Some(_) => Err(Refusal::InstanceInUse),
-                None if by_id.is_none() && self.members.len() >= MEMBERS_MAX => Err(Refusal::GroupFull),
+                Some(_) if is_in_doubt => Err(KafkaError::Loading),
+                Some(_) => Err(KafkaError::InstanceInUse),
+                None if by_id.is_none() && self.members.len() >= MEMBERS_MAX => Err(KafkaError::GroupFull),
                 None => Ok(by_id),
             };
         }
         if rival.is_some() {
-            return Err(if is_in_doubt { Refusal::UnknownMember } else { Refusal::FencedInstance });
+            return Err(if is_in_doubt { KafkaError::UnknownMember } else { KafkaError::FencedInstance });
         }
-        let (id, member) = if heartbeat.instance.is_some() { holder } else { by_id }.ok_or(Refusal::UnknownMember)?;
+        let (id, member) =
+            if heartbeat.instance.is_some() { holder } else { by_id }.ok_or(KafkaError::UnknownMember)?;
         if heartbeat.epoch > 0 {
             member.check_epoch(heartbeat)?;
         }

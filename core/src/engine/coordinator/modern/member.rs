@@ -1,8 +1,9 @@
 //! One member of a modern group, and how its partitions follow its target (P25).
 
 use crate::engine::effect::ConnectionId;
+use crate::engine::error::KafkaError;
 use crate::engine::format::consumer_group::{MemberState, Subscription, TopicIdPartition};
-use crate::engine::protocol::{MemberHeartbeat, Refusal};
+use crate::engine::protocol::MemberHeartbeat;
 use crate::engine::units::Instant;
 use alloc::collections::BTreeSet;
 use alloc::string::String;
@@ -80,12 +81,12 @@ impl Member {
     }
 
     /// A client that has missed a response can go on, unless it uses a partition that it no longer has.
-    pub(super) fn check_epoch(&self, heartbeat: &MemberHeartbeat) -> Result<(), Refusal> {
+    pub(super) fn check_epoch(&self, heartbeat: &MemberHeartbeat) -> Result<(), KafkaError> {
         let has_only_its_own = |owned: &BTreeSet<_>| owned.iter().all(|it| self.owned_since(it).is_some());
         let has_missed_response = heartbeat.epoch == self.state.previous_epoch
             && !self.is_paused()
             && heartbeat.owned.as_ref().is_some_and(has_only_its_own);
-        if heartbeat.epoch == self.state.epoch || has_missed_response { Ok(()) } else { Err(Refusal::FencedEpoch) }
+        if heartbeat.epoch == self.state.epoch || has_missed_response { Ok(()) } else { Err(KafkaError::FencedEpoch) }
     }
 
     /// Takes what the heartbeat says of the client. Returns whether something has changed.

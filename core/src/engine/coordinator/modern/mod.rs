@@ -17,8 +17,9 @@ pub(super) use heartbeat::Conditions;
 use super::changes::Changes;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
+use crate::engine::error::KafkaError;
 use crate::engine::format::consumer_group::{Assignor, SubscribedTopics, TopicIdPartition, distinct, used_topics};
-use crate::engine::protocol::{AssignedPartitions, Commit, GroupType, MemberIdentity, Refusal};
+use crate::engine::protocol::{AssignedPartitions, Commit, GroupType, MemberIdentity};
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -84,26 +85,26 @@ impl ModernGroup {
     }
 
     /// An operator removes a member by its id or its instance.
-    pub(super) fn evict(&mut self, cx: &Context, who: &MemberIdentity) -> Result<(), Refusal> {
+    pub(super) fn evict(&mut self, cx: &Context, who: &MemberIdentity) -> Result<(), KafkaError> {
         if self.group_type == GroupType::Share {
-            return Err(Refusal::UnknownMember);
+            return Err(KafkaError::UnknownMember);
         }
         let id = match &who.instance {
-            Some(instance) => self.holder_of(instance).ok_or(Refusal::UnknownMember)?.0.clone(),
+            Some(instance) => self.holder_of(instance).ok_or(KafkaError::UnknownMember)?.0.clone(),
             None => who.member.clone(),
         };
         if !who.member.is_empty() && who.member != id {
-            return Err(Refusal::FencedInstance);
+            return Err(KafkaError::FencedInstance);
         }
-        self.remove(&id).ok_or(Refusal::UnknownMember)?;
+        self.remove(&id).ok_or(KafkaError::UnknownMember)?;
         self.rebalance(cx);
         Ok(())
     }
 
     /// A commit can cross the response with a new epoch. So an earlier epoch holds for the partitions that the member
     /// has had since then (KIP-1251). Without commits only the current epoch holds.
-    pub(super) fn check_commit(&self, who: &MemberIdentity, commits: &[Commit]) -> Result<(), Refusal> {
-        let member = self.members.get(&who.member).ok_or(Refusal::UnknownMember)?;
+    pub(super) fn check_commit(&self, who: &MemberIdentity, commits: &[Commit]) -> Result<(), KafkaError> {
+        let member = self.members.get(&who.member).ok_or(KafkaError::UnknownMember)?;
         if who.generation == member.state.epoch && !member.is_paused() {
             return Ok(());
         }
@@ -112,7 +113,7 @@ impl ModernGroup {
             member.owned_since(&TopicIdPartition { topic_id: *ids.get(&*place.topic)?, index: place.index })
         };
         let holds = |commit| since(commit).is_some_and(|since| (since..member.state.epoch).contains(&who.generation));
-        if !commits.is_empty() && commits.iter().all(holds) { Ok(()) } else { Err(Refusal::StaleEpoch) }
+        if !commits.is_empty() && commits.iter().all(holds) { Ok(()) } else { Err(KafkaError::StaleEpoch) }
     }
 
     /// Whether a member names this topic, whose name is not escaped. It need not have noticed that it exists.

@@ -28,7 +28,7 @@ use crate::engine::log::LogHandle;
 use crate::engine::log::admit::Admission;
 use crate::engine::operation::{Cause, Operation, ReplyAt};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::{CommandResult, Content, Level, Publish, Reply, Ticket};
+use crate::engine::protocol::{Content, Level, Publish, Reply, Ticket};
 use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -45,7 +45,7 @@ const KEPT_COMMITS_MAX: u64 = 256;
 /// An operation, and its result when the change is safe.
 pub(super) struct Requester<'a> {
     pub(super) op: &'a Operation,
-    pub(super) result: CommandResult,
+    pub(super) result: Result<Reply, RequestError>,
 }
 
 /// Why the broker aborts a transaction that its producer has not ended.
@@ -269,11 +269,11 @@ impl Coordinator {
 }
 
 /// Sends a result whose state is durable. A repeated request waits for the copies too, which may still lack that state.
-pub(super) fn answer(cx: &mut Context, operation: Ticket, result: CommandResult) {
+pub(super) fn answer(cx: &mut Context, operation: Ticket, result: Result<Reply, RequestError>) {
     if cx.has_copies {
         cx.notify(Notice::Replicate(ReplyAt::if_replicated(operation, result)));
     } else {
-        cx.outbox.answer(operation, Reply::from_result(result));
+        cx.outbox.finish(operation, result);
     }
 }
 

@@ -7,8 +7,8 @@
 //! Nothing of this is stored, because no connection survives the process.
 
 use crate::engine::effect::ConnectionId;
+use crate::engine::error::KafkaError;
 use crate::engine::operation::Operation;
-use crate::engine::protocol::Refusal;
 use crate::engine::units::Instant;
 
 /// For one epoch of a producer: the oldest connection that it can still be using for each kind of request.
@@ -22,7 +22,7 @@ pub(super) struct DelayGuard {
 
 impl DelayGuard {
     /// For a request that adds a partition or a group, or ends the open transaction.
-    pub(super) fn check_step(&self, op: &Operation) -> Result<(), Refusal> {
+    pub(super) fn check_step(&self, op: &Operation) -> Result<(), KafkaError> {
         check_connection(op, self.coordinator)
     }
 
@@ -36,7 +36,7 @@ impl DelayGuard {
     }
 
     /// Delayed offsets would move the group back.
-    pub(super) fn admit_offsets(&mut self, op: &Operation) -> Result<(), Refusal> {
+    pub(super) fn admit_offsets(&mut self, op: &Operation) -> Result<(), KafkaError> {
         check_connection(op, self.offsets)?;
         self.check_arrival(op)?;
         self.offsets = Some(op.id.connection);
@@ -45,7 +45,7 @@ impl DelayGuard {
 
     /// A producer commits only when all its batches are stored. So without an abort a delayed batch is a repeated one,
     /// which its log recognizes (P16).
-    pub(super) fn admit_batch(&mut self, op: &Operation) -> Result<(), Refusal> {
+    pub(super) fn admit_batch(&mut self, op: &Operation) -> Result<(), KafkaError> {
         if self.last_abort.is_some() {
             check_connection(op, self.batches)?;
             self.check_arrival(op)?;
@@ -55,8 +55,8 @@ impl DelayGuard {
     }
 
     /// Refuses a request that was waiting in the broker when its transaction was aborted.
-    fn check_arrival(&self, op: &Operation) -> Result<(), Refusal> {
-        if Some(op.received) < self.last_abort { Err(Refusal::InvalidTransactionState) } else { Ok(()) }
+    fn check_arrival(&self, op: &Operation) -> Result<(), KafkaError> {
+        if Some(op.received) < self.last_abort { Err(KafkaError::InvalidTransactionState) } else { Ok(()) }
     }
 
     fn move_coordinator(&mut self, new: ConnectionId) {
@@ -68,6 +68,6 @@ impl DelayGuard {
     }
 }
 
-fn check_connection(op: &Operation, oldest: Option<ConnectionId>) -> Result<(), Refusal> {
-    if Some(op.id.connection) < oldest { Err(Refusal::OldConnection) } else { Ok(()) }
+fn check_connection(op: &Operation, oldest: Option<ConnectionId>) -> Result<(), KafkaError> {
+    if Some(op.id.connection) < oldest { Err(KafkaError::OldConnection) } else { Ok(()) }
 }

@@ -5,13 +5,14 @@ use super::delays::DelayGuard;
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::Use;
 use crate::engine::context::Context;
+use crate::engine::error::RequestError;
 use crate::engine::format::transactional_id::{IdState, Parts};
 use crate::engine::io::LogKey;
 use crate::engine::log::LastBatchId;
 use crate::engine::log::abort_room::Outcomes;
 use crate::engine::log::storage::Sharing;
 use crate::engine::operation::Operation;
-use crate::engine::protocol::{CommandResult, Ticket};
+use crate::engine::protocol::{Reply, Ticket};
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -66,7 +67,7 @@ pub(super) struct Entry {
 #[derive(Default)]
 pub(super) struct Change {
     pub(super) before: IdState,
-    pub(super) reply: Option<(Ticket, CommandResult)>,
+    pub(super) reply: Option<(Ticket, Result<Reply, RequestError>)>,
     /// The logs that get their markers when the new state is durable.
     pub(super) unmarked: Vec<LogKey>,
     /// How many of its markers are queued or not durable.

@@ -30,12 +30,12 @@ pub(crate) use views::TransactionStatus;
 
 use crate::engine::commit_log::CommitLog;
 use crate::engine::context::Context;
-use crate::engine::error::RequestError;
+use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::transactional_id::Parts;
 use crate::engine::log::{LastBatchId, LogHandle};
 use crate::engine::operation::{Cause, HandlerResult, Outcome};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::{CommandResult, Refusal, TopicPartition};
+use crate::engine::protocol::TopicPartition;
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;
@@ -105,7 +105,6 @@ impl Storage<'_> {
 
 /// Why a request has changed nothing.
 pub(crate) enum NotDone {
-    Refused(Refusal),
     Failed(RequestError),
     Wait(Cause),
 }
@@ -113,16 +112,15 @@ pub(crate) enum NotDone {
 impl NotDone {
     pub(crate) fn into_result(self) -> HandlerResult {
         match self {
-            NotDone::Refused(refusal) => Ok(Outcome::from_result(CommandResult::Refused(refusal))),
             NotDone::Failed(error) => Err(error),
             NotDone::Wait(cause) => Ok(Outcome::wait([cause])),
         }
     }
 }
 
-impl From<Refusal> for NotDone {
-    fn from(refusal: Refusal) -> NotDone {
-        NotDone::Refused(refusal)
+impl From<KafkaError> for NotDone {
+    fn from(refusal: KafkaError) -> NotDone {
+        NotDone::Failed(refusal.into())
     }
 }
 

@@ -9,15 +9,16 @@ use crate::engine::budget::reserve::Addition;
 use crate::engine::context::Context;
 use crate::engine::context::timers::Timer;
 use crate::engine::coordinator::{Coordinator, load_cause};
-use crate::engine::error::{Code, RequestError};
+use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::format::record_batch::PRODUCER_BITS;
 use crate::engine::format::transactional_id::{IdState, Parts, ProducerEpoch, Stage};
 use crate::engine::log::create::new_log_id;
 use crate::engine::operation::{Cause, Operation, Outcome};
 use crate::engine::partition::Partitions;
 use crate::engine::protocol::{
-    CommandResult, Commit, Content, GroupType, MemberIdentity, Publish, Refusal, TopicPartition, TransactionCommand,
+    Commit, Content, GroupType, MemberIdentity, Publish, Reply, TopicPartition, TransactionCommand,
 };
+use alloc::boxed::Box;
 use alloc::format;
 use alloc::sync::Arc;
 
@@ -43,18 +44,21 @@ impl Coordinator {
         id: &Arc<str>,
         command: &TransactionCommand,
     ) -> Result<Outcome, NotDone> {
-        self.check_loaded(cx, storage.partitions)?;
+        if !matches!(command, TransactionCommand::AuthorizeId) {
+            self.check_loaded(cx, storage.partitions)?;
+        }
         let is_changing = self.transactions.ids.get(id).is_some_and(|entry| entry.change.is_some());
         let call = &mut Call { cx, storage, op, id };
         match command {
-            TransactionCommand::Describe => {
+            TransactionCommand::AuthorizeId => return Ok(Outcome::Done(Reply::Done)),
+            TransactionCommand::DescribeTransaction => {
                 let view = self.transactions.view(call.cx, call.storage.partitions, &op.caller, id);
-                return Ok(Outcome::from_result(CommandResult::Transaction(view.ok_or(Refusal::NoTransactionalId)?)));
+                return Ok(Outcome::Done(Reply::Transaction(Box::new(view.ok_or(KafkaError::NoTransactionalId)?))));
             }
             // Kafka answers CONCURRENT_TRANSACTIONS here, which costs the client a backoff.
             _ if is_changing => return Err(NotDone::Wait(Cause::Transaction(id.clone()))),
             TransactionCommand::Init { timeout_ms, current } => self.init(call, *timeout_ms, *current)?,
-            TransactionCommand::AddPartitions(producer, places) => {
+            TransactionCommand::AddPartitions { producer, places } => {
                 let mut next = self.opened(call, *producer)?;
                 call.cx.io.spend(places.len() as u64 * meter::TOPIC);
                 for place in places {
@@ -65,7 +69,7 @@ impl Coordinator {
                 }
                 self.add(call, next)?;
             }
-            TransactionCommand::AddOffsets(producer, group) => {
+            TransactionCommand::AddOffsets { producer, group } => {
                 let mut next = self.opened(call, *producer)?;
                 next.parts.groups.entry(group.clone()).or_default();
                 self.add(call, next)?;
@@ -74,12 +78,12 @@ impl Coordinator {
                 self.stage_offsets(call, *producer, group, who, commits)?;
             }
             TransactionCommand::End { producer, commits } => self.end(call, *producer, *commits)?,
-            TransactionCommand::Abort { serial } => {
+            TransactionCommand::AbortTransaction { serial } => {
                 let open = self.transactions.ids.get(id).map(|entry| &entry.state).filter(|state| state.is_open());
                 if open.is_none_or(|state| serial.is_some_and(|serial| serial != state.serial)) {
-                    return Err(Refusal::InvalidTransactionState.into());
+                    return Err(KafkaError::InvalidTransactionState.into());
                 }
-                let requester = Requester { op, result: CommandResult::Done };
+                let requester = Requester { op, result: Ok(Reply::Done) };
                 self.fence(call.cx, call.storage, id, AbortReason::Operator, Some(requester))?;
             }
         }
@@ -101,11 +105,11 @@ impl Coordinator {
         let Content::Batch(batch) = &publish.content else { unreachable!("a Kafka producer sends batches") };
         let head = batch.head().expect("the batch of a transaction has one");
         let entry = match self.owned_by(id, ProducerEpoch { id: head.producer_id, epoch: head.producer_epoch }) {
-            Err(Refusal::FencedProducer) => Err(Refusal::OldProducerEpoch),
+            Err(KafkaError::FencedProducer) => Err(KafkaError::OldProducerEpoch),
             other => other,
         }?;
         if !entry.state.parts.has(&place.topic, place.index) {
-            return Err(Refusal::InvalidTransactionState.into());
+            return Err(KafkaError::InvalidTransactionState.into());
         }
         // Crash story: *the transaction that began twice*.
         if entry.change.as_ref().is_some_and(|change| !change.before.parts.has(&place.topic, place.index)) {
@@ -124,17 +128,17 @@ impl Coordinator {
             return Ok(());
         }
         if cx.now() >= self.load_wait_end {
-            return Err(Refusal::Loading.into());
+            return Err(KafkaError::Loading.into());
         }
         cx.timers.advance(&mut self.timer, self.load_wait_end, Timer::Members);
         Err(NotDone::Wait(load_cause()))
     }
 
-    fn owned_by(&self, id: &str, producer: ProducerEpoch) -> Result<&Entry, Refusal> {
+    fn owned_by(&self, id: &str, producer: ProducerEpoch) -> Result<&Entry, KafkaError> {
         let entry = self.transactions.ids.get(id).filter(|entry| entry.state.producer.id == producer.id);
-        let entry = entry.ok_or(Refusal::OtherProducer)?;
+        let entry = entry.ok_or(KafkaError::OtherProducer)?;
         let is_fenced = producer.epoch != entry.state.producer.epoch || entry.is_revoked;
-        if is_fenced || producer.epoch == REVOKED_EPOCH { Err(Refusal::FencedProducer) } else { Ok(entry) }
+        if is_fenced || producer.epoch == REVOKED_EPOCH { Err(KafkaError::FencedProducer) } else { Ok(entry) }
     }
 
     fn init(
@@ -145,7 +149,7 @@ impl Coordinator {
     ) -> Result<(), NotDone> {
         let timeout_ms = u64::try_from(timeout_ms).unwrap_or(0);
         if !(1..=call.cx.config.transaction_timeout_ms_max).contains(&timeout_ms) {
-            return Err(Refusal::InvalidTransactionTimeout.into());
+            return Err(KafkaError::InvalidTransactionTimeout.into());
         }
         let mut next = IdState { previous: current, timeout_ms, ..IdState::default() };
         let (mut raised, mut aborted_age_ms) = (None, None);
@@ -153,9 +157,9 @@ impl Coordinator {
             if let Some(current) = current {
                 if state.previous == Some(current) && !is_revoked {
                     let (next, producer) = (IdState { timeout_ms, ..state.clone() }, state.producer);
-                    return self.store_if_changed(call, next, CommandResult::Initialized(producer));
+                    return self.store_if_changed(call, next, Reply::Initialized(producer));
                 }
-                self.owned_by(call.id, current).map_err(|_| Refusal::FencedProducer)?;
+                self.owned_by(call.id, current).map_err(|_| KafkaError::FencedProducer)?;
             }
             aborted_age_ms = (state.is_open() && current.is_none()).then(|| ms_since(call.cx, state.began_ms));
             (next.serial, next.commits) = (state.serial, state.commits.clone());
@@ -167,7 +171,7 @@ impl Coordinator {
         }
         next.producer = raised.unwrap_or_else(|| new_producer(call.cx));
         call.storage.commit_log.prepare(call.cx);
-        let requester = Requester { op: call.op, result: CommandResult::Initialized(next.producer) };
+        let requester = Requester { op: call.op, result: Ok(Reply::Initialized(next.producer)) };
         self.store_state(call.cx, call.storage, call.id, next, Some(requester))?;
         self.transactions.ids.set_user(call.id, call.op.caller.principal().name());
         if let Some(age_ms) = aborted_age_ms {
@@ -193,7 +197,7 @@ impl Coordinator {
     }
 
     /// The state with its open transaction, which may be a new one.
-    fn opened(&self, call: &Call<'_, '_>, producer: ProducerEpoch) -> Result<IdState, Refusal> {
+    fn opened(&self, call: &Call<'_, '_>, producer: ProducerEpoch) -> Result<IdState, KafkaError> {
         let entry = self.owned_by(call.id, producer)?;
         entry.delays.check_step(call.op)?;
         let mut next = entry.state.clone();
@@ -206,7 +210,7 @@ impl Coordinator {
     }
 
     fn add(&mut self, call: &mut Call<'_, '_>, next: IdState) -> Result<(), NotDone> {
-        self.store_if_changed(call, next, CommandResult::Done)?;
+        self.store_if_changed(call, next, Reply::Done)?;
         self.transactions.ids.known_mut(call.id).delays.note_add(call.op);
         Ok(())
     }
@@ -220,59 +224,54 @@ impl Coordinator {
         commits: &[Commit],
     ) -> Result<(), NotDone> {
         let mut next = self.owned_by(call.id, producer)?.state.clone();
-        let offsets = next.parts.groups.get_mut(group).ok_or(Refusal::InvalidTransactionState)?;
+        let offsets = next.parts.groups.get_mut(group).ok_or(KafkaError::InvalidTransactionState)?;
         self.transactions.ids.known_mut(call.id).delays.admit_offsets(call.op)?;
         let partitions = &mut *call.storage.partitions;
         if self.is_share_group(group) {
-            return Err(Refusal::OtherType(GroupType::Share).into());
+            return Err(KafkaError::OtherType(GroupType::Share).into());
         }
         if who.generation >= 0 || !who.member.is_empty() || who.instance.is_some() {
             match self.change(call.cx, partitions, group, |members, cx| members.check_commit(cx, who, commits)) {
                 // The next owner of a partition waits for its pending offset, so a rebalance does no harm.
-                Ok(()) | Err(Refusal::Rebalancing) => {}
+                Ok(()) | Err(KafkaError::Rebalancing) => {}
                 // Producers know only the errors of classic groups.
-                Err(Refusal::StaleEpoch) => return Err(Refusal::OldGeneration.into()),
+                Err(KafkaError::StaleEpoch) => return Err(KafkaError::OldGeneration.into()),
                 Err(refusal) => return Err(refusal.into()),
             }
         }
         let staged = self.store.stage(call.cx, partitions, group, commits)?;
         offsets.extend(staged.ok_or_else(|| wait_for_room(partitions))?);
-        self.store_if_changed(call, next, CommandResult::Done)
+        self.store_if_changed(call, next, Reply::Done)
     }
 
     fn end(&mut self, call: &mut Call<'_, '_>, producer: ProducerEpoch, commits: bool) -> Result<(), NotDone> {
         let entry = self.owned_by(call.id, producer)?;
         let stage = if commits { Stage::Committed } else { Stage::Aborted };
         if entry.state.stage == stage {
-            answer(call.cx, call.op.id, CommandResult::Done);
+            answer(call.cx, call.op.id, Ok(Reply::Done));
             return Ok(());
         }
         if !entry.state.is_open() {
-            return Err(Refusal::InvalidTransactionState.into());
+            return Err(KafkaError::InvalidTransactionState.into());
         }
         entry.delays.check_step(call.op)?;
         if commits && !is_complete(call.storage.partitions, &entry.state)? {
-            let requester = Requester { op: call.op, result: CommandResult::Refused(Refusal::FencedProducer) };
+            let requester = Requester { op: call.op, result: Err(KafkaError::FencedProducer.into()) };
             return self.fence(call.cx, call.storage, call.id, AbortReason::LostRecords, Some(requester));
         }
         let next = IdState { stage, parts: Parts::default(), commits: entry.state.commits.clone(), ..entry.state };
-        self.store_if_changed(call, next, CommandResult::Done)?;
+        self.store_if_changed(call, next, Reply::Done)?;
         if !commits {
             self.transactions.ids.known_mut(call.id).delays.note_abort(call.op, call.cx.now());
         }
         Ok(())
     }
 
-    fn store_if_changed(
-        &mut self,
-        call: &mut Call<'_, '_>,
-        next: IdState,
-        result: CommandResult,
-    ) -> Result<(), NotDone> {
+    fn store_if_changed(&mut self, call: &mut Call<'_, '_>, next: IdState, result: Reply) -> Result<(), NotDone> {
         let (before, bytes) = (&self.transactions.ids.entries[call.id].state, memory_of(&next.parts));
         call.cx.io.spend(meter::bytes(4 * bytes));
         if next == *before {
-            answer(call.cx, call.op.id, result);
+            answer(call.cx, call.op.id, Ok(result));
             return Ok(());
         }
         if bytes > PARTS_BYTES_MAX {
@@ -282,7 +281,7 @@ impl Coordinator {
         let (object, bytes_before) = (format_args!("transaction {}", call.id), memory_of(&before.parts));
         let added_bytes = bytes.saturating_sub(bytes_before) as u64;
         call.cx.memory.admit(Addition { object, bytes: bytes_before as u64, added_bytes })?;
-        let requester = Requester { op: call.op, result };
+        let requester = Requester { op: call.op, result: Ok(result) };
         self.store_state(call.cx, call.storage, call.id, next, Some(requester))
     }
 }

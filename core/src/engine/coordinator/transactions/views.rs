@@ -6,13 +6,14 @@ use crate::engine::access::Right;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::coordinator::Coordinator;
+use crate::engine::error::KafkaError;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::group_commit::shown_name;
 use crate::engine::format::names;
 use crate::engine::format::transactional_id::{ProducerEpoch, Stage};
 use crate::engine::operation::{Caller, Outcome};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::{CommandResult, Refusal, TopicPartition, TransactionState, TransactionView};
+use crate::engine::protocol::{Reply, TopicPartition, TransactionPage, TransactionState, TransactionView};
 use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -51,7 +52,7 @@ impl Coordinator {
         self.transactions.oldest(cx).map(|(_, id)| id.clone())
     }
 
-    /// See [`Command::Transactions`](crate::engine::protocol::Command::Transactions).
+    /// See the command `ListTransactions`.
     pub(crate) fn list_transactions(
         &mut self,
         cx: &mut Context,
@@ -92,10 +93,10 @@ impl Coordinator {
                 break;
             }
         }
-        Ok(Outcome::from_result(CommandResult::Transactions { page, next }))
+        Ok(Outcome::Done(Reply::Transactions(TransactionPage { page, next })))
     }
 
-    /// See [`Command::TransactionIn`](crate::engine::protocol::Command::TransactionIn).
+    /// See the command `FindTransaction`.
     pub(crate) fn transaction_in(
         &mut self,
         cx: &mut Context,
@@ -111,12 +112,12 @@ impl Coordinator {
         let mut states = ids.unfinished.iter().map(|id| (id, &ids.entries[id].state));
         let (id, state) = states
             .find(|(_, state)| state.producer.id == producer.id && state.parts.has(&place.topic, place.index))
-            .ok_or(Refusal::InvalidTransactionState)?;
+            .ok_or(KafkaError::InvalidTransactionState)?;
         if state.producer != producer {
-            return Err(Refusal::OldProducerEpoch.into());
+            return Err(KafkaError::OldProducerEpoch.into());
         }
         let view = self.transactions.view(cx, partitions, caller, id).expect("just found");
-        Ok(Outcome::from_result(CommandResult::Transaction(view)))
+        Ok(Outcome::Done(Reply::Transaction(Box::new(view))))
     }
 }
 

@@ -15,7 +15,7 @@ use crate::engine::format::queue_state::Extension;
 use crate::engine::log::commit::Answer;
 use crate::engine::operation::{Consumer, HandlerResult, Operation, Outcome, Output, ReplyAt};
 use crate::engine::partition::topic::PartitionState;
-use crate::engine::protocol::{Acknowledgement, CommandResult, Level, Reply, Verdict};
+use crate::engine::protocol::{Acknowledgement, Level, Reply, Verdict};
 use crate::engine::units::Offset;
 use alloc::format;
 use alloc::vec::Vec;
@@ -78,13 +78,13 @@ impl Queue {
             let delay_ms = self.release_delay_ms(cx, topic, self.share.deliveries(offset));
             self.give_back_for(cx, topic, offset, delay_ms);
         }
-        let until = cx.now().after_ms(self.lease_ms(cx, 0));
+        let until = cx.now().after_ms(self.lease_ms(cx, None));
         for offset in renewed {
             self.share.extend(offset, cx.now(), until);
         }
         self.journal.flush(cx, &self.share);
         self.changed(cx, topic);
-        Ok((accepted.is_empty() && rejected.is_empty()).then(|| Outcome::from_result(CommandResult::Done)))
+        Ok((accepted.is_empty() && rejected.is_empty()).then(|| Outcome::Done(Reply::Done)))
     }
 
     /// Other workers choose a delay if the queue has none. Kafka's clients can't, and would spin on a job that fails.

@@ -16,7 +16,7 @@ use crate::engine::log::LogHandle;
 use crate::engine::log::read::{self, Wanted};
 use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome, Output, Wait};
 use crate::engine::partition::topic::{PartitionState, no_topic, report_damage};
-use crate::engine::protocol::{Claim, Messages, Reply, Request, Ticket};
+use crate::engine::protocol::{Claim, Messages, Reply, Ticket, command};
 use crate::engine::queue_settings::QueueSetting;
 use crate::engine::units::{Instant, Offset};
 use alloc::boxed::Box;
@@ -206,7 +206,7 @@ impl Queue {
         reserved: u64,
     ) -> HandlerResult {
         if topic.is_paused(&self.name) {
-            return Ok(Outcome::Done(Reply::nothing()));
+            return Ok(Outcome::Done(Reply::no_messages()));
         }
         if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
             return Ok(wait);
@@ -214,7 +214,7 @@ impl Queue {
         let left = if claim.own { u64::MAX } else { self.reservations_left(cx, op, reserved)? };
         let claim = Claim { max: claim.max.min(left), ..claim.clone() };
         let claiming = Claiming { claim, until: cx.now().after_ms(lease_ms), meta };
-        Ok(self.claim_next(cx, topic, op, claiming).unwrap_or_else(|| Outcome::Done(Reply::nothing())))
+        Ok(self.claim_next(cx, topic, op, claiming).unwrap_or_else(|| Outcome::Done(Reply::no_messages())))
     }
 
     /// How many more messages a consumer may reserve (P13): a connection over all work queues, a name in each of them. For streams
@@ -317,7 +317,7 @@ impl Queue {
             }
             Purpose::Reserve { request, gap, .. } if request.share_bytes_max.is_some() => {
                 if !self.reserved(cx, topic, &op, (request, gap), &taken, read) {
-                    cx.outbox.answer(op.id, Reply::nothing());
+                    cx.outbox.answer(op.id, Reply::no_messages());
                 }
             }
             Purpose::Reserve { request, deadline, gap } => {
@@ -327,7 +327,9 @@ impl Queue {
                     let (topic, group) = (Some(topic.full_name().into()), self.full_name.clone());
                     let runs_again = is_screened || (op.is_in_rotation && cx.is_serving());
                     let wait_ms = if runs_again { cx.now().ms_until(deadline) } else { wait_ms };
-                    let request = Request::Reserve { topic, group, makes: false, max, wait_ms, lease_ms, meta };
+                    let request =
+                        command::Reserve { topic, group, makes: false, max, wait_ms, lease_ms: Some(lease_ms), meta }
+                            .into();
                     if runs_again {
                         cx.notify(Notice::Continue(Box::new((op, request))));
                     } else {
@@ -412,7 +414,7 @@ impl Queue {
             goes_on &= claiming.claim.only.is_empty();
         }
         if !(goes_on && self.claim_next(cx, topic, op, claiming).is_some()) {
-            cx.outbox.answer(op.id, Reply::nothing());
+            cx.outbox.answer(op.id, Reply::no_messages());
         }
     }
 

@@ -153,14 +153,14 @@ impl Queue {
         topic: &PartitionState,
         op: &Operation,
         offset: Offset,
-        (delay_ms, error): (u64, Option<&str>),
+        (delay_ms, error): (Option<u64>, Option<&str>),
     ) -> HandlerResult {
         self.check_reserved(op, &[offset], "nothing was given back")?;
         if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
             return Ok(wait);
         }
         let deliveries = self.share.deliveries(offset);
-        let delay_ms = if delay_ms > 0 { delay_ms } else { self.share.backoff.delay_ms(deliveries) };
+        let delay_ms = delay_ms.unwrap_or_else(|| self.share.backoff.delay_ms(deliveries));
         // The error of a dead letter is freed soon.
         let is_last = self.deliveries_max(topic).is_some_and(|max| u64::from(deliveries) >= max);
         if let Some(error) = error.filter(|_| is_last || !cx.memory.is_tight(Use::State)) {

@@ -13,7 +13,7 @@ use crate::engine::format::features::FrameFeatures;
 use crate::engine::log::commit::Answer;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output};
 use crate::engine::partition::topic::PartitionState;
-use crate::engine::protocol::{CommandResult, Level, QueueProgress, Reply};
+use crate::engine::protocol::{Level, QueueProgress, Reply};
 use crate::engine::units::Offset;
 use alloc::collections::BTreeSet;
 use alloc::format;
@@ -52,10 +52,10 @@ impl Queue {
         self.check_reset(topic, to)?;
         // An earlier release would deliver the cancelled jobs.
         if to.0 < self.share.cancellations().end() && !cx.io.enabled_features().contains(FrameFeatures::QUEUE_RESETS) {
-            return Ok(Outcome::from_result(CommandResult::NeedsFeatures(FrameFeatures::QUEUE_RESETS)));
+            return Ok(Outcome::Done(Reply::NeedsFeatures(FrameFeatures::QUEUE_RESETS)));
         }
         if validate_only {
-            return Ok(Outcome::from_result(CommandResult::Done));
+            return Ok(Outcome::Done(Reply::Done));
         }
         let Some(at) = self.record_move(cx, topic, to, Offset(0))? else { return Ok(self.journal.wait_for_room(cx)) };
         self.gap = None;
@@ -98,12 +98,12 @@ impl Queue {
         let is_finished = |job: &u64| *job < self.next().0 && self.share.has_finished(*job..job + 1);
         let offsets = Vec::from_iter(jobs.iter().copied().filter(is_finished).take(room).map(Offset));
         if offsets.is_empty() {
-            return Ok(Outcome::from_result(CommandResult::Done));
+            return Ok(Outcome::Done(Reply::Done));
         }
         let Some(at) = self.append_confirmation(cx, &offsets, Some(cancellations::MARK))? else {
             return Ok(self.journal.wait_for_room(cx));
         };
-        cx.outbox.push(op.id, Output::Held(Reply::from_result(CommandResult::Done)));
+        cx.outbox.push(op.id, Output::Held(Reply::Done));
         self.log().wait(Level::Durable, at, op.id, Answer::Held);
         self.note_cancelled(cx, topic, &offsets);
         Ok(Outcome::Pending)

@@ -3,7 +3,7 @@
 use super::Queue;
 use super::share::Backoff;
 use crate::engine::context::Context;
-use crate::engine::error::{CodeV2, RequestErrorV2};
+use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::{layout, names};
 use crate::engine::io::TaskId;
@@ -46,12 +46,8 @@ impl Queue {
 
     /// The lease for a request that names this one. 0: that of the queue.
     #[inline]
-    pub(in crate::engine::partition) fn lease_ms(&self, cx: &Context, named_ms: u64) -> u64 {
-        if named_ms > 0 {
-            named_ms
-        } else {
-            self.toml.queue.get_or_default(QueueSetting::LeaseMs).min(cx.config.lease_ms_max)
-        }
+    pub(in crate::engine::partition) fn lease_ms(&self, cx: &Context, named_ms: Option<u64>) -> u64 {
+        named_ms.unwrap_or_else(|| self.toml.queue.get_or_default(QueueSetting::LeaseMs).min(cx.config.lease_ms_max))
     }
 
     pub(super) fn apply_settings(&mut self, cx: &Context) {
@@ -66,7 +62,7 @@ impl Queue {
         for row in QUEUE_SETTINGS {
             all.set(row.setting, Some(self.toml.queue.get_or_default(row.setting)));
         }
-        all.set(QueueSetting::LeaseMs, Some(self.lease_ms(cx, 0)));
+        all.set(QueueSetting::LeaseMs, Some(self.lease_ms(cx, None)));
         all.set(QueueSetting::MaxDeliveries, Some(self.deliveries_max(topic).unwrap_or(0)));
         all.set(QueueSetting::RetryMaxMs, Some(self.share.backoff.longest_ms));
         Reply::Configured(Box::new(all))
@@ -87,9 +83,7 @@ impl Queue {
         if toml == self.toml {
             return Ok(Outcome::Done(self.configured(cx, topic)));
         }
-        if let Err(error) = check_settings(cx, topic, &change.apply(QueueSettings::default())) {
-            return Ok(Outcome::Refused(error));
-        }
+        check_settings(cx, topic, &change.apply(QueueSettings::default()))?;
         let (log, id) = (self.log().clone(), op.id);
         self.alterations.spawn(cx, None, |io| async move { (Some(id), store(io, log, toml).await) });
         Ok(Outcome::BLOCKING)
@@ -130,7 +124,7 @@ pub(in crate::engine::partition) fn check_settings(
     cx: &Context,
     topic: &PartitionState,
     settings: &QueueSettings,
-) -> Result<(), RequestErrorV2> {
+) -> Result<(), RequestError> {
     let (lease_ms_max, delay_ms_max) = (cx.config.lease_ms_max, cx.config.delay_ms_max);
     let is_over = |setting, max| settings.get(setting).is_some_and(|value| value > max);
     let first_over = |these: [QueueSetting; 2], max| these.into_iter().find(|setting| is_over(*setting, max));
@@ -147,6 +141,6 @@ pub(in crate::engine::partition) fn check_settings(
         } else {
             return Ok(());
         };
-    let code = CodeV2::BadQueueSetting(QUEUE_SETTINGS[setting as usize].name);
-    Err(RequestErrorV2::new(code, format!("{what}; nothing was changed")))
+    let code = ErrorKind::BadQueueSetting(QUEUE_SETTINGS[setting as usize].name);
+    Err(RequestError::new(code, format!("{what}; nothing was changed")))
 }

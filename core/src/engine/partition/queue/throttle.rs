@@ -43,7 +43,7 @@ impl Holding {
         }
         // A second wait would keep the deadline of the first.
         if op.deadline.is_some() {
-            return Some(Outcome::Done(Reply::nothing()));
+            return Some(Outcome::Done(Reply::no_messages()));
         }
         let pause_ms = if op.caller.usage().worker.is_some() { WORKER_PAUSE_MS } else { PAUSE_MS };
         Some(Outcome::no_messages(&cx.config, cx.now(), [Cause::Pause], wait_ms.min(pause_ms)))

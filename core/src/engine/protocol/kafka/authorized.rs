@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 use crate::engine::format::{group_commit, names};
-use crate::engine::protocol::{Command, CommandResult, GrantedRights};
+use crate::engine::protocol::{GrantedRights, command};
 
 /// The client has not asked for them.
 pub(super) const OMITTED: i32 = i32::MIN;
@@ -44,10 +44,7 @@ pub(super) async fn for_cluster(exchange: &Exchange) -> i32 {
 }
 
 async fn rights(exchange: &Exchange, name: &str) -> GrantedRights {
-    match exchange.command(Command::Rights(name.into())).await {
-        Ok(CommandResult::Rights(rights)) => rights,
-        _ => GrantedRights::default(),
-    }
+    exchange.command(command::ListRights { topic: name.into() }).await.unwrap_or_default()
 }
 
 fn only_if(has_right: bool, operations: i32) -> i32 {

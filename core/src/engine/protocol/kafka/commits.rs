@@ -3,7 +3,7 @@
 use super::groups::group_command;
 use super::prelude::*;
 use crate::engine::format::names;
-use crate::engine::protocol::{CommandResult, Commit, GroupCommand, TopicPartition, TopicView};
+use crate::engine::protocol::{Commit, GroupCommits, TopicPartition, TopicView, command};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 
@@ -68,12 +68,9 @@ impl Committed {
 }
 
 pub(super) async fn committed(exchange: &Exchange, group: &str) -> Outcome<Committed> {
-    group_command(exchange, group, GroupCommand::Settle).await?;
-    let CommandResult::Committed { commits, unreadable, set_aside, unstable: pending } =
-        group_command(exchange, group, GroupCommand::Committed).await?
-    else {
-        unreachable!("they were asked for")
-    };
+    group_command(exchange, command::Settle { group: group.into() }).await?;
+    let GroupCommits { commits, unreadable, set_aside, unstable: pending } =
+        group_command(exchange, command::ListCommits { group: group.into() }).await?;
     let readable = commits.into_iter().map(|commit| (commit.place.clone(), Some(commit)));
     let mut topics: BTreeMap<String, BTreeMap<i32, Option<Commit>>> = BTreeMap::new();
     for (place, commit) in readable.chain(unreadable.into_iter().map(|place| (place, None))) {
@@ -92,10 +89,10 @@ pub(super) async fn forget(
     group: &str,
     mut places: Option<Vec<TopicPartition>>,
 ) -> Outcome<BTreeSet<Arc<str>>> {
-    group_command(exchange, group, GroupCommand::Settle).await?;
+    group_command(exchange, command::Settle { group: group.into() }).await?;
     let mut subscribed = BTreeSet::new();
-    while let CommandResult::Subscribed(topics) =
-        group_command(exchange, group, GroupCommand::Forget(places.clone())).await?
+    while let Some(topics) =
+        group_command(exchange, command::Forget { group: group.into(), places: places.clone() }).await?
     {
         places.get_or_insert_default().retain(|place| !topics.contains(&place.topic));
         subscribed.extend(topics);

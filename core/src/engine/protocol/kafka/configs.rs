@@ -5,7 +5,7 @@ use super::group_configs;
 use super::prelude::*;
 use crate::engine::access::Right;
 use crate::engine::kafka_configs::{ConfigChange, DescribedConfig, Edit};
-use crate::engine::protocol::{Command, CommandResult, TopicCommand};
+use crate::engine::protocol::command;
 use crate::engine::settings::{Origin, SETTINGS, Setting};
 use alloc::format;
 
@@ -31,10 +31,7 @@ pub(super) fn source(origin: Origin) -> i8 {
 
 pub(super) async fn of_topic(exchange: &Exchange, name: &str) -> Outcome<Vec<DescribedConfig>> {
     let (escaped, _) = exchange.topic(name).await?;
-    match exchange.command(Command::Topic(escaped, TopicCommand::Describe)).await? {
-        CommandResult::Configs { configs, .. } => Ok(configs),
-        _ => unreachable!("they were asked for"),
-    }
+    Ok(exchange.command(command::DescribeConfigs { topic: escaped }).await?.configs)
 }
 
 pub(super) fn unknown_resource() -> Failure {
@@ -82,7 +79,7 @@ pub(super) async fn alter(exchange: &Exchange, resource: ResourceChange<'_>, val
         exchange.next_entry().await;
         change.add(&name, edit).map_err(Failure::of_config)?;
     }
-    exchange.command(Command::Topic(escaped, TopicCommand::Alter { change, validate_only })).await.map(drop)
+    exchange.command(command::AlterConfigs { topic: escaped, change, validate_only }).await
 }
 
 async fn edits_of(exchange: &Exchange, alterations: Vec<Alteration>) -> Outcome<Vec<(String, Edit)>> {

@@ -4,7 +4,7 @@
 use super::exchange::topic;
 use super::prelude::*;
 use crate::engine::format::{layout, names};
-use crate::engine::protocol::{Cluster, Command};
+use crate::engine::protocol::{Cluster, command};
 use alloc::collections::BTreeMap;
 
 /// Call this before a client learns the partitions of the topic with this unescaped name.
@@ -13,13 +13,13 @@ pub(super) async fn complete(exchange: &Exchange, name: &str) {
         && let Ok(escaped) = topic(name)
     {
         // The logs that exist can be read without the others.
-        let _ = exchange.command(Command::CompleteDeadLetters(Some(escaped))).await;
+        let _ = exchange.command(command::CompleteDeadLetters { topic: Some(escaped) }).await;
     }
 }
 
 /// All topics, with each log only once. Otherwise a pattern would get each dead letter twice.
 pub(super) async fn list_topics(exchange: &Exchange) -> Outcome<Cluster> {
-    let _ = exchange.command(Command::CompleteDeadLetters(None)).await;
+    let _ = exchange.command(command::CompleteDeadLetters { topic: None }).await;
     let mut cluster = exchange.cluster(None).await?;
     let mut sources = BTreeMap::new();
     for (name, view) in &cluster.topics {

@@ -4,10 +4,9 @@ use super::authorized;
 use super::groups::{group_command, state_name};
 use super::prelude::*;
 use crate::engine::access::Right;
+use crate::engine::error::KafkaError;
 use crate::engine::format::names;
-use crate::engine::protocol::{
-    Command, CommandResult, GroupCommand, GroupState, GroupType, GroupView, Refusal, TopicAssignment,
-};
+use crate::engine::protocol::{GroupState, GroupType, GroupView, TopicAssignment, command};
 use alloc::borrow::Cow;
 use alloc::collections::BTreeSet;
 
@@ -57,14 +56,12 @@ pub(super) async fn describe(
 }
 
 async fn view_of(exchange: &Exchange, group: &str, group_type: GroupType) -> Outcome<GroupView> {
-    let CommandResult::Group(view) = group_command(exchange, group, GroupCommand::Describe).await? else {
-        unreachable!("it was asked for")
-    };
+    let view = group_command(exchange, command::DescribeGroup { group: group.into() }).await?;
     if view.state == GroupState::Dead {
-        return Err(Failure::of(Refusal::NoGroup));
+        return Err(Failure::of(KafkaError::NoGroup));
     }
     if view.group_type != group_type {
-        return Err(Failure::of(Refusal::OtherType(view.group_type)));
+        return Err(Failure::of(KafkaError::OtherType(view.group_type)));
     }
     // An assignment tells that a topic exists (P14).
     let mut topics = BTreeSet::new();
@@ -75,7 +72,8 @@ async fn view_of(exchange: &Exchange, group: &str, group_type: GroupType) -> Out
         exchange.next_entry().await;
     }
     for topic in topics {
-        if let Err(failure) = exchange.command(Command::May(Right::Observe, topic.clone())).await {
+        if let Err(failure) = exchange.command(command::Authorize { right: Right::Observe, topic: topic.clone() }).await
+        {
             return Err(Failure::new(failure.code, "the user may not see all topics of the group").at_coordinator());
         }
     }

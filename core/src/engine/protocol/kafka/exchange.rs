@@ -8,12 +8,10 @@ use super::scram::Conversation;
 use crate::engine::access::Right;
 use crate::engine::budget::meter;
 use crate::engine::effect::ConnectionId;
-use crate::engine::error::RequestErrorV2;
+use crate::engine::error::RequestError;
 use crate::engine::format::names;
 use crate::engine::protocol::script::Client;
-use crate::engine::protocol::{
-    Call, Cluster, Command, CommandResult, Level, Reply, Request, TopicPartition, TopicView,
-};
+use crate::engine::protocol::{Cluster, Command, Level, Reply, Request, TopicPartition, TopicView, command};
 use crate::engine::scram::Algorithm;
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -163,32 +161,35 @@ impl Exchange {
         }
     }
 
-    pub(super) async fn run(&self, request: Request, of_error: fn(RequestErrorV2) -> Failure) -> Outcome<Reply> {
+    pub(super) async fn run(&self, request: Request, of_error: fn(RequestError) -> Failure) -> Outcome<Reply> {
         self.next_entry().await;
-        if request.is_query() {
-            return checked(Box::pin(self.client.query(request)).await, of_error);
-        }
-        checked(self.client.call(request).await, of_error)
+        checked(self.client.run(request).await, of_error)
+    }
+
+    /// Runs a command. `of_error` chooses Kafka's code for an error that all protocols have.
+    pub(super) async fn call<C: Command>(
+        &self,
+        command: C,
+        of_error: fn(RequestError) -> Failure,
+    ) -> Outcome<C::Output> {
+        self.run(command.into(), of_error).await.map(C::output)
     }
 
     /// Runs a command about a topic.
-    pub(super) async fn command(&self, command: Command) -> Outcome<CommandResult> {
-        self.run(Request::Call(Call::new(command)), Failure::of_topic).await.map(command_result)
+    pub(super) async fn command<C: Command>(&self, command: C) -> Outcome<C::Output> {
+        self.run(command.into(), Failure::of_topic).await.map(C::output)
     }
 
     /// The escaped name of a topic for which the client has this right. It need not exist.
     pub(super) async fn authorize(&self, right: Right, name: &str) -> Outcome<Arc<str>> {
         self.next_entry().await;
         let topic = topic(name)?;
-        self.command(Command::May(right, topic.clone())).await.map(|_| topic)
+        self.command(command::Authorize { right, topic: topic.clone() }).await.map(|_| topic)
     }
 
     /// The topics with these escaped names, or all.
     pub(super) async fn cluster(&self, topics: Option<Vec<Arc<str>>>) -> Outcome<Cluster> {
-        let CommandResult::Cluster(cluster) = self.command(Command::Topics(topics)).await? else {
-            unreachable!("it was asked for")
-        };
-        Ok(cluster)
+        self.command(command::DescribeCluster { topics }).await
     }
 
     /// The escaped name of a topic that exists, and its state.
@@ -208,10 +209,6 @@ impl Exchange {
             .filter_map(|(name, view)| Some((view.ok()?.id, name)))
             .collect())
     }
-}
-
-pub(super) fn command_result(reply: Reply) -> CommandResult {
-    if let Reply::Called(called) = reply { *called.0 } else { CommandResult::Done }
 }
 
 /// The escaped form of a name.

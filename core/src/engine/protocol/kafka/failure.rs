@@ -1,7 +1,7 @@
 //! Kafka's error codes, and which of them stands for each error of the broker. Clients decide by the code whether to try again.
 
-use crate::engine::error::{Code, RequestErrorV2};
-use crate::engine::protocol::{CommandResult, GroupType, Level, Refusal, Reply};
+use crate::engine::error::{Code, KafkaError, RequestError};
+use crate::engine::protocol::{GroupType, Level, Reply};
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -98,9 +98,8 @@ impl Failure {
     }
 
     /// For a request about a topic.
-    pub(super) fn of_topic(error: impl Into<RequestErrorV2>) -> Failure {
-        let error = error.into();
-        let code = match error.code.to_v1() {
+    pub(super) fn of_topic(error: RequestError) -> Failure {
+        let code = match error.code {
             Code::NoTopic => UNKNOWN_TOPIC_OR_PARTITION,
             Code::BadName => INVALID_TOPIC,
             Code::OutOfRange => OFFSET_OUT_OF_RANGE,
@@ -118,8 +117,8 @@ impl Failure {
     }
 
     /// For a request about a group.
-    pub(super) fn of_group(error: RequestErrorV2) -> Failure {
-        let code = match error.code.to_v1() {
+    pub(super) fn of_group(error: RequestError) -> Failure {
+        let code = match error.code {
             Code::Denied => GROUP_AUTHORIZATION_FAILED,
             Code::NoTopic | Code::NoGroup | Code::WrongKind => UNKNOWN_TOPIC_OR_PARTITION,
             Code::GroupBusy => NON_EMPTY_GROUP,
@@ -133,8 +132,8 @@ impl Failure {
     }
 
     /// For a request about a transactional id.
-    pub(super) fn of_transaction(error: RequestErrorV2) -> Failure {
-        let code = match error.code.to_v1() {
+    pub(super) fn of_transaction(error: RequestError) -> Failure {
+        let code = match error.code {
             Code::Denied => TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
             Code::NoTopic => UNKNOWN_TOPIC_OR_PARTITION,
             Code::TooLarge | Code::BadRequest => POLICY_VIOLATION,
@@ -155,76 +154,71 @@ impl Failure {
         if self.code == old { Failure { code: new, ..self } } else { self }
     }
 
-    /// For [`Refusal::IdRequired`] the message is the id.
-    pub(super) fn of(refusal: Refusal) -> Failure {
+    pub(super) fn of(refusal: KafkaError) -> Failure {
         let (code, message) = match refusal {
-            Refusal::OutOfOrder => (OUT_OF_ORDER_SEQUENCE_NUMBER, "an earlier batch of this producer is missing"),
-            Refusal::OldProducerEpoch => (INVALID_PRODUCER_EPOCH, "this producer has a later epoch"),
-            Refusal::NoDedup => {
+            KafkaError::OutOfOrder => (OUT_OF_ORDER_SEQUENCE_NUMBER, "an earlier batch of this producer is missing"),
+            KafkaError::OldProducerEpoch => (INVALID_PRODUCER_EPOCH, "this producer has a later epoch"),
+            KafkaError::NoDedup => {
                 (POLICY_VIOLATION, "an idempotent producer needs a topic with dedup-sequences of at least 5")
             }
-            Refusal::InvalidConfig(reason) => return Failure::new(INVALID_CONFIG, reason + "; nothing was changed"),
-            Refusal::InvalidTimestamp { index, time_ms } => {
-                let message = format!(
-                    "the time {time_ms} of record {index} is further from the broker's than the topic's \
-                     message.timestamp.before.max.ms or after.max.ms allows; nothing of the batch was stored"
-                );
-                return Failure::new(INVALID_TIMESTAMP, message);
-            }
-            Refusal::OldLeaderEpoch => (FENCED_LEADER_EPOCH, ""),
-            Refusal::LaterLeaderEpoch => (UNKNOWN_LEADER_EPOCH, ""),
-            Refusal::OtherTopicId => (UNKNOWN_TOPIC_ID, ""),
-            Refusal::Loading => (COORDINATOR_LOAD_IN_PROGRESS, ""),
-            Refusal::IdRequired(id) => return Failure::new(MEMBER_ID_REQUIRED, id),
-            Refusal::UnknownMember => (UNKNOWN_MEMBER_ID, "the group has no such member; join again"),
-            Refusal::FencedInstance => (FENCED_INSTANCE_ID, "another consumer has this group.instance.id now"),
-            Refusal::OldGeneration => (ILLEGAL_GENERATION, ""),
-            Refusal::Rebalancing => (REBALANCE_IN_PROGRESS, ""),
-            Refusal::OtherProtocol => (INCONSISTENT_GROUP_PROTOCOL, ""),
-            Refusal::HasMembers => (NON_EMPTY_GROUP, "the group has members; stop its consumers first"),
-            Refusal::HasPendingOffsets => (NON_EMPTY_GROUP, ""),
-            Refusal::NoGroup => (GROUP_ID_NOT_FOUND, "there is no such group"),
-            Refusal::OtherType(GroupType::Classic) => {
+            KafkaError::InvalidConfig => (INVALID_CONFIG, ""),
+            KafkaError::InvalidTimestamp => (INVALID_TIMESTAMP, ""),
+            KafkaError::TooFewCopies => (NOT_ENOUGH_REPLICAS, "there are too few copies; nothing was stored"),
+            KafkaError::OldLeaderEpoch => (FENCED_LEADER_EPOCH, ""),
+            KafkaError::LaterLeaderEpoch => (UNKNOWN_LEADER_EPOCH, ""),
+            KafkaError::OtherTopicId => (UNKNOWN_TOPIC_ID, ""),
+            KafkaError::Loading => (COORDINATOR_LOAD_IN_PROGRESS, ""),
+            KafkaError::UnknownMember => (UNKNOWN_MEMBER_ID, "the group has no such member; join again"),
+            KafkaError::FencedInstance => (FENCED_INSTANCE_ID, "another consumer has this group.instance.id now"),
+            KafkaError::OldGeneration => (ILLEGAL_GENERATION, ""),
+            KafkaError::Rebalancing => (REBALANCE_IN_PROGRESS, ""),
+            KafkaError::OtherProtocol => (INCONSISTENT_GROUP_PROTOCOL, ""),
+            KafkaError::HasMembers => (NON_EMPTY_GROUP, "the group has members; stop its consumers first"),
+            KafkaError::HasPendingOffsets => (NON_EMPTY_GROUP, ""),
+            KafkaError::NoGroup => (GROUP_ID_NOT_FOUND, "there is no such group"),
+            KafkaError::OtherType(GroupType::Classic) => {
                 (GROUP_ID_NOT_FOUND, "it is a classic group; stop all its consumers before you change group.protocol")
             }
-            Refusal::OtherType(GroupType::Consumer) => {
+            KafkaError::OtherType(GroupType::Consumer) => {
                 (GROUP_ID_NOT_FOUND, "it is a consumer group; use another group.id")
             }
-            Refusal::OtherType(GroupType::Share) => (GROUP_ID_NOT_FOUND, "it is a share group; use another group.id"),
-            Refusal::FencedEpoch => {
+            KafkaError::OtherType(GroupType::Share) => {
+                (GROUP_ID_NOT_FOUND, "it is a share group; use another group.id")
+            }
+            KafkaError::FencedEpoch => {
                 (FENCED_MEMBER_EPOCH, "the member has another epoch; give up all partitions, and join again")
             }
-            Refusal::StaleEpoch => (STALE_MEMBER_EPOCH, ""),
-            Refusal::InstanceInUse => (
+            KafkaError::StaleEpoch => (STALE_MEMBER_EPOCH, ""),
+            KafkaError::InstanceInUse => (
                 UNRELEASED_INSTANCE_ID,
                 "another consumer has this group.instance.id; close it, or wait until its session has ended",
             ),
-            Refusal::GroupFull => (GROUP_MAX_SIZE_REACHED, "the group can't have more members; stop some"),
-            Refusal::NoSession => (SHARE_SESSION_NOT_FOUND, "the member has no share session; open one"),
-            Refusal::OtherSessionEpoch => {
+            KafkaError::GroupFull => (GROUP_MAX_SIZE_REACHED, "the group can't have more members; stop some"),
+            KafkaError::NoSession => (SHARE_SESSION_NOT_FOUND, "the member has no share session; open one"),
+            KafkaError::OtherSessionEpoch => {
                 (INVALID_SHARE_SESSION_EPOCH, "the share session has another epoch; open it again")
             }
-            Refusal::SessionLimit => {
+            KafkaError::SessionLimit => {
                 (SHARE_SESSION_LIMIT_REACHED, "the session has too many partitions, or --memory is used up")
             }
-            Refusal::NoTransactionalId => (TRANSACTIONAL_ID_NOT_FOUND, ""),
-            Refusal::OtherProducer => (
+            KafkaError::NoTransactionalId => (TRANSACTIONAL_ID_NOT_FOUND, ""),
+            KafkaError::OtherProducer => (
                 INVALID_PRODUCER_ID_MAPPING,
                 "the transactional id has expired or has another producer; start a new one",
             ),
-            Refusal::FencedProducer => (PRODUCER_FENCED, ""),
-            Refusal::InvalidTransactionState => {
+            KafkaError::FencedProducer => (PRODUCER_FENCED, ""),
+            KafkaError::InvalidTransactionState => {
                 (INVALID_TXN_STATE, "the batch is no part of the producer's open transaction; nothing was stored")
             }
-            Refusal::InvalidTransactionTimeout => (INVALID_TRANSACTION_TIMEOUT, ""),
-            Refusal::OldConnection => (NETWORK_EXCEPTION, ""),
-            Refusal::NotReplicated => (COORDINATOR_NOT_AVAILABLE, ""),
+            KafkaError::InvalidTransactionTimeout => (INVALID_TRANSACTION_TIMEOUT, ""),
+            KafkaError::OldConnection => (NETWORK_EXCEPTION, ""),
+            KafkaError::NotReplicated => (COORDINATOR_NOT_AVAILABLE, ""),
         };
         Failure::new(code, message)
     }
 
     pub(super) fn of_config(reason: String) -> Failure {
-        Failure::of(Refusal::InvalidConfig(reason))
+        Failure::new(INVALID_CONFIG, RequestError::invalid_config(reason).sentence)
     }
 
     /// A response can't name a lower level than was asked for.
@@ -233,18 +227,13 @@ impl Failure {
     }
 }
 
-/// Tells errors from other replies.
-pub(super) fn checked(
-    result: Result<Reply, RequestErrorV2>,
-    of_error: fn(RequestErrorV2) -> Failure,
-) -> Outcome<Reply> {
-    match result.map_err(of_error)? {
-        Reply::Called(called) => match *called.0 {
-            CommandResult::Refused(refusal) => Err(Failure::of(refusal)),
-            result => Ok(Reply::from_result(result)),
-        },
-        reply => Ok(reply),
-    }
+/// Gives an error its code. `of_error` chooses that for those that all protocols have.
+pub(super) fn checked(result: Result<Reply, RequestError>, of_error: fn(RequestError) -> Failure) -> Outcome<Reply> {
+    result.map_err(|error| match error.for_kafka() {
+        None => of_error(error),
+        Some(kind) if error.sentence.is_empty() => Failure::of(kind),
+        Some(kind) => Failure::new(Failure::of(kind).code, error.sentence),
+    })
 }
 
 /// The fields in which a response reports an outcome.

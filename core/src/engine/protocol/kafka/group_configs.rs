@@ -6,7 +6,7 @@ use super::share_queues::{configure, configure_request, of_queue, progress, sett
 use crate::engine::access::Right;
 use crate::engine::format::group_record::GroupRecord;
 use crate::engine::kafka_configs::{Edit, GroupConfig};
-use crate::engine::protocol::{Command, GroupCommand, RecordChange, Reply};
+use crate::engine::protocol::{RecordChange, command};
 use crate::engine::queue_settings::{QueueChange, QueueSettings};
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -28,8 +28,7 @@ pub(super) async fn own_values(exchange: &Exchange, group: &str) -> Outcome<BTre
 async fn settings_in_force(exchange: &Exchange, group: &str, record: &GroupRecord) -> Option<QueueSettings> {
     let topic = record.queues.values().map(|queue| &queue.topic).min()?;
     let queue = progress(exchange, group, topic).await.ok()?.into_iter().flatten().next()?;
-    let reply = exchange.run(configure_request(group, &queue, QueueChange::default()).ok()?, of_queue).await;
-    if let Ok(Reply::Configured(settings)) = reply { Some(*settings) } else { None }
+    exchange.call(configure_request(group, &queue, QueueChange::default()).ok()?, of_queue).await.ok()
 }
 
 /// The record is stored first, so a queue that is created meanwhile has the new settings. After a crash some queues can
@@ -65,12 +64,13 @@ pub(super) async fn alter(
     let of_queues = GroupConfig::OF_QUEUES.into_iter().filter(|(config, _)| changes.contains_key(config.name));
     let changed_settings = Vec::from_iter(of_queues.map(|(_, setting)| setting));
     for queue in record.queues.values().filter(|_| !changed_settings.is_empty()) {
-        exchange.command(Command::May(Right::Manage, queue.topic.clone())).await?;
+        exchange.command(command::Authorize { right: Right::Manage, topic: queue.topic.clone() }).await?;
     }
     if validate_only {
         return Ok(());
     }
-    group_command(exchange, group, GroupCommand::ChangeRecord(RecordChange::Configs(changes))).await?;
+    group_command(exchange, command::ChangeRecord { group: group.into(), change: RecordChange::Configs(changes) })
+        .await?;
     record = record_of(exchange, group).await?;
     for queue in record.queues.values() {
         let (settings, mut change) = (settings_for(&record, &queue.topic, queue.is_own), QueueChange::default());

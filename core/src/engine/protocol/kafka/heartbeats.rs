@@ -10,7 +10,7 @@ use crate::engine::budget::meter;
 use crate::engine::error::Code;
 use crate::engine::format::consumer_group::{SubscribedTopic, SubscribedTopics, Subscription};
 use crate::engine::format::{layout, names};
-use crate::engine::protocol::{CommandResult, GroupCommand, GroupType, MemberHeartbeat, Membership};
+use crate::engine::protocol::{GroupType, HeartbeatResult, MemberHeartbeat, Membership, command};
 
 /// The memory for a topic while a subscription is resolved, beside its name (P13).
 const TOPIC_BYTES: usize = 256;
@@ -71,11 +71,14 @@ async fn run(exchange: &mut Exchange, group: &str, mut heartbeat: MemberHeartbea
     }
     heartbeat.client = exchange.client_id.clone();
     loop {
-        let command = GroupCommand::MemberHeartbeat(Box::new(heartbeat.clone()));
-        let mut resolution = match group_command(exchange, group, command).await? {
-            CommandResult::Membership(membership) => return Ok(membership),
-            CommandResult::Resolve(resolution) => resolution,
-            _ => unreachable!("these are its results"),
+        let mut resolution = match group_command(
+            exchange,
+            command::ModernHeartbeat { group: group.into(), heartbeat: Box::new(heartbeat.clone()) },
+        )
+        .await?
+        {
+            HeartbeatResult::Accepted(membership) => return Ok(membership),
+            HeartbeatResult::Resolve(resolution) => resolution,
         };
         resolution.topics = topics_of(exchange, &resolution.subscription).await.map_err(Failure::at_coordinator)?;
         if heartbeat.group_type == GroupType::Share {

@@ -44,7 +44,7 @@ pub(super) use groups::{GROUP_NAME_BYTES, state_name};
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::event::RECEIVED_BYTES_MAX;
-use crate::engine::protocol::{Codec, Input, Level, Limits, Next, Order, Reply, Request, Script, Traits};
+use crate::engine::protocol::{Codec, Form, Input, Level, Limits, Next, Order, Reply, Script, Traits, command};
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -72,8 +72,6 @@ message::request! {
 pub(super) struct KafkaCodec {
     connection: Rc<RefCell<Connection>>,
     traits: Traits,
-    /// For the last request, until the session takes it.
-    script: Option<Script>,
 }
 
 impl Codec for KafkaCodec {
@@ -98,12 +96,7 @@ impl Codec for KafkaCodec {
         if length < RECEIVED_BYTES_MAX as usize / 2 {
             request = Bytes::copy_from_slice(&request);
         }
-        self.script = self.script_for(request).map(|script| script.keeping(length));
-        if self.script.is_some() { Next::Answered(Vec::new()) } else { broken() }
-    }
-
-    fn script(&mut self) -> Option<Script> {
-        self.script.take()
+        self.script_for(request).map_or_else(broken, |script| Next::Script(script.keeping(length)))
     }
 
     fn kept_bytes(&self) -> u64 {
@@ -111,12 +104,14 @@ impl Codec for KafkaCodec {
     }
 
     fn drop_unfinished(&mut self) {
-        self.script = None;
         self.connection.borrow_mut().fetches.clear();
     }
 
-    /// Only the error before the end of a connection comes here.
+    /// Scripts write all responses.
     fn encode(&self, _: &mut Vec<u8>, _: &Reply) {}
+
+    /// The protocol has no place for the error before the end of a connection.
+    fn encode_error(&self, _: &mut Vec<u8>, _: &RequestError, _: Option<&Form>) {}
 
     fn set_limits(&mut self, _: Limits) {}
 
@@ -128,7 +123,7 @@ impl Codec for KafkaCodec {
 impl KafkaCodec {
     pub(super) fn new(connection: ConnectionId) -> KafkaCodec {
         let connection = Rc::new(RefCell::new(Connection::new(connection)));
-        KafkaCodec { connection, traits: Traits::default(), script: None }
+        KafkaCodec { connection, traits: Traits::default() }
     }
 
     fn script_for(&self, bytes: Bytes) -> Option<Script> {
@@ -189,7 +184,7 @@ async fn finish(mut exchange: Exchange, ran: Option<()>) -> Vec<u8> {
     exchange.next_entry().await;
     if ran.is_none() {
         exchange.connection.borrow_mut().is_ended = true;
-        let _ = exchange.client.call(Request::Quit).await;
+        let _ = exchange.client.call(command::Quit {}).await;
     }
     if ran.is_none() || exchange.response.out.is_empty() {
         return Vec::new();

@@ -1,7 +1,7 @@
 //! What ListOffsets and OffsetForLeaderEpoch share.
 
 use super::prelude::*;
-use crate::engine::protocol::{Command, CommandResult, ExpectedLeader, Isolation, OffsetQuery, TopicPartition};
+use crate::engine::protocol::{ExpectedLeader, FoundOffset, Isolation, OffsetQuery, TopicPartition, command};
 
 /// An offset that was looked for. What was not found is -1.
 #[derive(Clone, Copy)]
@@ -24,11 +24,11 @@ pub(super) async fn locate(
 ) -> Located {
     let expected = ExpectedLeader { topic_id: None, leader_epoch: current_leader_epoch.try_into().ok() };
     let result = match place {
-        Ok(place) => exchange.command(Command::Locate { place, expected, query, isolation }).await,
+        Ok(place) => exchange.command(command::Locate { place, expected, query, isolation }).await,
         Err(failure) => Err(failure),
     };
     match result {
-        Ok(CommandResult::Located { offset: Some(offset), time_ms, leader_epoch }) => Located {
+        Ok(FoundOffset { offset: Some(offset), time_ms, leader_epoch }) => Located {
             error_code: 0,
             offset: offset as i64,
             timestamp: time_ms.unwrap_or(-1),

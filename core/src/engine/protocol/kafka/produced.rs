@@ -9,6 +9,7 @@ use super::failure::{
 };
 use super::records::{put_sized, zigzag};
 use crate::engine::budget::meter;
+use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::compression::{Compression, DecompressError, STEP_BYTES, Source};
 use crate::engine::format::frame::{BATCH_BYTES_CEILING, PAYLOAD_BYTES_CEILING};
 use crate::engine::format::job::Due;
@@ -20,8 +21,8 @@ use crate::engine::format::record_batch::{
 };
 use crate::engine::format::varint::put_varint;
 use crate::engine::kafka_configs::RecordRules;
+use crate::engine::protocol::ProduceRules;
 use crate::engine::protocol::script::{Client, Need};
-use crate::engine::protocol::{ProduceRules, Refusal};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
@@ -48,7 +49,16 @@ pub(super) struct Produced<'a> {
 pub(super) struct Checked {
     pub(super) batch: Batch,
     /// For the first record whose time is out of bounds. It may have been within them when it was first sent.
-    pub(super) refusal_if_new: Option<Refusal>,
+    pub(super) refusal_if_new: Option<RequestError>,
+}
+
+#[cold]
+fn invalid_timestamp(index: usize, time_ms: i64) -> RequestError {
+    let message = format!(
+        "the time {time_ms} of record {index} is further from the broker's than the topic's \
+         message.timestamp.before.max.ms or after.max.ms allows; nothing of the batch was stored"
+    );
+    RequestError::new(KafkaError::InvalidTimestamp, message)
 }
 
 /// The [number](producer_number) of an idempotent producer, and the sequence of the first record. The batch need not be
@@ -260,7 +270,7 @@ impl<'a> Produced<'a> {
             }
             let sent_ms = head.sent_ms(&record);
             if let Some(time_ms) = sent_ms.filter(|time_ms| !allowed_times.contains(time_ms)) {
-                refusal_if_new.get_or_insert(Refusal::InvalidTimestamp { index, time_ms });
+                refusal_if_new.get_or_insert_with(|| invalid_timestamp(index, time_ms));
             }
             if let Some(messages) = &mut messages {
                 message::put_record(messages, &record, producer.take(), sent_ms);
@@ -280,7 +290,7 @@ struct Scan<'a> {
     rest: &'a [u8],
     head: BatchHead,
     due: Due,
-    refusal_if_new: Option<Refusal>,
+    refusal_if_new: Option<RequestError>,
     /// Consumers would read the same from these records as the broker does.
     is_portable: bool,
 }

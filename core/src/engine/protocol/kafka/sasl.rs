@@ -1,11 +1,11 @@
 //! Signing in with SASL: PLAIN (RFC 4616) or SCRAM. Every failure closes the connection, as in the other protocols.
 
-use super::exchange::{Sasl, command_result};
+use super::exchange::Sasl;
 use super::prelude::*;
 use super::scram::{self, ACTS_AS_OTHER, ClientFirst, Conversation};
 use crate::engine::access::is_user_name;
-use crate::engine::error::{Code, RequestErrorV2};
-use crate::engine::protocol::{Call, Command, CommandResult, Request, SaslStep};
+use crate::engine::error::{Code, RequestError};
+use crate::engine::protocol::command;
 use crate::engine::scram::Algorithm;
 use crate::engine::secret::Secret;
 
@@ -25,20 +25,22 @@ pub(super) async fn step(exchange: &Exchange, token: &[u8]) -> Option<Outcome<St
     let error = match result {
         Ok(token) => return Some(Ok(token)),
         Err(SignInError::Refused(error)) => error,
-        Err(SignInError::Invalid { user, reason }) => run(exchange, &user, SaslStep::Reject(reason)).await.err()?,
+        Err(SignInError::Invalid { user, reason }) => {
+            exchange.client.call(command::RejectSignIn { user, reason }).await.err()?
+        }
     };
-    (error.code.to_v1() == Code::Denied).then(|| Err(Failure::new(SASL_AUTHENTICATION_FAILED, error.sentence)))
+    (error.code == Code::Denied).then(|| Err(Failure::new(SASL_AUTHENTICATION_FAILED, error.sentence)))
 }
 
 enum SignInError {
     /// By the session.
-    Refused(RequestErrorV2),
+    Refused(RequestError),
     /// Found here, so the session has still to be told.
     Invalid { user: String, reason: &'static str },
 }
 
-impl From<RequestErrorV2> for SignInError {
-    fn from(error: RequestErrorV2) -> SignInError {
+impl From<RequestError> for SignInError {
+    fn from(error: RequestError) -> SignInError {
         SignInError::Refused(error)
     }
 }
@@ -59,7 +61,7 @@ async fn plain(exchange: &Exchange, token: &[u8]) -> Result<String, SignInError>
     if password.is_empty() {
         return Err(invalid(user, "the password is empty"));
     }
-    exchange.client.call(Request::Auth { user: user.into(), password: Secret::new(password.into()) }).await?;
+    exchange.client.call(command::Auth { user: user.into(), password: Secret::new(password.into()) }).await?;
     exchange.connection.borrow_mut().signed_in(user);
     Ok(String::new())
 }
@@ -67,9 +69,7 @@ async fn plain(exchange: &Exchange, token: &[u8]) -> Result<String, SignInError>
 async fn scram_first(exchange: &Exchange, algorithm: Algorithm, token: &[u8]) -> Result<String, SignInError> {
     let first = ClientFirst::parse(token).map_err(|reason| invalid(NO_USER, reason))?;
     check_user(exchange, first.user)?;
-    let CommandResult::ScramChallenge(challenge) = run(exchange, first.user, SaslStep::Challenge).await? else {
-        unreachable!("it was asked for")
-    };
+    let challenge = exchange.client.call(command::BeginScram { user: first.user.into() }).await?;
     let (answer, conversation) = first.answer(algorithm, &challenge);
     exchange.connection.borrow_mut().replace_sasl(Sasl::ScramFinal(Box::new(conversation)));
     Ok(answer)
@@ -78,9 +78,7 @@ async fn scram_first(exchange: &Exchange, algorithm: Algorithm, token: &[u8]) ->
 async fn scram_final(exchange: &Exchange, conversation: &Conversation, token: &[u8]) -> Result<String, SignInError> {
     let user = &conversation.user;
     let proof = conversation.proof(token).map_err(|reason| invalid(user, reason))?;
-    let CommandResult::ScramSignature(signature) = run(exchange, user, SaslStep::Prove(proof)).await? else {
-        unreachable!("it was asked for")
-    };
+    let signature = exchange.client.call(command::ProveScram { user: user.into(), proof: Box::new(proof) }).await?;
     exchange.connection.borrow_mut().signed_in(user);
     Ok(scram::server_final(&signature))
 }
@@ -93,8 +91,4 @@ fn check_user(exchange: &Exchange, user: &str) -> Result<(), SignInError> {
         return Err(invalid(user, "signing in again can't change the user, so use another connection"));
     }
     Ok(())
-}
-
-async fn run(exchange: &Exchange, user: &str, step: SaslStep) -> Result<CommandResult, RequestErrorV2> {
-    exchange.client.call(Request::Call(Call::new(Command::Sasl { user: user.into(), step }))).await.map(command_result)
 }

@@ -6,14 +6,14 @@
 use super::groups::{group_command, record_of};
 use super::prelude::*;
 use crate::engine::access::Right;
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::format::consumer_group::{SubscribedTopic, SubscribedTopics};
 use crate::engine::format::group_record::{GroupRecord, UsedQueue};
 use crate::engine::format::{layout, names};
 use crate::engine::kafka_configs::{GroupConfig, ShareStart};
 use crate::engine::protocol::{
-    Command, CommandResult, ExpectedLeader, GroupCommand, GroupState, GroupType, Isolation, NewQueue, OffsetQuery,
-    QueueProgress, RecordChange, Refusal, Request, SeekTo, TopicPartition, TopicReply, TopicRequest,
+    ExpectedLeader, FoundOffset, GroupState, GroupType, Isolation, NewQueue, OffsetQuery, QueueProgress, RecordChange,
+    SeekTo, TopicPartition, command,
 };
 use crate::engine::queue_settings::{QueueChange, QueueSetting, QueueSettings};
 use alloc::collections::BTreeMap;
@@ -34,12 +34,9 @@ pub(super) async fn progress(
     group: &str,
     topic: &Arc<str>,
 ) -> Outcome<Vec<Option<QueueProgress>>> {
-    let result = group_command(exchange, group, GroupCommand::QueueProgress(topic.clone())).await;
+    let result = group_command(exchange, command::DescribeQueue { group: group.into(), topic: topic.clone() }).await;
     // The client has read the group's record before.
-    match result.map_err(|failure| failure.replacing(GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED))? {
-        CommandResult::QueueProgress(all) => Ok(all),
-        _ => unreachable!("it was asked for"),
-    }
+    result.map_err(|failure| failure.replacing(GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED))
 }
 
 /// Whether a later attempt can succeed without a change by the user.
@@ -58,7 +55,7 @@ pub(super) async fn ensure(
 ) -> Outcome<BTreeMap<u128, Failure>> {
     let record = record_of(exchange, group).await?;
     // Another member may just have added a queue, and a crash can still undo that.
-    group_command(exchange, group, GroupCommand::Settle).await?;
+    group_command(exchange, command::Settle { group: group.into() }).await?;
     let (mut added, mut lacking, mut failures) = (BTreeMap::new(), Vec::new(), BTreeMap::new());
     for (topic_id, topic) in topics {
         let is_known = record.queues.contains_key(topic_id);
@@ -76,7 +73,12 @@ pub(super) async fn ensure(
     }
     if !added.is_empty() {
         let ids = Vec::from_iter(added.keys().copied());
-        match group_command(exchange, group, GroupCommand::ChangeRecord(RecordChange::AddQueues(added))).await {
+        match group_command(
+            exchange,
+            command::ChangeRecord { group: group.into(), change: RecordChange::AddQueues(added) },
+        )
+        .await
+        {
             Ok(_) => {}
             Err(failure) if may_pass(&failure) && record.is_share_group => {
                 failures.extend(ids.into_iter().map(|topic_id| (topic_id, failure.clone())));
@@ -104,8 +106,8 @@ pub(super) async fn ensure(
 async fn is_newer(exchange: &Exchange, topic: &SubscribedTopic, than_ms: Option<i64>) -> bool {
     let Some(than_ms) = than_ms else { return false };
     let first = names::log_for_kafka(&topic.name, 0, topic.partitions).into();
-    let contents = exchange.command(Command::Contents { topic: first, with_queues: false }).await;
-    matches!(contents, Ok(CommandResult::Contents(contents)) if contents.created_ms >= than_ms)
+    let contents = exchange.command(command::CountContents { topic: Some(first), with_queues: false }).await;
+    matches!(contents, Ok(contents) if contents.created_ms >= than_ms)
 }
 
 /// Returns how many partitions have the queue. `newcomer`: the record of a group that has not used it yet. The queue
@@ -116,7 +118,7 @@ async fn inspect(exchange: &Exchange, group: &str, topic: &Arc<str>, newcomer: O
     // If an ordered group has the name, fail before anything is stored.
     if count == 0 {
         let first = names::log_for_kafka(topic, 0, partitions.len() as u32);
-        let probe = Request::Consumers { topic: Some(first.into()), group: queue_name(group)? };
+        let probe = command::Consumers { topic: Some(first.into()), group: queue_name(group)? };
         if let Some(error) = exchange.client.call(probe).await.err().filter(|error| error.is(Code::WrongKind)) {
             return Err(of_queue(error));
         }
@@ -162,20 +164,23 @@ async fn create(
     }
     let name = queue.name.clone();
     let open = async |log: &str, at, settings| {
-        let request =
-            Request::OpenWith { topic: Some(log.into()), group: name.clone(), at, settings: Box::new(settings) };
+        let request = command::Open {
+            topic: Some(log.into()),
+            group: name.clone(),
+            at,
+            makes_topic: false,
+            settings: Some(Box::new(settings)),
+        };
         // The name of a topic that has just grown no longer stands for one log.
-        let opened = exchange.run(request, of_queue).await;
+        let opened = exchange.call(request, of_queue).await;
         opened.map(drop).map_err(|failure| failure.replacing(INVALID_TOPIC, COORDINATOR_NOT_AVAILABLE))
     };
     if topic.partitions == 1 {
         let otherwise = if begins_at_end { SeekTo::End } else { SeekTo::Start };
         return open(&topic.name, queue.offsets.into_values().next().map_or(otherwise, SeekTo::Offset), settings).await;
     }
-    let request = TopicRequest::CreateQueue(Some((*topic.name).into()), queue);
-    let TopicReply::QueueScope(scope) = TopicReply::to(&exchange.client, request).await.map_err(of_queue)? else {
-        unreachable!("that is its reply")
-    };
+    let request = command::CreateQueue { topic: Some((*topic.name).into()), queue: Box::new(queue) };
+    let scope = exchange.client.call(request).await.map_err(of_queue)?;
     // This waits until the queue is durable there.
     for log in &scope.new_logs {
         open(log, SeekTo::Offset(scope.logs[log]), scope.settings).await?;
@@ -191,10 +196,10 @@ async fn offsets_at(exchange: &Exchange, topic: &SubscribedTopic, time_ms: i64) 
         for query in [OffsetQuery::End, OffsetQuery::Time(time_ms)] {
             let place = TopicPartition { topic: topic.name.clone(), index };
             let locate =
-                Command::Locate { place, expected: ExpectedLeader::default(), query, isolation: Isolation::Committed };
+                command::Locate { place, expected: ExpectedLeader::default(), query, isolation: Isolation::Committed };
             let located = exchange.command(locate).await;
             let located = located.map_err(|failure| Failure { code: COORDINATOR_NOT_AVAILABLE, ..failure })?;
-            if let CommandResult::Located { offset: Some(offset), .. } = located {
+            if let FoundOffset { offset: Some(offset), .. } = located {
                 offsets.insert(names::log_for_kafka(&topic.name, index, topic.partitions), offset);
             }
         }
@@ -215,7 +220,7 @@ pub(super) async fn configure(exchange: &Exchange, group: &str, topic: &Arc<str>
             return Ok(());
         }
         for queue in partitions[done..].iter().flatten() {
-            let configured = exchange.run(configure_request(group, queue, change)?, of_queue).await;
+            let configured = exchange.call(configure_request(group, queue, change)?, of_queue).await;
             // The topic had one partition, whose log now has another name.
             if partitions.len() == 1 && configured.error_code() == INVALID_TOPIC {
                 continue 'growth;
@@ -226,27 +231,29 @@ pub(super) async fn configure(exchange: &Exchange, group: &str, topic: &Arc<str>
     }
 }
 
-pub(super) fn configure_request(group: &str, queue: &QueueProgress, change: QueueChange) -> Outcome<Request> {
-    Ok(Request::Configure { topic: Some((*queue.log).into()), group: queue_name(group)?, change: change.into() })
+pub(super) fn configure_request(
+    group: &str,
+    queue: &QueueProgress,
+    change: QueueChange,
+) -> Outcome<command::Configure> {
+    Ok(command::Configure { topic: Some((*queue.log).into()), group: queue_name(group)?, change: change.into() })
 }
 
 /// Fails unless it is a share group without members. `may_be_new`: or there is no such group.
 pub(super) async fn check_idle(exchange: &Exchange, group: &str, may_be_new: bool) -> Outcome {
-    let CommandResult::Group(view) = group_command(exchange, group, GroupCommand::Describe).await? else {
-        unreachable!("it was asked for")
-    };
+    let view = group_command(exchange, command::DescribeGroup { group: group.into() }).await?;
     match (view.state, view.group_type) {
         (GroupState::Dead, _) if may_be_new => Ok(()),
-        (GroupState::Dead, _) => Err(Failure::of(Refusal::NoGroup)),
+        (GroupState::Dead, _) => Err(Failure::of(KafkaError::NoGroup)),
         (GroupState::Empty, GroupType::Share) => Ok(()),
-        (_, GroupType::Share) => Err(Failure::of(Refusal::HasMembers)),
-        (_, other) => Err(Failure::of(Refusal::OtherType(other))),
+        (_, GroupType::Share) => Err(Failure::of(KafkaError::HasMembers)),
+        (_, other) => Err(Failure::of(KafkaError::OtherType(other))),
     }
 }
 
 /// Fails if the client can't delete the queue in this topic. Workers of other protocols may still use it.
 pub(super) async fn check_deletion(exchange: &Exchange, group: &str, topic: &Arc<str>) -> Outcome {
-    exchange.command(Command::May(Right::Manage, topic.clone())).await?;
+    exchange.command(command::Authorize { right: Right::Manage, topic: topic.clone() }).await?;
     if progress(exchange, group, topic).await?.iter().flatten().any(|queue| queue.has_consumers) {
         let message = format!("work queue {group} of {} has consumers; stop them first", names::unescape(topic));
         return Err(Failure::new(NON_EMPTY_GROUP, message));
@@ -256,16 +263,16 @@ pub(super) async fn check_deletion(exchange: &Exchange, group: &str, topic: &Arc
 
 /// The queue need not exist.
 pub(super) async fn delete(exchange: &Exchange, group: &str, topic: &str) -> Outcome {
-    let request = TopicRequest::DeleteQueue { topic: topic.into(), group: queue_name(group)? };
-    match exchange.client.call(request.into()).await {
+    let request = command::DeleteQueue { topic: Some(topic.into()), group: queue_name(group)? };
+    match exchange.client.call(request).await {
         Err(error) if !error.is(Code::NoGroup) && !error.is(Code::WrongKind) => Err(of_queue(error)),
         _ => Ok(()),
     }
 }
 
 /// For a request about the work queue of a share group.
-pub(super) fn of_queue(error: RequestErrorV2) -> Failure {
-    let code = match error.code.to_v1() {
+pub(super) fn of_queue(error: RequestError) -> Failure {
+    let code = match error.code {
         Code::Denied => TOPIC_AUTHORIZATION_FAILED,
         Code::BadName => INVALID_TOPIC,
         Code::WrongKind => {

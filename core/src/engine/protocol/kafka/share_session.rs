@@ -2,11 +2,10 @@
 
 use super::groups::{check_id, group_command};
 use super::prelude::*;
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::format::names;
 use crate::engine::protocol::{
-    Acknowledgement, Call, Command, CommandResult, GroupCommand, Refusal, Reply, Request, SessionCommand, SessionView,
-    TopicIdPartition, Verdict,
+    Acknowledgement, AcquireLimits, Reply, SessionView, ShareCommand, TopicIdPartition, Verdict, command,
 };
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
@@ -78,9 +77,8 @@ impl SessionRequest {
         Ok(SessionRequest { group: group.into(), member, epoch, acknowledged: Vec::new(), unanswered: 0 })
     }
 
-    pub(super) fn request(&self, command: SessionCommand) -> Request {
-        let command = GroupCommand::Session(self.member.clone(), command);
-        Request::Call(Call::new(Command::Group(self.group.clone(), command)))
+    pub(super) fn acquire(&self, limits: AcquireLimits, excluded: Vec<TopicIdPartition>) -> command::Acquire {
+        command::Acquire { group: self.group.clone(), member: self.member.clone(), limits, excluded }
     }
 
     pub(super) async fn advance(
@@ -89,11 +87,8 @@ impl SessionRequest {
         added: Vec<TopicIdPartition>,
         forgotten: Vec<TopicIdPartition>,
     ) -> Outcome<SessionView> {
-        let advance = SessionCommand::Advance { epoch: self.epoch, added, forgotten };
-        match group_command(exchange, &self.group, GroupCommand::Session(self.member.clone(), advance)).await? {
-            CommandResult::Session(view) => Ok(view),
-            _ => unreachable!("that is its result"),
-        }
+        let (group, member) = (self.group.clone(), self.member.clone());
+        group_command(exchange, command::Advance { group, member, epoch: self.epoch, added, forgotten }).await
     }
 
     /// Does not wait for the forces. So all partitions share them, and the next jobs are read meanwhile.
@@ -107,8 +102,13 @@ impl SessionRequest {
             };
             self.acknowledged.push((*partition, Ok(())));
             self.unanswered += 1;
-            let request = self.request(SessionCommand::Acknowledge(*partition, acknowledgements));
-            exchange.client.begin(self.acknowledged.len() as u32, request).await;
+            let request = command::Acknowledge {
+                group: self.group.clone(),
+                member: self.member.clone(),
+                partition: *partition,
+                acknowledgements,
+            };
+            exchange.client.begin(self.acknowledged.len() as u32, request.into()).await;
         }
     }
 
@@ -123,9 +123,9 @@ impl SessionRequest {
                 result => result.map(drop),
             };
         }
-        if self.epoch == SessionCommand::LAST_EPOCH {
+        if self.epoch == ShareCommand::LAST_EPOCH {
             // If this fails, the session ends with its connection.
-            let _ = exchange.client.call(self.request(SessionCommand::Close)).await;
+            let _ = exchange.client.call(command::Close { group: self.group, member: self.member }).await;
         }
         self.acknowledged
     }
@@ -139,12 +139,12 @@ pub(super) fn can_report(failure: &Failure) -> bool {
 
 /// The partitions of a session that can't be read.
 pub(super) fn failures_in(view: SessionView) -> impl Iterator<Item = (TopicIdPartition, Failure)> {
-    let failure = |error: Option<_>| error.map_or_else(|| Failure::of(Refusal::OtherTopicId), Failure::of_topic);
+    let failure = |error: Option<_>| error.map_or_else(|| Failure::of(KafkaError::OtherTopicId), Failure::of_topic);
     view.failures.into_iter().map(move |(partition, error)| (partition, failure(error)))
 }
 
-fn of_acknowledgement(error: RequestErrorV2) -> Failure {
-    match error.code.to_v1() {
+fn of_acknowledgement(error: RequestError) -> Failure {
+    match error.code {
         Code::NotReserved | Code::NoGroup | Code::WrongKind => Failure::new(INVALID_RECORD_STATE, error.sentence),
         _ => Failure::of_topic(error),
     }

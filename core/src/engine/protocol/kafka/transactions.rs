@@ -2,7 +2,7 @@
 
 use super::groups::GROUP_NAME_BYTES;
 use super::prelude::*;
-use crate::engine::protocol::{Call, Command, CommandResult, Isolation, Reply, Request, TransactionState};
+use crate::engine::protocol::{Command, Isolation, TransactionState, command};
 use alloc::sync::Arc;
 use core::ops::RangeInclusive;
 
@@ -18,7 +18,7 @@ pub(super) fn transactional_id(id: &str) -> Outcome<Arc<str>> {
 /// A transactional id that the client may use. After this, a denial is about a topic or a group.
 pub(super) async fn authorized_id(exchange: &Exchange, id: &str) -> Outcome<Arc<str>> {
     let id = transactional_id(id)?;
-    coordinate(exchange, Command::MayTransact(id.clone())).await.map(|_| id)
+    coordinate(exchange, command::AuthorizeId { id: id.clone() }).await.map(|_| id)
 }
 
 /// The name of a group whose offsets a transaction is to commit.
@@ -27,12 +27,8 @@ pub(super) fn group_name(group: &str) -> Outcome<Arc<str>> {
 }
 
 /// Runs a command, and fails with the codes that clients expect from a transaction coordinator.
-pub(super) async fn coordinate(exchange: &Exchange, command: Command) -> Outcome<CommandResult> {
-    match exchange.run(Request::Call(Call::new(command)), Failure::of_transaction).await? {
-        Reply::Called(called) => Ok(*called.0),
-        // It has waited in vain, which must not look like success.
-        _ => Err(Failure::new(COORDINATOR_NOT_AVAILABLE, "")),
-    }
+pub(super) async fn coordinate<C: Command>(exchange: &Exchange, command: C) -> Outcome<C::Output> {
+    exchange.run(command.into(), Failure::of_transaction).await.map(C::output)
 }
 
 /// The error code for a response to a producer. Older versions of each request don't know `PRODUCER_FENCED`.

@@ -2,7 +2,7 @@
 
 use super::quote::quoted;
 use super::words::{Words, parse_number, parse_time};
-use crate::engine::error::{CodeV2, RequestErrorV2};
+use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::format::job::{self, Due};
 use crate::engine::format::message::Nulls;
 use crate::engine::protocol::Attributes;
@@ -23,7 +23,7 @@ pub(super) struct Described {
 
 impl Described {
     /// Reads all remaining words.
-    pub(super) fn read(words: &mut Words<'_>, takes_id: bool) -> Result<Described, RequestErrorV2> {
+    pub(super) fn read(words: &mut Words<'_>, takes_id: bool) -> Result<Described, RequestError> {
         let Described { mut attributes, mut nulls, mut id } = Described::default();
         let mut time = None;
         while let Some(word) = words.next() {
@@ -70,13 +70,13 @@ impl Described {
     }
 
     /// Fails if a part is null and has bytes, which would be lost.
-    pub(super) fn check_nulls(&self, value_bytes: usize) -> Result<(), RequestErrorV2> {
+    pub(super) fn check_nulls(&self, value_bytes: usize) -> Result<(), RequestError> {
         let is_empty = |index: &u16| self.attributes.headers.get(usize::from(*index)).is_some_and(|it| it.1.is_empty());
         if (value_bytes == 0 || !self.nulls.value) && self.nulls.headers.iter().all(is_empty) {
             return Ok(());
         }
         let sentence = "only an empty value, and headers with an empty value, can be null; headers count from 0; nothing was stored";
-        Err(RequestErrorV2::new(CodeV2::BadNulls, sentence))
+        Err(RequestError::new(ErrorKind::BadNulls, sentence))
     }
 }
 
@@ -98,19 +98,19 @@ pub(in crate::engine::protocol) fn add_header(
     to: &mut Attributes,
     name: Vec<u8>,
     value: Vec<u8>,
-) -> Result<(), RequestErrorV2> {
+) -> Result<(), RequestError> {
     if name.len() > usize::from(u16::MAX) {
         let sentence = format!("a header's name has at most {} bytes, not {}", u16::MAX, name.len());
-        return Err(RequestErrorV2::new(CodeV2::BadHeaderName, sentence));
+        return Err(RequestError::new(ErrorKind::BadHeaderName, sentence));
     }
     if to.headers.len() == HEADERS_MAX {
         let sentence = format!("a message may have at most {HEADERS_MAX} headers; nothing was stored");
-        return Err(RequestErrorV2::new(CodeV2::BadHeader, sentence));
+        return Err(RequestError::new(ErrorKind::BadHeader, sentence));
     }
     if let Err(expected) = Due::default().add(&name, &value) {
         let sentence =
             format!("{} in the header {} is not {expected}; nothing was stored", quoted(&value), quoted(&name));
-        return Err(RequestErrorV2::new(CodeV2::BadHeader, sentence));
+        return Err(RequestError::new(ErrorKind::BadHeader, sentence));
     }
     to.headers.push((name, value));
     Ok(())

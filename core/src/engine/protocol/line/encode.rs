@@ -1,18 +1,18 @@
 //! Writes the bytes of replies. Messages are the hot path: everything is appended to one buffer, and numbers are
 //! formatted on the stack.
 
-use crate::engine::error::{CodeV2, RequestErrorV2};
+use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::format::layout;
 use crate::engine::format::message::{Message, Nulls};
 use crate::engine::metric::{Decimal, Histogram, Value};
-use crate::engine::protocol::{Codec, Label, TopicReply, TopicStatus};
-use crate::engine::protocol::{CommandResult, Item, LEVELS, Level, PendingState, Reply, WaitingState, percent};
+use crate::engine::protocol::{Codec, Label, PartitionList, SettingValue, TopicStatus};
+use crate::engine::protocol::{Item, LEVELS, Level, PendingState, Reply, WaitingState, percent};
 use crate::engine::settings::Origin;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 /// Appends a reply: all its lines, each with a newline.
-pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
+pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
     match reply {
         Reply::Published { offset, level, batch } => {
             number(out, "OK ", *offset);
@@ -20,11 +20,6 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
             if let Some(count) = batch {
                 number(out, " ", *count);
             }
-        }
-        Reply::Error(error) => {
-            text(out, "ERR ", error.code.as_str());
-            out.push(b' ');
-            out.extend(one_line(&error.sentence));
         }
         Reply::Acked { committed, level } => with_level(out, "ACKED ", *committed, *level),
         Reply::Found { offset } => number(out, "FOUND ", *offset),
@@ -48,7 +43,7 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
             number(out, " ", bytes);
             number(out, " ", salt);
         }
-        Reply::Status(status) | Reply::Description { status, .. } => {
+        Reply::Status(status) => {
             text(out, "STATUS topic=", &status.topic);
             number(out, " start=", status.start);
             for row in LEVELS.iter().rev().filter(|row| status.has_copies || !row.needs_copies) {
@@ -163,13 +158,7 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
             }
             return encode_end(out, messages.len() as u64);
         }
-        Reply::Called(called) if let CommandResult::Settings(settings) = &*called.0 => {
-            for (row, value, origin) in settings {
-                setting(out, row.name, &row.show(*value), *origin);
-            }
-            return encode_end(out, settings.len() as u64);
-        }
-        Reply::Called(called) if let CommandResult::Partitioned(TopicReply::Partitions { logs, .. }) = &*called.0 => {
+        Reply::Partitions(PartitionList { logs, .. }) => {
             for log in logs {
                 text(out, "PARTITION name=", &log.name);
                 number(out, " index=", log.index);
@@ -177,7 +166,7 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
             }
             return encode_end(out, logs.len() as u64);
         }
-        Reply::Called(called) if let CommandResult::Partitioned(TopicReply::Topics(topics)) = &*called.0 => {
+        Reply::TopicsWithPartitions(topics) => {
             for (status, set) in topics {
                 topic_line(out, status);
                 if let Some(set) = set {
@@ -187,8 +176,6 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
             }
             return;
         }
-        // No verb has these replies.
-        Reply::Called(_) | Reply::Ready(_) | Reply::Reassigned(_) | Reply::Member { .. } => text(out, "OK", ""),
         Reply::Queues(queues) => {
             for queue in queues {
                 text(out, "QUEUE name=", &queue.group);
@@ -245,8 +232,8 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
         }
         Reply::Altered { topic } => text(out, "ALTERED ", topic),
         Reply::Settings(settings) => {
-            for (row, value, origin) in settings {
-                setting(out, row.name, &row.show(*value), *origin);
+            for SettingValue { name, value, origin } in settings {
+                setting(out, name, value, *origin);
             }
             return encode_end(out, settings.len() as u64);
         }
@@ -260,7 +247,7 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
         Reply::Reset => out.extend_from_slice(b"RESET"),
         Reply::Consuming { name } => escaped(out, "CONSUMING ", name),
         Reply::Pong => text(out, "PONG", ""),
-        Reply::Hello(hello) | Reply::DetachedHello(hello) => {
+        Reply::Hello { hello, is_detached } => {
             text(out, "HELLO version=", hello.version);
             number(out, " maxPayload=", hello.payload_bytes_max);
             number(out, " maxPublishBatch=", hello.publish_batch_bytes_max);
@@ -268,11 +255,13 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
             number(out, " maxUnanswered=", hello.unanswered_max);
             number(out, " maxFetchWaitMs=", hello.fetch_wait_ms_max);
             number(out, " maxFetchBytes=", hello.fetch_bytes_max);
-            if matches!(reply, Reply::DetachedHello(_)) {
+            if *is_detached {
                 text(out, " store=", "detached");
             }
         }
         Reply::Bye => text(out, "BYE", ""),
+        // Only scripts get the other replies.
+        _ => text(out, "OK", ""),
     }
     out.push(b'\n');
 }
@@ -359,17 +348,16 @@ fn topic_line(out: &mut Vec<u8>, topic: &TopicStatus) {
 }
 
 /// Appends an error. `with_cause`: the connection has asked for the fields that follow the code.
-pub(super) fn error(out: &mut Vec<u8>, error: &RequestErrorV2, with_cause: bool) {
-    if !with_cause {
-        return encode_reply(out, &Reply::Error(error.to_v1()));
-    }
-    text(out, "ERR ", error.code.to_v1().as_str());
-    text(out, ";cause=", cause(error.code));
-    if let CodeV2::BadQueueSetting(name) = error.code {
-        text(out, ";setting=", name);
-    }
-    if let Some(part) = error.part {
-        number(out, ";part=", part);
+pub(crate) fn error(out: &mut Vec<u8>, error: &RequestError, with_cause: bool) {
+    text(out, "ERR ", error.code.as_str());
+    if with_cause {
+        text(out, ";cause=", cause(error.kind));
+        if let ErrorKind::BadQueueSetting(name) = error.kind {
+            text(out, ";setting=", name);
+        }
+        if let Some(part) = error.part {
+            number(out, ";part=", part);
+        }
     }
     out.push(b' ');
     out.extend(one_line(&error.sentence));
@@ -377,19 +365,21 @@ pub(super) fn error(out: &mut Vec<u8>, error: &RequestErrorV2, with_cause: bool)
 }
 
 /// Clients compare these words, so they never change.
-fn cause(code: CodeV2) -> &'static str {
-    match code {
-        CodeV2::Fenced => "fenced",
-        CodeV2::SignInRequired => "sign-in-required",
-        CodeV2::UnknownVerb => "unknown-verb",
-        CodeV2::OtherSettings => "other-settings",
-        CodeV2::DelayTooLong => "delay-too-long",
-        CodeV2::BadQueueSetting(_) => "bad-queue-setting",
-        CodeV2::BadHeader | CodeV2::BadHeaderName => "bad-header",
-        CodeV2::BadNulls => "bad-nulls",
-        CodeV2::V1(_) | CodeV2::RedisErr | CodeV2::RedisNoGroup => "other",
-        #[cfg(test)]
-        CodeV2::Test => "other",
+fn cause(kind: ErrorKind) -> &'static str {
+    match kind {
+        ErrorKind::Fenced => "fenced",
+        ErrorKind::SignInRequired => "sign-in-required",
+        ErrorKind::UnknownVerb => "unknown-verb",
+        ErrorKind::OtherSettings => "other-settings",
+        ErrorKind::DelayTooLong => "delay-too-long",
+        ErrorKind::BadQueueSetting(_) => "bad-queue-setting",
+        ErrorKind::BadHeader | ErrorKind::BadHeaderName => "bad-header",
+        ErrorKind::BadNulls => "bad-nulls",
+        ErrorKind::Plain(_)
+        | ErrorKind::RedisErr
+        | ErrorKind::RedisNoGroup
+        | ErrorKind::ResultDropped
+        | ErrorKind::Kafka(_) => "other",
     }
 }
 

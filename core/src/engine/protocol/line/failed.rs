@@ -4,7 +4,7 @@ use super::encode::{self, encode_end, encode_reply, number};
 use super::publish::check_limits;
 use super::quote::quoted;
 use super::words::{Verb, Words, parse_position};
-use crate::engine::error::{RequestError, RequestErrorV2};
+use crate::engine::error::RequestError;
 use crate::engine::protocol::Limits;
 use crate::engine::protocol::failed::{AT_ONCE, Action, Failed, Readers, Response, Scope};
 use crate::engine::protocol::features::Features;
@@ -119,7 +119,7 @@ fn select_offsets(words: &mut Words<'_>, failed: &mut Failed) -> Result<(), Requ
     Ok(())
 }
 
-pub(super) fn write(out: &mut Vec<u8>, result: Result<Response, RequestErrorV2>, with_cause: bool) {
+pub(super) fn write(out: &mut Vec<u8>, result: Result<Response, RequestError>, with_cause: bool) {
     match result {
         Ok(Response::Reply(reply)) => encode_reply(out, &reply),
         Ok(Response::Redriven(letters)) => {

@@ -5,10 +5,13 @@
 //! then, and repeats it.
 
 use super::encode::{self, encode_end, encode_reply};
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{Code, RequestError};
+use crate::engine::protocol::TopicStatus;
 use crate::engine::protocol::script::{Client, Order, Script};
-use crate::engine::protocol::{FanOut, Features, Level, NewQueue, PartitionName, Reply, Request, SeekTo};
-use crate::engine::protocol::{TopicReply, TopicRequest, TopicStatus};
+use crate::engine::protocol::{
+    FanOut, Features, Level, LogCommand, NewQueue, PartitionList, PartitionName, QueueCommand, Reply, Request, SeekTo,
+    TopicCommand, command,
+};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::ToString;
@@ -32,30 +35,31 @@ impl FanOut {
     }
 
     fn topic(&self) -> &str {
-        self.request.verb_and_topic().1.expect("it is for a topic")
+        self.request.topic().expect("it is for a topic")
     }
 
-    async fn run(&self, client: &Client, out: &mut Vec<u8>) -> Result<(), RequestErrorV2> {
+    async fn run(&self, client: &Client, out: &mut Vec<u8>) -> Result<(), RequestError> {
         let queue = |name: &str| NewQueue { name: name.into(), ..NewQueue::default() };
-        let (queue, at) = match (&self.request, self.request.for_topic()) {
-            (Request::Open { group, at, .. }, _) => (queue(group), at),
-            (Request::OpenWith { group, at, settings, .. }, _) => {
-                (NewQueue { settings: **settings, ..queue(group) }, at)
+        let (queue, at) = match &self.request {
+            Request::Queue { group, command: QueueCommand::Open { at, settings, .. }, .. } => {
+                (NewQueue { settings: settings.as_deref().copied().unwrap_or_default(), ..queue(group) }, at)
             }
-            (_, Some(TopicRequest::ExtendQueue { group, at, .. })) => (NewQueue { extends: true, ..queue(group) }, at),
-            (Request::Status { .. }, _) => return self.status(client, out).await,
-            (request, _) if request.is_list() => return self.list(client, out).await,
+            Request::Topic { command: TopicCommand::ExtendQueue { group, at }, .. } => {
+                (NewQueue { extends: true, ..queue(group) }, at)
+            }
+            Request::Log { command: LogCommand::Status, .. } => return self.status(client, out).await,
+            request if request.is_list() => return self.list(client, out).await,
             _ => return self.apply(client, out).await,
         };
         self.open(client, out, queue, *at).await
     }
 
     /// An error in one partition does not stop the others. The reply is then the first error.
-    async fn apply(&self, client: &Client, out: &mut Vec<u8>) -> Result<(), RequestErrorV2> {
+    async fn apply(&self, client: &Client, out: &mut Vec<u8>) -> Result<(), RequestError> {
         let (mut first, mut failure, mut no_group, mut offsets) = (None, None, None, Vec::new());
         let mut logs = self.logs.clone();
         while let Some(log) = logs.get(offsets.len()) {
-            let result = client.call(self.request.in_log(&log.name)).await;
+            let result = client.run(self.request.in_log(&log.name)).await;
             offsets.push(result.as_ref().ok().and_then(offset_of));
             match result {
                 Ok(reply) => first = first.or(Some(reply)),
@@ -64,15 +68,15 @@ impl FanOut {
             }
             // If the topic has grown meanwhile, the new partitions may have copied the state from before the request.
             if offsets.len() == logs.len()
-                && let Ok(TopicReply::Partitions { logs: all, .. }) =
-                    TopicReply::to(client, TopicRequest::Partitions(Some(self.topic().into()))).await
+                && let Ok(PartitionList { logs: all, .. }) =
+                    client.call(command::Partitions { topic: Some(self.topic().into()) }).await
                 && all.starts_with(&logs)
             {
                 logs = all;
             }
         }
         // A worker asks for its settings, and must go on beside a partition that is set aside.
-        let only_asks = matches!(&self.request, Request::Configure { change, .. } if change.is_empty());
+        let only_asks = matches!(&self.request, Request::Queue { command: QueueCommand::Configure { change }, .. } if change.is_empty());
         if let Some((index, mut error)) = failure.filter(|_| !only_asks || first.is_none()) {
             if first.is_some() {
                 error.sentence = format!(
@@ -96,19 +100,17 @@ impl FanOut {
         out: &mut Vec<u8>,
         mut queue: NewQueue,
         at: SeekTo,
-    ) -> Result<(), RequestErrorV2> {
+    ) -> Result<(), RequestError> {
         queue.begins_at_end = at == SeekTo::End;
         if let SeekTo::TimeMs(time_ms) = at {
             for log in &self.logs {
-                let found = client.call(Request::Find { topic: Some(log.name.as_str().into()), time_ms }).await?;
-                queue.offsets.extend(offset_of(&found).map(|offset| (log.name.clone(), offset)));
+                let found = client.call(command::Find { topic: Some(log.name.as_str().into()), time_ms }).await?;
+                queue.offsets.insert(log.name.clone(), found);
             }
         }
         let group = queue.name.clone();
-        let create = TopicRequest::CreateQueue(Some(self.topic().into()), queue);
-        let TopicReply::QueueScope(scope) = TopicReply::to(client, create).await? else {
-            unreachable!("that is its reply")
-        };
+        let scope =
+            client.call(command::CreateQueue { topic: Some(self.topic().into()), queue: Box::new(queue) }).await?;
         let mut offsets = Vec::new();
         for log in &self.logs {
             let Some(begins) = scope.logs.get(&log.name) else {
@@ -116,13 +118,14 @@ impl FanOut {
                 continue;
             };
             // This waits until the queue is durable there.
-            let open = Request::OpenWith {
+            let open = command::Open {
                 topic: Some(log.name.as_str().into()),
                 group: group.clone(),
                 at: SeekTo::Offset(*begins),
-                settings: Box::new(scope.settings),
+                makes_topic: false,
+                settings: Some(Box::new(scope.settings)),
             };
-            let next = offset_of(&client.call(open).await?);
+            let next = offset_of(&client.run(open.into()).await?);
             // A new queue may have looked ahead by now.
             offsets.push(if scope.new_logs.contains(&log.name) { Some(*begins) } else { next });
         }
@@ -131,11 +134,11 @@ impl FanOut {
         Ok(())
     }
 
-    async fn list(&self, client: &Client, out: &mut Vec<u8>) -> Result<(), RequestErrorV2> {
+    async fn list(&self, client: &Client, out: &mut Vec<u8>) -> Result<(), RequestError> {
         let (mut lines, mut no_group) = (None, None);
         for log in &self.logs {
             let bytes_before = out.len();
-            match client.call(self.request.in_log(&log.name)).await {
+            match client.run(self.request.in_log(&log.name)).await {
                 Ok(list) => *lines.get_or_insert(0) += encode::lines_of_partition(out, &list, log.index),
                 Err(error) if error.is(Code::NoGroup) => no_group = no_group.or(Some(error)),
                 Err(error) => return Err(error),
@@ -145,7 +148,7 @@ impl FanOut {
                     "the list of all partitions is over {LIST_BYTES_MAX} bytes; ask for fewer lines, or name one \
                      partition"
                 );
-                return Err(RequestErrorV2::new(Code::TooLarge, message));
+                return Err(RequestError::new(Code::TooLarge, message));
             }
             client.keep(out.len() - bytes_before);
             client.pause(crate::engine::budget::meter::bytes(out.len() - bytes_before)).await;
@@ -154,12 +157,10 @@ impl FanOut {
         Ok(())
     }
 
-    async fn status(&self, client: &Client, out: &mut Vec<u8>) -> Result<(), RequestErrorV2> {
+    async fn status(&self, client: &Client, out: &mut Vec<u8>) -> Result<(), RequestError> {
         let mut sum: Option<Box<TopicStatus>> = None;
         for log in &self.logs {
-            let Reply::Status(status) = client.call(self.request.in_log(&log.name)).await? else {
-                unreachable!("that is its reply")
-            };
+            let status = client.call(command::Status { topic: Some(log.name.as_str().into()) }).await?;
             match &mut sum {
                 Some(sum) => add_status(sum, &status),
                 None => sum = Some(status),

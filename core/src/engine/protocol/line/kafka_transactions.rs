@@ -4,7 +4,7 @@ use super::encode::{self, encode_end, escaped, number, text};
 use super::quote::quoted;
 use super::words::{Verb, Words};
 use crate::engine::error::{Code, RequestError};
-use crate::engine::protocol::call::TransactionView;
+use crate::engine::protocol::TransactionView;
 use crate::engine::protocol::kafka_transactions::{Response, TransactionRequest, state_name};
 use alloc::format;
 use alloc::string::String;

@@ -20,17 +20,14 @@ pub(super) mod names;
 mod positions;
 mod publish;
 mod quote;
-#[cfg(test)]
-mod tests;
 mod transaction;
 mod verbs;
 mod words;
 
-#[doc(hidden)]
-pub use crate::engine::protocol::Limits;
 pub use attributes::HEADERS_MAX;
 pub(super) use attributes::add_header;
-pub use encode::{encode_end, encode_gap, encode_message, encode_reply};
+pub use encode::{encode_end, encode_gap, encode_message};
+pub(crate) use encode::{encode_reply, error as encode_error};
 pub(super) use encode::{null_list, one_line};
 pub(super) use failed::read as read_failed;
 pub(super) use kafka_groups::read as read_kafka_groups;
@@ -39,14 +36,14 @@ pub(super) use names::LastTopic;
 pub(super) use publish::check_size;
 pub(super) use quote::quoted;
 pub(super) use verbs::request;
+pub(super) use words::Verb;
+pub(crate) use words::parse_number;
 pub use words::{LINE_BYTES_BESIDE_PAYLOAD, SKIPPED_BYTES_MAX};
-pub(super) use words::{Verb, parse_number};
 
-use crate::engine::error::{Code, CodeV2, RequestError, RequestErrorV2};
+use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::protocol::features::{CAUSES, DUPLICATES, ENABLE, Features, PARTITIONS, TRANSACTIONS, WORKER};
-use crate::engine::protocol::last_error::LastError;
 use crate::engine::protocol::{
-    Attributes, Body, Codec, Content, Form, Input, Level, Next, Publish, Reply, Request, Script, Transaction,
+    Attributes, Body, Codec, Content, Form, Input, Level, Limits, Next, Publish, Reply, Request, Transaction,
 };
 use alloc::boxed::Box;
 use alloc::format;
@@ -56,7 +53,7 @@ use publish::{Awaited, behind_pub, body_bytes, with_body};
 use words::{Words, split_word};
 
 /// Longer than the part of any valid PUB line before its payload: verb, topic, level and the spaces after them.
-const HEAD_BYTES_MAX: usize = 128 + crate::engine::format::names::ESCAPED_BYTES_MAX;
+pub(crate) const HEAD_BYTES_MAX: usize = 128 + crate::engine::format::names::ESCAPED_BYTES_MAX;
 
 /// The prefix of a publish that gets no reply.
 const QUIET: &[u8] = b"QUIET ";
@@ -79,14 +76,14 @@ pub(super) fn publish(
     body: Body,
     limits: &Limits,
     last_topic: &mut LastTopic,
-) -> Result<Request, RequestErrorV2> {
+) -> Result<Request, RequestError> {
     let awaited = Awaited::read(Words { verb, rest: words }, body.len(), limits, last_topic)?;
     Ok(Request::Publish(awaited.with(body, limits)?))
 }
 
 /// The codec of one connection. See the module.
 #[derive(Debug)]
-pub struct LineCodec {
+pub(crate) struct LineCodec {
     limits: Limits,
     state: State,
     /// The current publish gets no reply.
@@ -95,9 +92,6 @@ pub struct LineCodec {
     is_inner: bool,
     last_topic: LastTopic,
     features: Features,
-    last_error: LastError,
-    /// For the last request, until the session takes it.
-    script: Option<Script>,
 }
 
 /// What the input begins with.
@@ -139,23 +133,14 @@ impl Codec for LineCodec {
         }
     }
 
-    fn script(&mut self) -> Option<Script> {
-        self.script.take()
-    }
-
-    fn widen(&mut self, error: RequestError) -> RequestErrorV2 {
-        self.last_error.widen(error)
-    }
-
     fn encode(&self, out: &mut Vec<u8>, reply: &Reply) {
-        match reply {
-            Reply::Error(error) => self.encode_error(out, &error.clone().into()),
-            _ => encode_reply(out, reply),
-        }
+        encode_reply(out, reply);
     }
 
-    fn encode_error(&self, out: &mut Vec<u8>, error: &RequestErrorV2) {
-        encode::error(out, error, self.features.causes);
+    fn encode_error(&self, out: &mut Vec<u8>, error: &RequestError, form: Option<&Form>) {
+        if form != Some(&Form::Nothing) {
+            encode::error(out, error, self.features.causes);
+        }
     }
 
     fn encode_duplicate(&self, out: &mut Vec<u8>, reply: &Reply) {
@@ -177,7 +162,7 @@ impl Codec for LineCodec {
 
 impl LineCodec {
     /// Creates the codec of a new connection.
-    pub fn new(limits: Limits) -> LineCodec {
+    pub(crate) fn new(limits: Limits) -> LineCodec {
         LineCodec {
             limits,
             state: LINE_BEGINS,
@@ -185,8 +170,6 @@ impl LineCodec {
             is_inner: false,
             last_topic: LastTopic::default(),
             features: Features::default(),
-            last_error: LastError::default(),
-            script: None,
         }
     }
 
@@ -241,7 +224,7 @@ impl LineCodec {
                         self.state = State::Broken;
                         return Next::Broken(transaction::cut_off());
                     }
-                    return self.parts(level, &body).map_or_else(|error| self.refuse(error), Next::Request);
+                    return self.parts(level, &body).map_or_else(Next::Refused, Next::Request);
                 }
                 State::Body { .. } => {
                     let State::Body { awaited, length } = mem::replace(&mut self.state, LINE_BEGINS) else {
@@ -253,7 +236,7 @@ impl LineCodec {
                     }
                     return match awaited.with(body, &self.limits) {
                         Ok(publish) => Next::Request(Request::Publish(publish)),
-                        Err(error) => self.refuse(error),
+                        Err(error) => Next::Refused(error),
                     };
                 }
                 State::RefusedBody { verb, left } => {
@@ -339,35 +322,27 @@ impl LineCodec {
         if let Some(failed) = failed::read_with(verb, rest, self.features, self.limits) {
             return Some(failed.map_or_else(Next::Refused, |failed| {
                 let with_cause = self.features.causes;
-                self.script = Some(failed.script(move |out, result| failed::write(out, result, with_cause)));
-                Next::Answered(Vec::new())
+                Next::Script(failed.script(move |out, result| failed::write(out, result, with_cause)))
             }));
         }
         if let Some(command) = kafka_groups::read(verb, rest) {
             return Some(command.map_or_else(Next::Refused, |command| {
                 let with_cause = self.features.causes;
-                self.script = Some(command.script(move |out, response| kafka_groups::write(out, response, with_cause)));
-                Next::Answered(Vec::new())
+                Next::Script(command.script(move |out, response| kafka_groups::write(out, response, with_cause)))
             }));
         }
         if let Some(command) = kafka_transactions::read(verb, rest) {
             return Some(command.map_or_else(Next::Refused, |command| {
                 let with_cause = self.features.causes;
-                self.script =
-                    Some(command.script(move |out, response| kafka_transactions::write(out, response, with_cause)));
-                Next::Answered(Vec::new())
+                Next::Script(command.script(move |out, response| kafka_transactions::write(out, response, with_cause)))
             }));
         }
         let may_have_positions = self.features.partitions && rest.contains(&b':');
         Some(match if may_have_positions { positions::request(verb, rest) } else { verbs::request(verb, rest) } {
             Ok(request) => Next::Request(request),
             Err(error) if verb.is_empty() || has_verb(verb) => Next::Refused(error),
-            Err(error) => self.refuse(RequestErrorV2::new(CodeV2::UnknownVerb, error.sentence)),
+            Err(error) => Next::Refused(RequestError::new(ErrorKind::UnknownVerb, error.sentence)),
         })
-    }
-
-    fn refuse(&mut self, error: RequestErrorV2) -> Next {
-        Next::Refused(self.last_error.narrow(error))
     }
 
     /// Handles a line that has a body. If the line has an error, but says how long the body is, the codec can skip the
@@ -384,11 +359,9 @@ impl LineCodec {
         } else if mem::take(&mut self.quiet) {
             Err(no_quiet().into())
         } else if self.is_inner {
-            Err(RequestErrorV2::new(Code::BadRequest, Transaction::VERBS))
+            Err(RequestError::new(Code::BadRequest, Transaction::VERBS))
         } else {
-            transaction::line(words, length, &self.limits)
-                .map(|level| State::Parts { level, length })
-                .map_err(Into::into)
+            transaction::line(words, length, &self.limits).map(|level| State::Parts { level, length })
         };
         match awaited {
             Ok(state) => {
@@ -397,21 +370,21 @@ impl LineCodec {
             }
             Err(error) => {
                 self.state = State::RefusedBody { verb, left: length };
-                Some(self.refuse(error))
+                Some(Next::Refused(error))
             }
         }
     }
 
     /// Reads the body of a transaction.
-    fn parts(&self, level: Level, body: &Body) -> Result<Request, RequestErrorV2> {
+    fn parts(&self, level: Level, body: &Body) -> Result<Request, RequestError> {
         let (mut inner, mut input) =
             (LineCodec { is_inner: true, features: self.features, ..LineCodec::new(self.limits) }, Input::default());
         body.pieces().iter().for_each(|piece| input.push(piece.clone()));
         transaction::body(level, || {
             let next = (!input.is_empty()).then(|| inner.next_with_reply(&mut input));
             Some(match next? {
-                _ if inner.quiet => Err(RequestErrorV2::new(Code::BadRequest, "a part can't be QUIET")),
-                Next::Refused(error) => Err(inner.widen(error)),
+                _ if inner.quiet => Err(RequestError::new(Code::BadRequest, "a part can't be QUIET")),
+                Next::Refused(error) => Err(error),
                 next => Ok(next),
             })
         })
@@ -488,4 +461,30 @@ fn http() -> RequestError {
         Code::BadRequest,
         "this port speaks the line protocol of Plimsoll, not HTTP; the connection is closed",
     )
+}
+
+/// The facade has the tests of requests and replies, so that they cover its adapter too.
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use bytes::Bytes;
+
+    #[test]
+    fn no_byte_is_searched_twice() {
+        let limits = Limits { payload_bytes_max: 100, batch_bytes_max: 100, batch_messages_max: 1, lease_ms_max: 1 };
+        let mut codec = LineCodec::new(limits);
+        let mut input = Input::default();
+        for _ in 0..1000 {
+            input.push(Bytes::from_static(b"xyz"));
+            assert!(matches!(codec.next(&mut input), Next::NeedMore));
+            assert!(matches!(codec.state, State::Line { scanned } if scanned == input.len()));
+        }
+    }
+
+    #[test]
+    fn each_usage_begins_with_its_verb() {
+        for verb in verbs::all() {
+            assert!(verb.usage.starts_with(verb.name), "{verb:?}");
+        }
+    }
 }

@@ -3,7 +3,8 @@
 use super::verbs;
 use super::words::split_position;
 use crate::engine::error::{Code, RequestError};
-use crate::engine::protocol::{Request, TopicRequest};
+use crate::engine::protocol::Request;
+use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 /// Where a verb has its offsets.
@@ -61,5 +62,5 @@ pub(super) fn request(verb: &[u8], rest: &[u8]) -> Result<Request, RequestError>
             return Err(RequestError::new(Code::BadRequest, message));
         }
     }
-    Ok(TopicRequest::At { indexes, request }.into())
+    Ok(Request::At { indexes, request: Box::new(request) })
 }

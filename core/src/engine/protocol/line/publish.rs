@@ -4,7 +4,7 @@ use super::attributes::{Described, add_header};
 use super::names::{Form, LastTopic};
 use super::transaction;
 use super::words::{SKIPPED_BYTES_MAX, Verb, Words, level, line_bytes_max, line_too_long, parse_number, split_word};
-use crate::engine::error::{Code, RequestError, RequestErrorV2};
+use crate::engine::error::{Code, RequestError};
 use crate::engine::format::message::Batch;
 use crate::engine::format::percent;
 use crate::engine::protocol::{Attributes, Body, Content, Level, Limits, Publish, TopicRef};
@@ -95,7 +95,7 @@ impl Awaited {
         bytes: usize,
         limits: &Limits,
         last: &mut LastTopic,
-    ) -> Result<Awaited, RequestErrorV2> {
+    ) -> Result<Awaited, RequestError> {
         let verb = words.verb;
         let topic = words.next_if_topic().map_or(Ok(None), |name| last.or_new(name, Form::Escaped))?;
         let level = words.level()?;
@@ -118,7 +118,7 @@ impl Awaited {
     }
 
     /// Completes the publish with its body.
-    pub(super) fn with(self, body: Body, limits: &Limits) -> Result<Publish, RequestErrorV2> {
+    pub(super) fn with(self, body: Body, limits: &Limits) -> Result<Publish, RequestError> {
         let Awaited { verb, topic, level, id, messages } = self;
         let content = match messages {
             Expected::One(Described { attributes, nulls, .. }) => Content::message(attributes, &nulls, body, id),
@@ -168,7 +168,7 @@ fn batch(
     has_attributes: bool,
     id: Option<(u64, u32)>,
     limits: &Limits,
-) -> Result<Batch, RequestErrorV2> {
+) -> Result<Batch, RequestError> {
     let mut rest = body.reader();
     let mut batch = Batch::with_capacity(body.len() + count as usize + 12);
     for at in 1..=count {
@@ -180,9 +180,8 @@ fn batch(
             described = Described::read(&mut Words { verb, rest: &text }, false)?;
         }
         let bytes = rest.sized().ok_or_else(cut_off)?;
-        (described.check_nulls(bytes).and_then(|()| Ok(check_size(&described.attributes, bytes, limits)?))).map_err(
-            |error| RequestErrorV2::new(error.code, format!("message {at} of the batch: {}", error.sentence)),
-        )?;
+        (described.check_nulls(bytes).and_then(|()| Ok(check_size(&described.attributes, bytes, limits)?)))
+            .map_err(|error| RequestError::new(error.code, format!("message {at} of the batch: {}", error.sentence)))?;
         // The id belongs to the whole batch. It is stored with the first message.
         let head = described.attributes.head(id.filter(|_| at == 1));
         batch.push_with_nulls(&head, &described.nulls, bytes, |out| {
@@ -215,7 +214,7 @@ pub(in crate::engine::protocol) fn check_size(
 }
 
 /// Checks a message that the broker has built against the limits of a PUBN.
-pub(super) fn check_limits(attributes: &Attributes, value: usize, limits: &Limits) -> Result<(), RequestErrorV2> {
+pub(super) fn check_limits(attributes: &Attributes, value: usize, limits: &Limits) -> Result<(), RequestError> {
     let (mut line, mut checked) = (Vec::new(), Attributes::default());
     percent::encode(&mut line, attributes.key.as_deref().unwrap_or_default());
     for (name, value) in &attributes.headers {

@@ -2,7 +2,7 @@
 //! transaction is complete in the connection's input, or the broker knows nothing of it.
 
 use super::words::{Verb, Words};
-use crate::engine::error::{Code, RequestError, RequestErrorV2};
+use crate::engine::error::{Code, RequestError};
 use crate::engine::protocol::{Level, Limits, Next, Request, Transaction};
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -32,8 +32,8 @@ pub(super) fn cut_off() -> RequestError {
 /// Makes a transaction of what `next` finds in its body. `None`: the body has ended behind a whole request.
 pub(super) fn body(
     level: Level,
-    mut next: impl FnMut() -> Option<Result<Next, RequestErrorV2>>,
-) -> Result<Request, RequestErrorV2> {
+    mut next: impl FnMut() -> Option<Result<Next, RequestError>>,
+) -> Result<Request, RequestError> {
     let mut parts = Vec::new();
     while let Some(found) = next().filter(|_| parts.len() <= Transaction::PARTS_MAX) {
         let error = match found {
@@ -44,14 +44,14 @@ pub(super) fn body(
             Err(error) => error,
             // Its own sentence says that the connection is closed. But the length of TX tells where the next request begins.
             Ok(Next::Broken(error)) => {
-                RequestErrorV2::new(error.code, "where it ends can't be known; check its number of bytes")
+                RequestError::new(error.code, "where it ends can't be known; check its number of bytes")
             }
             Ok(Next::NeedMore) => {
-                RequestErrorV2::new(Code::BadRequest, "it does not end within the number of bytes of TX")
+                RequestError::new(Code::BadRequest, "it does not end within the number of bytes of TX")
             }
-            Ok(_) => RequestErrorV2::new(Code::BadRequest, Transaction::VERBS),
+            Ok(_) => RequestError::new(Code::BadRequest, Transaction::VERBS),
         };
         return Err(Transaction::unreadable(parts.len(), &error));
     }
-    Ok(Request::Transaction(Box::new(Transaction::new_v2(level, parts)?)))
+    Ok(Request::Transaction(Box::new(Transaction::new(level, parts)?)))
 }

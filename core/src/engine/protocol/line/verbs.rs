@@ -6,7 +6,7 @@ use super::words::{Verb, Words};
 use super::{failed, kafka_groups, kafka_transactions, publish, transaction};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::protocol::features::ENABLE;
-use crate::engine::protocol::{Claim, Level, Request, SeekTo, TopicRequest, WaitingKind};
+use crate::engine::protocol::{Claim, Level, Request, SeekTo, WaitingKind, command};
 use crate::engine::queue_settings::QueueSettings;
 use crate::engine::settings::Settings;
 use alloc::boxed::Box;
@@ -25,21 +25,23 @@ type Read = fn(&mut Words<'_>) -> Result<Request, RequestError>;
 /// The verbs whose requests are one line of words.
 static VERBS: [(Verb, Read); 40] = [
     (Verb { name: "FETCH", usage: "FETCH [@topic] <group> <max messages> <wait ms> [META]" }, |words| {
-        Ok(Request::Fetch {
+        Ok(command::Fetch {
             topic: words.topic()?,
             group: words.group()?,
             max: words.positive("the number of messages")?,
             wait_ms: words.number("the wait in ms")?,
             meta: words.meta()?,
-        })
+        }
+        .into())
     }),
     (Verb { name: "ACK", usage: "ACK [@topic] <group> <offset> [<level>]" }, |words| {
-        Ok(Request::Ack {
+        Ok(command::Ack {
             topic: words.topic()?,
             group: words.group()?,
             offset: words.number("the offset")?,
             level: words.level_if_any()?,
-        })
+        }
+        .into())
     }),
     (
         Verb {
@@ -52,24 +54,21 @@ static VERBS: [(Verb, Read); 40] = [
                 if let SeekTo::Offset(_) = at {
                     return Err(words.wrong(format_args!("extend needs start, end or time=")));
                 }
-                return Ok(TopicRequest::ExtendQueue { topic, group, at }.into());
+                return Ok(command::ExtendQueue { topic, group, at }.into());
             }
             let change = words.queue_change()?;
-            Ok(match change.is_empty() {
-                true => Request::Open { topic, group, at, makes_topic: false },
-                false => {
-                    Request::OpenWith { topic, group, at, settings: Box::new(change.apply(QueueSettings::default())) }
-                }
-            })
+            let settings = (!change.is_empty()).then(|| Box::new(change.apply(QueueSettings::default())));
+            Ok(command::Open { topic, group, at, makes_topic: false, settings }.into())
         },
     ),
     (Verb { name: "CONFIGURE", usage: "CONFIGURE [@topic] <group> [<setting>=<value>|default]…" }, |words| {
-        Ok(Request::Configure { topic: words.topic()?, group: words.group()?, change: Box::new(words.queue_change()?) })
+        Ok(command::Configure { topic: words.topic()?, group: words.group()?, change: Box::new(words.queue_change()?) }
+            .into())
     }),
     (
         Verb { name: "RESERVE", usage: "RESERVE [@topic] <group> <max messages> <wait ms> <lease ms>|default [META]" },
         |words| {
-            Ok(Request::Reserve {
+            Ok(command::Reserve {
                 topic: words.topic()?,
                 group: words.group()?,
                 makes: true,
@@ -77,7 +76,8 @@ static VERBS: [(Verb, Read); 40] = [
                 wait_ms: words.number("the wait in ms")?,
                 lease_ms: words.lease()?,
                 meta: words.meta()?,
-            })
+            }
+            .into())
         },
     ),
     (
@@ -93,7 +93,7 @@ static VERBS: [(Verb, Read); 40] = [
             let lease_ms = words.positive("the lease in ms")?;
             let from = words.number_if_any("the offset")?;
             let claim = Claim { own, idle_ms, from, max, only: Vec::new() };
-            Ok(Request::Claim { topic, group, claim, lease_ms, meta: words.meta()? })
+            Ok(command::Claim { topic, group, claim, lease_ms, meta: words.meta()? }.into())
         },
     ),
     (Verb { name: "CONFIRM", usage: "CONFIRM [@topic] <group> <offset>… [any] [<level>]" }, |words| {
@@ -106,7 +106,7 @@ static VERBS: [(Verb, Read); 40] = [
                 offsets.push(words.number("the offset")?);
             }
         }
-        Ok(Request::Confirm { topic, group, offsets, any, level: words.level_if_any()? })
+        Ok(command::Confirm { topic, group, offsets, any, level: words.level_if_any()? }.into())
     }),
     (Verb { name: "ABORT", usage: "ABORT [@topic] <group> <offset> [<delay ms>] [reason=<text>]" }, |words| {
         let (topic, group, offset) = (words.topic()?, words.group()?, words.number("the offset")?);
@@ -114,13 +114,11 @@ static VERBS: [(Verb, Read); 40] = [
             None => (words.number_or("the delay in ms", 0)?, words.reason()?),
             error => (0, error),
         };
-        Ok(match error.filter(|error| !error.is_empty()) {
-            None => Request::Abort { topic, group, offset, delay_ms },
-            Some(error) => Request::Fail { topic, group, offset, delay_ms, error },
-        })
+        let (delay_ms, error) = (Some(delay_ms).filter(|ms| *ms > 0), error.filter(|error| !error.is_empty()));
+        Ok(command::Abort { topic, group, offset, delay_ms, error }.into())
     }),
     (Verb { name: "CANCEL", usage: "CANCEL [@topic] <group> <offset>…" }, |words| {
-        Ok(Request::Cancel { topic: words.topic()?, group: words.group()?, offsets: words.offsets()? })
+        Ok(command::Cancel { topic: words.topic()?, group: words.group()?, offsets: words.offsets()? }.into())
     }),
     (
         Verb { name: "WAITING", usage: "WAITING [@topic] <group> [scheduled|due] [<from offset> [<max messages>]]" },
@@ -130,36 +128,38 @@ static VERBS: [(Verb, Read); 40] = [
             let kind = kinds.into_iter().find(|(word, _)| words.takes(word)).map_or(WaitingKind::All, |(_, kind)| kind);
             let from = words.number_or("the offset", 0)?;
             let max = words.number_or("the number of messages", PENDING_MAX)?.clamp(1, PENDING_MAX);
-            Ok(Request::Waiting { topic, group, kind, from, max })
+            Ok(command::Waiting { topic, group, kind, from, max }.into())
         },
     ),
     (Verb { name: "EXTEND", usage: "EXTEND [@topic] <group> <offset> <lease ms>|default" }, |words| {
-        Ok(Request::Extend {
+        Ok(command::Extend {
             topic: words.topic()?,
             group: words.group()?,
             offset: words.number("the offset")?,
             lease_ms: words.lease()?,
-        })
+        }
+        .into())
     }),
-    (Verb { name: "QUEUES", usage: "QUEUES [@topic]" }, |words| Ok(Request::Queues { topic: words.topic()? })),
+    (Verb { name: "QUEUES", usage: "QUEUES [@topic]" }, |words| Ok(command::Queues { topic: words.topic()? }.into())),
     (
         Verb { name: "PENDING", usage: "PENDING [@topic] <group> [<from offset> [<max messages> [<idle ms>]]]" },
         |words| {
-            Ok(Request::Pending {
+            Ok(command::Pending {
                 topic: words.topic()?,
                 group: words.group()?,
                 from: words.number_or("the offset", 0)?,
                 max: words.number_or("the number of messages", PENDING_MAX)?.clamp(1, PENDING_MAX),
                 idle_ms: words.number_or("the time without a delivery in ms", 0)?,
                 consumer: None,
-            })
+            }
+            .into())
         },
     ),
     (Verb { name: "CONSUMERS", usage: "CONSUMERS [@topic] <group>" }, |words| {
-        Ok(Request::Consumers { topic: words.topic()?, group: words.group()? })
+        Ok(command::Consumers { topic: words.topic()?, group: words.group()? }.into())
     }),
     (Verb { name: "STEAL", usage: "STEAL [@topic] <group> <offset>" }, |words| {
-        Ok(Request::Steal { topic: words.topic()?, group: words.group()?, offset: words.number("the offset")? })
+        Ok(command::Steal { topic: words.topic()?, group: words.group()?, offset: words.number("the offset")? }.into())
     }),
     (
         Verb {
@@ -174,80 +174,88 @@ static VERBS: [(Verb, Read); 40] = [
             if from.len() > TOPICS_MAX {
                 return Err(words.wrong(format_args!("at most {TOPICS_MAX} topics can be named")));
             }
-            Ok(Request::Read {
+            Ok(command::Read {
                 from,
                 max: words.positive("the number of messages")?,
                 wait_ms: words.number_if_any("the wait in ms")?,
                 meta: words.meta()?,
-            })
+            }
+            .into())
         },
     ),
     (Verb { name: "READRAW", usage: "READRAW [@topic] <offset> <max bytes> [ALL]" }, |words| {
         let (topic, offset) = (words.topic()?, words.number("the offset")?);
         let max_bytes = words.number("the number of bytes")?;
-        Ok(match words.flag("ALL")? {
-            true => Request::ReadRawAll { topic, offset, max_bytes },
-            false => Request::ReadRaw { topic, offset, max_bytes },
-        })
+        Ok(command::ReadRaw { topic, offset, max_bytes, decodes_all: words.flag("ALL")? }.into())
     }),
     (Verb { name: "SEEK", usage: "SEEK [@topic] <group> <offset>|start|end|time=<ms since 1970>" }, |words| {
-        Ok(Request::Seek { topic: words.topic()?, group: words.group()?, to: words.seek_to()? })
+        Ok(command::Seek { topic: words.topic()?, group: words.group()?, to: words.seek_to()? }.into())
     }),
     (Verb { name: "FIND", usage: "FIND [@topic] time=<ms since 1970>" }, |words| {
-        Ok(Request::Find { topic: words.topic()?, time_ms: words.time()? })
+        Ok(command::Find { topic: words.topic()?, time_ms: words.time()? }.into())
     }),
-    (Verb { name: "STATUS", usage: "STATUS [@topic]" }, |words| Ok(Request::Status { topic: words.topic()? })),
-    (Verb { name: "TOPICS", usage: "TOPICS" }, |_| Ok(Request::Topics)),
+    (Verb { name: "STATUS", usage: "STATUS [@topic]" }, |words| Ok(command::Status { topic: words.topic()? }.into())),
+    (Verb { name: "TOPICS", usage: "TOPICS" }, |_| Ok(command::Topics {}.into())),
     (Verb { name: "PARTITIONS", usage: "PARTITIONS [@topic]" }, |words| {
-        Ok(TopicRequest::Partitions(words.topic()?).into())
+        Ok(command::Partitions { topic: words.topic()? }.into())
     }),
-    (Verb { name: "SCRUB", usage: "SCRUB [NOW]" }, |words| Ok(Request::Scrub { now: words.flag("NOW")? })),
+    (Verb { name: "SCRUB", usage: "SCRUB [NOW]" }, |words| Ok(command::Scrub { now: words.flag("NOW")? }.into())),
     (Verb { name: "PAUSE", usage: "PAUSE [@topic] <group>" }, |words| {
-        Ok(Request::Pause { topic: words.topic()?, group: words.group()?, pauses: true })
+        Ok(command::Pause { topic: words.topic()?, group: words.group()?, pauses: true }.into())
     }),
     (Verb { name: "RESUME", usage: "RESUME [@topic] <group>" }, |words| {
-        Ok(Request::Pause { topic: words.topic()?, group: words.group()?, pauses: false })
+        Ok(command::Pause { topic: words.topic()?, group: words.group()?, pauses: false }.into())
     }),
-    (Verb { name: "METRICS", usage: "METRICS" }, |_| Ok(Request::Metrics)),
-    (Verb { name: "GROUPS", usage: "GROUPS [@topic]" }, |words| Ok(Request::Groups { topic: words.topic()? })),
+    (Verb { name: "METRICS", usage: "METRICS" }, |_| Ok(command::Metrics {}.into())),
+    (Verb { name: "GROUPS", usage: "GROUPS [@topic]" }, |words| Ok(command::Groups { topic: words.topic()? }.into())),
     (Verb { name: "PURGE", usage: "PURGE [@topic] <before offset>|end" }, |words| {
         let topic = words.topic()?;
         if words.takes("end") {
-            return Ok(TopicRequest::PurgeAll(topic).into());
+            return Ok(command::PurgeAll { topic }.into());
         }
-        Ok(Request::Purge { topic, before: words.number("the offset")? })
+        Ok(command::Purge { topic, before: words.number("the offset")? }.into())
     }),
     (Verb { name: "DELETE", usage: "DELETE @topic [<group>]" }, |words| {
-        Ok(Request::Delete { topic: words.named_topic()?, group: words.group_if_any()? })
+        let topic = Some(words.named_topic()?.into());
+        Ok(match words.group_if_any()? {
+            Some(group) => command::DeleteGroup { topic, group }.into(),
+            None => command::DeleteTopic { topic, covers_dead_letters: false }.into(),
+        })
     }),
     (Verb { name: "CREATE", usage: "CREATE @topic [<setting>=<value>]…" }, |words| {
-        let (topic, change) = (words.named_topic()?, words.change()?);
-        Ok(Request::Create { topic, settings: Box::new(change.apply(Settings::NONE)) })
+        let (topic, change) = (Some(words.named_topic()?.into()), words.change()?);
+        Ok(command::Create { topic, settings: Box::new(change.apply(Settings::NONE)) }.into())
     }),
     (Verb { name: "ALTER", usage: "ALTER @topic <setting>=<value>|default …" }, |words| {
-        let (topic, change) = (words.named_topic()?, words.change()?);
+        let (topic, change) = (Some(words.named_topic()?.into()), words.change()?);
         if change.is_empty() {
             return Err(words.wrong(format_args!("a setting is missing")));
         }
-        Ok(Request::Alter { topic, change: Box::new(change) })
+        Ok(command::Alter { topic, change: Box::new(change) }.into())
     }),
-    (Verb { name: "SETTINGS", usage: "SETTINGS [@topic]" }, |words| Ok(Request::Settings { topic: words.topic()? })),
-    (Verb { name: "SNAPSHOT", usage: "SNAPSHOT [END]" }, |words| Ok(Request::Snapshot { end: words.flag("END")? })),
+    (Verb { name: "SETTINGS", usage: "SETTINGS [@topic]" }, |words| {
+        Ok(command::ListSettings { topic: words.topic()? }.into())
+    }),
+    (Verb { name: "SNAPSHOT", usage: "SNAPSHOT [END]" }, |words| {
+        Ok(command::Snapshot { end: words.flag("END")? }.into())
+    }),
     (Verb { name: "AUTH", usage: "AUTH <user> <password>" }, |words| {
-        Ok(Request::Auth { user: words.user()?, password: words.password()? })
+        Ok(command::Auth { user: words.user()?, password: words.password()? }.into())
     }),
-    (Verb { name: "CONSUMER", usage: "CONSUMER <name>" }, |words| Ok(Request::Consumer { name: words.consumer()? })),
+    (Verb { name: "CONSUMER", usage: "CONSUMER <name>" }, |words| {
+        Ok(command::Consumer { name: words.consumer()? }.into())
+    }),
     (Verb { name: "FORCE", usage: "FORCE [DURABLE|REPLICATED]" }, |words| {
         let level = words.level_if_any()?.unwrap_or(Level::Durable);
         if !level.definition().needs_force {
             return Err(words.wrong(format_args!("{} needs no force", level.as_str())));
         }
-        Ok(Request::Force { level })
+        Ok(command::Force { level }.into())
     }),
-    (Verb { name: "RESET", usage: "RESET" }, |_| Ok(Request::Reset)),
-    (Verb { name: "PING", usage: "PING" }, |_| Ok(Request::Ping)),
-    (Verb { name: "HELLO", usage: "HELLO" }, |_| Ok(Request::Hello)),
-    (Verb { name: "QUIT", usage: "QUIT" }, |_| Ok(Request::Quit)),
+    (Verb { name: "RESET", usage: "RESET" }, |_| Ok(command::Reset {}.into())),
+    (Verb { name: "PING", usage: "PING" }, |_| Ok(command::Ping {}.into())),
+    (Verb { name: "HELLO", usage: "HELLO" }, |_| Ok(command::Hello {}.into())),
+    (Verb { name: "QUIT", usage: "QUIT" }, |_| Ok(command::Quit {}.into())),
 ];
 
 /// Reads a request from its verb and the rest of its line.

@@ -144,9 +144,9 @@ impl<'a> Words<'a> {
         })
     }
 
-    /// A lease in milliseconds. 0: that of the queue.
-    pub(super) fn lease(&mut self) -> Result<u64, RequestError> {
-        if self.takes("default") { Ok(0) } else { self.positive("the lease in ms") }
+    /// A lease in milliseconds. `None`: that of the queue.
+    pub(super) fn lease(&mut self) -> Result<Option<u64>, RequestError> {
+        if self.takes("default") { Ok(None) } else { self.positive("the lease in ms").map(Some) }
     }
 
     /// One offset, and all numbers behind it.
@@ -337,7 +337,7 @@ pub(super) fn split_word(text: &[u8]) -> (&[u8], &[u8]) {
 }
 
 /// Reads a number. Only digits are allowed: no sign, no `_`.
-pub(in crate::engine::protocol) fn parse_number(word: &[u8]) -> Option<u64> {
+pub(crate) fn parse_number(word: &[u8]) -> Option<u64> {
     if !word.iter().all(u8::is_ascii_digit) {
         return None;
     }

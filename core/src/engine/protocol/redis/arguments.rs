@@ -1,6 +1,6 @@
 //! The strings of a command, and what is made of them.
 
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{Code, RequestError};
 use crate::engine::protocol::{Form, Request, Script, percent};
 use alloc::vec::Vec;
 
@@ -87,9 +87,9 @@ pub(super) fn answer(write: impl FnOnce(&mut Vec<u8>)) -> Meaning {
 }
 
 /// Appends a string to a line as one word, and a space. Only a name can have what has to be escaped for that.
-pub(super) fn word(line: &mut Vec<u8>, string: &[u8]) -> Result<(), RequestErrorV2> {
+pub(super) fn word(line: &mut Vec<u8>, string: &[u8]) -> Result<(), RequestError> {
     if string.is_empty() {
-        return Err(RequestErrorV2::new(Code::BadRequest, "an argument is missing, or is empty"));
+        return Err(RequestError::new(Code::BadRequest, "an argument is missing, or is empty"));
     }
     for byte in string {
         if *byte <= b' ' || *byte == b'%' { percent::encode(line, &[*byte]) } else { line.push(*byte) }

@@ -7,14 +7,13 @@ use super::kafka_groups;
 use super::kafka_transactions;
 use super::multi::{self, Multi, Part, Step};
 use super::streams::{self, Add, Setup};
-use crate::engine::error::{Code, RequestError, RequestErrorV2};
+use crate::engine::error::{Code, RequestError};
 use crate::engine::protocol::failed::Response;
 use crate::engine::protocol::features::{DUPLICATES, ENABLE, Features, TRANSACTIONS};
-use crate::engine::protocol::last_error::LastError;
 use crate::engine::protocol::line::names;
 use crate::engine::protocol::line::{self, LastTopic, Verb, parse_number, quoted};
 use crate::engine::protocol::{
-    Attributes, Body, Content, Form, Level, Limits, Next, Publish, Request, Script, TopicRef, percent,
+    Attributes, Body, Content, Form, Level, Limits, Next, Publish, Request, TopicRef, command, percent,
 };
 use alloc::format;
 use alloc::string::String;
@@ -28,7 +27,7 @@ const LINE_BYTES_KEPT: usize = 512;
 /// The most bytes of a client's name.
 const NAME_BYTES_MAX: usize = 100;
 
-type Read = fn(&mut Commands, Strings<'_>) -> Result<Meaning, RequestErrorV2>;
+type Read = fn(&mut Commands, Strings<'_>) -> Result<Meaning, RequestError>;
 
 /// The commands that concern the connection, as the clients of Redis expect them.
 static COMMANDS: [(&str, Read); 10] = [
@@ -37,7 +36,7 @@ static COMMANDS: [(&str, Read); 10] = [
         let (user, password) = match strings.collect::<Vec<_>>()[..] {
             [password] => (&b"default"[..], password),
             [user, password] => (user, password),
-            _ => return Err(RequestErrorV2::new(Code::BadRequest, "expected AUTH [<user>] <password>")),
+            _ => return Err(RequestError::new(Code::BadRequest, "expected AUTH [<user>] <password>")),
         };
         sign_in(user, password).map(Meaning::Request)
     }),
@@ -56,12 +55,12 @@ static COMMANDS: [(&str, Read); 10] = [
     ("INFO", |_, _| Ok(answer(|out| out.bulk(INFO.as_bytes())))),
     ("PING", |_, mut strings| match strings.next() {
         Some(text) => Ok(answer(|out| out.bulk(text))),
-        None => Ok(Meaning::Request(Request::Ping)),
+        None => Ok(Meaning::Request(command::Ping {}.into())),
     }),
     ("RESET", |commands, _| {
         commands.dialect.version = 2;
         commands.name.clear();
-        Ok(Meaning::Request(Request::Reset))
+        Ok(Meaning::Request(command::Reset {}.into()))
     }),
     ("SELECT", |_, mut strings| match strings.next() {
         Some(b"0") => Ok(answer(|out| out.simple("OK"))),
@@ -110,7 +109,7 @@ static REFUSED: [(&[&str], &str); 8] = [
 const XADD: &str = "XADD";
 
 /// Appends the words of a publish to a line, as the line protocol has them behind the verb, and returns the body.
-type ReadPublish = fn(&mut Vec<u8>, &Bytes, Strings<'_>) -> Result<Body, RequestErrorV2>;
+type ReadPublish = fn(&mut Vec<u8>, &Bytes, Strings<'_>) -> Result<Body, RequestError>;
 
 /// The verbs that publish. Here they have another usage than in the line protocol, because an argument can hold any bytes.
 static PUBLISHES: [(Verb, ReadPublish); 2] = [
@@ -146,9 +145,6 @@ pub(super) struct Commands {
     pub(super) dialect: Dialect,
     pub(super) features: Features,
     pub(super) multi: Multi,
-    pub(super) last_error: LastError,
-    /// For the last command, until the session takes it.
-    pub(super) script: Option<Script>,
     /// What the client calls itself.
     name: Vec<u8>,
     last_topic: LastTopic,
@@ -165,8 +161,6 @@ impl Commands {
             dialect,
             features: Features::default(),
             multi: Multi::default(),
-            last_error: LastError::default(),
-            script: None,
             name: Vec::new(),
             last_topic: LastTopic::default(),
             last_field: LastField::default(),
@@ -195,12 +189,9 @@ impl Commands {
         Some(match meaning {
             Ok(Meaning::Request(request)) => Next::Request(request),
             Ok(Meaning::InForm(request, form)) => Next::InForm(request, form),
-            Ok(Meaning::Script(script)) => {
-                self.script = Some(script);
-                Next::Answered(Vec::new())
-            }
+            Ok(Meaning::Script(script)) => Next::Script(script),
             Ok(Meaning::Reply(reply)) => Next::Answered(reply),
-            Err(error) => Next::Refused(self.last_error.narrow(error)),
+            Err(error) => Next::Refused(error),
         })
     }
 
@@ -225,7 +216,7 @@ impl Commands {
 
     /// What a command means on its own. `strings` are those behind its name.
     #[inline]
-    fn meaning(&mut self, command: &Bytes, name: &[u8], strings: Strings<'_>) -> Result<Meaning, RequestErrorV2> {
+    fn meaning(&mut self, command: &Bytes, name: &[u8], strings: Strings<'_>) -> Result<Meaning, RequestError> {
         let is_name = |other: &str| name.eq_ignore_ascii_case(other.as_bytes());
         if is_name(XADD) {
             Add::parse(command, strings, &self.limits, (&mut self.last_topic, &mut self.last_field))
@@ -238,7 +229,7 @@ impl Commands {
             meaning
         } else if let Some((_, reason)) = REFUSED.iter().find(|(names, _)| names.iter().any(|name| is_name(name))) {
             let name = String::from_utf8_lossy(name).to_ascii_uppercase();
-            Err(RequestErrorV2::new(Code::BadRequest, format!("{name} is not supported: {reason}")))
+            Err(RequestError::new(Code::BadRequest, format!("{name} is not supported: {reason}")))
         } else if line::has_verb(name) {
             request(name, strings, self.dialect, self.limits)
         } else {
@@ -251,7 +242,7 @@ impl Commands {
     }
 
     /// What an XADD or XACK means in a transaction.
-    fn part(&mut self, command: &Bytes) -> Result<Part, RequestErrorV2> {
+    fn part(&mut self, command: &Bytes) -> Result<Part, RequestError> {
         let mut strings = Strings::of(command);
         let name = strings.next().unwrap_or_default();
         if !name.eq_ignore_ascii_case(XADD.as_bytes()) {
@@ -262,9 +253,7 @@ impl Commands {
         }
         match Add::parse(command, strings, &self.limits, (&mut self.last_topic, &mut self.last_field))? {
             Add { publish, trim, creates: true } => Ok(Part::Request(Request::Publish(publish), trim)),
-            _ => {
-                Err(RequestErrorV2::new(Code::BadRequest, "NOMKSTREAM is not supported after MULTI: ask EXISTS before"))
-            }
+            _ => Err(RequestError::new(Code::BadRequest, "NOMKSTREAM is not supported after MULTI: ask EXISTS before")),
         }
     }
 
@@ -288,18 +277,13 @@ impl Commands {
     }
 
     /// `None`: the command is no publish.
-    fn publish(
-        &mut self,
-        command: &Bytes,
-        name: &[u8],
-        strings: Strings<'_>,
-    ) -> Option<Result<Request, RequestErrorV2>> {
+    fn publish(&mut self, command: &Bytes, name: &[u8], strings: Strings<'_>) -> Option<Result<Request, RequestError>> {
         let (verb, read) = PUBLISHES.iter().find(|(verb, _)| name.eq_ignore_ascii_case(verb.name.as_bytes()))?;
         if name.len() == PUBLISHES[0].0.name.len()
             && let Some(ValueAlone { topic, level, value }) = value_alone(strings.clone())
         {
             let topic = topic.map_or(Ok(None), |name| self.last_topic.or_new(name, names::Form::Raw));
-            return Some(topic.map_err(RequestErrorV2::from).and_then(|topic| {
+            return Some(topic.map_err(RequestError::from).and_then(|topic| {
                 let (attributes, value) = (Attributes::default(), Body::from(command.slice_ref(value)));
                 line::check_size(&attributes, value.len(), &self.limits)?;
                 Ok(Request::Publish(Publish {
@@ -320,7 +304,7 @@ impl Commands {
     }
 
     /// `HELLO [<version> [AUTH <user> <password>] [SETNAME <name>]]`
-    fn hello(&mut self, mut strings: Strings<'_>) -> Result<Meaning, RequestErrorV2> {
+    fn hello(&mut self, mut strings: Strings<'_>) -> Result<Meaning, RequestError> {
         let version = match strings.next() {
             None => self.dialect.version,
             Some(b"2") => 2,
@@ -336,7 +320,7 @@ impl Commands {
                 self.set_name(strings.next().unwrap_or_default())?;
             } else {
                 let sentence = format!("{} is not AUTH or SETNAME", quoted(option));
-                return Err(RequestErrorV2::new(Code::BadRequest, sentence));
+                return Err(RequestError::new(Code::BadRequest, sentence));
             }
         }
         (self.dialect.version, self.dialect.greets) = (version, request.is_some());
@@ -346,7 +330,7 @@ impl Commands {
         })
     }
 
-    fn client(&mut self, mut strings: Strings<'_>) -> Result<Meaning, RequestErrorV2> {
+    fn client(&mut self, mut strings: Strings<'_>) -> Result<Meaning, RequestError> {
         let subcommand = strings.next().unwrap_or_default();
         Ok(match &subcommand.to_ascii_uppercase()[..] {
             b"ID" => answer(|out| out.integer(self.dialect.connection)),
@@ -364,10 +348,10 @@ impl Commands {
         })
     }
 
-    fn set_name(&mut self, name: &[u8]) -> Result<(), RequestErrorV2> {
+    fn set_name(&mut self, name: &[u8]) -> Result<(), RequestError> {
         if name.len() > NAME_BYTES_MAX {
             let sentence = format!("the name of a client has at most {NAME_BYTES_MAX} bytes");
-            return Err(RequestErrorV2::new(Code::BadName, sentence));
+            return Err(RequestError::new(Code::BadName, sentence));
         }
         self.name = name.into();
         Ok(())
@@ -375,7 +359,7 @@ impl Commands {
 }
 
 /// Reads a request that has the same words as in the line protocol.
-fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect, limits: Limits) -> Result<Meaning, RequestErrorV2> {
+fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect, limits: Limits) -> Result<Meaning, RequestError> {
     let mut line = Vec::new();
     strings.into_iter().try_for_each(|string| word(&mut line, string))?;
     if let Some(command) = line::read_kafka_groups(name, &line) {
@@ -405,10 +389,10 @@ fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect, limits: Limits) 
     }
 }
 
-fn sign_in(user: &[u8], password: &[u8]) -> Result<Request, RequestErrorV2> {
+fn sign_in(user: &[u8], password: &[u8]) -> Result<Request, RequestError> {
     let mut line = Vec::new();
     // An error must not show the word: it can be a part of a password.
-    word(&mut line, user).map_err(|error| RequestErrorV2::new(error.code, "this can't be the name of a user"))?;
+    word(&mut line, user).map_err(|error| RequestError::new(error.code, "this can't be the name of a user"))?;
     line.extend_from_slice(password);
     Ok(line::request(b"AUTH", &line)?)
 }
@@ -419,7 +403,7 @@ fn number(line: &mut Vec<u8>, number: usize) {
 }
 
 /// Appends the topic, if there is one, and the level. A topic can have an `@` before it.
-fn topic_and_level(line: &mut Vec<u8>, strings: &mut Strings<'_>) -> Result<(), RequestErrorV2> {
+fn topic_and_level(line: &mut Vec<u8>, strings: &mut Strings<'_>) -> Result<(), RequestError> {
     let mut next = strings.next().unwrap_or_default();
     if Level::parse(next).is_none() {
         line.push(b'@');
@@ -447,7 +431,7 @@ fn value_alone(mut strings: Strings<'_>) -> Option<ValueAlone<'_>> {
 }
 
 /// The words are those of a PUBN, and the value is its body.
-fn message(line: &mut Vec<u8>, command: &Bytes, mut strings: Strings<'_>) -> Result<Body, RequestErrorV2> {
+fn message(line: &mut Vec<u8>, command: &Bytes, mut strings: Strings<'_>) -> Result<Body, RequestError> {
     topic_and_level(line, &mut strings)?;
     let value = strings.next().unwrap_or_default();
     number(line, value.len());
@@ -465,7 +449,7 @@ fn message(line: &mut Vec<u8>, command: &Bytes, mut strings: Strings<'_>) -> Res
 }
 
 /// With `META` at the end there are two strings for each message: its attributes, as in the line protocol, and its value.
-fn batch(line: &mut Vec<u8>, _: &Bytes, mut strings: Strings<'_>) -> Result<Body, RequestErrorV2> {
+fn batch(line: &mut Vec<u8>, _: &Bytes, mut strings: Strings<'_>) -> Result<Body, RequestError> {
     topic_and_level(line, &mut strings)?;
     let count = strings.next().unwrap_or_default();
     word(line, count)?;
@@ -476,7 +460,7 @@ fn batch(line: &mut Vec<u8>, _: &Bytes, mut strings: Strings<'_>) -> Result<Body
     let of_messages = if strings.len() > with_attributes { with_attributes } else { count };
     let Some((messages, options)) = strings.split_at_checked(of_messages) else {
         let sentence = format!("{count} messages are announced, and there are {}", strings.len());
-        return Err(RequestErrorV2::new(Code::BadRequest, sentence));
+        return Err(RequestError::new(Code::BadRequest, sentence));
     };
     let mut body = Vec::with_capacity(messages.iter().map(|string| 4 + string.len()).sum());
     for string in messages {

@@ -1,10 +1,11 @@
 //! Writes replies in the form of Redis. Where the line protocol has lines of `name=value`, there are maps with the same names.
 
-use crate::engine::error::{Code, CodeV2, RequestError, RequestErrorV2};
+use super::form::StreamForm;
+use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::message::Message;
 use crate::engine::format::{layout, names};
 use crate::engine::protocol::line;
-use crate::engine::protocol::{CommandResult, Item, Level, Reply, percent};
+use crate::engine::protocol::{Item, Level, Reply, percent};
 use alloc::vec::Vec;
 
 /// Appends values in the form that both versions of the protocol have.
@@ -33,15 +34,25 @@ pub(super) trait Write {
     }
 
     /// The reply to a command that was refused.
-    fn refusal(&mut self, error: &RequestErrorV2) {
-        match error.code {
-            CodeV2::RedisErr => self.error("ERR", &error.sentence),
-            CodeV2::RedisNoGroup => self.error("NOGROUP", &error.sentence),
+    fn refusal(&mut self, error: &RequestError) {
+        match error.kind {
+            ErrorKind::RedisErr => self.error("ERR", &error.sentence),
+            ErrorKind::RedisNoGroup => self.error("NOGROUP", &error.sentence),
             // Clients know these words of Redis, and connect again later.
-            CodeV2::V1(Code::TooManyConnections) => {
+            ErrorKind::Plain(Code::TooManyConnections) => {
                 self.error("ERR", &alloc::format!("max number of clients reached: {}", error.sentence));
             }
-            code => self.error(code.to_v1().as_str(), &error.sentence),
+            _ => self.error(error.code.as_str(), &error.sentence),
+        }
+    }
+
+    /// The reply to a command for streams that is a single request, and was refused.
+    fn stream_refusal(&mut self, error: &RequestError, form: &StreamForm) {
+        match form {
+            StreamForm::Number if matches!(error.code, Code::NoGroup | Code::NoTopic) => self.integer(0),
+            // After HALTED the transaction may have been carried out.
+            StreamForm::Executed(_) if error.code != Code::Halted => self.aborted(error),
+            _ => self.refusal(error),
         }
     }
 
@@ -104,7 +115,6 @@ impl Dialect {
     pub(super) fn encode(&self, out: &mut Vec<u8>, reply: &Reply) {
         match reply {
             Reply::Published { offset, level, batch } => published(out, *offset, *level, *batch, false),
-            Reply::Error(error) => out.refusal(&error.clone().into()),
             Reply::Acked { committed: number, level: Some(level) }
             | Reply::Confirmed { count: number, level: Some(level) } => {
                 out.array(2);
@@ -135,23 +145,6 @@ impl Dialect {
                 messages.for_each(|item| self.item(out, item, *meta));
             }
             Reply::Authenticated { .. } if self.greets => self.greet(out),
-            Reply::Called(called)
-                if matches!(*called.0, CommandResult::Settings(_) | CommandResult::Partitioned(_)) =>
-            {
-                self.array_of_maps(out, reply)
-            }
-            Reply::Created { .. }
-            | Reply::Altered { .. }
-            | Reply::Deleted { .. }
-            | Reply::Paused { .. }
-            | Reply::SnapshotEnded
-            | Reply::Authenticated { .. }
-            | Reply::Consuming { .. }
-            | Reply::Called(_)
-            | Reply::Ready(_)
-            | Reply::Reassigned(_)
-            | Reply::Member { .. }
-            | Reply::Bye => out.simple("OK"),
             Reply::Reset => out.simple("RESET"),
             Reply::Pong => out.simple("PONG"),
             Reply::Snapshot { directory } => {
@@ -159,11 +152,9 @@ impl Dialect {
             }
             // The last two are parts of a list.
             Reply::Status(_)
-            | Reply::Description { .. }
             | Reply::Scrub(_)
             | Reply::Configured(_)
-            | Reply::Hello(_)
-            | Reply::DetachedHello(_)
+            | Reply::Hello { .. }
             | Reply::Frames { .. }
             | Reply::Topics(_)
             | Reply::Metrics(_) => {
@@ -179,7 +170,10 @@ impl Dialect {
             | Reply::Waiting(_)
             | Reply::Consumers(_)
             | Reply::Groups(_)
+            | Reply::Partitions(_)
             | Reply::Settings(_) => self.array_of_maps(out, reply),
+            // The others only confirm what the client has asked for.
+            _ => out.simple("OK"),
         }
     }
 

@@ -3,7 +3,6 @@
 use super::encode::{Dialect, Write};
 use super::fields;
 use super::form::StreamForm;
-use crate::engine::error::Code;
 use crate::engine::protocol::{Item, Messages, Reply};
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -84,11 +83,6 @@ impl Dialect {
         match (reply, form) {
             (Reply::Published { offset, .. }, StreamForm::Id) => out.id(*offset),
             (Reply::Confirmed { count, .. }, StreamForm::Number) => out.integer(*count),
-            (Reply::Error(error), StreamForm::Number) if matches!(error.code, Code::NoGroup | Code::NoTopic) => {
-                out.integer(0);
-            }
-            // After HALTED the transaction may have been carried out.
-            (Reply::Error(error), StreamForm::Executed(_)) if error.code != Code::Halted => out.aborted(error),
             (Reply::Committed { results: Some(results), .. }, StreamForm::Executed(adds)) => {
                 out.array(results.len() as u64);
                 for (result, is_add) in results.iter().zip(adds) {

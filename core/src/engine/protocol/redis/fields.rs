@@ -5,7 +5,7 @@
 //! of the field stands in the place of the value. If the key does not follow it, a second one stands in the place of the key.
 
 use super::arguments::Strings;
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{Code, RequestError};
 use crate::engine::format::job;
 use crate::engine::format::message::Message;
 use crate::engine::protocol::Attributes;
@@ -18,7 +18,7 @@ const FIELD: &[u8] = b"redis-field";
 
 /// The attributes and the value. `None`: the strings are not pairs.
 #[inline]
-pub(super) fn to_message(mut strings: Strings<'_>) -> Result<Option<(Attributes, &[u8])>, RequestErrorV2> {
+pub(super) fn to_message(mut strings: Strings<'_>) -> Result<Option<(Attributes, &[u8])>, RequestError> {
     let Some(first) = strings.next().zip(strings.next()) else { return Ok(None) };
     // Most entries have one field, and need no list.
     let (one, mut many) = ([first], Vec::new());
@@ -41,7 +41,7 @@ pub(super) fn to_message(mut strings: Strings<'_>) -> Result<Option<(Attributes,
     for (at, (name, content)) in fields.iter().copied().enumerate() {
         if name == FIELD {
             let sentence = "a field 'redis-field' is not supported: it says which field is the value of the message";
-            return Err(RequestErrorV2::new(Code::BadRequest, sentence));
+            return Err(RequestError::new(Code::BadRequest, sentence));
         }
         match (at == value, Some(at) == key) {
             (false, false) => add_header(&mut attributes, name.into(), content.into())?,

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 /// How the reply to a command for streams is written, if that is a single request.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum StreamForm {
+pub(crate) enum StreamForm {
     /// The id of a message.
     Id,
     /// A number.
@@ -13,31 +13,4 @@ pub enum StreamForm {
     Forced,
     /// The reply to each command of an EXEC. `true`: it is an XADD. `false`: an XACK.
     Executed(Vec<bool>),
-    // No command has the following any more. They stay for programs that name them.
-    #[doc(hidden)]
-    Range { end: u64, max: u64 },
-    #[doc(hidden)]
-    Streams(Vec<u8>, Reader),
-    #[doc(hidden)]
-    Made,
-    #[doc(hidden)]
-    Gone,
-    #[doc(hidden)]
-    Summary,
-    #[doc(hidden)]
-    Pending(u64),
-    #[doc(hidden)]
-    Claimed,
-    #[doc(hidden)]
-    Cursor,
-    #[doc(hidden)]
-    Info,
-}
-
-#[doc(hidden)]
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Reader {
-    Alone,
-    Group,
-    History,
 }

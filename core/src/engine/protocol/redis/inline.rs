@@ -2,14 +2,14 @@
 //! must never run.
 
 use super::encode::Write;
-use crate::engine::error::{CodeV2, RequestErrorV2};
+use crate::engine::error::{ErrorKind, RequestError};
 use alloc::vec::Vec;
 
 /// The same command as an array of strings. A word in `"` can have escapes such as `\n` and `\xff`, and one in `'` only `\'`.
-pub(super) fn to_array(line: &[u8]) -> Result<Vec<u8>, RequestErrorV2> {
+pub(super) fn to_array(line: &[u8]) -> Result<Vec<u8>, RequestError> {
     let (mut rest, mut strings, mut count) = (line.trim_ascii(), Vec::new(), 0);
     while !rest.is_empty() {
-        let unbalanced = || RequestErrorV2::new(CodeV2::RedisErr, "Protocol error: unbalanced quotes in request");
+        let unbalanced = || RequestError::new(ErrorKind::RedisErr, "Protocol error: unbalanced quotes in request");
         strings.bulk(&word(&mut rest).ok_or_else(unbalanced)?);
         (rest, count) = (rest.trim_ascii_start(), count + 1);
     }

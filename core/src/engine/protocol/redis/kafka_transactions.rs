@@ -4,7 +4,7 @@ use super::encode::{Dialect, Write};
 use super::kafka_groups::field;
 use crate::engine::format::names::unescape;
 use crate::engine::protocol::Reply;
-use crate::engine::protocol::call::TransactionView;
+use crate::engine::protocol::TransactionView;
 use crate::engine::protocol::kafka_transactions::{Response, state_name};
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;

@@ -18,26 +18,24 @@ mod kafka_groups;
 mod kafka_transactions;
 mod multi;
 mod streams;
-#[cfg(test)]
-mod tests;
 
-use crate::engine::error::{Code, CodeV2, RequestError, RequestErrorV2};
+use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::journal::PENDING_CEILING;
 use crate::engine::protocol::line::{LINE_BYTES_BESIDE_PAYLOAD, SKIPPED_BYTES_MAX, parse_number, quoted};
-use crate::engine::protocol::{Codec, Content, Form, Input, Level, Limits, Next, Publish, Reply, Request, Script};
+use crate::engine::protocol::{Codec, Content, Form, Input, Level, Limits, Next, Publish, Reply, Request};
 use alloc::format;
 use alloc::vec::Vec;
 use arguments::{Strings, checked_string, short_head};
 use commands::{Commands, QUIET};
 use encode::Write;
-pub use form::{Reader, StreamForm};
+pub(crate) use form::StreamForm;
 
 /// Longer than any valid `*<number>` or `$<number>` with its line break.
 const HEAD_BYTES_MAX: usize = 24;
 /// The name of a command ends within so many bytes.
 const NAME_END_MAX: usize = 2 * HEAD_BYTES_MAX;
 /// The most bytes that the head of a string takes, with the line break after the string.
-const BESIDE_STRING: usize = 16;
+pub(crate) const BESIDE_STRING: usize = 16;
 /// The commands that take any number of ids or keys. One can name all pending messages of a group.
 const LISTS: [&str; 7] = ["XACK", "XCLAIM", "XREAD", "XREADGROUP", "DEL", "UNLINK", "EXISTS"];
 const LIST_STRINGS_MAX: usize = PENDING_CEILING as usize + 16;
@@ -46,7 +44,7 @@ const LIST_BYTES_MAX: usize = 16 << 20;
 
 /// The codec of one connection. See the module.
 #[derive(Debug)]
-pub struct RedisCodec {
+pub(crate) struct RedisCodec {
     state: State,
     commands: Commands,
     /// A command has come as a line. From then on any command can.
@@ -86,14 +84,10 @@ impl Codec for RedisCodec {
                 Ok(None) => {}
                 Err(error) => {
                     self.state = State::Broken;
-                    return Next::Broken(self.commands.last_error.narrow(error));
+                    return Next::Broken(error);
                 }
             }
         }
-    }
-
-    fn script(&mut self) -> Option<Script> {
-        self.commands.script.take()
     }
 
     fn unfinished_bytes(&self) -> Option<u64> {
@@ -105,21 +99,15 @@ impl Codec for RedisCodec {
     }
 
     fn encode(&self, out: &mut Vec<u8>, reply: &Reply) {
-        // A program that drives the codec itself may not know `widen`.
-        if let Reply::Error(error) = reply
-            && let Some(whole) = self.commands.last_error.get(error)
-        {
-            return out.refusal(whole);
-        }
         self.commands.dialect.encode(out, reply);
     }
 
-    fn widen(&mut self, error: RequestError) -> RequestErrorV2 {
-        self.commands.last_error.widen(error)
-    }
-
-    fn encode_error(&self, out: &mut Vec<u8>, error: &RequestErrorV2) {
-        out.refusal(error);
+    fn encode_error(&self, out: &mut Vec<u8>, error: &RequestError, form: Option<&Form>) {
+        match form {
+            None | Some(Form::Id) => out.refusal(error),
+            Some(Form::Stream(form)) => out.stream_refusal(error, form),
+            Some(Form::Nothing) => {}
+        }
     }
 
     fn encode_as(&self, out: &mut Vec<u8>, reply: &Reply, form: &Form) {
@@ -146,13 +134,13 @@ impl Codec for RedisCodec {
 
 impl RedisCodec {
     /// Creates the codec of a new connection, which has this number.
-    pub fn new(limits: Limits, connection: u64) -> RedisCodec {
+    pub(crate) fn new(limits: Limits, connection: u64) -> RedisCodec {
         RedisCodec { state: State::Array, commands: Commands::new(limits, connection), has_lines: false }
     }
 
     /// Reads the next part of the input. `None`: there is more to read.
-    fn step(&mut self, input: &mut Input) -> Result<Option<Next>, RequestErrorV2> {
-        const NEED_MORE: Result<Option<Next>, RequestErrorV2> = Ok(Some(Next::NeedMore));
+    fn step(&mut self, input: &mut Input) -> Result<Option<Next>, RequestError> {
+        const NEED_MORE: Result<Option<Next>, RequestError> = Ok(Some(Next::NeedMore));
         match self.state {
             State::Array => {
                 if let Some(end) = self.whole_command(input.first_piece()) {
@@ -183,7 +171,7 @@ impl RedisCodec {
                     self.state = State::Inline { scanned: input.len() };
                     NEED_MORE
                 }
-                _ => Err(RequestErrorV2::new(CodeV2::RedisErr, "Protocol error: too big inline request")),
+                _ => Err(RequestError::new(ErrorKind::RedisErr, "Protocol error: too big inline request")),
             },
             State::Strings { left: 0, end, .. } => {
                 self.state = State::Array;

@@ -7,7 +7,7 @@ use super::arguments::{Meaning, Strings, answer};
 use super::encode::Write;
 use super::form::StreamForm;
 use super::streams::{Setup, Trim, in_form, script_in};
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{Code, RequestError};
 use crate::engine::protocol::line::quoted;
 use crate::engine::protocol::script::Order;
 use crate::engine::protocol::{Level, Limits, Reply, Request, Transaction};
@@ -38,7 +38,7 @@ pub(super) enum Step {
     /// Give these commands to [`transaction`].
     Execute(Vec<Bytes>),
     /// It has this result.
-    Done(Result<Meaning, RequestErrorV2>),
+    Done(Result<Meaning, RequestError>),
 }
 
 impl Multi {
@@ -61,7 +61,7 @@ impl Multi {
                     "{} is not supported after MULTI: use XADD and XACK, or a pipeline without a transaction",
                     quoted(name)
                 );
-                Step::Done(Err(RequestErrorV2::new(Code::BadRequest, sentence)))
+                Step::Done(Err(RequestError::new(Code::BadRequest, sentence)))
             };
         };
         if arguments.next().is_some() {
@@ -95,9 +95,9 @@ impl Multi {
     pub(super) fn queue(
         &mut self,
         command: &[u8],
-        checked: Result<(), RequestErrorV2>,
+        checked: Result<(), RequestError>,
         limits: &Limits,
-    ) -> Result<Meaning, RequestErrorV2> {
+    ) -> Result<Meaning, RequestError> {
         let kept = checked.and_then(|()| {
             if let Multi::Open { commands, ends } = self {
                 Transaction::check_count(ends.len() + 1)?;
@@ -142,7 +142,7 @@ pub(super) enum Part {
 /// What `EXEC` means. An error of a command: the limits were lowered since it was queued.
 pub(super) fn transaction(
     setup: Setup,
-    commands: impl ExactSizeIterator<Item = Result<Part, RequestErrorV2>>,
+    commands: impl ExactSizeIterator<Item = Result<Part, RequestError>>,
 ) -> Meaning {
     if commands.len() == 0 {
         return answer(|out| out.array(0));
@@ -156,15 +156,14 @@ pub(super) fn transaction(
                 }
                 return Ok(request);
             }
-            Ok(Part::NoSuchMessage) => RequestErrorV2::new(Code::NotReserved, "no message has one of these ids"),
+            Ok(Part::NoSuchMessage) => RequestError::new(Code::NotReserved, "no message has one of these ids"),
             Err(error) => error,
         };
         Err(Transaction::unreadable(index, &error))
     });
-    let transaction = match parts.collect::<Result<_, _>>().and_then(|parts| Transaction::new_v2(Level::Durable, parts))
-    {
+    let transaction = match parts.collect::<Result<_, _>>().and_then(|parts| Transaction::new(Level::Durable, parts)) {
         Ok(transaction) => transaction,
-        Err(error) => return answer(|out| out.aborted(&error.to_v1())),
+        Err(error) => return answer(|out| out.aborted(&error)),
     };
     let form = StreamForm::Executed(transaction.parts.iter().map(|part| matches!(part, Request::Publish(_))).collect());
     let request = Request::Transaction(Box::new(transaction));
@@ -177,9 +176,15 @@ pub(super) fn transaction(
             for (_, topic, trim) in &trims {
                 trim.check(run, topic).await?;
             }
-            run.client.call(request).await
+            run.client.run(request).await
         };
-        let reply = commit.await.unwrap_or_else(|error| Reply::Error(error.to_v1()));
+        let reply = match commit.await {
+            Ok(reply) => reply,
+            Err(error) => {
+                out.stream_refusal(&error, &form);
+                return Ok(());
+            }
+        };
         if let Reply::Committed { results: Some(results), .. } = &reply {
             // The last one of a stream usually leaves nothing for the others to do.
             for (index, topic, trim) in trims.iter().rev() {

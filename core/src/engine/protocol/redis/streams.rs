@@ -26,9 +26,9 @@ pub(super) use add::{Add, Trim};
 use super::arguments::{Meaning, Strings};
 use super::encode::{Dialect, Write};
 use super::form::StreamForm;
-use crate::engine::error::{Code, CodeV2, RequestErrorV2};
+use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::protocol::script::{Client, Order};
-use crate::engine::protocol::{Contents, Extent, Form, Level, Request, Script};
+use crate::engine::protocol::{Extent, Form, Level, Request, Script, command};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
@@ -42,7 +42,7 @@ pub(super) struct Setup {
     pub(super) lease_ms: u64,
 }
 
-type Parsed = Result<Meaning, RequestErrorV2>;
+type Parsed = Result<Meaning, RequestError>;
 type Parse = fn(Setup, &mut Words<'_>) -> Parsed;
 
 /// All commands but XADD, with the fewest arguments that each takes.
@@ -70,7 +70,7 @@ static COMMANDS: [(&str, usize, Parse); 19] = [
         if replicas > 0 {
             return refuse("WAITAOF with replicas", "use FORCE REPLICATED, which waits for the copies");
         }
-        Ok(in_form(Request::Force { level: Level::Durable }, StreamForm::Forced))
+        Ok(in_form(command::Force { level: Level::Durable }.into(), StreamForm::Forced))
     }),
 ];
 
@@ -90,13 +90,13 @@ pub(super) fn in_form(request: Request, form: StreamForm) -> Meaning {
     Meaning::InForm(request, Form::Stream(Box::new(form)))
 }
 
-fn refuse<T>(what: &str, why: &str) -> Result<T, RequestErrorV2> {
-    Err(RequestErrorV2::new(Code::BadRequest, format!("{what} is not supported: {why}")))
+fn refuse<T>(what: &str, why: &str) -> Result<T, RequestError> {
+    Err(RequestError::new(Code::BadRequest, format!("{what} is not supported: {why}")))
 }
 
 /// An error in the words of Redis, because programs test for them.
-fn error_of_redis(text: impl Into<alloc::string::String>) -> RequestErrorV2 {
-    RequestErrorV2::new(CodeV2::RedisErr, text)
+fn error_of_redis(text: impl Into<alloc::string::String>) -> RequestError {
+    RequestError::new(ErrorKind::RedisErr, text)
 }
 
 /// A running command.
@@ -107,7 +107,7 @@ pub(super) struct Run {
 }
 
 /// A command that sees what all earlier ones have done. `body` appends its reply.
-fn script(setup: Setup, body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestErrorV2> + 'static) -> Parsed {
+fn script(setup: Setup, body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestError> + 'static) -> Parsed {
     Ok(script_in(Order::Alone, setup, body))
 }
 
@@ -115,7 +115,7 @@ fn script(setup: Setup, body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(),
 fn script_keeping(
     bytes: usize,
     setup: Setup,
-    body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestErrorV2> + 'static,
+    body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestError> + 'static,
 ) -> Parsed {
     Ok(match script_in(Order::Alone, setup, body) {
         Meaning::Script(script) => Meaning::Script(script.keeping(bytes)),
@@ -126,7 +126,7 @@ fn script_keeping(
 pub(super) fn script_in(
     order: Order,
     Setup { dialect, lease_ms }: Setup,
-    body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestErrorV2> + 'static,
+    body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestError> + 'static,
 ) -> Meaning {
     Meaning::Script(Script::new(order, async move |client| {
         let mut out = Vec::new();
@@ -140,14 +140,17 @@ pub(super) fn script_in(
 
 impl Run {
     /// `None`: there is no such stream.
-    async fn extent(&self, key: &Key) -> Result<Option<Extent>, RequestErrorV2> {
-        let contents = unless(Code::NoTopic, Contents::of(&self.client, &key.topic, false).await)?;
+    async fn extent(&self, key: &Key) -> Result<Option<Extent>, RequestError> {
+        let contents = unless(
+            Code::NoTopic,
+            self.client.call(command::CountContents { topic: key.topic.clone(), with_queues: false }).await,
+        )?;
         Ok(contents.map(|contents| contents.extent))
     }
 }
 
 /// Turns the error with this code into `None`.
-fn unless<T>(code: Code, result: Result<T, RequestErrorV2>) -> Result<Option<T>, RequestErrorV2> {
+fn unless<T>(code: Code, result: Result<T, RequestError>) -> Result<Option<T>, RequestError> {
     match result {
         Err(error) if error.is(code) => Ok(None),
         result => result.map(Some),

@@ -2,7 +2,7 @@
 
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::transactions::{authorized_id, code_or_close, coordinate, group_name};
-use crate::engine::protocol::{Command, ProducerEpoch, TransactionCommand};
+use crate::engine::protocol::{ProducerEpoch, command};
 
 pub(super) const API: Api =
     Api { key: 25, versions: 0..=3, flexible_from: Some(3), handle: |exchange| Box::pin(handle(exchange)) };
@@ -34,7 +34,6 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 async fn add(exchange: &Exchange, request: &AddOffsetsToTxnRequest) -> Outcome {
     let id = authorized_id(exchange, &request.transactional_id).await?;
     let producer = ProducerEpoch { id: request.producer_id, epoch: request.producer_epoch };
-    let command = TransactionCommand::AddOffsets(producer, group_name(&request.group_id)?);
-    let added = coordinate(exchange, Command::Transaction(id, command)).await.map(drop);
+    let added = coordinate(exchange, command::AddOffsets { id, producer, group: group_name(&request.group_id)? }).await;
     added.map_err(|failure| failure.replacing(TRANSACTIONAL_ID_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED))
 }

@@ -7,7 +7,7 @@ use crate::engine::protocol::kafka::commits::existing_partition;
 use crate::engine::protocol::kafka::exchange::topic;
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::transactions::{authorized_id, code_or_close, coordinate};
-use crate::engine::protocol::{Command, ProducerEpoch, TopicView, TransactionCommand};
+use crate::engine::protocol::{ProducerEpoch, TopicView, command};
 use alloc::collections::BTreeSet;
 use alloc::sync::Arc;
 
@@ -84,8 +84,7 @@ async fn add(exchange: &Exchange, request: &AddPartitionsToTxnRequest, refusals:
         return Err(Failure::new(OPERATION_NOT_ATTEMPTED, ""));
     }
     let producer = ProducerEpoch { id: request.v3_and_below_producer_id, epoch: request.v3_and_below_producer_epoch };
-    let command = TransactionCommand::AddPartitions(producer, Vec::from_iter(places));
-    coordinate(exchange, Command::Transaction(id, command)).await.map(drop)
+    coordinate(exchange, command::AddPartitions { id, producer, places: Vec::from_iter(places) }).await
 }
 
 /// The escaped name and the state of a topic that exists, and to which the client may publish.
@@ -94,6 +93,7 @@ async fn writable_topic(exchange: &Exchange, name: &str) -> Outcome<(Arc<str>, T
     if name == layout::KAFKA_COMMITS {
         return Err(Failure::new(TOPIC_AUTHORIZATION_FAILED, ""));
     }
-    exchange.command(Command::ProduceRules(topic(name)?)).await?;
+    // This only checks the right. The next command tells whether the topic is served.
+    let _ = exchange.command(command::GetProduceRules { topic: topic(name)? }).await?;
     exchange.topic(name).await
 }

@@ -8,7 +8,7 @@ use crate::engine::protocol::kafka::commits::{consumable_topic, existing_partiti
 use crate::engine::protocol::kafka::groups::group_command;
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::share_queues;
-use crate::engine::protocol::{Command, CommandResult, GroupCommand, TopicPartition};
+use crate::engine::protocol::{TopicPartition, command};
 
 pub(super) const API: Api =
     Api { key: 91, versions: 0..=0, flexible_from: Some(0), handle: |exchange| Box::pin(handle(exchange)) };
@@ -118,9 +118,9 @@ async fn reset_all(exchange: &Exchange, request: &AlterShareGroupOffsetsRequest)
 }
 
 async fn reset(exchange: &Exchange, group: &str, place: TopicPartition, offset: u64, validate_only: bool) -> Outcome {
-    let command = GroupCommand::ResetQueue { place, offset, validate_only };
-    while let CommandResult::NeedsFeatures(features) = group_command(exchange, group, command.clone()).await? {
-        exchange.command(Command::EnableFeatures(features)).await?;
+    let command = command::ResetQueue { group: group.into(), place, offset, validate_only };
+    while let Some(features) = group_command(exchange, command.clone()).await? {
+        exchange.command(command::EnableFeatures { features }).await?;
     }
     Ok(())
 }

@@ -4,7 +4,7 @@ use crate::engine::access::Right;
 use crate::engine::protocol::kafka::configs;
 use crate::engine::protocol::kafka::duplicates::{self, Occurrence};
 use crate::engine::protocol::kafka::prelude::*;
-use crate::engine::protocol::{Command, DryRun, Request, TopicCommand};
+use crate::engine::protocol::{DryRun, command};
 use crate::engine::settings::{Change, Setting};
 
 pub(super) const API: Api =
@@ -81,11 +81,11 @@ async fn grow(
         return Err(Failure::new(INVALID_REPLICA_ASSIGNMENT, "give one assignment for each new partition, or none"));
     }
     if let Some(dry_run) = dry_run {
-        exchange.command(Command::Topic(escaped, TopicCommand::CheckGrowth { count, dry_run: *dry_run })).await?;
+        exchange.command(command::CheckGrowth { topic: escaped, count, dry_run: *dry_run }).await?;
         dry_run.earlier_partitions += added;
         return Ok(());
     }
     let mut change = Box::<Change>::default();
     change.add(Setting::Partitions, Some(count.into()));
-    exchange.run(Request::Alter { topic: (*escaped).into(), change }, Failure::of_topic).await.map(drop)
+    exchange.command(command::Alter { topic: Some((*escaped).into()), change }).await
 }

@@ -7,7 +7,7 @@ use crate::engine::protocol::kafka::configs;
 use crate::engine::protocol::kafka::duplicates::{self, Occurrence};
 use crate::engine::protocol::kafka::exchange::new_topic;
 use crate::engine::protocol::kafka::prelude::*;
-use crate::engine::protocol::{Command, CommandResult, DryRun, TopicCommand};
+use crate::engine::protocol::{DryRun, TopicConfigs, command};
 use alloc::collections::VecDeque;
 use alloc::format;
 use alloc::sync::Arc;
@@ -155,20 +155,19 @@ async fn plan(exchange: &Exchange, new: &NewTopic, occurrence: Occurrence, begin
         change.add(&config.name, Edit::Set(value)).map_err(Failure::of_config)?;
     }
     if begins {
-        let begin = TopicCommand::BeginCreation { count, change: change.clone() };
-        exchange.command(Command::Topic(escaped.clone(), begin)).await?;
+        exchange.command(command::BeginCreation { topic: escaped.clone(), count, change: change.clone() }).await?;
     }
     Ok(Plan { escaped, count, change })
 }
 
 async fn create(exchange: &Exchange, new: &NewTopic, plan: Plan, dry_run: Option<DryRun>) -> Outcome<Created> {
     let Plan { escaped, count, change } = plan;
-    match exchange.command(Command::Topic(escaped, TopicCommand::Create { count, change, dry_run })).await {
+    match exchange.command(command::CreateWithConfigs { topic: escaped, count, change, dry_run }).await {
         // Another client was faster.
         Err(failure) if failure.code == POLICY_VIOLATION && exchange.topic(&new.name).await.is_ok() => Err(exists(new)),
         Err(failure) => Err(failure),
-        Ok(CommandResult::Configs { partitions, configs }) => Ok(Created { id: 0, partitions, configs }),
-        Ok(_) => {
+        Ok(Some(TopicConfigs { partitions, configs })) => Ok(Created { id: 0, partitions, configs }),
+        Ok(None) => {
             // It was created, even if somebody has deleted it since.
             let view = exchange.topic(&new.name).await;
             let (id, partitions) = view.map_or((0, count.unwrap_or(1)), |(_, view)| (view.id, view.partitions));

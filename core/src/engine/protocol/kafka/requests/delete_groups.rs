@@ -1,10 +1,10 @@
 //! DeleteGroups deletes groups that have no members, with their commits or their work queues.
 
 use crate::engine::protocol::kafka::commits::forget;
-use crate::engine::protocol::kafka::groups::{authorize_manager, group_command, record_of, view_in};
+use crate::engine::protocol::kafka::groups::{authorize_manager, group_command, record_of};
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::share_queues;
-use crate::engine::protocol::{GroupCommand, GroupType, RecordChange};
+use crate::engine::protocol::{GroupType, RecordChange, command};
 use alloc::collections::BTreeSet;
 
 pub(super) const API: Api =
@@ -40,8 +40,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 async fn delete(exchange: &Exchange, group: &str) -> Outcome {
-    let described = group_command(exchange, group, GroupCommand::Describe).await;
-    if view_in(&described).is_none_or(|view| view.group_type != GroupType::Share) {
+    let described = group_command(exchange, command::DescribeGroup { group: group.into() }).await;
+    if !described.is_ok_and(|view| view.group_type == GroupType::Share) {
         return forget(exchange, group, None).await.map(drop);
     }
     authorize_manager(exchange, group).await?;
@@ -53,5 +53,5 @@ async fn delete(exchange: &Exchange, group: &str) -> Outcome {
     for queue in record.queues.values() {
         share_queues::delete(exchange, group, &queue.topic).await?;
     }
-    group_command(exchange, group, GroupCommand::ChangeRecord(RecordChange::DeleteShareGroup)).await.map(drop)
+    group_command(exchange, command::ChangeRecord { group: group.into(), change: RecordChange::DeleteShareGroup }).await
 }

@@ -2,7 +2,7 @@
 
 use crate::engine::protocol::kafka::exchange::{place, topic};
 use crate::engine::protocol::kafka::prelude::*;
-use crate::engine::protocol::{Call, Command, Reply, Request, TopicPartition};
+use crate::engine::protocol::{TopicPartition, command};
 
 pub(super) const API: Api =
     Api { key: 21, versions: 0..=2, flexible_from: Some(2), handle: |exchange| Box::pin(handle(exchange)) };
@@ -55,7 +55,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         for &PartitionRequest { partition_index, offset } in partitions {
             exchange.next_entry().await;
             let purged = purge(exchange, place(&escaped, partition_index), offset).await;
-            let low_watermark = if let Ok(Reply::Purged { start }) = purged { start as i64 } else { -1 };
+            let low_watermark = if let Ok(start) = purged { start as i64 } else { -1 };
             exchange.response.write(&PartitionResponse {
                 partition_index,
                 low_watermark,
@@ -66,7 +66,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn purge(exchange: &Exchange, place: Outcome<TopicPartition>, offset: i64) -> Outcome<Reply> {
-    let command = Command::Purge(place?, (offset != -1).then_some(offset as u64));
-    exchange.run(Request::Call(Call::new(command)), Failure::of_topic).await
+async fn purge(exchange: &Exchange, place: Outcome<TopicPartition>, offset: i64) -> Outcome<u64> {
+    let command = command::DeleteRecords { place: place?, before: (offset != -1).then_some(offset as u64) };
+    exchange.command(command).await
 }

@@ -3,7 +3,7 @@
 use crate::engine::protocol::kafka::groups::{authorize_manager, group_command, record_of};
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::share_queues;
-use crate::engine::protocol::{GroupCommand, RecordChange};
+use crate::engine::protocol::{RecordChange, command};
 
 pub(super) const API: Api =
     Api { key: 92, versions: 0..=0, flexible_from: Some(0), handle: |exchange| Box::pin(handle(exchange)) };
@@ -68,6 +68,10 @@ async fn delete(exchange: &Exchange, group: &str, topic: &str) -> Outcome<u128> 
     }
     share_queues::check_deletion(exchange, group, &topic).await?;
     share_queues::delete(exchange, group, &topic).await?;
-    group_command(exchange, group, GroupCommand::ChangeRecord(RecordChange::RemoveQueue { topic_id: view.id })).await?;
+    group_command(
+        exchange,
+        command::ChangeRecord { group: group.into(), change: RecordChange::RemoveQueue { topic_id: view.id } },
+    )
+    .await?;
     Ok(view.id)
 }

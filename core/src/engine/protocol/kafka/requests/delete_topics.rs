@@ -2,7 +2,7 @@
 
 use crate::engine::budget::meter;
 use crate::engine::format::names;
-use crate::engine::protocol;
+use crate::engine::protocol::command;
 use crate::engine::protocol::kafka::duplicates::{self, Occurrence};
 use crate::engine::protocol::kafka::exchange::topic;
 use crate::engine::protocol::kafka::prelude::*;
@@ -70,6 +70,6 @@ async fn delete(exchange: &Exchange, name: &str, occurrence: Occurrence) -> Outc
     occurrence.check("topic")?;
     // Even for a missing topic the broker looks up several names (P13).
     exchange.client.pause(meter::TOPIC).await;
-    let request = protocol::TopicRequest::DeleteTopic((*topic(name)?).into()).into();
-    exchange.run(request, Failure::of_topic).await.map(drop)
+    let request = command::DeleteTopic { topic: Some((*topic(name)?).into()), covers_dead_letters: true };
+    exchange.command(request).await
 }

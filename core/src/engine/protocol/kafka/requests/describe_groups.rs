@@ -1,9 +1,9 @@
 //! DescribeGroups reports the state and the members of classic groups. As in Kafka, any other group is `Dead`.
 
 use crate::engine::protocol::kafka::authorized;
-use crate::engine::protocol::kafka::groups::{group_command, state_name, view_in};
+use crate::engine::protocol::kafka::groups::{group_command, state_name};
 use crate::engine::protocol::kafka::prelude::*;
-use crate::engine::protocol::{GroupCommand, GroupType, GroupView};
+use crate::engine::protocol::{GroupType, GroupView, command};
 use alloc::collections::BTreeSet;
 
 pub(super) const API: Api =
@@ -52,8 +52,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         } else {
             authorized::OMITTED
         };
-        let described = group_command(exchange, group_id, GroupCommand::Describe).await;
-        let Some(view) = view_in(&described) else {
+        let described = group_command(exchange, command::DescribeGroup { group: group_id.as_str().into() }).await;
+        let Ok(view) = &described else {
             exchange.response.write(&Group {
                 error_code: described.error_code(),
                 group_id,

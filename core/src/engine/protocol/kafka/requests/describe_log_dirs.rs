@@ -1,9 +1,9 @@
 //! DescribeLogDirs reports the size of each partition. It does not reveal the path of the data directory.
 
 use crate::engine::format::names;
+use crate::engine::protocol::command;
 use crate::engine::protocol::kafka::dead_letters;
 use crate::engine::protocol::kafka::prelude::*;
-use crate::engine::protocol::{Reply, Request};
 use alloc::collections::{BTreeMap, BTreeSet};
 
 pub(super) const API: Api =
@@ -53,7 +53,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     for topic in request.topics.unwrap_or_default() {
         wanted.entry(topic.topic).or_default().extend(topic.partitions);
     }
-    let Ok(Reply::Topics(logs)) = exchange.run(Request::Topics, Failure::of_topic).await else { return None };
+    let logs = exchange.command(command::Topics {}).await.ok()?;
     let sizes: BTreeMap<String, u64> = logs.into_iter().map(|log| (log.topic, log.bytes)).collect();
     let mut topics = dead_letters::list_topics(exchange).await.ok()?.topics;
     topics.retain(|(escaped, view)| view.is_ok() && (wants_all || wanted.contains_key(&*names::unescape(escaped))));

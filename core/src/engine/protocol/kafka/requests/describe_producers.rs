@@ -3,7 +3,7 @@
 use crate::engine::budget::meter;
 use crate::engine::protocol::kafka::exchange::{place, topic};
 use crate::engine::protocol::kafka::prelude::*;
-use crate::engine::protocol::{Command, CommandResult, ProducerView, TopicPartition};
+use crate::engine::protocol::{ProducerView, TopicPartition, command};
 use alloc::collections::{BTreeMap, BTreeSet};
 
 pub(super) const API: Api =
@@ -74,10 +74,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 async fn producers_in(exchange: &Exchange, place: Outcome<TopicPartition>) -> Outcome<Vec<ProducerView>> {
-    let CommandResult::Producers(producers) = exchange.command(Command::Producers(place?)).await? else {
-        unreachable!("they were asked for")
-    };
-    Ok(producers)
+    exchange.command(command::ListProducers { place: place? }).await
 }
 
 /// Returns the number of producers.

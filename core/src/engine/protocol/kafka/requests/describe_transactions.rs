@@ -3,7 +3,7 @@
 use crate::engine::format::names;
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::transactions::{coordinate, state_name, transactional_id};
-use crate::engine::protocol::{Command, CommandResult, TransactionCommand, TransactionView};
+use crate::engine::protocol::{TransactionView, command};
 use alloc::collections::BTreeSet;
 
 pub(super) const API: Api =
@@ -56,11 +56,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 async fn describe(exchange: &Exchange, id: &str) -> Outcome<TransactionView> {
-    let command = Command::Transaction(transactional_id(id)?, TransactionCommand::Describe);
-    let CommandResult::Transaction(view) = coordinate(exchange, command).await? else {
-        unreachable!("it was asked for")
-    };
-    Ok(view)
+    let command = command::DescribeTransaction { id: transactional_id(id)? };
+    coordinate(exchange, command).await
 }
 
 fn write_transaction(exchange: &mut Exchange, view: &TransactionView) {

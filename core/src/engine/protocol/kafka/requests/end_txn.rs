@@ -2,7 +2,7 @@
 
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::transactions::{code_or_close, coordinate, transactional_id};
-use crate::engine::protocol::{Command, ProducerEpoch, TransactionCommand};
+use crate::engine::protocol::{ProducerEpoch, command};
 
 pub(super) const API: Api =
     Api { key: 26, versions: 0..=3, flexible_from: Some(3), handle: |exchange| Box::pin(handle(exchange)) };
@@ -34,6 +34,5 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 async fn end(exchange: &Exchange, request: &EndTxnRequest) -> Outcome {
     let id = transactional_id(&request.transactional_id)?;
     let producer = ProducerEpoch { id: request.producer_id, epoch: request.producer_epoch };
-    let command = TransactionCommand::End { producer, commits: request.committed };
-    coordinate(exchange, Command::Transaction(id, command)).await.map(drop)
+    coordinate(exchange, command::End { id, producer, commits: request.committed }).await
 }

@@ -2,7 +2,7 @@
 
 use crate::engine::protocol::kafka::groups::group_command;
 use crate::engine::protocol::kafka::prelude::*;
-use crate::engine::protocol::{GroupCommand, MemberIdentity};
+use crate::engine::protocol::{MemberIdentity, command};
 
 pub(super) const API: Api =
     Api { key: 12, versions: 0..=4, flexible_from: Some(4), handle: |exchange| Box::pin(handle(exchange)) };
@@ -30,7 +30,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         instance: request.group_instance_id,
         generation: request.generation_id,
     };
-    let result = group_command(exchange, &request.group_id, GroupCommand::Heartbeat(who)).await;
+    let result = group_command(exchange, command::Heartbeat { group: request.group_id.as_str().into(), who }).await;
     exchange.response.write(&HeartbeatResponse { error_code: result.error_code(), ..Default::default() });
     Some(())
 }

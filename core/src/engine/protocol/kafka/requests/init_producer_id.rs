@@ -7,7 +7,7 @@ use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::record_batch::PRODUCER_BITS;
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::transactions::{authorized_id, code_or_close, coordinate};
-use crate::engine::protocol::{Command, CommandResult, ProducerEpoch, TransactionCommand};
+use crate::engine::protocol::{ProducerEpoch, command};
 
 pub(super) const API: Api =
     Api { key: 22, versions: 0..=4, flexible_from: Some(2), handle: |exchange| Box::pin(handle(exchange)) };
@@ -43,11 +43,10 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 async fn idempotent(exchange: &Exchange) -> Outcome<ProducerEpoch> {
-    let result = exchange.command(Command::Producer).await.map_err(|failure| match failure.code {
+    let random = exchange.command(command::NewProducerId {}).await.map_err(|failure| match failure.code {
         TOPIC_AUTHORIZATION_FAILED => Failure { code: CLUSTER_AUTHORIZATION_FAILED, ..failure },
         _ => Failure { code: COORDINATOR_LOAD_IN_PROGRESS, ..failure },
     })?;
-    let CommandResult::Producer(random) = result else { unreachable!("it was asked for") };
     Ok(ProducerEpoch { id: (random >> (64 - PRODUCER_BITS)) as i64, epoch: 0 })
 }
 
@@ -59,10 +58,6 @@ async fn transactional(exchange: &Exchange, id: &str, request: &InitProducerIdRe
         (id, epoch) => Some(ProducerEpoch { id, epoch }),
     };
     // An older version could not read the state of the id either.
-    coordinate(exchange, Command::EnableFeatures(FrameFeatures::KAFKA_TRANSACTIONS)).await?;
-    let command = TransactionCommand::Init { timeout_ms: request.transaction_timeout_ms, current };
-    let CommandResult::Initialized(producer) = coordinate(exchange, Command::Transaction(id, command)).await? else {
-        unreachable!("it was asked for")
-    };
-    Ok(producer)
+    coordinate(exchange, command::EnableFeatures { features: FrameFeatures::KAFKA_TRANSACTIONS }).await?;
+    coordinate(exchange, command::Init { id, timeout_ms: request.transaction_timeout_ms, current }).await
 }

@@ -1,9 +1,9 @@
 //! JoinGroup makes a client a member of the next generation of a group.
 
-use crate::engine::protocol::kafka::groups::{await_stored, group_command, view_in};
+use crate::engine::protocol::kafka::groups::{await_stored, group_command};
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::script::Need;
-use crate::engine::protocol::{CommandResult, GroupCommand, JoinGroup, MemberIdentity};
+use crate::engine::protocol::{JoinGroup, JoinResult, MemberIdentity, command};
 use bytes::Bytes;
 use core::ops::RangeInclusive;
 
@@ -58,12 +58,15 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     exchange.kept_bytes = 0;
     let member_id = request.member_id.clone();
     let joined = join(exchange, request).await;
-    let Some(view) = view_in(&joined) else {
-        let new_id = joined.error_message().filter(|_| joined.error_code() == MEMBER_ID_REQUIRED);
+    let Ok(JoinResult::Joined(view)) = &joined else {
+        let (error_code, member_id) = match &joined {
+            Ok(JoinResult::IdRequired(id)) => (MEMBER_ID_REQUIRED, id),
+            _ => (joined.error_code(), &member_id),
+        };
         exchange.response.write(&JoinGroupResponse {
-            error_code: joined.error_code(),
+            error_code,
             protocol_name: (exchange.version < 7).then_some(""),
-            member_id: new_id.unwrap_or(&member_id),
+            member_id,
             ..Default::default()
         });
         return Some(());
@@ -94,7 +97,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn join(exchange: &Exchange, request: JoinGroupRequest) -> Outcome<CommandResult> {
+async fn join(exchange: &Exchange, request: JoinGroupRequest) -> Outcome<JoinResult> {
     if request.group_id.is_empty() {
         return Err(Failure::new(INVALID_GROUP_ID, ""));
     }
@@ -115,8 +118,8 @@ async fn join(exchange: &Exchange, request: JoinGroupRequest) -> Outcome<Command
         takes_id_first: exchange.version >= 4,
         can_skip_assignment: exchange.version >= 9,
     };
-    let joined = group_command(exchange, &request.group_id, GroupCommand::Join(join)).await;
-    if let Some(view) = view_in(&joined) {
+    let joined = group_command(exchange, command::Join { group: request.group_id.as_str().into(), join }).await;
+    if let Ok(JoinResult::Joined(view)) = &joined {
         await_stored(exchange, &request.group_id, &view.member).await?;
     }
     joined

@@ -2,7 +2,7 @@
 
 use crate::engine::protocol::kafka::groups::{await_stored, group_command};
 use crate::engine::protocol::kafka::prelude::*;
-use crate::engine::protocol::{GroupCommand, MemberIdentity};
+use crate::engine::protocol::{MemberIdentity, command};
 
 pub(super) const API: Api =
     Api { key: 13, versions: 0..=4, flexible_from: Some(4), handle: |exchange| Box::pin(handle(exchange)) };
@@ -44,7 +44,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     let mut error_code = 0;
     for MemberRequest { member_id, group_instance_id } in &request.members {
         let who = MemberIdentity { member: member_id.clone(), instance: group_instance_id.clone(), generation: -1 };
-        let left = group_command(exchange, &request.group_id, GroupCommand::Leave(who)).await;
+        let left = group_command(exchange, command::Leave { group: request.group_id.as_str().into(), who }).await;
         let is_of_member = has_members && [UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID].contains(&left.error_code());
         if error_code == 0 && !is_of_member {
             error_code = left.error_code();

@@ -2,7 +2,7 @@
 
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::transactions::{STATE_NAMES, coordinate, state_name};
-use crate::engine::protocol::{Command, CommandResult, TransactionState, TransactionView};
+use crate::engine::protocol::{TransactionPage, TransactionState, TransactionView, command};
 use alloc::collections::BTreeSet;
 use alloc::sync::Arc;
 
@@ -85,10 +85,8 @@ async fn list(exchange: &mut Exchange, filter: &Filter) -> Outcome<Vec<Entry>> {
     let only_open = filter.states.len() == 1 && filter.states.contains(state_name(TransactionState::Open));
     let (mut entries, mut after) = (Vec::new(), None);
     loop {
-        let command = Command::Transactions { only_open, with_blockers: false, after };
-        let CommandResult::Transactions { page, next } = coordinate(exchange, command).await? else {
-            unreachable!("they were asked for")
-        };
+        let command = command::ListTransactions { only_open, with_blockers: false, after };
+        let TransactionPage { page, next } = coordinate(exchange, command).await?;
         for view in page.into_iter().filter(|view| filter.accepts(view)) {
             exchange.kept_bytes += 2 * size_of::<Entry>() + view.id.len();
             entries.push(Entry { id: view.id, producer_id: view.producer.id, state: view.state });

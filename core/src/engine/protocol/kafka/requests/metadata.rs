@@ -8,7 +8,7 @@ use crate::engine::protocol::kafka::exchange::{NODE, new_topic};
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::queries::PARTITION_METADATA_BYTES;
 use crate::engine::protocol::script::Need;
-use crate::engine::protocol::{Command, TopicView};
+use crate::engine::protocol::{TopicView, command};
 use alloc::collections::{BTreeMap, BTreeSet};
 
 pub(super) const API: Api =
@@ -155,7 +155,7 @@ async fn find_or_create(exchange: &Exchange, name: &str, creates: bool) -> Outco
     dead_letters::complete(exchange, name).await;
     let found = match exchange.topic(name).await {
         Err(failure) if creates && failure.code == UNKNOWN_TOPIC_OR_PARTITION && name != layout::KAFKA_COMMITS => {
-            match exchange.command(Command::Ensure(new_topic(name)?)).await {
+            match exchange.command(command::EnsureTopic { topic: new_topic(name)? }).await {
                 // It goes on asking until somebody else has created the topic.
                 Err(refusal) if refusal.code == TOPIC_AUTHORIZATION_FAILED => Err(failure),
                 created => {

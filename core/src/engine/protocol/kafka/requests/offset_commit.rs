@@ -3,7 +3,7 @@
 use crate::engine::protocol::kafka::commits::{consumable_topic, existing_partition, new_commit};
 use crate::engine::protocol::kafka::groups::group_command;
 use crate::engine::protocol::kafka::prelude::*;
-use crate::engine::protocol::{CommandResult, Commit, GroupCommand, MemberIdentity, TopicPartition};
+use crate::engine::protocol::{Commit, MemberIdentity, TopicPartition, command};
 
 pub(super) const API: Api =
     Api { key: 8, versions: 2..=9, flexible_from: Some(8), handle: |exchange| Box::pin(handle(exchange)) };
@@ -69,9 +69,9 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         generation: request.generation_id_or_member_epoch,
     };
     let stored = if commits.is_empty() {
-        Ok(CommandResult::Done)
+        Ok(())
     } else {
-        group_command(exchange, &request.group_id, GroupCommand::Commit(who, commits)).await
+        group_command(exchange, command::StoreCommits { group: request.group_id.as_str().into(), who, commits }).await
     };
     // Only version 9 has that error.
     let stale_code = if exchange.version < 9 { UNSUPPORTED_VERSION } else { STALE_MEMBER_EPOCH };

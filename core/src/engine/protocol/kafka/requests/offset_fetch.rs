@@ -6,7 +6,7 @@
 use crate::engine::protocol::kafka::commits::{Committed, committed};
 use crate::engine::protocol::kafka::groups::group_command;
 use crate::engine::protocol::kafka::prelude::*;
-use crate::engine::protocol::{GroupCommand, MemberIdentity};
+use crate::engine::protocol::{MemberIdentity, command};
 use alloc::collections::{BTreeMap, BTreeSet};
 
 pub(super) const API: Api =
@@ -120,7 +120,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 async fn committed_for(exchange: &Exchange, group: &str, member: String, epoch: i32) -> Outcome<Committed> {
     if !member.is_empty() || epoch >= 0 {
         let who = MemberIdentity { member, instance: None, generation: epoch };
-        group_command(exchange, group, GroupCommand::CheckMember(who)).await?;
+        group_command(exchange, command::CheckMember { group: group.into(), who }).await?;
     }
     committed(exchange, group).await
 }

@@ -4,7 +4,7 @@
 //! Versions below 3 are answered with an error. Older versions of librdkafka compress only if version 0 is offered.
 
 use crate::engine::budget::meter;
-use crate::engine::error::RequestErrorV2;
+use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::protocol::kafka::decode::SharedBytes;
 use crate::engine::protocol::kafka::exchange::{place, topic};
@@ -12,8 +12,7 @@ use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::produced::{Checked, Produced, id_in};
 use crate::engine::protocol::kafka::transactions::authorized_id;
 use crate::engine::protocol::{
-    AppendOptions, AppendTime, Call, Command, CommandResult, Content, Level, ProduceRules, Publish, Refusal, Reply,
-    Request, TopicPartition,
+    AppendOptions, Appended, Command, Content, Level, ProduceRules, Publish, Reply, TopicPartition, command,
 };
 use alloc::sync::Arc;
 
@@ -97,15 +96,15 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             // The bytes of the request are freed with its last batch.
             let SharedBytes(bytes) = core::mem::take(records);
             exchange.next_entry().await;
-            parts.push(Part { order: None, result: None, append_time_ms: None });
+            parts.push(Part { order: None, result: None });
             let number = parts.len();
             let place = place(&escaped, *index);
             match prepare(exchange, &mut parts[number - 1], &target, place, &bytes, deadline_ms).await {
-                Ok(append) => exchange.client.begin(number as u32, Request::Call(Call::new(append))).await,
+                Ok(append) => exchange.client.begin(number as u32, append.into()).await,
                 Err(failure) => finish(exchange, &mut parts[number - 1], Err(failure)),
             }
             while let Some((number, reply)) = exchange.client.finished() {
-                finish(exchange, &mut parts[number as usize - 1], offset_in(reply, &level));
+                finish(exchange, &mut parts[number as usize - 1], result_of_append(reply, &level));
             }
             exchange.client.pause(2 * meter::bytes(bytes.len().min(1 << 20))).await;
         }
@@ -114,7 +113,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     exchange.client.set_memory_usage(exchange.memory());
     for _ in 0..parts.iter().filter(|part| part.result.is_none()).count() {
         let (number, reply) = exchange.client.next().await;
-        finish(exchange, &mut parts[number as usize - 1], offset_in(reply, &level));
+        finish(exchange, &mut parts[number as usize - 1], result_of_append(reply, &level));
         exchange.next_entry().await;
     }
     // The batch may be meant for an earlier transaction. A client that still waits repeats it on a new connection.
@@ -146,8 +145,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
                 index: partition.index,
                 error_code: result.error_code(),
                 error_message: result.error_message(),
-                base_offset: result.as_ref().map_or(-1, |offset| *offset as i64),
-                log_append_time_ms: part.append_time_ms.filter(|_| result.is_ok()).map_or(-1, |time_ms| time_ms.get()),
+                base_offset: result.as_ref().map_or(-1, |appended| appended.offset as i64),
+                log_append_time_ms: result.as_ref().ok().and_then(|appended| appended.append_time_ms).unwrap_or(-1),
                 ..Default::default()
             });
         }
@@ -159,10 +158,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 struct Part {
     /// For an idempotent producer: the key in `Connection::refused`, and the sequence.
     order: Option<((TopicPartition, u64), u32)>,
-    /// The first offset. `None`: it has no result yet.
-    result: Option<Outcome<u64>>,
-    /// Only in a topic with `LogAppendTime`.
-    append_time_ms: Option<AppendTime>,
+    /// `None`: it has no result yet.
+    result: Option<Outcome<Appended>>,
 }
 
 /// A topic to which the client may publish.
@@ -196,9 +193,7 @@ async fn target<'a>(
     transactional_id: Option<&'a Outcome<Arc<str>>>,
 ) -> Outcome<Target<'a>> {
     exchange.next_entry().await;
-    let CommandResult::ProduceRules(rules) = exchange.command(Command::ProduceRules(escaped.clone()?)).await? else {
-        unreachable!("they were asked for")
-    };
+    let rules = exchange.command(command::GetProduceRules { topic: escaped.clone()? }).await?;
     Ok(Target { level: level.clone()?, rules: rules.map_err(Failure::of_topic), transactional_id })
 }
 
@@ -209,7 +204,7 @@ async fn prepare(
     place: Outcome<TopicPartition>,
     bytes: &[u8],
     deadline_ms: u64,
-) -> Outcome<Command> {
+) -> Outcome<command::Append> {
     let (target, place) = (target.as_ref().map_err(Failure::clone)?, place?);
     part.order = id_in(bytes).map(|(producer, sequence)| ((place.clone(), producer), sequence));
     let rules = target.rules.as_ref().map_err(Failure::clone)?;
@@ -222,18 +217,17 @@ async fn prepare(
     if let Some((key, sequence)) = &part.order {
         let refused = &mut exchange.connection.borrow_mut().refused;
         if refused.get(key).is_some_and(|first| first < sequence) {
-            return Err(Failure::of(Refusal::OutOfOrder));
+            return Err(Failure::of(KafkaError::OutOfOrder));
         }
         refused.remove(key);
     }
     let Checked { batch, refusal_if_new } = check(exchange, &produced, rules, message_bytes_max).await?;
     exchange.client.set_memory_usage(exchange.memory());
     let wait_ms = deadline_ms.saturating_sub(exchange.client.now_ms());
-    part.append_time_ms = rules.records.uses_append_time.then(AppendTime::default);
-    let options =
-        AppendOptions { wait_ms, refusal_if_new, append_time_ms: part.append_time_ms.clone(), transactional_id };
+    let wants_append_time = rules.records.uses_append_time;
+    let options = AppendOptions { wait_ms, refusal_if_new, wants_append_time, transactional_id };
     let publish = Publish { topic: None, level: target.level, id: id_in(bytes), content: Content::Batch(batch) };
-    Ok(Command::Append(place, publish, options))
+    Ok(command::Append { place, publish, options })
 }
 
 /// Checks a batch. One that needs a feature of the format waits until the data directory lists that.
@@ -249,7 +243,7 @@ async fn check(
     let checked = produced.check(client, exchange.memory(), !rules.records.is_uncompressed).await?;
     let Some(head) = checked.batch.head().filter(|_| !rules.features.contains(features)) else { return Ok(checked) };
     client.set_memory_usage(exchange.memory() + checked.batch.size());
-    match client.call(Request::Call(Call::new(Command::EnableFeatures(features)))).await {
+    match client.call(command::EnableFeatures { features }).await {
         Ok(_) => Ok(checked),
         Err(error) if produced.is_transactional() => Err(Failure::of_topic(error)),
         // As a plain message it would be too large, and the producer would not try again.
@@ -262,7 +256,7 @@ async fn check(
     }
 }
 
-fn offset_in(reply: Result<Reply, RequestErrorV2>, wanted: &Outcome<Level>) -> Outcome<u64> {
+fn result_of_append(reply: Result<Reply, RequestError>, wanted: &Outcome<Level>) -> Outcome<Appended> {
     // A transaction's batch needs the coordinator, but not all producers try again after a coordinator's errors.
     let for_producer = |failure: Failure| match failure.code {
         COORDINATOR_LOAD_IN_PROGRESS | COORDINATOR_NOT_AVAILABLE => {
@@ -270,17 +264,14 @@ fn offset_in(reply: Result<Reply, RequestErrorV2>, wanted: &Outcome<Level>) -> O
         }
         _ => failure,
     };
-    match checked(reply, Failure::of_topic).map_err(for_producer)? {
-        Reply::Published { offset, level, .. } if wanted.as_ref().is_ok_and(|wanted| level >= *wanted) => Ok(offset),
-        Reply::Published { level, .. } => Err(Failure::of_level(NOT_ENOUGH_REPLICAS_AFTER_APPEND, level)),
-        Reply::Messages { .. } => {
-            Err(Failure::new(NOT_ENOUGH_REPLICAS, "there are too few copies; nothing was stored"))
-        }
-        _ => unreachable!("it was a publish"),
+    let appended = <command::Append as Command>::output(checked(reply, Failure::of_topic).map_err(for_producer)?);
+    if !wanted.as_ref().is_ok_and(|wanted| appended.level >= *wanted) {
+        return Err(Failure::of_level(NOT_ENOUGH_REPLICAS_AFTER_APPEND, appended.level));
     }
+    Ok(appended)
 }
 
-fn finish(exchange: &mut Exchange, part: &mut Part, result: Outcome<u64>) {
+fn finish(exchange: &mut Exchange, part: &mut Part, result: Outcome<Appended>) {
     // The log or the coordinator knows the producers to which it gives the other errors.
     let is_unknown = |failure: &Failure| {
         ![NOT_ENOUGH_REPLICAS_AFTER_APPEND, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE]

@@ -1,10 +1,11 @@
 //! ShareAcknowledge accepts, releases, rejects and renews records, and can end a share session.
 
+use crate::engine::error::KafkaError;
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::share_session::{
     LeaderIdAndEpoch, NodeEndpoint, SessionRequest, ShareTopic, batches_of, can_report,
 };
-use crate::engine::protocol::{Refusal, SessionCommand, TopicIdPartition};
+use crate::engine::protocol::{ShareCommand, TopicIdPartition};
 use alloc::collections::BTreeMap;
 
 pub(super) const API: Api =
@@ -74,8 +75,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 /// Returns the duration of a lock.
 async fn acknowledge(exchange: &Exchange, request: ShareAcknowledgeRequest, outcomes: &mut Outcomes) -> Outcome<u64> {
     let mut session = SessionRequest::new(&request.group_id, &request.member_id, request.share_session_epoch)?;
-    if request.share_session_epoch == SessionCommand::FIRST_EPOCH {
-        return Err(Failure::of(Refusal::OtherSessionEpoch));
+    if request.share_session_epoch == ShareCommand::FIRST_EPOCH {
+        return Err(Failure::of(KafkaError::OtherSessionEpoch));
     }
     let lease_ms = session.advance(exchange, Vec::new(), Vec::new()).await?.lease_ms;
     let batches = batches_of(request.topics);

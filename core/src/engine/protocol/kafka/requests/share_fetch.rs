@@ -6,7 +6,7 @@ use crate::engine::protocol::kafka::records;
 use crate::engine::protocol::kafka::share_session::{
     LeaderIdAndEpoch, NodeEndpoint, SessionRequest, ShareTopic, batches_of, can_report, failures_in,
 };
-use crate::engine::protocol::{AcquireLimits, Label, Messages, Reply, SessionCommand, TopicIdPartition};
+use crate::engine::protocol::{AcquireLimits, Label, Messages, ShareCommand, TopicIdPartition};
 use alloc::collections::BTreeMap;
 
 pub(super) const API: Api =
@@ -131,7 +131,7 @@ async fn fetch(exchange: &mut Exchange, request: ShareFetchRequest, results: &mu
     let epoch = request.share_session_epoch;
     let mut session = SessionRequest::new(&request.group_id, &request.member_id, epoch)?;
     let batches = batches_of(request.topics);
-    if epoch == SessionCommand::FIRST_EPOCH && batches.values().any(|batches| !batches.is_empty()) {
+    if epoch == ShareCommand::FIRST_EPOCH && batches.values().any(|batches| !batches.is_empty()) {
         return Err(Failure::new(INVALID_REQUEST, "the first request of a share session can't acknowledge records"));
     }
     let sizes = [request.max_records, request.max_bytes, request.max_wait_ms];
@@ -149,7 +149,7 @@ async fn fetch(exchange: &mut Exchange, request: ShareFetchRequest, results: &mu
         results.entry(partition).read = Err(failure);
     }
     session.begin_acknowledging(exchange, &batches, request.is_renew_ack).await;
-    if epoch != SessionCommand::LAST_EPOCH {
+    if epoch != ShareCommand::LAST_EPOCH {
         let [records, bytes, wait_ms] = sizes.map(|size| size.max(0) as u64);
         acquire(exchange, &session, AcquireLimits { records, bytes, wait_ms }, results).await;
     }
@@ -167,12 +167,10 @@ async fn acquire(exchange: &mut Exchange, session: &SessionRequest, mut left: Ac
         let wait_ms = if served.is_empty() { deadline_ms.saturating_sub(exchange.client.now_ms()) } else { 0 };
         attempts_without_wait += usize::from(wait_ms == 0);
         let limits = AcquireLimits { records: left.records.min(RECORDS_AT_ONCE), bytes: left.bytes, wait_ms };
-        let request = session.request(SessionCommand::Acquire { limits, excluded: served.clone() });
+        let request = session.acquire(limits, served.clone());
         // The next fetch reports an error that lasts.
-        let reply = exchange.run(request, Failure::of_topic).await;
-        let (Ok(Reply::Messages { messages, .. }), Some(Label::Acquired(source))) =
-            (reply, exchange.client.take_label())
-        else {
+        let reply = exchange.command(request).await;
+        let (Ok(messages), Some(Label::Acquired(source))) = (reply, exchange.client.take_label()) else {
             return;
         };
         // What was read can turn out to be aborted, removed or not due.

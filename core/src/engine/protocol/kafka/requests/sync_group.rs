@@ -6,7 +6,7 @@ use crate::engine::protocol::kafka::exchange::topic;
 use crate::engine::protocol::kafka::groups::{await_stored, group_command};
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::script::Need;
-use crate::engine::protocol::{AssignedPartitions, CommandResult, GroupCommand, MemberIdentity};
+use crate::engine::protocol::{AssignedPartitions, MemberIdentity, SyncResult, command};
 use bytes::Bytes;
 
 pub(super) const API: Api =
@@ -50,20 +50,26 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     };
     let assignments = Vec::from_iter(request.assignments.into_iter().map(|it| (it.member_id, it.assignment)));
     let topics = assigned_topics(exchange, &assignments).await;
-    let sync =
-        GroupCommand::Sync { who, kind: request.protocol_type, protocol: request.protocol_name, assignments, topics };
-    let mut synced = group_command(exchange, &request.group_id, sync).await;
+    let sync = command::Sync {
+        group: request.group_id.as_str().into(),
+        who,
+        kind: request.protocol_type,
+        protocol: request.protocol_name,
+        assignments,
+        topics,
+    };
+    let mut synced = group_command(exchange, sync).await;
     // The group counts what it has kept.
     exchange.request.release();
     exchange.kept_bytes = 0;
     if synced.is_ok() {
         synced = await_stored(exchange, &request.group_id, &request.member_id).await.and(synced);
     }
-    if let Ok(CommandResult::Assignment { assignment, .. }) = &synced {
+    if let Ok(SyncResult { assignment, .. }) = &synced {
         exchange.client.need(Need::Response(assignment.len() as u64), 0).await;
     }
     let response = match &synced {
-        Ok(CommandResult::Assignment { kind, protocol, assignment }) => SyncGroupResponse {
+        Ok(SyncResult { kind, protocol, assignment }) => SyncGroupResponse {
             protocol_type: Some(kind),
             protocol_name: Some(protocol),
             assignment,

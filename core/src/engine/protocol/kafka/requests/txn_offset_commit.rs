@@ -3,7 +3,7 @@
 use crate::engine::protocol::kafka::commits::{consumable_topic, existing_partition, new_commit};
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::transactions::{authorized_id, code_or_close, coordinate, group_name};
-use crate::engine::protocol::{Command, MemberIdentity, ProducerEpoch, TransactionCommand};
+use crate::engine::protocol::{MemberIdentity, ProducerEpoch, command};
 
 pub(super) const API: Api =
     Api { key: 28, versions: 0..=3, flexible_from: Some(3), handle: |exchange| Box::pin(handle(exchange)) };
@@ -95,11 +95,14 @@ async fn store(exchange: &Exchange, request: &TxnOffsetCommitRequest, refusals: 
         instance: request.group_instance_id.clone(),
         generation: request.generation_id,
     };
-    let command = TransactionCommand::CommitOffsets { producer, group, who, commits };
-    coordinate(exchange, Command::Transaction(id, command)).await.map(drop).map_err(|failure| match failure.code {
-        TRANSACTIONAL_ID_AUTHORIZATION_FAILED => Failure { code: GROUP_AUTHORIZATION_FAILED, ..failure },
-        // The clients of these versions would give up.
-        COORDINATOR_LOAD_IN_PROGRESS if exchange.version < 2 => Failure { code: COORDINATOR_NOT_AVAILABLE, ..failure },
-        _ => failure,
+    coordinate(exchange, command::CommitOffsets { id, producer, group, who, commits }).await.map_err(|failure| {
+        match failure.code {
+            TRANSACTIONAL_ID_AUTHORIZATION_FAILED => Failure { code: GROUP_AUTHORIZATION_FAILED, ..failure },
+            // The clients of these versions would give up.
+            COORDINATOR_LOAD_IN_PROGRESS if exchange.version < 2 => {
+                Failure { code: COORDINATOR_NOT_AVAILABLE, ..failure }
+            }
+            _ => failure,
+        }
     })
 }

@@ -6,7 +6,7 @@
 use crate::engine::protocol::kafka::exchange::{place, topic};
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::transactions::coordinate;
-use crate::engine::protocol::{Command, CommandResult, ProducerEpoch, TopicPartition, TransactionCommand};
+use crate::engine::protocol::{ProducerEpoch, TopicPartition, command};
 
 pub(super) const API: Api =
     Api { key: 27, versions: 1..=1, flexible_from: Some(1), handle: |exchange| Box::pin(handle(exchange)) };
@@ -87,9 +87,6 @@ async fn abort(exchange: &Exchange, marker: &MarkerRequest, place: Outcome<Topic
         return Err(Failure::new(INVALID_REQUEST, ""));
     }
     let producer = ProducerEpoch { id: marker.producer_id, epoch: marker.producer_epoch };
-    let CommandResult::Transaction(open) = coordinate(exchange, Command::TransactionIn(place?, producer)).await? else {
-        unreachable!("it was asked for")
-    };
-    let command = TransactionCommand::Abort { serial: Some(open.serial) };
-    coordinate(exchange, Command::Transaction(open.id, command)).await.map(drop)
+    let open = coordinate(exchange, command::FindTransaction { place: place?, producer }).await?;
+    coordinate(exchange, command::AbortTransaction { id: open.id, serial: Some(open.serial) }).await
 }

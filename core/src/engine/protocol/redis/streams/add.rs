@@ -3,7 +3,7 @@
 use super::ids::Place;
 use super::words::{Key, Words, without_at};
 use super::{Extent, Parsed, Run, Setup, StreamForm, error_of_redis, refuse, script, script_in, unless};
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{Code, RequestError};
 use crate::engine::format::message::Nulls;
 use crate::engine::protocol::line::names::Form;
 use crate::engine::protocol::line::{LastTopic, check_size};
@@ -11,7 +11,9 @@ use crate::engine::protocol::redis::arguments::{Meaning, Strings};
 use crate::engine::protocol::redis::encode::Write;
 use crate::engine::protocol::redis::fields::{self, LastField};
 use crate::engine::protocol::script::Order;
-use crate::engine::protocol::{self, Body, Content, Level, Limits, Publish, Reply, Request, TopicRef, Transaction};
+use crate::engine::protocol::{
+    self, Body, Content, Level, Limits, Publish, Reply, Request, TopicRef, Transaction, command,
+};
 use alloc::format;
 use bytes::Bytes;
 
@@ -34,7 +36,7 @@ impl Add {
         strings: Strings<'_>,
         limits: &Limits,
         (last_topic, last_field): (&mut LastTopic, &mut LastField),
-    ) -> Result<Add, RequestErrorV2> {
+    ) -> Result<Add, RequestError> {
         let mut words = Words::new("XADD", strings);
         let topic = last_topic.or_new(without_at(words.next()?), Form::Raw)?;
         let (mut trim, mut creates) = (None, true);
@@ -84,7 +86,7 @@ impl Add {
             if let Some(trim) = trim {
                 trim.check(run, &topic).await?;
             }
-            let reply = run.client.call(Request::Publish(publish)).await?;
+            let reply = run.client.run(Request::Publish(publish)).await?;
             if let (Some(trim), Reply::Published { offset, .. }) = (trim, &reply) {
                 trim.after(run, &topic, *offset).await;
             }
@@ -110,7 +112,7 @@ enum Keep {
 }
 
 impl Trim {
-    fn parse(words: &mut Words<'_>) -> Result<Trim, RequestErrorV2> {
+    fn parse(words: &mut Words<'_>) -> Result<Trim, RequestError> {
         let by_length = words.takes("MAXLEN");
         if !by_length && !words.takes("MINID") {
             words.end()?;
@@ -125,7 +127,7 @@ impl Trim {
     }
 
     /// The offsets that there are, and the log start that it wants. It leaves out what was published from `end` on.
-    async fn starts(self, run: &Run, key: &Key, end: u64) -> Result<(Extent, u64), RequestErrorV2> {
+    async fn starts(self, run: &Run, key: &Key, end: u64) -> Result<(Extent, u64), RequestError> {
         let extent = run.extent(key).await?.unwrap_or_default();
         let end = end.min(extent.decided_end);
         let wanted = match self.keep {
@@ -138,8 +140,8 @@ impl Trim {
         Ok((extent, wanted))
     }
 
-    pub(super) async fn check_right(run: &Run, topic: &TopicRef) -> Result<(), RequestErrorV2> {
-        unless(Code::NoTopic, run.client.call(Request::Trim { topic: topic.clone(), before: 0 }).await).map(drop)
+    pub(super) async fn check_right(run: &Run, topic: &TopicRef) -> Result<(), RequestError> {
+        unless(Code::NoTopic, run.client.call(command::Trim { topic: topic.clone(), before: 0 }).await).map(drop)
     }
 
     /// Fails if the user may not remove messages, or can't have meant it. Then the XADD must not store one either.
@@ -147,7 +149,7 @@ impl Trim {
         self,
         run: &Run,
         topic: &TopicRef,
-    ) -> Result<(), RequestErrorV2> {
+    ) -> Result<(), RequestError> {
         Trim::check_right(run, topic).await?;
         let Keep::From(place) = self.keep else { return Ok(()) };
         // A time in seconds removes nothing in Redis, and here it would remove everything. A transaction can name its own messages.
@@ -157,7 +159,7 @@ impl Trim {
         if offset > end + Transaction::PARTS_MAX as u64 {
             let sentence =
                 format!("MINID is far behind the last of {end} messages; give an id, or a time in milliseconds");
-            return Err(RequestErrorV2::new(Code::OutOfRange, sentence));
+            return Err(RequestError::new(Code::OutOfRange, sentence));
         }
         Ok(())
     }
@@ -168,7 +170,7 @@ impl Trim {
         if let Ok((Extent { start, .. }, before)) = self.starts(run, &Key::of_topic(topic), offset + 1).await
             && start < before
         {
-            let _ = run.client.call(Request::Trim { topic: topic.clone(), before }).await;
+            let _ = run.client.call(command::Trim { topic: topic.clone(), before }).await;
         }
     }
 }
@@ -179,7 +181,7 @@ pub(super) fn xtrim(setup: Setup, words: &mut Words<'_>) -> Parsed {
         trim.check(run, &key.topic).await?;
         let (Extent { start, possibly_hidden, .. }, before) = trim.starts(run, &key, u64::MAX).await?;
         if start < before {
-            run.client.call(Request::Purge { topic: key.topic, before }).await?;
+            run.client.call(command::Purge { topic: key.topic, before }).await?;
         }
         out.integer(before - start - possibly_hidden.count_in(start..before));
         Ok(())

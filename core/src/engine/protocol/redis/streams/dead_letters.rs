@@ -3,33 +3,33 @@
 
 use super::words::Key;
 use super::{Run, unless};
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout;
 use crate::engine::format::names::unescape;
-use crate::engine::protocol::{TopicReply, TopicRequest, name_of};
+use crate::engine::protocol::{PartitionList, command, name_of};
 use alloc::format;
 
 impl Run {
     /// Fails for `shop.dead` if partitions of `shop` have their own logs of dead letters.
-    pub(super) async fn check_has_all_dead_letters(&self, key: &Key) -> Result<(), RequestErrorV2> {
+    pub(super) async fn check_has_all_dead_letters(&self, key: &Key) -> Result<(), RequestError> {
         let name = name_of(&key.topic);
         if !layout::is_of_dead_letters(name) {
             return Ok(());
         }
-        let reply = TopicReply::to(&self.client, TopicRequest::Partitions(key.topic.clone())).await;
-        if let Some(TopicReply::Partitions { logs, .. }) = unless(Code::NoTopic, reply)?
+        let reply = self.client.call(command::Partitions { topic: key.topic.clone() }).await;
+        if let Some(PartitionList { logs, .. }) = unless(Code::NoTopic, reply)?
             && let Some(other) = logs.iter().find(|log| log.name != name)
         {
             let (name, other) = (unescape(name), unescape(&other.name));
             let message =
                 format!("the dead letters of {name} are in a stream for each partition; name one, such as {other}");
-            return Err(RequestErrorV2::new(Code::BadName, message));
+            return Err(RequestError::new(Code::BadName, message));
         }
         Ok(())
     }
 
     /// The same for a read of this stream alone. If it has had letters it stays readable: they are in no other stream.
-    pub(super) async fn check_is_worth_reading(&self, key: &Key) -> Result<(), RequestErrorV2> {
+    pub(super) async fn check_is_worth_reading(&self, key: &Key) -> Result<(), RequestError> {
         if layout::is_of_dead_letters(name_of(&key.topic))
             && let Err(error) = self.check_has_all_dead_letters(key).await
             && error.is(Code::BadName)

@@ -3,11 +3,11 @@
 use super::ids::Place;
 use super::words::{Group, Words};
 use super::{Extent, Parsed, Run, Setup, error_of_redis, script, unless};
-use crate::engine::error::{Code, CodeV2, RequestErrorV2};
+use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::names::unescape;
 use crate::engine::protocol::line::quoted;
 use crate::engine::protocol::redis::encode::Write;
-use crate::engine::protocol::{Reply, Request, SeekTo, name_of};
+use crate::engine::protocol::{SeekTo, command};
 use alloc::format;
 use alloc::string::String;
 
@@ -28,7 +28,7 @@ pub(super) fn xgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
 }
 
 impl Run {
-    async fn existing(&self, group: &Group) -> Result<Extent, RequestErrorV2> {
+    async fn existing(&self, group: &Group) -> Result<Extent, RequestError> {
         self.extent(&group.key).await?.ok_or_else(|| {
             error_of_redis(
                 "The XGROUP subcommand requires the key to exist. CREATE with MKSTREAM creates an empty stream.",
@@ -37,30 +37,30 @@ impl Run {
     }
 
     /// Where a group is to go on. `None`: at the end.
-    async fn next_of(&self, group: &Group, place: Option<Place>, extent: Extent) -> Result<u64, RequestErrorV2> {
+    async fn next_of(&self, group: &Group, place: Option<Place>, extent: Extent) -> Result<u64, RequestError> {
         let Extent { end, decided_end, .. } = extent;
         let Some(place) = place else { return Ok(decided_end) };
         let next = self.offset(&group.key, place).await?;
         if next > end {
             let sentence =
                 format!("an id behind the last message is not supported: the stream has had {end} messages; use $");
-            return Err(RequestErrorV2::new(Code::OutOfRange, sentence));
+            return Err(RequestError::new(Code::OutOfRange, sentence));
         }
         Ok(next)
     }
 }
 
 /// For an error of a request to a group whose stream exists.
-pub(super) fn without_group(group: &Group, error: RequestErrorV2) -> RequestErrorV2 {
-    if !error.is(Code::NoGroup) && error.code != CodeV2::RedisNoGroup {
+pub(super) fn without_group(group: &Group, error: RequestError) -> RequestError {
+    if !error.is(Code::NoGroup) && error.kind != ErrorKind::RedisNoGroup {
         return error;
     }
     let (key, group) = (String::from_utf8_lossy(&group.key.name), unescape(&group.name));
-    RequestErrorV2::new(CodeV2::RedisNoGroup, format!("No such consumer group '{group}' for key name '{key}'"))
+    RequestError::new(ErrorKind::RedisNoGroup, format!("No such consumer group '{group}' for key name '{key}'"))
 }
 
 /// `<id>|$ [MKSTREAM] [ENTRIESREAD <count>]`. The last is ignored: offsets say how many were read.
-fn place(words: &mut Words<'_>, takes_mkstream: bool) -> Result<(Option<Place>, bool), RequestErrorV2> {
+fn place(words: &mut Words<'_>, takes_mkstream: bool) -> Result<(Option<Place>, bool), RequestError> {
     let place = if words.takes("$") { None } else { Some(Place::behind(words.next()?)?) };
     let mut makes_topic = takes_mkstream && words.takes("MKSTREAM");
     if words.takes("ENTRIESREAD") {
@@ -76,9 +76,9 @@ fn create(setup: Setup, of: Group, words: &mut Words<'_>) -> Parsed {
         let extent =
             if makes_topic { run.extent(&of.key).await?.unwrap_or_default() } else { run.existing(&of).await? };
         let (at, (topic, group)) = (SeekTo::Offset(run.next_of(&of, place, extent).await?), of.parts());
-        match run.client.call(Request::Open { topic, group, at, makes_topic }).await? {
-            Reply::Opened { is_new: true, .. } => out.simple("OK"),
-            _ => out.error("BUSYGROUP", "Consumer Group name already exists"),
+        match run.client.call(command::Open { topic, group, at, makes_topic, settings: None }).await? {
+            true => out.simple("OK"),
+            false => out.error("BUSYGROUP", "Consumer Group name already exists"),
         }
         Ok(())
     })
@@ -88,7 +88,7 @@ fn set_id(setup: Setup, of: Group, words: &mut Words<'_>) -> Parsed {
     let (place, _) = place(words, false)?;
     script(setup, async move |run, out| {
         let (to, (topic, group)) = (run.next_of(&of, place, run.existing(&of).await?).await?, of.parts());
-        run.client.call(Request::Move { topic, group, to }).await.map_err(|error| without_group(&of, error))?;
+        run.client.call(command::Move { topic, group, to }).await.map_err(|error| without_group(&of, error))?;
         out.simple("OK");
         Ok(())
     })
@@ -97,7 +97,7 @@ fn set_id(setup: Setup, of: Group, words: &mut Words<'_>) -> Parsed {
 fn destroy(setup: Setup, of: Group, _: &mut Words<'_>) -> Parsed {
     script(setup, async move |run, out| {
         run.existing(&of).await?;
-        let request = Request::Delete { topic: name_of(&of.key.topic).into(), group: Some(of.name) };
+        let request = command::DeleteGroup { topic: of.key.topic.clone(), group: of.name };
         out.integer(unless(Code::NoGroup, run.client.call(request).await)?.is_some().into());
         Ok(())
     })
@@ -105,11 +105,11 @@ fn destroy(setup: Setup, of: Group, _: &mut Words<'_>) -> Parsed {
 
 impl Run {
     /// Returns whether it was listed before.
-    async fn list_consumer(&self, of: &Group, consumer: &str, is_listed: bool) -> Result<bool, RequestErrorV2> {
+    async fn list_consumer(&self, of: &Group, consumer: &str, is_listed: bool) -> Result<bool, RequestError> {
         self.existing(of).await?;
         let (topic, group) = of.parts();
-        let reply = self.client.call(Request::Member { topic, group, consumer: consumer.into(), is_listed }).await;
-        Ok(reply.map_err(|error| without_group(of, error))? == Reply::Member { was_listed: true })
+        let reply = self.client.call(command::Member { topic, group, consumer: consumer.into(), is_listed }).await;
+        reply.map_err(|error| without_group(of, error))
     }
 }
 

@@ -4,9 +4,9 @@
 
 use super::words::{Key, Words};
 use super::{Run, error_of_redis, unless};
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{Code, RequestError};
+use crate::engine::protocol::command;
 use crate::engine::protocol::line::{parse_number, quoted};
-use crate::engine::protocol::{Reply, Request};
 use alloc::format;
 use alloc::vec::Vec;
 
@@ -19,7 +19,7 @@ pub(super) struct Id(u64, u64);
 
 impl Id {
     /// `missing`: the second number, if it is not there.
-    pub(super) fn parse(word: &[u8], missing: u64) -> Result<Id, RequestErrorV2> {
+    pub(super) fn parse(word: &[u8], missing: u64) -> Result<Id, RequestError> {
         let numbers = match memchr::memchr(b'-', word) {
             Some(dash) => parse_number(&word[..dash]).zip(parse_number(&word[dash + 1..])),
             None => parse_number(word).map(|number| (number, missing)),
@@ -55,11 +55,11 @@ impl Place {
     const START: Place = Place(Id(0, 0));
     const END: Place = Place(Id(u64::MAX, u64::MAX));
 
-    pub(super) fn before(word: &[u8]) -> Result<Place, RequestErrorV2> {
+    pub(super) fn before(word: &[u8]) -> Result<Place, RequestError> {
         Id::parse(word, 0).map(Place)
     }
 
-    pub(super) fn behind(word: &[u8]) -> Result<Place, RequestErrorV2> {
+    pub(super) fn behind(word: &[u8]) -> Result<Place, RequestError> {
         Id::parse(word, 0).map(Place::after)
     }
 
@@ -72,7 +72,7 @@ impl Place {
     }
 
     /// Where a range begins. With `(` the id itself is left out.
-    pub(super) fn first(word: &[u8]) -> Result<Place, RequestErrorV2> {
+    pub(super) fn first(word: &[u8]) -> Result<Place, RequestError> {
         match word {
             b"-" => Ok(Place::START),
             b"+" => Ok(Place::END),
@@ -82,7 +82,7 @@ impl Place {
     }
 
     /// Where a range ends.
-    pub(super) fn last(word: &[u8]) -> Result<Place, RequestErrorV2> {
+    pub(super) fn last(word: &[u8]) -> Result<Place, RequestError> {
         match word {
             b"-" => Ok(Place::START),
             b"+" => Ok(Place::END),
@@ -94,16 +94,14 @@ impl Place {
 
 impl Run {
     /// The offset of the message behind a place. A large number behind the end of the stream can only be a time.
-    pub(super) async fn offset(&self, key: &Key, Place(Id(first, second)): Place) -> Result<u64, RequestErrorV2> {
+    pub(super) async fn offset(&self, key: &Key, Place(Id(first, second)): Place) -> Result<u64, RequestError> {
         // In Redis the first message of a millisecond has the number 0, and here every message has 1.
         let number = first.saturating_add(u64::from(second > 1));
         let Some(time_ms) = i64::try_from(number).ok().filter(|_| first >= TIME_MS_MIN) else { return Ok(number) };
         if self.extent(key).await?.is_some_and(|extent| first <= extent.end) {
             return Ok(number);
         }
-        match unless(Code::NoTopic, self.client.call(Request::Find { topic: key.topic.clone(), time_ms }).await)? {
-            Some(Reply::Found { offset }) => Ok(offset),
-            _ => Ok(0),
-        }
+        let found = self.client.call(command::Find { topic: key.topic.clone(), time_ms }).await;
+        Ok(unless(Code::NoTopic, found)?.unwrap_or(0))
     }
 }

@@ -4,12 +4,12 @@ use super::groups::without_group;
 use super::pending::holder;
 use super::words::{Group, Key, Words};
 use super::{Extent, Parsed, Run, Setup, error_of_redis, script, unless};
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names::unescape;
 use crate::engine::protocol::line::quoted;
 use crate::engine::protocol::redis::encode::Write;
 use crate::engine::protocol::redis::entries::Entries;
-use crate::engine::protocol::{ConsumerStatus, Contents, QueueStatus, Reply, Request, TopicStatus};
+use crate::engine::protocol::{Command, ConsumerStatus, Contents, Description, QueueStatus, TopicStatus, command};
 use alloc::format;
 use alloc::vec::Vec;
 
@@ -17,7 +17,10 @@ pub(super) fn xlen(setup: Setup, words: &mut Words<'_>) -> Parsed {
     let key = words.key()?;
     script(setup, async move |run, out| {
         run.check_has_all_dead_letters(&key).await?;
-        let contents = unless(Code::NoTopic, Contents::of(&run.client, &key.topic, false).await)?;
+        let contents = unless(
+            Code::NoTopic,
+            run.client.call(command::CountContents { topic: key.topic.clone(), with_queues: false }).await,
+        )?;
         out.integer(contents.map_or(0, |contents| contents.messages));
         Ok(())
     })
@@ -107,45 +110,44 @@ trait Fields: Write {
 
 impl Fields for Vec<u8> {}
 
-fn no_such_key(error: RequestErrorV2) -> RequestErrorV2 {
+fn no_such_key(error: RequestError) -> RequestError {
     if error.is(Code::NoTopic) { error_of_redis("no such key") } else { error }
 }
 
 impl Run {
     /// Runs a request about a stream that has to exist.
-    async fn about(&self, request: Request) -> Result<Reply, RequestErrorV2> {
-        self.client.call(request).await.map_err(no_such_key)
+    async fn about<C: Command>(&self, command: C) -> Result<C::Output, RequestError> {
+        self.client.call(command).await.map_err(no_such_key)
     }
 
-    async fn contents(&self, key: &Key) -> Result<Contents, RequestErrorV2> {
-        Contents::of(&self.client, &key.topic, true).await.map_err(no_such_key)
+    async fn contents(&self, key: &Key) -> Result<Contents, RequestError> {
+        self.client
+            .call(command::CountContents { topic: key.topic.clone(), with_queues: true })
+            .await
+            .map_err(no_such_key)
     }
 
-    async fn status(&self, key: &Key) -> Result<TopicStatus, RequestErrorV2> {
-        let Reply::Status(status) = self.about(Request::Status { topic: key.topic.clone() }).await? else {
-            unreachable!("its reply")
-        };
+    async fn status(&self, key: &Key) -> Result<TopicStatus, RequestError> {
+        let status = self.about(command::Status { topic: key.topic.clone() }).await?;
         Ok(*status)
     }
 
-    async fn queues(&self, key: &Key) -> Result<Vec<QueueStatus>, RequestErrorV2> {
-        let Reply::Queues(mut queues) = self.about(Request::Queues { topic: key.topic.clone() }).await? else {
-            unreachable!("its reply")
-        };
+    async fn queues(&self, key: &Key) -> Result<Vec<QueueStatus>, RequestError> {
+        let mut queues = self.about(command::Queues { topic: key.topic.clone() }).await?;
         queues.sort_by_cached_key(|queue| unescape(&queue.group).into_owned());
         Ok(queues)
     }
 
-    async fn named_consumers(&self, group: &Group) -> Result<Vec<ConsumerStatus>, RequestErrorV2> {
+    async fn named_consumers(&self, group: &Group) -> Result<Vec<ConsumerStatus>, RequestError> {
         let mut consumers = self.consumers(group).await.map_err(|error| without_group(group, error))?;
         consumers.retain(|consumer| !consumer.name.is_empty());
         Ok(consumers)
     }
 
-    async fn stream(&self, out: &mut Vec<u8>, key: &Key) -> Result<(), RequestErrorV2> {
+    async fn stream(&self, out: &mut Vec<u8>, key: &Key) -> Result<(), RequestError> {
         let contents = self.contents(key).await?;
-        let request = Request::Describe { topic: key.topic.clone() };
-        let Reply::Description { status, first, last } = self.about(request).await? else { unreachable!("its reply") };
+        let request = command::Describe { topic: key.topic.clone() };
+        let Description { status, first, last } = self.about(request).await?;
         self.dialect.map(out, 10);
         out.of_stream(&status, &contents);
         out.number("groups", contents.queues.len() as u64);
@@ -158,7 +160,7 @@ impl Run {
         Ok(())
     }
 
-    async fn groups(&self, out: &mut Vec<u8>, key: &Key) -> Result<(), RequestErrorV2> {
+    async fn groups(&self, out: &mut Vec<u8>, key: &Key) -> Result<(), RequestError> {
         let (contents, queues) = (self.contents(key).await?, self.queues(key).await?);
         out.array(queues.len() as u64);
         for queue in queues {
@@ -173,7 +175,7 @@ impl Run {
     }
 
     /// Each of its lists of messages has at most `max`.
-    async fn full(&self, out: &mut Vec<u8>, key: &Key, max: u64) -> Result<(), RequestErrorV2> {
+    async fn full(&self, out: &mut Vec<u8>, key: &Key, max: u64) -> Result<(), RequestError> {
         let (status, queues, mut entries) = (self.status(key).await?, self.queues(key).await?, Entries::default());
         let contents = self.contents(key).await?;
         self.range(key, contents.extent.start..contents.extent.decided_end, max, &mut entries).await?;
@@ -210,7 +212,7 @@ impl Run {
         group: &Group,
         (count, max): (u64, u64),
         consumer: Option<&str>,
-    ) -> Result<(), RequestErrorV2> {
+    ) -> Result<(), RequestError> {
         let pending = self.pending(group, (0, max), (0, consumer)).await?;
         out.number("pel-count", count);
         out.bulk(b"pending");

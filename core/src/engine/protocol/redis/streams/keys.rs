@@ -2,13 +2,13 @@
 
 use super::words::{Key, Words, without_at};
 use super::{Parsed, Run, Setup, error_of_redis, script, script_keeping, unless};
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout::DEFAULT_TOPIC;
 use crate::engine::format::names::unescape;
 use crate::engine::protocol::redis::arguments::Strings;
 use crate::engine::protocol::redis::encode::Write;
 use crate::engine::protocol::redis::glob;
-use crate::engine::protocol::{Level, Reply, Request, TopicStatus};
+use crate::engine::protocol::{Level, TopicStatus, command};
 use alloc::vec::Vec;
 
 const PATTERN_BYTES_MAX: usize = 256;
@@ -52,7 +52,10 @@ pub(super) fn del(setup: Setup, words: &mut Words<'_>) -> Parsed {
         }
         let mut count = 0;
         for topic in all_keys(&names).filter_map(|key| key.topic) {
-            let deleted = run.client.call(Request::Delete { topic: (*topic).into(), group: None }).await;
+            let deleted = run
+                .client
+                .call(command::DeleteTopic { topic: Some((*topic).into()), covers_dead_letters: false })
+                .await;
             count += u64::from(unless(Code::NoTopic, deleted)?.is_some());
         }
         out.integer(count);
@@ -87,20 +90,18 @@ pub(super) fn scan(setup: Setup, words: &mut Words<'_>) -> Parsed {
     })
 }
 
-fn pattern(words: &mut Words<'_>) -> Result<Vec<u8>, RequestErrorV2> {
+fn pattern(words: &mut Words<'_>) -> Result<Vec<u8>, RequestError> {
     match words.next()? {
         pattern if pattern.len() <= PATTERN_BYTES_MAX => Ok(pattern.into()),
-        _ => {
-            Err(RequestErrorV2::new(Code::TooLarge, alloc::format!("a pattern has at most {PATTERN_BYTES_MAX} bytes")))
-        }
+        _ => Err(RequestError::new(Code::TooLarge, alloc::format!("a pattern has at most {PATTERN_BYTES_MAX} bytes"))),
     }
 }
 
 impl Run {
-    async fn write_names(&self, out: &mut Vec<u8>, pattern: &[u8]) -> Result<(), RequestErrorV2> {
+    async fn write_names(&self, out: &mut Vec<u8>, pattern: &[u8]) -> Result<(), RequestError> {
         /// So many names are matched in one turn.
         const AT_ONCE: usize = 32;
-        let Reply::Topics(topics) = self.client.call(Request::Topics).await? else { unreachable!("its reply") };
+        let topics = self.client.call(command::Topics {}).await?;
         self.client.keep(size_of_val(&topics[..]));
         // The broker has made it, and a program that deletes all keys could not.
         let is_unused = |status: &TopicStatus| status.topic == DEFAULT_TOPIC && status.marks[Level::Accepted] == 0;
@@ -109,7 +110,7 @@ impl Run {
             let all = some.iter().filter(|status| !is_unused(status)).map(|status| unescape(&status.topic));
             names.extend(all.filter(|name| glob::matches(pattern, name.as_bytes())));
             // Others get their turns between requests (P13).
-            self.client.call(Request::Ping).await?;
+            self.client.call(command::Ping {}).await?;
         }
         out.array(names.len() as u64);
         names.iter().for_each(|name| out.bulk(name.as_bytes()));

@@ -3,11 +3,11 @@
 use super::ids::{Id, Place};
 use super::words::{Group, Words};
 use super::{Parsed, Run, Setup, StreamForm, error_of_redis, in_form, refuse, script, script_keeping};
-use crate::engine::error::RequestErrorV2;
+use crate::engine::error::RequestError;
 use crate::engine::protocol::redis::arguments::answer;
 use crate::engine::protocol::redis::encode::Write;
 use crate::engine::protocol::redis::entries::Entries;
-use crate::engine::protocol::{Claim, ConsumerStatus, PendingState, PendingStatus, Reply, Request};
+use crate::engine::protocol::{AsConsumer, Claim, ConsumerStatus, PendingState, PendingStatus, command};
 use crate::engine::queue_settings::QueueSetting;
 use alloc::boxed::Box;
 use alloc::collections::BTreeSet;
@@ -22,37 +22,34 @@ impl Run {
         of: &Group,
         (from, max): (u64, u64),
         (idle_ms, consumer): (u64, Option<&str>),
-    ) -> Result<Vec<PendingStatus>, RequestErrorV2> {
+    ) -> Result<Vec<PendingStatus>, RequestError> {
         let ((topic, group), consumer) = (of.parts(), consumer.map(String::from));
-        match self.client.call(Request::Pending { topic, group, from, max, idle_ms, consumer }).await {
-            Ok(Reply::Pending(pending)) => {
+        match self.client.call(command::Pending { topic, group, from, max, idle_ms, consumer }).await {
+            Ok(pending) => {
                 self.client.keep(size_of_val(&pending[..]));
                 Ok(pending)
             }
-            other => other.map(|_| Vec::new()).map_err(|error| of.error(error)),
+            Err(error) => Err(of.error(error)),
         }
     }
 
     /// The first one has no name if there are messages that nobody has.
-    pub(super) async fn consumers(&self, of: &Group) -> Result<Vec<ConsumerStatus>, RequestErrorV2> {
+    pub(super) async fn consumers(&self, of: &Group) -> Result<Vec<ConsumerStatus>, RequestError> {
         let (topic, group) = of.parts();
-        match self.client.call(Request::Consumers { topic, group }).await {
-            Ok(Reply::Consumers(consumers)) => Ok(consumers),
-            other => other.map(|_| Vec::new()).map_err(|error| of.error(error)),
-        }
+        self.client.call(command::Consumers { topic, group }).await.map_err(|error| of.error(error))
     }
 
-    pub(super) async fn confirm(&self, of: &Group, offsets: Vec<u64>) -> Result<(), RequestErrorV2> {
+    pub(super) async fn confirm(&self, of: &Group, offsets: Vec<u64>) -> Result<(), RequestError> {
         if !offsets.is_empty() {
             let (topic, group) = of.parts();
-            let request = Request::Confirm { topic, group, offsets, any: true, level: None };
+            let request = command::Confirm { topic, group, offsets, any: true, level: None };
             self.client.call(request).await.map_err(|error| of.error(error))?;
         }
         Ok(())
     }
 
     /// The first offset that was not removed.
-    async fn start(&self, of: &Group) -> Result<u64, RequestErrorV2> {
+    async fn start(&self, of: &Group) -> Result<u64, RequestError> {
         self.extent(&of.key).await?.map(|extent| extent.start).ok_or_else(|| of.missing())
     }
 
@@ -63,7 +60,7 @@ impl Run {
         consumer: &str,
         place: Place,
         max: u64,
-    ) -> Result<Entries, RequestErrorV2> {
+    ) -> Result<Entries, RequestError> {
         let (start, from) = (self.start(of).await?, self.offset(&of.key, place).await?);
         let (mut entries, mut only) = (Entries::default(), Vec::new());
         for PendingStatus { offset, .. } in self.pending(of, (from, max), (0, Some(consumer))).await? {
@@ -71,24 +68,18 @@ impl Run {
         }
         if only.is_empty() {
             let ((topic, group), consumer) = (of.parts(), consumer.into());
-            self.client.call(Request::Member { topic, group, consumer, is_listed: true }).await?;
+            self.client.call(command::Member { topic, group, consumer, is_listed: true }).await?;
         }
         self.claim_all(of, consumer, Claim { own: true, idle_ms: 0, from: 0, max, only }, &mut entries).await?;
         Ok(entries)
     }
 
     /// Delivers about `--max-fetch-bytes` of these messages.
-    async fn claim(
-        &self,
-        of: &Group,
-        consumer: &str,
-        claim: Claim,
-        entries: &mut Entries,
-    ) -> Result<(), RequestErrorV2> {
+    async fn claim(&self, of: &Group, consumer: &str, claim: Claim, entries: &mut Entries) -> Result<(), RequestError> {
         if !claim.only.is_empty() {
             let (topic, group) = of.parts();
-            let request = Box::new(Request::Claim { topic, group, claim, lease_ms: self.lease_ms, meta: true });
-            let request = Request::As { consumer: consumer.into(), request };
+            let command = command::Claim { topic, group, claim, lease_ms: self.lease_ms, meta: true };
+            let request = AsConsumer { consumer: consumer.into(), command };
             self.collect(request, entries, u64::MAX).await.map_err(|error| of.error(error))?;
         }
         Ok(())
@@ -101,7 +92,7 @@ impl Run {
         consumer: &str,
         mut claim: Claim,
         entries: &mut Entries,
-    ) -> Result<(), RequestErrorV2> {
+    ) -> Result<(), RequestError> {
         let before = entries.count();
         loop {
             let count = entries.count();
@@ -122,8 +113,8 @@ impl Run {
 
     async fn has_delivery_limit(&self, of: &Group) -> bool {
         let (topic, group) = of.parts();
-        let reply = self.client.call(Request::Configure { topic, group, change: Box::default() }).await;
-        matches!(reply, Ok(Reply::Configured(settings)) if settings.get_or_default(QueueSetting::MaxDeliveries) > 0)
+        let reply = self.client.call(command::Configure { topic, group, change: Box::default() }).await;
+        matches!(reply, Ok(settings) if settings.get_or_default(QueueSetting::MaxDeliveries) > 0)
     }
 }
 
@@ -134,7 +125,7 @@ pub(super) fn xack(_: Setup, words: &mut Words<'_>) -> Parsed {
     offsets.dedup();
     Ok(match offsets.is_empty() {
         true => answer(|out| out.integer(0)),
-        false => in_form(Request::Confirm { topic, group, offsets, any: true, level: None }, StreamForm::Number),
+        false => in_form(command::Confirm { topic, group, offsets, any: true, level: None }.into(), StreamForm::Number),
     })
 }
 
@@ -205,7 +196,7 @@ struct Claimer {
 }
 
 impl Claimer {
-    fn parse(words: &mut Words<'_>) -> Result<Claimer, RequestErrorV2> {
+    fn parse(words: &mut Words<'_>) -> Result<Claimer, RequestError> {
         Ok(Claimer {
             group: words.group()?,
             consumer: words.consumer()?,
@@ -216,7 +207,7 @@ impl Claimer {
     }
 
     /// Writes the messages or their ids. Returns the last offset.
-    async fn claim(&self, run: &Run, out: &mut Vec<u8>, only: Vec<u64>) -> Result<Option<u64>, RequestErrorV2> {
+    async fn claim(&self, run: &Run, out: &mut Vec<u8>, only: Vec<u64>) -> Result<Option<u64>, RequestError> {
         let claim = Claim { own: false, idle_ms: self.idle_ms, from: 0, max: u64::MAX, only };
         if !self.delivers_nothing || claim.only.is_empty() {
             let mut entries = Entries::default();
@@ -228,11 +219,9 @@ impl Claimer {
             return Ok(entries.offsets().next_back());
         }
         let (topic, group) = self.group.parts();
-        let request = Box::new(Request::Reassign { topic, group, claim, lease_ms: run.lease_ms });
-        let reply = run.client.call(Request::As { consumer: self.consumer.clone(), request }).await;
-        let Reply::Reassigned(offsets) = reply.map_err(|error| self.group.error(error))? else {
-            unreachable!("its reply")
-        };
+        let command = command::Reassign { topic, group, claim, lease_ms: run.lease_ms };
+        let reply = run.client.call(AsConsumer { consumer: self.consumer.clone(), command }).await;
+        let offsets = reply.map_err(|error| self.group.error(error))?;
         write_ids(out, &offsets);
         Ok(offsets.last().copied())
     }

@@ -3,13 +3,10 @@
 use super::ids::Place;
 use super::words::{Group, Key, Words};
 use super::{Parsed, Run, Setup, error_of_redis, script, script_keeping, unless};
-use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::error::{Code, RequestError};
 use crate::engine::protocol::redis::encode::Write;
 use crate::engine::protocol::redis::entries::Entries;
-use crate::engine::protocol::{
-    Awaited, Extent, Item, JobsRequest, Messages, ReadFrom, Reply, Request, TopicReply, TopicRequest,
-};
-use alloc::boxed::Box;
+use crate::engine::protocol::{AsConsumer, Awaited, Command, Description, Extent, Item, Messages, ReadFrom, command};
 use alloc::format;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -27,14 +24,11 @@ impl Run {
     /// Runs a request for messages, and adds those below `end`. Returns the offset behind what was read. `None`: nothing.
     pub(super) async fn collect(
         &self,
-        request: Request,
+        command: impl Command<Output = Messages>,
         entries: &mut Entries,
         end: u64,
-    ) -> Result<Option<u64>, RequestErrorV2> {
-        let messages = match self.client.call(request).await? {
-            Reply::Messages { messages, .. } => messages,
-            _ => Messages::default(),
-        };
+    ) -> Result<Option<u64>, RequestError> {
+        let messages = self.client.call(command).await?;
         let before = entries.memory();
         let behind = entries.add(&messages, end);
         self.client.keep(entries.memory() - before);
@@ -52,12 +46,12 @@ impl Run {
         mut offsets: Range<u64>,
         max: u64,
         entries: &mut Entries,
-    ) -> Result<(), RequestErrorV2> {
+    ) -> Result<(), RequestError> {
         while !offsets.is_empty() && entries.count() < max {
             if self.is_full() {
                 let sentence =
                     format!("only {} of these messages fit into one reply; ask for fewer with COUNT", entries.count());
-                return Err(RequestErrorV2::new(Code::TooLarge, sentence));
+                return Err(RequestError::new(Code::TooLarge, sentence));
             }
             let request = read(key, offsets.start, (max - entries.count()).min(offsets.end - offsets.start));
             offsets.start = self.collect(request, entries, offsets.end).await?.unwrap_or(offsets.end);
@@ -66,8 +60,8 @@ impl Run {
     }
 }
 
-fn read(key: &Key, from: u64, max: u64) -> Request {
-    Request::Read { from: Vec::from([(key.topic.clone(), ReadFrom::Offset(from))]), max, wait_ms: 0, meta: true }
+fn read(key: &Key, from: u64, max: u64) -> command::Read {
+    command::Read { from: Vec::from([(key.topic.clone(), ReadFrom::Offset(from))]), max, wait_ms: 0, meta: true }
 }
 
 /// `XRANGE <stream> <first> <last> [COUNT <count>]`, and `XREVRANGE` with the last one first.
@@ -111,7 +105,7 @@ struct Options<'a> {
 }
 
 impl<'a> Options<'a> {
-    fn parse(words: &mut Words<'a>, is_of_group: bool) -> Result<Options<'a>, RequestErrorV2> {
+    fn parse(words: &mut Words<'a>, is_of_group: bool) -> Result<Options<'a>, RequestError> {
         let unlimited = |number| if number == 0 { u64::MAX } else { number };
         let (mut max, mut wait_ms, mut confirms) = (u64::MAX, 0, false);
         while !words.takes("STREAMS") {
@@ -132,7 +126,7 @@ impl<'a> Options<'a> {
             return Err(error_of_redis(sentence));
         }
         let streams = names.iter().zip(ids).map(|(name, id)| Ok((Key::of(name)?, *id)));
-        Ok(Options { max, wait_ms, confirms, streams: streams.collect::<Result<_, RequestErrorV2>>()? })
+        Ok(Options { max, wait_ms, confirms, streams: streams.collect::<Result<_, RequestError>>()? })
     }
 }
 
@@ -178,16 +172,16 @@ enum Begin {
 
 impl Run {
     /// The offset from which a read gets the stream's last message first.
-    async fn offset_of_last(&self, key: &Key) -> Result<u64, RequestErrorV2> {
+    async fn offset_of_last(&self, key: &Key) -> Result<u64, RequestError> {
         let Extent { decided_end, hidden, possibly_hidden, .. } = self.extent(key).await?.unwrap_or_default();
         let earliest = possibly_hidden.start_of_last(1, decided_end);
         if earliest + 1 >= hidden.skip_back(decided_end) {
             return Ok(earliest);
         }
         // Only the frames tell which of these offsets are markers and aborted records.
-        let reply = unless(Code::NoTopic, self.client.call(Request::Describe { topic: key.topic.clone() }).await)?;
+        let reply = unless(Code::NoTopic, self.client.call(command::Describe { topic: key.topic.clone() }).await)?;
         let mut found = decided_end;
-        if let Some(Reply::Description { last, .. }) = reply {
+        if let Some(Description { last, .. }) = reply {
             last.for_each(|item| {
                 if let Item::Message { offset, .. } = item {
                     found = offset;
@@ -221,8 +215,11 @@ pub(super) fn xread(setup: Setup, words: &mut Words<'_>) -> Parsed {
         while found.is_empty() {
             let awaited =
                 streams.iter().zip(&nexts).map(|((key, _), next)| (key.topic.clone(), Awaited::Offset(*next)));
-            let request = Request::Await { awaited: awaited.collect(), wait_ms: patience.left_ms(run) };
-            let Reply::Ready(ready) = run.client.call(request).await? else { break };
+            let request = command::Await { awaited: awaited.collect(), wait_ms: patience.left_ms(run) };
+            let ready = run.client.call(request).await?;
+            if ready.is_empty() {
+                break;
+            }
             for index in ready {
                 if run.is_full() && found.len() >= STREAMS_WHEN_FULL {
                     break;
@@ -260,7 +257,7 @@ pub(super) fn xreadgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
         let place = if id == b">" { None } else { Some(Place::behind(id)?) };
         Ok((Group { key, name: name.clone() }, place))
     };
-    let streams = streams.into_iter().map(stream).collect::<Result<_, RequestErrorV2>>()?;
+    let streams = streams.into_iter().map(stream).collect::<Result<_, RequestError>>()?;
     let read = GroupRead { consumer, max, confirms, streams };
     script_keeping(read.streams.len() * STREAM_BYTES, setup, async move |run, out| {
         if let [(group, _)] = &read.streams[..] {
@@ -286,21 +283,17 @@ pub(super) fn xreadgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
 
 impl Run {
     /// Whether one of the groups has a message within this time.
-    async fn await_groups(
-        &self,
-        groups: impl IntoIterator<Item = &Group>,
-        wait_ms: u64,
-    ) -> Result<bool, RequestErrorV2> {
+    async fn await_groups(&self, groups: impl IntoIterator<Item = &Group>, wait_ms: u64) -> Result<bool, RequestError> {
         let groups: Vec<&Group> = groups.into_iter().collect();
         let awaited =
             groups.iter().map(|group| (group.key.topic.clone(), Awaited::Queue(group.name.clone()))).collect();
-        let reply = self.client.call(Request::Await { awaited, wait_ms }).await;
-        Ok(matches!(reply.map_err(|error| groups[0].error(error))?, Reply::Ready(_)))
+        let reply = self.client.call(command::Await { awaited, wait_ms }).await;
+        Ok(!reply.map_err(|error| groups[0].error(error))?.is_empty())
     }
 }
 
 impl GroupRead {
-    async fn once(&self, run: &Run, wait_ms: u64) -> Result<Vec<(&Key, Entries)>, RequestErrorV2> {
+    async fn once(&self, run: &Run, wait_ms: u64) -> Result<Vec<(&Key, Entries)>, RequestError> {
         // A job that has to come alone is first. Otherwise a busy stream before its own would starve it.
         for (group, place) in &self.streams {
             if self.delivers_alone(run, group, *place).await {
@@ -341,8 +334,8 @@ impl GroupRead {
             None => None,
         };
         let (topic, queue) = of.parts();
-        let request = TopicRequest::Jobs(topic, JobsRequest::DeliversAlone { queue, own });
-        matches!(TopicReply::to(&run.client, request).await, Ok(TopicReply::DeliversAlone(true)))
+        let request = command::DeliversAlone { topic, queue, own };
+        matches!(run.client.call(request).await, Ok(true))
     }
 
     async fn read(
@@ -352,22 +345,18 @@ impl GroupRead {
         place: Option<Place>,
         max: u64,
         wait_ms: u64,
-    ) -> Result<Entries, RequestErrorV2> {
+    ) -> Result<Entries, RequestError> {
         match place {
             None => self.reserve(run, of, max, wait_ms).await,
             Some(place) => run.history(of, &self.consumer, place, max).await,
         }
     }
 
-    async fn reserve(&self, run: &Run, of: &Group, max: u64, wait_ms: u64) -> Result<Entries, RequestErrorV2> {
+    async fn reserve(&self, run: &Run, of: &Group, max: u64, wait_ms: u64) -> Result<Entries, RequestError> {
         let ((topic, group), mut entries) = (of.parts(), Entries::default());
-        let reserve = Request::Reserve { topic, group, makes: false, max, wait_ms, lease_ms: run.lease_ms, meta: true };
-        run.collect(
-            Request::As { consumer: self.consumer.clone(), request: Box::new(reserve) },
-            &mut entries,
-            u64::MAX,
-        )
-        .await?;
+        let reserve =
+            command::Reserve { topic, group, makes: false, max, wait_ms, lease_ms: Some(run.lease_ms), meta: true };
+        run.collect(AsConsumer { consumer: self.consumer.clone(), command: reserve }, &mut entries, u64::MAX).await?;
         if self.confirms {
             // If this fails the messages stay pending, which loses nothing.
             let _ = run.confirm(of, entries.offsets().collect()).await;

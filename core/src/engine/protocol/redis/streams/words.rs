@@ -1,7 +1,7 @@
 //! The arguments of a command for streams.
 
 use super::error_of_redis;
-use crate::engine::error::{Code, CodeV2, RequestErrorV2};
+use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::names::{is_plain, unescape};
 use crate::engine::protocol::line::names::{self, Form};
 use crate::engine::protocol::line::{parse_number, quoted};
@@ -20,7 +20,7 @@ pub(super) struct Key {
 }
 
 impl Key {
-    pub(super) fn of(name: &[u8]) -> Result<Key, RequestErrorV2> {
+    pub(super) fn of(name: &[u8]) -> Result<Key, RequestError> {
         Ok(Key { name: name.into(), topic: names::topic(without_at(name), Form::Raw)? })
     }
 
@@ -49,14 +49,14 @@ impl Group {
     }
 
     /// Clients create the group when they see this word.
-    pub(super) fn missing(&self) -> RequestErrorV2 {
+    pub(super) fn missing(&self) -> RequestError {
         let (key, group) = (String::from_utf8_lossy(&self.key.name), unescape(&self.name));
-        RequestErrorV2::new(CodeV2::RedisNoGroup, format!("No such key '{key}' or consumer group '{group}'"))
+        RequestError::new(ErrorKind::RedisNoGroup, format!("No such key '{key}' or consumer group '{group}'"))
     }
 
     /// For an error of a request to this group.
-    pub(super) fn error(&self, error: RequestErrorV2) -> RequestErrorV2 {
-        if matches!(error.code.to_v1(), Code::NoTopic | Code::NoGroup) { self.missing() } else { error }
+    pub(super) fn error(&self, error: RequestError) -> RequestError {
+        if matches!(error.code, Code::NoTopic | Code::NoGroup) { self.missing() } else { error }
     }
 }
 
@@ -72,11 +72,11 @@ impl<'a> Words<'a> {
         Words { command, rest }
     }
 
-    pub(super) fn wrong_number(&self) -> RequestErrorV2 {
+    pub(super) fn wrong_number(&self) -> RequestError {
         error_of_redis(format!("wrong number of arguments for '{}' command", self.command.to_ascii_lowercase()))
     }
 
-    pub(super) fn at_least(&self, count: usize) -> Result<(), RequestErrorV2> {
+    pub(super) fn at_least(&self, count: usize) -> Result<(), RequestError> {
         if self.rest.clone().take(count).count() == count { Ok(()) } else { Err(self.wrong_number()) }
     }
 
@@ -84,12 +84,12 @@ impl<'a> Words<'a> {
         self.rest.clone().next()
     }
 
-    pub(super) fn next(&mut self) -> Result<&'a [u8], RequestErrorV2> {
+    pub(super) fn next(&mut self) -> Result<&'a [u8], RequestError> {
         self.rest.next().ok_or_else(|| self.wrong_number())
     }
 
     /// Fails if there is another one.
-    pub(super) fn end(&self) -> Result<(), RequestErrorV2> {
+    pub(super) fn end(&self) -> Result<(), RequestError> {
         self.peek().map_or(Ok(()), |word| Err(error_of_redis(format!("syntax error at {}", quoted(word)))))
     }
 
@@ -102,36 +102,36 @@ impl<'a> Words<'a> {
         is_there
     }
 
-    pub(super) fn number(&mut self) -> Result<u64, RequestErrorV2> {
+    pub(super) fn number(&mut self) -> Result<u64, RequestError> {
         let word = self.next()?;
         parse_number(word).ok_or_else(|| not_a_number(word))
     }
 
     /// A number of which a negative one means the same as 0.
-    pub(super) fn count(&mut self) -> Result<u64, RequestErrorV2> {
+    pub(super) fn count(&mut self) -> Result<u64, RequestError> {
         let word = self.next()?;
         let number = word.strip_prefix(b"-").map_or(parse_number(word), |digits| parse_number(digits).map(|_| 0));
         number.ok_or_else(|| not_a_number(word))
     }
 
-    pub(super) fn key(&mut self) -> Result<Key, RequestErrorV2> {
+    pub(super) fn key(&mut self) -> Result<Key, RequestError> {
         Key::of(self.next()?)
     }
 
-    pub(super) fn group_name(&mut self) -> Result<String, RequestErrorV2> {
+    pub(super) fn group_name(&mut self) -> Result<String, RequestError> {
         Ok(names::group(self.next()?, Form::Raw)?)
     }
 
     /// `<stream> <group>`
-    pub(super) fn group(&mut self) -> Result<Group, RequestErrorV2> {
+    pub(super) fn group(&mut self) -> Result<Group, RequestError> {
         Ok(Group { key: self.key()?, name: self.group_name()? })
     }
 
-    pub(super) fn consumer(&mut self) -> Result<String, RequestErrorV2> {
+    pub(super) fn consumer(&mut self) -> Result<String, RequestError> {
         Ok(names::consumer(self.next()?, Form::Raw)?)
     }
 }
 
-fn not_a_number(word: &[u8]) -> RequestErrorV2 {
+fn not_a_number(word: &[u8]) -> RequestError {
     error_of_redis(format!("value is not an integer or out of range: {}", quoted(word)))
 }

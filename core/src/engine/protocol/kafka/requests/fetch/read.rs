@@ -4,7 +4,7 @@ use super::messages::TOPIC_IDS_FROM;
 use crate::engine::protocol::kafka::exchange::{place, topic};
 use crate::engine::protocol::kafka::fetch_set::{FetchSet, Marks, Slot};
 use crate::engine::protocol::kafka::prelude::*;
-use crate::engine::protocol::{Command, CommandResult, ExpectedLeader, Slice, SliceLimits};
+use crate::engine::protocol::{ExpectedLeader, Slice, SliceLimits, command};
 use alloc::collections::BTreeSet;
 
 /// The first version whose clients know zstd (KIP-110).
@@ -12,7 +12,7 @@ const ZSTD_FROM: i16 = 10;
 
 /// Makes the partitions active that have changed. If the broker refuses to serve the client, that is all of them.
 pub(super) async fn note_changes(exchange: &Exchange, set: &mut FetchSet) -> Outcome {
-    let result = exchange.command(Command::Await { watcher: set.watcher().clone(), wait_ms: 0 }).await;
+    let result = exchange.command(command::AwaitChange { watcher: set.watcher().clone(), wait_ms: 0 }).await;
     set.take_changes();
     result.map(drop).inspect_err(|_| set.forget_all_marks())
 }
@@ -53,7 +53,7 @@ pub(super) async fn slice(
         Some(id) => name_of(id).ok_or_else(|| Failure::new(UNKNOWN_TOPIC_ID, "")),
         None => topic(&entry.topic.name),
     };
-    let command = Command::Slice {
+    let command = command::ReadSlice {
         place: place(&name, entry.index)?,
         expected: ExpectedLeader { topic_id, leader_epoch: entry.position.leader_epoch },
         offset,
@@ -68,7 +68,7 @@ pub(super) async fn slice(
     if [UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION].contains(&result.error_code()) {
         exchange.connection.borrow_mut().has_outdated_topics = true;
     }
-    let CommandResult::Slice(slice) = result? else { unreachable!("a slice was asked for") };
+    let slice = result?;
     let marks = Marks {
         log_start: slice.start,
         last_stable: slice.stable.max(slice.start),

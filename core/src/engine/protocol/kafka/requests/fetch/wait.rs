@@ -2,10 +2,10 @@
 
 use super::read;
 use crate::engine::budget::meter;
+use crate::engine::protocol::command;
 use crate::engine::protocol::kafka::fetch_set::{FetchSet, Slot};
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::records::{self, Room};
-use crate::engine::protocol::{Command, CommandResult};
 use alloc::collections::BTreeMap;
 
 /// A response would have too few bytes, although it has all records of its partitions, and no error.
@@ -36,8 +36,8 @@ pub(super) async fn wait_for_bytes(
 ) {
     let deadline_ms = exchange.client.now_ms() + max_wait_ms;
     while let wait_ms @ 1.. = deadline_ms.saturating_sub(exchange.client.now_ms()) {
-        let woken = exchange.command(Command::Await { watcher: set.watcher().clone(), wait_ms }).await;
-        if !matches!(woken, Ok(CommandResult::Changed)) {
+        let woken = exchange.command(command::AwaitChange { watcher: set.watcher().clone(), wait_ms }).await;
+        if woken != Ok(true) {
             return;
         }
         for slot in set.take_changes() {

@@ -1,10 +1,12 @@
 mod multi;
 
 use super::*;
-use crate::engine::format::frame;
-use crate::engine::protocol::line::LineCodec;
-use crate::engine::protocol::{Form, GroupStatus, Level, Messages, Request, ScrubStatus, TopicStatus, decoding};
-use crate::engine::settings::Origin;
+use crate::engine::protocol::redis::BESIDE_STRING;
+use crate::format::frame;
+use crate::protocol::Codec;
+use crate::protocol::line::LineCodec;
+use crate::protocol::{Form, GroupStatus, Level, Messages, Request, ScrubStatus, TopicStatus, decoding};
+use crate::settings::Origin;
 use crate::settings::SETTINGS;
 use alloc::string::{String, ToString};
 use alloc::vec;

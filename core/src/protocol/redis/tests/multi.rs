@@ -1,7 +1,7 @@
 //! `MULTI`, `EXEC` and `DISCARD` (P21). `tests/tests/transactions.rs` has the replies that Redis gives.
 
 use super::*;
-use crate::engine::protocol::Transaction;
+use crate::protocol::Transaction;
 
 const ABORTED: &str = "-EXECABORT Transaction discarded because of previous errors.";
 

@@ -1,8 +1,5 @@
 //! Requests that consist of several operations, and have one reply.
 
-#[cfg(test)]
-mod tests;
-
 use super::reply::Reply;
 use super::request::Request;
 use alloc::boxed::Box;

@@ -1,31 +1,14 @@
-//! The commands and results for Kafka's consumer protocol (KIP-848) and share groups (KIP-932), as plain data.
+//! The arguments and results for Kafka's consumer protocol (KIP-848) and share groups (KIP-932), as plain data.
 
 use crate::engine::error::RequestError;
 use crate::engine::format::consumer_group::{Assignor, SubscribedTopics, Subscription, TopicIdPartition};
 use crate::engine::format::group_record::UsedQueue;
+use crate::engine::protocol::GroupType;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
-
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) enum GroupType {
-    #[default]
-    Classic,
-    Consumer,
-    Share,
-}
-
-impl GroupType {
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            GroupType::Classic => "classic",
-            GroupType::Consumer => "consumer",
-            GroupType::Share => "share",
-        }
-    }
-}
 
 /// With this a member joins, stays and leaves. `None` means that a field has not changed.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -64,7 +47,14 @@ pub(crate) struct Resolution {
     pub(crate) topics: SubscribedTopics,
 }
 
-/// The result of a heartbeat.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum HeartbeatResult {
+    Accepted(Membership),
+    /// Nothing was done. Fill in the topics, and send the heartbeat again with this.
+    Resolve(Resolution),
+}
+
+/// What a member is told after a heartbeat.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Membership {
     pub(crate) member: String,
@@ -117,25 +107,7 @@ pub(crate) enum RecordChange {
     DeleteShareGroup,
 }
 
-/// For the share session of one member.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum SessionCommand {
-    /// Checks and counts the epoch. Epoch 0 opens the session.
-    Advance { epoch: i32, added: Vec<TopicIdPartition>, forgotten: Vec<TopicIdPartition> },
-    /// All take effect, or none. Without any, it waits until the earlier ones are forced.
-    Acknowledge(TopicIdPartition, Vec<Acknowledgement>),
-    /// Reserves jobs in the next partition that has some. The reply has the label [`Acquired`].
-    Acquire { limits: AcquireLimits, excluded: Vec<TopicIdPartition> },
-    /// Gives back the member's jobs.
-    Close,
-}
-
-impl SessionCommand {
-    pub(crate) const FIRST_EPOCH: i32 = 0;
-    pub(crate) const LAST_EPOCH: i32 = -1;
-}
-
-/// The result of [`SessionCommand::Advance`].
+/// A share session whose epoch has advanced.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct SessionView {
     /// The shortest lease of its work queues.

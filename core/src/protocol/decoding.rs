@@ -1,6 +1,6 @@
 //! For the tests of all codecs: gives them bytes in pieces.
 
-use crate::engine::protocol::{Codec, Input, Next};
+use crate::protocol::{Codec, Input, Next};
 use alloc::vec::Vec;
 use bytes::Bytes;
 

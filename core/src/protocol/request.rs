@@ -1,28 +1,17 @@
-//! The requests of clients, as plain data. `line/verbs.rs` and `line/publish.rs` read them from the bytes of a
-//! connection, and `broker/routing.rs` runs them.
+//! The released requests.
 
-use crate::engine::effect::ConnectionId;
-use crate::engine::error::{Code, RequestError, RequestErrorV2};
-use crate::engine::event::RECEIVED_BYTES_MAX;
-use crate::engine::format::layout;
-use crate::engine::protocol::{Call, Command, Content, Level, Publish, TopicRef, TopicRequest};
-use crate::engine::queue_settings::{QueueChange, QueueSettings};
+use crate::engine::protocol as engine;
+use crate::engine::protocol::{
+    Awaited, Claim, Level, PartRole, Publish, ReadFrom, SeekTo, TopicRef, TransactionPart, WaitingKind, name_of,
+};
 use crate::engine::secret::Secret;
-use crate::engine::settings::{Change, Settings};
+use crate::error::RequestError;
+use crate::queue_settings::{QueueChange, QueueSettings};
+use crate::settings::{Change, Settings};
 use alloc::boxed::Box;
-use alloc::format;
+use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
-
-/// The id of an operation: of a request, or of one part of a [`Compound`](super::Compound) request. It puts the result in the
-/// right place.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Ticket {
-    /// The connection that has sent the request.
-    pub connection: ConnectionId,
-    /// The number of the operation in this connection.
-    pub request: u64,
-}
 
 /// Publishes, acknowledgements and confirmations of which all are done, or none (P21).
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -33,186 +22,46 @@ pub struct Transaction {
 
 impl Transaction {
     /// The most parts of a transaction.
-    pub const PARTS_MAX: usize = 1000;
-    pub(crate) const VERBS: &str = "a transaction can only publish, acknowledge and confirm";
-    pub(crate) const UNDONE: &str = "nothing of the transaction was done";
+    pub const PARTS_MAX: usize = engine::Transaction::PARTS_MAX;
 
-    /// A transaction that is answered at the highest level that it or a part names. At most one publish has an id, which
-    /// stands for the whole transaction.
+    /// A transaction that is answered at the highest level that it or a part names. At most one publish has an id,
+    /// which stands for the whole transaction.
     ///
     /// # Errors
     /// It has no parts or too many, a part is of another kind, two have an id, or `level` needs no force.
     pub fn new(level: Level, parts: Vec<Request>) -> Result<Transaction, RequestError> {
-        Transaction::new_v2(level, parts).map_err(|error| error.to_v1())
-    }
-
-    /// The same with an error that names the part.
-    pub(crate) fn new_v2(level: Level, parts: Vec<Request>) -> Result<Transaction, RequestErrorV2> {
-        let wrong = |code: Code, what: &str| Err(RequestErrorV2::new(code, format!("{what}; {}", Transaction::UNDONE)));
-        if !level.definition().needs_force {
-            return wrong(
-                Code::BadRequest,
-                &format!("a transaction is always forced, so its level can't be {}", level.as_str()),
-            );
+        match engine::Transaction::level_of(level, &parts) {
+            Ok(level) => Ok(Transaction { level, parts }),
+            Err(error) => Err(RequestError::new(error.code, error.sentence)),
         }
-        if parts.is_empty() {
-            return wrong(Code::Empty, "a transaction has at least one part");
-        }
-        Transaction::check_count(parts.len())?;
-        let (mut transaction, mut has_id) = (Transaction { level, parts }, false);
-        for (index, part) in transaction.parts.iter().enumerate() {
-            let refusal = |what| Err(transaction.refusal(index, RequestError::new(Code::BadRequest, what)));
-            let named = match part.without_positions() {
-                Request::Publish(publish) if publish.id.is_some() && core::mem::replace(&mut has_id, true) => {
-                    return refusal("an earlier part has an id, which stands for all parts");
-                }
-                Request::Publish(publish) => Some(publish.level),
-                Request::Ack { level, .. } | Request::Confirm { level, .. } => *level,
-                _ => return refusal(Transaction::VERBS),
-            };
-            transaction.level = transaction.level.max(named.unwrap_or(level));
-        }
-        Ok(transaction)
     }
 
     /// Its parts, in their order.
     pub fn parts(&self) -> &[Request] {
         &self.parts
     }
-
-    /// Fails if a transaction has more parts than it may.
-    pub(crate) fn check_count(parts: usize) -> Result<(), RequestError> {
-        if parts <= Transaction::PARTS_MAX {
-            return Ok(());
-        }
-        let sentence = format!("a transaction has at most {} parts; {}", Transaction::PARTS_MAX, Transaction::UNDONE);
-        Err(RequestError::new(Code::TooLarge, sentence))
-    }
-
-    /// Fails if a transaction takes more bytes in its request than it may.
-    pub(crate) fn check_size(bytes: usize, max: u32) -> Result<(), RequestError> {
-        if bytes <= max as usize {
-            return Ok(());
-        }
-        let sentence = format!(
-            "a transaction of {bytes} bytes is over the limit of {max}; {}; send less, or start the broker with a larger \
-             --max-publish-batch",
-            Transaction::UNDONE
-        );
-        Err(RequestError::new(Code::TooLarge, sentence))
-    }
-
-    pub(crate) fn publishes(&self) -> impl Iterator<Item = &Publish> {
-        self.parts.iter().filter_map(|part| if let Request::Publish(publish) = part { Some(publish) } else { None })
-    }
-
-    /// The error of a part that is no request, as that of the transaction.
-    pub(crate) fn unreadable(index: usize, error: &RequestErrorV2) -> RequestErrorV2 {
-        let sentence = format!("part {}: {}; {}", index + 1, error.sentence, Transaction::UNDONE);
-        RequestErrorV2 { code: error.code, part: Some(index as u32 + 1), sentence }
-    }
-
-    /// The error of one part as that of the transaction.
-    pub(crate) fn refusal(&self, index: usize, error: impl Into<RequestErrorV2>) -> RequestErrorV2 {
-        let error = error.into();
-        let (verb, topic) = self.parts[index].verb_and_topic();
-        let topic = topic.map_or_else(String::new, |topic| format!(" @{topic}"));
-        let sentence = format!("part {} ({verb}{topic}): {}; {}", index + 1, error.sentence, Transaction::UNDONE);
-        RequestErrorV2 { code: error.code, part: Some(index as u32 + 1), sentence }
-    }
 }
 
-impl Request {
-    /// Roughly how much memory it takes while it waits. The value of a message keeps the buffers in which it was received.
-    pub(crate) fn memory(&self) -> u64 {
+impl TransactionPart for Request {
+    fn role(&self) -> Option<PartRole> {
         match self {
-            Request::Publish(Publish { content: Content::Message { value, .. }, .. }) => {
-                value.len() as u64 + u64::from(RECEIVED_BYTES_MAX)
+            Request::Publish(publish) => Some(PartRole::of_publish(publish)),
+            Request::Ack { level, .. } | Request::Confirm { level, .. } => {
+                Some(PartRole { level: *level, has_id: false })
             }
-            Request::Publish(Publish { content: Content::Batch(batch) | Content::Single(batch), .. }) => {
-                batch.size() as u64
-            }
-            Request::Transaction(transaction) => {
-                let values = transaction.parts.iter().map(|part| match part {
-                    Request::Publish(Publish { content: Content::Message { value, .. }, .. }) => value.len() as u64,
-                    _ => part.memory(),
-                });
-                values.map(|bytes| bytes + size_of::<Request>() as u64).sum::<u64>() + u64::from(RECEIVED_BYTES_MAX)
-            }
-            Request::Confirm { offsets, .. } | Request::Cancel { offsets, .. } => 8 * offsets.len() as u64,
-            Request::Call(call) => match call.command() {
-                Command::Append(_, publish, _) | Command::Republish(publish) => match &publish.content {
-                    Content::Message { value, .. } => value.len() as u64,
-                    Content::Batch(batch) | Content::Single(batch) => batch.size() as u64,
-                },
-                Command::Partitioned(TopicRequest::At { request, .. }) => request.memory(),
-                _ => 0,
-            },
-            Request::Claim { claim, .. } => 8 * claim.only.len() as u64,
-            Request::Await { awaited, .. } => 1024 * awaited.len() as u64,
-            _ => 0,
+            Request::Call(call) => call.0.role(),
+            _ => None,
         }
+    }
+
+    fn verb_and_topic(&self) -> (&'static str, Option<&str>) {
+        Request::verb_and_topic(self)
     }
 }
 
-/// The target of a SEEK.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum SeekTo {
-    /// This offset.
-    Offset(u64),
-    /// The log start offset.
-    Start,
-    /// The durable watermark.
-    End,
-    /// The first message whose timestamp is at or after this, milliseconds since 1970.
-    TimeMs(i64),
-}
-
-/// Where a READ begins.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum ReadFrom {
-    /// This offset.
-    Offset(u64),
-    /// The next message that is published.
-    End,
-}
-
-/// What [`Request::Await`] waits for in a topic.
+/// A request that has no variant of its own. A program can only pass it on.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Awaited {
-    /// The message with this offset. The topic need not exist yet.
-    Offset(u64),
-    /// The same in a topic that was there. The wait also ends when that is deleted.
-    OffsetOrDeletion(u64),
-    /// A message that the work queue of this name can deliver.
-    Queue(String),
-}
-
-/// The unconfirmed messages that a CLAIM takes.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Claim {
-    /// Only those that this consumer has reserved.
-    pub own: bool,
-    /// Only those that were delivered at least so long ago, in milliseconds.
-    pub idle_ms: u64,
-    /// The first offset.
-    pub from: u64,
-    /// The most messages to return; at least 1.
-    pub max: u64,
-    /// If it is not empty: only these offsets, whatever `from` is.
-    pub only: Vec<u64>,
-}
-
-/// Which messages `WAITING` lists.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum WaitingKind {
-    /// All that were never delivered.
-    All,
-    /// Those that are not due.
-    Scheduled,
-    /// The others.
-    Due,
-}
+pub struct Call(pub(super) Rc<engine::Request>);
 
 /// A request of a client.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -605,7 +454,7 @@ pub enum Request {
     Hello,
     /// `QUIT`.
     Quit,
-    /// What only the protocol of Kafka asks for.
+    /// Any request that has no variant above.
     Call(Call),
 }
 
@@ -614,97 +463,7 @@ fn on<'a>(verb: &'static str, topic: &'a TopicRef) -> (&'static str, Option<&'a 
     (verb, Some(name_of(topic)))
 }
 
-/// The name of the topic that a request is for.
-#[inline]
-pub(crate) fn name_of(topic: &TopicRef) -> &str {
-    topic.as_deref().unwrap_or(layout::DEFAULT_TOPIC)
-}
-
 impl Request {
-    pub(crate) fn for_topic(&self) -> Option<&TopicRequest> {
-        let Request::Call(call) = self else { return None };
-        if let Command::Partitioned(request) = call.command() { Some(request) } else { None }
-    }
-
-    fn without_positions(&self) -> &Request {
-        if let Some(TopicRequest::At { request, .. }) = self.for_topic() { request } else { self }
-    }
-
-    /// Whether it lists the groups, consumers or jobs of a log.
-    pub(crate) fn is_list(&self) -> bool {
-        matches!(
-            self,
-            Request::Groups { .. }
-                | Request::Queues { .. }
-                | Request::Pending { .. }
-                | Request::Consumers { .. }
-                | Request::Waiting { .. }
-        )
-    }
-
-    /// The same request for one log of its topic.
-    pub(crate) fn in_log(&self, name: &str) -> Request {
-        if let Some(TopicRequest::PurgeAll(_)) = self.for_topic() {
-            return TopicRequest::PurgeAll(Some(name.into())).into();
-        }
-        let mut request = self.clone();
-        match &mut request {
-            Request::Publish(Publish { topic, .. })
-            | Request::Ack { topic, .. }
-            | Request::Confirm { topic, .. }
-            | Request::Extend { topic, .. }
-            | Request::Abort { topic, .. }
-            | Request::Fail { topic, .. }
-            | Request::Steal { topic, .. }
-            | Request::Cancel { topic, .. }
-            | Request::Seek { topic, .. }
-            | Request::Open { topic, .. }
-            | Request::OpenWith { topic, .. }
-            | Request::Purge { topic, .. }
-            | Request::Find { topic, .. }
-            | Request::Configure { topic, .. }
-            | Request::Pause { topic, .. }
-            | Request::Pending { topic, .. }
-            | Request::Consumers { topic, .. }
-            | Request::Waiting { topic, .. }
-            | Request::Groups { topic }
-            | Request::Queues { topic }
-            | Request::Status { topic } => *topic = Some(name.into()),
-            Request::Delete { topic, group: Some(_) } => *topic = name.into(),
-            _ => unreachable!("{} is not passed on to a log", self.verb_and_topic().0),
-        }
-        request
-    }
-
-    /// The group or work queue that it names.
-    pub(crate) fn group(&self) -> Option<&str> {
-        match self {
-            Request::Fetch { group, .. }
-            | Request::Ack { group, .. }
-            | Request::Open { group, .. }
-            | Request::Reserve { group, .. }
-            | Request::Claim { group, .. }
-            | Request::Confirm { group, .. }
-            | Request::Abort { group, .. }
-            | Request::Fail { group, .. }
-            | Request::Cancel { group, .. }
-            | Request::Waiting { group, .. }
-            | Request::OpenWith { group, .. }
-            | Request::Configure { group, .. }
-            | Request::Extend { group, .. }
-            | Request::Pending { group, .. }
-            | Request::Consumers { group, .. }
-            | Request::Steal { group, .. }
-            | Request::Move { group, .. }
-            | Request::Reassign { group, .. }
-            | Request::Member { group, .. }
-            | Request::Seek { group, .. }
-            | Request::Pause { group, .. } => Some(group),
-            Request::Delete { group, .. } => group.as_deref(),
-            _ => None,
-        }
-    }
-
     /// Its verb, for people, and the topic that it names. Of several topics it is the first one.
     pub fn verb_and_topic(&self) -> (&'static str, Option<&str>) {
         match self {
@@ -750,7 +509,7 @@ impl Request {
             Request::Ping => ("PING", None),
             Request::Hello => ("HELLO", None),
             Request::Quit => ("QUIT", None),
-            Request::Call(call) => call.verb_and_topic(),
+            Request::Call(call) => call.0.verb_and_topic(),
         }
     }
 }

@@ -1,19 +1,19 @@
 mod transactions;
 
-use super::encode::{encode_message, encode_reply};
-use super::words::parse_number;
 use super::*;
 use crate::engine::effect::{FileId, FileRange};
-use crate::engine::format::frame;
-use crate::engine::format::message::{Batch, Head, Message};
 use crate::engine::metric::{Decimal, Histogram, Measured, Value};
-use crate::engine::protocol::{
+use crate::engine::protocol::line::{HEAD_BYTES_MAX, parse_number};
+use crate::engine::secret::Secret;
+use crate::format::frame;
+use crate::format::message::{Batch, Head, Message};
+use crate::protocol::Codec;
+use crate::protocol::{
     Body, ByLevel, Claim, ConsumerStatus, GroupStatus, Hello, Level, Messages, PendingState, PendingStatus,
     QueueStatus, ReadFrom, ScrubStatus, SeekTo, TopicRef, TopicStatus, decoding, percent,
 };
-use crate::engine::secret::Secret;
-use crate::engine::settings::{Change, Origin, Setting, Settings};
 use crate::settings::SETTINGS;
+use crate::settings::{Change, Origin, Setting, Settings};
 use alloc::boxed::Box;
 use alloc::rc::Rc;
 use alloc::string::{String, ToString};
@@ -327,9 +327,6 @@ fn every_verb_is_understood() {
     ];
     for (line, expected) in cases {
         assert_eq!(request_of(line), expected, "{line:?}");
-    }
-    for verb in verbs::all() {
-        assert!(verb.usage.starts_with(verb.name), "{verb:?}");
     }
 }
 
@@ -700,17 +697,6 @@ fn a_body_over_the_limit_is_passed_over_without_being_kept() {
     }
     input.push(Bytes::from_static(b"\nPING\n"));
     assert_eq!(codec.next(&mut input), Next::Request(Request::Ping));
-}
-
-#[test]
-fn no_byte_is_searched_twice() {
-    let mut codec = LineCodec::new(limits(LIMIT));
-    let mut input = Input::default();
-    for _ in 0..1000 {
-        input.push(Bytes::from_static(b"xyz"));
-        assert_eq!(codec.next(&mut input), Next::NeedMore);
-        assert!(matches!(codec.state, State::Line { scanned } if scanned == input.len()));
-    }
 }
 
 #[test]

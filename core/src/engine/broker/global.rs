@@ -1,0 +1,202 @@
+//! Runs the commands for the whole broker, or for several topics.
+
+use super::listing::{Content, Listing};
+use super::metrics::{List, OfBroker};
+use super::{Broker, Ended, kafka};
+use crate::engine::budget::meter;
+use crate::engine::coordinator::NotDone;
+use crate::engine::error::Code;
+use crate::engine::format::names;
+use crate::engine::log::create::new_log_id;
+use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, ReplyAt, Wait};
+use crate::engine::partition::{Read, Source};
+use crate::engine::protocol::{Awaited, BrokerCommand, Hello, Level, ReadFrom, Reply, TopicRef, command, name_of};
+use alloc::boxed::Box;
+use alloc::vec::Vec;
+
+impl Broker {
+    #[inline(never)]
+    pub(super) fn run_global(&mut self, op: &Operation, command: &BrokerCommand) -> HandlerResult {
+        let Broker { cx, partitions, catalogue, coordinator, maintenance, .. } = self;
+        match command {
+            BrokerCommand::Hello => Ok(Outcome::Done(self.hello())),
+            BrokerCommand::Topics => Ok(self.list(Listing::new(op, Content::Topics(0)))),
+            BrokerCommand::Metrics => Ok(self.list(Listing::new(op, self.metrics()))),
+            BrokerCommand::Scrub { now } => {
+                if *now {
+                    maintenance.scrub_now(cx, partitions)?;
+                }
+                let content = Content::Scrub(maintenance.scrub_status(cx));
+                Ok(self.list(Listing::new(op, content)))
+            }
+            BrokerCommand::Snapshot { end } => maintenance.snapshot(cx, partitions, op, *end),
+            BrokerCommand::Force { level } => Ok(self.force(op, *level)),
+            BrokerCommand::Read { from, max, wait_ms, meta } => self.read(op, from, *max, *wait_ms, *meta),
+            BrokerCommand::Await { awaited, wait_ms } => self.await_any(op, awaited, *wait_ms),
+            BrokerCommand::AwaitChange { watcher, wait_ms } => {
+                let has_changed = watcher.has_fired();
+                if !has_changed {
+                    watcher.wake_at_next_change(op.id.connection);
+                }
+                if has_changed || *wait_ms == 0 {
+                    return Ok(Outcome::Done(Reply::Watched { has_changed }));
+                }
+                Ok(Outcome::no_messages(&cx.config, cx.now(), [Cause::Watched(op.id.connection)], *wait_ms))
+            }
+            BrokerCommand::DescribeCluster { topics } => {
+                Ok(Outcome::Done(Reply::Cluster(Box::new(kafka::cluster(cx, partitions, op, topics.as_deref())))))
+            }
+            BrokerCommand::CompleteDeadLetters { topic } => {
+                Ok(catalogue.complete_dead_letters(cx, partitions, op, topic.as_deref()))
+            }
+            BrokerCommand::NewProducerId => {
+                let random = u128::from_be_bytes(new_log_id(&cx.io, &cx.config, "a producer"));
+                Ok(Outcome::Done(Reply::ProducerId(random as u64)))
+            }
+            BrokerCommand::EnableFeatures { features } => maintenance.enable_features(cx, *features),
+            BrokerCommand::ListKafkaGroups => coordinator.list(cx, partitions, op),
+            BrokerCommand::ListTransactions { only_open, with_blockers, after } => coordinator
+                .list_transactions(cx, partitions, &op.caller, *only_open, *with_blockers, after.as_deref())
+                .or_else(NotDone::into_result),
+        }
+    }
+
+    /// FORCE: answers when everything that the connection has published has reached a level. So a client can publish
+    /// quickly at a lower level, and wait once.
+    fn force(&mut self, op: &Operation, level: Level) -> Outcome {
+        let unforced = &mut op.caller.usage().unforced;
+        unforced.retain(|id, end| {
+            let log = self.partitions.get(*id).map(|partition| partition.log()).filter(|log| log.durable() < *end);
+            log.inspect(|log| log.want_durable(&mut self.cx, *end - 1)).is_some()
+        });
+        if let Some(id) = unforced.keys().next() {
+            return Outcome::wait([Cause::Durable(*id)]);
+        }
+        self.cx.answer_at(Some(level), ReplyAt::forced(op.id));
+        Outcome::Pending
+    }
+
+    /// Goes on with a list. If its turn ends, a task brings it back after the others have had theirs.
+    pub(super) fn list(&mut self, listing: Listing) -> Outcome {
+        if let Some(mut listing) = listing.advance(&mut self.cx, &self.partitions) {
+            let memory = self.cx.memory.clone();
+            self.tasks.spawn(&mut self.cx, None, |io| async move {
+                listing.pause(&io, &memory).await;
+                Ended::Pause(Box::new(listing))
+            });
+        }
+        Outcome::BLOCKING
+    }
+
+    fn metrics(&self) -> Content {
+        let (connections_total, refused) = self.sessions.counts();
+        let broker = OfBroker {
+            disk: &self.partitions.storage().disk,
+            cx: &self.cx,
+            connections: self.sessions.callers().len(),
+            connections_total,
+            refused,
+            topics: self.partitions.len(),
+            quarantined: self.partitions.quarantined().len(),
+            commit_log: self.commit_log.status(),
+            kafka_transactions: self.coordinator.transaction_status(&self.cx),
+            oldest_transaction: self.coordinator.oldest_transaction(&self.cx),
+            healed: self.maintenance.healed(),
+            start: self.lifecycle.start_result(),
+            copies: self
+                .replication
+                .iter()
+                .flat_map(|replication| replication.status(&self.cx))
+                .chain(self.maintenance.omitted_copies())
+                .collect(),
+        };
+        Content::Metrics(List::new(&broker), self.maintenance.scrub_status(&self.cx))
+    }
+
+    /// Clients with several addresses choose their broker by this reply.
+    fn hello(&self) -> Reply {
+        let config = &self.cx.config;
+        let hello = Box::new(Hello {
+            version: env!("CARGO_PKG_VERSION"),
+            payload_bytes_max: self.cx.message_bytes_max,
+            publish_batch_bytes_max: config.publish_batch_bytes_max,
+            queue_messages: config.queue_messages,
+            unanswered_max: config.unanswered_max,
+            fetch_wait_ms_max: config.fetch_wait_ms_max,
+            fetch_bytes_max: config.fetch_bytes_max,
+        });
+        let is_detached = self.replication.as_ref().is_some_and(|replication| replication.is_detached());
+        Reply::Hello { hello, is_detached }
+    }
+
+    fn read(
+        &mut self,
+        op: &Operation,
+        from: &[(TopicRef, ReadFrom)],
+        max: u64,
+        wait_ms: u64,
+        meta: bool,
+    ) -> HandlerResult {
+        let mut read = Read { from: Vec::new(), resolved: Vec::new(), max, wait_ms, meta };
+        let (mut causes, mut resolved) = (Vec::new(), Vec::new());
+        for (topic, place) in from {
+            let set = if op.knows_partitions { self.partitions.set_of(name_of(topic)) } else { None };
+            let index = set.map(|set| set.index);
+            let partition = self.partitions.find(name_of(topic))?;
+            let (next, has_messages) = partition.locate(&self.cx, *place)?;
+            read.from.extend(has_messages.then(|| Source {
+                topic: topic.clone(),
+                log: partition.log().clone(),
+                next,
+                index,
+            }));
+            causes.push(Cause::Visible(partition.id()));
+            resolved.push((topic.clone(), ReadFrom::Offset(next.0)));
+        }
+        if let Some(first) = read.from.first().and_then(|first| self.partitions.get_mut(first.log.key().partition)) {
+            return Ok(first.read(&mut self.cx, op, Read { resolved, ..read }));
+        }
+        let mut outcome = Outcome::no_messages(&self.cx.config, self.cx.now(), causes, wait_ms);
+        if let Outcome::Wait(wait) = &mut outcome {
+            // After the wait the request reads from the same offsets. The end will be another one then.
+            wait.request = Some(Box::new(command::Read { from: resolved, max, wait_ms, meta }.into()));
+        }
+        Ok(outcome)
+    }
+
+    /// See [`BrokerCommand::Await`].
+    fn await_any(&mut self, op: &Operation, awaited: &[(TopicRef, Awaited)], wait_ms: u64) -> HandlerResult {
+        self.cx.io.spend(awaited.len() as u64 * meter::TOPIC);
+        let (mut causes, mut ready, mut awaited) = (Vec::new(), Vec::new(), awaited.to_vec());
+        for (index, (topic, what)) in awaited.iter_mut().enumerate() {
+            let cause = match (self.partitions.find(name_of(topic)), &*what) {
+                (Ok(partition), _) => {
+                    if let Awaited::Offset(offset) = *what {
+                        *what = Awaited::OffsetOrDeletion(offset);
+                    }
+                    partition.cause_of(&self.cx, what)?
+                }
+                (Err(error), Awaited::Offset(_)) if error.code == Code::NoTopic => {
+                    Some(Cause::Topic(names::folder(name_of(topic)).into()))
+                }
+                (Err(error), Awaited::OffsetOrDeletion(_)) if error.code == Code::NoTopic => None,
+                (Err(error), _) => return Err(error),
+            };
+            ready.extend(cause.is_none().then_some(index));
+            causes.extend(cause);
+        }
+        // Without a limit of time, the connection of a client that was killed would stay for ever.
+        if !ready.is_empty() || wait_ms == 0 || op.caller.has_ended() {
+            return Ok(Outcome::Done(Reply::Ready(ready)));
+        }
+        // Otherwise one message would run it again for each time that its topic is named (P13).
+        causes.sort_unstable();
+        causes.dedup();
+        let deadline = (wait_ms < u64::MAX).then(|| self.cx.now().after_ms(wait_ms));
+        Ok(Outcome::Wait(Wait {
+            causes,
+            deadline,
+            request: Some(Box::new(command::Await { awaited, wait_ms }.into())),
+        }))
+    }
+}

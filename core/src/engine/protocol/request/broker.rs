@@ -1,0 +1,70 @@
+//! The commands for the whole broker, or for several topics. `broker/global.rs` runs them.
+//!
+//! The right of a row is needed for all topics. A list that needs none has only what the client may see.
+
+use super::table::commands;
+use crate::engine::access::Right::{Manage, Observe};
+use crate::engine::format::features::FrameFeatures;
+use crate::engine::protocol::{
+    Awaited, Cluster, GroupView, Level, Messages, ReadFrom, Reply, TopicRef, TopicStatus, TransactionPage, Watcher,
+};
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+commands! {
+    BrokerCommand for Request::Broker {};
+
+    Hello verb "HELLO", needs None;
+
+    Topics verb "TOPICS", needs None, returns Vec<TopicStatus> { Reply::Topics(topics) => topics };
+
+    Metrics verb "METRICS", needs Observe;
+
+    /// `now`: begins a check of all closed segments at once.
+    Scrub { now: bool } verb "SCRUB", needs if *now { Manage } else { Observe };
+
+    /// Makes a snapshot. With `end`, the connection needs it no longer.
+    Snapshot { end: bool } verb "SNAPSHOT", needs Manage;
+
+    /// Waits until all that the connection has published has reached a level.
+    Force { level: Level } verb "FORCE", needs None, returns Level { Reply::Forced { level } => level };
+
+    /// Reads at most `max` messages from all topics together. Each topic needs the right to consume.
+    Read { from: Vec<(TopicRef, ReadFrom)>, max: u64, wait_ms: u64, meta: bool }
+        verb "READ", needs None, returns Messages { Reply::Messages { messages, .. } => messages };
+
+    /// `BLOCK` of Redis: waits until any topic has something, and returns the indexes of those that have. Each topic
+    /// needs the right to consume. A wait of `u64::MAX` ends only with the connection.
+    Await { awaited: Vec<(TopicRef, Awaited)>, wait_ms: u64 }
+        verb "READ", needs None, returns Vec<usize> { Reply::Ready(indexes) => indexes };
+
+    /// Waits until a watch has fired, and returns whether one has. Only `ReadSlice` sets watches, and checks the right.
+    AwaitChange { watcher: Watcher, wait_ms: u64 }
+        verb "READ", needs None, returns bool { Reply::Watched { has_changed } => has_changed };
+
+    /// Describes the broker, and the topics with these escaped names, or all.
+    DescribeCluster { topics: Option<Vec<Arc<str>>> }
+        verb "TOPICS", needs None, returns Cluster { Reply::Cluster(cluster) => *cluster };
+
+    /// Creates the missing logs of a topic such as `orders.dead`, or of all such topics, if it has any log.
+    CompleteDeadLetters { topic: Option<Arc<str>> } verb "TOPICS", needs None;
+
+    /// Draws a random number for a producer.
+    NewProducerId verb "PUB", needs None, returns u64 { Reply::ProducerId(random) => random };
+
+    /// Waits until frames with these features may be stored. The script must first check the client's right to store
+    /// them.
+    EnableFeatures { features: FrameFeatures } verb "PUB", needs None;
+
+    /// Lists Kafka's groups, without their members.
+    ListKafkaGroups verb "GROUP", needs None, returns Vec<GroupView> { Reply::KafkaGroups(groups) => groups };
+
+    /// Lists transactional ids, in pages and sorted by id.
+    ListTransactions {
+        only_open: bool,
+        /// Also those whose transaction has records in a topic that the client may consume.
+        with_blockers: bool,
+        /// The `next` of the previous page.
+        after: Option<Arc<str>>,
+    } verb "KAFKATXNS", needs None, returns TransactionPage { Reply::Transactions(page) => page };
+}
