@@ -7,9 +7,9 @@ use crate::engine::settings::MS_MAX;
 /// A row of [`QUEUE_SETTINGS`].
 pub type QueueDefinition = SettingRow<QueueSetting>;
 /// What was set for one work queue.
-pub type QueueSettings = SettingValues<QueueSetting, { QUEUE_SETTINGS.len() }>;
+pub type QueueSettings = SettingValues<QueueSetting, { QueueSetting::COUNT }>;
 /// A change to some of a queue's settings.
-pub type QueueChange = SettingChange<QueueSetting, { QUEUE_SETTINGS.len() }>;
+pub type QueueChange = SettingChange<QueueSetting, { QueueSetting::COUNT }>;
 
 const TIME: Unit = Unit::Or("off", &Unit::Milliseconds);
 

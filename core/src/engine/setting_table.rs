@@ -42,6 +42,9 @@ macro_rules! setting_table {
         )+];
 
         impl $key {
+            /// The number of rows. To ask the table for it would make a cycle of constants in an optimized build.
+            pub const COUNT: usize = [$($(#[cfg($cfg)])? stringify!($setting)),+].len();
+
             /// The row of this setting.
             pub const fn definition(self) -> &'static $crate::engine::setting_table::SettingRow<$key> {
                 &$table[self as usize]

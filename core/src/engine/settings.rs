@@ -17,7 +17,7 @@ pub type Settings = SettingValues<Setting, SETTING_COUNT>;
 pub type Change = SettingChange<Setting, SETTING_COUNT>;
 
 /// How many settings there are.
-pub(crate) const SETTING_COUNT: usize = SETTINGS.len();
+pub(crate) const SETTING_COUNT: usize = Setting::COUNT;
 
 /// A hundred years.
 pub(crate) const MS_MAX: u64 = 100 * 366 * 24 * 3_600_000;

@@ -12,7 +12,7 @@ use crate::engine::io::PartitionId;
 use crate::engine::log::admit::only_for_commits;
 use crate::engine::log::defaults;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
-use crate::engine::partition::{NotPublished, Partition, Partitions};
+use crate::engine::partition::{NotPublished, Partition, Partitions, Publisher};
 use crate::engine::protocol::{
     Cluster, ExpectedLeader, GrantedRights, KafkaGroupCommand, KafkaTopicCommand, PartitionCommand, Reply,
     TopicPartition, TopicView, TransactionCommand, command,
@@ -71,7 +71,8 @@ impl KafkaCommands<'_> {
                     Err(not_done) => return not_done.into_result(),
                 };
                 let partition = partitions.at(place)?;
-                let (id, appended) = (partition.id(), partition.append(cx, op, batch, options, serial));
+                let (id, appended) =
+                    (partition.id(), partition.append(cx, op, batch, Publisher::Kafka { options, serial }));
                 appended.or_else(|why| not_published(cx, partitions, id, why))
             }
             PartitionCommand::ReadSlice { expected, offset, limits, watch } => {

@@ -12,7 +12,7 @@ use crate::engine::error::{Code, ErrorKind, KafkaError, RequestError};
 use crate::engine::format::{layout, names};
 use crate::engine::log::admit::only_for_commits;
 use crate::engine::operation::{Block, Caller, Cause, Consumer, HandlerResult, Operation, Outcome, Output, Wait};
-use crate::engine::partition::{no_topic, several};
+use crate::engine::partition::{Publisher, no_topic, several};
 use crate::engine::protocol::{
     BrokerCommand, GroupCommand, KafkaTopicCommand, Label, LogCommand, PartitionCommand, Publish, QueueCommand, Reply,
     Request, ShareCommand, Ticket, TopicCommand, TopicPartition, TopicRef, Transaction, command, name_of,
@@ -238,7 +238,7 @@ impl Broker {
         if op.knows_partitions && partition.count() > 1 {
             cx.outbox.push(op.id, Output::Label(Label::Index(partition.index())));
         }
-        let (id, published) = (partition.id(), partition.publish(cx, op, publish));
+        let (id, published) = (partition.id(), partition.append(cx, op, publish, Publisher::Client));
         published.or_else(|why| not_published(cx, partitions, id, why))
     }
 

@@ -30,7 +30,7 @@ use crate::engine::io::LogKey;
 use crate::engine::log::commit::Answer;
 use crate::engine::log::{LastBatchId, LogHandle};
 use crate::engine::operation::{Cause, Operation, Outcome, Output};
-use crate::engine::partition::{NotPublished, Partition, Partitions};
+use crate::engine::partition::{NotPublished, Partition, Partitions, Publisher};
 use crate::engine::protocol::{
     AssignedPartitions, Commit, Content, GroupCommits, GroupOffset, Level, Publish, Reply, TopicPartition,
 };
@@ -390,7 +390,7 @@ impl Store {
         let level = if cx.has_copies { Level::Replicated } else { Level::Durable };
         let publish = Publish { topic: None, level, id: None, content: Content::Batch(batch) };
         let partition = own_partition(partitions);
-        let outcome = partition.append_own(cx, op, &publish)?;
+        let outcome = partition.append(cx, op, &publish, Publisher::Broker)?;
         if matches!(outcome, Outcome::Pending) {
             self.appended(partition.log(), commits);
         }

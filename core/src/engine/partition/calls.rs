@@ -1,23 +1,22 @@
 //! The operations on one partition that only Kafka's clients need.
 
-use super::{NotPublished, Partition, publish};
+use super::Partition;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
-use crate::engine::error::{Code, KafkaError, RequestError};
+use crate::engine::error::{Code, RequestError};
 use crate::engine::format::compression::Compression;
-use crate::engine::format::frame::KindV2;
 use crate::engine::format::message::Batch;
-use crate::engine::format::record_batch::{RecordBatch, flag, producer_id_of};
+use crate::engine::format::record_batch::{RecordBatch, flag};
 use crate::engine::log::LastBatchId;
 use crate::engine::log::admit::{Admission, BROKER, Sender};
 use crate::engine::log::dedup::LastBatch;
 use crate::engine::log::read::{self, Wanted};
 use crate::engine::log::sent;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output};
+use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::engine::protocol::{
-    AppendOptions, Content, FoundOffset, Isolation, Level, Messages, OffsetQuery, ProduceRules, ProducerEpoch,
-    ProducerView, Publish, Reply, Slice, SliceLimits, Watch,
+    Content, FoundOffset, Isolation, Level, Messages, OffsetQuery, ProduceRules, ProducerEpoch, ProducerView, Publish,
+    Reply, Slice, SliceLimits, Watch,
 };
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
@@ -41,51 +40,6 @@ impl Partition {
         }
     }
 
-    /// See the command `Append`. `serial`: that of the batch's transaction.
-    pub(crate) fn append(
-        &mut self,
-        cx: &mut Context,
-        op: &Operation,
-        batch: &Publish,
-        options: &AppendOptions,
-        serial: Option<u64>,
-    ) -> Result<Outcome, NotPublished> {
-        let refusal = self.log().out_of_order(batch);
-        if let Some(refusal) = refusal {
-            return Err(refusal.into());
-        }
-        if serial.is_none() && self.interrupts_transaction(batch) {
-            return Err(KafkaError::InvalidTransactionState.into());
-        }
-        if let Some(refusal) = &options.refusal_if_new
-            && self.log().known(batch).is_none()
-        {
-            return Err(refusal.clone().into());
-        }
-        if options.wants_append_time {
-            // A batch that has to wait comes here again, so the last value is that of its frame.
-            let time_ms = self.log().known(batch).map_or(cx.io.now().wall_ms, |first| first.time_ms);
-            cx.outbox.push(op.id, Output::AppendTime(time_ms));
-        }
-        let outcome = publish::publish_with(cx, self.log(), op, batch, |mark| match serial {
-            Some(serial) => self.log().admit_in_transaction(op.id.connection, serial, mark, batch),
-            None => self.log().admit(Sender::Patient(op.id.connection), mark, batch),
-        });
-        if matches!(&batch.content, Content::Batch(it) if it.kind_byte() == KindV2::RECORD_BATCH) {
-            self.log().note_compressed();
-        }
-        if let Some((producer, _)) = batch.id {
-            self.log().note_kafka_producer(producer);
-        }
-        outcome
-    }
-
-    /// Whether this is a new batch of a producer that has a transaction open here.
-    fn interrupts_transaction(&self, batch: &Publish) -> bool {
-        let Some((number, _)) = batch.id else { return false };
-        self.log().has_open_transaction_of(producer_id_of(number)) && self.log().known(batch).is_none()
-    }
-
     /// See the command `ListProducers`.
     pub(crate) fn producers(&self, cx: &Context) -> Vec<ProducerView> {
         let (log, mut views) = (self.log(), BTreeMap::new());
@@ -100,16 +54,6 @@ impl Partition {
         }
         cx.io.spend(views.len() as u64 * meter::REQUEST);
         views.into_values().collect()
-    }
-
-    /// Stores messages of the broker's own, whose result is that of the operation.
-    pub(crate) fn append_own(
-        &mut self,
-        cx: &mut Context,
-        op: &Operation,
-        batch: &Publish,
-    ) -> Result<Outcome, NotPublished> {
-        publish::publish(cx, self.log(), op, batch, Sender::Patient(BROKER))
     }
 
     /// Stores messages of the broker's own, and sends no reply. `false`: they have to wait for room.

@@ -4,7 +4,7 @@ use super::Partition;
 use crate::engine::context::Context;
 use crate::engine::format::names;
 use crate::engine::operation::{Cause, Consumer, Operation, Outcome, Wait};
-use crate::engine::partition::NotPublished;
+use crate::engine::partition::{NotPublished, Publisher};
 use crate::engine::protocol::{JobsCommand, Reply};
 use crate::engine::units::Offset;
 
@@ -19,7 +19,7 @@ impl Partition {
         command: &JobsCommand,
     ) -> Result<Outcome, NotPublished> {
         match command {
-            JobsCommand::Republish { publish } => self.republish(cx, op, publish),
+            JobsCommand::Republish { publish } => self.append(cx, op, publish, Publisher::Retry),
             JobsCommand::DeliversAlone { queue, own } => {
                 let own = own.as_ref().map(|(name, from)| (Consumer::Named(op.caller.full_name(name)), Offset(*from)));
                 let (queue, topic) = self.queue(&names::folder(queue))?;

@@ -49,7 +49,7 @@ mod topic;
 mod upkeep;
 
 pub(crate) use log_set::LogSet;
-pub(crate) use publish::NotPublished;
+pub(crate) use publish::{NotPublished, Publisher};
 pub(crate) use queue::Confirmation;
 pub(crate) use queues::not_created;
 pub(crate) use reading::{Read, Source};
@@ -69,7 +69,6 @@ use crate::engine::format::names;
 use crate::engine::format::queue_state::QueueState;
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::{Home, IoResult, LogKey, PartitionId, TaskId, Work};
-use crate::engine::log::admit::Sender;
 use crate::engine::log::rules::Rules;
 use crate::engine::log::{Driver, LogHandle, Progress, defaults};
 use crate::engine::operation::{Caller, Cause, Operation, Outcome, Waiters};
@@ -220,26 +219,6 @@ impl Partition {
     }
 
     // ---- operations; see also `requests.rs` ----
-
-    #[inline]
-    pub(crate) fn publish(
-        &mut self,
-        cx: &mut Context,
-        op: &Operation,
-        publish: &Publish,
-    ) -> Result<Outcome, NotPublished> {
-        publish::publish(cx, &self.topic.log, op, publish, Sender::Client(op.id.connection))
-    }
-
-    /// See the command `Republish`.
-    pub(crate) fn republish(
-        &mut self,
-        cx: &mut Context,
-        op: &Operation,
-        publish: &Publish,
-    ) -> Result<Outcome, NotPublished> {
-        publish::publish(cx, &self.topic.log, op, publish, Sender::Retry(op.id.connection))
-    }
 
     /// Publishes a dead letter, for which no client waits. `None`: it has to be tried again.
     pub(crate) fn publish_dead_letter(

@@ -1,15 +1,18 @@
 //! Publishing: gives a message its offset, and replies when the message has reached the requested level (P3). Whether
 //! the log can take the message is decided in `log/admit.rs`.
 
+use super::Partition;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
-use crate::engine::error::RequestError;
+use crate::engine::error::{KafkaError, RequestError};
+use crate::engine::format::frame::KindV2;
+use crate::engine::format::record_batch::producer_id_of;
 use crate::engine::log::admit::{Admission, BROKER, Sender};
 use crate::engine::log::capacity::OverTotal;
 use crate::engine::log::commit::Answer;
 use crate::engine::log::{LastBatchId, LogHandle};
 use crate::engine::operation::{Cause, Operation, Outcome, Output};
-use crate::engine::protocol::{Level, Publish};
+use crate::engine::protocol::{AppendOptions, Content, Level, Publish};
 use crate::engine::units::Offset;
 
 /// Why a publish has no offset.
@@ -25,60 +28,118 @@ impl<E: Into<RequestError>> From<E> for NotPublished {
     }
 }
 
-#[inline]
-pub(super) fn publish(
-    cx: &mut Context,
-    log: &LogHandle,
-    op: &Operation,
-    publish: &Publish,
-    sender: Sender,
-) -> Result<Outcome, NotPublished> {
-    publish_with(cx, log, op, publish, |mark| log.admit(sender, mark, publish))
+/// Who appends.
+#[derive(Clone, Copy)]
+pub(crate) enum Publisher<'a> {
+    /// A client of the line protocol or of Redis.
+    Client,
+    /// A client that retries a dead letter.
+    Retry,
+    /// The broker itself, for an operation such as a group's commit.
+    Broker,
+    /// A producer of Kafka's. `serial`: that of the batch's transaction.
+    Kafka { options: &'a AppendOptions, serial: Option<u64> },
 }
 
-/// `admit` gets the connection's last batch, as [`LogHandle::admit`](crate::engine::log::LogHandle::admit) does.
-#[inline(always)]
-pub(super) fn publish_with(
-    cx: &mut Context,
-    log: &LogHandle,
-    op: &Operation,
-    publish: &Publish,
-    admit: impl FnOnce(&mut Option<LastBatchId>) -> Admission,
-) -> Result<Outcome, NotPublished> {
-    let (level, mut usage) = (publish.level, op.caller.usage());
-    let admission = admit(&mut usage.batch);
-    if !(matches!(admission, Admission::Admitted(_)) && level >= Level::Durable && log.joins_round()) {
-        cx.pump_soon(log.key());
-    }
-    if log.is_sharing() {
-        log.storage().sharing.expect(&mut usage.batch);
-    }
-    let (offset, batch) = match admission {
-        Admission::Admitted(offset) => (Offset(offset), publish.batch()),
-        // A repeated publish (P16). The stored message may not have reached the requested level yet.
-        Admission::Known(first) => {
-            cx.outbox.push(op.id, Output::Duplicate);
-            (Offset(first.offset), publish.batch().map(|_| first.count))
+impl Partition {
+    /// The one append of all protocols. Its result goes to the outbox.
+    // Each caller names one publisher, so only its branches are left.
+    #[inline(always)]
+    pub(crate) fn append(
+        &self,
+        cx: &mut Context,
+        op: &Operation,
+        publish: &Publish,
+        publisher: Publisher<'_>,
+    ) -> Result<Outcome, NotPublished> {
+        let (log, connection) = (self.log(), op.id.connection);
+        let (level, mut usage) = (publish.level, op.caller.usage());
+        let admission = match publisher {
+            Publisher::Client => log.admit(Sender::Client(connection), &mut usage.batch, publish),
+            Publisher::Retry => log.admit(Sender::Retry(connection), &mut usage.batch, publish),
+            Publisher::Broker => log.admit(Sender::Patient(BROKER), &mut usage.batch, publish),
+            Publisher::Kafka { options, serial } => {
+                self.admit_produced(cx, op, publish, options, serial, &mut usage.batch)?
+            }
+        };
+        if !(matches!(admission, Admission::Admitted(_)) && level >= Level::Durable && log.joins_round()) {
+            cx.pump_soon(log.key());
         }
-        Admission::Wait => return Ok(Outcome::wait([Cause::Room(log.key())])),
-        Admission::OverTotal(over) => return Err(NotPublished::OverTotal(over)),
-        Admission::Refused(error) => return Err(NotPublished::Refused(error)),
-    };
-    if level < Level::Durable {
-        // That may include messages of others.
-        usage.unforced.insert(log.key().partition, log.next());
-    } else if level.definition().needs_copies {
-        // It can be durable already, if it is a repeated one.
-        cx.notify(Notice::AwaitCopies);
+        if log.is_sharing() {
+            log.storage().sharing.expect(&mut usage.batch);
+        }
+        let (offset, batch) = match admission {
+            Admission::Admitted(offset) => (Offset(offset), publish.batch()),
+            // A repeated publish (P16). The stored message may not have reached the requested level yet.
+            Admission::Known(first) => {
+                cx.outbox.push(op.id, Output::Duplicate);
+                (Offset(first.offset), publish.batch().map(|_| first.count))
+            }
+            Admission::Wait => return Ok(Outcome::wait([Cause::Room(log.key())])),
+            Admission::OverTotal(over) => return Err(NotPublished::OverTotal(over)),
+            Admission::Refused(error) => return Err(NotPublished::Refused(error)),
+        };
+        if level < Level::Durable {
+            // That may include messages of others.
+            usage.unforced.insert(log.key().partition, log.next());
+        } else if level.definition().needs_copies {
+            // It can be durable already, if it is a repeated one.
+            cx.notify(Notice::AwaitCopies);
+        }
+        let is_reached = offset < log.mark(level);
+        if is_reached {
+            cx.statistics.acknowledged(level, cx.now().ns_since(op.received));
+            cx.outbox.push(op.id, Output::Published { offset, level, batch });
+        } else {
+            log.wait(level, offset, op.id, Answer::Published { batch, since: op.received });
+        }
+        Ok(Outcome::Pending)
     }
-    let is_reached = offset < log.mark(level);
-    if is_reached {
-        cx.statistics.acknowledged(level, cx.now().ns_since(op.received));
-        cx.outbox.push(op.id, Output::Published { offset, level, batch });
-    } else {
-        log.wait(level, offset, op.id, Answer::Published { batch, since: op.received });
+
+    /// Admits the batch of a Kafka producer, if it is the next one of that producer.
+    fn admit_produced(
+        &self,
+        cx: &mut Context,
+        op: &Operation,
+        batch: &Publish,
+        options: &AppendOptions,
+        serial: Option<u64>,
+        last_batch: &mut Option<LastBatchId>,
+    ) -> Result<Admission, RequestError> {
+        if let Some(refusal) = self.log().out_of_order(batch) {
+            return Err(refusal.into());
+        }
+        if serial.is_none() && self.interrupts_transaction(batch) {
+            return Err(KafkaError::InvalidTransactionState.into());
+        }
+        if let Some(refusal) = &options.refusal_if_new
+            && self.log().known(batch).is_none()
+        {
+            return Err(refusal.clone());
+        }
+        if options.wants_append_time {
+            // A batch that has to wait comes here again, so the last value is that of its frame.
+            let time_ms = self.log().known(batch).map_or(cx.io.now().wall_ms, |first| first.time_ms);
+            cx.outbox.push(op.id, Output::AppendTime(time_ms));
+        }
+        let admission = match serial {
+            Some(serial) => self.log().admit_in_transaction(op.id.connection, serial, last_batch, batch),
+            None => self.log().admit(Sender::Patient(op.id.connection), last_batch, batch),
+        };
+        if matches!(&batch.content, Content::Batch(it) if it.kind_byte() == KindV2::RECORD_BATCH) {
+            self.log().note_compressed();
+        }
+        if let Some((producer, _)) = batch.id {
+            self.log().note_kafka_producer(producer);
+        }
+        Ok(admission)
     }
-    Ok(Outcome::Pending)
+
+    /// Whether this is a new batch of a producer that has a transaction open here.
+    fn interrupts_transaction(&self, batch: &Publish) -> bool {
+        let Some((number, _)) = batch.id else { return false };
+        self.log().has_open_transaction_of(producer_id_of(number)) && self.log().known(batch).is_none()
+    }
 }
 
 pub(super) fn dead_letter(cx: &mut Context, log: &LogHandle, letter: &Publish) -> Result<Option<Offset>, NotPublished> {

@@ -77,7 +77,8 @@ impl Rig {
     fn publish(&mut self, level: Level) {
         let content = Content::Message { attributes: Attributes::default(), value: Body::One(Bytes::from("x")) };
         let op = self.operation(&caller(9));
-        let outcome = self.partition.publish(&mut self.cx, &op, &Publish { topic: None, level, id: None, content });
+        let publish = Publish { topic: None, level, id: None, content };
+        let outcome = self.partition.append(&mut self.cx, &op, &publish, Publisher::Client);
         assert!(matches!(outcome, Ok(Outcome::Pending)));
     }
 
