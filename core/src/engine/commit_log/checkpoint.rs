@@ -84,6 +84,7 @@ impl Checkpoints {
 
     pub(super) fn durable(&mut self, bytes: u64) {
         self.durable += bytes;
+        assert!(self.durable <= self.appended, "a record becomes durable once");
     }
 
     /// The size of the records that a start would read, apart from the kept ones.

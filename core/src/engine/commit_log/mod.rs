@@ -233,6 +233,7 @@ impl CommitLog {
         record.offset = Offset(log.put_value(Kind::Message, &value));
         record.bytes = (frame::OVERHEAD_BYTES + value.len()) as u64;
         self.checkpoints.appended(record.bytes);
+        assert!(self.records.back().is_none_or(|last| last.offset < record.offset), "records take effect in order");
         self.records.push_back(record);
     }
 
@@ -256,6 +257,8 @@ impl CommitLog {
     pub(crate) fn durable_moved(&mut self, cx: &mut Context, partitions: &mut Partitions) {
         let durable = self.log.as_ref().expect("it has a watermark").durable();
         while let Some(record) = self.records.pop_front_if(|record| record.offset < durable) {
+            let is_barred = self.barred.front().is_some_and(|(first, _)| *first <= record.offset);
+            assert!(!is_barred, "a transaction is durable only after the messages before its parts (P21)");
             self.checkpoints.durable(record.bytes);
             for (key, end) in record.logs {
                 partitions.get_mut(key.partition).into_iter().for_each(|it| it.committed(cx, key, end));

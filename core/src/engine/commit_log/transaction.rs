@@ -127,6 +127,7 @@ impl CommitLog {
         let reply = Some((ReplyAt::committed(op.id, Some(results)), level, op.received));
         let sharers: Vec<&LogHandle> = plan.needs.values().map(|need| &need.log).collect();
         self.append(partitions, log, &sharers, Record { bytes: plan.bytes, acks, reply, ..Record::default() });
+        assert!(!sharers.iter().any(|sharer| sharer.has_uncovered()), "one record has all parts (P21)");
         log.storage().sharing.expect(&mut op.caller.usage().batch);
         if blocks { Outcome::BLOCKING } else { Outcome::Pending }
     }

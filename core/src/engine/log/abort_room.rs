@@ -86,7 +86,7 @@ impl Log {
     pub(super) fn regain_abort_room(&mut self) {
         let room = self.abort_room_to_reserve();
         let needed = self.active().end + room;
-        let is_busy = self.space.coming.is_some() || self.roll == Roll::Running || self.is_winding_down;
+        let is_busy = self.space.coming.is_some() || self.roll == Roll::Running || self.activity.is_winding_down();
         if room > 0 && needed > self.space.ready && !is_busy {
             self.reserve_exactly(needed);
         }

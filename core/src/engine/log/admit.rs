@@ -15,7 +15,7 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::format::frame::{self, Kind, Salt};
 use crate::engine::format::layout;
 use crate::engine::format::record_batch::flag;
-use crate::engine::protocol::{Content, Level, Publish};
+use crate::engine::protocol::{Content, Publish};
 use alloc::format;
 use alloc::vec::Vec;
 
@@ -171,7 +171,7 @@ impl Log {
             return Some(refusal);
         }
         let id = publish.id?;
-        if self.weight.memory.is_full(Use::State) && self.dedup.grows(id, self.rules.dedup) {
+        if self.memory.budget.is_full(Use::State) && self.dedup.grows(id, self.rules.dedup) {
             return self.admit_producer_state().err();
         }
         None
@@ -217,7 +217,7 @@ impl Log {
             self.dedup.note(id, First { offset, count, time_ms: now.wall_ms }, self.rules.dedup);
         }
         if publish.content.due().needs_look_ahead() {
-            self.scheduled_end = self.next();
+            self.hints.note_scheduled(self.next());
         }
         self.commit.share_queue(connection);
         offset
@@ -250,7 +250,7 @@ impl Log {
     #[inline]
     fn backlog(&self) -> (u64, u64) {
         let messages = self.next() - self.commit.emitted().max(self.durable());
-        (messages, self.active().end - self.commit.written_position.max(self.commit.share.committed_position))
+        (messages, self.active().end - self.commit.written_position.max(self.commit.coverage.committed_position))
     }
 
     /// The most bytes that one padding takes.
@@ -264,22 +264,23 @@ impl Log {
     /// Gives the next offsets to a frame for which there is room, and puts it into the open batch.
     #[inline(always)]
     fn put(&mut self, count: u32, size: u64, encode: impl FnOnce(&mut Vec<u8>, Salt, u64)) -> u64 {
+        debug_assert!(self.roll != Roll::Running, "a segment that is being closed takes no frame");
         let now = self.io.now();
         let offset = self.next();
         let end = offset + u64::from(count);
-        let segment = self.segments.back_mut().expect("a log has an active segment");
+        let segment = self.segments.active_mut();
         let position = segment.end;
         let batch = self.commit.batch_for(&self.config, position, offset, count, size);
         encode(&mut batch.bytes, segment.salt, offset);
         batch.end = end;
         segment.index.note(offset, position, now.wall_ms);
         segment.end += size;
-        self.set_mark(Level::Accepted, end);
+        self.marks.accept(count);
         self.resize(size, 0);
-        self.last_change_ns = now.monotonic_ns;
+        self.activity.note_change(now.monotonic_ns);
         self.retention.active_since_ns.get_or_insert(now.monotonic_ns);
         // A log that is being deleted does not wait for its flush policy.
-        self.commit.flush_now = self.deleting;
+        self.commit.flush_now = self.activity.is_retired();
         self.reserve_ahead();
         offset
     }
@@ -297,7 +298,7 @@ impl Log {
         let (messages_max, bytes_max) = (self.config.queue_messages, self.config.queue_bytes);
         let has_room = messages + u64::from(count) <= u64::from(messages_max) && bytes + size <= bytes_max;
         // A topic without a queue takes a message in any case, so that no other topic can stop it.
-        let has_memory = !self.weight.memory.is_full(Use::Messages);
+        let has_memory = !self.memory.budget.is_full(Use::Messages);
         if has_room && has_memory {
             return None;
         }
@@ -308,7 +309,7 @@ impl Log {
             return Some(Admission::Wait);
         }
         if !has_memory {
-            return Some(Admission::Refused(self.weight.memory.refusal(Use::Messages)));
+            return Some(Admission::Refused(self.memory.budget.refusal(Use::Messages)));
         }
         Some(Admission::Refused(RequestError::new(
             Code::QueueFull,

@@ -12,20 +12,13 @@ use crate::engine::effect::FileId;
 use crate::engine::format::layout;
 use crate::engine::format::watermark::{self, Slot};
 use crate::engine::io::Io;
-use crate::engine::log::{CleanMark, Log, LogHandle, Roll, Trouble};
+use crate::engine::log::{Log, LogHandle, Roll, SlotRole, Trouble};
 use bytes::Bytes;
-
-/// One of the two slots in the watermark file. Their roles are explained in [`watermark`].
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum SlotRole {
-    Running,
-    Anchored,
-}
 
 impl LogHandle {
     /// Forces the watermark file as it is.
     pub(crate) async fn force_watermark(&self, io: &Io) -> Result<(), Trouble> {
-        let file = self.borrow().watermark;
+        let file = self.borrow().watermark.file();
         io.force(file).await.map_err(Trouble::Halt)
     }
 }
@@ -34,66 +27,52 @@ impl Log {
     /// Whether an anchoring may begin: nothing else writes to the watermark file. A roll anchors too.
     #[inline]
     pub(super) fn can_anchor(&self) -> bool {
-        !self.anchoring && self.roll != Roll::Running && !self.commit.is_slot_in_flight()
-    }
-
-    /// Wakes the tasks that wait to write to the watermark file.
-    pub(super) fn release_watermark(&mut self, io: &Io) {
-        for parked in self.mending.awaiting_watermark.drain(..) {
-            io.unpark(parked);
-        }
+        !self.watermark.is_anchoring() && self.roll != Roll::Running && !self.commit.is_slot_in_flight()
     }
 }
 
 /// Writes and forces both slots with the log's current values. `first` is written first, unless it is known that a slot
 /// may be torn.
 pub(crate) async fn anchor(io: &Io, log: &LogHandle, first: SlotRole) -> Result<(), Trouble> {
-    log.borrow_mut().anchoring = true;
+    assert!(!log.borrow().commit.is_slot_in_flight(), "an anchoring has the watermark file to itself (P8)");
+    log.borrow_mut().watermark.begin_anchoring();
     let result = write_both(io, log, first).await;
-    log.borrow_mut().anchoring = false;
-    log.borrow_mut().release_watermark(io);
+    log.borrow_mut().watermark.end_anchoring(io);
     result
 }
 
 async fn write_both(io: &Io, log: &LogHandle, first: SlotRole) -> Result<(), Trouble> {
-    if log.borrow().mending.renews_watermark {
+    if log.borrow().watermark.needs_renewal() {
         // Another task may be forcing the old file. That fails if the file loses its name meanwhile.
-        while log.borrow().clean == CleanMark::Clearing {
-            let parked = io.park();
-            log.borrow_mut().mending.awaiting_watermark.push(parked);
+        while log.borrow().watermark.is_clearing() {
+            let parked = log.borrow_mut().watermark.park(io);
             // This is no effect, and can't fail.
             let _ = io.wait(parked).await;
         }
         renew_watermark(io, log).await?;
-        log.borrow_mut().mending.renews_watermark = false;
     }
-    let first = log.borrow().torn.unwrap_or(first);
+    let first = log.borrow().watermark.torn().unwrap_or(first);
     let order = match first {
         SlotRole::Running => [SlotRole::Running, SlotRole::Anchored],
         SlotRole::Anchored => [SlotRole::Anchored, SlotRole::Running],
     };
     let (start, durable) = (log.borrow().retention.recorded, log.borrow().own_durable());
     for place in order {
-        let file = log.borrow().watermark;
+        let file = log.borrow().watermark.file();
         let slot = log.borrow_mut().next_slot(false);
         let written = write_slot(io, file, place, &slot).await;
         if written.is_err() {
-            log.borrow_mut().torn = Some(place);
+            log.borrow_mut().watermark.slot_failed(place);
         }
         written?;
         io.force(file).await.map_err(Trouble::Halt)?;
-        let mut log = log.borrow_mut();
-        log.torn.take_if(|torn| *torn == place);
-        if place == SlotRole::Running {
-            log.clean = CleanMark::Absent;
-        }
+        log.borrow_mut().watermark.slot_forced(place);
     }
     let mut log = log.borrow_mut();
-    debug_assert!(start >= log.start, "the start of a log never goes back (P12)");
-    log.anchored = durable;
+    log.watermark.advance_anchored(durable);
     // Readers see the new start only now, because only now it can't go back. From now on the segments below it may be
     // removed (P12).
-    log.start = start;
+    log.marks.advance_start(start);
     log.resize(0, 0);
     Ok(())
 }
@@ -146,7 +125,7 @@ pub(crate) async fn renew_watermark(io: &Io, log: &LogHandle) -> Result<(), Trou
     io.rename(&tmp, &path).await.map_err(Trouble::Halt)?;
     io.force_dir(&dir).await.map_err(Trouble::Halt)?;
     let mut log = log.borrow_mut();
-    io.close(core::mem::replace(&mut log.watermark, file));
-    log.anchored = log.own_durable();
+    let durable = log.own_durable();
+    io.close(log.watermark.renewed(file, durable));
     Ok(())
 }

@@ -51,6 +51,8 @@ pub(crate) struct Size {
     active: u64,
     /// What the `producers` file can take.
     producers: u64,
+    /// Adds 1 to the broker's count of logs until this log is closed.
+    log_count: Part,
 }
 
 impl Size {
@@ -74,9 +76,15 @@ impl Size {
         self.disk.join(all);
     }
 
-    /// Takes it out again.
+    pub(super) fn count_log(&mut self, logs: &Account) {
+        self.log_count.join(logs);
+        self.log_count.set(1);
+    }
+
+    /// Takes the log out of the disk space and of the count of logs.
     pub(crate) fn leave(&mut self) {
         self.disk.leave();
+        self.log_count.leave();
     }
 }
 
@@ -120,8 +128,8 @@ impl LogHandle {
     /// How much is certain to be removed, in bytes of the disk and in segments.
     pub(crate) fn going(&self) -> (u64, usize) {
         let log = self.borrow();
-        let wanted = log.retention.wanted().max(log.start);
-        if log.deleting {
+        let wanted = log.retention.wanted().max(log.start());
+        if log.activity.is_retired() {
             return (log.size.disk.bytes(), log.segments.len());
         }
         if wanted >= log.next() {
@@ -200,7 +208,7 @@ impl Log {
     /// Updates the size. Must be called when segments have grown (`come`) or were removed (`gone`), and when the marks
     /// have moved.
     pub(super) fn resize(&mut self, come: u64, gone: u64) {
-        let has_messages = self.start < self.next();
+        let has_messages = self.start() < self.next();
         let size = &mut self.size;
         let had_messages = size.counted > 0;
         size.bytes = size.bytes + come - gone;

@@ -3,7 +3,7 @@
 //! A start does not read every closed segment. The rest is checked while the broker serves: when a reader needs an index,
 //! or by the scrubber (`maintenance/scrub.rs`).
 
-use super::index::{Index, Places};
+use super::index::{Index, IndexEntries};
 use super::walk::{self, READ_BYTES_MAX, Walked};
 use super::{Checked, Log, LogHandle, Segment};
 use crate::engine::effect::FileId;
@@ -35,7 +35,7 @@ pub(crate) enum Progress {
     /// The piece is valid, and there is more to read.
     More,
     /// The whole segment is valid. This is its index.
-    Whole(Rc<Places>),
+    Whole(Rc<IndexEntries>),
     /// There is damage.
     Damaged(Damage),
     /// The segment was packed or removed in the meantime.
@@ -112,7 +112,7 @@ impl Check {
     }
 
     /// The index up to the place that was reached.
-    pub(crate) fn into_places(mut self) -> Rc<Places> {
+    pub(crate) fn into_places(mut self) -> Rc<IndexEntries> {
         Rc::new(self.index.close())
     }
 
@@ -176,7 +176,7 @@ impl Check {
     fn finish_at(&mut self, shared: &LogHandle, position: u64) -> Progress {
         self.position = position;
         let mut log = shared.borrow_mut();
-        if let Some(segment) = log.segments.iter_mut().find(|it| it.file == self.file && position < it.end) {
+        if let Some(segment) = log.segments.find_mut(|it| it.file == self.file && position < it.end) {
             let before = core::mem::replace(&mut segment.end, position);
             log.resize(position, before);
         }
@@ -191,7 +191,7 @@ impl Check {
         }
         let places = Rc::new(self.index.close());
         let mut log = log.borrow_mut();
-        let Some(segment) = log.segments.iter_mut().find(|segment| segment.file == self.file) else {
+        let Some(segment) = log.segments.find_mut(|segment| segment.file == self.file) else {
             return Progress::Gone;
         };
         (segment.index, segment.removed, segment.checked) = (self.index.clone(), self.removed, Checked::Whole);
@@ -200,7 +200,7 @@ impl Check {
 
     fn damaged(&self, log: &LogHandle, position: u64, reason: String) -> Progress {
         let mut log = log.borrow_mut();
-        if let Some(segment) = log.segments.iter_mut().find(|segment| segment.file == self.file) {
+        if let Some(segment) = log.segments.find_mut(|segment| segment.file == self.file) {
             segment.checked = Checked::Damaged;
         }
         Progress::Damaged(Damage { offset: self.expected, position, reason })

@@ -11,23 +11,20 @@
 //! for every change.
 
 use crate::engine::io::Io;
-use crate::engine::log::anchor::{SlotRole, write_slot};
-use crate::engine::log::{CleanMark, LogHandle, Trouble};
+use crate::engine::log::anchor::write_slot;
+use crate::engine::log::{LogHandle, SlotRole, Trouble};
 
 /// Marks the log as clean. Every force in its directory must have succeeded, and nothing may be under way there.
 pub(crate) async fn mark(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
-    log.borrow_mut().clean = CleanMark::Outdated;
-    let file = log.borrow().watermark;
+    log.borrow_mut().watermark.begin_marking();
+    let file = log.borrow().watermark.file();
     let slot = log.borrow_mut().next_slot(true);
     match write_slot(io, file, SlotRole::Running, &slot).await {
         // The disk is full. Without the mark only the next start takes longer.
         Err(Trouble::Full(_)) => return Ok(()),
         written => written?,
     }
-    let mut log = log.borrow_mut();
-    if log.sequence == slot.sequence && log.clean == CleanMark::Outdated {
-        log.clean = CleanMark::Valid;
-    }
+    log.borrow_mut().watermark.end_marking(slot.sequence);
     Ok(())
 }
 
@@ -37,31 +34,26 @@ pub(crate) async fn mark(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
 /// The slot without the mark is forced. Crash story: if it were not, a failed write-back could bring the slot with the
 /// mark back into the page cache, while the change after it is only there.
 pub(crate) async fn clear(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
-    log.borrow_mut().last_change_ns = io.now().monotonic_ns;
+    log.borrow_mut().activity.note_change(io.now().monotonic_ns);
     // Healing can replace the file at any time.
-    let file = || log.borrow().watermark;
+    let file = || log.borrow().watermark.file();
     loop {
-        let (mark, anchoring) = (log.borrow().clean, log.borrow().anchoring);
-        if mark == CleanMark::Absent {
+        if !log.borrow().watermark.may_look_clean() {
             return Ok(());
         }
-        if !anchoring && mark != CleanMark::Clearing {
+        if log.borrow_mut().watermark.try_begin_clearing() {
             break;
         }
-        // An anchoring clears the mark itself, and nothing else may write to the file meanwhile.
-        let parked = io.park();
-        log.borrow_mut().mending.awaiting_watermark.push(parked);
+        let parked = log.borrow_mut().watermark.park(io);
         // This is no effect, and can't fail.
         let _ = io.wait(parked).await;
     }
-    log.borrow_mut().clean = CleanMark::Clearing;
     let slot = log.borrow_mut().next_slot(false);
     let cleared = async {
         write_slot(io, file(), SlotRole::Running, &slot).await?;
         io.force(file()).await.map_err(Trouble::Halt)
     };
     let cleared = cleared.await;
-    log.borrow_mut().clean = if cleared.is_ok() { CleanMark::Absent } else { CleanMark::Outdated };
-    log.borrow_mut().release_watermark(io);
+    log.borrow_mut().watermark.end_clearing(io, cleared.is_ok());
     cleared
 }

@@ -23,13 +23,12 @@ use crate::engine::effect::{ConnectionId, Effect, EffectId, IoError, IoErrorKind
 use crate::engine::format::frame;
 use crate::engine::format::watermark::{self, Slot};
 use crate::engine::io::{Owner, Work};
-use crate::engine::log::anchor::SlotRole;
 use crate::engine::log::coverage::{Boundary, CommitLogCoverage};
 use crate::engine::log::gather::Gather;
 use crate::engine::log::recent::{Recent, RecentBatches};
 use crate::engine::log::rules::Flush;
 use crate::engine::log::storage::Sharing;
-use crate::engine::log::{CleanMark, Log, LogHandle, Roll, Trouble};
+use crate::engine::log::{Log, LogHandle, Roll, SlotRole, Trouble};
 use crate::engine::protocol::{ByLevel, Level, Ticket};
 use crate::engine::units::Instant;
 use alloc::collections::VecDeque;
@@ -48,11 +47,11 @@ pub(super) const HELD_BYTES_MAX: u64 = 32 << 10;
 
 /// Frames that are written together.
 #[derive(Debug)]
-pub(crate) struct Batch {
-    pub(crate) bytes: Vec<u8>,
+pub(super) struct Batch {
+    pub(super) bytes: Vec<u8>,
     position: u64,
     first: u64,
-    pub(crate) end: u64,
+    pub(super) end: u64,
 }
 
 /// Frames that the file may not have yet.
@@ -130,7 +129,7 @@ pub(crate) enum Answer {
 
 /// The state of group commit.
 #[derive(Debug, Default)]
-pub(crate) struct Commit {
+pub(super) struct Commit {
     queue: VecDeque<Batch>,
     /// The size of the last batch that the log has held back. The next one begins that large, and so is not copied while it grows.
     expected_bytes: u64,
@@ -140,7 +139,7 @@ pub(crate) struct Commit {
     /// Everything below this offset is written to the log's own file.
     pub(super) written: u64,
     /// Where the frames of the completed writes end.
-    pub(crate) written_position: u64,
+    pub(super) written_position: u64,
     planned_position: u64,
     force: Option<Force>,
     /// The last force that was refused because of a failed write. The error of that write may not have arrived yet.
@@ -149,31 +148,31 @@ pub(crate) struct Commit {
     pub(super) forced: u64,
     /// The same, as far as the running slot says so.
     pub(super) own_durable: u64,
-    pub(super) share: CommitLogCoverage,
+    pub(super) coverage: CommitLogCoverage,
     slot: Option<u64>,
     slot_wanted: Option<u64>,
     pub(super) slot_failed: bool,
     /// The requests that wait for the mark of a level.
-    pub(crate) waiting: ByLevel<VecDeque<Waiter>>,
+    pub(super) waiting: ByLevel<VecDeque<Waiter>>,
     /// The broker itself needs everything up to and including this offset to be forced.
     wanted_durable: Option<u64>,
-    pub(crate) gather: Gather,
+    pub(super) gather: Gather,
     /// The connection that has put the first message into the queue. `queue_shared`: other connections have put
     /// messages into it too.
     queue_owner: Option<ConnectionId>,
     queue_shared: bool,
-    pub(crate) recent: RecentBatches,
+    pub(super) recent: RecentBatches,
     /// When the first message that no force covers yet was given to the disk.
     unforced_since_ns: Option<u64>,
     /// Force everything at once, because the topic is idle or the broker stops. The next message resets this.
-    pub(crate) flush_now: bool,
-    pub(crate) forces: u64,
-    pub(crate) force_mean_ns: u64,
-    pub(crate) force_total_ns: u64,
+    pub(super) flush_now: bool,
+    pub(super) forces: u64,
+    pub(super) force_mean_ns: u64,
+    pub(super) force_total_ns: u64,
     /// The most messages that had an offset and were not forced when a force ended.
-    pub(crate) unforced_max: u64,
+    pub(super) unforced_max: u64,
     /// The longest time that a message was written but not forced.
-    pub(crate) unforced_ns_max: u64,
+    pub(super) unforced_ns_max: u64,
     last_force_end_ns: u64,
 }
 
@@ -196,7 +195,10 @@ impl Commit {
             written: next,
             forced: next,
             own_durable: next,
-            share: CommitLogCoverage { covered: Boundary { position, offset: next }, ..CommitLogCoverage::default() },
+            coverage: CommitLogCoverage {
+                covered: Boundary { position, offset: next },
+                ..CommitLogCoverage::default()
+            },
             written_position: position,
             planned_position: position,
             ..Commit::default()
@@ -205,7 +207,7 @@ impl Commit {
 
     /// The batch for the next `count` messages, which take one frame of `size` bytes.
     #[inline(always)]
-    pub(crate) fn batch_for(
+    pub(super) fn batch_for(
         &mut self,
         config: &Config,
         position: u64,
@@ -218,7 +220,7 @@ impl Commit {
         let fits = self.queue.back().is_some_and(|batch| {
             batch.end - batch.first + u64::from(count) <= messages
                 && batch.bytes.len() as u64 + size <= bytes
-                && self.share.barriers.back().is_none_or(|barrier| barrier.position <= batch.position)
+                && self.coverage.barriers.back().is_none_or(|barrier| barrier.position <= batch.position)
         });
         if !fits {
             let capacity = size.max(512).max(self.expected_bytes) as usize;
@@ -305,7 +307,7 @@ impl Commit {
         Level::ALL.into_iter().filter(|level| level.definition().needs_force).any(|level| {
             let waiting = &self.waiting[level];
             let covered = waiting.partition_point(|waiter| waiter.offset < end);
-            waiting.range(..covered).next_back().is_some_and(|waiter| waiter.offset >= self.share.covered.offset)
+            waiting.range(..covered).next_back().is_some_and(|waiter| waiter.offset >= self.coverage.covered.offset)
         })
     }
 
@@ -330,8 +332,8 @@ impl Commit {
 
     /// The next frame is the first one in a new segment.
     pub(super) fn begin_segment(&mut self) {
-        (self.written_position, self.planned_position, self.share.covered.position) = (0, 0, 0);
-        self.share.committed_position = 0;
+        (self.written_position, self.planned_position, self.coverage.covered.position) = (0, 0, 0);
+        self.coverage.committed_position = 0;
     }
 
     fn has_in_flight_before(&self, force: EffectId) -> bool {
@@ -381,9 +383,9 @@ impl Log {
             && self.own_durable() == self.next()
             && self.commit.is_idle()
             && self.space.coming.is_none()
-            && !self.anchoring
+            && !self.watermark.is_anchoring()
             && (!self.space.full || self.retention.rolls);
-        self.weigh();
+        self.update_memory_usage();
         Pumped { wake_ns, roll, repair }
     }
 
@@ -393,8 +395,11 @@ impl Log {
         if !sharing.is_open() || sharing.is_commit_log(self.key()) {
             return false;
         }
-        self.commit.share.is_on |= self.commit.force.is_none() && sharing.is_contended(self.key());
-        self.commit.share.is_on && !self.commit.flush_now && self.roll == Roll::No && self.uncovered_bytes().is_some()
+        self.commit.coverage.is_on |= self.commit.force.is_none() && sharing.is_contended(self.key());
+        self.commit.coverage.is_on
+            && !self.commit.flush_now
+            && self.roll == Roll::No
+            && self.uncovered_bytes().is_some()
     }
 
     /// Asks for a round of the commit log if a force is due. Returns when to look again.
@@ -413,9 +418,10 @@ impl Log {
     /// Whether to write the anchored slot again, for which the disk was too full before. If so, the anchoring counts as
     /// begun.
     fn begin_repair(&mut self) -> bool {
-        let renews = self.mending.renews_watermark && self.clean != CleanMark::Clearing;
-        let begins = (self.torn == Some(SlotRole::Anchored) || renews) && self.can_anchor() && !self.retention.blocked;
-        self.anchoring |= begins;
+        let begins = self.watermark.needs_repair() && self.can_anchor() && !self.retention.blocked;
+        if begins {
+            self.watermark.begin_anchoring();
+        }
         begins
     }
 
@@ -436,7 +442,7 @@ impl Log {
                 true => {
                     may_be_last || (commit.queue.len() > 1 && commit.writes.len() < self.io.scaled(WRITES_MAX) as usize)
                 }
-                false => may_be_last && commit.force.is_none() && commit.emitted <= commit.share.covered.offset,
+                false => may_be_last && commit.force.is_none() && commit.emitted <= commit.coverage.covered.offset,
             };
             if !ready || self.commit.write_blocked() {
                 return;
@@ -447,16 +453,17 @@ impl Log {
     }
 
     fn next_batch(&mut self) -> Option<Batch> {
-        let Commit { queue, share, .. } = &mut self.commit;
-        queue.pop_front_if(|batch| !share.bars(batch.position))
+        let Commit { queue, coverage, .. } = &mut self.commit;
+        queue.pop_front_if(|batch| !coverage.bars(batch.position))
     }
 
     fn emit_batch(&mut self, batch: Batch) {
-        if batch.end > batch.first.max(self.commit.share.covered.offset) {
+        if batch.end > batch.first.max(self.commit.coverage.covered.offset) {
             self.commit.unforced_since_ns.get_or_insert(self.io.now().monotonic_ns);
         }
-        let is_held = self.is_sharing() && !self.weight.memory.is_tight(Use::Messages);
+        let is_held = self.is_sharing() && !self.memory.budget.is_tight(Use::Messages);
         self.commit.expected_bytes = if is_held { (batch.bytes.len() as u64).min(HELD_BYTES_MAX) * 9 / 8 } else { 0 };
+        debug_assert_eq!(batch.first, self.commit.emitted, "batches are written in order, without a hole");
         self.commit.emitted = batch.end;
         self.emit_write(batch.bytes, batch.position, batch.first..batch.end);
     }
@@ -491,7 +498,7 @@ impl Log {
             return None;
         }
         let now_ns = self.io.now().monotonic_ns;
-        let has_uncovered = self.commit.emitted > self.commit.share.covered.offset;
+        let has_uncovered = self.commit.emitted > self.commit.coverage.covered.offset;
         match if has_uncovered { self.flush_due(now_ns, self.commit.emitted) } else { FlushDue::Later } {
             _ if self.needs_own_force() => {}
             FlushDue::Now => {}
@@ -522,7 +529,7 @@ impl Log {
 
     /// When the flush policy of the log wants a force of the messages below `end` that nothing covers.
     fn flush_due(&self, now_ns: u64, end: u64) -> FlushDue {
-        let (commit, covered) = (&self.commit, self.commit.share.covered.offset);
+        let (commit, covered) = (&self.commit, self.commit.coverage.covered.offset);
         let Some(Flush { interval_ns, messages }) = self.rules.flush_later.filter(|_| self.config.group_commit) else {
             return FlushDue::Now;
         };
@@ -562,7 +569,7 @@ impl Log {
             return;
         }
         // A barrier has its padding before it.
-        if self.commit.share.barriers.is_empty() {
+        if self.commit.coverage.barriers.is_empty() {
             self.queue_padding();
         }
         while let Some(batch) = self.next_batch() {
@@ -574,7 +581,7 @@ impl Log {
     pub(super) fn queue_padding(&mut self) {
         let (offset, durable, wall_ms) = (self.next(), self.own_durable(), self.io.now().wall_ms);
         let pad_forces = self.config.pad_forces;
-        let segment = self.active_mut();
+        let segment = self.segments.active_mut();
         let size = frame::padding_bytes(segment.end, pad_forces);
         if size == 0 {
             return;
@@ -590,23 +597,21 @@ impl Log {
 
     /// Writes the running slot, but never during an anchoring: a power loss could then tear both slots.
     fn emit_slot(&mut self) {
-        if self.commit.slot.is_some() || self.commit.slot_failed || self.anchoring {
+        if self.commit.slot.is_some() || self.commit.slot_failed || self.watermark.is_anchoring() {
             return;
         }
         // The anchored slot may be half written, so a power loss during this write could leave no complete slot (crash
         // story: both slots torn). This slot has to wait for disk space too.
-        if self.torn == Some(SlotRole::Anchored) {
+        if self.watermark.torn() == Some(SlotRole::Anchored) {
             self.commit.slot_failed = self.commit.slot_wanted.is_some();
             return;
         }
         let Some(durable) = self.commit.slot_wanted.take() else { return };
         self.commit.slot = Some(durable);
-        if self.clean == CleanMark::Valid {
-            self.clean = CleanMark::Outdated;
-        }
+        self.watermark.begin_running_slot();
         let slot = self.next_slot(false);
         self.io.owned_by(Owner::Log(self.key(), Work::Slot)).start(Effect::Write {
-            file: self.watermark,
+            file: self.watermark.file(),
             position: watermark::RUNNING_POSITION,
             bytes: Bytes::copy_from_slice(&watermark::encode(&slot)),
         });
@@ -614,9 +619,9 @@ impl Log {
 
     /// The next slot to write. The watermark of a slot in flight counts already, because everything below it is forced.
     pub(super) fn next_slot(&mut self, clean: bool) -> Slot {
-        self.sequence += 1;
+        let sequence = self.watermark.next_sequence();
         let durable = self.own_durable().max(self.commit.slot.unwrap_or(0));
-        Slot { log_id: self.identity.id, sequence: self.sequence, start: self.retention.recorded, durable, clean }
+        Slot { log_id: self.identity.id, sequence, start: self.retention.recorded, durable, clean }
     }
 
     /// A write of frames has ended.
@@ -645,9 +650,9 @@ impl Log {
             let write = commit.writes.pop_front().expect("just seen");
             commit.written_position = write.position + write.bytes.len() as u64;
             commit.written = write.end;
-            self.marks[Level::Written] = self.marks[Level::Written].max(write.end);
+            self.marks.advance_written(write.end);
             if write.end > write.first {
-                let segment = self.segments.back().expect("a log has an active segment");
+                let segment = self.segments.active();
                 let Write { bytes, position, first, end, memory, .. } = write;
                 let (base, salt) = (segment.base, segment.salt);
                 commit.recent.push(Recent { first, end, base, salt, position, bytes, memory });
@@ -687,13 +692,14 @@ impl Log {
                 };
                 commit.forces += 1;
                 commit.force_total_ns += took;
-                commit.unforced_max = commit.unforced_max.max(next - commit.share.covered.offset);
+                commit.unforced_max = commit.unforced_max.max(next - commit.coverage.covered.offset);
                 commit.unforced_ns_max = commit.unforced_ns_max.max(now_ns.saturating_sub(force.since_ns));
                 commit.last_force_end_ns = now_ns;
                 let end = force.end.offset;
-                let messages = end.saturating_sub(commit.share.covered.offset);
+                let messages = end.saturating_sub(commit.coverage.covered.offset);
+                assert!(end >= commit.forced, "a force covers all that the one before it has covered");
                 commit.forced = end;
-                commit.share.cover(force.end);
+                commit.coverage.cover(force.end);
                 // If the force covered only padding, the watermark does not move.
                 if end > durable {
                     commit.slot_wanted = Some(end);
@@ -723,8 +729,9 @@ impl Log {
         let durable = self.commit.slot.take().expect("a slot write was in flight");
         match result {
             Ok(()) => {
+                assert!(durable <= self.commit.forced, "the watermark file names only forced messages (P3)");
                 self.commit.own_durable = self.commit.own_durable.max(durable);
-                self.marks[Level::Durable] = self.durable().max(durable);
+                self.marks.advance_durable(durable);
                 Ok(())
             }
             Err(error) => {

@@ -220,7 +220,7 @@ impl Reader {
         let Reader { io, log } = self;
         let mut interrupted: Option<(SegmentPosition, Option<Stamp>)> = None;
         loop {
-            next = next.max(log.borrow().start);
+            next = next.max(log.borrow().start());
             if next >= keys.end {
                 return Ok(None);
             }
@@ -308,7 +308,7 @@ impl LogHandle {
         let wall_ms = log.io.now().wall_ms;
         let newest_ms = if lag_ms == 0 { i64::MAX } else { wall_ms.saturating_sub_unsigned(lag_ms) };
         let (mut end, mut old_bytes, mut new_bytes, mut is_overdue) = (clean, 0, 0, false);
-        for (segment, after) in log.segments.iter().zip(log.segments.iter().skip(1)) {
+        for (segment, after) in log.segments.closed() {
             if after.base <= clean {
                 old_bytes += segment.end;
             } else if after.base <= log.stable() && segment.index.time_max_ms() <= Some(newest_ms) {
@@ -329,10 +329,10 @@ impl LogHandle {
     /// The offsets of the closed segment that has this one. `None`: it is gone, or can't be rewritten now.
     pub(crate) fn rewritable(&self, offset: u64) -> Option<Range<u64>> {
         let log = self.borrow();
-        let mut closed = log.segments.iter().zip(log.segments.iter().skip(1));
+        let mut closed = log.segments.closed();
         let (segment, after) = closed.find(|(_, after)| offset < after.base)?;
         let is_free = segment.checked != Checked::Damaged && log.mending.segment.is_none() && !log.packing.is_healed;
-        (is_free && offset >= log.start).then_some(segment.base..after.base)
+        (is_free && offset >= log.start()).then_some(segment.base..after.base)
     }
 
     /// Whether [`Log::restart_compaction`] was called since the last call.

@@ -34,7 +34,7 @@ impl LogHandle {
     pub(crate) fn message_counts(&self) -> MessageCounts {
         let (log, hidden) = (self.borrow(), self.hidden_offsets());
         let (mut packed, mut removed_before) = (Vec::new(), 0);
-        for (segment, next) in log.segments.iter().zip(log.segments.iter().skip(1)) {
+        for (segment, next) in log.segments.closed() {
             let removed = segment.removed.min(next.base - segment.base);
             if removed > 0 {
                 let segment = Packed { offsets: segment.base..next.base, removed, removed_before };
@@ -42,8 +42,8 @@ impl LogHandle {
                 packed.push(segment);
             }
         }
-        let skipped = log.hidden_tail.start..log.skip_hidden(log.hidden_tail.start);
-        MessageCounts { start: log.start, skipped, hidden, packed }
+        let skipped = log.hints.hidden_tail().start..log.skip_hidden(log.hints.hidden_tail().start);
+        MessageCounts { start: log.start(), skipped, hidden, packed }
     }
 }
 

@@ -11,6 +11,7 @@
 //!   written a second time and forced. No client was told of an unfinished topic, so the next start removes it.
 
 use super::files::{make, remove_tree};
+use super::watermark_file::WatermarkFile;
 use super::{Log, LogHandle, Parts, Trouble};
 use crate::engine::config::Config;
 use crate::engine::effect::{Effect, FileId, IoErrorKind};
@@ -45,8 +46,7 @@ pub(crate) async fn create_with(io: Io, parts: Parts, toml: String, has_queues: 
     io.force_dir(layout::parent(&dir)).await.map_err(Trouble::Halt)?;
     match open_first(&io, &dir, parts.id).await {
         Ok((watermark, segment)) => {
-            let mut log = Log::new(parts, watermark);
-            log.sequence = watermark::SEQUENCE_UNFINISHED + 2;
+            let mut log = Log::new(parts, WatermarkFile::new(watermark, watermark::SEQUENCE_UNFINISHED + 2, None));
             log.push_segment(segment, 0);
             Ok(LogHandle::new(log))
         }

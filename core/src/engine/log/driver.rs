@@ -1,10 +1,9 @@
 //! Drives one log: starts its writes, forces, rolls, anchorings and removals, and handles their results.
 
-use super::anchor::{self, SlotRole};
 use super::commit::Answer;
-use super::index::Places;
+use super::index::IndexEntries;
 use super::retention::{self, Step};
-use super::{LogHandle, Roll, Trouble, clean, dedup, roll, sidecar};
+use super::{LogHandle, Roll, SlotRole, Trouble, anchor, clean, dedup, roll, sidecar};
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
@@ -31,7 +30,7 @@ pub(crate) struct Driver {
 /// The result of a task.
 enum Ended {
     Anchoring(Result<(), Trouble>),
-    Roll(Result<Rc<Places>, Trouble>),
+    Roll(Result<Rc<IndexEntries>, Trouble>),
     Sidecar,
     /// The publishes below this offset were to be stored.
     Preparation(Offset, Result<(), Trouble>),
@@ -204,7 +203,7 @@ impl Driver {
         self.tasks.spawn(cx, self.log.in_use(), anchor);
     }
 
-    fn rolled(&mut self, cx: &mut Context, result: Result<Rc<Places>, Trouble>) -> Progress {
+    fn rolled(&mut self, cx: &mut Context, result: Result<Rc<IndexEntries>, Trouble>) -> Progress {
         let mut log = self.log.borrow_mut();
         log.retention.rolls = false;
         if matches!(result, Err(Trouble::Full(_))) {
@@ -268,7 +267,7 @@ impl Driver {
         }
         let mut log = self.log.borrow_mut();
         for purge in log.purges_done() {
-            cx.outbox.answer(purge, Reply::Purged { start: log.start });
+            cx.outbox.answer(purge, Reply::Purged { start: log.start() });
         }
     }
 
@@ -288,11 +287,11 @@ impl Driver {
 
     fn is_anchored_and_clean(&self) -> bool {
         let log = self.log.borrow();
-        log.is_clean() && log.anchored == log.next()
+        log.watermark.is_clean() && log.watermark.anchored() == log.next()
     }
 
     fn arm_idle(&mut self, cx: &mut Context) {
-        if !self.is_idle_timer_set && !self.log.borrow().deleting && !self.is_anchored_and_clean() {
+        if !self.is_idle_timer_set && !self.log.borrow().activity.is_retired() && !self.is_anchored_and_clean() {
             self.is_idle_timer_set = true;
             cx.timers.set(next_idle_check(cx, &self.log.storage().disk), Timer::Idle(self.log.key()));
         }
@@ -311,12 +310,12 @@ impl Driver {
         }
         let shared = self.log.clone();
         let mut log = shared.borrow_mut();
-        let is_quiet = cx.now().ms_since(Instant(log.last_change_ns)) >= cx.config.idle_anchor_ms;
+        let is_quiet = log.activity.quiet_ms(cx.now()) >= cx.config.idle_anchor_ms;
         let is_settled = is_quiet && log.is_settled() && !is_altering;
-        let is_changing = log.torn.is_some() || log.is_moving_start() || log.is_removable() || log.users.is_shared();
-        if is_settled && log.anchored != log.durable() {
-            // From here on nothing else may write to the watermark file.
-            log.anchoring = true;
+        let is_changing =
+            log.watermark.torn().is_some() || log.is_moving_start() || log.is_removable() || log.activity.has_tasks();
+        if is_settled && log.watermark.anchored() != log.durable() {
+            log.watermark.begin_anchoring();
             drop(log);
             self.anchor(cx, SlotRole::Running);
         } else if is_settled && !is_changing && !is_committing {
@@ -342,7 +341,7 @@ impl Driver {
     pub(crate) fn seal(&mut self, cx: &mut Context) {
         assert!(self.is_settled(), "only a log that is forced may be marked as clean");
         let log = self.log.clone();
-        if log.borrow().is_clean() {
+        if log.is_clean() {
             return;
         }
         self.tasks.spawn(cx, self.log.in_use(), |io| async move {

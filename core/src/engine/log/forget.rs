@@ -21,7 +21,7 @@ pub(crate) fn forget_in_logs<'a>(logs: impl Iterator<Item = &'a LogHandle>, byte
     let total: u64 = remembered.iter().map(|dedup| dedup.memory()).sum();
     let forgotten = forget_until(&mut remembered, total.saturating_sub(bytes).max(bytes_kept));
     for log in &mut logs {
-        log.weigh();
+        log.update_memory_usage();
     }
     forgotten
 }

@@ -45,8 +45,7 @@ impl LogHandle {
         if log.identity.name != layout::COMMIT_LOG {
             log.size.join(&disk.used);
         }
-        log.counted.join(&disk.logs);
-        log.counted.set(1);
+        log.size.count_log(&disk.logs);
         if key.is_of_topic() {
             log.dedup.room.join(&disk.producers);
             log.dedup.needs_room.join(&disk.producers_files);
@@ -88,12 +87,12 @@ impl LogHandle {
 
     /// For a task that works on the log. The log is not deleted, and not marked as clean, while the task has this.
     pub(crate) fn in_use(&self) -> Option<InUse> {
-        Some(self.borrow().users.clone())
+        Some(self.borrow().activity.begin_task())
     }
 
     /// The active segment may have got a compressed batch.
     pub(crate) fn note_compressed(&self) {
-        self.borrow_mut().active_mut().index.note_compressed();
+        self.borrow_mut().segments.active_mut().index.note_compressed();
     }
 
     // ---- files ----
@@ -135,19 +134,19 @@ impl LogHandle {
 
     /// Whether its watermark file has the [clean mark](super::clean).
     pub(crate) fn is_clean(&self) -> bool {
-        self.borrow().is_clean()
+        self.borrow().watermark.is_clean()
     }
 
     // ---- marks ----
 
     /// The log start offset.
     pub(crate) fn start(&self) -> Offset {
-        Offset(self.borrow().start)
+        Offset(self.borrow().start())
     }
 
     /// All messages below this offset have reached the level.
     pub(crate) fn mark(&self, level: Level) -> Offset {
-        Offset(self.borrow().mark(level))
+        Offset(self.borrow().marks.end(level))
     }
 
     /// The offset that the next message gets.
@@ -179,7 +178,7 @@ impl LogHandle {
     /// The offset after the last message with a job header that was published since the start.
     #[inline]
     pub(crate) fn scheduled_end(&self) -> Offset {
-        Offset(self.borrow().scheduled_end)
+        Offset(self.borrow().hints.scheduled_end())
     }
 
     pub(crate) fn active_base(&self) -> Offset {
@@ -188,9 +187,7 @@ impl LogHandle {
 
     /// Enough copies have the messages below this offset.
     pub(crate) fn set_replicated(&self, mark: Offset) {
-        assert!(mark <= self.durable(), "a copy follows the primary");
-        debug_assert!(mark <= self.durable(), "only durable messages are replicated (P18)");
-        self.borrow_mut().set_mark(Level::Replicated, mark.0);
+        self.borrow_mut().marks.advance_replicated(mark.0);
     }
 
     // ---- operations that wait for a mark ----
@@ -246,12 +243,12 @@ impl LogHandle {
 
     /// Takes it off the list for the next round.
     pub(crate) fn unlist(&self) {
-        self.borrow_mut().commit.share.is_listed = false;
+        self.borrow_mut().commit.coverage.is_listed = false;
     }
 
     /// It forces its own file again, until it meets the force of another log.
     pub(crate) fn stop_sharing(&self, cx: &mut Context) {
-        self.borrow_mut().commit.share.is_on = false;
+        self.borrow_mut().commit.coverage.is_on = false;
         cx.pump_soon(self.key());
     }
 
@@ -269,9 +266,9 @@ impl LogHandle {
 
     /// Asks for a force of its own file that covers everything below `end`, and for an anchoring after it.
     pub(crate) fn want_own_force(&self, cx: &mut Context, end: Offset) {
-        let share = &mut self.borrow_mut().commit.share;
-        share.own_wanted = share.own_wanted.max(end.0);
-        share.anchor_wanted = share.anchor_wanted.max(end.0);
+        let coverage = &mut self.borrow_mut().commit.coverage;
+        coverage.own_wanted = coverage.own_wanted.max(end.0);
+        coverage.anchor_wanted = coverage.anchor_wanted.max(end.0);
         cx.pump_soon(self.key());
     }
 
@@ -350,7 +347,7 @@ impl LogHandle {
         log.abort_room.has_asked = false;
         log.regain_abort_room();
         // If everything was purged, the space of the active segment is freed by a roll. That may have failed too.
-        if cx.is_serving() && !log.deleting {
+        if cx.is_serving() && !log.activity.is_retired() {
             let wanted = log.retention.wanted();
             log.want_start(wanted);
         }
@@ -370,7 +367,8 @@ impl LogHandle {
     /// For a stop or a deletion: forces the rest at once, and begins no roll and no pack.
     pub(crate) fn wind_down(&self, cx: &mut Context) {
         let mut log = self.borrow_mut();
-        (log.commit.flush_now, log.packing.cancelled, log.is_winding_down) = (true, true, true);
+        (log.commit.flush_now, log.packing.cancelled) = (true, true);
+        log.activity.wind_down();
         if log.roll == Roll::Wanted {
             log.roll = Roll::No;
         }
@@ -379,18 +377,18 @@ impl LogHandle {
 
     /// The log is deleted. It finishes its work, and begins none.
     pub(crate) fn retire(&self, cx: &mut Context) {
-        self.borrow_mut().deleting = true;
+        self.borrow_mut().activity.retire();
         self.wind_down(cx);
     }
 
     pub(crate) fn is_retired(&self) -> bool {
-        self.borrow().deleting
+        self.borrow().activity.is_retired()
     }
 
     /// Whether its files can be removed. Writes that wait for disk space don't count: perhaps only the removal frees it.
     pub(crate) fn can_close(&self) -> bool {
         let log = self.borrow();
-        (log.is_settled() || (log.commit.is_stuck() && log.space.coming.is_none())) && !log.users.is_shared()
+        (log.is_settled() || (log.commit.is_stuck() && log.space.coming.is_none())) && !log.activity.has_tasks()
     }
 
     /// Takes it out of the budgets. Returns its open files, and the operations that were still waiting.
@@ -400,7 +398,6 @@ impl LogHandle {
         log.size.leave();
         log.dedup.room.leave();
         log.dedup.needs_room.leave();
-        log.counted.leave();
         let waiters = Level::ALL.map(|level| mem::take(&mut log.commit.waiting[level]));
         let mut orphans: Vec<Ticket> = waiters.into_iter().flatten().map(|waiter| waiter.ticket).collect();
         orphans.extend(mem::take(&mut log.retention.purges).into_iter().map(|(_, ticket)| ticket));
@@ -415,8 +412,8 @@ impl LogHandle {
         TopicStatus {
             topic: log.identity.name.clone(),
             log: frame::log_number(&log.identity.id),
-            start: log.start,
-            marks: log.marks(),
+            start: log.start(),
+            marks: log.marks.ends(),
             segments: log.segments.len() as u64,
             bytes: log.size.bytes(),
             forces: log.commit.forces,

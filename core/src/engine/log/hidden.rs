@@ -18,14 +18,18 @@ impl Log {
     /// Only stable offsets are skipped.
     #[inline]
     pub(super) fn skip_hidden(&self, offset: u64) -> u64 {
-        if self.hidden().is_none() && offset >= self.hidden_tail.end { offset } else { self.skip_known_runs(offset) }
+        if self.hidden().is_none() && offset >= self.hints.hidden_tail().end {
+            offset
+        } else {
+            self.skip_known_runs(offset)
+        }
     }
 
     #[inline(never)]
     fn skip_known_runs(&self, offset: u64) -> u64 {
         let mut next = self.skip_stored_run(offset);
-        if self.hidden_tail.contains(&next) {
-            next = self.skip_stored_run(self.hidden_tail.end.min(self.stable()).max(next));
+        if self.hints.hidden_tail().contains(&next) {
+            next = self.skip_stored_run(self.hints.hidden_tail().end.min(self.stable()).max(next));
         }
         next
     }
@@ -36,12 +40,7 @@ impl Log {
 
     /// A reader has found only hidden offsets before its limit. Readers that wait there need not read them again.
     pub(super) fn note_hidden_tail(&mut self, run: Range<u64>) {
-        let Range { start, end } = self.hidden_tail;
-        if run.start <= end && start <= run.end {
-            self.hidden_tail = start.min(run.start)..end.max(run.end);
-        } else if run.end >= end.min(self.stable()) {
-            self.hidden_tail = run;
-        }
+        self.hints.note_hidden_tail(run, self.stable());
     }
 }
 
@@ -73,7 +72,7 @@ impl LogHandle {
         if !log.has_transactions() {
             return tally;
         }
-        for (segment, next) in log.segments.iter().zip(log.segments.iter().skip(1)) {
+        for (segment, next) in log.segments.closed() {
             let is_unknown = segment.checked != Checked::Whole && segment.base < log.transactions().forgotten_below();
             let count = if is_unknown { u64::MAX } else { segment.removed };
             if count > 0 {
@@ -92,6 +91,6 @@ impl LogHandle {
     /// an open transaction. Otherwise it would miss the beginning of that.
     pub(crate) fn decided_end(&self) -> Offset {
         let log = self.borrow();
-        Offset(log.first_unstable().map_or(log.durable(), |first| first.max(log.start).min(log.durable())))
+        Offset(log.first_unstable().map_or(log.durable(), |first| first.max(log.start()).min(log.durable())))
     }
 }

@@ -13,9 +13,9 @@ pub(crate) use crate::engine::format::sidecar::{ENTRIES_MAX, Entry};
 
 /// The entries of one segment, in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Places(pub(crate) Vec<Entry>);
+pub(crate) struct IndexEntries(pub(crate) Vec<Entry>);
 
-impl Places {
+impl IndexEntries {
     /// The last entry at or before the frame that contains `offset`.
     pub(crate) fn locate(&self, offset: u64) -> Option<Entry> {
         self.last_where(|entry| entry.offset <= offset)
@@ -41,7 +41,7 @@ impl Places {
 pub(crate) struct Index {
     /// Two entries are at least this many bytes of frames apart.
     stride: u64,
-    places: Places,
+    places: IndexEntries,
     time_min_ms: Option<i64>,
     time_max_ms: Option<i64>,
     fingerprint: u64,
@@ -53,7 +53,7 @@ impl Index {
     pub(crate) fn new(stride: u64) -> Index {
         Index {
             stride,
-            places: Places::default(),
+            places: IndexEntries::default(),
             time_min_ms: None,
             time_max_ms: None,
             fingerprint: 0,
@@ -110,7 +110,7 @@ impl Index {
     }
 
     /// The entries. There are none after the segment was closed.
-    pub(crate) fn places(&self) -> &Places {
+    pub(crate) fn places(&self) -> &IndexEntries {
         &self.places
     }
 
@@ -120,7 +120,7 @@ impl Index {
     }
 
     /// Takes the entries out, because the segment is closed.
-    pub(crate) fn close(&mut self) -> Places {
+    pub(crate) fn close(&mut self) -> IndexEntries {
         core::mem::take(&mut self.places)
     }
 

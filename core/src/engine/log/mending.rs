@@ -2,24 +2,19 @@
 
 use super::index::Index;
 use super::{Checked, Log, LogHandle};
-use crate::engine::effect::{EffectId, FileId};
+use crate::engine::effect::FileId;
 use crate::engine::format::log_file::Target;
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::{BTreeMap, BTreeSet};
-use alloc::vec::Vec;
 use core::cell::Cell;
 
 /// The state of healing in one log.
 #[derive(Debug, Default)]
-pub(crate) struct Mending {
+pub(super) struct Mending {
     /// An offset that a reader could not read.
-    pub(crate) unreadable: Cell<Option<u64>>,
+    pub(super) unreadable: Cell<Option<u64>>,
     /// The base offset of the segment that is being healed. It is neither packed nor removed meanwhile.
-    pub(crate) segment: Option<u64>,
-    /// The next anchoring makes a new watermark file.
-    pub(crate) renews_watermark: bool,
-    /// The tasks that wait for the end of an anchoring, or for another task that clears the clean mark.
-    pub(super) awaiting_watermark: Vec<EffectId>,
+    pub(super) segment: Option<u64>,
     /// The files that could not be healed, and when that was tried last.
     failed: BTreeMap<Target, Instant>,
 }
@@ -55,7 +50,7 @@ impl LogHandle {
     pub(crate) fn begin_healing(&self, Offset(base): Offset) -> Healable {
         let log = &mut *self.borrow_mut();
         match log.segments.iter().map(|segment| segment.base).find(|next| *next > base) {
-            Some(next) if next <= log.start => Healable::Gone,
+            Some(next) if next <= log.start() => Healable::Gone,
             Some(_) if log.packing.segment == Some(base) => Healable::Later,
             Some(next) => {
                 log.mending.segment = Some(base);
@@ -81,13 +76,13 @@ impl LogHandle {
 
     /// The next anchoring replaces the watermark file.
     pub(crate) fn renew_watermark(&self) {
-        self.borrow_mut().mending.renews_watermark = true;
+        self.borrow_mut().watermark.want_renewal();
     }
 
     /// Uses a healed file. Returns the old one.
     pub(crate) fn use_healed(&self, NewSegment { base, file, end, mut index, removed }: NewSegment) -> FileId {
         let log = &mut *self.borrow_mut();
-        let segment = log.segments.iter_mut().find(|segment| segment.base == base).expect("it was kept");
+        let segment = log.segments.find_mut(|segment| segment.base == base).expect("it was kept");
         let (old, old_end) = (segment.file, segment.end);
         index.close();
         (segment.file, segment.end, segment.index, segment.removed) = (file, end, index, removed);

@@ -1,18 +1,15 @@
 //! A running log: its marks, its segments, and the disk work in progress. Every topic and every journal of a work queue
 //! has one.
 //!
-//! The marks are exclusive ends: `start ≤ durable ≤ written ≤ next`. The levels ACCEPTED, WRITTEN and DURABLE belong to
-//! the marks `next`, `written` and `durable`: a message has reached a level when the mark of that level is above its
-//! offset.
-//!
 //! Each file in this folder does one task of a log: `admit.rs` lets messages in, `commit.rs` writes and forces them,
 //! `share.rs` gives them to the commit log instead, `read.rs` reads them, and `retention.rs` removes them. `driver.rs`
 //! starts that work, and `storage/` has what all logs share.
 //!
 //! Architecture invariant: [`Log`] is private to this folder. Others have a [`LogHandle`]. Its general methods are in
-//! `handle.rs`, and those for one task are at the top of that task's file.
+//! `handle.rs`, and those for one task are in that task's file.
 
 pub(crate) mod abort_room;
+mod activity;
 pub(crate) mod admit;
 pub(crate) mod anchor;
 pub(crate) mod ballast;
@@ -32,8 +29,10 @@ pub(crate) mod forget;
 pub(crate) mod gather;
 mod handle;
 pub(crate) mod hidden;
+mod hints;
 pub(crate) mod history;
 pub(crate) mod index;
+mod marks;
 pub(crate) mod mending;
 pub(crate) mod pack;
 pub(crate) mod read;
@@ -42,6 +41,7 @@ pub(crate) mod recovered;
 pub(crate) mod retention;
 pub(crate) mod roll;
 pub(crate) mod rules;
+mod segments;
 pub(crate) mod sent;
 mod share;
 pub(crate) mod sidecar;
@@ -51,24 +51,26 @@ pub(crate) mod storage;
 mod transactions;
 pub(crate) mod unpacked;
 pub(crate) mod walk;
+mod watermark_file;
 pub(crate) mod weight;
 
 pub(crate) use coverage::Boundary;
 pub(crate) use driver::{Driver, Progress};
 pub(crate) use gather::LastBatchId;
 pub(crate) use handle::WeakLog;
+pub(crate) use segments::{Checked, Segment};
 pub(crate) use storage::LogStorage;
+pub(crate) use watermark_file::SlotRole;
 
-use crate::engine::budget::account::{InUse, Part};
 use crate::engine::config::Config;
 use crate::engine::effect::{FileId, IoError, IoErrorKind};
 use crate::engine::format::frame::{LogId, Salt};
 use crate::engine::format::layout;
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::{Io, LogKey};
-use crate::engine::protocol::{ByLevel, Level};
+use crate::engine::protocol::Level;
 use abort_room::AbortRoom;
-use alloc::collections::VecDeque;
+use activity::Activity;
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -77,14 +79,17 @@ use capacity::Size;
 use commit::Commit;
 use core::cell::{Cell, Ref, RefCell, RefMut};
 use dedup::Dedup;
-use index::{Index, Places};
+use hints::ReadHints;
+use index::IndexEntries;
+use marks::Marks;
 use mending::Mending;
 use pack::PackState;
-use read::Damage;
 use retention::Retention;
 use rules::Rules;
+use segments::Segments;
 use transactions::Transactions;
-use weight::Weight;
+use watermark_file::WatermarkFile;
+use weight::MemoryUsage;
 
 /// Why work on the disk has failed.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -115,44 +120,6 @@ impl Trouble {
     }
 }
 
-/// One segment file.
-#[derive(Debug)]
-pub(crate) struct Segment {
-    /// The offset of its first frame. The file is named after it.
-    pub(crate) base: u64,
-    pub(crate) file: FileId,
-    pub(crate) salt: Salt,
-    /// Where the frames end, including frames that have a place but are not written yet.
-    pub(crate) end: u64,
-    /// Has no entries once the segment is closed.
-    pub(crate) index: Index,
-    /// How many offsets packing has removed. Runs stand for them.
-    pub(crate) removed: u64,
-    /// How many unconfirmed messages it had when it was packed. `None`: it was not packed since the start.
-    pub(crate) kept: Option<u64>,
-    /// How often it was healed or rewritten since the start. That can move its frames.
-    pub(crate) heals: u32,
-    pub(crate) checked: Checked,
-}
-
-/// What is known about the frames of a segment.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Checked {
-    /// This process has not read them yet. So `removed` and the fingerprint of the index are not known.
-    NotYet,
-    /// This process has read or written all of them.
-    Whole,
-    /// Some of them can't be read.
-    Damaged,
-}
-
-impl Segment {
-    /// Whether every message in it was accepted before this time.
-    pub(crate) fn is_older_than(&self, oldest_ms: i64) -> bool {
-        self.index.time_max_ms().is_none_or(|newest| newest < oldest_ms)
-    }
-}
-
 /// The state of a roll, which closes the active segment and creates the next one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Roll {
@@ -162,35 +129,21 @@ pub(crate) enum Roll {
     Running,
 }
 
-/// Whether a slot of the watermark file has the clean mark (see [`clean`]).
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) enum CleanMark {
-    /// No slot has it.
-    #[default]
-    Absent,
-    /// A slot may have it, on the device or in the page cache, but it is not the slot that was written last.
-    Outdated,
-    /// It is being cleared.
-    Clearing,
-    /// The slot that was written last has it.
-    Valid,
-}
-
 /// The space in the active segment that was reserved in advance (see [`space`]).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Space {
+struct Space {
     /// Where the space that is ready ends.
-    pub(crate) ready: u64,
+    ready: u64,
     /// Where the chunk ends that is being written now.
-    pub(crate) coming: Option<u64>,
+    coming: Option<u64>,
     /// The disk was too full for a chunk, a write or a roll, of this log or another one.
-    pub(crate) full: bool,
+    full: bool,
     /// Space is being freed. Whoever finds the disk full waits for that.
-    pub(crate) freeing: bool,
+    freeing: bool,
     /// A probe for free space may have taken the space that was missing. Whoever finds the disk full waits for its end.
-    pub(crate) awaits_probe: bool,
+    awaits_probe: bool,
     /// The next offset of the log when it last lacked space during a probe.
-    pub(crate) probed_at: Option<u64>,
+    probed_at: Option<u64>,
     pace: space::Pace,
 }
 
@@ -232,56 +185,35 @@ struct Identity {
     id: LogId,
 }
 
-/// A running log. The module documentation explains its marks.
+/// A running log. The type of each part says what holds for it.
 struct Log {
     identity: Rc<Identity>,
     storage: Rc<LogStorage>,
     io: Io,
     config: Rc<Config>,
     rules: Rules,
-    /// The log start offset: the first offset that readers can get.
-    start: u64,
-    marks: ByLevel<u64>,
-    /// Never empty. The last one is the active segment.
-    segments: VecDeque<Segment>,
-    /// The size of all segments.
+    marks: Marks,
+    segments: Segments,
+    watermark: WatermarkFile,
+    activity: Activity,
+    hints: ReadHints,
+
+    // What the log takes of the disk and of the memory.
     size: Size,
-    weight: Weight,
+    memory: MemoryUsage,
     space: Space,
-    roll: Roll,
-    commit: Commit,
-    watermark: FileId,
-    /// The sequence of the slot that was written last.
-    sequence: u64,
-    /// The durable watermark that both slots hold, forced.
-    anchored: u64,
-    anchoring: bool,
-    clean: CleanMark,
-    /// The slot that may be half written, because the disk was full during an anchoring.
-    torn: Option<anchor::SlotRole>,
-    packing: PackState,
-    mending: Mending,
-    /// The offset behind the last message with a job header that was published since the start.
-    scheduled_end: u64,
-    /// The publishes with an id that are remembered.
+    abort_room: AbortRoom,
+
+    // What the log remembers of its producers.
     dedup: Dedup,
     transactions: Transactions,
-    abort_room: AbortRoom,
-    /// The last damage that a reader has met, so that the next reader finds the messages behind it at once.
-    damage: Option<Damage>,
-    /// The highest run of hidden offsets that has ended a read.
-    hidden_tail: core::ops::Range<u64>,
+
+    // The work in progress.
+    commit: Commit,
+    roll: Roll,
     retention: Retention,
-    /// The log was deleted. No new work is begun, and its files are removed when the current work has ended.
-    deleting: bool,
-    /// The broker stops, or the log is being deleted.
-    is_winding_down: bool,
-    /// When the last message was published, or something else in its directory was changed.
-    last_change_ns: u64,
-    /// The tasks that work on it.
-    users: InUse,
-    /// Its 1 in the number of logs.
-    counted: Part,
+    packing: PackState,
+    mending: Mending,
 }
 
 /// What a new log needs, apart from what its files contain.
@@ -339,7 +271,7 @@ impl Parts {
 
 impl Log {
     /// Creates a log without segments, with all marks at 0.
-    fn new(parts: Parts, watermark: FileId) -> Log {
+    fn new(parts: Parts, watermark: WatermarkFile) -> Log {
         let Parts { io, config, storage, name, dir, id, rules } = parts;
         Log {
             identity: Rc::new(Identity { key: Cell::new(LogKey::NONE), name, dir, id }),
@@ -347,34 +279,22 @@ impl Log {
             io,
             config,
             rules,
-            start: 0,
-            marks: ByLevel::default(),
-            segments: VecDeque::new(),
-            size: Size::default(),
-            weight: Weight::default(),
-            space: Space::default(),
-            roll: Roll::No,
-            commit: Commit::default(),
+            marks: Marks::default(),
+            segments: Segments::default(),
             watermark,
-            sequence: 0,
-            anchored: 0,
-            anchoring: false,
-            clean: CleanMark::Absent,
-            torn: None,
-            packing: PackState::default(),
-            mending: Mending::default(),
-            scheduled_end: 0,
+            activity: Activity::default(),
+            hints: ReadHints::default(),
+            size: Size::default(),
+            memory: MemoryUsage::default(),
+            space: Space::default(),
+            abort_room: AbortRoom::default(),
             dedup: Dedup::default(),
             transactions: Transactions::default(),
-            abort_room: AbortRoom::default(),
-            damage: None,
-            hidden_tail: 0..0,
+            commit: Commit::default(),
+            roll: Roll::No,
             retention: Retention::default(),
-            deleting: false,
-            is_winding_down: false,
-            last_change_ns: 0,
-            users: InUse::default(),
-            counted: Part::default(),
+            packing: PackState::default(),
+            mending: Mending::default(),
         }
     }
 
@@ -388,36 +308,24 @@ impl Log {
         self.size.bytes()
     }
 
-    /// Whether it has the clean mark.
-    fn is_clean(&self) -> bool {
-        self.clean == CleanMark::Valid
-    }
-
-    fn marks(&self) -> ByLevel<u64> {
-        self.marks
-    }
-
-    fn mark(&self, level: Level) -> u64 {
-        self.marks[level]
-    }
-
-    fn set_mark(&mut self, level: Level, mark: u64) {
-        self.marks[level] = mark;
+    /// The log start offset: the first offset that readers can get.
+    fn start(&self) -> u64 {
+        self.marks.start()
     }
 
     /// The offset that the next message gets.
     fn next(&self) -> u64 {
-        self.marks[Level::Accepted]
+        self.marks.end(Level::Accepted)
     }
 
     /// Everything below this offset is written: write() has returned.
     fn written(&self) -> u64 {
-        self.marks[Level::Written]
+        self.marks.end(Level::Written)
     }
 
     /// The durable watermark (the Plimsoll line): everything below it is forced.
     fn durable(&self) -> u64 {
-        self.marks[Level::Durable]
+        self.marks.end(Level::Durable)
     }
 
     /// Everything below this offset is forced in the log's own file, and the watermark file says so. The rest of what is
@@ -439,15 +347,11 @@ impl Log {
     /// Consumers get the messages below this offset. With `visible=replicated` it can be below what they have acknowledged: after a
     /// start the broker does not know what its copies have, until they are complete.
     fn visible(&self) -> u64 {
-        self.marks[self.rules.visible].max(self.start)
+        self.marks.end(self.rules.visible).max(self.start())
     }
 
     fn active(&self) -> &Segment {
-        self.segments.back().expect("a log has an active segment")
-    }
-
-    fn active_mut(&mut self) -> &mut Segment {
-        self.segments.back_mut().expect("a log has an active segment")
+        self.segments.active()
     }
 
     /// The segment that contains `offset`. If there is a hole, the segment before the hole.
@@ -458,12 +362,13 @@ impl Log {
 
     /// Adds a new active segment, for a new log or after a roll. Returns the index of the segment that is closed by
     /// this.
-    fn push_segment(&mut self, file: FileId, base: u64) -> Rc<Places> {
-        let closed = self.segments.back_mut().map(|segment| (segment.file, Rc::new(segment.index.close())));
+    fn push_segment(&mut self, file: FileId, base: u64) -> Rc<IndexEntries> {
+        let closed = (!self.segments.is_empty()).then(|| self.segments.active_mut());
+        let closed = closed.map(|segment| (segment.file, Rc::new(segment.index.close())));
         if let Some((file, places)) = &closed {
             self.storage.indexes.keep_closed(*file, places);
         }
-        self.segments.push_back(Segment {
+        self.segments.push(Segment {
             base,
             file,
             salt: Salt::new(&self.identity.id, base),
@@ -494,11 +399,11 @@ impl Log {
             && self.commit.is_idle()
             && self.space.coming.is_none()
             && self.roll == Roll::No
-            && !self.anchoring
+            && !self.watermark.is_anchoring()
     }
 
     /// All files that it has open.
     fn files(&self) -> Vec<FileId> {
-        self.segments.iter().map(|segment| segment.file).chain([self.watermark]).collect()
+        self.segments.iter().map(|segment| segment.file).chain([self.watermark.file()]).collect()
     }
 }

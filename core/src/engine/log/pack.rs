@@ -47,21 +47,21 @@ const PREPARING_NS: u64 = 1_000_000;
 
 /// The state of packing in one topic.
 #[derive(Debug, Default)]
-pub(crate) struct PackState {
+pub(super) struct PackState {
     /// The base offset of the segment that is being packed. Retention does not remove this segment.
-    pub(crate) segment: Option<u64>,
+    pub(super) segment: Option<u64>,
     /// The packing must be given up: the broker stops, the topic is deleted, or a new work queue needs the messages.
-    pub(crate) cancelled: bool,
+    pub(super) cancelled: bool,
     /// See [`Log::restart_compaction`].
-    pub(crate) is_healed: bool,
+    pub(super) is_healed: bool,
     /// A power loss may bring the old file of a segment back. See [`name::finish`].
-    pub(crate) has_unsafe_name: bool,
+    pub(super) has_unsafe_name: bool,
     /// How many segments were packed since the start.
-    pub(crate) packed: u64,
+    pub(super) packed: u64,
     /// How many bytes this has freed.
-    pub(crate) saved_bytes: u64,
+    pub(super) saved_bytes: u64,
     /// How many attempts have failed.
-    pub(crate) failed: u64,
+    pub(super) failed: u64,
 }
 
 /// Which messages stay in a segment.
@@ -126,11 +126,11 @@ impl LogHandle {
     pub(crate) fn worth_packing(&self, live: &[u64], next: u64, below_percent: u64) -> Option<Range<u64>> {
         let log = self.borrow();
         let next = next.min(log.first_unstable().unwrap_or(u64::MAX));
-        let closed = log.segments.iter().zip(log.segments.iter().skip(1));
+        let closed = log.segments.closed();
         let all = closed.map(|(segment, after)| (segment, segment.offsets(after)));
         let all = all.filter(|_| log.mending.segment.is_none());
         // Segments below the start are about to be removed.
-        let mut settled = all.filter(|(_, offsets)| offsets.end > log.start && offsets.end <= next);
+        let mut settled = all.filter(|(_, offsets)| offsets.end > log.start() && offsets.end <= next);
         let found = settled.find(|(segment, offsets)| {
             let live = within(live, offsets.clone()).len() as u64;
             let there = offsets.end - offsets.start - segment.removed;
@@ -155,7 +155,7 @@ impl LogHandle {
     /// From this offset on no segment has a run, or damage that is known.
     pub(crate) fn end_of_runs(&self) -> u64 {
         let log = self.borrow();
-        let mut closed = log.segments.iter().zip(log.segments.iter().skip(1));
+        let mut closed = log.segments.closed();
         let last = closed.rfind(|(segment, _)| segment.removed > 0 || segment.checked != Checked::Whole);
         last.map_or(0, |(_, after)| after.base)
     }
@@ -177,7 +177,7 @@ impl LogHandle {
     /// See [`Packed::Skipped`]. The segment is packed again only when half of these `live` messages are confirmed.
     pub(crate) fn packing_skipped(&self, base: u64, live: u64) {
         let log = &mut *self.borrow_mut();
-        if let Some(segment) = log.segments.iter_mut().find(|segment| segment.base == base) {
+        if let Some(segment) = log.segments.find_mut(|segment| segment.base == base) {
             segment.kept = Some(live);
         }
     }
@@ -185,7 +185,7 @@ impl LogHandle {
     /// As [`Log::packed_below`], with the segments that were skipped. A merge can make those worth packing.
     pub(crate) fn packing_tried_below(&self) -> u64 {
         let log = self.borrow();
-        let mut closed = log.segments.iter().zip(log.segments.iter().skip(1));
+        let mut closed = log.segments.closed();
         let last = closed.rfind(|(segment, _)| segment.removed > 0 || segment.kept.is_some());
         last.map_or(0, |(_, after)| after.base)
     }
@@ -203,7 +203,7 @@ impl LogHandle {
         // memory. A new work queue delivered it, and after a restart it was gone.
         let behind = log.segments.get(at + 1).map_or(u64::MAX, |next| next.base);
         log.commit.recent.forget_below(behind);
-        let segment = &mut log.segments[at];
+        let segment = log.segments.at_mut(at);
         log.packing.packed += 1;
         log.packing.saved_bytes += segment.end.saturating_sub(end);
         log.retention.due = true;
@@ -221,7 +221,7 @@ impl Log {
     /// The end of the last segment that is packed or being packed. Some publishes below this offset may be known only
     /// from the topic's `producers` file.
     pub(super) fn packed_below(&self) -> u64 {
-        let closed = self.segments.iter().zip(self.segments.iter().skip(1)).rev();
+        let closed = self.segments.closed().rev();
         let is_packed = |segment: &Segment| segment.removed > 0 || self.packing.segment == Some(segment.base);
         let mut packed = closed.filter(|(segment, _)| is_packed(segment));
         packed.next().map_or(0, |(_, after)| after.base)
@@ -255,7 +255,7 @@ async fn rewrite(io: &Io, log: &LogHandle, Range { start: base, end }: Range<u64
     let is_wanted = || {
         let log = log.borrow();
         log.segments.iter().any(|segment| segment.base == base)
-            && !(matches!(keep, Keep::All { .. }) && base < log.start)
+            && !(matches!(keep, Keep::All { .. }) && base < log.start())
     };
     if !is_wanted() {
         return Packed::GivenUp;

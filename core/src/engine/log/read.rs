@@ -95,15 +95,6 @@ impl Delivered {
     }
 }
 
-/// A part of a segment without a valid frame.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Damage {
-    file: FileId,
-    begin: u64,
-    /// The first valid frame behind it, or the end of the segment.
-    next: Place,
-}
-
 /// Whole frames of a closed segment.
 pub(crate) struct Raw {
     pub(crate) first: u64,
@@ -141,7 +132,7 @@ pub(crate) async fn deliver_with(io: Io, log: LogHandle, wanted: Wanted, options
             sink.hide(end_of_hidden);
             continue;
         }
-        let start = log.borrow().start;
+        let start = log.borrow().start();
         if sink.delivered.next < start {
             sink.gap(start);
             continue;
@@ -168,7 +159,7 @@ pub(crate) async fn deliver_with(io: Io, log: LogHandle, wanted: Wanted, options
             locate(&io, &log, sink.delivered.next, sink.delivered.hint).await
         else {
             // Retention may have moved the start in the meantime.
-            if sink.delivered.next < log.borrow().start {
+            if sink.delivered.next < log.borrow().start() {
                 continue;
             }
             sink.damage(0, 0, "no segment holds it");
@@ -296,12 +287,10 @@ async fn behind_damage(io: &Io, log: &LogHandle, place: SegmentPosition, expecte
         let log = log.borrow();
         let after = log.segments.partition_point(|segment| segment.base <= place.origin.base);
         let end = log.segments.get(after).map_or(log.next(), |next| next.base);
-        (log.damage, Place { position: place.end, offset: end })
+        (log.hints.end_of_damage(place.file, place.position), Place { position: place.end, offset: end })
     };
-    let is_inside =
-        |known: &Damage| known.file == place.file && (known.begin..known.next.position).contains(&place.position);
-    if let Some(known) = known.filter(|known| is_inside(known) && known.next.offset >= expected) {
-        return known.next;
+    if let Some(next) = known.filter(|next| next.offset >= expected) {
+        return next;
     }
     let mut search = Search::new(place.position, expected, place.salt).below(end.offset);
     let least = io.scaled(READ_BYTES_MIN);
@@ -326,7 +315,7 @@ async fn behind_damage(io: &Io, log: &LogHandle, place: SegmentPosition, expecte
     let mut log = log.borrow_mut();
     // Above the line, frames may not be written yet.
     if next.offset <= log.durable() {
-        log.damage = Some(Damage { file: place.file, begin: place.position, next });
+        log.hints.note_damage(place.file, place.position, next);
     }
     next
 }
@@ -346,7 +335,7 @@ pub(crate) async fn raw(
         if let Some(found) = raw_if_unchanged(&io, &log, offset, bytes_max, decodes_all).await? {
             return Ok(found);
         }
-        let start = log.borrow().start;
+        let start = log.borrow().start();
         if offset < start {
             let sentence = format!("offset {offset} was removed meanwhile; the log begins at {start}");
             return Err(RequestError::new(Code::OutOfRange, sentence));
@@ -364,7 +353,7 @@ async fn raw_if_unchanged(
     decodes_all: bool,
 ) -> Result<Option<Option<Raw>>, RequestError> {
     let Some(Located { place, .. }) = locate(io, log, offset, None).await else {
-        let is_gone = offset < log.borrow().start;
+        let is_gone = offset < log.borrow().start();
         return if is_gone { Ok(None) } else { Err(corrupt(log, offset, 0, 0, "no segment holds it")) };
     };
     if log.borrow().active().base == place.origin.base {
@@ -439,7 +428,7 @@ pub(crate) async fn find_time(io: Io, log: LogHandle, time_ms: i64, limit: u64) 
             log.segments.iter().find(later).map(|segment| (segment.base, segment.file))
         };
         let Some((base, file)) = base.filter(|(base, _)| *base < limit) else {
-            return Ok(limit.max(log.borrow().start));
+            return Ok(limit.max(log.borrow().start()));
         };
         let Entry { offset, position, .. } =
             sidecar::begin(&io, &log, base, |places| places.locate_time(time_ms)).await;
@@ -450,7 +439,7 @@ pub(crate) async fn find_time(io: Io, log: LogHandle, time_ms: i64, limit: u64) 
         let (start, place) = {
             let log = log.borrow();
             let segment = log.segment_of(base).filter(|segment| segment.base == base && segment.file == file);
-            (log.start, segment.map(|segment| SegmentPosition::new(segment, position)))
+            (log.start(), segment.map(|segment| SegmentPosition::new(segment, position)))
         };
         let (mut found, mut end) = (None, offset);
         let Some(place) = place else { continue };
@@ -468,7 +457,7 @@ pub(crate) async fn find_time(io: Io, log: LogHandle, time_ms: i64, limit: u64) 
         .map_err(|position| corrupt(&log, offset, base, position, "a damaged record"))?;
         if let Some(found) = found {
             // The message may have been removed in the meantime.
-            return Ok(found.max(log.borrow().start));
+            return Ok(found.max(log.borrow().start()));
         }
         let next_base = log.borrow().segments.iter().map(|segment| segment.base).find(|next| *next > base);
         if next_base.is_some_and(|next| end < next.min(limit)) && place.is_there(&log) {
@@ -476,7 +465,7 @@ pub(crate) async fn find_time(io: Io, log: LogHandle, time_ms: i64, limit: u64) 
         }
         // If the segment was packed or merged in the meantime, search its offsets again.
         if place.is_there(&log) {
-            let Some(next_base) = next_base else { return Ok(limit.max(log.borrow().start)) };
+            let Some(next_base) = next_base else { return Ok(limit.max(log.borrow().start())) };
             below = next_base;
         }
     }
@@ -708,7 +697,7 @@ impl Stored {
 /// Reads one message below the durable watermark. `None`: it is gone.
 pub(crate) async fn message(io: Io, log: LogHandle, offset: u64) -> Result<Option<Stored>, RequestError> {
     loop {
-        let is_gone = || offset < log.borrow().start;
+        let is_gone = || offset < log.borrow().start();
         if file_of(&log, offset).is_some_and(|file| log.storage().unpacked.contains(file, offset)) {
             return Box::pin(compressed_message(io, log, offset)).await;
         }

@@ -2,11 +2,13 @@
 
 use super::commit::Commit;
 use super::dedup::Dedup;
+use super::marks::Marks;
 use super::retention::Retention;
-use super::{CleanMark, Log, LogHandle, Parts, Segment};
+use super::segments::Segments;
+use super::watermark_file::WatermarkFile;
+use super::{Log, LogHandle, Parts, Segment};
 use crate::engine::effect::FileId;
 use crate::engine::format::transaction_index::TransactionIndex;
-use crate::engine::protocol::Level;
 use crate::engine::units::Offset;
 use alloc::collections::VecDeque;
 
@@ -30,14 +32,13 @@ pub(crate) struct Recovered {
 impl LogHandle {
     pub(crate) fn recovered(parts: Parts, found: Recovered) -> LogHandle {
         let Recovered { start: Offset(start), end: Offset(end), stored_below: Offset(stored_below), .. } = found;
-        let mut log = Log::new(parts, found.watermark);
-        (log.start, log.sequence, log.dedup, log.segments) = (start, found.sequence, found.dedup, found.segments);
+        let watermark = WatermarkFile::new(found.watermark, found.sequence, found.is_clean.then_some(end));
+        let mut log = Log::new(parts, watermark);
+        log.marks = Marks::recovered(start, end);
+        log.segments = Segments::recovered(found.segments);
+        log.dedup = found.dedup;
         // What was removed was stored before.
         log.retention = Retention::recovered(start, stored_below.max(log.segments[0].base));
-        Level::without_copies().for_each(|level| log.set_mark(level, end));
-        if found.is_clean {
-            (log.clean, log.anchored) = (CleanMark::Valid, end);
-        }
         log.space.ready = found.ready_bytes;
         log.commit = Commit::recovered(end, log.active().end);
         log.recover_transactions(found.transactions);

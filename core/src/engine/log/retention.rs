@@ -35,7 +35,7 @@ const REPRIEVE_MS: u64 = 2_000;
 
 /// How far the removal of the oldest messages is.
 #[derive(Debug, Default)]
-pub(crate) struct Retention {
+pub(super) struct Retention {
     /// The log start that a client has asked for, or that is needed to make room.
     wanted: u64,
     /// The log start that the policies allowed when they were last checked. It can go back before it is recorded, if a
@@ -47,25 +47,25 @@ pub(crate) struct Retention {
     closed: u64,
     pub(super) preparing: bool,
     /// The log start that is written with every slot from now on. Readers see it when it is anchored.
-    pub(crate) recorded: u64,
+    pub(super) recorded: u64,
     removing: bool,
     /// A snapshot is being made, and needs every file.
-    pub(crate) keeps_files: bool,
+    pub(super) keeps_files: bool,
     /// The policies must be checked again, because a segment was closed, a group has moved on, time has passed, …
-    pub(crate) due: bool,
+    pub(super) due: bool,
     /// When the active segment got its first message, or when the process started if that was later. Monotonic clock.
-    pub(crate) active_since_ns: Option<u64>,
+    pub(super) active_since_ns: Option<u64>,
     /// The disk was full at the last attempt. The next attempt comes when the writes are repeated.
-    pub(crate) blocked: bool,
+    pub(super) blocked: bool,
     /// A roll is needed to free the space of the active segment. It is tried even if the disk is full.
-    pub(crate) rolls: bool,
+    pub(super) rolls: bool,
     /// The active segment is removed as soon as it is closed.
-    pub(crate) drops_active: bool,
+    pub(super) drops_active: bool,
     /// Every group and work queue has acknowledged everything below this offset. `None`: there are none. The topic
     /// keeps this up to date.
-    pub(crate) consumed: Option<u64>,
+    pub(super) consumed: Option<u64>,
     /// The clients that wait for a `PURGE`, each with the offset that the log start must reach.
-    pub(crate) purges: Vec<(u64, Ticket)>,
+    pub(super) purges: Vec<(u64, Ticket)>,
     reprieve: Option<Reprieve>,
 }
 
@@ -163,7 +163,7 @@ impl LogHandle {
     /// messages left, and no other consumer is further behind.
     pub(crate) fn is_retention_held_at(&self, position: u64) -> bool {
         let log = self.borrow();
-        let lowest = log.retention.consumed.filter(|_| log.rules.retain_consumed).map(|it| it.max(log.start));
+        let lowest = log.retention.consumed.filter(|_| log.rules.retain_consumed).map(|it| it.max(log.start()));
         lowest.is_some_and(|lowest| position <= lowest && lowest < log.durable())
     }
 
@@ -177,7 +177,7 @@ impl LogHandle {
         let roll_ns = log.rules.roll_ms.map(|ms| ms.saturating_mul(1_000_000));
         let since_ns = log.retention.active_since_ns.unwrap_or(now.monotonic_ns);
         let is_due = roll_ns.is_some_and(|roll_ns| now.monotonic_ns - since_ns >= roll_ns);
-        if !is_empty && !log.deleting && (is_due || is_old || log.is_overdue(log.active(), now.wall_ms)) {
+        if !is_empty && !log.activity.is_retired() && (is_due || is_old || log.is_overdue(log.active(), now.wall_ms)) {
             log.want_roll();
         }
     }
@@ -210,7 +210,7 @@ impl Log {
     /// Asks for a new log start, at or below the durable watermark. Segments that are completely below it will be
     /// removed.
     pub(super) fn want_start(&mut self, start: u64) {
-        debug_assert!(start <= self.durable());
+        debug_assert!(start <= self.durable(), "only durable messages are removed (P12)");
         self.retention.wanted = self.retention.wanted.max(start);
         // If everything is purged, close the active segment too. Otherwise its space would stay in use.
         if start == self.next() && start > self.active().base {
@@ -230,13 +230,13 @@ impl Log {
         let oldest_ms = self.oldest_ms(wall_ms);
         // This runs for every ACK. Most topics have no policy, and some have many segments.
         if bytes_kept.is_none() && oldest_ms.is_none() && !self.rules.retain_consumed {
-            return self.start;
+            return self.start();
         }
         let consumed = self.retention.consumed.filter(|_| self.rules.retain_consumed);
         // Messages that are not written yet can still be lost, so they don't count as kept.
         let active_bytes = if is_closing { self.active().end } else { self.commit.written_position };
         let mut bytes = self.size.bytes() - self.active().end + active_bytes;
-        let (mut start, first_unstable) = (self.start, self.first_unstable());
+        let (mut start, first_unstable) = (self.start(), self.first_unstable());
         for (at, segment) in self.segments.iter().enumerate() {
             let next = self.segments.get(at + 1).map(|next| next.base).or(is_closing.then_some(self.next()));
             let Some(next) = next.filter(|next| *next > segment.base) else { break };
@@ -249,7 +249,7 @@ impl Log {
             }
             start = next;
         }
-        start.max(self.start)
+        start.max(self.start())
     }
 
     /// Messages from before this time are too old.
@@ -261,8 +261,8 @@ impl Log {
     /// too, it is closed first: every message in it is forced, and every DURABLE publish is answered, before it is
     /// removed.
     pub(super) fn drop_oldest(&mut self, bytes: u64) {
-        let (mut freed, mut start) = (0, self.start);
-        for (segment, next) in self.segments.iter().zip(self.segments.iter().skip(1)) {
+        let (mut freed, mut start) = (0, self.start());
+        for (segment, next) in self.segments.closed() {
             if freed >= bytes {
                 break;
             }
@@ -285,10 +285,10 @@ impl Log {
 
     /// The next step that can begin now. It counts as begun.
     pub(super) fn begin_retention(&mut self) -> Option<Step> {
-        if self.deleting {
+        if self.activity.is_retired() {
             return None;
         }
-        if mem::take(&mut self.retention.due) || self.retention.allowed > self.start {
+        if mem::take(&mut self.retention.due) || self.retention.allowed > self.start() {
             self.retention.allowed = self.policy_start(self.io.now().wall_ms, false);
             // The policies may allow more as soon as that transaction has ended.
             self.retention.due =
@@ -296,7 +296,7 @@ impl Log {
         }
         // Don't remove a segment that is being packed or healed: the new file would be renamed to its name afterwards.
         let is_packed =
-            [self.packing.segment, self.mending.segment].into_iter().flatten().any(|base| base < self.start);
+            [self.packing.segment, self.mending.segment].into_iter().flatten().any(|base| base < self.start());
         let is_prepared = self.segments.get(1).is_some_and(|second| second.base <= self.retention.prepared);
         let can_remove = !self.retention.removing && !self.retention.keeps_files && !is_packed;
         if self.is_removable() && is_prepared && can_remove {
@@ -315,9 +315,9 @@ impl Log {
         }
         // A roll anchors anyway, so wait for it, unless it can't begin because the disk is full.
         let no_roll = self.roll == Roll::No || (self.roll == Roll::Wanted && self.space.full && !retention.rolls);
-        if retention.goal().min(retention.prepared) > self.start && no_roll && self.can_anchor() {
+        if retention.goal().min(retention.prepared) > self.start() && no_roll && self.can_anchor() {
             self.record_start();
-            self.anchoring = true;
+            self.watermark.begin_anchoring();
             return Some(Step::Anchor);
         }
         None
@@ -338,7 +338,7 @@ impl Log {
 
     /// The closed segments below `end`, as the `producers` file has them. A journal has no such file.
     pub(super) fn closed_below(&self, end: u64) -> Vec<Closed> {
-        let closed = self.segments.iter().zip(self.segments.iter().skip(1)).filter(|(_, next)| next.base <= end);
+        let closed = self.segments.closed().filter(|(_, next)| next.base <= end);
         let closed = closed.filter(|_| self.has_publishers());
         closed
             .map(|(segment, next)| Closed {
@@ -358,14 +358,14 @@ impl Log {
 
     /// Whether segments can be removed. A backup can delay that.
     pub(super) fn is_removable(&self) -> bool {
-        self.segments.get(1).is_some_and(|second| second.base <= self.start)
+        self.segments.get(1).is_some_and(|second| second.base <= self.start())
     }
 
     /// Takes the segments that are completely below the log start out of the log.
     pub(super) fn take_removable(&mut self) -> Vec<Segment> {
         let mut gone = Vec::new();
-        while self.is_removable() {
-            gone.extend(self.segments.pop_front());
+        while let Some(segment) = self.segments.pop_below(self.start()) {
+            gone.push(segment);
         }
         self.resize(0, gone.iter().map(|segment: &Segment| segment.end).sum());
         gone
@@ -376,7 +376,7 @@ impl Log {
         if self.retention.removing || self.is_removable() {
             return Vec::new();
         }
-        let start = self.start;
+        let start = self.start();
         let purges = mem::take(&mut self.retention.purges);
         let (done, open): (Vec<_>, _) = purges.into_iter().partition(|(before, _)| *before <= start);
         self.retention.purges = open;

@@ -17,16 +17,15 @@
 use crate::engine::effect::{Effect, FileId};
 use crate::engine::format::layout;
 use crate::engine::io::Io;
-use crate::engine::log::anchor::{self, SlotRole};
-use crate::engine::log::index::Places;
-use crate::engine::log::{LogHandle, Roll, Trouble, abort_room, clean, retention};
+use crate::engine::log::index::IndexEntries;
+use crate::engine::log::{LogHandle, Roll, SlotRole, Trouble, abort_room, anchor, clean, retention};
 use alloc::rc::Rc;
 
 /// Rolls, and returns the index of the closed segment. On `Full` nothing is damaged, and the roll can be repeated.
-pub(crate) async fn roll(io: Io, log: LogHandle) -> Result<Rc<Places>, Trouble> {
+pub(crate) async fn roll(io: Io, log: LogHandle) -> Result<Rc<IndexEntries>, Trouble> {
     let (file, end, base, dir) = {
         let log = log.borrow();
-        debug_assert!(log.own_durable() == log.next());
+        assert_eq!(log.own_durable(), log.next(), "the watermark leaves a segment before there is a new one (P1)");
         (log.active().file, log.active().end, log.next(), log.identity.dir.clone())
     };
     clean::clear(&io, &log).await?;

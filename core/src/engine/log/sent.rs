@@ -67,7 +67,7 @@ impl Search<'_> {
 
     /// Looks at the messages from this offset and this time on, and returns the first, or else the latest.
     async fn from(&self, offset: u64, mut time_ms: i64, takes_first: bool) -> Result<Option<Found>, RequestError> {
-        let start = self.log.borrow().start;
+        let start = self.log.borrow().start();
         let (mut next, mut found, mut hint) = (offset.max(start), None::<Found>, None);
         while self.times.borrow_mut().pop_front_if(|(offsets, _)| offsets.end <= start).is_some() {}
         let (mut begin, mut reads, mut highest) = (next, 0, i64::MIN);
@@ -76,7 +76,7 @@ impl Search<'_> {
                 (next, begin, reads, highest) = (end, end, 0, i64::MIN);
                 continue;
             }
-            if !(self.is_wanted)() || self.log.borrow().is_winding_down {
+            if !(self.is_wanted)() || self.log.borrow().activity.is_winding_down() {
                 return Err(RequestError::new(Code::Stopping, "the search was given up; try again"));
             }
             let bytes_max = self.io.scaled(READ_BYTES);

@@ -29,9 +29,9 @@ impl LogHandle {
     #[inline]
     pub(crate) fn joins_round(&self) -> bool {
         let log = &mut *self.borrow_mut();
-        let joins = log.commit.share.is_listed && log.may_hold() && log.commit.is_one_batch_queued();
+        let joins = log.commit.coverage.is_listed && log.may_hold() && log.commit.is_one_batch_queued();
         if joins {
-            log.weigh_messages();
+            log.update_message_memory();
         }
         joins
     }
@@ -39,14 +39,14 @@ impl LogHandle {
     /// Appends an entry with the frames that nothing covers. Returns how many messages they have, and their end.
     pub(crate) fn share(&self, record: &mut Vec<u8>) -> (u64, Boundary) {
         let log = &mut *self.borrow_mut();
-        let (from, to) = (log.commit.share.covered, log.end());
+        let (from, to) = (log.commit.coverage.covered, log.end());
         commit_record::begin_frames(record, &log.identity.id, to.position - from.position);
-        let kept = log.commit.share.kept.iter().map(|(position, bytes, _)| (*position, &bytes[..]));
+        let kept = log.commit.coverage.kept.iter().map(|(position, bytes, _)| (*position, &bytes[..]));
         let before = record.len();
         copy_from(kept.chain(log.commit.queued()), from.position..to.position, record);
         assert_eq!((record.len() - before) as u64, to.position - from.position, "a record leaves no hole");
         log.commit.note_covered(log.io.now().monotonic_ns, to.offset - from.offset);
-        log.commit.share.cover(to);
+        log.commit.coverage.cover(to);
         (to.offset - from.offset, to)
     }
 
@@ -56,15 +56,17 @@ impl LogHandle {
         // A force up to the barrier has to end at the end of a sector.
         log.queue_padding();
         let end = log.end();
-        log.commit.share.barriers.push_back(end);
+        let barriers = &mut log.commit.coverage.barriers;
+        assert!(barriers.back().is_none_or(|last| last.offset <= end.offset), "barriers are lifted in order (P21)");
+        barriers.push_back(end);
     }
 
     /// Leaves what nothing covers to a force of its own file. No later record may be written before that has ended.
     pub(crate) fn cover_by_own_force(&self) {
         let log = &mut *self.borrow_mut();
         let end = log.end();
-        log.commit.share.own_wanted = end.offset;
-        log.commit.share.cover(end);
+        log.commit.coverage.own_wanted = end.offset;
+        log.commit.coverage.cover(end);
     }
 
     /// Whether it waits for rounds of the commit log rather than for forces of its own.
@@ -101,44 +103,45 @@ impl LogHandle {
 impl Log {
     /// Keeps a write for the next record, unless there is too much for one.
     pub(super) fn keep_for_record(&mut self, position: u64, bytes: &Bytes, memory: u64) {
-        let (end, share) = (position + bytes.len() as u64, &mut self.commit.share);
-        if end <= share.covered.position {
+        let (end, coverage) = (position + bytes.len() as u64, &mut self.commit.coverage);
+        if end <= coverage.covered.position {
             return;
         }
-        if end - share.covered.position > self.io.scaled(SHARED_BYTES_MAX) || self.weight.memory.is_tight(Use::Messages)
+        if end - coverage.covered.position > self.io.scaled(SHARED_BYTES_MAX)
+            || self.memory.budget.is_tight(Use::Messages)
         {
-            share.kept.clear();
-            share.kept_memory = 0;
+            coverage.kept.clear();
+            coverage.kept_memory = 0;
         } else {
-            share.kept.push_back((position, bytes.clone(), memory));
-            share.kept_memory += memory;
+            coverage.kept.push_back((position, bytes.clone(), memory));
+            coverage.kept_memory += memory;
         }
     }
 
     /// Whether it waits for rounds of the commit log rather than for forces of its own.
     #[inline]
     pub(super) fn is_sharing(&self) -> bool {
-        self.commit.share.is_on
+        self.commit.coverage.is_on
     }
 
     /// Puts it on the list for the next round.
     pub(super) fn list(&mut self, sharing: &Sharing) {
-        if !core::mem::replace(&mut self.commit.share.is_listed, true) {
+        if !core::mem::replace(&mut self.commit.coverage.is_listed, true) {
             sharing.push_log(self.key());
         }
     }
 
     /// Whether it has messages that nothing covers.
     pub(super) fn has_uncovered(&self) -> bool {
-        self.next() > self.commit.share.covered.offset
+        self.next() > self.commit.coverage.covered.offset
     }
 
     /// How many bytes a record would need for them. `None`: only a force of its own file can cover them.
     pub(super) fn uncovered_bytes(&self) -> Option<u64> {
-        let (Commit { share, .. }, end) = (&self.commit, self.active().end);
-        let first = share.kept.front().map_or(self.commit.queued_from(), |(position, ..)| *position);
-        let bytes = end - share.covered.position;
-        (first <= share.covered.position && bytes <= self.io.scaled(SHARED_BYTES_MAX)).then_some(bytes)
+        let (Commit { coverage, .. }, end) = (&self.commit, self.active().end);
+        let first = coverage.kept.front().map_or(self.commit.queued_from(), |(position, ..)| *position);
+        let bytes = end - coverage.covered.position;
+        (first <= coverage.covered.position && bytes <= self.io.scaled(SHARED_BYTES_MAX)).then_some(bytes)
     }
 
     /// Whether its own file has to be forced, whatever the commit log has.
@@ -146,27 +149,30 @@ impl Log {
         let commit = &self.commit;
         commit.flush_now
             || self.roll != Roll::No
-            || commit.share.own_wanted.max(self.retention.wanted()) > commit.forced
+            || commit.coverage.own_wanted.max(self.retention.wanted()) > commit.forced
     }
 
     /// Whether the anchoring that a checkpoint waits for can begin. If so, it counts as begun.
     pub(super) fn begin_wanted_anchor(&mut self) -> bool {
-        let begins = self.owes_anchor() && self.own_durable() >= self.commit.share.anchor_wanted && self.can_anchor();
-        self.anchoring |= begins;
+        let begins =
+            self.owes_anchor() && self.own_durable() >= self.commit.coverage.anchor_wanted && self.can_anchor();
+        if begins {
+            self.watermark.begin_anchoring();
+        }
         begins
     }
 
     /// If the disk is too full to write a slot, a checkpoint goes on without: it is what makes room.
     pub(super) fn owes_anchor(&self) -> bool {
         let is_stuck = self.retention.blocked || self.commit.slot_failed;
-        self.anchored < self.commit.share.anchor_wanted && !is_stuck && !self.deleting
+        self.watermark.anchored() < self.commit.coverage.anchor_wanted && !is_stuck && !self.activity.is_retired()
     }
 
     /// Whether frames that the commit log covers, or is about to, may stay in memory.
     pub(super) fn may_hold(&self) -> bool {
         self.active().end - self.commit.queued_from() < self.io.scaled(HELD_BYTES_MAX)
             && self.commit.waiting[Level::Written].is_empty()
-            && !self.weight.memory.is_tight(Use::Messages)
+            && !self.memory.budget.is_tight(Use::Messages)
             && (self.commit.is_forcing() || !self.needs_own_force())
     }
 
@@ -174,16 +180,16 @@ impl Log {
     pub(super) fn committed(&mut self, end: Boundary) -> bool {
         // Otherwise a force of its own file was faster, and there may be another segment by now.
         if end.offset > self.durable() {
-            self.commit.share.committed_position = end.position;
-            self.set_mark(Level::Written, self.written().max(end.offset));
-            self.set_mark(Level::Durable, end.offset);
+            self.commit.coverage.committed_position = end.position;
+            self.marks.advance_written(end.offset);
+            self.marks.advance_durable(end.offset);
         }
         self.lift_barriers(end.offset)
     }
 
     /// Lifts the barriers before the frames below `end`. Returns whether there were any.
     pub(super) fn lift_barriers(&mut self, end: u64) -> bool {
-        let barriers = &mut self.commit.share.barriers;
+        let barriers = &mut self.commit.coverage.barriers;
         let lifted = barriers.partition_point(|barrier| barrier.offset < end);
         barriers.drain(..lifted);
         lifted > 0

@@ -21,7 +21,7 @@ use crate::engine::format::layout;
 use crate::engine::format::sidecar::Entry;
 use crate::engine::io::Io;
 use crate::engine::log::check::{Check, Progress};
-use crate::engine::log::index::{Index, Places};
+use crate::engine::log::index::{Index, IndexEntries};
 use crate::engine::log::{LogHandle, Segment};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::rc::Rc;
@@ -51,7 +51,7 @@ struct Shared {
 /// An index in memory.
 #[derive(Clone)]
 struct Kept {
-    places: Rc<Places>,
+    places: Rc<IndexEntries>,
     /// Whether it was built from the frames, and not read from a sidecar.
     made: bool,
 }
@@ -93,7 +93,7 @@ impl Indexes {
     }
 
     /// Keeps the index of a segment that has just been closed.
-    pub(crate) fn keep_closed(&self, file: FileId, places: &Rc<Places>) {
+    pub(crate) fn keep_closed(&self, file: FileId, places: &Rc<IndexEntries>) {
         self.keep(file, Kept { places: places.clone(), made: true });
     }
 
@@ -174,7 +174,7 @@ fn closed(log: &LogHandle, base: u64) -> Option<Closed> {
 }
 
 /// Where to start reading a segment: at the frame that `pick` chooses from the index, or at the first frame.
-pub(crate) async fn begin(io: &Io, log: &LogHandle, base: u64, pick: impl Fn(&Places) -> Option<Entry>) -> Entry {
+pub(crate) async fn begin(io: &Io, log: &LogHandle, base: u64, pick: impl Fn(&IndexEntries) -> Option<Entry>) -> Entry {
     let first = Entry::first(base);
     let Some(closed) = closed(log, base) else {
         let log = log.borrow();
@@ -206,7 +206,7 @@ pub(crate) async fn begin(io: &Io, log: &LogHandle, base: u64, pick: impl Fn(&Pl
 }
 
 /// Reads the sidecar. `None` if there is none that belongs to this segment.
-async fn load(io: &Io, closed: &Closed) -> Option<Places> {
+async fn load(io: &Io, closed: &Closed) -> Option<IndexEntries> {
     let (file, length) = io.open(closed.path.clone()).await.ok()?;
     let bytes = if length <= FILE_BYTES_MAX as u64 { io.read(file, 0, length as u32).await.ok() } else { None };
     io.close(file);
@@ -215,7 +215,7 @@ async fn load(io: &Io, closed: &Closed) -> Option<Places> {
         && sidecar.base == closed.base
         && sidecar.end == closed.end
         && sidecar.fingerprint == closed.fingerprint;
-    is_of_it.then_some(Places(sidecar.entries))
+    is_of_it.then_some(IndexEntries(sidecar.entries))
 }
 
 /// Whether the frame of this entry really is at its position.
@@ -261,7 +261,7 @@ async fn rebuild(io: &Io, log: &LogHandle, indexes: &Indexes, segment: &Closed) 
 }
 
 /// Writes the sidecar of a segment that a roll has just closed.
-pub(crate) async fn write(io: Io, log: LogHandle, base: u64, places: Rc<Places>) {
+pub(crate) async fn write(io: Io, log: LogHandle, base: u64, places: Rc<IndexEntries>) {
     let indexes = log.storage().indexes.clone();
     // The index of a short segment has one entry, for its beginning. That needs no sidecar.
     if let Some(closed) = closed(&log, base).filter(|_| places.0.len() > 1) {
@@ -270,7 +270,7 @@ pub(crate) async fn write(io: Io, log: LogHandle, base: u64, places: Rc<Places>)
 }
 
 /// Writes the sidecar. If that fails, the file is removed, as far as possible.
-async fn store(io: &Io, log: &LogHandle, indexes: &Indexes, closed: &Closed, places: &Places) {
+async fn store(io: &Io, log: &LogHandle, indexes: &Indexes, closed: &Closed, places: &IndexEntries) {
     // Two readers may have found at the same time that there is no sidecar.
     if log.borrow().space.full || !indexes.begin_writing(closed.file) {
         return;
@@ -319,7 +319,7 @@ mod tests {
     /// P13: the indexes that were used last stay in memory, within the limit.
     #[test]
     fn no_more_is_kept_than_the_bound_allows() {
-        let places = || Rc::new(Places(vec![Entry::first(0); 5]));
+        let places = || Rc::new(IndexEntries(vec![Entry::first(0); 5]));
         let one = Kept { places: places(), made: true }.bytes();
         let indexes = Indexes::new(1, 3 * one, Part::default());
         let is_kept = |file: u64| indexes.0.borrow().kept.contains_key(&FileId(file));

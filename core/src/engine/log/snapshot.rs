@@ -69,7 +69,7 @@ impl LogHandle {
     /// Notes what the log has now.
     pub(crate) fn snapshot(&self, toml: Option<String>, groups: Vec<(String, u64)>) -> LogSnapshot {
         let log = self.borrow();
-        let closed = log.segments.iter().zip(log.segments.iter().skip(1));
+        let closed = log.segments.closed();
         LogSnapshot {
             dir: log.identity.dir.clone(),
             toml,
@@ -77,17 +77,17 @@ impl LogHandle {
             slot: Slot {
                 log_id: log.identity.id,
                 sequence: watermark::SEQUENCE_UNFINISHED + 1,
-                start: log.start,
+                start: log.start(),
                 durable: log.durable(),
                 clean: false,
             },
             has_producers: log.dedup.is_stored,
             transactions: log.forced_transactions(),
             groups,
-            closed: closed.filter(|(_, next)| next.base > log.start).map(|(segment, _)| segment.base).collect(),
+            closed: closed.filter(|(_, next)| next.base > log.start()).map(|(segment, _)| segment.base).collect(),
             active: log.active().base,
             salt: log.active().salt,
-            unwritten: log.unwritten(0..log.commit.share.committed_position),
+            unwritten: log.unwritten(0..log.commit.coverage.committed_position),
         }
     }
 }

@@ -44,7 +44,7 @@ impl LogHandle {
         added_at < log.transactions.index.known_from() || self.is_removing_records(transaction)
     }
 
-    /// The same as far as the index knows.
+    /// Whether the first record that the index knows of this open transaction is removed, or certain to be.
     pub(crate) fn is_removing_records(&self, transaction: TransactionKey) -> bool {
         let log = self.borrow();
         log.transactions.index.find_open(transaction).is_some_and(|open| log.is_removing(open.first_offset))
@@ -57,7 +57,7 @@ impl LogHandle {
     /// The offsets of the oldest closed segment that may have frames of transactions.
     pub(crate) fn oldest_unsettled(&self) -> Option<Range<u64>> {
         let log = self.borrow();
-        let start = log.transactions.index.forgotten_below().max(log.start);
+        let start = log.transactions.index.forgotten_below().max(log.start());
         let after = log.segments.get(log.segments.partition_point(|segment| segment.base <= start))?;
         Some(start..after.base)
     }
@@ -115,7 +115,7 @@ impl Log {
         if self.transactions.unstable.is_empty() {
             return self.visible();
         }
-        self.first_unstable().unwrap_or(u64::MAX).clamp(self.start, self.visible())
+        self.first_unstable().unwrap_or(u64::MAX).clamp(self.start(), self.visible())
     }
 
     /// The lowest offset of any transaction without a visible marker.
@@ -180,7 +180,7 @@ impl Log {
 
     /// Every frame is forced in the log's own files.
     pub(super) fn checkpoint_transactions(&mut self) {
-        debug_assert!(self.transactions.index.end() <= self.own_durable());
+        debug_assert!(self.transactions.index.end() <= self.own_durable(), "a stored index has only forced frames");
         self.transactions.forced = self.transactions.index.checkpoint();
     }
 
@@ -188,6 +188,7 @@ impl Log {
     pub(super) fn note_records(&mut self, offsets: Range<u64>, transaction: TransactionKey, epoch: i16) {
         let segment = self.active().base;
         if self.transactions.index.find_open(transaction).is_none() {
+            assert!(offsets.start >= self.durable(), "a new transaction takes no stable offset back (P24)");
             self.transactions.unstable.insert(offsets.start, NO_MARKER);
         }
         self.transactions.index.note_records(segment, offsets, transaction, epoch);
@@ -198,7 +199,8 @@ impl Log {
     pub(super) fn note_marker(&mut self, offset: u64, marker: Marker) {
         let segment = self.active().base;
         if marker.first_offset < offset {
-            self.transactions.unstable.insert(marker.first_offset, offset);
+            let before = self.transactions.unstable.insert(marker.first_offset, offset);
+            debug_assert_eq!(before, Some(NO_MARKER), "a transaction holds readers back until its only marker (P24)");
             self.transactions.ending.push_back(marker.first_offset);
         }
         self.transactions.index.note_marker(segment, offset, marker);

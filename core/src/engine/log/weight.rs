@@ -18,8 +18,8 @@ const PUBLISH_STATE_BYTES: u64 = 1 << 10;
 
 /// The parts that a log has of the memory.
 #[derive(Debug, Default)]
-pub(crate) struct Weight {
-    pub(crate) memory: Memory,
+pub(crate) struct MemoryUsage {
+    pub(super) budget: Memory,
     state: Part,
     messages: Part,
     caches: Part,
@@ -27,7 +27,7 @@ pub(crate) struct Weight {
 
 impl LogHandle {
     pub(crate) fn memory_budget(&self) -> Memory {
-        self.borrow().weight.memory.clone()
+        self.borrow().memory.budget.clone()
     }
 
     /// Gives back the memory of publishes that need not be remembered any more.
@@ -40,13 +40,13 @@ impl LogHandle {
 impl Log {
     /// Counts the log in this memory from now on. Its files were made or found before.
     pub(super) fn join_memory(&mut self, memory: &Memory) {
-        self.weight = Weight {
-            memory: memory.clone(),
+        self.memory = MemoryUsage {
+            budget: memory.clone(),
             state: memory.part(Use::State),
             messages: memory.part(Use::Messages),
             caches: memory.part(Use::Caches),
         };
-        self.weigh();
+        self.update_memory_usage();
         self.recount_files();
     }
 
@@ -55,31 +55,31 @@ impl Log {
     pub(super) fn admit_producer_state(&self) -> Result<(), RequestError> {
         let (object, bytes) =
             (format_args!("producers {}", self.identity.name), self.dedup.memory() + self.transactions.memory);
-        self.weight.memory.admit(Addition { object, bytes, added_bytes: PUBLISH_STATE_BYTES }).map(drop)
+        self.memory.budget.admit(Addition { object, bytes, added_bytes: PUBLISH_STATE_BYTES }).map(drop)
     }
 
     /// Gives back the memory of publishes that need not be remembered any more.
     pub(super) fn forget_publishes(&mut self) {
         self.dedup.shrink(self.io.now().wall_ms, self.rules.dedup);
-        self.weigh();
+        self.update_memory_usage();
     }
 
     #[inline]
-    pub(super) fn weigh_messages(&mut self) {
+    pub(super) fn update_message_memory(&mut self) {
         // A buffer that grows can have twice the size of its content.
         let queued = (2 * self.commit.queued_bytes()).max(self.commit.open_capacity());
-        self.weight.messages.set(queued + self.commit.share.kept_memory);
+        self.memory.messages.set(queued + self.commit.coverage.kept_memory);
     }
 
     /// Updates the parts of the log.
-    pub(super) fn weigh(&mut self) {
+    pub(super) fn update_memory_usage(&mut self) {
         self.release_stable();
         let state =
             LOG_BYTES + self.segments.len() as u64 * SEGMENT_BYTES + self.active().index.memory() + self.dedup.memory();
-        self.weigh_messages();
-        let weight = &mut self.weight;
-        weight.state.set(state + self.transactions.memory);
-        weight.caches.set(self.commit.recent.memory());
+        self.update_message_memory();
+        let usage = &mut self.memory;
+        usage.state.set(state + self.transactions.memory);
+        usage.caches.set(self.commit.recent.memory());
         if self.dedup.room.bytes() != self.size.producers() {
             self.recount_active();
         }

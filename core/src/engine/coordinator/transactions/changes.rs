@@ -113,6 +113,7 @@ impl Coordinator {
         self.store.hold_offsets(&next.parts);
         let mut entry = self.transactions.ids.take(id).unwrap_or_default();
         assert!(entry.change.is_none(), "an id has one change at a time");
+        assert_transition(&entry.state, &next);
         if !was_open {
             entry.deadline = cx.now().after_ms(next.timeout_ms);
             entry.has_lost_records = false;
@@ -249,7 +250,8 @@ impl Coordinator {
     /// The change is durable in all its logs.
     pub(super) fn finish_change(&mut self, cx: &mut Context, id: &Arc<str>) {
         let mut entry = self.transactions.ids.take(id).expect("an id that is changing does not expire");
-        let Change { before, reply, .. } = *entry.change.take().expect("it was changing");
+        let Change { before, reply, unmarked, markers } = *entry.change.take().expect("it was changing");
+        assert!(unmarked.is_empty() && markers == 0, "a change ends only after all its markers (P24)");
         self.store.release_offsets(&before.parts);
         match entry.state.stage {
             Stage::Committed if before.is_open() => self.transactions.committed += 1,
@@ -286,7 +288,30 @@ pub(super) fn ms_since(cx: &Context, wall_ms: i64) -> u64 {
     cx.io.now().wall_ms.saturating_sub(wall_ms).max(0) as u64
 }
 
+/// The steps that an id can take (P24). A repair can leave any state, so this judges only the step, and not `before`.
+fn assert_transition(before: &IdState, next: &IdState) {
+    let begins = next.is_open() && !before.is_open();
+    assert_eq!(next.serial, before.serial + u64::from(begins), "each transaction gets the next serial");
+    if before.is_open() && !next.is_open() {
+        assert!(next.parts == Parts::default(), "a transaction that has ended holds no partition and no offset");
+    }
+    match (before.stage, next.stage) {
+        // A producer can initialize the id at any time.
+        (_, Stage::Empty) => {}
+        (_, Stage::Open) => assert_eq!(next.producer, before.producer, "a transaction has one producer"),
+        (Stage::Open, Stage::Committed) => {
+            assert_eq!(next.producer, before.producer, "a producer that is fenced commits nothing");
+            assert_eq!(next.commits.last(), Some(&before.transaction()), "a start finds the last commit");
+        }
+        (Stage::Open, Stage::Aborted) => {
+            assert!(next.producer.epoch >= before.producer.epoch, "an epoch never goes back")
+        }
+        (_, Stage::Committed | Stage::Aborted) => assert_eq!(next.stage, before.stage, "an outcome is final"),
+    }
+}
+
 fn decision_of(open: &IdState, next: &IdState) -> Decision {
+    assert!(open.is_open() && !next.is_open(), "only the end of a transaction has markers (P24)");
     let commits = next.stage == Stage::Committed;
     Decision { transaction: open.transaction(), producer_epoch: open.producer.epoch, commits }
 }

@@ -43,13 +43,13 @@ impl LogHandle {
             let kind = batch.kind_byte();
             frame::encode(bytes, salt, offset, durable, kind, time_ms, |out| batch.encode_with_serial(out, serial));
         });
-        log.active_mut().index.note_compressed();
+        log.segments.active_mut().index.note_compressed();
         log.note_records(offset..log.next(), transaction, head.producer_epoch);
         if let Some(id) = publish.id {
             log.dedup.note(id, First { offset, count, time_ms }, log.rules.dedup);
         }
         if batch.due().needs_look_ahead() {
-            log.scheduled_end = log.next();
+            log.hints.note_scheduled(log.next());
         }
         log.commit.share_queue(connection);
         if !log.is_sharing() {
@@ -88,7 +88,7 @@ impl LogHandle {
         let offset = log.put(1, MARKER_BYTES, |bytes, salt, offset| {
             frame::encode(bytes, salt, offset, durable, batch.kind_byte(), wall_ms, |out| batch.encode(out));
         });
-        log.active_mut().index.note_compressed();
+        log.segments.active_mut().index.note_compressed();
         log.note_marker(offset, marker);
         offset
     }

@@ -46,7 +46,7 @@ impl LogHandle {
         if log.mending.segment.is_some() {
             return None;
         }
-        let first = log.segments.partition_point(|segment| segment.base < within.start.max(log.start));
+        let first = log.segments.partition_point(|segment| segment.base < within.start.max(log.start()));
         // The last of these only says where the one before it ends.
         let end = log.segments.partition_point(|segment| segment.base <= within.end).saturating_sub(1);
         (first..end).find_map(|at| {
@@ -92,10 +92,10 @@ impl Log {
         let (first, end) = (place(offsets.start), place(offsets.end));
         let old = Vec::from_iter(self.segments.range(first..end).map(|segment| (segment.base, segment.file)));
         let old_bytes = self.segments.range(first..end).map(|segment| segment.end).sum();
-        self.segments.drain(first + 1..end);
+        self.segments.remove_merged(first + 1..end);
         // The frames in memory know their places in the old files.
         self.commit.recent.forget_below(offsets.end);
-        let segment = &mut self.segments[first];
+        let segment = self.segments.at_mut(first);
         (segment.file, segment.end, segment.index, segment.removed) = (new.file, new.end, new.index, new.removed);
         (segment.kept, segment.checked, segment.heals) = (None, Checked::Whole, segment.heals + 1);
         self.resize(new.end, old_bytes);

@@ -58,7 +58,7 @@ pub(crate) async fn finish(io: &Io, log: &LogHandle, leftover: &str, all: &[Stri
     io.rename(&copy_path, path).await.map_err(Trouble::Halt)?;
     io.force_dir(layout::parent(path)).await.map_err(Trouble::Halt)?;
     let mut log = log.borrow_mut();
-    log.segments[at].file = new;
+    log.segments.at_mut(at).file = new;
     log.packing.has_unsafe_name = false;
     log.storage.indexes.forget(old);
     io.close(old);

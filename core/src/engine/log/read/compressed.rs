@@ -63,7 +63,7 @@ impl Sink<'_> {
     /// purged, is not visible yet (P4), or is in this reply already.
     fn may_pass(&self, frame: &Frame<'_>, batch: &RecordBatch<'_>) -> bool {
         self.options.takes_compressed.is_some_and(|takes| takes(batch))
-            && frame.offset >= self.log.borrow().start
+            && frame.offset >= self.log.borrow().start()
             && frame.offset + frame.count <= self.wanted.limit
             && frame.count <= self.messages_left()
             && (frame.offset == self.delivered.next || self.delivered.messages.is_empty())
@@ -141,7 +141,7 @@ impl Sink<'_> {
             None if is_large => Some(cache.permit(io).await),
             permit => permit,
         };
-        let memory = RefCell::new(self.log.borrow().weight.memory.part(Use::Caches));
+        let memory = RefCell::new(self.log.borrow().memory.budget.part(Use::Caches));
         let pause = async |work: u64, bytes_in_use: usize| {
             if io.spend(work) && is_large {
                 memory.borrow_mut().set((bytes.len() + bytes_in_use) as u64);
@@ -165,7 +165,7 @@ impl Sink<'_> {
         if frame.is_transactional() && self.options.isolation == Isolation::Uncommitted {
             return;
         }
-        cache.fit_into(io, &self.log.borrow().weight.memory);
+        cache.fit_into(io, &self.log.borrow().memory.budget);
         cache.insert(location, pieces, self.delivered.next);
     }
 

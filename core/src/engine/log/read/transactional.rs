@@ -20,7 +20,7 @@ impl Sink<'_> {
     ) -> Option<bool> {
         // The log forgets an abort when its records are removed. That can have happened since these bytes were read.
         let next = self.delivered.next;
-        if next < self.log.borrow().start || file_of(&self.log, next) != Some(chunk.file) {
+        if next < self.log.borrow().start() || file_of(&self.log, next) != Some(chunk.file) {
             return Some(false);
         }
         let end = frame.offset + frame.count;

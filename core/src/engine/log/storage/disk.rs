@@ -1,4 +1,4 @@
-//! How much of the disk the logs take, and whether it is full (P11). Only `maintenance/disk_full.rs` changes the latter.
+//! How much of the disk the logs take, and whether it is full (P11). `maintenance/disk_full.rs` decides that.
 
 use crate::engine::budget::account::{Account, Part};
 use crate::engine::effect::{IoError, IoErrorKind};

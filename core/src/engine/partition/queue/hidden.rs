@@ -25,8 +25,8 @@ impl Queue {
         }
     }
 
-    /// As [`LeaseTable::take`](super::share::LeaseTable::take), but hidden offsets don't count towards `max`. The delivery
-    /// flushes the journal, so call [`Queue::pass_hidden`] first.
+    /// As [`LeaseTable::take`](super::share::LeaseTable::take), but hidden offsets don't count towards `max`. The
+    /// delivery flushes the journal, so call [`Queue::pass_hidden`] first.
     #[inline(never)]
     pub(super) fn take_around_hidden(
         &mut self,

@@ -142,6 +142,10 @@ impl Queue {
         topic: &PartitionState,
         part: &Confirmation,
     ) -> u64 {
+        debug_assert!(
+            part.offsets.iter().all(|offset| self.share.is_unconfirmed(*offset)),
+            "no message is confirmed between the check of a transaction and its record (P21)"
+        );
         let at = self.log().put_value(Kind::QueueOperation, &part.record);
         self.finish(cx, topic, &part.offsets, Offset(at));
         part.offsets.len() as u64

@@ -222,6 +222,7 @@ impl LeaseTable {
 
     /// The state that must survive a restart.
     pub(super) fn checkpoint(&self, now: Now) -> Replayed {
+        debug_assert!(self.are_indexes_exact(), "each pending message is in the index of its state alone");
         let kept = |pending: &Pending| {
             let mut kept = Kept { deliveries: pending.deliveries, ..Kept::default() };
             match pending.state {
@@ -464,6 +465,10 @@ impl LeaseTable {
         now: Instant,
         claim: Option<Box<Claimed>>,
     ) -> Taken {
+        debug_assert!(
+            matches!((&before.state, &claim), (State::Ready { .. }, _) | (State::Leased { .. }, Some(_))),
+            "only a CLAIM takes a message from a consumer, and nothing takes one that is being read or dying (P15)"
+        );
         let state = State::Reading { consumer: reader.consumer.clone(), by: reader.by, claim };
         self.insert(offset, Pending { deliveries: before.deliveries, reason: before.reason, since: now, state });
         Taken { offset, deliveries: before.deliveries.saturating_add(1) }
@@ -510,6 +515,7 @@ impl LeaseTable {
         while let Some(offset) = self.pending.keys().next_back().copied().filter(|last| *last >= kept_below) {
             self.finish(offset);
         }
+        assert!(self.pending.range(next..).next().is_none(), "no message is both pending and new (P15)");
         self.backlog.clear();
         self.next = next;
     }
@@ -622,6 +628,7 @@ impl LeaseTable {
     /// letter.
     pub(super) fn give_back(&mut self, offset: Offset, due: Instant, reason: Reason, deliveries_max: Option<u64>) {
         let Some(pending) = self.remove(offset) else { return };
+        assert!(pending.state.lease().is_some(), "only a message with a lease is given back (P15)");
         // An ABORT has chosen its delay, and a message that was stolen has not failed.
         let has_failed = matches!(reason, Reason::Expired | Reason::Disconnected);
         let due = if has_failed { due.after_ms(self.backoff.delay_ms(pending.deliveries)) } else { due };
@@ -633,7 +640,9 @@ impl LeaseTable {
     pub(super) fn expire(&mut self, now: Instant, deliveries_max: Option<u64>) {
         self.overdue.forget_ended(now);
         while let Some((until, offset)) = self.leases.first().copied().filter(|(until, _)| *until <= now) {
-            if let Pending { since, state: State::Leased { consumer, .. }, .. } = &self.pending[&offset] {
+            let pending = &self.pending[&offset];
+            assert_eq!(pending.state.lease(), Some(until), "only the current lease of a message expires (P15)");
+            if let Pending { since, state: State::Leased { consumer, .. }, .. } = pending {
                 self.overdue.note_expired(consumer, until.ms_since(*since), now);
             }
             self.give_back(offset, until, Reason::Expired, deliveries_max);
@@ -661,7 +670,8 @@ impl LeaseTable {
     pub(super) fn give_back_all(&mut self, consumer: &Consumer, now: Instant, deliveries_max: Option<u64>) {
         self.overdue.note_answered(consumer, u64::MAX);
         for offset in self.owned.get(consumer).cloned().unwrap_or_default() {
-            if self.holder(offset).is_some() {
+            if let Some(holder) = self.holder(offset) {
+                assert!(holder == consumer, "a consumer that leaves ends only its own leases (P15)");
                 self.give_back(offset, now, Reason::Disconnected, deliveries_max);
             }
         }
@@ -727,6 +737,7 @@ impl LeaseTable {
     }
 
     fn die(&mut self, offset: Offset, pending: Pending) {
+        assert!(!matches!(pending.state, State::Dying(_)), "a message becomes one dead letter (P16)");
         let dying = Dying { sequence: self.sequence, reason: pending.reason };
         self.sequence = self.sequence.wrapping_add(1);
         self.insert(offset, Pending { state: State::Dying(dying), ..pending });
@@ -808,8 +819,28 @@ impl LeaseTable {
 
     // ---- the indexes ----
 
+    /// Whether each index has exactly the pending messages in its state.
+    fn are_indexes_exact(&self) -> bool {
+        let mut leased = 0;
+        for (offset, Pending { state, .. }) in &self.pending {
+            let is_indexed = match state {
+                State::Reading { consumer, .. } | State::Leased { consumer, .. } => {
+                    self.owned.get(consumer).is_some_and(|owned| owned.contains(offset))
+                }
+                State::Ready { due } => self.ready.contains(&(*due, *offset)),
+                State::Dying(_) => self.dying.contains(offset),
+            };
+            if !is_indexed || state.lease().is_some_and(|until| !self.leases.contains(&(until, *offset))) {
+                return false;
+            }
+            leased += usize::from(state.lease().is_some());
+        }
+        let owned: usize = self.owned.values().map(BTreeSet::len).sum();
+        leased == self.leases.len() && owned + self.ready.len() + self.dying.len() == self.pending.len()
+    }
+
     fn insert(&mut self, offset: Offset, pending: Pending) {
-        match &pending.state {
+        let is_new = match &pending.state {
             State::Reading { consumer, .. } | State::Leased { consumer, .. } => match self.owned.get_mut(consumer) {
                 Some(owned) => owned.insert(offset),
                 None => self.owned.insert(consumer.clone(), BTreeSet::from([offset])).is_none(),
@@ -817,6 +848,7 @@ impl LeaseTable {
             State::Ready { due } => self.ready.insert((*due, offset)),
             State::Dying(_) => self.dying.insert(offset),
         };
+        debug_assert!(is_new, "a message that is not pending is in no index");
         if let Some(until) = pending.state.lease() {
             self.leases.insert((until, offset));
         }
@@ -837,7 +869,8 @@ impl LeaseTable {
             State::Dying(_) => self.dying.remove(&offset),
         };
         if let Some(until) = pending.state.lease() {
-            self.leases.remove(&(until, offset));
+            let had_lease = self.leases.remove(&(until, offset));
+            debug_assert!(had_lease, "every lease can expire (P15)");
         }
         Some(pending)
     }
