@@ -1,15 +1,20 @@
 mod multi;
 
 use super::*;
+use crate::engine::protocol::line::LINE_BYTES_BESIDE_PAYLOAD;
 use crate::engine::protocol::redis::BESIDE_STRING;
+use crate::error::{Code, RequestError};
 use crate::format::frame;
 use crate::protocol::Codec;
 use crate::protocol::line::LineCodec;
 use crate::protocol::{Form, GroupStatus, Level, Messages, Request, ScrubStatus, TopicStatus, decoding};
+use crate::protocol::{Input, Next, Reply};
 use crate::settings::Origin;
 use crate::settings::SETTINGS;
+use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec;
+use alloc::vec::Vec;
 use bytes::Bytes;
 use proptest::collection::vec as any_vec;
 use proptest::prelude::*;

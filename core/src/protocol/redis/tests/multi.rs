@@ -1,7 +1,8 @@
 //! `MULTI`, `EXEC` and `DISCARD` (P21). `tests/tests/transactions.rs` has the replies that Redis gives.
 
 use super::*;
-use crate::protocol::Transaction;
+use crate::protocol::{Reply, Transaction};
+use alloc::vec::Vec;
 
 const ABORTED: &str = "-EXECABORT Transaction discarded because of previous errors.";
 
