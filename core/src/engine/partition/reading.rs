@@ -157,7 +157,7 @@ impl Reads {
                     break;
                 }
                 let wanted = Wanted { next: *next, limit: log.stable().0, messages_max, bytes_max, hint: None };
-                let delivered = reader.caller.read(&io, &log, wanted, read::Options::default()).await;
+                let delivered = reader.caller.read(&io, log, wanted, read::Options::default()).await;
                 if let Some(partition) = partition.filter(|_| !delivered.messages.is_empty()) {
                     parts[index].push_partition(name_of(topic).into(), partition);
                 } else if request.resolved.len() > 1 && !delivered.messages.is_empty() {

@@ -41,7 +41,7 @@ impl Described {
                     let header = if name == b"at" { job::AT } else { job::DELAY };
                     Due::default().add(header.as_bytes(), value).map_err(wrong)?;
                     if time.replace((header, value)).is_some() {
-                        return Err(words.wrong(format_args!("a message has one time: delay= or at=")).into());
+                        return Err(words.wrong(format_args!("a message has one time: delay= or at=")));
                     }
                     true
                 }
@@ -54,12 +54,12 @@ impl Described {
                     add_header(&mut attributes, decoded(header)?, decoded(value)?)?;
                     true
                 }
-                _ if takes_id => return Err(wrong("key=…, id=…, delay=…, at=…, sent=…, null=… or h.<name>=…").into()),
-                _ => return Err(wrong("key=…, delay=…, at=…, sent=…, null=… or h.<name>=…").into()),
+                _ if takes_id => return Err(wrong("key=…, id=…, delay=…, at=…, sent=…, null=… or h.<name>=…")),
+                _ => return Err(wrong("key=…, delay=…, at=…, sent=…, null=… or h.<name>=…")),
             };
             if !is_first {
                 let name = str::from_utf8(name).unwrap_or_default();
-                return Err(words.wrong(format_args!("{name}= stands there twice")).into());
+                return Err(words.wrong(format_args!("{name}= stands there twice")));
             }
         }
         // Last, because `null=` counts the headers.

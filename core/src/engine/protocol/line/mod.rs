@@ -357,7 +357,7 @@ impl LineCodec {
             let awaited = Awaited::read(words, length, &self.limits, &mut self.last_topic);
             awaited.map(|awaited| State::Body { awaited: Box::new(awaited), length })
         } else if mem::take(&mut self.quiet) {
-            Err(no_quiet().into())
+            Err(no_quiet())
         } else if self.is_inner {
             Err(RequestError::new(Code::BadRequest, Transaction::VERBS))
         } else {

@@ -180,7 +180,7 @@ fn batch(
             described = Described::read(&mut Words { verb, rest: &text }, false)?;
         }
         let bytes = rest.sized().ok_or_else(cut_off)?;
-        (described.check_nulls(bytes).and_then(|()| Ok(check_size(&described.attributes, bytes, limits)?)))
+        (described.check_nulls(bytes).and_then(|()| check_size(&described.attributes, bytes, limits)))
             .map_err(|error| RequestError::new(error.code, format!("message {at} of the batch: {}", error.sentence)))?;
         // The id belongs to the whole batch. It is stored with the first message.
         let head = described.attributes.head(id.filter(|_| at == 1));
@@ -190,7 +190,7 @@ fn batch(
     }
     match rest.left() {
         0 => Ok(batch),
-        left => Err(verb.wrong(format_args!("{left} bytes are left behind message {count}, the last")).into()),
+        left => Err(verb.wrong(format_args!("{left} bytes are left behind message {count}, the last"))),
     }
 }
 
@@ -225,7 +225,7 @@ pub(super) fn check_limits(attributes: &Attributes, value: usize, limits: &Limit
         add_header(&mut checked, name.clone(), value.clone())?;
     }
     if line.len() > line_bytes_max(limits) {
-        return Err(line_too_long(limits).into());
+        return Err(line_too_long(limits));
     }
-    Ok(check_size(attributes, value, limits)?)
+    check_size(attributes, value, limits)
 }

@@ -283,7 +283,7 @@ impl Commands {
             && let Some(ValueAlone { topic, level, value }) = value_alone(strings.clone())
         {
             let topic = topic.map_or(Ok(None), |name| self.last_topic.or_new(name, names::Form::Raw));
-            return Some(topic.map_err(RequestError::from).and_then(|topic| {
+            return Some(topic.and_then(|topic| {
                 let (attributes, value) = (Attributes::default(), Body::from(command.slice_ref(value)));
                 line::check_size(&attributes, value.len(), &self.limits)?;
                 Ok(Request::Publish(Publish {
@@ -394,7 +394,7 @@ fn sign_in(user: &[u8], password: &[u8]) -> Result<Request, RequestError> {
     // An error must not show the word: it can be a part of a password.
     word(&mut line, user).map_err(|error| RequestError::new(error.code, "this can't be the name of a user"))?;
     line.extend_from_slice(password);
-    Ok(line::request(b"AUTH", &line)?)
+    line::request(b"AUTH", &line)
 }
 
 fn number(line: &mut Vec<u8>, number: usize) {

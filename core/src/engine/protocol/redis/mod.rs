@@ -197,7 +197,7 @@ impl RedisCodec {
                 let mut line_break = [0; 2];
                 input.peek_at(end - 2, &mut line_break);
                 if line_break != *b"\r\n" {
-                    return Err(unexpected("a line break after the string", &line_break).into());
+                    return Err(unexpected("a line break after the string", &line_break));
                 }
                 self.state = State::Strings { count, left: left - 1, end };
                 Ok(None)

@@ -119,7 +119,7 @@ impl<'a> Words<'a> {
     }
 
     pub(super) fn group_name(&mut self) -> Result<String, RequestError> {
-        Ok(names::group(self.next()?, Form::Raw)?)
+        names::group(self.next()?, Form::Raw)
     }
 
     /// `<stream> <group>`
@@ -128,7 +128,7 @@ impl<'a> Words<'a> {
     }
 
     pub(super) fn consumer(&mut self) -> Result<String, RequestError> {
-        Ok(names::consumer(self.next()?, Form::Raw)?)
+        names::consumer(self.next()?, Form::Raw)
     }
 }
 
