@@ -517,8 +517,8 @@ fn is_of_member(command: &KafkaGroupCommand) -> bool {
         KafkaGroupCommand::Join { .. }
         | KafkaGroupCommand::Sync { .. }
         | KafkaGroupCommand::Heartbeat { .. }
-        | KafkaGroupCommand::Leave { .. } => true,
-        KafkaGroupCommand::ModernHeartbeat { .. } => true,
+        | KafkaGroupCommand::Leave { .. }
+        | KafkaGroupCommand::ModernHeartbeat { .. } => true,
         KafkaGroupCommand::StoreCommits { who, .. } => who.generation >= 0,
         _ => false,
     }

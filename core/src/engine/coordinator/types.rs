@@ -111,12 +111,11 @@ impl Coordinator {
         name: &Arc<str>,
         change: &RecordChange,
     ) -> Result<Outcome, NotPublished> {
-        let checked = match change {
-            RecordChange::Configs(_) => Ok(()),
-            RecordChange::AddQueues(_) => self.check_type(name, GroupType::Share),
-            RecordChange::RemoveQueue { .. } | RecordChange::DeleteShareGroup => self.check_idle_share_group(name),
-        };
-        checked?;
+        match change {
+            RecordChange::Configs(_) => {}
+            RecordChange::AddQueues(_) => self.check_type(name, GroupType::Share)?,
+            RecordChange::RemoveQueue { .. } | RecordChange::DeleteShareGroup => self.check_idle_share_group(name)?,
+        }
         // A restart must not bring back the members of an earlier type (P23).
         if let Some(wait) = self.revoke_outdated(cx, partitions, name)? {
             return Ok(wait);

@@ -271,7 +271,7 @@ impl Failed {
                 settle(client, &self, &dead, chosen, retries, progress).await.map_err(|error| {
                     match progress.count {
                         0 if self.is_redrive() => error,
-                        count => RequestError::new(error.code, format!("after {count} letters: {}", error.sentence)),
+                        count => RequestError::new(error.kind, format!("after {count} letters: {}", error.sentence)),
                     }
                 })?;
             }
@@ -415,15 +415,14 @@ async fn settle(
     progress: &mut Progress,
 ) -> Result<(), RequestError> {
     let (topic, group) = (dead.clone(), String::from(REDRIVE_QUEUE));
-    client
-        .call(command::Open {
-            topic: topic.clone(),
-            group: group.clone(),
-            at: SeekTo::Start,
-            makes_topic: false,
-            settings: None,
-        })
-        .await?;
+    let open = command::Open {
+        topic: topic.clone(),
+        group: group.clone(),
+        at: SeekTo::Start,
+        makes_topic: false,
+        settings: None,
+    };
+    client.call(open).await?;
     // The `queue redrive` of earlier releases reserves the letters that it publishes.
     if let Some(first) = retries.first().filter(|_| request.is_redrive()) {
         let reserved = reserved_letters(client, dead, first.letter).await?;
@@ -439,7 +438,7 @@ async fn settle(
         if request.is_redrive() {
             progress.redriven.push(Redriven { letter, stored });
         } else if let Err(error) = stored {
-            result = Err(RequestError::new(error.code, format!("letter {letter}: {}", error.sentence)));
+            result = Err(RequestError::new(error.kind, format!("letter {letter}: {}", error.sentence)));
             break;
         }
         if let Some((queue, offset)) = job {
@@ -456,8 +455,7 @@ async fn settle(
         }
     }
     if !offsets.is_empty() {
-        let cancelled = client.call(command::Cancel { topic, group, offsets }).await?;
-        progress.count += cancelled;
+        progress.count += client.call(command::Cancel { topic, group, offsets }).await?;
     }
     result
 }

@@ -129,12 +129,8 @@ async fn list(
 }
 
 async fn report(client: &Client, group: &Arc<str>, scope: Option<&Scope>) -> Result<Report, RequestError> {
-    let GroupReport { view, mut offsets } = ask_group(
-        client,
-        group,
-        command::Report { group: group.clone(), topic: scope.map(|scope| scope.topic.clone()) },
-    )
-    .await?;
+    let report = command::Report { group: group.clone(), topic: scope.map(|scope| scope.topic.clone()) };
+    let GroupReport { view, mut offsets } = ask_group(client, group, report).await?;
     offsets.retain(|offset| scope.is_none_or(|scope| scope.indexes.contains(&offset.place.index)));
     client.keep(size_of_val(&offsets[..]) + size_of_val(&view.members[..]));
     let mut owners = BTreeMap::new();
@@ -269,11 +265,11 @@ async fn partition_count(client: &Client, topic: &str) -> Result<u32, RequestErr
 }
 
 async fn ask_group<C: Command>(client: &Client, group: &str, command: C) -> Result<C::Output, RequestError> {
-    run_command(client, command).await.map_err(|error| in_words_of_line(group, error))
+    run_command(client, command).await.map_err(|error| explained(group, error))
 }
 
 /// Gives a code and a sentence to the errors that only Kafka's clients know by number.
-fn in_words_of_line(group: &str, error: RequestError) -> RequestError {
+fn explained(group: &str, error: RequestError) -> RequestError {
     match error.for_kafka() {
         Some(KafkaError::NoGroup) => no_group(group),
         Some(KafkaError::OtherType(_)) => {

@@ -44,7 +44,7 @@ pub(super) fn body(
             Err(error) => error,
             // Its own sentence says that the connection is closed. But the length of TX tells where the next request begins.
             Ok(Next::Broken(error)) => {
-                RequestError::new(error.code, "where it ends can't be known; check its number of bytes")
+                RequestError::new(error.kind, "where it ends can't be known; check its number of bytes")
             }
             Ok(Next::NeedMore) => {
                 RequestError::new(Code::BadRequest, "it does not end within the number of bytes of TX")

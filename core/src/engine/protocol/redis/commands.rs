@@ -392,7 +392,7 @@ fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect, limits: Limits) 
 fn sign_in(user: &[u8], password: &[u8]) -> Result<Request, RequestError> {
     let mut line = Vec::new();
     // An error must not show the word: it can be a part of a password.
-    word(&mut line, user).map_err(|error| RequestError::new(error.code, "this can't be the name of a user"))?;
+    word(&mut line, user).map_err(|error| RequestError::new(error.kind, "this can't be the name of a user"))?;
     line.extend_from_slice(password);
     line::request(b"AUTH", &line)
 }

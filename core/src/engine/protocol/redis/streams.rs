@@ -141,10 +141,8 @@ pub(super) fn script_in(
 impl Run {
     /// `None`: there is no such stream.
     async fn extent(&self, key: &Key) -> Result<Option<Extent>, RequestError> {
-        let contents = unless(
-            Code::NoTopic,
-            self.client.call(command::CountContents { topic: key.topic.clone(), with_queues: false }).await,
-        )?;
+        let count = command::CountContents { topic: key.topic.clone(), with_queues: false };
+        let contents = unless(Code::NoTopic, self.client.call(count).await)?;
         Ok(contents.map(|contents| contents.extent))
     }
 }

@@ -17,10 +17,8 @@ pub(super) fn xlen(setup: Setup, words: &mut Words<'_>) -> Parsed {
     let key = words.key()?;
     script(setup, async move |run, out| {
         run.check_has_all_dead_letters(&key).await?;
-        let contents = unless(
-            Code::NoTopic,
-            run.client.call(command::CountContents { topic: key.topic.clone(), with_queues: false }).await,
-        )?;
+        let count = command::CountContents { topic: key.topic.clone(), with_queues: false };
+        let contents = unless(Code::NoTopic, run.client.call(count).await)?;
         out.integer(contents.map_or(0, |contents| contents.messages));
         Ok(())
     })
@@ -121,10 +119,7 @@ impl Run {
     }
 
     async fn contents(&self, key: &Key) -> Result<Contents, RequestError> {
-        self.client
-            .call(command::CountContents { topic: key.topic.clone(), with_queues: true })
-            .await
-            .map_err(no_such_key)
+        self.about(command::CountContents { topic: key.topic.clone(), with_queues: true }).await
     }
 
     async fn status(&self, key: &Key) -> Result<TopicStatus, RequestError> {

@@ -52,10 +52,8 @@ pub(super) fn del(setup: Setup, words: &mut Words<'_>) -> Parsed {
         }
         let mut count = 0;
         for topic in all_keys(&names).filter_map(|key| key.topic) {
-            let deleted = run
-                .client
-                .call(command::DeleteTopic { topic: Some((*topic).into()), covers_dead_letters: false })
-                .await;
+            let delete = command::DeleteTopic { topic: Some((*topic).into()), covers_dead_letters: false };
+            let deleted = run.client.call(delete).await;
             count += u64::from(unless(Code::NoTopic, deleted)?.is_some());
         }
         out.integer(count);
