@@ -229,4 +229,6 @@ pub use socket::Socket;
 pub use store::Receipt;
 pub use transaction::Transaction;
 pub use wire::{Batch, Delivered, Due, Job, Message, Nulls, Publication};
+#[doc(hidden)]
+pub use worker::policy as worker_policy;
 pub use worker::{Delivery, HandlerError, Notice, Stopper, Worker};

@@ -1,8 +1,11 @@
 //! Runs a handler for each job of a work queue.
 
 mod delivery;
+mod handler;
 mod lease;
 mod notice;
+#[doc(hidden)]
+pub mod policy;
 mod slot;
 mod stopper;
 
@@ -14,6 +17,8 @@ use crate::client::Client;
 use crate::error::Error;
 use crate::options::Options;
 use crate::transaction::Transaction;
+use handler::{HandlerPolicy, report_partial_queue};
+use policy::Policy;
 use slot::{Plan, Slot};
 use std::hash::{BuildHasher, RandomState};
 use std::io::Write;
@@ -118,18 +123,45 @@ impl Worker {
         if self.concurrency == 0 {
             return Err(Error::Request("the concurrency of a worker must be at least 1".into()));
         }
-        let worker = RandomState::new().hash_one(());
-        let connect = |_| {
-            let mut client = Client::connect(&self.address, self.options.clone())?;
-            if self.concurrency > 1 {
-                client.join_worker(worker);
-            }
-            Slot::new(client, &self.plan)
+        // No job starts unless all slots can connect.
+        let (id, mut slots) = (self.new_id(), Vec::new());
+        for _ in 0..self.concurrency {
+            let mut client = joined(Client::connect(&self.address, self.options.clone())?, id);
+            let policy = HandlerPolicy::new(&mut client, &self.plan, &handler)?;
+            slots.push(Slot { client, plan: &self.plan, policy });
+        }
+        report_partial_queue(&mut slots[0].client, &self.plan);
+        self.run_slots(slots.into_iter().map(|slot| || slot.work()))
+    }
+
+    /// Works with the caller's policy, which also chooses the lease and creates the queue. Each slot calls `start` on
+    /// its own thread, with the worker's address and options.
+    ///
+    /// # Errors
+    /// Those of `start` and of the policy. Running jobs are finished first.
+    #[doc(hidden)]
+    pub fn run_with_policy<P: Policy>(
+        self,
+        start: impl Fn(&str, &Options) -> Result<(Client, P), P::Error> + Sync,
+    ) -> Result<(), P::Error> {
+        let id = self.new_id();
+        let work = || {
+            let (client, policy) = start(&self.address, &self.options)?;
+            Slot { client: joined(client, id), plan: &self.plan, policy }.work()
         };
-        let mut slots: Vec<Slot<'_>> = (0..self.concurrency).map(connect).collect::<Result<_, _>>()?;
-        slots[0].report_partial_queue();
+        self.run_slots((0..self.concurrency).map(|_| &work))
+    }
+
+    /// The number by which the broker knows that several connections belong together.
+    fn new_id(&self) -> Option<u64> {
+        (self.concurrency > 1).then(|| RandomState::new().hash_one(()))
+    }
+
+    /// Gives each slot a thread. An error of one stops the others.
+    fn run_slots<E: Send>(&self, slots: impl Iterator<Item = impl FnOnce() -> Result<(), E> + Send>) -> Result<(), E> {
+        let stopper = &self.plan.stopper;
         thread::scope(|scope| {
-            let threads: Vec<_> = slots.into_iter().map(|slot| scope.spawn(|| slot.work(&handler))).collect();
+            let threads: Vec<_> = slots.map(|work| scope.spawn(|| work().inspect_err(|_| stopper.stop()))).collect();
             threads.into_iter().try_for_each(|thread| thread.join().unwrap_or_else(|it| panic::resume_unwind(it)))
         })
     }
@@ -175,6 +207,13 @@ impl Worker {
             Err(error) => error.try_into_panic().map_or(Ok(()), |it| panic::resume_unwind(it)),
         }
     }
+}
+
+fn joined(mut client: Client, worker: Option<u64>) -> Client {
+    if let Some(worker) = worker {
+        client.join_worker(worker);
+    }
+    client
 }
 
 impl fmt::Debug for Worker {

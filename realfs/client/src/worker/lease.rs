@@ -10,6 +10,7 @@ use crate::session::DEFAULT_TOPIC;
 use crate::transaction::Transaction;
 use crate::transport::now;
 use crate::wire::{Batch, Delivered};
+use std::time::Duration;
 
 /// The log that a job comes from.
 #[derive(Clone)]
@@ -26,6 +27,10 @@ impl Origin {
         Origin { log: log.to_owned(), partition: (log != topic).then(|| batch.partition()) }
     }
 
+    pub(super) fn log(&self) -> &str {
+        &self.log
+    }
+
     /// Adds the partition to a notice, if its offsets would be ambiguous without.
     pub(super) fn locate(&self, notice: Notice) -> Notice {
         match self.partition {
@@ -39,28 +44,41 @@ pub(super) struct Lease<'a> {
     origin: Origin,
     queue: &'a str,
     job: Fingerprint,
+    lease_ms: u64,
     /// The number of the last connection whose broker is known to have the job.
     connection: u64,
 }
 
 impl<'a> Lease<'a> {
     /// For a job that the client has just reserved.
-    pub(super) fn new(client: &Client, origin: Origin, queue: &'a str, job: Fingerprint) -> Lease<'a> {
-        Lease { origin, queue, job, connection: client.0.connections }
+    pub(super) fn new(client: &Client, origin: Origin, queue: &'a str, job: Fingerprint, lease_ms: u64) -> Lease<'a> {
+        Lease { origin, queue, job, lease_ms, connection: client.0.connections }
     }
 
     pub(super) fn origin(&self) -> &Origin {
         &self.origin
     }
 
-    pub(super) fn extend(&mut self, client: &mut Client, lease_ms: u64) -> Result<(), Error> {
-        let (queue, offset) = (self.queue, self.job.offset);
+    pub(super) fn offset(&self) -> u64 {
+        self.job.offset
+    }
+
+    /// A third of the lease, so that one late extension does not lose it.
+    pub(super) fn extension_interval(&self) -> Duration {
+        Duration::from_millis(self.lease_ms) / 3
+    }
+
+    pub(super) fn extend(&mut self, client: &mut Client) -> Result<(), Error> {
+        let (queue, offset, lease_ms) = (self.queue, self.job.offset, self.lease_ms);
         self.send(client, |client, log| client.extend(log, queue, offset, lease_ms))
     }
 
-    pub(super) fn fail(&mut self, client: &mut Client, delay_ms: u64, reason: &str) -> Result<(), Error> {
+    pub(super) fn fail(&mut self, client: &mut Client, delay_ms: u64, reason: Option<&str>) -> Result<(), Error> {
         let (queue, offset) = (self.queue, self.job.offset);
-        self.send(client, |client, log| client.fail(log, queue, offset, delay_ms, reason))
+        self.send(client, |client, log| match reason {
+            Some(reason) => client.fail(log, queue, offset, delay_ms, reason),
+            None => client.abort(log, queue, offset, delay_ms),
+        })
     }
 
     /// Confirms the job and publishes its results, or does neither. It is safe to repeat, because the broker refuses a

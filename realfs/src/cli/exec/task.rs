@@ -18,8 +18,6 @@ const RESERVE_BYTES: usize = 64 << 10;
 
 /// A message for which a command is run.
 pub(crate) struct Task {
-    /// The partition that has it, or its topic if that has only one.
-    pub(crate) log: String,
     pub(crate) position: Position,
     /// How the user names it, together with the topic that the command was given.
     pub(crate) name: MessageName,
@@ -39,7 +37,6 @@ impl Task {
             (format!("PLIMSOLL_HEADER_{name}"), value.into_owned())
         });
         Task {
-            log: log.to_owned(),
             position: message.position(),
             name: MessageName { partition: (log != topic).then_some(message.partition), offset: message.offset },
             deliveries: message.deliveries().unwrap_or(1),

@@ -1,22 +1,21 @@
 //! `plimsoll queue work`: runs a command for each message of a work queue.
 //!
-//! Each job is a thread with its own connection. If the worker is killed, the broker ends the leases of its connections at once, and other
-//! workers get the messages. The thread extends the lease while its command runs, and while the broker's disk is too full to record the
-//! confirmation.
+//! The library's `Worker` reserves the jobs, keeps their leases and settles them. This is its policy for commands: when
+//! to stop, which errors to outlast, and what to print.
 
 use super::super::exec::{Runner, Task};
 use super::super::failure::{Failure, complain, exit_code, messages, output};
 use super::super::first_use;
 use super::super::held_back::HeldBack;
-use super::super::partitions::{Served, in_log};
+use super::super::partitions::Served;
 use super::super::place::Place;
 use super::super::seek::seek_to;
 use super::super::stdout;
 use super::super::values;
 use super::terms::{Settings, Terms};
-use plimsoll_client::{Client, Code, Delivered, Error, Options, SeekTo};
+use plimsoll_client::worker_policy::{GiveBack, NoJob, Policy, Reservation, Settled};
+use plimsoll_client::{Client, Code, Error, Message, Notice, Options, SeekTo, Stopper, Transaction, Worker};
 use plimsoll_core::engine::format::layout;
-use std::hash::{BuildHasher, RandomState};
 use std::io::{self, Write};
 use std::ops::ControlFlow;
 use std::os::unix::process::ExitStatusExt;
@@ -102,13 +101,12 @@ const SETTINGS_LAST: Duration = Duration::from_secs(1);
 const LOOK: Duration = Duration::from_millis(200);
 
 /// Tries to connect for as long as the arguments say. Each attempt is short, so that the worker can stop in between.
-fn connect(args: &Args, shared: &Shared) -> Result<Client, Failure> {
-    let options = args.at.connection.options(Options::default())?;
+fn connect(address: &str, options: &Options, shared: &Shared) -> Result<Client, Failure> {
     let (begun, mut on_wait) = (Instant::now(), options.on_wait);
     let patience = options.reconnect_for;
-    let options = Options { reconnect_for: patience.min(WAIT_STEP), on_wait: None, ..options };
+    let options = Options { reconnect_for: patience.min(WAIT_STEP), on_wait: None, ..options.clone() };
     loop {
-        match Client::connect(&args.at.connection.address, options.clone()) {
+        match Client::connect(address, options.clone()) {
             Err(error @ Error::Connect { .. }) if begun.elapsed() < patience && !shared.is_stopping() => {
                 if let Some(report) = on_wait.take() {
                     report(&error);
@@ -120,22 +118,19 @@ fn connect(args: &Args, shared: &Shared) -> Result<Client, Failure> {
     }
 }
 
-/// What all jobs share.
+/// What all slots share.
 struct Shared {
     runner: Runner,
-    /// The number by which the broker knows that their connections belong together.
-    worker: u64,
+    stopper: Stopper,
     /// How many commands are running.
     running: AtomicU64,
-    /// Each job holds it when it first looks for the queue. So none takes a message before a new queue is counted.
+    /// Each slot holds it when it first looks for the queue. So none takes a message before a new queue is counted.
     opening: Mutex<()>,
-    /// So that only one job warns of partitions that lack the queue.
+    /// So that only one slot warns of partitions that lack the queue.
     scope_check: Once,
-    /// So that only one job says that the queue is paused.
+    /// So that only one slot says that the queue is paused.
     pause_notice: Once,
     held_back: Mutex<HeldBack>,
-    /// A job has failed, and the others should stop.
-    failed: AtomicBool,
     /// How many more messages may be processed.
     left: AtomicU64,
     confirmed: AtomicU64,
@@ -146,13 +141,13 @@ struct Shared {
     lost: AtomicU64,
     /// Messages whose confirmation got no reply.
     unknown: AtomicU64,
-    /// Messages that were delayed when the last job stopped waiting.
+    /// Messages that were delayed when the last slot stopped waiting.
     delayed: AtomicU64,
 }
 
 impl Shared {
     fn is_stopping(&self) -> bool {
-        self.runner.is_stopping() || self.failed.load(Ordering::Acquire)
+        self.runner.is_stopping() || self.stopper.is_stopped()
     }
 
     fn is_hurried(&self) -> bool {
@@ -174,15 +169,17 @@ pub(super) fn run(args: Args) -> i32 {
         Ok(runner) => runner.printing_to_stderr(args.json),
         Err(failure) => return exit_code("queue work", Err(failure)),
     };
+    let worker = Worker::new(&args.at.connection.address, Some(&args.at.topic), &args.group)
+        .concurrency(args.jobs.into())
+        .on_notice(print_gap);
     let shared = Shared {
         runner,
-        worker: RandomState::new().hash_one(()),
+        stopper: worker.stopper(),
         running: AtomicU64::new(0),
         opening: Mutex::new(()),
         scope_check: Once::new(),
         pause_notice: Once::new(),
         held_back: Mutex::new(HeldBack::new("queue work", Some(&args.at.topic))),
-        failed: AtomicBool::new(false),
         left: AtomicU64::new(args.count.unwrap_or(u64::MAX)),
         confirmed: AtomicU64::new(0),
         given_back: AtomicU64::new(0),
@@ -191,22 +188,32 @@ pub(super) fn run(args: Args) -> i32 {
         unknown: AtomicU64::new(0),
         delayed: AtomicU64::new(0),
     };
-    let results: Vec<Result<(), Failure>> = thread::scope(|scope| {
-        let work = || {
-            let result = Job::new(&args, &shared).and_then(|mut job| job.work()).map_err(stdout::unfinished);
-            if result.is_err() {
-                shared.failed.store(true, Ordering::Release);
+    let result = args.at.connection.options(Options::default()).and_then(|options| {
+        worker.options(options).run_with_policy(|address, options| {
+            let mut client = connect(address, options, &shared)?;
+            let policy = CommandPolicy::new(&args, &shared);
+            if let Some(from) = args.from {
+                policy.create_queue(&mut client, from)?;
             }
-            result
-        };
-        let jobs: Vec<_> = (0..args.jobs).map(|_| scope.spawn(work)).collect();
-        jobs.into_iter().map(|job| job.join().expect("a job")).collect()
+            Ok((client, policy))
+        })
     });
-    let result = results.into_iter().find(Result::is_err).unwrap_or(Ok(()));
+    let result = result.map_err(stdout::unfinished);
     let summed = summary(&args, &shared, result.is_err());
     match exit_code("queue work", result) {
         0 => exit_code("queue work", summed),
         code => code,
+    }
+}
+
+/// The policy reports everything else, in the words of this command.
+fn print_gap(notice: &Notice) {
+    let (notice, suffix) = match notice {
+        Notice::InPartition { partition, notice, .. } => (&**notice, format!(" partition={partition}")),
+        notice => (notice, String::new()),
+    };
+    if let Notice::Gap { first, next } = notice {
+        complain("queue work", format_args!("GAP {first} {next}{suffix}"));
     }
 }
 
@@ -238,33 +245,22 @@ fn summary(args: &Args, shared: &Shared, has_failed: bool) -> Result<(), Failure
     Ok(out.flush()?)
 }
 
-/// How a command has ended.
-enum Ended {
-    /// With the end of its standard error.
-    By(ExitStatus, String),
-    /// The lease was lost while the command ran. Another worker may have the message.
-    LeaseLost(Error),
-    /// The command would fail for the next message too, so the worker stops.
-    NotRun(Failure),
+/// A command that has ended, and whose job is not settled yet.
+struct Run {
+    task: Task,
+    begun: Instant,
+    /// An error: the command would fail for the next message too, so the worker stops.
+    status: Result<ExitStatus, Failure>,
 }
 
-/// What came of asking for a message.
-enum Reserved {
-    Task(Box<Task>),
-    /// The queue has no message.
-    Nothing,
-    /// There was a gap, or an error that can pass. Messages may wait behind it.
-    AskAgain,
-}
-
-struct Job<'a> {
+/// The state of one slot.
+struct CommandPolicy<'a> {
     args: &'a Args,
     shared: &'a Shared,
-    client: Client,
+    run: Option<Run>,
+    idle_since: Instant,
     /// The broker had no room, and that was reported already.
     was_full: bool,
-    /// The lease of the latest message.
-    lease: Duration,
     /// The broker is too old to know the settings of a queue.
     is_broker_old: bool,
     settings: Settings,
@@ -273,32 +269,147 @@ struct Job<'a> {
     has_begun: bool,
 }
 
-impl<'a> Job<'a> {
-    fn new(args: &'a Args, shared: &'a Shared) -> Result<Job<'a>, Failure> {
-        let mut job = Job {
+impl Policy for CommandPolicy<'_> {
+    type Job = Task;
+    type Error = Failure;
+    // Another worker may have the message after any error, so the command has to end.
+    const REPEATS_EXTENSIONS: bool = false;
+
+    fn reservation(&mut self, client: &mut Client) -> Result<Option<Reservation>, Failure> {
+        let Args { group, terms, wait, from, no_create, at, .. } = self.args;
+        let take_one = |left: u64| left.checked_sub(1);
+        if self.shared.is_stopping()
+            || self.shared.left.fetch_update(Ordering::AcqRel, Ordering::Acquire, take_one).is_err()
+        {
+            return Ok(None);
+        }
+        let opening = (!std::mem::replace(&mut self.has_begun, true)).then(|| self.shared.opening.lock());
+        let is_missing = self.read_settings(client)?;
+        if is_missing {
+            if *no_create {
+                return Err(first_use::no_queue(client, &at.topic, group));
+            }
+            self.create_queue(client, from.unwrap_or(SeekTo::Start))?;
+            self.read_settings(client)?;
+        }
+        drop(opening);
+        self.shared.scope_check.call_once(|| first_use::warn_of_partial_queue(client, &at.topic, group));
+        let wait = wait.map_or(WAIT_STEP, |wait| wait.min(WAIT_STEP));
+        Ok(Some(Reservation { wait_ms: ms(wait), lease_ms: ms(terms.lease(&self.settings)) }))
+    }
+
+    fn on_no_job(&mut self, client: &mut Client, why: NoJob<Failure>) -> Result<ControlFlow<()>, Failure> {
+        self.shared.left.fetch_add(1, Ordering::AcqRel);
+        match why {
+            NoJob::Idle => return Ok(self.on_idle(client)),
+            NoJob::Gap => self.was_full = false,
+            NoJob::Error(Failure::Client(error)) => self.go_on_after(client, error)?,
+            NoJob::Error(failure) => return Err(failure),
+        }
+        if self.was_full && self.has_waited_enough() {
+            self.fail_if_set_aside(client)?;
+        }
+        Ok(ControlFlow::Continue(()))
+    }
+
+    fn accept(&mut self, log: &str, message: &Message<'_>) -> Task {
+        self.was_full = false;
+        self.shared.running.fetch_add(1, Ordering::AcqRel);
+        Task::new(&self.args.at.topic, log, Some(&self.args.group), message)
+    }
+
+    fn handle(&mut self, task: Task, is_lease_lost: &AtomicBool) -> Result<Transaction, String> {
+        let begun = Instant::now();
+        let tick =
+            || if is_lease_lost.load(Ordering::Relaxed) { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
+        let ended = match self.shared.runner.run_noting(&task, tick) {
+            // As in `queue work | head`: every command that prints would die of SIGPIPE.
+            Ok((status, _)) if !status.success() && stdout::is_abandoned() => {
+                Err(Failure::Output(io::ErrorKind::BrokenPipe.into()))
+            }
+            ended => ended,
+        };
+        let handled = match &ended {
+            Ok((status, _)) if status.success() => Ok(Transaction::new()),
+            Ok((status, stderr)) => Err(reason(*status, stderr)),
+            Err(Failure::Usage(message)) => Err(message.clone()),
+            Err(_) => Err("the output was closed".to_owned()),
+        };
+        self.run = Some(Run { task, begun, status: ended.map(|(status, _)| status) });
+        handled
+    }
+
+    fn give_back(&mut self, client: &mut Client, deliveries: u64) -> Result<GiveBack, Error> {
+        let Run { task, status, .. } = self.run.as_ref().expect("the command has run");
+        match status {
+            Ok(status) => {
+                complain("queue work", format_args!("{}, delivery {deliveries}: {status}", task.name.describe()))
+            }
+            Err(_) => self.shared.stopper.stop(),
+        }
+        // If a command can't be run twice, the message may be the cause. The delay lets the next worker get past it.
+        let is_delayed = status.is_ok() || deliveries > 1;
+        // The command may have run for long. If the queue is gone, the next request says so.
+        self.read_settings(client)?;
+        let delay_ms = if is_delayed { ms(self.args.terms.delay(&self.settings, deliveries)) } else { 0 };
+        Ok(GiveBack { delay_ms, with_reason: !self.is_broker_old })
+    }
+
+    /// A confirmation waits for room on the broker's disk. If the lease ended, another worker would do the work again.
+    fn repeats(&mut self, error: &Error, _failures: u32) -> bool {
+        let is_done = matches!(&self.run, Some(Run { status: Ok(status), .. }) if status.success());
+        let repeats = is_done && error.is(Code::DiskFull) && !self.shared.is_hurried();
+        if repeats {
+            self.tell_full(error);
+        }
+        repeats
+    }
+
+    fn pause(&self, _backoff: Duration, limit: Duration) {
+        self.shared.pause(PAUSE.min(limit), Shared::is_hurried);
+    }
+
+    fn on_settled(&mut self, client: &mut Client, settled: Settled) -> Result<(), Failure> {
+        let run = self.run.take().expect("the command has run");
+        self.record(client, &run, &settled)?;
+        let error = match (settled, run.status) {
+            (Settled::LeaseLost(error), _) | (Settled::Unrecorded(error), Ok(_)) => Some(error),
+            (_, Err(failure)) => return Err(failure),
+            (Settled::Confirmed | Settled::GivenBack, Ok(_)) => None,
+        };
+        match error {
+            Some(error) if error.is(Code::NotReserved) => {
+                let name = run.task.name.describe();
+                complain("queue work", format_args!("{name}: {error}; somebody else has it, or will"));
+            }
+            Some(error) => self.go_on_after(client, error)?,
+            None => {}
+        }
+        self.shared.running.fetch_sub(1, Ordering::AcqRel);
+        self.idle_since = Instant::now();
+        Ok(())
+    }
+}
+
+impl<'a> CommandPolicy<'a> {
+    fn new(args: &'a Args, shared: &'a Shared) -> CommandPolicy<'a> {
+        CommandPolicy {
             args,
             shared,
-            client: connect(args, shared)?,
+            run: None,
+            idle_since: Instant::now(),
             was_full: false,
-            lease: Duration::ZERO,
             is_broker_old: false,
             settings: Settings::default(),
             settings_read: None,
             has_begun: false,
-        };
-        if args.jobs > 1 {
-            job.client.join_worker(shared.worker);
         }
-        if let Some(from) = args.from {
-            job.create_queue(from)?;
-        }
-        Ok(job)
     }
 
-    /// Of several jobs only one finds the queue new, so that is told once.
-    fn create_queue(&mut self, from: SeekTo) -> Result<(), Error> {
-        match self.client.create_queue(self.topic(), &self.args.group, from, &[])? {
-            true => first_use::tell_of_queue(&mut self.client, &self.args.at.topic, &self.args.group),
+    /// Of several slots only one finds the queue new, so that is told once.
+    fn create_queue(&self, client: &mut Client, from: SeekTo) -> Result<(), Error> {
+        match client.create_queue(self.topic(), &self.args.group, from, &[])? {
+            true => first_use::tell_of_queue(client, &self.args.at.topic, &self.args.group),
             false => Ok(()),
         }
     }
@@ -307,66 +418,46 @@ impl<'a> Job<'a> {
         Some(&self.args.at.topic)
     }
 
-    fn work(&mut self) -> Result<(), Failure> {
-        let mut idle_since = Instant::now();
-        while !self.shared.is_stopping() {
-            let left = self.shared.left.fetch_update(Ordering::AcqRel, Ordering::Acquire, |left| left.checked_sub(1));
-            if left.is_err() {
-                break;
+    fn has_waited_enough(&self) -> bool {
+        self.args.wait.is_some_and(|wait| self.idle_since.elapsed() >= wait)
+    }
+
+    fn on_idle(&mut self, client: &mut Client) -> ControlFlow<()> {
+        self.was_full = false;
+        if !self.has_waited_enough() {
+            if let Ok(mut held_back) = self.shared.held_back.try_lock() {
+                held_back.tell_if_stuck(client);
             }
-            match self.next()? {
-                Reserved::Task(task) => {
-                    self.shared.running.fetch_add(1, Ordering::AcqRel);
-                    self.carry_out(&task)?;
-                    self.shared.running.fetch_sub(1, Ordering::AcqRel);
-                    idle_since = Instant::now();
-                }
-                Reserved::AskAgain => {
-                    self.shared.left.fetch_add(1, Ordering::AcqRel);
-                    if self.was_full && self.args.wait.is_some_and(|wait| idle_since.elapsed() >= wait) {
-                        self.fail_if_set_aside()?;
-                    }
-                }
-                Reserved::Nothing => {
-                    self.shared.left.fetch_add(1, Ordering::AcqRel);
-                    if self.args.wait.is_some_and(|wait| idle_since.elapsed() >= wait) {
-                        if self.awaits_lone_job() {
-                            self.shared.pause(LOOK, Shared::is_stopping);
-                            continue;
-                        }
-                        self.note_jobs_left();
-                        self.shared.held_back.lock().expect("no job panics").tell(&mut self.client);
-                        break;
-                    }
-                    if let Ok(mut held_back) = self.shared.held_back.try_lock() {
-                        held_back.tell_if_stuck(&mut self.client);
-                    }
-                }
-            }
+        } else if self.awaits_lone_job(client) {
+            self.shared.pause(LOOK, Shared::is_stopping);
+        } else {
+            self.note_jobs_left(client);
+            self.shared.held_back.lock().expect("no slot panics").tell(client);
+            return ControlFlow::Break(());
         }
-        Ok(())
+        ControlFlow::Continue(())
     }
 
     /// Such a partition comes back only after a repair, so a worker with `--wait` would never end.
-    fn fail_if_set_aside(&mut self) -> Result<(), Error> {
-        match Served::ask(&mut self.client, Some(&self.args.at.topic)).and_then(Served::finish) {
+    fn fail_if_set_aside(&self, client: &mut Client) -> Result<(), Error> {
+        match Served::ask(client, Some(&self.args.at.topic)).and_then(Served::finish) {
             Err(error) if error.is(Code::Corrupt) => Err(error),
             _ => Ok(()),
         }
     }
 
     /// Whether messages are ready, and may only wait because one of this worker's has to run alone.
-    fn awaits_lone_job(&mut self) -> bool {
+    fn awaits_lone_job(&self, client: &mut Client) -> bool {
         if self.shared.running.load(Ordering::Acquire) == 0 {
             return false;
         }
-        let queues = self.client.queues(self.topic()).unwrap_or_default();
+        let queues = client.queues(self.topic()).unwrap_or_default();
         queues.iter().any(|queue| queue.group == self.args.group && queue.ready > 0)
     }
 
     /// This is only for a hint, so an error is ignored.
-    fn note_jobs_left(&mut self) {
-        let queues = self.client.queues(self.topic()).unwrap_or_default();
+    fn note_jobs_left(&self, client: &mut Client) {
+        let queues = client.queues(self.topic()).unwrap_or_default();
         let delayed = queues.iter().filter(|queue| queue.group == self.args.group).map(|queue| queue.delayed).sum();
         self.shared.delayed.store(delayed, Ordering::Release);
         if queues.iter().any(|queue| queue.group == self.args.group && queue.paused) {
@@ -376,17 +467,15 @@ impl<'a> Job<'a> {
     }
 
     /// Reads the settings again if they are old. Returns whether the queue is missing.
-    fn read_settings(&mut self) -> Result<bool, Error> {
+    fn read_settings(&mut self, client: &mut Client) -> Result<bool, Error> {
         if self.settings_read.is_some_and(|read| self.is_broker_old || read.elapsed() < SETTINGS_LAST) {
             return Ok(false);
         }
-        self.settings = match self.client.configure(self.topic(), &self.args.group, &[]) {
+        self.settings = match client.configure(self.topic(), &self.args.group, &[]) {
             Err(error) if error.is(Code::NoGroup) => return Ok(true),
             Err(error) if error.is(Code::BadRequest) => {
                 self.is_broker_old = true;
-                if self.args.no_create
-                    && first_use::is_missing(&mut self.client, &self.args.at.topic, &self.args.group)?
-                {
+                if self.args.no_create && first_use::is_missing(client, &self.args.at.topic, &self.args.group)? {
                     return Ok(true);
                 }
                 Settings::default()
@@ -397,50 +486,8 @@ impl<'a> Job<'a> {
         Ok(false)
     }
 
-    /// Waits a short time for a message and reserves it.
-    fn next(&mut self) -> Result<Reserved, Failure> {
-        let Args { group, terms, wait, from, no_create, at, .. } = self.args;
-        let opening = (!std::mem::replace(&mut self.has_begun, true)).then(|| self.shared.opening.lock());
-        let prepared = match self.read_settings() {
-            Ok(true) if *no_create => return Err(first_use::no_queue(&mut self.client, &at.topic, group)),
-            Ok(true) => self.create_queue(from.unwrap_or(SeekTo::Start)).and_then(|()| self.read_settings()),
-            read => read,
-        };
-        drop(opening);
-        if let Err(error) = prepared {
-            return self.go_on_after(error).map(|()| Reserved::AskAgain);
-        }
-        self.shared.scope_check.call_once(|| first_use::warn_of_partial_queue(&mut self.client, &at.topic, group));
-        self.lease = terms.lease(&self.settings);
-        let step = wait.map_or(WAIT_STEP, |wait| wait.min(WAIT_STEP));
-        let topic = self.topic();
-        let reserved = self.client.reserve(topic, group, 1, ms(step), ms(self.lease), true).map(|batch| {
-            let mut found = if batch.is_empty() { Reserved::Nothing } else { Reserved::AskAgain };
-            let log = batch.log().unwrap_or(&at.topic);
-            for delivered in batch.iter() {
-                match delivered {
-                    Delivered::Message(message) => {
-                        found = Reserved::Task(Box::new(Task::new(&at.topic, log, Some(group), &message)))
-                    }
-                    Delivered::Gap { first, next } if log != at.topic => {
-                        complain("queue work", format_args!("GAP {first} {next} partition={}", batch.partition()))
-                    }
-                    Delivered::Gap { first, next } => complain("queue work", format_args!("GAP {first} {next}")),
-                }
-            }
-            found
-        });
-        match reserved {
-            Ok(found) => {
-                self.was_full = false;
-                Ok(found)
-            }
-            Err(error) => self.go_on_after(error).map(|()| Reserved::AskAgain),
-        }
-    }
-
     /// After an error that can pass, waits or connects again. Returns other errors.
-    fn go_on_after(&mut self, error: Error) -> Result<(), Failure> {
+    fn go_on_after(&mut self, client: &mut Client, error: Error) -> Result<(), Failure> {
         self.settings_read = None;
         let code = match &error {
             Error::Broker(refused) => refused.known(),
@@ -455,9 +502,11 @@ impl<'a> Job<'a> {
             }
             Some(Code::Stopping | Code::Halted) => {
                 self.shared.pause(PAUSE, Shared::is_stopping);
-                self.connect_again(&error);
+                self.connect_again(client, &error);
             }
-            None if error.is_indeterminate() || matches!(error, Error::Connect { .. }) => self.connect_again(&error),
+            None if error.is_indeterminate() || matches!(error, Error::Connect { .. }) => {
+                self.connect_again(client, &error)
+            }
             _ => return Err(error.into()),
         }
         Ok(())
@@ -470,12 +519,12 @@ impl<'a> Job<'a> {
     }
 
     /// Tries until the broker answers again, or a signal comes.
-    fn connect_again(&mut self, error: &Error) {
+    fn connect_again(&mut self, client: &mut Client, error: &Error) {
         complain("queue work", format_args!("{error}; connecting again"));
         // It may be upgraded.
         self.is_broker_old = false;
         while !self.shared.is_stopping() {
-            match self.client.ping() {
+            match client.ping() {
                 Err(Error::Connect { .. }) => thread::sleep(LOOK),
                 // The client backs off by itself after a lost connection.
                 Err(error) if error.is_indeterminate() => {}
@@ -485,40 +534,22 @@ impl<'a> Job<'a> {
         }
     }
 
-    /// Runs the command, and then confirms the message or gives it back.
-    fn carry_out(&mut self, task: &Task) -> Result<(), Failure> {
-        let begun = Instant::now();
-        let ended = self.run_command(task);
-        let (name, mut is_dead) = (task.name.describe(), false);
-        let told = match &ended {
-            Ended::By(status, _) if status.success() => self.confirm(task),
-            Ended::By(status, stderr) => {
-                complain("queue work", format_args!("{name}, delivery {}: {status}", task.deliveries));
-                self.give_back(task, true, &reason(*status, stderr)).map(|is_last| is_dead = is_last)
-            }
-            Ended::NotRun(failure) => {
-                self.shared.failed.store(true, Ordering::Release);
-                let reason = if let Failure::Usage(sentence) = failure { sentence } else { "the output was closed" };
-                // If it happens again, the message may be the cause. The delay lets the next worker get past it.
-                self.give_back(task, task.deliveries > 1, reason).map(|is_last| is_dead = is_last)
-            }
-            Ended::LeaseLost(error) => Err(error.clone()),
-        };
-        let (outcome, count) = match (&ended, &told) {
-            (Ended::By(status, _), Ok(())) if status.success() => ("confirmed", &self.shared.confirmed),
-            (_, Ok(())) if is_dead => ("dead letter", &self.shared.dead),
-            (_, Ok(())) => ("given back", &self.shared.given_back),
-            (Ended::By(..), Err(error)) if error.is_indeterminate() || error.is(Code::Halted) => {
+    /// Counts a job for the summary, and prints its line of `--json`.
+    fn record(&self, client: &mut Client, run: &Run, settled: &Settled) -> io::Result<()> {
+        let Run { task, begun, status } = run;
+        let status = status.as_ref().ok().filter(|_| !matches!(settled, Settled::LeaseLost(_)));
+        let (outcome, count) = match settled {
+            Settled::Confirmed => ("confirmed", &self.shared.confirmed),
+            Settled::GivenBack if self.is_last_delivery(client, task) => ("dead letter", &self.shared.dead),
+            Settled::GivenBack => ("given back", &self.shared.given_back),
+            Settled::Unrecorded(error) if status.is_some() && (error.is_indeterminate() || error.is(Code::Halted)) => {
                 ("unknown", &self.shared.unknown)
             }
-            (_, Err(_)) => ("lost", &self.shared.lost),
+            Settled::Unrecorded(_) | Settled::LeaseLost(_) => ("lost", &self.shared.lost),
         };
         count.fetch_add(1, Ordering::AcqRel);
         if self.args.json {
-            let (code, signal) = match ended {
-                Ended::By(status, _) => (status.code(), status.signal()),
-                _ => (None, None),
-            };
+            let (code, signal) = (status.and_then(ExitStatus::code), status.and_then(ExitStatus::signal));
             let mut out = output();
             let object = serde_json::json!({
                 "job": task.position.to_string(), "partition": task.position.partition,
@@ -528,75 +559,18 @@ impl<'a> Job<'a> {
             writeln!(out, "{object}")?;
             out.flush()?;
         }
-        if let Ended::NotRun(failure) = ended {
-            return Err(failure);
-        }
-        match told {
-            Err(error) if error.is(Code::NotReserved) => {
-                complain("queue work", format_args!("{name}: {error}; somebody else has it, or will"));
-                Ok(())
-            }
-            Err(error) => self.go_on_after(error),
-            Ok(()) => Ok(()),
-        }
+        Ok(())
     }
 
-    /// Gives a message back. Returns whether it becomes a dead letter.
-    fn give_back(&mut self, task: &Task, is_delayed: bool, reason: &str) -> Result<bool, Error> {
-        // The command may have run for long. If the queue is gone, the next request says so.
-        self.read_settings()?;
-        let (group, offset) = (&self.args.group, task.position.offset);
-        let delay = if is_delayed { ms(self.args.terms.delay(&self.settings, task.deliveries)) } else { 0 };
-        in_log(&mut self.client, &task.log, |client, log| match self.is_broker_old {
-            true => client.abort(log, group, offset, delay),
-            false => client.fail(log, group, offset, delay, reason),
-        })?;
-        let max = self.settings.number("max-deliveries").or_else(|| self.max_deliveries_of_topic());
-        Ok(max.is_some_and(|max| max > 0 && task.deliveries >= max) && !layout::is_of_dead_letters(&self.args.at.topic))
+    fn is_last_delivery(&self, client: &mut Client, task: &Task) -> bool {
+        let max = self.settings.number("max-deliveries").or_else(|| self.max_deliveries_of_topic(client));
+        max.is_some_and(|max| max > 0 && task.deliveries >= max) && !layout::is_of_dead_letters(&self.args.at.topic)
     }
 
     /// If the settings can't be read, the message counts as given back, which it is.
-    fn max_deliveries_of_topic(&mut self) -> Option<u64> {
-        let settings = self.client.settings(self.topic()).ok()?;
+    fn max_deliveries_of_topic(&self, client: &mut Client) -> Option<u64> {
+        let settings = client.settings(self.topic()).ok()?;
         settings.iter().find(|(name, ..)| name == "max-deliveries")?.1.parse().ok()
-    }
-
-    /// Confirms a message. While the broker's disk is too full to record that, extends the lease and tries again: if the lease ended, another
-    /// worker would do the same work again.
-    fn confirm(&mut self, task: &Task) -> Result<(), Error> {
-        let (group, offset, lease) = (&self.args.group, task.position.offset, self.lease);
-        loop {
-            match in_log(&mut self.client, &task.log, |client, log| client.confirm(log, group, &[offset])) {
-                Err(error) if error.is(Code::DiskFull) && !self.shared.is_hurried() => self.tell_full(&error),
-                told => return told,
-            }
-            in_log(&mut self.client, &task.log, |client, log| client.extend(log, group, offset, ms(lease)))?;
-            self.shared.pause(PAUSE.min(lease / 3), Shared::is_hurried);
-        }
-    }
-
-    /// Runs the command, and extends the lease meanwhile.
-    fn run_command(&mut self, task: &Task) -> Ended {
-        let (group, offset, lease) = (&self.args.group, task.position.offset, self.lease);
-        let mut extended = Instant::now();
-        let mut lost = None;
-        let status = self.shared.runner.run_noting(task, || {
-            if lost.is_none() && extended.elapsed() >= lease / 3 {
-                extended = Instant::now();
-                lost = in_log(&mut self.client, &task.log, |client, log| client.extend(log, group, offset, ms(lease)))
-                    .err();
-            }
-            if lost.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-        });
-        match (lost, status) {
-            (Some(error), _) => Ended::LeaseLost(error),
-            (None, Err(failure)) => Ended::NotRun(failure),
-            // As in `queue work | head`: every command that prints would die of SIGPIPE.
-            (None, Ok((status, _))) if !status.success() && stdout::is_abandoned() => {
-                Ended::NotRun(Failure::Output(io::ErrorKind::BrokenPipe.into()))
-            }
-            (None, Ok((status, stderr))) => Ended::By(status, stderr),
-        }
     }
 }
 
