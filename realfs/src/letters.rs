@@ -1,9 +1,4 @@
-//! Dead letters: lists them, publishes them again to the topic that they come from, or discards them.
-//!
-//! A letter is first published, then confirmed in the topic of dead letters. After a crash in between, the next run publishes it again with the
-//! same id, and the broker stores it only once (P16). The id is the one that the letter has in the topic of dead letters. The broker makes it
-//! from the log id of the work queue and a number that it uses only once in that queue. So a message that becomes a dead letter a second time
-//! has another id, and can be published again.
+//! Selects the dead letters of a topic. It lists them, or asks the broker to redrive or discard them.
 
 mod earlier;
 mod source;
@@ -11,22 +6,15 @@ mod source;
 pub(crate) use source::Source;
 
 use earlier::Earlier;
-use plimsoll_client::wire::{encode_publish_with_nulls, parse_number};
-use plimsoll_client::{
-    BrokerError, Client, Code, Error, Failed, Level, Message, Nulls, Outcome, Position, Publication,
-};
+use plimsoll_client::wire::parse_number;
+use plimsoll_client::{BrokerError, Client, Code, Error, Failed, Message, Position};
 use std::collections::BTreeSet;
-use std::mem;
+use std::ops::Range;
 
 /// The work queue on the topic of dead letters.
 pub(crate) const GROUP: &str = plimsoll_core::engine::protocol::REDRIVE_QUEUE;
-/// How many letters are reserved and published at once.
+/// The most letters that one REDRIVE takes.
 const AT_ONCE: u64 = 100;
-/// Letters that are not wanted stay reserved until the end, so that they are not delivered again. If this process is killed, the broker ends
-/// their leases at once.
-const LEASE_MS: u64 = 3_600_000;
-/// The start of the names of headers that the broker adds to a dead letter.
-const DEAD: &[u8] = b"dead-";
 
 /// Which letters are wanted.
 #[derive(Clone, Debug, Default)]
@@ -53,24 +41,6 @@ impl Wanted {
     }
 }
 
-/// What to do with the letters.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Deed {
-    /// Publish them to their topic again.
-    BringBack,
-    /// Mark them as done without publishing them.
-    Discard,
-}
-
-/// What has happened to a letter.
-pub(crate) enum Fate<'a> {
-    /// It was published again, with this offset in the same partition.
-    CameBack(u64),
-    Discarded,
-    /// The topic refuses it for good. It stays where it is.
-    Refused(&'a BrokerError),
-}
-
 /// How many letters there were.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Tally {
@@ -83,33 +53,15 @@ pub(crate) struct Tally {
     pub(crate) unknown: u64,
 }
 
-/// Why the work on dead letters has ended early.
-#[derive(Debug)]
-pub(crate) enum Trouble<E> {
-    Client(Error),
-    /// Too many letters that are not wanted come first. This works for all letters, without a choice.
-    InTheWay(String),
-    /// Telling a letter has failed.
-    Told(E),
-}
-
-impl<E> From<Error> for Trouble<E> {
-    fn from(error: Error) -> Trouble<E> {
-        Trouble::Client(error)
-    }
-}
-
 /// A dead letter.
 pub(crate) struct Letter {
     /// Its offset in the topic of dead letters.
     pub(crate) offset: u64,
     /// The partition in which its job has failed.
     pub(crate) partition: u32,
-    id: (u64, u32),
     pub(crate) key: Option<Vec<u8>>,
     pub(crate) headers: Vec<(Vec<u8>, Vec<u8>)>,
     pub(crate) value: Vec<u8>,
-    nulls: Nulls,
 }
 
 impl Letter {
@@ -117,10 +69,8 @@ impl Letter {
         Letter {
             offset: message.offset,
             partition,
-            id: redrive_id(message),
             key: message.key().map(|key| key.into_owned()),
             headers: message.decoded_headers().map(|(name, value)| (name.into_owned(), value.into_owned())).collect(),
-            nulls: message.nulls(),
             value: message.value.to_vec(),
         }
     }
@@ -140,225 +90,142 @@ impl Letter {
         let (_, offset) = self.headers.iter().rfind(|(name, _)| name == b"dead-offset")?;
         Some(Position::new(self.partition, parse_number(offset)?))
     }
-
-    fn publication(&self) -> Publication<'_> {
-        Publication {
-            value: &self.value,
-            key: self.key.as_deref(),
-            headers: &self.headers,
-            id: Some(self.id),
-            ..Publication::default()
-        }
-    }
 }
 
-/// The id with which a letter is published again. It is the same in every run.
-fn redrive_id(message: &Message<'_>) -> (u64, u32) {
-    match message.id() {
-        Some(id) if message.headers().any(|(name, _)| name == b"dead-group") => id,
-        // Another program has published the letter, perhaps with an id that the topic knows. It would be dropped as a duplicate.
-        Some((producer, sequence)) => (!producer, sequence),
-        None => (message.time_ms().unwrap_or(0).unsigned_abs(), message.offset as u32),
-    }
-}
-
-/// Calls `tell` for each letter that is wanted. It only reads, and reserves nothing.
-pub(crate) fn list<E>(
+/// Calls `report` for each letter that is wanted. It changes nothing.
+pub(crate) fn list<E: From<Error>>(
     client: &mut Client,
     topic: &str,
     wanted: &Wanted,
     tally: &mut Tally,
-    mut tell: impl FnMut(&Letter) -> Result<(), E>,
-) -> Result<(), Trouble<E>> {
+    mut report: impl FnMut(&Letter) -> Result<(), E>,
+) -> Result<(), E> {
     for source in Source::all(client, topic)? {
-        list_source(client, &source, wanted, tally, &mut tell)?;
+        let mut selection = Selection::new(&source, wanted, u64::MAX);
+        while let Some(letters) = selection.next(client, tally)? {
+            for letter in &letters {
+                tally.done += 1;
+                report(letter)?;
+            }
+        }
     }
     Ok(())
 }
 
-fn list_source<E>(
+/// Has the letters that are wanted published again. `report` gets each one with its new offset in the same partition,
+/// or with the reason why the topic will never take it.
+pub(crate) fn redrive<E: From<Error>>(
     client: &mut Client,
-    source: &Source,
-    wanted: &Wanted,
-    tally: &mut Tally,
-    mut tell: impl FnMut(&Letter) -> Result<(), E>,
-) -> Result<(), Trouble<E>> {
-    let (mut from, mut earlier) = (0, Earlier::new(source));
-    loop {
-        // All of them, because those that are not wanted are counted.
-        let letters = source.failed(client, &Failed::default(), from, AT_ONCE)?;
-        let Some(last) = letters.last() else { return Ok(()) };
-        from = last.offset + 1;
-        for letter in &letters {
-            if wanted.max.is_some_and(|max| tally.done >= max) {
-                return Ok(());
-            }
-            match wanted.takes(letter) && !earlier.has(client, letter)? {
-                true => {
-                    tally.done += 1;
-                    tell(letter).map_err(Trouble::Told)?;
-                }
-                false => tally.passed_over += 1,
-            }
-        }
-    }
-}
-
-/// Does the deed to each letter that is wanted, and tells its fate. `connect` makes another connection to the same
-/// broker, on which partitions are not enabled.
-pub(crate) fn work<E>(
-    deed: Deed,
-    connect: &mut dyn FnMut() -> Result<Client, Error>,
     topic: &str,
     wanted: &Wanted,
     tally: &mut Tally,
-    mut tell: impl FnMut(&Letter, Fate<'_>) -> Result<(), E>,
-) -> Result<(), Trouble<E>> {
-    let mut client = connect()?;
-    let mut sources = Source::all(&mut client, topic)?;
-    // Without dead letters there is no such log. Don't create anything.
+    mut report: impl FnMut(&Letter, Result<u64, &BrokerError>) -> Result<(), E>,
+) -> Result<(), E> {
+    settle(client, topic, wanted, tally, |client, source, letters, tally| {
+        let results = client.redrive(Some(&source.name), &offsets(letters)).inspect_err(|error| {
+            if error.is_indeterminate() {
+                tally.unknown += letters.len() as u64;
+            }
+        })?;
+        tally.done += results.iter().filter(|result| result.stored.is_ok()).count() as u64;
+        let mut failure = None;
+        for letter in letters {
+            // Without a result, another client has dealt with the letter meanwhile.
+            let Some(result) = results.iter().find(|result| result.letter == letter.offset) else { continue };
+            match &result.stored {
+                Ok(offset) => report(letter, Ok(*offset))?,
+                Err(error) if is_about_the_letter(error) => {
+                    tally.refused += 1;
+                    report(letter, Err(error))?;
+                }
+                Err(error) => failure = Some(Error::Broker(error.clone())),
+            }
+        }
+        failure.map_or(Ok(()), |error| Err(error.into()))
+    })
+}
+
+/// Marks the letters that are wanted as dealt with, without publishing them.
+pub(crate) fn discard(client: &mut Client, topic: &str, wanted: &Wanted, tally: &mut Tally) -> Result<(), Error> {
+    settle(client, topic, wanted, tally, |client, source, letters, tally| {
+        tally.done += client.discard_in_own_log(Some(&source.name), &Failed::default(), &offsets(letters))?;
+        Ok(())
+    })
+}
+
+/// Calls `request` with some wanted letters of one log at a time.
+fn settle<E: From<Error>>(
+    client: &mut Client,
+    topic: &str,
+    wanted: &Wanted,
+    tally: &mut Tally,
+    mut request: impl FnMut(&mut Client, &Source, &[Letter], &mut Tally) -> Result<(), E>,
+) -> Result<(), E> {
+    let mut sources = Source::all(client, topic)?;
     let existing = BTreeSet::from_iter(client.topics()?);
     sources.retain(|source| existing.contains(&source.dead_log()));
-    // Each log gets a connection of its own, whose end gives back the letters that were passed over.
-    let mut first = Some(client);
-    let mut connect = || first.take().map_or_else(&mut *connect, Ok);
+    // The ends are read first. Otherwise a job that fails again at once would be redriven for ever.
+    let mut selections = Vec::new();
     for source in &sources {
-        work_on_source(deed, &mut connect, source, wanted, tally, &mut tell)?;
+        selections.push(Selection::new(source, wanted, client.status(Some(&source.dead_log()))?.next));
+    }
+    for mut selection in selections {
+        while let Some(letters) = selection.next(client, tally)? {
+            if !letters.is_empty() {
+                request(client, selection.source, &letters, tally)?;
+            }
+        }
     }
     Ok(())
 }
 
-fn work_on_source<E>(
-    deed: Deed,
-    connect: &mut dyn FnMut() -> Result<Client, Error>,
-    source: &Source,
-    wanted: &Wanted,
-    tally: &mut Tally,
-    mut tell: impl FnMut(&Letter, Fate<'_>) -> Result<(), E>,
-) -> Result<(), Trouble<E>> {
-    let mut client = connect()?;
-    // With partitions enabled, `client` would reserve the letters of all logs under this name.
-    let mut lister = if source.predates_growth() { Some(connect()?) } else { None };
-    // A letter returns to its own partition, because only that knows its id when a run is repeated.
-    let (topic, dead) = (source.current_name.as_str(), source.dead_log());
-    let (mut seen, mut earlier) = (BTreeSet::new(), Earlier::new(source));
-    // A connection can reserve only a limited number of messages. When the letters that stay reserved fill one, open another.
-    let mut full: Vec<Client> = Vec::new();
-    let mut is_new = true;
-    loop {
-        let left = wanted.max.unwrap_or(u64::MAX) - tally.done;
-        if left == 0 {
-            return Ok(());
+/// Pages through the letters of one log that nobody has dealt with.
+struct Selection<'a> {
+    source: &'a Source,
+    wanted: &'a Wanted,
+    earlier: Earlier<'a>,
+    unread: Range<u64>,
+}
+
+impl<'a> Selection<'a> {
+    fn new(source: &'a Source, wanted: &'a Wanted, end: u64) -> Selection<'a> {
+        Selection { source, wanted, earlier: Earlier::new(source), unread: 0..end }
+    }
+
+    /// The wanted letters of the next page. Counts the others in `tally`. `None`: there are no more, or enough.
+    fn next(&mut self, client: &mut Client, tally: &mut Tally) -> Result<Option<Vec<Letter>>, Error> {
+        let left = self.wanted.max.unwrap_or(u64::MAX).saturating_sub(tally.done);
+        if left == 0 || self.unread.is_empty() {
+            return Ok(None);
         }
-        let batch = match client.reserve(Some(&dead), GROUP, left.min(AT_ONCE), 0, LEASE_MS, true) {
-            Ok(batch) => batch,
-            Err(error) if error.is(Code::QueueFull) && !seen.is_empty() => {
-                if is_new {
-                    let sentence = format!("{error}; {} letters that were passed over are in the way", seen.len());
-                    return Err(Trouble::InTheWay(sentence));
-                }
-                full.push(mem::replace(&mut client, connect()?));
-                is_new = true;
-                continue;
-            }
-            Err(error) => return Err(error.into()),
+        let mut read = |max| self.source.failed(client, &Failed::default(), self.unread.start, max);
+        let mut page = match read(AT_ONCE) {
+            // A damaged letter must not hide those before it.
+            Err(error) if error.is(Code::Corrupt) => read(1)?,
+            page => page?,
         };
-        let is_empty = batch.is_empty();
-        let letters = source.letters(batch);
-        // A letter that stayed reserved is delivered a second time: an hour has passed. Stop.
-        if is_empty || letters.iter().any(|letter| seen.contains(&letter.offset)) {
-            return Ok(());
+        page.retain(|letter| self.unread.contains(&letter.offset));
+        if page.is_empty() {
+            return Ok(None);
         }
-        is_new = false;
-        let mut taken = Vec::new();
-        for letter in letters {
-            if wanted.takes(&letter) && !earlier.has(lister.as_mut().unwrap_or(&mut client), &letter)? {
-                taken.push(letter);
+        let mut selected = Vec::new();
+        for letter in page {
+            if selected.len() as u64 == left {
+                break;
+            }
+            self.unread.start = letter.offset + 1;
+            if self.wanted.takes(&letter) && !self.earlier.has(client, &letter)? {
+                selected.push(letter);
             } else {
                 tally.passed_over += 1;
-                seen.insert(letter.offset);
             }
         }
-        match deed {
-            Deed::BringBack => seen.extend(bring_back(&mut client, (topic, &dead), &taken, tally, &mut tell)?),
-            Deed::Discard => discard(&mut client, &dead, &taken, tally, &mut tell)?,
-        }
+        Ok(Some(selected))
     }
 }
 
-fn discard<E>(
-    client: &mut Client,
-    dead: &str,
-    letters: &[Letter],
-    tally: &mut Tally,
-    tell: &mut impl FnMut(&Letter, Fate<'_>) -> Result<(), E>,
-) -> Result<(), Trouble<E>> {
-    if letters.is_empty() {
-        return Ok(());
-    }
-    let offsets: Vec<u64> = letters.iter().map(|letter| letter.offset).collect();
-    client.confirm(Some(dead), GROUP, &offsets)?;
-    tally.done += letters.len() as u64;
-    letters.iter().try_for_each(|letter| tell(letter, Fate::Discarded)).map_err(Trouble::Told)
-}
-
-/// Publishes these letters, and confirms those that are durable. Returns the offsets of the letters that the topic refuses.
-fn bring_back<E>(
-    client: &mut Client,
-    (topic, dead): (&str, &str),
-    letters: &[Letter],
-    tally: &mut Tally,
-    tell: &mut impl FnMut(&Letter, Fate<'_>) -> Result<(), E>,
-) -> Result<Vec<u64>, Trouble<E>> {
-    let topic = Some(topic);
-    let send = |client: &mut Client, message: &Publication<'_>, nulls: &Nulls| {
-        let mut request = Vec::new();
-        encode_publish_with_nulls(&mut request, topic, Level::Durable, message, nulls)?;
-        client.publish_encoded(Level::Durable, &request)
-    };
-    for letter in letters {
-        send(client, &letter.publication(), &letter.nulls)?;
-    }
-    let outcomes: Vec<Outcome> = letters.iter().map_while(|_| client.recv_reply()).collect();
-    let mut failure = None;
-    let mut safe: Vec<(&Letter, u64)> = Vec::new();
-    let mut refused: Vec<u64> = Vec::new();
-    for (letter, outcome) in letters.iter().zip(outcomes) {
-        let outcome = match outcome {
-            // Perhaps only the added headers make the message too large. Try without them.
-            Outcome::Refused(error) if is_about_the_letter(&error) => {
-                // The broker has added them last, so the others keep their indexes.
-                let own =
-                    letter.headers.iter().rposition(|(name, _)| !name.starts_with(DEAD)).map_or(0, |last| last + 1);
-                send(client, &Publication { headers: &letter.headers[..own], ..letter.publication() }, &letter.nulls)?;
-                client.recv_reply().expect("one publish is in flight")
-            }
-            outcome => outcome,
-        };
-        match outcome {
-            Outcome::Stored { offset, .. } => safe.push((letter, offset)),
-            Outcome::Unknown => tally.unknown += 1,
-            // Repeating doesn't help. Tell it, and continue with the others.
-            Outcome::Refused(error) if is_about_the_letter(&error) => {
-                tally.refused += 1;
-                refused.push(letter.offset);
-                tell(letter, Fate::Refused(&error)).map_err(Trouble::Told)?;
-            }
-            Outcome::Refused(error) => failure = Some(Error::Broker(error)),
-        }
-    }
-    if tally.unknown > 0 {
-        // The leases have ended with the connection. The next run publishes the letters with the same ids.
-        let lost = || Error::Request("the connection was lost".into());
-        return Err(client.loss().cloned().unwrap_or_else(lost).into());
-    }
-    if !safe.is_empty() {
-        let offsets: Vec<u64> = safe.iter().map(|(letter, _)| letter.offset).collect();
-        client.confirm(Some(dead), GROUP, &offsets)?;
-        tally.done += safe.len() as u64;
-        safe.iter().try_for_each(|(letter, offset)| tell(letter, Fate::CameBack(*offset))).map_err(Trouble::Told)?;
-    }
-    failure.map_or(Ok(refused), |error| Err(error.into()))
+fn offsets(letters: &[Letter]) -> Vec<u64> {
+    letters.iter().map(|letter| letter.offset).collect()
 }
 
 /// Whether the broker refuses this letter for good, and not only now.

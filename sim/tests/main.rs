@@ -66,6 +66,7 @@ mod properties;
 mod queues;
 mod reading;
 mod recovery;
+mod redrive;
 mod reload;
 mod repair;
 mod repair_commit_log;

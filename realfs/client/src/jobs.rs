@@ -1,14 +1,16 @@
 //! Jobs: messages for later, the settings of a work queue, and the messages that have failed in it.
 
 use crate::client::requests;
-use crate::error::Error;
+use crate::error::{BrokerError, Error};
 use crate::level::Level;
 use crate::place::SeekTo;
 use crate::position::Position;
 use crate::session::{DEFAULT_TOPIC, Session};
 use crate::store::Receipt;
 use crate::transport::Transport;
-use crate::wire::{Batch, Fields, Id, Job, Word, encode_job, encode_job_batch, parse_number, words};
+use crate::wire::{
+    Batch, Fields, Id, Job, Word, encode_job, encode_job_batch, expect_reply, first_number, parse_number, words,
+};
 
 /// A message that a work queue has never delivered.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -59,6 +61,16 @@ impl<'a> Failed<'a> {
         };
         [queue].into_iter().chain(between).chain(filters).collect()
     }
+}
+
+/// What [`Client::redrive`](crate::Client::redrive) has done with one dead letter.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Redriven {
+    /// The offset of the letter.
+    pub letter: u64,
+    /// The offset of the new message, or why the topic has refused it. A refused letter stays.
+    pub stored: Result<u64, BrokerError>,
 }
 
 fn with_settings<'a>(first: &[Word<'a>], settings: &[(&'a str, &'a str)]) -> Vec<Word<'a>> {
@@ -178,6 +190,12 @@ requests! {
     fn discard_in_own_log(topic: Option<&str>, which: &Failed<'_>, offsets: &[u64]) -> u64 {
         ask("DROP", topic, &chosen(which, Some(offsets)), "DROPPED ", parse_number)
     }
+
+    /// Publishes up to 100 letters of the log `<topic>.dead` again, for **every** queue and group of the topic. The
+    /// result leaves out those that are unknown or dealt with already. After a lost reply, call it again.
+    fn redrive(topic: Option<&str>, offsets: &[u64]) -> Vec<Redriven> {
+        list("REDRIVE", topic, &numbers(offsets).collect::<Vec<_>>(), "LETTER ", redriven)
+    }
 }
 
 impl<T: Transport> Session<T> {
@@ -212,6 +230,16 @@ fn in_own_log<'a>(which: &Failed<'a>, from: u64, max: u64, since_creation: bool)
 
 fn chosen<'a>(which: &Failed<'a>, offsets: Option<&[u64]>) -> Vec<Word<'a>> {
     offsets.map_or_else(|| which.around([Word::Text("all")]), |offsets| which.around(numbers(offsets)))
+}
+
+fn redriven(rest: &[u8]) -> Option<Redriven> {
+    let space = memchr::memchr(b' ', rest)?;
+    let stored = match expect_reply(&rest[space + 1..], "OK ", first_number) {
+        Ok(offset) => Ok(offset),
+        Err(Error::Broker(refusal)) => Err(refusal),
+        Err(_) => return None,
+    };
+    Some(Redriven { letter: parse_number(&rest[..space])?, stored })
 }
 
 fn waiting(rest: &[u8]) -> Option<Waiting> {

@@ -211,7 +211,7 @@ pub use client::Client;
 pub use commit::Committed;
 pub use error::{BrokerError, Code, Error};
 pub use failover::addresses;
-pub use jobs::{Failed, Waiting};
+pub use jobs::{Failed, Redriven, Waiting};
 pub use kafka_groups::{KAFKA_GROUP_PREFIX, KafkaAssignment, KafkaGroup, KafkaMember, KafkaOffset};
 pub use kafka_transactions::{KafkaTransaction, KafkaTransactionPartition};
 pub use level::Level;

@@ -4,13 +4,11 @@
 
 use super::answer::{Asked, Done, Refusal};
 use super::{Gateway, body, jobs};
-use crate::letters::{self, Deed, Letter, Tally, Trouble, Wanted};
-use hyper::StatusCode;
+use crate::letters::{self, Letter, Tally, Wanted};
 use plimsoll_client::{Client, Code, Error, Level, Nulls, Publication, SeekTo};
 use plimsoll_core::engine::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::convert::Infallible;
 
 /// How many messages or letters are listed.
 const LISTED_MAX: usize = 200;
@@ -200,18 +198,6 @@ impl Letters {
     }
 }
 
-impl From<Trouble<Infallible>> for Refusal {
-    fn from(trouble: Trouble<Infallible>) -> Refusal {
-        match trouble {
-            Trouble::Client(error) => error.into(),
-            Trouble::InTheWay(sentence) => {
-                Refusal::new(StatusCode::CONFLICT, &format!("{sentence}: choose all dead letters instead"))
-            }
-            Trouble::Told(never) => match never {},
-        }
-    }
-}
-
 /// Counts dead letters, and lists the first ones.
 pub(super) fn letters(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
     let letters: Letters = body::parse(&asked.body)?;
@@ -229,7 +215,7 @@ pub(super) fn letters(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal
                 "value": lossy(&letter.value),
             }));
         }
-        Ok::<_, Infallible>(())
+        Ok::<_, Error>(())
     };
     letters::list(&mut connect(gateway, asked)?, &letters.topic, &letters.wanted(), &mut tally, tell)?;
     Ok(json!({ "count": tally.done, "others": tally.passed_over, "letters": shown, "more": tally.done == LETTERS_MAX }))
@@ -237,19 +223,22 @@ pub(super) fn letters(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal
 
 /// Publishes dead letters to their topic again.
 pub(super) fn redrive(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    work(gateway, asked, Deed::BringBack)
+    settle(gateway, asked, |client, topic, wanted, tally| letters::redrive(client, topic, wanted, tally, |_, _| Ok(())))
 }
 
 /// Marks dead letters as done without publishing them.
 pub(super) fn discard(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    work(gateway, asked, Deed::Discard)
+    settle(gateway, asked, letters::discard)
 }
 
-fn work(gateway: &Gateway, asked: &Asked, deed: Deed) -> Result<Done, Refusal> {
+fn settle(
+    gateway: &Gateway,
+    asked: &Asked,
+    action: fn(&mut Client, &str, &Wanted, &mut Tally) -> Result<(), Error>,
+) -> Result<Done, Refusal> {
     let letters: Letters = body::parse(&asked.body)?;
     let mut tally = Tally::default();
-    let mut connect = || gateway.access.open(&asked.caller);
-    letters::work(deed, &mut connect, &letters.topic, &letters.wanted(), &mut tally, |_, _| Ok::<_, Infallible>(()))?;
+    action(&mut gateway.access.open(&asked.caller)?, &letters.topic, &letters.wanted(), &mut tally)?;
     Ok(Done {
         answer: json!({ "done": tally.done, "refused": tally.refused, "more": tally.done == LETTERS_MAX }),
         told: vec![

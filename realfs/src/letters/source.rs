@@ -9,7 +9,7 @@ pub(crate) struct Source {
     /// The name that the jobs' log had when they failed.
     pub(crate) name: String,
     /// The name that it has now.
-    pub(super) current_name: String,
+    current_name: String,
     pub(crate) partition: u32,
 }
 
@@ -33,7 +33,7 @@ impl Source {
     }
 
     /// Whether its letters are from when the topic had one partition. To list them enables partitions on the client.
-    pub(super) fn predates_growth(&self) -> bool {
+    fn predates_growth(&self) -> bool {
         self.name != self.current_name
     }
 
@@ -60,7 +60,7 @@ impl Source {
         Ok(self.letters(batch).pop())
     }
 
-    pub(super) fn letters(&self, batch: Batch<'_>) -> Vec<Letter> {
+    fn letters(&self, batch: Batch<'_>) -> Vec<Letter> {
         let letter = |delivered| match delivered {
             Delivered::Message(message) => Some(Letter::new(self.partition, &message)),
             Delivered::Gap { .. } => None,

@@ -1,11 +1,11 @@
-//! `plimsoll queue redrive`: publishes dead letters again, to the topic that they come from. `letters.rs` does it.
+//! `plimsoll queue redrive`: publishes dead letters again, to the topic that they come from.
 
 use super::super::failure::{Failure, complain, exit_code, output};
 use super::super::place::Place;
 use super::super::{escape, stdout};
 use crate::exit;
-use crate::letters::{self, Deed, Fate, Letter, Tally, Trouble, Wanted};
-use plimsoll_client::Client;
+use crate::letters::{self, Letter, Tally, Wanted};
+use plimsoll_client::{BrokerError, Client};
 use std::io::Write;
 
 /// Publish dead letters again, for every queue and group of their topic. For one queue, use `queue retry`
@@ -102,44 +102,26 @@ impl Args {
     }
 }
 
-impl From<Trouble<Failure>> for Failure {
-    fn from(trouble: Trouble<Failure>) -> Failure {
-        match trouble {
-            Trouble::Client(error) => error.into(),
-            Trouble::InTheWay(sentence) => Failure::Usage(format!("{sentence}: leave out --group and --key")),
-            Trouble::Told(failure) => failure,
-        }
-    }
-}
-
 fn redrive(args: &Args, mut client: Client, tally: &mut Tally) -> Result<(), Failure> {
     let mut out = output();
     let has_partitions = client.partitions(&args.at.topic)?.len() > 1;
-    let options = args.at.connection.options(Default::default())?;
-    // The other connections must go to the broker that has the leases of the first.
-    let address = client.current_address().to_owned();
-    let mut first = Some(client);
-    let mut connect = || match first.take() {
-        Some(client) => Ok(client),
-        None => Client::connect(&address, options.clone()).map(Client::with_causes),
-    };
-    let tell = |letter: &Letter, fate: Fate<'_>| match fate {
-        Fate::CameBack(offset) if args.json => {
+    let report = |letter: &Letter, stored: Result<u64, &BrokerError>| match stored {
+        Ok(offset) if args.json => {
             print_json(&mut out, letter, Some(offset))?;
             Ok(out.flush()?)
         }
-        Fate::Refused(error) => {
+        Err(error) => {
             let job = letter.job().filter(|_| has_partitions);
             let name = job.map_or_else(|| letter.offset.to_string(), |job| format!("of job {job}"));
             complain("queue redrive", format_args!("dead letter {name} stays where it is: {error}"));
             Ok(())
         }
-        Fate::CameBack(_) | Fate::Discarded => Ok(()),
+        Ok(_) => Ok(()),
     };
-    Ok(letters::work(Deed::BringBack, &mut connect, &args.at.topic, &args.wanted(), tally, tell)?)
+    letters::redrive(&mut client, &args.at.topic, &args.wanted(), tally, report)
 }
 
-/// Lists the letters. It only reads, and reserves nothing.
+/// Lists the letters. It changes nothing.
 fn show(args: &Args, mut client: Client, tally: &mut Tally) -> Result<(), Failure> {
     let mut out = output();
     let has_partitions = client.partitions(&args.at.topic)?.len() > 1;
