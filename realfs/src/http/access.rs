@@ -34,11 +34,6 @@ impl Access {
         self.open(caller).map_err(|error| Refusal::at_sign_in(&error))
     }
 
-    /// As [`Access::connect`], but the name of a topic stands for all its partitions.
-    pub(super) fn connect_to_topics(&self, caller: &Caller) -> Result<Client, Refusal> {
-        self.connect(caller).map(Client::with_partitions)
-    }
-
     /// As [`Access::connect`], for a client that does not block.
     pub(super) async fn connect_async(&self, caller: &Caller) -> Result<AsyncClient, Refusal> {
         let (stream, options) = self.stream(format!("{}/http", caller.peer), caller.login.clone())?;

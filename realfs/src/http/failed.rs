@@ -3,10 +3,11 @@
 //! One request works for a limited time, and says in `next` where the next one continues. Null: there are no more. Offsets are
 //! those of the topic of dead letters.
 
-use super::answer::{Asked, Done, Refusal};
+use super::answer::{Done, Refusal};
+use super::api::{Actions, Scope, Settlement, Targets};
 use super::messages::{self, FOUND_MAX, SEARCHING};
-use super::{Gateway, body};
-use plimsoll_client::{Batch, Client, Delivered, Error, Failed, Message};
+use super::page_call::PageCall;
+use plimsoll_client::{AsyncClient, Batch, Delivered, Error, Failed, Message};
 use plimsoll_core::engine::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -36,17 +37,14 @@ struct Chosen {
 }
 
 impl Chosen {
-    fn connect(&self, gateway: &Gateway, asked: &Asked) -> Result<Client, Refusal> {
-        match self.own_log {
-            true => gateway.access.connect_to_topics(&asked.caller),
-            false => gateway.access.connect(&asked.caller),
-        }
+    fn scope(&self) -> Scope {
+        if self.own_log { Scope::Topic } else { Scope::OneLog }
     }
 
-    fn read<'a>(&self, client: &'a mut Client, from: u64, max: u64) -> Result<Batch<'a>, Error> {
+    async fn read<'a>(&self, client: &'a mut AsyncClient, from: u64, max: u64) -> Result<Batch<'a>, Error> {
         match self.own_log {
-            true => client.failed_in_own_log(Some(&self.topic), &self.which(), from, max, false),
-            false => client.failed(Some(&self.topic), &self.which(), from, max),
+            true => client.failed_in_own_log(Some(&self.topic), &self.which(), from, max, false).await,
+            false => client.failed(Some(&self.topic), &self.which(), from, max).await,
         }
     }
 
@@ -67,71 +65,68 @@ impl Chosen {
         })
     }
 
-    /// Calls `work` with some offsets at a time. Returns the sum of its results, and where to continue.
-    fn in_parts(
-        &self,
-        client: &mut Client,
-        mut work: impl FnMut(&mut Client, &[u64]) -> Result<u64, Error>,
-    ) -> Result<(u64, Option<u64>), Error> {
-        let (begun, mut from, mut sum) = (Instant::now(), self.from, 0);
+    /// Goes through some letters at a time. Without a settlement it only counts them.
+    async fn walk(&self, actions: Actions<'_>, settlement: Option<Settlement>) -> Result<Walked, Refusal> {
+        // An empty range sends no request, but a wrong password must be refused.
+        actions.client(self.scope()).await?;
+        let (begun, mut count, mut from) = (Instant::now(), 0, self.from);
         while self.end.is_none_or(|end| from < end) {
             if begun.elapsed() > SEARCHING {
-                return Ok((sum, Some(from)));
+                return Ok(Walked { count, end: from, next: Some(from) });
             }
-            let batch = self.read(client, from, AT_ONCE)?;
-            let offsets: Vec<u64> = self.letters(&batch).map(|letter| letter.offset).collect();
+            let offsets = self.next_offsets(actions, from).await?;
             let Some(last) = offsets.last() else { break };
-            sum += work(client, &offsets)?;
             from = last + 1;
+            count += match settlement {
+                None => offsets.len() as u64,
+                Some(settlement) => {
+                    let (which, only) = (Failed { key: None, text: None, ..self.which() }, Targets::Offsets(offsets));
+                    actions.settle_failed(settlement, self.scope(), &self.topic, &which, Some(&only)).await?
+                }
+            };
         }
-        Ok((sum, None))
+        Ok(Walked { count, end: from, next: None })
+    }
+
+    async fn next_offsets(&self, actions: Actions<'_>, from: u64) -> Result<Vec<u64>, Refusal> {
+        let mut client = actions.client(self.scope()).await?;
+        let batch = self.read(&mut client, from, AT_ONCE).await?;
+        Ok(self.letters(&batch).map(|letter| letter.offset).collect())
     }
 }
 
+struct Walked {
+    count: u64,
+    /// The offset after the last letter.
+    end: u64,
+    next: Option<u64>,
+}
+
 /// `/api/failed`.
-pub(super) fn list(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
-    let chosen: Chosen = body::parse(&asked.body)?;
+pub(super) async fn list(call: PageCall) -> Result<Value, Refusal> {
+    let chosen: Chosen = call.body()?;
     let max = chosen.max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX) as u64;
-    let mut client = chosen.connect(gateway, asked)?;
-    let batch = chosen.read(&mut client, chosen.from, max)?;
+    let mut client = call.actions().client(chosen.scope()).await?;
+    let batch = chosen.read(&mut client, chosen.from, max).await?;
     let letters: Vec<Value> = chosen.letters(&batch).map(|letter| messages::shown(&letter, false)).collect();
     let next = chosen.letters(&batch).last().map(|letter| letter.offset + 1);
     Ok(json!({ "messages": letters, "next": next }))
 }
 
 /// `/api/count-failed`. `end` is the offset behind the last one that was counted.
-pub(super) fn count(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
-    let chosen: Chosen = body::parse(&asked.body)?;
-    let mut end = chosen.from;
-    let (count, next) = chosen.in_parts(&mut chosen.connect(gateway, asked)?, |_, offsets| {
-        end = offsets.last().map_or(end, |last| last + 1);
-        Ok(offsets.len() as u64)
-    })?;
+pub(super) async fn count(call: PageCall) -> Result<Value, Refusal> {
+    let chosen: Chosen = call.body()?;
+    let Walked { count, end, next } = chosen.walk(call.actions(), None).await?;
     Ok(json!({ "count": count, "end": end, "next": next }))
 }
 
-/// `/api/retry-failed`.
-pub(super) fn retry(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    settle(gateway, asked, Client::retry_in_own_log)
-}
-
-/// `/api/discard-failed`.
-pub(super) fn discard(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    settle(gateway, asked, Client::discard_in_own_log)
-}
-
-fn settle(
-    gateway: &Gateway,
-    asked: &Asked,
-    deed: impl Fn(&mut Client, Option<&str>, &Failed<'_>, &[u64]) -> Result<u64, Error>,
-) -> Result<Done, Refusal> {
-    let chosen: Chosen = body::parse(&asked.body)?;
+/// `/api/retry-failed` and `/api/discard-failed`.
+pub(super) async fn settle(call: PageCall, settlement: Settlement) -> Result<Done, Refusal> {
+    let chosen: Chosen = call.body()?;
     if chosen.end.is_none() {
         return Err(Refusal::invalid("end", "is missing; /api/count-failed tells it"));
     }
-    let (done, next) = chosen.in_parts(&mut chosen.connect(gateway, asked)?, |client, offsets| {
-        deed(client, Some(&chosen.topic), &Failed { key: None, text: None, ..chosen.which() }, offsets)
-    })?;
+    let Walked { count: done, next, .. } = chosen.walk(call.actions(), Some(settlement)).await?;
     let mut told = vec![("topic", FieldValue::Text(chosen.topic))];
     told.extend(chosen.queue.map(|queue| ("queue", FieldValue::Text(queue))));
     told.push(("jobs", FieldValue::Number(done)));

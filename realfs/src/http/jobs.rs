@@ -1,7 +1,9 @@
 //! The jobs of a work queue that are ready, scheduled or running, each with its message.
 
 use super::answer::{Asked, Done, Refusal};
+use super::api::{Scope, Targets};
 use super::messages::{self, FOUND_MAX, SEARCHING};
+use super::page_call::PageCall;
 use super::{Gateway, body};
 use crate::clock;
 use plimsoll_client::{Client, Code, Delivered, Error, PendingState, PendingStatus, Waiting};
@@ -138,9 +140,9 @@ struct ToCancel {
 }
 
 /// Takes jobs that no consumer has out of a work queue.
-pub(super) fn cancel(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    let ToCancel { topic, queue, offsets } = body::parse(&asked.body)?;
-    let cancelled = gateway.access.connect(&asked.caller)?.cancel(Some(&topic), &queue, &offsets)?;
+pub(super) async fn cancel(call: PageCall) -> Result<Done, Refusal> {
+    let ToCancel { topic, queue, offsets } = call.body()?;
+    let cancelled = call.actions().cancel(Scope::OneLog, &topic, &queue, &Targets::Offsets(offsets)).await?;
     Ok(Done {
         answer: json!({ "cancelled": cancelled }),
         told: vec![

@@ -1,7 +1,7 @@
 //! Aborts one of Kafka's transactions for the page.
 
-use super::answer::{Asked, Done, Refusal};
-use super::{Gateway, body};
+use super::answer::{Done, Refusal};
+use super::page_call::PageCall;
 use plimsoll_core::engine::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::json;
@@ -14,9 +14,9 @@ struct Abort {
 }
 
 /// `/api/abort-kafka-transaction`.
-pub(super) fn abort(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    let Abort { id, serial } = body::parse(&asked.body)?;
-    let aborted = gateway.access.connect(&asked.caller)?.abort_kafka_transaction(&id, Some(serial))?;
+pub(super) async fn abort(call: PageCall) -> Result<Done, Refusal> {
+    let Abort { id, serial } = call.body()?;
+    let aborted = call.actions().abort_kafka_transaction(&id, Some(serial)).await?;
     let told = vec![("id", FieldValue::Text(id)), ("aborted", FieldValue::Number(aborted.into()))];
     Ok(Done { answer: json!({ "aborted": aborted }), told })
 }

@@ -20,6 +20,7 @@
 //! | `topics.rs`, `kafka_groups.rs` | the page's requests about topics and about Kafka's groups |
 //! | `browse.rs`, `messages.rs`, `jobs.rs`, `failed.rs` | the page's lists, and the buttons in their rows |
 //! | `operations.rs` | what its other buttons do |
+//! | `page_call.rs` | gives a request of the page the actions of `api/actions.rs` |
 //! | `standby.rs` | what a standby answers |
 //! | `page/` | the page itself |
 //! | `api/` | publish and consume with JSON |
@@ -43,6 +44,7 @@ mod kafka_transactions;
 mod measures;
 mod messages;
 mod operations;
+mod page_call;
 mod process;
 mod prometheus;
 mod routes;
@@ -64,7 +66,7 @@ use std::io;
 use std::net::TcpListener;
 use std::path::PathBuf;
 use std::thread::JoinHandle;
-use tokio::sync::oneshot;
+use tokio::sync::{Semaphore, oneshot};
 
 /// What every request needs.
 struct Gateway {
@@ -73,6 +75,8 @@ struct Gateway {
     history: History,
     log: LogFormat,
     pool: api::Pool,
+    /// Limits the requests of the page that run as tasks.
+    page_turns: Semaphore,
     room: api::Room,
     followers: api::Followers,
 }
@@ -111,7 +115,8 @@ pub(crate) fn serve(
     let history = History::start(access.clone(), data.clone())?;
     let measures = Measures::new(access.clone(), data);
     let (pool, room, followers) = Default::default();
-    let router = routes::router(Gateway { access, measures, history, log, pool, room, followers });
+    let page_turns = Semaphore::new(server::ANSWERS_MAX);
+    let router = routes::router(Gateway { access, measures, history, log, pool, page_turns, room, followers });
     server::start(listener, Site { router, allowed, log: Some(log) }, std::future::pending::<()>()).map(drop)
 }
 

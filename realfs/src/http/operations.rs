@@ -1,10 +1,13 @@
-//! What the page's buttons do. Each is a request to the broker, or several.
+//! What the page's buttons do. Those that `/v1` has too are adapters over its actions.
 //!
 //! `pending`, `letters`, `redrive` and `discard` are there for programs. The page uses `jobs.rs` and `failed.rs` instead.
 
 use super::answer::{Asked, Done, Refusal};
+use super::api::Scope;
+use super::page_call::PageCall;
 use super::{Gateway, body, jobs};
 use crate::letters::{self, Letter, Tally, Wanted};
+use plimsoll_client::wire::encode_publish_with_nulls;
 use plimsoll_client::{Client, Code, Error, Level, Nulls, Publication, SeekTo};
 use plimsoll_core::engine::effect::FieldValue;
 use serde::Deserialize;
@@ -54,20 +57,23 @@ struct ToPublish {
 }
 
 /// Publishes a test message.
-pub(super) fn publish(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    let ToPublish { topic, value, key, headers, tombstone } = body::parse(&asked.body)?;
+pub(super) async fn publish(call: PageCall) -> Result<Done, Refusal> {
+    let ToPublish { topic, value, key, headers, tombstone } = call.body()?;
     let headers: Vec<_> = headers.into_iter().map(|(name, value)| (name.into_bytes(), value.into_bytes())).collect();
     let key = key.as_ref().map(String::as_bytes);
     let message = Publication { key, headers: &headers, ..Publication::new(value.as_bytes()) };
     let nulls = Nulls { value: tombstone, ..Nulls::default() };
-    let mut client = gateway.access.connect_to_topics(&asked.caller)?;
-    let receipt = client.store_with_nulls(Some(&topic), Level::Durable, &message, &nulls)?;
-    let partition = receipt.partition.unwrap_or(0);
+    call.actions().sign_in().await?;
+    let mut request = Vec::new();
+    encode_publish_with_nulls(&mut request, Some(&topic), Level::Durable, &message, &nulls)?;
+    let refusal = |error: &Error| if error.is(Code::Halted) { Refusal::unknown() } else { Refusal::of(error) };
+    let stored = call.actions().publish(Level::Durable, request, refusal).await?;
+    let (partition, offset) = (stored.position.partition, stored.position.offset);
     Ok(Done {
-        answer: json!({ "partition": partition, "offset": receipt.offset, "level": receipt.level.as_str() }),
+        answer: json!({ "partition": partition, "offset": offset, "level": stored.level.as_str() }),
         told: vec![
             ("topic", text(topic)),
-            ("offset", FieldValue::Number(receipt.offset)),
+            ("offset", FieldValue::Number(offset)),
             ("partition", FieldValue::Number(partition.into())),
         ],
     })
@@ -81,13 +87,10 @@ struct ToFind {
 }
 
 /// For each log of a topic, the offset of the first message that was accepted at this time or later.
-pub(super) fn find_time(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
-    let ToFind { topic, time_ms } = body::parse(&asked.body)?;
-    let (mut client, mut offsets) = (connect(gateway, asked)?, Vec::new());
-    for partition in client.partition_list(&topic)? {
-        let offset = client.find_time(Some(&partition.name), time_ms)?;
-        offsets.push((partition.name, offset));
-    }
+pub(super) async fn find_time(call: PageCall) -> Result<Value, Refusal> {
+    let ToFind { topic, time_ms } = call.body()?;
+    let found = call.actions().find_time(&topic, time_ms).await?;
+    let offsets: Vec<_> = found.into_iter().map(|(log, offset)| (log.name, offset)).collect();
     Ok(json!({ "offsets": offsets }))
 }
 
@@ -113,19 +116,21 @@ struct ToSeek {
 }
 
 /// Adds a work queue to the partitions that lack it.
-pub(super) fn extend_queue(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    let ToSeek { topic, group, to } = body::parse(&asked.body)?;
-    let positions = gateway.access.connect_to_topics(&asked.caller)?.extend_queue(Some(&topic), &group, place(&to)?)?;
+pub(super) async fn extend_queue(call: PageCall) -> Result<Done, Refusal> {
+    let ToSeek { topic, group, to } = call.body()?;
+    call.actions().sign_in().await?;
+    let partitions = call.actions().extend_queue(&topic, &group, place(&to)?).await?;
     Ok(Done {
-        answer: json!({ "partitions": positions.len() }),
+        answer: json!({ "partitions": partitions }),
         told: vec![("topic", text(topic)), ("queue", text(group)), ("to", text(to))],
     })
 }
 
 /// Moves a group, in one partition or in all. `committed` is its offset in the first.
-pub(super) fn seek(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    let ToSeek { topic, group, to } = body::parse(&asked.body)?;
-    let offset = gateway.access.connect_to_topics(&asked.caller)?.seek(Some(&topic), &group, place(&to)?)?;
+pub(super) async fn seek(call: PageCall) -> Result<Done, Refusal> {
+    let ToSeek { topic, group, to } = call.body()?;
+    call.actions().sign_in().await?;
+    let offset = call.actions().seek(Scope::Topic, None, &topic, &group, place(&to)?).await?.committed;
     Ok(Done {
         answer: json!({ "committed": offset }),
         told: vec![("topic", text(topic)), ("group", text(group)), ("committed", FieldValue::Number(offset))],
@@ -167,16 +172,16 @@ struct InGroup {
 }
 
 /// Deletes a group or a work queue in all partitions.
-pub(super) fn delete_group(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    let InGroup { topic, group } = body::parse(&asked.body)?;
-    gateway.access.connect_to_topics(&asked.caller)?.delete(&topic, Some(&group))?;
+pub(super) async fn delete_group(call: PageCall) -> Result<Done, Refusal> {
+    let InGroup { topic, group } = call.body()?;
+    call.actions().delete(Scope::Topic, &topic, Some(&group)).await?;
     Ok(Done { answer: json!({ "deleted": group }), told: vec![("topic", text(topic)), ("group", text(group))] })
 }
 
 /// Stops the delivery to a group or a work queue, or lets it go on.
-pub(super) fn pause(gateway: &Gateway, asked: &Asked, pauses: bool) -> Result<Done, Refusal> {
-    let InGroup { topic, group } = body::parse(&asked.body)?;
-    gateway.access.connect_to_topics(&asked.caller)?.pause(Some(&topic), &group, pauses)?;
+pub(super) async fn pause(call: PageCall, pauses: bool) -> Result<Done, Refusal> {
+    let InGroup { topic, group } = call.body()?;
+    call.actions().set_paused(&topic, &group, pauses).await?;
     Ok(Done { answer: json!({ "paused": pauses }), told: vec![("topic", text(topic)), ("group", text(group))] })
 }
 

@@ -1,7 +1,9 @@
 //! The router of a broker: the page, its buttons and monitoring, joined with the API.
 
 use super::answer::{Answer, Asked, Done, Refusal};
+use super::api::Settlement;
 use super::measures::{Detail, Taken};
+use super::page_call::PageCall;
 use super::{
     Gateway, api, body, browse, failed, jobs, kafka_groups, kafka_transactions, messages, operations, prometheus,
     status, topics,
@@ -15,6 +17,7 @@ use plimsoll_core::engine::effect::{FieldValue, Report};
 use serde::Deserialize;
 use serde_json::Value;
 use std::collections::BTreeSet;
+use std::pin::Pin;
 use std::sync::Arc;
 
 const JAVASCRIPT: &str = "text/javascript; charset=utf-8";
@@ -63,36 +66,38 @@ pub(super) fn router(gateway: Gateway) -> Router {
         .route("/api/messages", answers(messages::search))
         .route("/api/history", answers(history))
         .route("/api/jobs", answers(jobs::list))
-        .route("/api/failed", answers(failed::list))
-        .route("/api/count-failed", answers(failed::count))
-        .route("/api/retry-failed", changes(failed::retry))
-        .route("/api/discard-failed", changes(failed::discard))
-        .route("/api/cancel", changes(jobs::cancel))
+        .route("/api/failed", api_answers(failed::list))
+        .route("/api/count-failed", api_answers(failed::count))
+        .route("/api/retry-failed", api_changes(|call| failed::settle(call, Settlement::Retry)))
+        .route("/api/discard-failed", api_changes(|call| failed::settle(call, Settlement::Discard)))
+        .route("/api/cancel", api_changes(jobs::cancel))
         .route("/api/pending", answers(operations::pending))
         .route("/api/letters", answers(operations::letters))
-        .route("/api/publish", changes(operations::publish))
-        .route("/api/seek", changes(operations::seek))
+        .route("/api/publish", api_changes(operations::publish))
+        .route("/api/seek", api_changes(operations::seek))
         .route("/api/steal", changes(operations::steal))
-        .route("/api/pause", changes(|gateway, asked| operations::pause(gateway, asked, true)))
-        .route("/api/resume", changes(|gateway, asked| operations::pause(gateway, asked, false)))
+        .route("/api/pause", api_changes(|call| operations::pause(call, true)))
+        .route("/api/resume", api_changes(|call| operations::pause(call, false)))
         .route("/api/redrive", changes(operations::redrive))
         .route("/api/discard", changes(operations::discard))
-        .route("/api/find-time", answers(operations::find_time))
-        .route("/api/delete-group", changes(operations::delete_group))
-        .route("/api/extend-queue", changes(operations::extend_queue))
-        .route("/api/settings", answers(topics::settings))
-        .route("/api/create-topic", changes(topics::create))
-        .route("/api/alter-topic", changes(topics::alter))
-        .route("/api/delete-topic", changes(topics::delete))
+        .route("/api/find-time", api_answers(operations::find_time))
+        .route("/api/delete-group", api_changes(operations::delete_group))
+        .route("/api/extend-queue", api_changes(operations::extend_queue))
+        .route("/api/settings", api_answers(topics::settings))
+        .route("/api/create-topic", api_changes(topics::create))
+        .route("/api/alter-topic", api_changes(topics::alter))
+        .route("/api/delete-topic", api_changes(topics::delete))
         .route("/api/kafka-group", answers(kafka_groups::describe))
         .route("/api/reset-kafka-group", changes(kafka_groups::reset))
         .route("/api/delete-kafka-group", changes(kafka_groups::delete))
-        .route("/api/abort-kafka-transaction", changes(kafka_transactions::abort))
+        .route("/api/abort-kafka-transaction", api_changes(kafka_transactions::abort))
         .fallback(not_found)
         .with_state(Arc::new(gateway))
 }
 
 type Handler<T> = fn(&Gateway, &Asked) -> Result<T, Refusal>;
+/// Boxed, so that the code of the router is compiled once for all such routes.
+type Answering = Pin<Box<dyn Future<Output = Result<Value, Refusal>> + Send>>;
 type Route = MethodRouter<Arc<Gateway>>;
 
 /// GET or HEAD: shows something.
@@ -117,6 +122,37 @@ fn changes(operate: Handler<Done>) -> Route {
     })
 }
 
+/// As [`answers`], with the actions of the API.
+fn api_answers<F: Future<Output = Result<Value, Refusal>> + Send + 'static>(ask: fn(PageCall) -> F) -> Route {
+    in_task(Arc::new(move |gateway, asked| Box::pin(async move { ask(PageCall::new(gateway, asked)?).await })))
+}
+
+/// As [`changes`], with the actions of the API.
+fn api_changes<F: Future<Output = Result<Done, Refusal>> + Send + 'static>(operate: fn(PageCall) -> F) -> Route {
+    in_task(Arc::new(move |gateway, asked| {
+        Box::pin(async move {
+            let done = async { operate(PageCall::new(gateway.clone(), asked.clone())?).await }.await;
+            log(&gateway, &asked, &done);
+            Ok(done?.answer)
+        })
+    }))
+}
+
+/// Runs a handler in a task of its own, so that a change is finished and logged even if the browser has left.
+fn in_task(handler: Arc<dyn Fn(Arc<Gateway>, Asked) -> Answering + Send + Sync>) -> Route {
+    any(wrong_method).post(move |State(gateway): State<Arc<Gateway>>, Extension(asked)| async move {
+        let task = tokio::spawn(async move {
+            let _turn = gateway.page_turns.acquire().await;
+            Ok(Answer::json(&handler(gateway.clone(), asked).await?))
+        });
+        task.await.unwrap_or_else(|_| Err(gateway_failed()))
+    })
+}
+
+fn gateway_failed() -> Refusal {
+    Refusal::new(StatusCode::INTERNAL_SERVER_ERROR, "the gateway has failed")
+}
+
 /// Runs a handler in another thread, because the client that it uses waits for its replies.
 fn blocking(
     method: MethodFilter,
@@ -124,7 +160,7 @@ fn blocking(
 ) -> Route {
     any(wrong_method).on(method, move |State(gateway): State<Arc<Gateway>>, Extension(asked)| async move {
         let answered = tokio::task::spawn_blocking(move || handler(&gateway, &asked)).await;
-        answered.unwrap_or_else(|_| Err(Refusal::new(StatusCode::INTERNAL_SERVER_ERROR, "the gateway has failed")))
+        answered.unwrap_or_else(|_| Err(gateway_failed()))
     })
 }
 

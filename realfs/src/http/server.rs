@@ -29,8 +29,9 @@ use tower_service::Service;
 
 /// The most connections at the same time. More of them wait to be accepted.
 const CONNECTIONS_MAX: usize = 256;
-/// How many requests of the page are answered at the same time. Each needs a thread and a connection to the broker.
-const ANSWERS_MAX: usize = 8;
+/// How many requests of the page are answered at the same time in threads, and how many in tasks. Each needs a
+/// connection to the broker.
+pub(super) const ANSWERS_MAX: usize = 8;
 /// The most bytes of a request's body. The largest one publishes a message.
 const BODY_BYTES_MAX: usize = 2 << 20;
 /// How long a request may take to arrive.

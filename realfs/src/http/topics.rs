@@ -2,8 +2,9 @@
 //!
 //! Values are written as on the command line, such as `7d` and `64MiB`.
 
-use super::answer::{Asked, Done, Refusal};
-use super::{Gateway, body};
+use super::answer::{Done, Refusal};
+use super::api::Scope;
+use super::page_call::PageCall;
 use crate::cli::values;
 use hyper::StatusCode;
 use plimsoll_core::engine::effect::FieldValue;
@@ -29,10 +30,10 @@ struct Change {
 }
 
 /// `/api/settings`.
-pub(super) fn settings(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
-    let Named { topic } = body::parse(&asked.body)?;
+pub(super) async fn settings(call: PageCall) -> Result<Value, Refusal> {
+    let Named { topic } = call.body()?;
     let mut settings = Vec::new();
-    for (name, value, origin) in gateway.access.connect_to_topics(&asked.caller)?.settings(Some(&topic))? {
+    for (name, value, origin) in call.actions().client(Scope::Topic).await?.settings(Some(&topic)).await? {
         let row = definition(&name)?;
         settings.push(json!({
             "name": name,
@@ -47,31 +48,30 @@ pub(super) fn settings(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusa
 }
 
 /// `/api/create-topic`.
-pub(super) fn create(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    let change: Change = body::parse(&asked.body)?;
+pub(super) async fn create(call: PageCall) -> Result<Done, Refusal> {
+    let change: Change = call.body()?;
     let settings = change.parsed()?;
-    let mut client = gateway.access.connect_to_topics(&asked.caller)?;
     // CREATE can be repeated, but a person who is told "created" expects an empty topic.
-    if client.settings(Some(&change.topic)).is_ok() {
+    if call.actions().has_topic(&change.topic).await? {
         let sentence = format!("the topic {} exists already; choose another name", change.topic);
         return Err(Refusal::new(StatusCode::CONFLICT, &sentence));
     }
-    client.create_with(&change.topic, &settings)?;
+    call.actions().create_topic(&change.topic, &settings).await?;
     Ok(done(change.topic, settings))
 }
 
 /// `/api/alter-topic`.
-pub(super) fn alter(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    let change: Change = body::parse(&asked.body)?;
+pub(super) async fn alter(call: PageCall) -> Result<Done, Refusal> {
+    let change: Change = call.body()?;
     let settings = change.parsed()?;
-    gateway.access.connect_to_topics(&asked.caller)?.alter(&change.topic, &settings)?;
+    call.actions().alter_topic(&change.topic, &settings).await?;
     Ok(done(change.topic, settings))
 }
 
 /// `/api/delete-topic`.
-pub(super) fn delete(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    let Named { topic } = body::parse(&asked.body)?;
-    gateway.access.connect_to_topics(&asked.caller)?.delete(&topic, None)?;
+pub(super) async fn delete(call: PageCall) -> Result<Done, Refusal> {
+    let Named { topic } = call.body()?;
+    call.actions().delete(Scope::Topic, &topic, None).await?;
     Ok(done(topic, Vec::new()))
 }
 

@@ -1,5 +1,6 @@
 //! A request to the API.
 
+use super::actions::Actions;
 use super::fields::Consumer;
 use super::pool::Lent;
 use super::scope::{Scope, ScopeQuery};
@@ -10,7 +11,6 @@ use hyper::header::HeaderValue;
 use hyper::http::request::Parts;
 use hyper::{StatusCode, Uri};
 use percent_encoding::percent_decode_str;
-use plimsoll_client::Error;
 use plimsoll_client::wire::Id;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
@@ -135,14 +135,18 @@ impl Call {
         }
     }
 
+    pub(super) fn actions(&self) -> Actions<'_> {
+        Actions { access: &self.gateway.access, pool: &self.gateway.pool, caller: &self.asked.caller }
+    }
+
     /// A connection to the broker on behalf of the caller.
     pub(super) async fn client(&self) -> Result<Lent, Refusal> {
-        self.gateway.pool.lend(&self.gateway.access, &self.asked.caller, true).await
+        self.client_in(Scope::Topic).await
     }
 
     /// The same, with a choice of what the topic's name stands for.
     pub(super) async fn client_in(&self, scope: Scope) -> Result<Lent, Refusal> {
-        self.gateway.pool.lend(&self.gateway.access, &self.asked.caller, scope == Scope::Topic).await
+        self.actions().client(scope).await
     }
 
     /// A connection that reads one log from an offset. If the caller has asked, its messages tell their partition.
@@ -182,8 +186,8 @@ impl Call {
     }
 
     /// Tells a caller who was refused for the lack of `partitions=true` to send it.
-    pub(super) async fn advise_to_ask<T>(&self, result: Result<T, Error>) -> Result<T, Refusal> {
-        let result = result.map_err(Refusal::from);
+    pub(super) async fn advise_to_ask<T>(&self, result: Result<T, impl Into<Refusal>>) -> Result<T, Refusal> {
+        let result = result.map_err(Into::into);
         let cure = "add ?partitions=true to the address";
         if self.scope()? == Scope::Topic { result } else { self.advise(result, cure).await }
     }
@@ -194,9 +198,7 @@ impl Call {
     }
 
     pub(super) async fn consumer_in(&self, scope: Scope, name: &Consumer) -> Result<Lent, Refusal> {
-        let mut client = self.client_in(scope).await?;
-        client.consume_as(&name.0).await.map_err(|error| Refusal::of(&error).in_field("consumer"))?;
-        Ok(client)
+        self.actions().consumer(scope, &name.0).await
     }
 }
 

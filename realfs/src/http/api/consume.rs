@@ -149,15 +149,13 @@ pub(super) async fn seek(call: Call) -> Result<Json<Committed>, Refusal> {
             return Ok(Json::new(&Committed { committed, positions }));
         }
     };
-    let mut client = call.consumer_in(scope, &consumer).await?;
-    if scope == Scope::OneLog {
-        let committed = call.advise_to_ask(client.seek(topic, group, to).await).await?;
-        return Ok(Json::new(&Committed { committed, positions: None }));
-    }
-    let moved = client.seek_all(topic, group, to).await?;
-    let committed = moved.first().map_or(0, |position| position.offset);
-    let positions = Some(moved.into_iter().map(Position).collect());
-    Ok(Json::new(&Committed { committed, positions }))
+    // The advice is for an error of the seek, and not for a wrong name of the consumer.
+    let moved = match call.actions().seek(scope, Some(&consumer.0), &call.names[0], group, to).await {
+        Err(refusal) if refusal.field.is_some() => return Err(refusal),
+        moved => call.advise_to_ask(moved).await?,
+    };
+    let positions = scope.show(moved.positions.into_iter().map(Position).collect());
+    Ok(Json::new(&Committed { committed: moved.committed, positions }))
 }
 
 #[derive(Deserialize, ToSchema)]

@@ -1,5 +1,6 @@
 //! The dead letters of one work queue: list, retry, discard.
 
+use super::actions::Settlement;
 use super::call::Call;
 use super::cursor::Cursor;
 use super::deliver::Wanted;
@@ -168,18 +169,7 @@ pub(super) struct Retried {
 /// Give dead letters back to this work queue, and to no other
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/retry", request_body = Choice)]
 pub(super) async fn retry(call: Call) -> Result<Json<Retried>, Refusal> {
-    let choice = Choice::of(&call)?;
-    let which = choice.filter(&call);
-    let retried = match choice.targets()? {
-        None => call.client().await?.retry(call.topic(), &which, None).await?,
-        Some(Targets::Positions(jobs)) => call.client().await?.retry_jobs(call.topic(), &which, &jobs).await?,
-        Some(Targets::Offsets(offsets)) => {
-            let count = call.client_in(Scope::OneLog).await?.retry(call.topic(), &which, Some(&offsets)).await;
-            call.advise(count.map_err(Refusal::from), USE_POSITIONS).await?
-        }
-    };
-    choice.check(retried, "retried")?;
-    Ok(Json::new(&Retried { retried }))
+    Ok(Json::new(&Retried { retried: settle(&call, Settlement::Retry, "retried").await? }))
 }
 
 #[derive(Serialize, ToSchema)]
@@ -191,16 +181,16 @@ pub(super) struct Discarded {
 /// Give up dead letters of this work queue
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/discard", request_body = Choice)]
 pub(super) async fn discard(call: Call) -> Result<Json<Discarded>, Refusal> {
-    let choice = Choice::of(&call)?;
-    let which = choice.filter(&call);
-    let discarded = match choice.targets()? {
-        None => call.client().await?.discard(call.topic(), &which, None).await?,
-        Some(Targets::Positions(jobs)) => call.client().await?.discard_jobs(call.topic(), &which, &jobs).await?,
-        Some(Targets::Offsets(offsets)) => {
-            let count = call.client_in(Scope::OneLog).await?.discard(call.topic(), &which, Some(&offsets)).await;
-            call.advise(count.map_err(Refusal::from), USE_POSITIONS).await?
-        }
-    };
-    choice.check(discarded, "discarded")?;
-    Ok(Json::new(&Discarded { discarded }))
+    Ok(Json::new(&Discarded { discarded: settle(&call, Settlement::Discard, "discarded").await? }))
+}
+
+/// `done` is the word for it in an error.
+async fn settle(call: &Call, settlement: Settlement, done: &str) -> Result<u64, Refusal> {
+    let choice = Choice::of(call)?;
+    let (which, only) = (choice.filter(call), choice.targets()?);
+    let scope = if matches!(only, Some(Targets::Offsets(_))) { Scope::OneLog } else { Scope::Topic };
+    let count = call.actions().settle_failed(settlement, scope, &call.names[0], &which, only.as_ref()).await;
+    let count = if scope == Scope::OneLog { call.advise(count, USE_POSITIONS).await? } else { count? };
+    choice.check(count, done)?;
+    Ok(count)
 }

@@ -124,14 +124,14 @@ pub(super) struct AlteredGroup {
 )]
 pub(super) async fn alter(call: Call) -> Result<Json<AlteredGroup>, Refusal> {
     let Object(AlterGroup { paused }) = call.body()?;
-    call.client().await?.pause(call.topic(), call.group(), paused).await?;
+    call.actions().set_paused(&call.names[0], call.group(), paused).await?;
     Ok(Json::new(&AlteredGroup { name: call.group().to_owned(), paused }))
 }
 
 /// Delete a group or a work queue
 #[utoipa::path(delete, path = "/v1/topics/{topic}/groups/{group}", operation_id = "deleteGroup", params(ScopeQuery))]
 pub(super) async fn delete(call: Call) -> Result<Json<Deleted>, Refusal> {
-    let deleted = call.client_in(call.scope()?).await?.delete(&call.names[0], Some(call.group())).await;
+    let deleted = call.actions().delete(call.scope()?, &call.names[0], Some(call.group())).await;
     call.advise_to_ask(deleted).await?;
     Ok(Json::new(&Deleted { deleted: call.group().to_owned() }))
 }

@@ -4,6 +4,7 @@
 //! Each request is one or a few requests to the broker, on a connection of the [pool](pool). Nothing is kept between two requests. What a
 //! consumer has reserved belongs to its name, in the broker.
 
+mod actions;
 mod call;
 mod consume;
 mod cursor;
@@ -29,10 +30,13 @@ mod settings;
 mod topics;
 mod transaction;
 
+pub(super) use actions::{Actions, Settlement};
 pub(super) use call::not_found;
 pub(super) use deliver::Room;
 pub(super) use follow::Followers;
 pub(super) use pool::Pool;
+pub(super) use position::Targets;
+pub(super) use scope::Scope;
 
 use super::Gateway;
 use super::answer::{Asked, Problem, Refusal};

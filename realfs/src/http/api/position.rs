@@ -59,14 +59,14 @@ impl Target {
     }
 }
 
-/// The messages of a request that has the fields `offsets` and `positions`. There is at least one.
-pub(super) enum Targets {
+/// The messages of a request that has the fields `offsets` and `positions`.
+pub(in crate::http) enum Targets {
     Offsets(Vec<u64>),
     Positions(Vec<client::Position>),
 }
 
 impl Targets {
-    /// As [`Target::new`].
+    /// As [`Target::new`]. It refuses an empty list.
     pub(super) fn new(
         offsets: Option<Vec<u64>>,
         positions: Option<&[Position]>,

@@ -11,7 +11,7 @@ use crate::http::answer::Refusal;
 use crate::http::body::{self, Object, optional_integer};
 use crate::json::{Headers, Nulls, Payload};
 use plimsoll_client::wire::{Id, encode_job_batch, encode_job_with_nulls, encode_publish_with_nulls};
-use plimsoll_client::{Cause, Code, Due, Error, Job, Outcome, Publication};
+use plimsoll_client::{Cause, Code, Due, Error, Job, Publication};
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::{Value, json};
 use utoipa::{IntoParams, PartialSchema, ToSchema};
@@ -231,28 +231,18 @@ pub(super) async fn publish(call: Call) -> Result<Json<Published>, Refusal> {
         _ => encode_job_batch(&mut encoded, call.topic(), level.0, id, &jobs, &nulls),
     }?;
     let scope = call.scope()?;
-    let mut client = call.client().await?;
-    client.publish_encoded(level.0, &encoded).await?;
-    drop(encoded);
-    let outcome = client.recv_reply().await.expect("one publish is in flight");
-    let partition = client.last_partition().unwrap_or(0);
-    match outcome {
-        Outcome::Stored { offset, level: reached } => Ok(Json::new(&Published {
-            offset,
-            partition: scope.show(partition),
-            position: scope.show(Position::new(partition, offset)),
-            level: Level(reached),
-            warning: level.check(
-                reached,
-                strict,
-                &format!("the publish at offset {offset} of partition {partition}"),
-            )?,
-            duplicate: client.was_duplicate() == Some(true),
-            count: is_batch.then_some(messages.len()),
-        })),
-        Outcome::Refused(error) => Err(refusal(&Error::Broker(error), is_batch)),
-        Outcome::Unknown => Err(Refusal::unknown()),
-    }
+    let stored = call.actions().publish(level.0, encoded, |error| refusal(error, is_batch)).await?;
+    let (partition, offset) = (stored.position.partition, stored.position.offset);
+    let subject = format!("the publish at offset {offset} of partition {partition}");
+    Ok(Json::new(&Published {
+        offset,
+        partition: scope.show(partition),
+        position: scope.show(Position(stored.position)),
+        level: Level(stored.level),
+        warning: level.check(stored.level, strict, &subject)?,
+        duplicate: stored.is_duplicate,
+        count: is_batch.then_some(messages.len()),
+    }))
 }
 
 /// Finds the field that the broker has refused.

@@ -143,7 +143,8 @@ pub(super) async fn create(call: Call) -> Result<Json<CreatedQueue>, Refusal> {
             return Err(Refusal::new(StatusCode::CONFLICT, &sentence));
         }
         if extend {
-            client.extend_queue(call.topic(), call.group(), from).await?;
+            drop(client);
+            call.actions().extend_queue(&call.names[0], call.group(), from).await?;
         }
     }
     Ok(Json::new(&CreatedQueue { created: call.group().to_owned(), existed: existed.then_some(true) }))

@@ -159,13 +159,20 @@ pub(super) async fn end_of(client: &mut AsyncClient, log: Option<&str>) -> Resul
 
 /// Without a time it finds the ends.
 pub(super) async fn find_in_all(call: &Call, time_ms: Option<i64>) -> Result<Found, Refusal> {
-    let (mut client, topic) = (call.client_in(Scope::OneLog).await?, &call.names[0]);
+    let topic = &call.names[0];
+    let offsets = match time_ms {
+        Some(time_ms) => call.actions().find_time(topic, time_ms).await?,
+        None => {
+            let (mut client, mut ends) = (call.client_in(Scope::OneLog).await?, Vec::new());
+            for log in client.partition_list(topic).await? {
+                let end = end_of(&mut client, Some(&log.name)).await?;
+                ends.push((log, end));
+            }
+            ends
+        }
+    };
     let mut found = Found::default();
-    for log in client.partition_list(topic).await? {
-        let offset = match time_ms {
-            Some(time_ms) => client.find_time(Some(&log.name), time_ms).await?,
-            None => end_of(&mut client, Some(&log.name)).await?,
-        };
+    for (log, offset) in offsets {
         found.positions.push(Position::new(log.index, offset));
         found.cursor.advance(LogId::of(topic, &log), offset);
     }

@@ -5,7 +5,7 @@ use super::fields::{Offset, present};
 use super::job_list::{self, JobList};
 use super::openapi::Json;
 use super::position::{Position, Targets};
-use super::scope::ScopeQuery;
+use super::scope::{Scope, ScopeQuery};
 use crate::http::answer::Refusal;
 use crate::http::body::Object;
 use hyper::StatusCode;
@@ -73,10 +73,8 @@ pub(super) struct Cancelled {
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/cancel", request_body = Cancel)]
 pub(super) async fn cancel(call: Call) -> Result<Json<Cancelled>, Refusal> {
     let Object(Cancel { positions, offsets }) = call.body()?;
-    let cancelled = match Targets::new(offsets, positions.as_deref(), "")? {
-        Targets::Offsets(offsets) => call.client().await?.cancel(call.topic(), call.group(), &offsets).await?,
-        Targets::Positions(jobs) => call.client().await?.cancel_jobs(call.topic(), call.group(), &jobs).await?,
-    };
+    let jobs = Targets::new(offsets, positions.as_deref(), "")?;
+    let cancelled = call.actions().cancel(Scope::Topic, &call.names[0], call.group(), &jobs).await?;
     if cancelled == 0 {
         let sentence = "nothing was cancelled: a consumer has these messages, or they are done; the list of pending messages tells which";
         return Err(Refusal::new(StatusCode::CONFLICT, sentence));

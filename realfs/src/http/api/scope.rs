@@ -6,7 +6,7 @@ use utoipa::IntoParams;
 
 /// What the name of a topic stands for.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Scope {
+pub(in crate::http) enum Scope {
     /// All its partitions.
     Topic,
     /// The log of just that name, for a caller who knows only offsets. A topic with several partitions is refused.

@@ -9,7 +9,7 @@ use super::settings::{pairs, setting_schema, shown};
 use crate::http::answer::Refusal;
 use crate::http::body::Object;
 use hyper::StatusCode;
-use plimsoll_client::{Cause, Code, Error, TopicStatus, TopicSummary};
+use plimsoll_client::{Cause, TopicStatus, TopicSummary};
 use plimsoll_core::engine::settings::{Definition, SETTINGS};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -146,18 +146,17 @@ fn existed_schema() -> RefOr<Schema> {
 #[utoipa::path(put, path = "/v1/topics/{topic}", operation_id = "createTopic", request_body = Create)]
 pub(super) async fn create(call: Call) -> Result<Json<Created>, Refusal> {
     let Create { settings } = if call.asked.body.is_empty() { Create::default() } else { call.body()? };
-    let mut client = call.client().await?;
-    let existed = client.settings(call.topic()).await.is_ok();
-    if let Err(error) = client.create_with(&call.names[0], &pairs(&settings.0)?).await {
-        let is_there = error.known_cause() == Some(Cause::OtherSettings);
-        let refusal = settings_refusal(&error);
+    let existed = call.actions().has_topic(&call.names[0]).await?;
+    if let Err(refusal) = call.actions().create_topic(&call.names[0], &pairs(&settings.0)?).await {
+        let is_there = refusal.cause == Some(Cause::OtherSettings);
+        let refusal = settings_refusal(refusal);
         return Err(if is_there { Refusal { status: StatusCode::CONFLICT, ..refusal } } else { refusal });
     }
     Ok(Json::new(&Created { created: call.names[0].clone(), existed: existed.then_some(true) }))
 }
 
-fn settings_refusal(error: &Error) -> Refusal {
-    if error.is(Code::BadName) { Refusal::of(error) } else { Refusal::of(error).in_field("settings") }
+fn settings_refusal(refusal: Refusal) -> Refusal {
+    if refusal.code == "BAD_NAME" { refusal } else { refusal.in_field("settings") }
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -182,7 +181,8 @@ pub(super) struct Altered {
 #[utoipa::path(patch, path = "/v1/topics/{topic}", operation_id = "alterTopic", request_body = Alter)]
 pub(super) async fn alter(call: Call) -> Result<Json<Altered>, Refusal> {
     let Alter { settings } = call.body()?;
-    call.client().await?.alter(&call.names[0], &pairs(&settings.0)?).await.map_err(|error| settings_refusal(&error))?;
+    call.actions().sign_in().await?;
+    call.actions().alter_topic(&call.names[0], &pairs(&settings.0)?).await.map_err(settings_refusal)?;
     Ok(Json::new(&Altered { altered: call.names[0].clone() }))
 }
 
@@ -194,7 +194,7 @@ pub(super) struct Deleted {
 /// Delete a topic with its messages and groups
 #[utoipa::path(delete, path = "/v1/topics/{topic}", operation_id = "deleteTopic", params(ScopeQuery))]
 pub(super) async fn delete(call: Call) -> Result<Json<Deleted>, Refusal> {
-    let deleted = call.client_in(call.scope()?).await?.delete(&call.names[0], None).await;
+    let deleted = call.actions().delete(call.scope()?, &call.names[0], None).await;
     call.advise_to_ask(deleted).await?;
     Ok(Json::new(&Deleted { deleted: call.names[0].clone() }))
 }
