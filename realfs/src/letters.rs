@@ -153,7 +153,7 @@ pub(crate) fn discard(client: &mut Client, topic: &str, wanted: &Wanted, tally: 
     })
 }
 
-/// Calls `request` with some wanted letters of one log at a time.
+/// Calls `request` with some wanted letters of one log at a time. Skips a log whose queue `redrive` is paused.
 fn settle<E: From<Error>>(
     client: &mut Client,
     topic: &str,
@@ -167,7 +167,11 @@ fn settle<E: From<Error>>(
     // The ends are read first. Otherwise a job that fails again at once would be redriven for ever.
     let mut selections = Vec::new();
     for source in &sources {
-        selections.push(Selection::new(source, wanted, client.status(Some(&source.dead_log()))?.next));
+        let log = source.dead_log();
+        let is_paused = client.queues(Some(&log))?.iter().any(|queue| queue.group == GROUP && queue.paused);
+        if !is_paused {
+            selections.push(Selection::new(source, wanted, client.status(Some(&log))?.next));
+        }
     }
     for mut selection in selections {
         while let Some(letters) = selection.next(client, tally)? {

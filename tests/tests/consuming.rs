@@ -175,6 +175,18 @@ fn a_dead_letter_with_the_id_of_its_original_comes_back() {
 }
 
 #[test]
+fn a_redrive_takes_several_pages_of_letters_but_none_while_it_is_paused() {
+    let shell = Shell::new(&[]);
+    shell.ok("plimsoll topic create t && plimsoll topic create t.dead && seq 250 | plimsoll pub @t.dead");
+    assert_eq!(shell.ok("plimsoll queue redrive @t --max 101"), "101 dead letters came back to t\n");
+    shell.ok("plimsoll queue pause redrive @t.dead");
+    assert_eq!(shell.ok("plimsoll queue redrive @t"), "0 dead letters came back to t\n");
+    shell.ok("plimsoll queue resume redrive @t.dead");
+    assert_eq!(shell.ok("plimsoll queue redrive @t"), "149 dead letters came back to t\n");
+    assert_eq!(shell.ok("plimsoll consume @t"), shell.ok("seq 250"));
+}
+
+#[test]
 fn headers_that_do_not_fit_the_environment_are_left_out() {
     let shell = Shell::new(&["--max-payload", "1MiB"]);
     shell.publish(&format!("h.a={} h.z=huge", "x".repeat(140_000)), "v");
