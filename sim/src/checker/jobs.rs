@@ -202,7 +202,10 @@ impl Checker {
             && self.clock.times_set == 0
         {
             let asked_ms = self.clock.wall_ms - (reply.now_ns - reply.open.asked_ns).div_ceil(1_000_000) as i64;
-            let waited_ms = asked_ms - stamp_ms.max(due_ms.unwrap_or(stamp_ms));
+            // A stamp is rounded down, so a delay has certainly ended only one millisecond later.
+            let has_delay = self.attempt_at(topic, offset).is_some_and(|(_, attempt)| attempt.delay_ms().is_some());
+            let since_ms = due_ms.map_or(stamp_ms, |due_ms| stamp_ms.max(due_ms + i64::from(has_delay)));
+            let waited_ms = asked_ms - since_ms;
             if waited_ms > settings.expire_ms as i64 {
                 return wrong(format!("which has expired after {waited_ms} ms"));
             }
