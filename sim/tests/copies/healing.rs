@@ -309,6 +309,43 @@ fn p20_the_scrub_finds_a_bad_sector_under_frames_that_wait_for_a_checkpoint() {
 }
 
 #[test]
+fn p20_the_scrub_heals_frames_that_are_not_forced_yet() {
+    let journal = format!("{QUEUE}/log/00000000000000000000.log");
+    for (place, healed) in [(0, "HEALED"), (1, "COPY_HEALED")] {
+        let (mut machine, client) = serving();
+        let forced_bytes = machine.content_of(CopyId(place)).read_file(&journal).unwrap().len() as u64;
+        assert!(machine.ask(client, "RESERVE @t q 1 0 60000\n").starts_with("MSG 1 "));
+        machine.run_until(|machine| machine.runnable().is_empty());
+        flip(&mut machine, place, &journal, forced_bytes + 20);
+        machine.ask(client, "SCRUB NOW\n");
+        assert!(machine.run_until(|machine| told(machine, "SCRUBBED")));
+        assert!(told(&machine, &format!("{healed} file={journal}")), "{:?}", machine.reports);
+    }
+}
+
+#[test]
+fn p20_damage_that_looks_like_a_newer_version_is_healed() {
+    for path in ["plimsoll.toml", "copies.toml", "topics/t/topic.toml"] {
+        let feature = if path.starts_with("topics") { "compact-max-lag" } else { "history" };
+        // The last byte of each word is hit.
+        for words in [&["crc32c", feature][..], &["format = 2"]] {
+            let (mut machine, client) = serving();
+            assert_eq!(machine.ask(client, "ALTER @t compact-max-lag-ms=9000000\n"), "ALTERED t\n");
+            machine.run_until(|machine| machine.runnable().is_empty());
+            machine.kill(&mut Replay::default());
+            let text = String::from_utf8(machine.content_of(CopyId(0)).read_file(path).unwrap()).unwrap();
+            for word in words {
+                let position = text.rfind(word).unwrap() + word.len() - 1;
+                machine.tamper(CopyId(0), &|disk| Vandal::new(disk).flip(path, position as u64, 1));
+            }
+            let client = started(&mut machine);
+            assert_eq!(machine.first(), Some(CopyId(0)));
+            has_everything(&mut machine, client);
+        }
+    }
+}
+
+#[test]
 fn p20_a_missing_commit_log_is_fetched_from_a_copy_that_has_lost_its_toml() {
     let (mut machine, client) = serving();
     assert!(machine.ask(client, TRANSACTION).starts_with("COMMITTED REPLICATED 10"));

@@ -76,7 +76,7 @@ impl Scrub<'_> {
 
     async fn log(&mut self, log: &LogHandle, small: &[SmallFile]) {
         let (dir, id) = (String::from(log.dir()), log.id());
-        let segments = log.durable_segments();
+        let segments = log.written_segments();
         let (active, durable) = (log.active_base().0, log.durable().0);
         caught_up(self.copies).await;
         for file in small {

@@ -373,6 +373,12 @@ pub fn check_data_format(file: &[u8]) -> Result<(), FileError> {
     Keys::read_with_features(file, &[]).map(|_| ())
 }
 
+/// Whether this is none of the known names, but differs from one in at most two bytes.
+fn is_garbled(name: &str, known: &[&str]) -> bool {
+    let differences = |other: &str| name.bytes().zip(other.bytes()).filter(|(one, other)| one != other).count();
+    !known.contains(&name) && known.iter().any(|other| other.len() == name.len() && differences(other) <= 2)
+}
+
 /// The keys of a file whose format is known.
 pub(super) struct Keys<'a>(DeTable<'a>);
 
@@ -405,6 +411,12 @@ impl<'a> Keys<'a> {
         optional: &[&str],
     ) -> Result<Keys<'a>, FileError> {
         let (mut features, checked) = (self.groups(FEATURES)?, self.check_sum(file));
+        // The checksum is also missing if damage has hit its key.
+        if self.get(CHECKSUM).is_err()
+            && let Some(feature) = features.iter().find(|it| is_garbled(it, &[known, optional].concat()))
+        {
+            return Err(damaged(format!("{CHECKSUM} is missing, and the feature {feature:?} is misspelt")));
+        }
         // Damage can garble the name of a feature, but does not add one.
         for name in optional {
             features.retain(|feature| feature != name && (checked.is_ok() || feature.len() != name.len()));
@@ -432,9 +444,18 @@ impl<'a> Keys<'a> {
         // Check the format first: another version may have other keys.
         match keys.integer("format")? {
             FORMAT => {}
+            format if keys.has_garbled_format(file) => {
+                return Err(damaged(format!("format is {format}, but {CHECKSUM} fits format {FORMAT_WITH_FEATURES}")));
+            }
             format => return Err(FileError::UnknownFormat(format)),
         }
         keys.only(known)
+    }
+
+    /// Whether the checksum shows that the file had format 2. Such a file ends with that digit.
+    fn has_garbled_format(&self, file: &[u8]) -> bool {
+        let [before @ .., _, b'\n'] = file else { return false };
+        self.check_sum(file).is_err() && self.check_sum(&[before, b"2\n"].concat()).is_ok()
     }
 
     fn only(self, known: &[&str]) -> Result<Keys<'a>, FileError> {

@@ -116,11 +116,11 @@ impl LogHandle {
         self.borrow().segment_of(offset).map(|&Segment { base, file, end, .. }| SegmentFile { base, file, end })
     }
 
-    /// The file of each segment, with the durable offsets that were written to it.
-    pub(crate) fn durable_segments(&self) -> Vec<(FileId, Range<u64>)> {
+    /// The file of each segment, with the offsets that were written to it.
+    pub(crate) fn written_segments(&self) -> Vec<(FileId, Range<u64>)> {
         let log = self.borrow();
-        // Also what only the commit log has forced: a checkpoint frees that without reading the file.
-        let ends = log.segments.iter().skip(1).map(|next| next.base).chain([log.durable_in_file()]);
+        // Also what is not forced in this file yet: neither a force nor a checkpoint reads it.
+        let ends = log.segments.iter().skip(1).map(|next| next.base).chain([log.written_to_file()]);
         log.segments.iter().zip(ends).map(|(segment, end)| (segment.file, segment.base..end)).collect()
     }
 

@@ -334,9 +334,9 @@ impl Log {
         self.commit.own_durable
     }
 
-    /// Everything below this offset is durable, and was written to the log's own file.
-    fn durable_in_file(&self) -> u64 {
-        self.durable().min(self.commit.written)
+    /// Everything below this offset was written to the log's own file.
+    fn written_to_file(&self) -> u64 {
+        self.commit.written
     }
 
     /// Whether clients publish to it: it is neither a journal nor the commit log.
