@@ -13,6 +13,7 @@ mod compressed;
 mod deleted;
 mod failed_reads;
 mod full_disk;
+mod handover;
 mod healing;
 mod indexes;
 mod kafka_transactions;

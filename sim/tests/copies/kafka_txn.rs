@@ -24,7 +24,7 @@ const MARKERS: &str = "topics/c/log/00000000000000000006.log";
 const PRODUCERS: &str = "topics/c/producers";
 const PRIMARY: CopyId = CopyId(0);
 
-fn call(machine: &mut Machine, name: &str, body: &Value) -> Value {
+pub(super) fn call(machine: &mut Machine, name: &str, body: &Value) -> Value {
     let client = send(machine, &request(name, body));
     for _ in 0..100_000 {
         if let Some((_, response)) = wire::take(machine.received(client).expect("it is connected")) {

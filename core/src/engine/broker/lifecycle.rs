@@ -7,6 +7,7 @@ use crate::engine::context::Phase;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
 use crate::engine::coordinator::Origin;
+use crate::engine::copies::handover::Handover;
 use crate::engine::copies::start::start;
 use crate::engine::effect::{Effect, FieldValue, Halt, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
@@ -45,12 +46,10 @@ pub(super) struct Wanted {
 pub(super) struct Lifecycle {
     /// What `copies.toml` said at the start.
     pub(super) membership: Membership,
-    /// The path of the directory that was chosen among copies.
-    pub(super) primary: String,
+    /// Which directory was chosen among copies.
+    pub(super) handover: Handover,
     /// The name by which the history knows that directory, if it has no copies now.
     pub(super) address: String,
-    /// See [`Origin::former_primary`].
-    pub(super) former_primary: Option<String>,
     begun: Instant,
     start_timer: Option<Instant>,
     start_result: StartResult,
@@ -85,14 +84,15 @@ impl Broker {
         let (config, storage, membership) =
             (cx.config.clone(), self.partitions.storage().clone(), lifecycle.membership);
         let copies = self.replication.as_ref().map(Replication::copies);
-        let primary = core::mem::take(&mut lifecycle.primary);
+        let handover = core::mem::take(&mut lifecycle.handover);
         let address = core::mem::take(&mut lifecycle.address);
-        let former_primary = lifecycle.former_primary.take();
         let recover = async move |io: Io| -> Recovery {
-            let (started, recorder) = start(io.clone(), config, storage, membership, address, copies).await?;
+            let (started, recorder) =
+                start(io.clone(), config, storage, membership, address, copies, &handover).await?;
+            let former_primary = recorder.as_ref().and_then(|it| handover.former_primary(it.get().epoch())).cloned();
             let mut origin = Origin { former_primary, ..Origin::default() };
             if membership.run > 0 {
-                (origin.set, origin.primary) = (membership.set, primary);
+                (origin.set, origin.primary) = (membership.set, handover.primary);
             } else if started.has_damaged {
                 // A repair by another user can leave a folder that the broker may not read.
                 origin.next_repair = next_folder(&io).await.unwrap_or_else(|error| error.detail);

@@ -25,6 +25,7 @@ use crate::engine::config::Config;
 use crate::engine::context::Context;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::coordinator::Coordinator;
+use crate::engine::copies::handover::Handover;
 use crate::engine::copies::{Choice, Location};
 use crate::engine::effect::{ConnectionId, CopyId, Effect, Effects, Outcome};
 use crate::engine::event::{Event, Now};
@@ -112,11 +113,8 @@ impl Broker {
     pub fn serve_from(&mut self, choice: &Choice) {
         self.cx.io.go_on_from(choice.last);
         self.lifecycle.membership = choice.membership;
-        self.lifecycle.primary = choice.name.clone();
+        self.lifecycle.handover = Handover::new(choice);
         self.lifecycle.address = choice.name.clone();
-        let mut last_run = choice.copies.iter().filter(|copy| copy.membership.run == choice.membership.begun);
-        let former = last_run.find(|copy| copy.membership.first && copy.membership.clean && !copy.is_store);
-        self.lifecycle.former_primary = former.map(|copy| copy.name.clone());
         self.replication = Replication::new(&mut self.cx, choice);
     }
 

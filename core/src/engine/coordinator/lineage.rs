@@ -12,7 +12,7 @@
 //! All of these are durable before READY, so a crash can't bring back what a start has rejected.
 //!
 //! After a clean stop all copies are equal, and `--data` serves again in place of a copy that had taken over. That
-//! loses nothing, so this start also takes the generations of the former primary, and stores them again.
+//! loses nothing, so its starts also take the generations of the former primary (`copies/handover.rs`).
 //!
 //! Transactions survive a takeover, so they go by the [last break](last_break) alone (P24). The repair of a directory
 //! with transactions always records one.
@@ -28,7 +28,7 @@ pub(crate) struct Origin {
     /// Both are empty if the directory never had copies.
     pub(crate) set: LogId,
     pub(crate) primary: String,
-    /// Another directory, which was the primary until a clean stop just before this start.
+    /// Another directory, which was the primary until a clean stop. Only this one has served since.
     pub(crate) former_primary: Option<String>,
     /// Empty with copies, and before the first repair.
     pub(crate) next_repair: String,

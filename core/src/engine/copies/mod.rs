@@ -4,7 +4,7 @@
 //! order (`stream.rs`). A message has reached the level `REPLICATED` when the force that made it durable, and the watermark that says so, were
 //! carried out in every copy that is answered for, and these are enough (`--copies-needed`).
 //!
-//! - `choose.rs`: which directory a start serves from.
+//! - `choose.rs`: which directory a start serves from. `handover.rs` remembers a change of it that lost nothing.
 //! - `follower.rs` carries out the effects in one copy. `in_flight.rs` shows whether it hangs.
 //! - `make.rs` makes a copy while the broker serves. `location.rs` decides whether it may be there, `transfer.rs` copies the
 //!   files, and `supersede.rs` decides whether the old ones may go.
@@ -18,6 +18,7 @@
 
 mod choose;
 mod follower;
+pub(crate) mod handover;
 mod in_flight;
 mod location;
 mod make;

@@ -6,6 +6,7 @@
 //! 2. `topics/.history` has the new epoch. Nothing was served in it, so the next start only adds another one.
 //! 3. `copies.toml` says that this run is served. Until then the copies of the last run counted as current.
 
+use super::handover::Handover;
 use super::location::{Location, Locations};
 use super::{SharedCopies, membership, omitted, open_sources};
 use crate::engine::config::Config;
@@ -39,6 +40,7 @@ pub(crate) async fn start(
     own: Membership,
     address: String,
     copies: Option<SharedCopies>,
+    handover: &Handover,
 ) -> Result<(Started, Option<Rc<Recorder>>), Halt> {
     let new_id = || new_log_id(&io, &config, layout::HISTORY);
     let (mut healing, in_copies_file) = (None, io.features());
@@ -93,7 +95,8 @@ pub(crate) async fn start(
     if own.run > 0 {
         started.omitted_copies = update_addresses(&io, &mut history, own, address, copies.as_ref()).await;
     }
-    history.begin_epoch(missed, new_id(), io.now().wall_ms, logs.collect());
+    let epoch_id = handover.next_epoch_id(history.epoch(), new_id());
+    history.begin_epoch(missed, epoch_id, io.now().wall_ms, logs.collect());
     if copies.is_none() && !started.omitted_copies.is_empty() {
         // An open transaction may have more records in those copies, so it must not commit (P24).
         history.epoch_mut().broken_run = WITHOUT_COPIES;
