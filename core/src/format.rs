@@ -1,17 +1,19 @@
 //! The bytes on disk: frames and messages, the small files, and the names of all files. docs/file-format.md
 //! describes them.
 
+pub mod commit_record;
+pub mod frame;
+pub mod kind;
+pub mod scan;
+pub mod topic_file;
+pub mod transaction_index;
+
 pub use crate::engine::format::{restored_format, restored_history};
 
 /// The index of the messages that a work queue has looked at and not delivered: scheduled ones, and those that are
 /// ordered by key.
 pub mod backlog {
     pub use crate::engine::format::backlog::Entry;
-}
-
-/// A record of the commit log: what several logs and groups have made durable with one force.
-pub mod commit_record {
-    pub use crate::engine::format::commit_record::{Entry, frames, parse};
 }
 
 /// The four codecs of Kafka's batches.
@@ -26,16 +28,6 @@ pub mod copies_file {
     pub use crate::engine::format::copies_file::Membership;
 }
 
-/// The frame: length, checksum, offset and payload. docs/file-format.md describes the bytes, and
-/// `tests/tests/golden_format.rs` compares that page with this code.
-pub mod frame {
-    pub use crate::engine::format::frame::{
-        BATCH_BYTES_CEILING, Decoded, Frame, HEADER_BYTES, Invalid, Kind, KindV2, LAG_SATURATED, LENGTH_MAX,
-        LENGTH_MIN, LogId, OVERHEAD_BYTES, PADDING_BYTES_MIN, PAYLOAD_BYTES_CEILING, PREFIX_BYTES, Salt, decode,
-        encode, encode_padding, frame_size, interpret, log_number, padding_bytes, seal,
-    };
-}
-
 /// The headers that work queues act on: when a message is due, and which queue alone it is for.
 pub mod job {
     pub use crate::engine::format::job::{AT, DELAY, DELAYS_MS, QUEUE, TIMES_MS, due_ms, is_header};
@@ -44,11 +36,6 @@ pub mod job {
 /// The operations of a work queue, as its journal stores them.
 pub mod journal {
     pub use crate::engine::format::journal::{Dying, Kept, Operation, Reason, Replayed, Run};
-}
-
-/// The kind byte of a frame: what the frame is, and which optional parts its message has.
-pub mod kind {
-    pub use crate::engine::format::kind::{HAS_FIELDS, HAS_HEADERS, HAS_KEY, HAS_PRODUCER, Kind, KindV2, PREFIX_BYTES};
 }
 
 /// The names of all directories and files.
@@ -104,11 +91,6 @@ pub mod record_batch {
     };
 }
 
-/// Walks over the frames of a segment whose bytes arrive in pieces.
-pub mod scan {
-    pub use crate::engine::format::scan::{Scan, Step};
-}
-
 /// The bytes of a sidecar: the file beside a closed segment that holds its index.
 pub mod sidecar {
     pub use crate::engine::format::sidecar::{
@@ -116,18 +98,10 @@ pub mod sidecar {
     };
 }
 
-pub mod topic_file;
-
 /// The frames of Kafka's transactions (P24): [record batches](super::record_batch) that name their transaction, and
 /// the marker that ends it in one log.
 pub mod transaction {
     pub use crate::engine::format::transaction::{Fate, Marker, TransactionKey};
-}
-
-/// What the frames of one log say about its [transactions](super::transaction): which are open, and which were
-/// aborted.
-pub mod transaction_index {
-    pub use crate::engine::format::transaction_index::{OpenTransaction, TransactionIndex};
 }
 
 /// The watermark file: the persisted durable watermark (the Plimsoll line), in two slots. docs/file-format.md

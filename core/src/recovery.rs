@@ -1,6 +1,8 @@
 //! Recovery: the start of the broker, from the files in a data directory to topics that can be served.
 
+pub mod inspect;
 pub mod repair;
+pub mod salvage;
 mod tool;
 
 use crate::config::Config;
@@ -37,19 +39,6 @@ impl Inspector {
 /// A tool that finds the folders in which a topic lacks its partition. It reads no segment, and changes nothing.
 pub fn missing_partitions() -> Tool<Vec<String>> {
     Tool { engine: engine::missing_partitions() }
-}
-
-/// Recovery, first half: reads what a start has to know, decides whether it is damaged, and changes nothing.
-pub mod inspect {
-    pub use crate::engine::recovery::inspect::{
-        Conclusion, Damage, DirectoryFindings, FirstInvalid, SegmentFindings, Tail, TopicFindings, UNKNOWN_FORMAT,
-        conclude,
-    };
-}
-
-/// Reads a damaged segment: every valid frame, and what is between them.
-pub mod salvage {
-    pub use crate::engine::recovery::salvage::{Piece, Salvage, Unreadable};
 }
 
 /// The search for evidence behind damage: it looks for valid frames after the first invalid place in the last

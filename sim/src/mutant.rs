@@ -10,7 +10,7 @@ use crate::notice::Notice;
 use crate::paths;
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::effect::{Effect, EffectId, FileId, IoError, Outcome, ReplyPart};
-use plimsoll_core::engine::format::frame::{self, Decoded, Kind, LogId, Salt};
+use plimsoll_core::engine::format::frame::{self, Decoded, LogId, Salt};
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::format::watermark::{self, Slot};
 #[cfg(feature = "planted")]
@@ -574,7 +574,7 @@ fn change_frames(bytes: &[u8], path: &str, log_ids: &BTreeMap<String, LogId>) ->
     let (dir, name) = path.trim_end_matches(layout::TMP).split_once("/log/")?;
     let salt = Salt::new(log_ids.get(dir)?, layout::parse_segment(name)?);
     let Decoded::Frame(frame) = frame::decode(bytes, salt) else { return None };
-    if !matches!(frame.kind, Kind::Message | Kind::Batch) {
+    if !frame.kind.has_messages() {
         return None;
     }
     let mut payload = frame.payload.to_vec();

@@ -2,6 +2,7 @@
 
 use super::tool::Tool;
 use crate::engine::recovery::repair as engine;
+use crate::format::frame::{Frame, LogId};
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -111,5 +112,12 @@ impl RecordReader {
     /// Creates a reader. It begins with the event `Start`.
     pub fn of_commit_log() -> RecordReader {
         Tool { engine: engine::RecordReader::of_commit_log() }
+    }
+}
+
+impl Records {
+    /// The frames of a log, in order. All of them were durable. The log's own files may have them too.
+    pub fn frames(&self, log: &LogId) -> impl Iterator<Item = Frame<'_>> + use<'_> {
+        self.frames_of(log).map(Frame::from_engine)
     }
 }

@@ -323,7 +323,7 @@ fn dump_record(position: u64, record: &Frame<'_>, names: &Names, lines: &mut Lin
 /// checkpoint and for notes.
 fn dump_frame(place: &[(&str, Value)], frame: &Frame<'_>, lines: &mut Lines<impl Write>) -> io::Result<()> {
     lines.line(&[place, &frame_fields(frame)].concat())?;
-    if frame.kind == Kind::Batch && frame.marker().is_none() {
+    if frame.kind.is_batch() && frame.marker().is_none() {
         let mut buffer = Vec::new();
         let Some(messages) = frame.unpack(&mut buffer, crate::decoders::fastest()).and_then(|plain| plain.messages())
         else {
@@ -478,10 +478,10 @@ fn frame_fields(frame: &Frame<'_>) -> Vec<(&'static str, Value)> {
             fields.push(("compression", batch.head.compression.name().into()));
             fields.push(("unpackedBytes", batch.head.unpacked_bytes.into()));
         }
-        if frame.kind == Kind::Batch && frame.removed_offsets() > 0 {
+        if frame.kind.is_batch() && frame.removed_offsets() > 0 {
             fields.push(("removed", frame.removed_offsets().into()));
         }
-        if !matches!(frame.kind, Kind::Padding | Kind::Batch) {
+        if frame.kind != Kind::Padding && !frame.kind.is_batch() {
             fields.push(("value", preview(value)));
         }
         return fields;
@@ -515,7 +515,7 @@ fn kind_name(kind: Kind) -> &'static str {
         Kind::LostRun => "lost-run",
         Kind::RemovedRun => "removed-run",
         Kind::QueueOperation => "queue-operation",
-        Kind::Batch => "batch",
+        Kind::PlainBatch | Kind::RecordBatch | Kind::BatchWithGaps => "batch",
         Kind::Padding => "padding",
     }
 }

@@ -95,7 +95,7 @@ fn topics(findings: &DirectoryFindings) -> impl Iterator<Item = &TopicFindings> 
 
 /// How many offsets of a log only the commit log has.
 fn in_commit_log(log: &TopicFindings) -> u64 {
-    log.in_commit_log().map(|frame| frame.count).sum()
+    log.frames_in_commit_log().map(|frame| frame.count).sum()
 }
 
 /// The name of a folder as its user writes it.

@@ -5,7 +5,7 @@ use crate::disk::SimDisk;
 use crate::promise::{Check, broken};
 use crate::stored::image::text;
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::engine::format::frame::{Frame, Kind};
+use plimsoll_core::engine::format::frame::Frame;
 use plimsoll_core::engine::format::layout;
 
 /// `name`: what the disk is called in the error. `durable`: the layer that would outlast a crash.
@@ -21,9 +21,7 @@ pub(crate) fn batches_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> 
 
 /// The same for batches with gaps. Only the rename of a segment brings them.
 pub(crate) fn gaps_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {
-    is_listed(name, disk, durable, "\"gapped-batches\"", |frame| {
-        frame.kind == Kind::Batch && frame.removed_offsets() > 0
-    })
+    is_listed(name, disk, durable, "\"gapped-batches\"", |frame| frame.kind.is_batch() && frame.removed_offsets() > 0)
 }
 
 pub(super) fn lists(disk: &SimDisk, durable: Layer, feature: &str) -> bool {

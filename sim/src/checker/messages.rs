@@ -7,7 +7,7 @@ use crate::disk::SimDisk;
 use crate::model::{Level, Model};
 use crate::promise::{Broken, Check, broken};
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::engine::format::frame::{self, Decoded, Kind, Salt};
+use plimsoll_core::engine::format::frame::{self, Decoded, Salt};
 
 /// How many batches the broker may write at the same time.
 const WRITES_MAX: u64 = 16;
@@ -195,7 +195,7 @@ impl Checker {
                     format!("READRAW of {topic} has offset {found} in the place of offset {expected}"),
                 );
             }
-            if matches!(frame.kind, Kind::Message | Kind::Batch) {
+            if frame.kind.has_messages() {
                 let Some(messages) = frame.messages() else {
                     return broken("P4", format!("READRAW of {topic}: the frame at offset {expected} has no message"));
                 };

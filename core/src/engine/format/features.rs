@@ -5,7 +5,7 @@
 //! [`NAMES`], and an arm in [`FrameFeatures::of`]. `queue-resets` has no frame of its own, and is listed in the
 //! same way.
 
-use super::frame::{Frame, KindV2};
+use super::frame::{Frame, Kind};
 
 /// A set of these features.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -31,12 +31,17 @@ impl FrameFeatures {
 
     /// What a directory with this frame must list.
     pub(crate) fn of(frame: &Frame<'_>) -> FrameFeatures {
-        match frame.kind_v2() {
-            KindV2::V1(_) => FrameFeatures::NONE,
-            KindV2::RecordBatch if frame.is_transactional() => FrameFeatures::KAFKA_TRANSACTIONS,
-            KindV2::RecordBatch if frame.gaps().is_none() => FrameFeatures::RECORD_BATCHES,
-            KindV2::RecordBatch => FrameFeatures::RECORD_BATCHES.union(FrameFeatures::BATCH_GAPS),
-            KindV2::BatchWithGaps => FrameFeatures::BATCH_GAPS,
+        match frame.kind {
+            Kind::Message
+            | Kind::LostRun
+            | Kind::RemovedRun
+            | Kind::QueueOperation
+            | Kind::PlainBatch
+            | Kind::Padding => FrameFeatures::NONE,
+            Kind::RecordBatch if frame.is_transactional() => FrameFeatures::KAFKA_TRANSACTIONS,
+            Kind::RecordBatch if frame.gaps().is_none() => FrameFeatures::RECORD_BATCHES,
+            Kind::RecordBatch => FrameFeatures::RECORD_BATCHES.union(FrameFeatures::BATCH_GAPS),
+            Kind::BatchWithGaps => FrameFeatures::BATCH_GAPS,
         }
     }
 

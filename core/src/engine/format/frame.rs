@@ -8,7 +8,7 @@
 use crate::engine::format::batch_head::BatchHead;
 use crate::engine::format::gaps::Gaps;
 use crate::engine::format::kind::HAS_PRODUCER;
-pub use crate::engine::format::kind::{Kind, KindV2, PREFIX_BYTES};
+pub use crate::engine::format::kind::{Kind, PREFIX_BYTES};
 use crate::engine::format::message::{self, Message};
 use alloc::vec::Vec;
 use core::fmt;
@@ -113,28 +113,19 @@ pub struct Frame<'a> {
     pub count: u64,
     /// `offset` minus the durable watermark at the time when the frame was built.
     pub lag: u32,
-    /// What the frame is. For an added kind, the one that stands for it: see [`Frame::kind_v2`].
+    /// What the frame is.
     pub kind: Kind,
     /// The complete payload, beginning with `lag`.
     pub payload: &'a [u8],
 }
 
 impl<'a> Frame<'a> {
-    /// What the frame is, also if its kind is an added one. That decides how its payload is laid out.
-    #[inline]
-    pub fn kind_v2(&self) -> KindV2 {
-        match self.payload.get(4).and_then(|byte| KindV2::from_byte(*byte)) {
-            Some(KindV2::V1(_)) | None => KindV2::V1(self.kind),
-            Some(added) => added,
-        }
-    }
-
     /// Its messages, each with its offset. `None` if it holds no messages, or if they can't be parsed. Those of a
     /// compressed batch can't: call [`Frame::unpack`] first.
     pub fn messages(&self) -> Option<impl Iterator<Item = (u64, Message<'a>)> + use<'a>> {
         let timestamp_ms = self.time_ms()?;
-        let (one, batch) = match self.kind_v2() {
-            KindV2::V1(Kind::Message) => (Some((self.offset, Message::parse(self.payload)?)), None),
+        let (one, batch) = match self.kind {
+            Kind::Message => (Some((self.offset, Message::parse(self.payload)?)), None),
             _ => (None, Some(message::batched(self.plain_batch()?, timestamp_ms, self.offset)?)),
         };
         Some(one.into_iter().chain(batch.into_iter().flatten()))
@@ -144,7 +135,7 @@ impl<'a> Frame<'a> {
     /// for [`Frame::messages`]. That iterator costs more than a small message.
     #[inline]
     pub fn visit_messages(&self, mut visit: impl FnMut(u64, Message<'a>) -> bool) -> Option<bool> {
-        if self.kind != Kind::Batch {
+        if !self.kind.is_batch() {
             return Some(visit(self.offset, Message::parse(self.payload)?));
         }
         message::visit_batched(self.plain_batch()?, self.stamped_ms(), self.offset, visit)
@@ -153,9 +144,9 @@ impl<'a> Frame<'a> {
     /// The number of messages and the entries of a batch that is not compressed.
     #[inline]
     pub(crate) fn plain_batch(&self) -> Option<&'a [u8]> {
-        match self.kind_v2() {
-            KindV2::V1(Kind::Batch) => self.payload.get(PREFIX_BYTES..),
-            KindV2::BatchWithGaps => self.payload.get(PREFIX_BYTES + Gaps::BYTES..),
+        match self.kind {
+            Kind::PlainBatch => self.payload.get(PREFIX_BYTES..),
+            Kind::BatchWithGaps => self.payload.get(PREFIX_BYTES + Gaps::BYTES..),
             _ => None,
         }
     }
@@ -163,10 +154,10 @@ impl<'a> Frame<'a> {
     /// `None` unless it is a batch from which compaction has removed messages.
     pub(crate) fn gaps(&self) -> Option<Gaps> {
         let mut value = self.payload.get(PREFIX_BYTES..)?;
-        match self.kind_v2() {
-            KindV2::V1(_) => None,
-            KindV2::RecordBatch => Some(BatchHead::parse(value)?.gaps).filter(|gaps| gaps.offsets > 0),
-            KindV2::BatchWithGaps => Gaps::take(&mut value),
+        match self.kind {
+            Kind::RecordBatch => Some(BatchHead::parse(value)?.gaps).filter(|gaps| gaps.offsets > 0),
+            Kind::BatchWithGaps => Gaps::take(&mut value),
+            _ => None,
         }
     }
 
@@ -175,7 +166,7 @@ impl<'a> Frame<'a> {
     pub fn removed_offsets(&self) -> u64 {
         match self.kind {
             Kind::LostRun | Kind::RemovedRun => self.count,
-            Kind::Batch => self.gaps().map_or(0, |gaps| gaps.offsets.into()),
+            Kind::RecordBatch | Kind::BatchWithGaps => self.gaps().map_or(0, |gaps| gaps.offsets.into()),
             _ => 0,
         }
     }
@@ -186,7 +177,7 @@ impl<'a> Frame<'a> {
         if self.kind == Kind::Message && self.payload[4] & HAS_PRODUCER == 0 {
             return None;
         }
-        if self.kind_v2() == KindV2::RecordBatch {
+        if self.kind == Kind::RecordBatch {
             return BatchHead::parse(self.payload.get(PREFIX_BYTES..)?)?.id();
         }
         self.messages()?.next()?.1.producer
@@ -205,7 +196,7 @@ impl<'a> Frame<'a> {
 
     /// When its messages were accepted, in milliseconds since 1970. `None` if it holds no messages.
     pub fn time_ms(&self) -> Option<i64> {
-        matches!(self.kind, Kind::Message | Kind::Batch).then(|| self.stamped_ms())
+        self.kind.has_messages().then(|| self.stamped_ms())
     }
 
     /// When the frame was built, whatever its kind, in milliseconds since 1970 (wall clock).
@@ -277,14 +268,10 @@ pub fn decode(bytes: &[u8], salt: Salt) -> Decoded<'_> {
 /// contradiction later. Of a compressed batch it checks only the head.
 pub fn interpret(offset: u64, payload: &[u8]) -> Option<Frame<'_>> {
     let frame = outline(offset, payload)?;
-    if frame.kind != Kind::Batch {
-        return Some(frame);
-    }
-    let value = &payload[PREFIX_BYTES..];
-    match payload[4] {
-        KindV2::RECORD_BATCH => Some(frame),
-        KindV2::BATCH_WITH_GAPS => message::check_batch_with_gaps(value).map(|()| frame),
-        _ => message::is_batch(value).then_some(frame),
+    match frame.kind {
+        Kind::PlainBatch => message::is_batch(&payload[PREFIX_BYTES..]).then_some(frame),
+        Kind::BatchWithGaps => message::check_batch_with_gaps(&payload[PREFIX_BYTES..]).map(|()| frame),
+        _ => Some(frame),
     }
 }
 
@@ -295,18 +282,17 @@ pub fn interpret(offset: u64, payload: &[u8]) -> Option<Frame<'_>> {
 pub(crate) fn outline(offset: u64, payload: &[u8]) -> Option<Frame<'_>> {
     let lag = u32::from_be_bytes(*payload.first_chunk()?);
     let kind_byte = *payload.get(4)?;
-    let kind = KindV2::from_byte(kind_byte)?;
+    let kind = Kind::from_byte(kind_byte)?;
     let value = payload.get(PREFIX_BYTES..)?;
     let count = match kind {
-        KindV2::V1(Kind::Message | Kind::QueueOperation) => 1,
-        KindV2::V1(Kind::LostRun | Kind::RemovedRun) => u64::from_be_bytes(value.try_into().ok()?),
+        Kind::Message | Kind::QueueOperation => 1,
+        Kind::LostRun | Kind::RemovedRun => u64::from_be_bytes(value.try_into().ok()?),
         // A batch has no flags: its messages have their own.
-        KindV2::V1(Kind::Batch) if kind_byte != Kind::Batch as u8 => return None,
-        KindV2::V1(Kind::Batch) => u64::from(u32::from_be_bytes(*value.first_chunk()?)),
-        KindV2::V1(Kind::Padding) => 0,
-        KindV2::RecordBatch | KindV2::BatchWithGaps => count_of_added_kind(kind_byte, value)?,
+        Kind::PlainBatch | Kind::RecordBatch | Kind::BatchWithGaps if kind_byte != kind as u8 => return None,
+        Kind::PlainBatch => u64::from(u32::from_be_bytes(*value.first_chunk()?)),
+        Kind::Padding => 0,
+        Kind::RecordBatch | Kind::BatchWithGaps => count_with_gaps(kind, value)?,
     };
-    let kind = kind.to_v1();
     // Refuse a count of 0, and offsets that are too large for a u64.
     if (count == 0 && kind != Kind::Padding) || offset.checked_add(count).is_none() {
         return None;
@@ -314,12 +300,12 @@ pub(crate) fn outline(offset: u64, payload: &[u8]) -> Option<Frame<'_>> {
     Some(Frame { offset, count, lag, kind, payload })
 }
 
-/// How many offsets such a frame takes. Its kind byte must have no flags.
+/// How many offsets a batch takes whose kind allows gaps.
 #[inline(never)]
-fn count_of_added_kind(kind_byte: u8, mut value: &[u8]) -> Option<u64> {
-    let (gaps, messages) = match kind_byte {
-        KindV2::RECORD_BATCH => BatchHead::parse(value).map(|head| (head.gaps, head.count))?,
-        KindV2::BATCH_WITH_GAPS => (Gaps::take(&mut value)?, u32::from_be_bytes(*value.first_chunk()?)),
+fn count_with_gaps(kind: Kind, mut value: &[u8]) -> Option<u64> {
+    let (gaps, messages) = match kind {
+        Kind::RecordBatch => BatchHead::parse(value).map(|head| (head.gaps, head.count))?,
+        Kind::BatchWithGaps => (Gaps::take(&mut value)?, u32::from_be_bytes(*value.first_chunk()?)),
         _ => return None,
     };
     messages.checked_add(gaps.offsets).map(u64::from)

@@ -5,7 +5,7 @@ use crate::engine::format::batch_head::{self, BatchHead, flag};
 use crate::engine::format::gaps::{self, Gaps};
 use crate::engine::format::job::{self, Due};
 use crate::engine::format::kafka_record::Record;
-use crate::engine::format::kind::{HAS_FIELDS, HAS_HEADERS, HAS_KEY, HAS_PRODUCER, Kind, KindV2, PREFIX_BYTES};
+use crate::engine::format::kind::{HAS_FIELDS, HAS_HEADERS, HAS_KEY, HAS_PRODUCER, Kind, PREFIX_BYTES};
 pub use crate::engine::format::nulls::Nulls;
 use crate::engine::format::varint::varint;
 use alloc::vec::Vec;
@@ -234,9 +234,9 @@ pub struct Batch {
 #[repr(u32)]
 enum Layout {
     #[default]
-    Messages = Kind::Batch as u32,
+    Messages = Kind::PlainBatch as u32,
     /// A [`BatchHead`] and compressed records. Nothing can be pushed to them, and they can't be iterated.
-    Records = KindV2::RECORD_BATCH as u32,
+    Records = Kind::RecordBatch as u32,
 }
 
 impl Batch {

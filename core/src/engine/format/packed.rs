@@ -126,7 +126,7 @@ pub(crate) fn settled_payload(frame: &Frame<'_>) -> Option<Vec<u8>> {
 
 /// Whether it has settled records. The lag says so, because every piece of the frame keeps that.
 pub(crate) fn is_settled(frame: &Frame<'_>) -> bool {
-    frame.kind == Kind::Batch && frame.lag == LAG_SATURATED && !frame.is_transactional()
+    frame.kind.is_batch() && frame.lag == LAG_SATURATED && !frame.is_transactional()
 }
 
 /// Whether it has records that depend on a marker.

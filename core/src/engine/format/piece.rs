@@ -5,7 +5,7 @@
 //! was, stronger encoders are tried.
 
 use super::compression::{Compression, Decoders, Encoder, GzipEncoder, NoEncoder};
-use super::frame::{self, Frame, KindV2, LAG_SATURATED, PREFIX_BYTES};
+use super::frame::{self, Frame, Kind, LAG_SATURATED, PREFIX_BYTES};
 use super::gaps::Gaps;
 use super::kafka_record::Record;
 use super::message::{Batch, Message};
@@ -94,7 +94,7 @@ impl Piece {
         let lag = original.evidence().and_then(|durable| u32::try_from(self.first - durable).ok());
         let mut payload = Vec::with_capacity(PREFIX_BYTES + Gaps::BYTES + self.messages.size());
         payload.put_u32(lag.unwrap_or(LAG_SATURATED));
-        payload.put_u8(if in_gaps > 0 { KindV2::BATCH_WITH_GAPS } else { self.messages.kind_byte() });
+        payload.put_u8(if in_gaps > 0 { Kind::BatchWithGaps as u8 } else { self.messages.kind_byte() });
         payload.put_i64(original.stamped_ms());
         if in_gaps > 0 {
             Gaps { offsets: in_gaps, may_hide_tombstone: self.may_hide_tombstone }.encode(&mut payload);
@@ -172,7 +172,7 @@ async fn compress(
     head.plain_bytes = (plain.payload.len() - PREFIX_BYTES) as u32;
     head.seal(&compressed);
     let mut payload = plain.payload[..PREFIX_BYTES].to_vec();
-    payload[4] = KindV2::RECORD_BATCH;
+    payload[4] = Kind::RecordBatch as u8;
     payload.put_u32(head.count);
     head.encode_after_count(&mut payload);
     payload.extend_from_slice(&compressed);

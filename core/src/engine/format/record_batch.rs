@@ -9,7 +9,7 @@ pub(crate) use super::batch_head::{
     PRODUCER_BITS, RECORD_BYTES_MIN, flag, marker_record, producer_id_of, producer_number, wire,
 };
 use super::compression::{self, Decoders, STEP_BYTES, Source};
-use super::frame::{Frame, Kind, KindV2, LENGTH_MAX, PAYLOAD_BYTES_CEILING, PREFIX_BYTES};
+use super::frame::{Frame, Kind, LENGTH_MAX, PAYLOAD_BYTES_CEILING, PREFIX_BYTES};
 use super::kafka_record::Record;
 use super::{gaps, message};
 use crate::engine::budget::meter;
@@ -21,7 +21,7 @@ const _: () = assert!(
     UNPACKED_BYTES_MAX > PAYLOAD_BYTES_CEILING as usize && UNPACKED_BYTES_MAX + PREFIX_BYTES < LENGTH_MAX as usize
 );
 
-/// The content of a frame of the kind [`KindV2::RecordBatch`].
+/// The content of a frame of the kind [`Kind::RecordBatch`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct RecordBatch<'a> {
@@ -120,14 +120,14 @@ impl<'a> Frame<'a> {
     #[inline]
     pub fn is_transactional(&self) -> bool {
         let high_flags = || self.payload.get(PREFIX_BYTES + FLAGS_FROM);
-        self.payload.get(4) == Some(&KindV2::RECORD_BATCH)
+        self.kind == Kind::RecordBatch
             && high_flags().is_some_and(|byte| u16::from_be_bytes([*byte, 0]) & flag::TRANSACTIONAL != 0)
     }
 
-    /// Its head and its compressed records, if it is of the kind [`KindV2::RecordBatch`].
+    /// Its head and its compressed records, if it is of the kind [`Kind::RecordBatch`].
     #[inline]
     pub fn record_batch(&self) -> Option<RecordBatch<'a>> {
-        if self.payload.get(4) != Some(&KindV2::RECORD_BATCH) {
+        if self.kind != Kind::RecordBatch {
             return None;
         }
         let body = self.payload.get(PREFIX_BYTES..)?;
@@ -160,15 +160,16 @@ impl<'a> Frame<'a> {
     where
         'a: 'b,
     {
-        if self.kind_v2() != KindV2::RecordBatch {
+        if self.kind != Kind::RecordBatch {
             return Some(*self);
         }
         let batch = self.record_batch()?;
         buffer.clear();
         buffer.extend_from_slice(&self.payload[..PREFIX_BYTES]);
-        buffer[4] = if batch.head.has(flag::GAPS) { KindV2::BATCH_WITH_GAPS } else { Kind::Batch as u8 };
+        let kind = if batch.head.has(flag::GAPS) { Kind::BatchWithGaps } else { Kind::PlainBatch };
+        buffer[4] = kind as u8;
         // The decoders' state stays out of the tasks that read only plain frames.
         alloc::boxed::Box::pin(batch.unpack(buffer, decoders, pause)).await?;
-        Some(Frame { payload: buffer, ..*self })
+        Some(Frame { kind, payload: buffer, ..*self })
     }
 }

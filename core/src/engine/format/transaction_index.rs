@@ -71,7 +71,8 @@ impl TransactionIndex {
     /// Takes note of the log's next frame. `segment`: the base offset of its segment. A frame that was noted before is
     /// ignored.
     #[inline]
-    pub fn note(&mut self, segment: u64, frame: &Frame<'_>) {
+    #[doc(hidden)]
+    pub fn add_frame(&mut self, segment: u64, frame: &Frame<'_>) {
         if frame.is_transactional() && frame.offset >= self.end {
             self.note_transactional(segment, frame);
         }
@@ -147,7 +148,8 @@ impl TransactionIndex {
 
     /// What a stored frame is to a reader of committed messages. Records that were not noted yet are open.
     #[inline]
-    pub fn fate(&self, frame: &Frame<'_>) -> Fate {
+    #[doc(hidden)]
+    pub fn fate_of(&self, frame: &Frame<'_>) -> Fate {
         if frame.is_transactional() { self.fate_of_transactional(frame) } else { Fate::Committed }
     }
 
@@ -167,7 +169,7 @@ impl TransactionIndex {
 
     /// Whether records that come back from a copy or the commit log were committed. `None`: it does not know.
     pub(crate) fn known_outcome(&self, frame: &Frame<'_>) -> Option<bool> {
-        match self.fate(frame) {
+        match self.fate_of(frame) {
             Fate::Committed if frame.offset >= self.unseen_below => Some(true),
             Fate::Aborted if frame.offset >= self.forgotten_below => Some(false),
             _ => None,

@@ -310,7 +310,7 @@ impl<'a> Merger<'a> {
             let (Range { start: first, end: behind }, kind) = (record.offsets.clone(), record.kind);
             let is_whole = first == offsets.start && !record.is_run() && behind <= offsets.end.min(*shared_end);
             // Compaction has split this batch elsewhere.
-            let is_split = kind == Kind::Batch && first < offsets.start && behind <= *shared_end;
+            let is_split = kind.is_batch() && first < offsets.start && behind <= *shared_end;
             end = end.min(if first > offsets.start { first } else { behind.min(*shared_end) });
             // Recovery can't judge a last segment that has a run.
             let may_be_run = first <= offsets.start && (at == 0 || (*is_ancestor && offsets.end < u64::MAX));

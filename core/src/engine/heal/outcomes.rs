@@ -75,7 +75,7 @@ impl Outcomes {
         let index = served.or(self.stored.as_ref()).expect("it was just read");
         let is_open = index.find_open(transaction).is_some_and(|open| open.first_offset <= frame.offset);
         // Their marker may not be durable yet, or the start that follows has still to read them.
-        let is_decided_later = index.fate(frame) == Fate::Open && (is_open || served.is_none());
+        let is_decided_later = index.fate_of(frame) == Fate::Open && (is_open || served.is_none());
         let offsets = frame.offset..frame.offset + frame.count;
         let commits = match (self.markers.find(pair, transaction, offsets.end).await, index.known_outcome(frame)) {
             (Ending::Marker { commits, is_removed: false }, _) if is_decided_later || agrees(index, frame, commits) => {
@@ -105,7 +105,7 @@ impl Outcomes {
 /// Whether these records would be read with this outcome if they came back as they are.
 fn agrees(index: &TransactionIndex, frame: &Frame<'_>, commits: bool) -> bool {
     frame.offset >= index.forgotten_below()
-        && index.fate(frame) == if commits { Fate::Committed } else { Fate::Aborted }
+        && index.fate_of(frame) == if commits { Fate::Committed } else { Fate::Aborted }
 }
 
 /// If the file is damaged, the start that follows finds the transactions anew.

@@ -61,7 +61,7 @@ impl Record {
             memory.borrow_mut().set(buffer.capacity() as u64);
         }
         let (payload, _) = self.plain_payload.get_or_init(|| (buffer, memory.into_inner()));
-        Some(Frame { payload, ..frame })
+        Some(Frame { kind: Kind::from_byte(payload[4])?, payload, ..frame })
     }
 
     /// The ranges within these offsets in which a batch has messages. `None`: it is no batch, or does not unpack.

@@ -21,7 +21,7 @@
 use crate::engine::budget::account::Part;
 use crate::engine::config::Config;
 use crate::engine::error::KafkaError;
-use crate::engine::format::frame::{Frame, Kind, LogId};
+use crate::engine::format::frame::{Frame, LogId};
 use crate::engine::format::layout;
 use crate::engine::format::producers::{self, Closed, Producers};
 pub(crate) use crate::engine::format::producers::{First, Id};
@@ -423,7 +423,7 @@ impl Dedup {
         if frame.record_batch().is_some() {
             return true;
         }
-        if producer >> 63 == 0 || producer & 0xffff >= USUAL_EPOCHS || frame.kind != Kind::Batch {
+        if producer >> 63 == 0 || producer & 0xffff >= USUAL_EPOCHS || !frame.kind.is_batch() {
             return false;
         }
         let Some(((_, last), batch)) = self.last_of(producer..=producer) else { return false };

@@ -5,7 +5,7 @@
 //! The entries of the active segment stay in memory. Those of a closed segment go into its sidecar (`log/sidecar.rs`).
 //! What stays in memory has a fixed size: the range of the timestamps, and the fingerprint that the sidecar must have.
 
-use crate::engine::format::frame::{Frame, Kind, KindV2};
+use crate::engine::format::frame::{Frame, Kind};
 use crate::engine::format::sidecar::take_in;
 use alloc::vec::Vec;
 
@@ -95,7 +95,7 @@ impl Index {
         if frame.kind != Kind::Padding {
             self.note(frame.offset, position, frame.time_ms().unwrap_or(i64::MIN));
         }
-        if frame.kind == Kind::Batch && frame.kind_v2() != KindV2::V1(Kind::Batch) {
+        if matches!(frame.kind, Kind::RecordBatch | Kind::BatchWithGaps) {
             self.note_compressed();
         }
     }

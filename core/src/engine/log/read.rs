@@ -17,7 +17,7 @@ use super::{LogHandle, sidecar};
 use crate::engine::effect::{FileId, FileRange, IoError};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::features::FrameFeatures;
-use crate::engine::format::frame::{Frame, Kind, KindV2, Salt};
+use crate::engine::format::frame::{Frame, Kind, Salt};
 use crate::engine::format::message::{Message, Nulls};
 use crate::engine::format::record_batch::RecordBatch;
 use crate::engine::format::sidecar::Entry;
@@ -263,7 +263,7 @@ pub(crate) async fn last(io: Io, log: LogHandle, mut offsets: Range<u64>, bytes_
 /// Whether it is a batch that is compressed or has gaps. Replies are built from frames that are neither.
 #[inline]
 fn needs_unpacking(frame: &Frame<'_>) -> bool {
-    !matches!(frame.kind_v2(), KindV2::V1(_))
+    matches!(frame.kind, Kind::RecordBatch | Kind::BatchWithGaps)
 }
 
 fn file_of(log: &LogHandle, offset: u64) -> Option<FileId> {
@@ -573,7 +573,7 @@ impl Sink<'_> {
             self.delivered.hint = Some(Hint { origin, position: behind, offset: end });
             return !self.is_full();
         }
-        if frame.kind == Kind::Batch {
+        if frame.kind.is_batch() {
             if needs_unpacking(frame) {
                 self.end_run(bytes, run);
                 return self.take_compressed(chunk, position, frame);

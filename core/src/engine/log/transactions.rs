@@ -131,7 +131,7 @@ impl Log {
         if !frame.is_transactional() {
             return Fate::Committed;
         }
-        match self.transactions.index.fate(frame) {
+        match self.transactions.index.fate_of(frame) {
             Fate::Marker => Fate::Marker,
             _ if self.first_unstable().is_some_and(|first| first <= frame.offset) => Fate::Open,
             decided => decided,

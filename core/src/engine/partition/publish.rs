@@ -5,7 +5,7 @@ use super::Partition;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::error::{KafkaError, RequestError};
-use crate::engine::format::frame::KindV2;
+use crate::engine::format::frame::Kind;
 use crate::engine::format::record_batch::producer_id_of;
 use crate::engine::log::admit::{Admission, BROKER, Sender};
 use crate::engine::log::capacity::OverTotal;
@@ -126,7 +126,7 @@ impl Partition {
             Some(serial) => self.log().admit_in_transaction(op.id.connection, serial, last_batch, batch),
             None => self.log().admit(Sender::Patient(op.id.connection), last_batch, batch),
         };
-        if matches!(&batch.content, Content::Batch(it) if it.kind_byte() == KindV2::RECORD_BATCH) {
+        if matches!(&batch.content, Content::Batch(it) if it.kind_byte() == Kind::RecordBatch as u8) {
             self.log().note_compressed();
         }
         if let Some((producer, _)) = batch.id {

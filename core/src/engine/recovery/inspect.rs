@@ -296,13 +296,14 @@ impl TopicFindings {
     }
 
     /// The frames behind its segments that only the commit log has. The next start appends them.
-    pub fn in_commit_log(&self) -> impl Iterator<Item = Frame<'_>> {
+    #[doc(hidden)]
+    pub fn frames_in_commit_log(&self) -> impl Iterator<Item = Frame<'_>> {
         self.pending.behind(self.own_end)
     }
 
     /// Appends these frames to `out`, for a segment with this salt and index that ends at `end`. Returns its new end.
     pub(crate) fn seal_from_commit_log(&self, out: &mut Vec<u8>, salt: Salt, index: &mut Index, mut end: u64) -> u64 {
-        for frame in self.in_commit_log() {
+        for frame in self.frames_in_commit_log() {
             index.note_frame(end, &frame);
             frame::seal(out, salt, frame.offset, frame.payload);
             end += frame.size() as u64;
@@ -312,7 +313,7 @@ impl TopicFindings {
 
     /// The size of these frames.
     pub(crate) fn bytes_in_commit_log(&self) -> u64 {
-        self.in_commit_log().map(|frame| frame.size() as u64).sum()
+        self.frames_in_commit_log().map(|frame| frame.size() as u64).sum()
     }
 
     /// Returns what the commit log has for it and its work queues, because it will not be served.
@@ -344,7 +345,7 @@ impl TopicFindings {
             }
             self.end += frame.count;
             self.bytes += frame.size() as u64;
-            self.transactions.note(self.segments.last().map_or(0, |last| last.base), &frame);
+            self.transactions.add_frame(self.segments.last().map_or(0, |last| last.base), &frame);
         }
         for (group, committed) in &mut self.groups {
             let recorded = pending.groups.get(group).filter(|recorded| **recorded > *committed);
@@ -854,10 +855,10 @@ async fn read_segments_of(
                 topic.transactions.note_run(frame.offset + frame.count);
                 return removed += frame.count;
             }
-            if frame.kind == Kind::Batch {
+            if frame.kind.is_batch() {
                 // Somebody may have brought the folder from another directory.
                 io.add_features(FrameFeatures::of(frame));
-                topic.transactions.note(base, frame);
+                topic.transactions.add_frame(base, frame);
                 if let Some(gaps) = frame.gaps() {
                     topic.transactions.note_run(frame.offset + frame.count);
                     removed += u64::from(gaps.offsets);

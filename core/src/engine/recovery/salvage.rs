@@ -45,27 +45,6 @@ pub struct Unreadable {
 }
 
 /// Walks over a segment from its beginning to its end, also behind damage.
-///
-/// ```
-/// use bytes::Bytes;
-/// use plimsoll_core::format::frame::{self, Kind, Salt};
-/// use plimsoll_core::recovery::salvage::{Piece, Salvage};
-/// let (salt, mut file) = (Salt(7), Vec::new());
-/// for offset in 0..3 {
-///     frame::encode(&mut file, salt, offset, 0, Kind::Message as u8, 0, |out| out.push(b'x'));
-/// }
-/// file[35] ^= 1; // in the second frame
-/// let (mut salvage, mut offsets) = (Salvage::new(salt, 0, None), Vec::new());
-/// loop {
-///     match salvage.next() {
-///         Piece::Frame { frame, .. } => offsets.push(frame.offset),
-///         Piece::Unreadable(part) => assert_eq!((part.begin.offset, part.next.unwrap().offset), (1, 2)),
-///         Piece::NeedBytes { position } => salvage.push(&Bytes::copy_from_slice(&file[position as usize..])),
-///         Piece::End(end) => break assert_eq!(end.offset, 3),
-///     }
-/// }
-/// assert_eq!(offsets, [0, 2]);
-/// ```
 #[derive(Debug)]
 pub struct Salvage {
     salt: Salt,

@@ -240,7 +240,7 @@ impl Search {
     /// Whether it is worth waiting for the rest of a frame with this header.
     fn is_plausible(&self, header: &[u8; HEADER_BYTES]) -> bool {
         let kind_byte = self.window[self.decided + HEADER_BYTES + 4];
-        self.is_possible(offset_of(header)) && frame::KindV2::from_byte(kind_byte).is_some()
+        self.is_possible(offset_of(header)) && frame::Kind::from_byte(kind_byte).is_some()
     }
 
     /// Whether a frame with this offset can begin at the first undecided position.
@@ -570,7 +570,7 @@ mod tests {
         let kind = prop_oneof![
             4 => Just(Kind::Message),
             1 => Just(Kind::LostRun),
-            1 => Just(Kind::Batch),
+            1 => Just(Kind::PlainBatch),
             1 => Just(Kind::Padding),
             1 => Just(Kind::QueueOperation),
         ];
@@ -678,7 +678,7 @@ mod tests {
         }
         // Even batches of the smallest messages stay below the limit.
         for count in [1, 2, 1000, 100_000] {
-            let mut bytes = frame(SALT, 5, 5, Kind::Batch, &smallest_batch(count));
+            let mut bytes = frame(SALT, 5, 5, Kind::PlainBatch, &smallest_batch(count));
             bytes.extend_from_slice(&frame(SALT, 5 + u64::from(count), 5, Kind::Message, b"x"));
             assert_eq!(search(&bytes, 1000, 0, 5).frames, 2, "{count} messages");
         }
@@ -802,7 +802,7 @@ mod tests {
     fn a_batch_is_not_walked_before_its_checksum_fits() {
         // A batch whose content contradicts itself is counted as a candidate, so its messages were not checked. It is
         // no frame, whether its checksum is correct or not.
-        let mut bytes = frame(SALT, 3, 3, Kind::Batch, &[0, 0, 0, 9, 1, 2, 3]);
+        let mut bytes = frame(SALT, 3, 3, Kind::PlainBatch, &[0, 0, 0, 9, 1, 2, 3]);
         let sealed = search(&bytes, 1000, 0, 3);
         assert_eq!((sealed.work.candidates, sealed.frames), (1, 0));
         bytes[4] ^= 1;

@@ -70,7 +70,7 @@ pub(crate) fn held_in(data: &Path) -> Result<Held, Failure> {
         let path = data.join(layout::watermark(&dir));
         let slot = fs::read(path).ok().and_then(|bytes| Watermark::read(&bytes).current());
         if let Some(slot) = slot.filter(|_| name != layout::COMMIT_LOG) {
-            let recorded = records.frames(&slot.log_id).last().map_or(0, |frame| frame.offset + frame.count);
+            let recorded = records.frames_of(&slot.log_id).last().map_or(0, |frame| frame.offset + frame.count);
             let file = fs::read(data.join(layout::log_toml(&dir))).unwrap_or_default();
             let toml = TopicToml::parse(&file).unwrap_or_default();
             let log = toml.name.clone().unwrap_or_else(|| name.to_string_lossy().into_owned());

@@ -197,7 +197,7 @@ impl<'a> Topic<'a> {
         progress: &dyn Fn(u64),
         found: &mut dyn FnMut(Found<'_>) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
-        let recorded = self.records.iter().zip(&self.log_id).flat_map(|(records, id)| records.frames(id)).collect();
+        let recorded = self.records.iter().zip(&self.log_id).flat_map(|(records, id)| records.frames_of(id)).collect();
         let mut walk = Walk { topic: self, range, purpose, found, next: self.start, recorded };
         for (at, base) in self.bases.iter().enumerate() {
             let next_base = self.bases.get(at + 1).copied();
@@ -413,13 +413,13 @@ impl Walk<'_> {
             Purpose::Transactions(index) => {
                 if !is_behind_tail {
                     // The segment matters only for counts that no export needs.
-                    index.note(0, frame);
+                    index.add_frame(0, frame);
                 }
                 return Ok(true);
             }
             Purpose::Messages(_) if !frame.is_transactional() => return Ok(frame.is_run_without_messages()),
-            Purpose::Messages(Some(index)) => index.fate(frame),
-            Purpose::Messages(unknown) => unknown.insert(self.topic.transactions()?).fate(frame),
+            Purpose::Messages(Some(index)) => index.fate_of(frame),
+            Purpose::Messages(unknown) => unknown.insert(self.topic.transactions()?).fate_of(frame),
         };
         if fate == Fate::Open
             && let Some((first, next)) = self.range.clip(frame.offset.max(self.next), frame.offset + frame.count)

@@ -1,7 +1,7 @@
 use super::*;
 use crate::engine::format::batch_head::{BatchHead, flag};
 use crate::engine::format::compression::{Compression, Decoders};
-use crate::engine::format::frame::{self, HEADER_BYTES, KindV2, PREFIX_BYTES};
+use crate::engine::format::frame::{self, HEADER_BYTES, Kind, PREFIX_BYTES};
 use crate::engine::format::job::Due;
 use crate::engine::format::kafka_record::Record;
 use crate::engine::format::message::Batch;
@@ -14,7 +14,7 @@ const RECORD: &[u8] = b"\x0e\0\0\0\x01\x02a\0";
 
 fn prefix() -> Vec<u8> {
     let mut payload = Vec::from([0; PREFIX_BYTES]);
-    payload[4] = KindV2::RECORD_BATCH;
+    payload[4] = Kind::RecordBatch as u8;
     payload
 }
 
@@ -45,12 +45,12 @@ fn frames(log: &[Vec<u8>]) -> impl Iterator<Item = Frame<'_>> {
 }
 
 fn noted(mut index: TransactionIndex, log: &[Vec<u8>]) -> TransactionIndex {
-    frames(log).for_each(|frame| index.note(0, &frame));
+    frames(log).for_each(|frame| index.add_frame(0, &frame));
     index
 }
 
 fn fates(index: &TransactionIndex, log: &[Vec<u8>]) -> Vec<Fate> {
-    frames(log).map(|frame| index.fate(&frame)).collect()
+    frames(log).map(|frame| index.fate_of(&frame)).collect()
 }
 
 #[test]
@@ -67,7 +67,7 @@ fn p24_an_abort_after_a_run_hides_only_frames_that_still_name_the_transaction() 
     let log = [record(7, 1)];
     let mut index = noted(TransactionIndex::default(), &log);
     index.note_run(2);
-    index.note(0, &frame::interpret(2, &marker(7, 1, 0, false)).unwrap());
+    index.add_frame(0, &frame::interpret(2, &marker(7, 1, 0, false)).unwrap());
     assert_eq!((index.hidden_in(0..2), fates(&index, &log)[0]), (0, Fate::Aborted));
 }
 

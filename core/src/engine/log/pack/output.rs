@@ -1,7 +1,7 @@
 //! Builds the frames of a rewritten segment from those of the old one.
 
 use super::{Keep, within};
-use crate::engine::format::frame::{self, Frame, Kind, KindV2, OVERHEAD_BYTES, Salt};
+use crate::engine::format::frame::{self, Frame, Kind, OVERHEAD_BYTES, Salt};
 use crate::engine::format::message::Batch;
 use crate::engine::format::packed::{
     RUN_BYTES, RemovedRun, Stamp, has_key, has_tombstone, may_hide_tombstone, settled_payload,
@@ -105,12 +105,12 @@ impl Output {
             // Other padding was needed only for an earlier force.
             (Kind::Padding, _) => self.stamp_read = Stamp::of(frame).or(self.stamp_read),
             (Kind::RemovedRun, _) => self.remove(RemovedRun::of(frame)?),
-            (Kind::Message | Kind::Batch, Keep::Latest(keys))
-                if keys.compacts && frame.offset < keys.end && has_key(frame) =>
+            (kind, Keep::Latest(keys))
+                if kind.has_messages() && keys.compacts && frame.offset < keys.end && has_key(frame) =>
             {
                 self.compact(io, frame, keys, segment_end).await?;
             }
-            (Kind::Message | Kind::Batch, Keep::Offsets(live)) if within(live, offsets.clone()).is_empty() => {
+            (kind, Keep::Offsets(live)) if kind.has_messages() && within(live, offsets.clone()).is_empty() => {
                 self.remove(RemovedRun::of_messages(offsets, has_tombstone(frame) || may_hide_tombstone(frame)));
             }
             _ => self.copy(frame, self.stamp_read),
@@ -138,7 +138,7 @@ impl Output {
             self.remove(RemovedRun::of_messages(frame.offset..end, changes.may_hide_tombstone));
             return Some(());
         }
-        if frame.kind_v2() == KindV2::V1(Kind::Batch) && changes.is_split_cheap() {
+        if frame.kind == Kind::PlainBatch && changes.is_split_cheap() {
             return self.split(frame, keys, stamp);
         }
         let mut piece = Piece::new(frame.offset, changes.may_hide_tombstone);
@@ -253,7 +253,7 @@ impl Changes {
         let mut last_goes = None;
         for (offset, message) in plain.messages()? {
             // The size of a read bounds the work on plain frames, but not that on compressed ones (P13).
-            if frame.kind_v2() == KindV2::RecordBatch {
+            if frame.kind == Kind::RecordBatch {
                 io.work(MESSAGE_WORK).await;
             }
             let fate = keys.fate(offset, &message, stamp);

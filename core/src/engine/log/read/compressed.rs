@@ -5,7 +5,7 @@ use super::{Chunk, Hint, Sink, file_of};
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
 use crate::engine::effect::FileId;
-use crate::engine::format::frame::{self, Frame, HEADER_BYTES, Kind, KindV2, OVERHEAD_BYTES, Salt};
+use crate::engine::format::frame::{self, Frame, HEADER_BYTES, Kind, OVERHEAD_BYTES, Salt};
 use crate::engine::format::message;
 use crate::engine::format::record_batch::{RecordBatch, flag, wire};
 use crate::engine::io::Io;
@@ -76,7 +76,7 @@ impl Sink<'_> {
     pub(super) fn has_no_room_for(&self, rest: &[u8], size: u64) -> bool {
         self.options.takes_compressed.is_some()
             && self.delivered.count > 0
-            && rest.get(HEADER_BYTES + 4) == Some(&KindV2::RECORD_BATCH)
+            && rest.get(HEADER_BYTES + 4) == Some(&(Kind::RecordBatch as u8))
             && size.saturating_sub(OVERHEAD_BYTES as u64) > self.bytes_left()
     }
 
@@ -215,7 +215,7 @@ fn cut(plain: Frame<'_>, bytes_max: usize) -> impl Iterator<Item = Piece> {
         while let Some((offsets, messages)) =
             chunks.next_if(|(_, messages)| bytes.is_empty() || bytes.len() + messages.len() <= bytes_max)
         {
-            frame::encode(&mut bytes, Salt(0), offsets.start, 0, Kind::Batch as u8, plain.stamped_ms(), |out| {
+            frame::encode(&mut bytes, Salt(0), offsets.start, 0, Kind::PlainBatch as u8, plain.stamped_ms(), |out| {
                 out.put_u32((offsets.end - offsets.start) as u32);
                 out.extend_from_slice(messages);
             });

@@ -161,8 +161,7 @@ pub(super) async fn replay(
 }
 
 fn has_client_messages(log: &LogName, frame: &Frame<'_>) -> bool {
-    let has_messages =
-        |frame: &Frame<'_>| matches!(frame.kind, Kind::Message | Kind::Batch) && frame.marker().is_none();
+    let has_messages = |frame: &Frame<'_>| frame.kind.has_messages() && frame.marker().is_none();
     if log.topic != layout::COMMIT_LOG {
         return has_messages(frame) && log.topic != layout::KAFKA_COMMITS;
     }

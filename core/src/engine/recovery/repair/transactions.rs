@@ -110,7 +110,7 @@ impl<'a> Tracker<'a> {
     pub(super) fn note(&mut self, frame: &Frame<'_>) {
         self.take_spare_below(frame.offset);
         // Unlike a frame of the commit log, this one was there when the index was built.
-        let is_committed = self.stored.fate(frame) == Fate::Committed;
+        let is_committed = self.stored.fate_of(frame) == Fate::Committed;
         self.take(frame, if is_committed { Some(true) } else { self.stored.known_outcome(frame) });
     }
 

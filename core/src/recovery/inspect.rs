@@ -1,0 +1,14 @@
+//! Recovery, first half: reads what a start has to know, decides whether it is damaged, and changes nothing.
+
+use crate::format::frame::Frame;
+
+pub use crate::engine::recovery::inspect::{
+    Conclusion, Damage, DirectoryFindings, FirstInvalid, SegmentFindings, Tail, TopicFindings, UNKNOWN_FORMAT, conclude,
+};
+
+impl TopicFindings {
+    /// The frames behind its segments that only the commit log has. The next start appends them.
+    pub fn in_commit_log(&self) -> impl Iterator<Item = Frame<'_>> {
+        self.frames_in_commit_log().map(Frame::from_engine)
+    }
+}
