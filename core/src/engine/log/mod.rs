@@ -33,6 +33,7 @@ mod hints;
 pub(crate) mod history;
 pub(crate) mod index;
 mod marks;
+pub(crate) mod memory;
 pub(crate) mod mending;
 pub(crate) mod pack;
 pub(crate) mod read;
@@ -52,7 +53,6 @@ mod transactions;
 pub(crate) mod unpacked;
 pub(crate) mod walk;
 mod watermark_file;
-pub(crate) mod weight;
 
 pub(crate) use coverage::Boundary;
 pub(crate) use driver::{Driver, Progress};
@@ -82,6 +82,7 @@ use dedup::Dedup;
 use hints::ReadHints;
 use index::IndexEntries;
 use marks::Marks;
+use memory::MemoryUsage;
 use mending::Mending;
 use pack::PackState;
 use retention::Retention;
@@ -89,7 +90,6 @@ use rules::Rules;
 use segments::Segments;
 use transactions::Transactions;
 use watermark_file::WatermarkFile;
-use weight::MemoryUsage;
 
 /// Why work on the disk has failed.
 #[derive(Clone, PartialEq, Eq, Debug)]

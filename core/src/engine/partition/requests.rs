@@ -12,7 +12,7 @@ use crate::engine::budget::reserve::Addition;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names;
-use crate::engine::log::weight::NEW_LOG_BYTES;
+use crate::engine::log::memory::NEW_LOG_BYTES;
 use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome};
 use crate::engine::protocol::{GroupCommand, LogCommand, QueueCommand, Reply, Request, SeekTo};
 use crate::engine::queue_settings::QueueSettings;

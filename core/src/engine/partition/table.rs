@@ -53,7 +53,7 @@ impl Partitions {
             quarantined: BTreeMap::default(),
             topics: Topics::default(),
             awaits_commits: false,
-            turn: u32::default(),
+            turn: 0,
         }
     }
 

@@ -25,7 +25,7 @@ use crate::engine::io::{Home, PartitionId, TaskId};
 use crate::engine::kafka_configs::TopicConfig;
 use crate::engine::log::admit::only_for_commits;
 use crate::engine::log::create::{self, new_log_id};
-use crate::engine::log::weight::NEW_LOG_BYTES;
+use crate::engine::log::memory::NEW_LOG_BYTES;
 use crate::engine::log::{LogHandle, Parts, Trouble};
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::engine::partition::{Partition, Partitions, Removed, check_settings, not_created};

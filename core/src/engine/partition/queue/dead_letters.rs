@@ -13,7 +13,7 @@
 //! message would be neither in the queue nor among the dead letters.
 
 use super::journal::Journal;
-use super::share::LeaseTable;
+use super::lease_table::LeaseTable;
 use crate::engine::context::Context;
 use crate::engine::context::notice::{DeadLetter, Notice};
 use crate::engine::context::tasks::Tasks;

@@ -3,7 +3,7 @@
 //! The reply is sent after the delivery is written to the journal, so that a killed broker forgets none.
 
 use super::Queue;
-use super::share::{Bounds, Reader, Taken};
+use super::lease_table::{Bounds, Reader, Taken};
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;

@@ -4,7 +4,7 @@
 //! a confirmation needs no force: if a crash loses it, the queue finds these offsets hidden again.
 
 use super::Queue;
-use super::share::{Bounds, Reader, Taken};
+use super::lease_table::{Bounds, Reader, Taken};
 use crate::engine::context::Context;
 use crate::engine::format::journal::Run;
 use crate::engine::partition::topic::PartitionState;
@@ -25,7 +25,7 @@ impl Queue {
         }
     }
 
-    /// As [`LeaseTable::take`](super::share::LeaseTable::take), but hidden offsets don't count towards `max`. The
+    /// As [`LeaseTable::take`](super::lease_table::LeaseTable::take), but hidden offsets don't count towards `max`. The
     /// delivery flushes the journal, so call [`Queue::pass_hidden`] first.
     #[inline(never)]
     pub(super) fn take_around_hidden(

@@ -7,7 +7,7 @@
 //! there yet*.) If the queue has a backlog or errors, pages with them follow the checkpoint, and the journal starts there only when the
 //! last page is forced. (Crash story: *the page that was not there yet*.)
 
-use super::share::LeaseTable;
+use super::lease_table::LeaseTable;
 use crate::engine::context::Context;
 use crate::engine::format::frame;
 use crate::engine::format::journal::{Run, encode_confirm};

@@ -2,7 +2,7 @@
 //!
 //! | file | what it does |
 //! |---|---|
-//! | `share.rs` | decides which consumer has which message, and until when |
+//! | `lease_table.rs` | decides which consumer has which message, and until when |
 //! | `journal.rs` | keeps what must survive a restart |
 //! | `backlog.rs`, `look_ahead.rs` | messages for later, and the order by key |
 //! | `delivery.rs`, `screening.rs` | RESERVE and CLAIM |
@@ -21,6 +21,7 @@ mod dead_letters;
 mod delivery;
 mod hidden;
 mod journal;
+mod lease_table;
 mod leases;
 mod look_ahead;
 mod members;
@@ -28,7 +29,6 @@ mod overdue;
 mod reset;
 mod screening;
 mod settings;
-mod share;
 mod steering;
 mod throttle;
 mod waiting;
@@ -59,9 +59,9 @@ use alloc::vec::Vec;
 use core::ops::Range;
 use dead_letters::DeadLetters;
 use journal::Journal;
+use lease_table::{Bounds, LeaseTable};
 use look_ahead::LookAhead;
 use members::Members;
-use share::{Bounds, LeaseTable};
 
 pub(crate) use leases::Confirmation;
 pub(crate) use throttle::Holding;

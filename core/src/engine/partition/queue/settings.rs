@@ -1,7 +1,7 @@
 //! The settings of a work queue, and CONFIGURE. They stand in `queue.toml`, so a queue has them from the moment at which it has its name.
 
 use super::Queue;
-use super::share::Backoff;
+use super::lease_table::Backoff;
 use crate::engine::context::Context;
 use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::format::topic_file::TopicToml;

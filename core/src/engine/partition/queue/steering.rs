@@ -1,7 +1,7 @@
 //! Changes to a work queue that deliver nothing, for the commands for streams: moving it, handing messages over, and naming consumers.
 
 use super::Queue;
-use super::share::Reader;
+use super::lease_table::Reader;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};

@@ -3,7 +3,7 @@
 //! A consumer that dies, runs out of time or gives back a whole batch does not say which job was the cause. So:
 //!
 //! - Redeliveries come in smaller and smaller batches, and the last one is alone in its reply.
-//!   `share.rs` has the sizes.
+//!   `lease_table.rs` has the sizes.
 //! - A *lone job* is also the only one that its worker has, in all partitions. A worker with other jobs gets no more
 //!   while a lone job is due, so that this one does not starve. Nor does it get any while it has one.
 //!
