@@ -13,9 +13,9 @@ use bytes::Bytes;
 use core::fmt;
 
 pub use crate::engine::effect::{
-    ConnectionId, CopyId, DirEntry, EffectId, FieldValue, FileId, FileRange, Halt, HaltKind, ReplyPart, Report,
-    ZEROED_BYTES_MAX,
+    ConnectionId, CopyId, DirEntry, FieldValue, FileId, FileRange, Halt, HaltKind, ReplyPart, Report, ZEROED_BYTES_MAX,
 };
+pub use crate::engine::effect_id::EffectId;
 
 /// Receives the effects: the only boundary between the broker, which decides, and the backend, which acts.
 ///

@@ -78,7 +78,7 @@ pub mod producers {
     };
 }
 
-/// All that the journal of a work queue says: the state of `journal`, the [backlog](super::backlog), and why
+/// All that the journal of a work queue says: the state of `journal`, the [backlog](crate::format::backlog), and why
 /// deliveries have failed.
 pub mod queue_state {
     pub use crate::engine::format::queue_state::{ERROR_BYTES_MAX, Extension};
@@ -98,8 +98,8 @@ pub mod sidecar {
     };
 }
 
-/// The frames of Kafka's transactions (P24): [record batches](super::record_batch) that name their transaction, and
-/// the marker that ends it in one log.
+/// The frames of Kafka's transactions (P24): [record batches](crate::format::record_batch) that name their transaction,
+/// and the marker that ends it in one log.
 pub mod transaction {
     pub use crate::engine::format::transaction::{Fate, Marker, TransactionKey};
 }

@@ -1,4 +1,5 @@
-//! What a path in the data directory names. [`plimsoll_core::engine::format::layout`] spells the paths; the simulator recognises them.
+//! What a path in the data directory names. [`plimsoll_core::engine::format::layout`] spells the paths; the simulator
+//! recognises them.
 
 use plimsoll_core::engine::format::layout::{self, LOG_SUFFIX, TMP};
 

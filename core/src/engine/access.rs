@@ -64,7 +64,8 @@ impl Topics {
             Some(Ok(name)) if is_beginning => Ok(Topics::Beginning(names::escape(name).into())),
             Some(Ok(name)) => Ok(Topics::Named(names::escape(name).into())),
             _ => Err(format!(
-                "'{}' is no topic; write orders, orders.* or *; within a name a space is %20, a comma %2C, a star %2A and % is %25",
+                "'{}' is no topic; write orders, orders.* or *; within a name a space is %20, a comma %2C, \
+                 a star %2A and % is %25",
                 text.escape_debug()
             )),
         }
@@ -90,8 +91,8 @@ impl Topics {
 pub struct Rights([Vec<Topics>; Right::ALL.len()]);
 
 impl Rights {
-    /// Adds a right for the topics that `topics` names: `orders`, `orders.*` for all names that begin so, or `*` for all
-    /// topics.
+    /// Adds a right for the topics that `topics` names: `orders`, `orders.*` for all names that begin so, or `*` for
+    /// all topics.
     ///
     /// # Errors
     /// One sentence that says what is wrong with `topics`.
@@ -312,8 +313,8 @@ pub(crate) fn is_local(peer: &str) -> bool {
 /// other clients have taken all, so that the metrics and the page can show that (P13).
 pub const METRICS_PEER: &str = "/metrics";
 
-/// What everybody could do who reaches an address on which the broker listens. `None`: nothing, so the broker may listen
-/// there.
+/// What everybody could do who reaches an address on which the broker listens. `None`: nothing, so the broker may
+/// listen there.
 pub fn exposure(is_local: bool, has_tls: bool, has_users: bool) -> Option<&'static str> {
     match (is_local, has_tls, has_users) {
         (true, ..) | (_, true, true) => None,

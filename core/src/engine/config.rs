@@ -90,16 +90,17 @@ macro_rules! settings {
             pub users: Option<Users>,
             /// How long the broker waits on a full disk before it tries again, milliseconds.
             pub disk_full_retry_ms: u64,
-            /// A start copies a doubtful tail together with the rest of its segment, under the segment's own name, if the
-            /// frames of the segment are no more than this.
+            /// A start copies a doubtful tail together with the rest of its segment, under the segment's own name, if
+            /// the frames of the segment are no more than this.
             pub copy_whole_bytes_max: u64,
-            /// Fewest bytes of frames between two entries of an index. A closed segment that is no larger has no index file.
+            /// Fewest bytes of frames between two entries of an index. A closed segment that is no larger has no index
+            /// file.
             pub index_stride_bytes: u64,
-            /// The disk gives space in blocks of this size. 0: `total_capacity_bytes` counts the lengths of the segments of
-            /// topics, and nothing else.
+            /// The disk gives space in blocks of this size. 0: `total_capacity_bytes` counts the lengths of the
+            /// segments of topics, and nothing else.
             pub block_bytes: u64,
-            /// For simulations: the sizes and counts that have no setting, such as that of one read, are divided by this. So a
-            /// small log takes the paths of a large one.
+            /// For simulations: the sizes and counts that have no setting, such as that of one read, are divided by
+            /// this. So a small log takes the paths of a large one.
             pub threshold_divisor: u64,
             /// Random bytes from outside, from which the log ids of new topics are derived.
             pub entropy: [u8; 16],
@@ -158,51 +159,53 @@ settings! {
         /// Maximum size of the commit log, through which topics and groups share one force. It is at most a quarter of
         /// --memory, because a start reads all of it. `off`: each forces its own file, and only transactions use it.
         commit_log_bytes: u64 = 64 << 20, "commit-log", Or("off", &Bytes), 0..=1 << 32, Applied;
-        /// Maximum time that a force waits for the next producer that is about to send again, and never more than half the
-        /// duration of a recent force. While such producers keep coming, it waits up to eight times that.
+        /// Maximum time that a force waits for the next producer that is about to send again, and never more than half
+        /// the duration of a recent force. While such producers keep coming, it waits up to eight times that.
         gather_ns_max: u64 = 100_000, "gather", Or("off", &Nanoseconds), 0..=60_000_000_000, Applied;
         /// How far the active segment is filled with zeros ahead of the writes, at most. This makes small forces
         /// faster. With 256KiB or more, the space for large forces is allocated without zeros.
         space_ahead: u64 = 256 << 10, "space-ahead", Or("off", &Bytes), 0..=1 << 30,
             NeedsRestart("the active segments were extended by the old value");
-        /// Pad the log to a multiple of this size at each force. For devices on which a power loss during a write can damage
-        /// the bytes beside it.
+        /// Pad the log to a multiple of this size at each force. For devices on which a power loss during a write can
+        /// damage the bytes beside it.
         pad_forces: u32 = 0, "pad-forces", Or("off", &Bytes), 0..=16384,
             NeedsRestart("messages may be on their way to the disk with the old padding");
         /// After this time without a publish, force the topic and store on disk how far its log is durable.
         idle_anchor_ms: u64 = 500, "idle-anchor", Milliseconds, 0..=MS_MAX, Applied;
-        /// Disk space that is kept in reserve. When the disk is full, the broker uses it so that consumers can go on and
-        /// messages can be removed. The reserve also has 32 bytes for each publish that --dedup-sequences remembers. A
-        /// second file keeps room for a start.
+        /// Disk space that is kept in reserve. When the disk is full, the broker uses it so that consumers can go on
+        /// and messages can be removed. The reserve also has 32 bytes for each publish that --dedup-sequences
+        /// remembers. A second file keeps room for a start.
         ballast_bytes: u64 = 4 << 20, "ballast-bytes", Or("off", &Bytes), 0..=1 << 40,
             NeedsRestart("the file has the old size");
         /// Size at which the journal of a work queue begins a new file. The checkpoint in it does not count.
         journal_bytes: u64 = 1 << 20, "journal-bytes", Bytes, 512..=1 << 30, Applied;
     }
     "Copies" {
-        /// Give up a copy (--copy) whose disk has not answered for this time, and go on without it. An object store has 12 times as long.
+        /// Give up a copy (--copy) whose disk has not answered for this time, and go on without it. An object store has
+        /// 12 times as long.
         copy_timeout_ms: u64 = 5000, "copy-timeout", Milliseconds, 1..=MS_MAX, Applied;
-        /// Maximum time that a publish waits for REPLICATED while there are too few copies. Then it is answered DURABLE.
+        /// Maximum time that a publish waits for REPLICATED while there are too few copies. Then it is answered
+        /// DURABLE.
         replicated_wait_ms: u64 = 10_000, "replicated-wait", Milliseconds, 0..=MS_MAX, Applied;
     }
     "Start and checks" {
-        /// How much of the closed segments a start reads before the broker is ready: the newest ones of all topics. The rest
-        /// is checked while the broker serves. `all`: a start reads everything.
+        /// How much of the closed segments a start reads before the broker is ready: the newest ones of all topics. The
+        /// rest is checked while the broker serves. `all`: a start reads everything.
         check_before_ready_bytes: u64 = 1 << 30, "check-before-ready", Or("all", &Bytes), 0..=1 << 60,
             NeedsRestart("only a start uses it");
-        /// Start also if topics are damaged, and serve the others. Nothing in a damaged topic is changed. Requests for it get
-        /// an error that says what to do.
+        /// Start also if topics are damaged, and serve the others. Nothing in a damaged topic is changed. Requests for
+        /// it get an error that says what to do.
         serve_healthy: bool = false, "serve-healthy", Words(&["off", "on"]), 0..=1,
             NeedsRestart("only a start uses it");
-        /// How much of the closed segments is read in a second to find damage before a consumer does. While clients send
-        /// requests, it is a quarter of this.
+        /// How much of the closed segments is read in a second to find damage before a consumer does. While clients
+        /// send requests, it is a quarter of this.
         scrub_rate: u64 = 64 << 20, "scrub-rate", Or("off", &Bytes), 0..=1 << 40, Applied;
         /// Time from the beginning of one check of all closed segments to the beginning of the next one.
         scrub_every_ms: u64 = 7 * 24 * 3_600_000, "scrub-every", Milliseconds, 0..=MS_MAX, Applied;
     }
     "Memory" {
-        /// Memory for everything that clients can make grow. The process needs about 40 MiB beside it. `auto`: half of what the
-        /// machine has, or the control group of the process.
+        /// Memory for everything that clients can make grow. The process needs about 40 MiB beside it. `auto`: half of
+        /// what the machine has, or the control group of the process.
         memory_bytes: u64 = 0, "memory", Or("auto", &Bytes), 0..=1 << 50, Applied;
         /// Memory for the newest messages of all topics, from which most consumers are served.
         recent_bytes: u64 = 8 << 20, "recent-bytes", Or("off", &Bytes), 0..=1 << 40, Applied;
@@ -210,22 +213,23 @@ settings! {
         index_bytes: u64 = 4 << 20, "index-bytes", Or("off", &Bytes), 0..=1 << 40, Applied;
     }
     "Publishing" {
-        /// Maximum size of a message: of its key, headers and value together. A topic can have another (--max-message-bytes).
+        /// Maximum size of a message: of its key, headers and value together. A topic can have another
+        /// (--max-message-bytes).
         payload_bytes_max: u32 = 1 << 20, "max-payload", Bytes, 1..=frame::PAYLOAD_BYTES_CEILING as u64,
             NeedsRestart("open connections have the old limit");
         /// Take messages whose value is empty or null. `off` refuses them with EMPTY.
         empty_values: bool = true, "empty-values", Words(&["off", "on"]), 0..=1, Applied;
-        /// Maximum size of a batch that is published as one, and of a transaction. --queue-messages is also the maximum number
-        /// of messages of a batch.
+        /// Maximum size of a batch that is published as one, and of a transaction. --queue-messages is also the maximum
+        /// number of messages of a batch.
         publish_batch_bytes_max: u32 = 1 << 20, "max-publish-batch", Bytes, 1..=frame::BATCH_BYTES_CEILING as u64,
             NeedsRestart("open connections have the old limit");
         /// Maximum number of messages of a topic that wait to be written.
         queue_messages: u32 = 1024, "queue-messages", Count, 1..=1 << 24, Applied;
         /// Maximum size of the messages of a topic that wait to be written.
         queue_bytes: u64 = 64 << 20, "queue-bytes", Bytes, 1..=1 << 40, Applied;
-        /// Maximum number of producers of a topic whose publishes are remembered. The one that was silent for the longest time
-        /// is forgotten first, also when memory is short. Each takes about 110 bytes for each publish that is
-        /// remembered.
+        /// Maximum number of producers of a topic whose publishes are remembered. The one that was silent for the
+        /// longest time is forgotten first, also when memory is short. Each takes about 110 bytes for each publish that
+        /// is remembered.
         producers_max: u32 = 1000, "max-producers", Count, 1..=1 << 20, Applied;
     }
     "Clients" {
@@ -234,9 +238,11 @@ settings! {
             NeedsRestart("the file descriptors of the process were divided by the old value");
         /// Maximum number of clients from one address. Clients on the broker's own machine don't count.
         connections_per_address_max: u32 = 256, "max-per-address", Or("off", &Count), 0..=1 << 20, Applied;
-        /// Maximum number of unanswered requests of a client. The broker reads no more of them until it has answered some.
+        /// Maximum number of unanswered requests of a client. The broker reads no more of them until it has answered
+        /// some.
         unanswered_max: u32 = 1024, "max-unanswered", Count, 1..=1 << 20, Applied;
-        /// Maximum size of the replies that a client has not taken yet. The broker reads no more requests until it takes some.
+        /// Maximum size of the replies that a client has not taken yet. The broker reads no more requests until it
+        /// takes some.
         unsent_bytes_max: u64 = 1 << 20, "max-unsent-bytes", Bytes, 1..=1 << 40, Applied;
         /// Disconnect a client that takes none of its replies for this time.
         send_stall_ms_max: u64 = 30_000, "send-stall", Milliseconds, 0..=MS_MAX,
@@ -258,8 +264,8 @@ settings! {
         delay_ms_max: u64 = 30 * 24 * 3_600_000, "max-delay", Milliseconds, 0..=MS_MAX, Applied;
     }
     "Topics and groups" {
-        /// Create a topic when somebody publishes to it and it does not exist. With streams only XADD and Kafka clients do, for a
-        /// user who may create the topic.
+        /// Create a topic when somebody publishes to it and it does not exist. With streams only XADD and Kafka clients
+        /// do, for a user who may create the topic.
         auto_create: bool = false, "auto-create", Words(&["off", "on", "streams"]), 0..=2, Applied,
             |config| if config.auto_create { 1 } else { 2 * u64::from(config.auto_create_streams) },
             |config, value| (config.auto_create, config.auto_create_streams) = (value == 1, value != 0);

@@ -13,21 +13,24 @@
 //!   process. A removal or a rename does not wait for an earlier force.
 //! - Effects on **names** (`Create`, `Link`, `Rename`, `Remove`, `MakeDir`, `RemoveDir`, `ForceDir`) in the same
 //!   directory run in the order in which they were emitted. A rename does not force its directory.
-//! - Every effect that touches the disk, and every [`Effect::CheckPassword`], is completed exactly once, by an [`Event::Completed`](crate::engine::event::Event) with
-//!   its id, and never from inside [`Effects::emit`]. Effects on connections, `Report`, `Halt` and `Stopped` have no
-//!   completion.
+//! - Every effect that touches the disk, and every [`Effect::CheckPassword`], is completed exactly once, by an
+//!   [`Event::Completed`](crate::engine::event::Event) with its id, and never from inside [`Effects::emit`]. Effects on
+//!   connections, `Report`, `Halt` and `Stopped` have no completion.
 //! - An [`EffectId`] is never reused while the process runs. So a late completion can't be taken for that of a newer
 //!   effect.
-//! - Each **copy** of the data directory ([`Effect::OnCopy`]) is a disk of its own: there is no order between effects on different
-//!   copies, and a [`FileId`] of one means nothing in another. With copies, the completions of effects on one file arrive in the order
-//!   in which the effects ran, and so do those of changes of names in one directory.
-//! - A copy can be in an **object store**, which other machines can reach too. Effects on it run in the order in which they were emitted. The store keeps
-//!   a beginning of them: at least everything up to the last force that has completed. Changes need an [`Effect::Claim`], which is lost when another
-//!   process claims the store, and when a change fails. So no change can follow one that is missing.
+//! - Each **copy** of the data directory ([`Effect::OnCopy`]) is a disk of its own: there is no order between effects
+//!   on different copies, and a [`FileId`] of one means nothing in another. With copies, the completions of effects on
+//!   one file arrive in the order in which the effects ran, and so do those of changes of names in one directory.
+//! - A copy can be in an **object store**, which other machines can reach too. Effects on it run in the order in which
+//!   they were emitted. The store keeps a beginning of them: at least everything up to the last force that has
+//!   completed. Changes need an [`Effect::Claim`], which is lost when another process claims the store, and when a
+//!   change fails. So no change can follow one that is missing.
 //! - After an `Open` or `Create`, the broker refers to the file only by its [`FileId`], until `CloseFile`. A rename
 //!   does not change the id. The backend may close and reopen the descriptor behind an id, as long as this loses no
 //!   unforced write and no error of a write.
 //! - A backend may decline an effect that is only offered: see [`Effects::try_emit`].
+
+pub(crate) use super::effect_id::EffectId;
 
 use crate::engine::secret::Secret;
 use alloc::boxed::Box;
@@ -38,10 +41,6 @@ use core::fmt::{self, Write};
 
 /// An [`Effect::Reserve`] up to this length is for small forces, which are faster if the zeros were really written.
 pub const ZEROED_BYTES_MAX: u64 = 256 << 10;
-
-/// Identifies an emitted effect. Never reused while the process runs.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct EffectId(pub u64);
 
 /// Identifies an open file. Chosen by the broker, and never reused while the process runs.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -58,8 +57,9 @@ pub struct CopyId(pub u32);
 
 /// Receives the effects: the only boundary between the broker, which decides, and the backend, which acts.
 ///
-/// `emit` returns nothing. The result of an effect arrives later, as an [`Event`](crate::engine::event::Event), so the broker
-/// is never called while it is still working. A `Vec<(EffectId, Effect)>` implements the trait and records the effects.
+/// `emit` returns nothing. The result of an effect arrives later, as an [`Event`](crate::engine::event::Event), so the
+/// broker is never called while it is still working. A `Vec<(EffectId, Effect)>` implements the trait and records the
+/// effects.
 pub trait Effects {
     /// Takes one effect. Must not call the broker.
     fn emit(&mut self, id: EffectId, effect: Effect);
@@ -124,11 +124,11 @@ pub enum Effect {
         /// How many bytes at most.
         length: u32,
     },
-    /// Claim an object store, so that only this process can change it. Fails with [`IoErrorKind::Superseded`] if another one has claimed it since this
-    /// process has read from it.
+    /// Claim an object store, so that only this process can change it. Fails with [`IoErrorKind::Superseded`] if
+    /// another one has claimed it since this process has read from it.
     Claim,
-    /// Compare the bytes at this place of a file with these. Only for a copy in an object store, whose content takes long to fetch. If it has lost
-    /// content with the hash of these bytes, it may store them again. Completes with
+    /// Compare the bytes at this place of a file with these. Only for a copy in an object store, whose content takes
+    /// long to fetch. If it has lost content with the hash of these bytes, it may store them again. Completes with
     /// [`Outcome::Compared`].
     Compare {
         /// The file.
@@ -138,8 +138,8 @@ pub enum Effect {
         /// What should be there.
         bytes: Bytes,
     },
-    /// Carry out these effects, one after the other. Only for a copy in an object store. Completes when all of them have, or with the first error. If
-    /// there is a force among them, everything is stored then.
+    /// Carry out these effects, one after the other. Only for a copy in an object store. Completes when all of them
+    /// have, or with the first error. If there is a force among them, everything is stored then.
     Together {
         /// The effects. None of them returns anything.
         effects: Vec<Effect>,
@@ -245,8 +245,8 @@ pub enum Effect {
         /// `true`: close at once, and drop what has not been sent.
         now: bool,
     },
-    /// Check whether a password belongs to a hash. This takes long, so that nobody can try many passwords. The broker waits
-    /// for the completion before it emits the next one. Completes with [`Outcome::Checked`].
+    /// Check whether a password belongs to a hash. This takes long, so that nobody can try many passwords. The broker
+    /// waits for the completion before it emits the next one. Completes with [`Outcome::Checked`].
     CheckPassword {
         /// What the client has sent.
         password: Secret,
@@ -394,8 +394,8 @@ impl fmt::Display for IoError {
     }
 }
 
-/// A line for the operator, as a name and fields, so that a backend can print it as text or as JSON. docs/printed-lines.md
-/// explains every line.
+/// A line for the operator, as a name and fields, so that a backend can print it as text or as JSON.
+/// docs/printed-lines.md explains every line.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Report {
     /// `RECOVERY`, `HALTED`, …
@@ -415,7 +415,8 @@ pub enum FieldValue {
 
 impl fmt::Display for Report {
     /// `NAME key=value key=value`. Only the last value may contain spaces, so a script can split the line. A control
-    /// character is escaped: otherwise a file whose name has a line break could print a line of its own, such as `READY`.
+    /// character is escaped: otherwise a file whose name has a line break could print a line of its own, such as
+    /// `READY`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name)?;
         for (key, value) in &self.fields {

@@ -51,14 +51,14 @@ pub enum Event {
     Connected {
         /// The id of the new connection.
         connection: ConnectionId,
-        /// The client's address and port, for people. One word. Clients with the same text before the last `:` share their
-        /// address.
+        /// The client's address and port, for people. One word. Clients with the same text before the last `:` share
+        /// their address.
         peer: String,
         /// Who the client is, as far as the backend knows.
         identity: Identity,
     },
-    /// Follows [`Event::Connected`] if the broker has an address for this client. Kafka's clients ask where to connect next.
-    /// A later one replaces the address.
+    /// Follows [`Event::Connected`] if the broker has an address for this client. Kafka's clients ask where to connect
+    /// next. A later one replaces the address.
     Reached {
         /// The client.
         connection: ConnectionId,

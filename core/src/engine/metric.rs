@@ -134,8 +134,8 @@ impl Histogram {
         self.sum = self.sum.saturating_add(value);
     }
 
-    /// For each bucket its upper bound, and the number of observations up to it. The last bucket has no bound: it counts
-    /// all observations.
+    /// For each bucket its upper bound, and the number of observations up to it. The last bucket has no bound: it
+    /// counts all observations.
     pub fn buckets(&self) -> impl Iterator<Item = (Option<Decimal>, u64)> + '_ {
         let bounds = self.bounds.iter().map(|bound| Some(Decimal { digits: *bound, places: self.places }));
         bounds.chain([None]).zip(&self.counts).scan(0, |total, (bound, count)| {

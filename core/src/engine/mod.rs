@@ -13,6 +13,7 @@ mod context;
 mod coordinator;
 pub mod copies;
 pub mod effect;
+pub(crate) mod effect_id;
 pub mod error;
 pub mod event;
 pub mod format;

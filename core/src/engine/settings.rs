@@ -1,7 +1,8 @@
-//! The settings of a topic: one table, from which requests, `topic.toml`, the defaults of the broker, the answers to `SETTINGS` and
-//! the flags of the command line are made.
+//! The settings of a topic: one table, from which requests, `topic.toml`, the defaults of the broker, the answers to
+//! `SETTINGS` and the flags of the command line are made.
 //!
-//! A topic keeps what was set for it. For the rest the broker's default holds, and where that says nothing, the table's.
+//! A topic keeps what was set for it. For the rest the broker's default holds, and where that says nothing, the
+//! table's.
 
 use crate::engine::format::frame::PAYLOAD_BYTES_CEILING;
 use crate::engine::setting_table::{SettingChange, SettingRow, SettingValues, setting_table};
@@ -66,9 +67,11 @@ setting_table! {
     MaxMessageBytes: "max-message-bytes", "max-message-bytes", BYTES, PAYLOAD_BYTES_CEILING as u64, 0;
     /// Number of publishes with a text as their id that are remembered. --dedup-sequences off turns this off too.
     DedupTexts: "dedup-texts", "dedup-texts", COUNT, 1 << 24, 100_000;
-    /// Number of partitions. It can only grow. As a default of the broker it holds for topics that are created from then on.
+    /// Number of partitions. It can only grow. As a default of the broker it holds for topics that are created from
+    /// then on.
     Partitions: "partitions", "partitions", Unit::Count, 1024, 1;
-    /// Remove a message from a closed segment when a later one has its key. With `yes`, --retain-age, --retain-bytes and
+    /// Remove a message from a closed segment when a later one has its key. With `yes`, --retain-age, --retain-bytes
+    /// and
     /// --retain-consumed have no effect.
     Compact: "compact", "compact", Unit::Words(&["no", "yes", "with-retention"]), 2, 0;
     /// Minimum age of the messages that compaction looks at.

@@ -28,8 +28,9 @@ pub trait Codec {
         error.into()
     }
 
-    /// The memory of a request that the codec has begun to take from the input, over several calls of [`Codec::next`]. `None`:
-    /// there is no such request. It counts as the connection's memory, and must be complete within `--request-time` (P13).
+    /// The memory of a request that the codec has begun to take from the input, over several calls of [`Codec::next`].
+    /// `None`: there is no such request. It counts as the connection's memory, and must be complete within
+    /// `--request-time` (P13).
     fn unfinished_bytes(&self) -> Option<u64> {
         None
     }
@@ -97,7 +98,8 @@ pub enum Next {
     Request(Request),
     /// A request whose reply has another form than usual.
     InForm(Request, Form),
-    /// A request that concerns only the protocol, and its encoded reply. If that is empty, [`Codec::script`] will write it.
+    /// A request that concerns only the protocol, and its encoded reply. If that is empty, [`Codec::script`] will write
+    /// it.
     Answered(Vec<u8>),
     /// A request with an error. The next request follows it.
     Refused(RequestError),

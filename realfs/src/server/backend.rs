@@ -7,7 +7,8 @@ use super::passwords::Passwords;
 use super::report::LogFormat;
 use super::waiting::Waiting;
 use crate::exit;
-use plimsoll_core::engine::effect::{ConnectionId, Effect, EffectId, Effects, FieldValue, HaltKind, ReplyPart, Report};
+use plimsoll_core::effect::EffectId;
+use plimsoll_core::engine::effect::{ConnectionId, Effect, Effects, FieldValue, HaltKind, ReplyPart, Report};
 use std::collections::{BTreeMap, VecDeque};
 
 /// How long the process may take to send its last replies: after a clean stop, and after a halt.

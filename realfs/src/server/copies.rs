@@ -14,8 +14,9 @@ use super::{
     report::{LogFormat, shell_word},
 };
 use mio::Waker;
+use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Standby};
-use plimsoll_core::engine::effect::{Completion, CopyId, Effect, EffectId, IoError, IoErrorKind, Report};
+use plimsoll_core::engine::effect::{Completion, CopyId, Effect, IoError, IoErrorKind, Report};
 use plimsoll_core::engine::event::Event;
 use plimsoll_core::engine::recovery::Tool;
 use std::collections::{BTreeMap, VecDeque};

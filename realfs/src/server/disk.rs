@@ -29,7 +29,8 @@ pub use released::Completion;
 
 use crate::calls::{self, Reading, failure};
 use bytes::Bytes;
-use plimsoll_core::engine::effect::{self, Effect, EffectId, FileId, IoError, IoErrorKind, Outcome, ZEROED_BYTES_MAX};
+use plimsoll_core::effect::EffectId;
+use plimsoll_core::engine::effect::{self, Effect, FileId, IoError, IoErrorKind, Outcome, ZEROED_BYTES_MAX};
 use plimsoll_core::engine::format::layout;
 use pool::{Class, Pool};
 use rustix::fd::{AsFd, OwnedFd};

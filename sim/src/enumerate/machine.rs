@@ -9,10 +9,11 @@ use crate::driver::{START_TIME, advance_to, process::Process};
 use crate::paths;
 use crate::promise::{Broken, broken};
 use bytes::Bytes;
+use plimsoll_core::effect::EffectId;
 use plimsoll_core::effect::IoErrorKind;
 use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::{ConnectionId, Effect, EffectId};
+use plimsoll_core::engine::effect::{ConnectionId, Effect};
 use plimsoll_core::engine::event::{Event, Now};
 use std::collections::{BTreeSet, VecDeque};
 

@@ -5,8 +5,9 @@ use crate::disk::{EffectKind, FailedForce, Fault, Seeded};
 use crate::feature::Hazard;
 use crate::paths;
 use crate::trace::{Kind, Lane};
+use plimsoll_core::effect::EffectId;
 use plimsoll_core::effect::IoErrorKind;
-use plimsoll_core::engine::effect::{CopyId, EffectId};
+use plimsoll_core::engine::effect::CopyId;
 use plimsoll_core::engine::format::layout;
 
 /// What happens between one action and the next.

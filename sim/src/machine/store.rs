@@ -4,7 +4,8 @@
 //! stored. Without a force, the store may keep any beginning of what was asked for.
 
 use crate::disk::{Choices, Options, Replay, SimDisk};
-use plimsoll_core::engine::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::effect::EffectId;
+use plimsoll_core::engine::effect::{Effect, FileId, IoError, IoErrorKind, Outcome};
 use plimsoll_core::engine::format::layout;
 use std::cell::RefCell;
 use std::collections::{BTreeSet, VecDeque};

@@ -9,7 +9,6 @@ pub(crate) mod image;
 
 use crate::disk::SimDisk;
 use commit_log::Recorded;
-use plimsoll_core::engine::format::compression::Decoders;
 use plimsoll_core::engine::format::frame::{self, Decoded, Frame, Kind, LogId, Salt};
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::format::message::Message;
@@ -17,6 +16,7 @@ use plimsoll_core::engine::format::offset_file::parse_offset;
 use plimsoll_core::engine::format::topic_file::TopicToml;
 use plimsoll_core::engine::format::watermark::{self, Watermark};
 use plimsoll_core::engine::queue_settings::QueueSettings;
+use plimsoll_core::format::compression::Decoders;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,7 @@
 //! METRICS: everything that the broker measures about itself. To add a metric, add a row to one of the tables.
 //!
-//! A row has the name, the kind, the help text, and the function that finds the value. Gateways make their pages from the
-//! same rows ([`SCOPES`]).
+//! A row has the name, the kind, the help text, and the function that finds the value. Gateways make their pages from
+//! the same rows ([`SCOPES`]).
 
 use crate::engine::budget::limits::Limit;
 use crate::engine::context::Context;
@@ -21,8 +21,8 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::mem;
 
-/// The most values in one reply (P13). A reply with more would take the event loop away from producers for too long. What
-/// is left out is counted.
+/// The most values in one reply (P13). A reply with more would take the event loop away from producers for too long.
+/// What is left out is counted.
 const VALUES_MAX: usize = 100_000;
 /// A younger transaction is not named. Flink takes a new id for each one, and each name is a series in Prometheus.
 const NAMED_AFTER_MS: u64 = 30_000;

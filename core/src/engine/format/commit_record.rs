@@ -1,5 +1,5 @@
-//! A record of the commit log: what several logs and groups have made durable with one force. It is the value of one frame,
-//! so a crash leaves all of it or nothing. docs/file-format.md describes the bytes.
+//! A record of the commit log: what several logs and groups have made durable with one force. It is the value of one
+//! frame, so a crash leaves all of it or nothing. docs/file-format.md describes the bytes.
 
 use crate::engine::format::frame::{self, Frame, HEADER_BYTES, Kind, LogId};
 use alloc::vec::Vec;
@@ -75,8 +75,8 @@ pub fn parse<'a>(record: &Frame<'a>) -> Option<Vec<Entry<'a>>> {
     Some(entries)
 }
 
-/// The frames of an entry. Their own checksums are not looked at: that of the record covers them, and they may be written
-/// to another segment than the one for which they were made.
+/// The frames of an entry. Their own checksums are not looked at: that of the record covers them, and they may be
+/// written to another segment than the one for which they were made.
 pub fn frames(mut bytes: &[u8]) -> impl Iterator<Item = Frame<'_>> {
     core::iter::from_fn(move || {
         let (size, offset) = frame::own(bytes)?;

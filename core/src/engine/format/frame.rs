@@ -58,8 +58,8 @@ impl Salt {
     }
 }
 
-/// A number that tells this log from all others. Clients may know it, because the log id and the salts can't be computed
-/// from it. It has 53 bits, so it is exact in JSON.
+/// A number that tells this log from all others. Clients may know it, because the log id and the salts can't be
+/// computed from it. It has 53 bits, so it is exact in JSON.
 pub fn log_number(log_id: &LogId) -> u64 {
     let mut hasher = SipHasher24::new_with_key(log_id);
     // A salt is never the hash of this text: a base offset has eight bytes.
@@ -131,8 +131,8 @@ impl<'a> Frame<'a> {
         Some(one.into_iter().chain(batch.into_iter().flatten()))
     }
 
-    /// Calls `visit` with each of its messages and their offsets, until that returns false, and returns whether it never did. `None`: as
-    /// for [`Frame::messages`]. That iterator costs more than a small message.
+    /// Calls `visit` with each of its messages and their offsets, until that returns false, and returns whether it
+    /// never did. `None`: as for [`Frame::messages`]. That iterator costs more than a small message.
     #[inline]
     pub fn visit_messages(&self, mut visit: impl FnMut(u64, Message<'a>) -> bool) -> Option<bool> {
         if !self.kind.is_batch() {
@@ -393,7 +393,8 @@ mod tests {
         0x68, 0x65, 0x6c, 0x6c, 0x6f,                   // value: "hello"
     ];
 
-    /// Imported messages are recognised by this number, so it must never change. It was computed by other code than this.
+    /// Imported messages are recognised by this number, so it must never change. It was computed by other code than
+    /// this.
     #[test]
     fn the_number_of_a_log_stays() {
         assert_eq!(log_number(&LOG_ID), 2_398_305_463_171_513);

@@ -1,14 +1,15 @@
 //! The bytes on disk: frames and messages, the small files, and the names of all files. docs/file-format.md describes
 //! them.
 //!
-//! This code only encodes and decodes. [`log`](crate::engine::log) writes the files, and [`recovery`](crate::engine::recovery) reads
+//! This code only encodes and decodes. `log` writes the files, and [`recovery`](crate::engine::recovery) reads
 //! them at the start.
 
 pub mod backlog;
 mod batch_head;
 pub(crate) mod cancellations;
 pub mod commit_record;
-pub mod compression;
+// Only the facade offers it: cargo-semver-checks calls a trait sealed if that also has a hidden path.
+pub(crate) mod compression;
 pub(crate) mod consumer_group;
 pub mod copies_file;
 pub(crate) mod features;

@@ -149,8 +149,8 @@ impl<'a> Frame<'a> {
         compression::at_once(self.unpack_in_steps(buffer, decoders, &async |_, _| {}))
     }
 
-    /// As [`Frame::unpack`]. After each step it calls `pause` with the [work](crate::engine::budget::meter) of that step, and
-    /// the memory in use (P13).
+    /// As [`Frame::unpack`]. After each step it calls `pause` with the [work](crate::engine::budget::meter) of that
+    /// step, and the memory in use (P13).
     pub(crate) async fn unpack_in_steps<'b>(
         &self,
         buffer: &'b mut Vec<u8>,

@@ -78,11 +78,12 @@ pub struct TopicToml {
     pub settings: Settings,
     /// The groups and work queues that are paused.
     pub paused: BTreeSet<String>,
-    /// For a work queue: it never delivers messages below this offset. It stands here, and not in the journal, because this file is complete before
-    /// the queue has its name. Otherwise a power loss could leave a queue that delivers everything, and the client would find that it is there.
+    /// For a work queue: it never delivers messages below this offset. It stands here, and not in the journal, because
+    /// this file is complete before the queue has its name. Otherwise a power loss could leave a queue that delivers
+    /// everything, and the client would find that it is there.
     pub begins: u64,
-    /// The escaped name of the topic or work queue, if its [folder](names::folder) is shortened. It is only shown: without it, the
-    /// name still finds its folder.
+    /// The escaped name of the topic or work queue, if its [folder](names::folder) is shortened. It is only shown:
+    /// without it, the name still finds its folder.
     pub name: Option<String>,
     /// For a work queue: its settings.
     pub queue: QueueSettings,
@@ -290,8 +291,8 @@ pub fn render_data_format() -> String {
     format!("{DATA_NOTE}format = {FORMAT}\n")
 }
 
-/// The text of `plimsoll.toml` for a data directory that keeps a history of its epochs. It may be a copy, which gets a commit
-/// log without being asked. So it names that feature too, and the history says whether there is one.
+/// The text of `plimsoll.toml` for a data directory that keeps a history of its epochs. It may be a copy, which gets a
+/// commit log without being asked. So it names that feature too, and the history says whether there is one.
 pub fn render_format_with_history() -> String {
     render_listing(DATA_NOTE, "", &KNOWN)
 }
@@ -320,7 +321,8 @@ pub(crate) fn add_features(text: String, features: FrameFeatures) -> String {
     render_listing(DATA_NOTE, "", &Vec::from_iter(others.chain(listed.union(features).names())))
 }
 
-/// A file of format 2. The format comes last, so that a file that was cut off does not look like one of a newer version.
+/// A file of format 2. The format comes last, so that a file that was cut off does not look like one of a newer
+/// version.
 pub(super) fn render_with_features(note: &str, lines: &str, features: FrameFeatures) -> String {
     render_listing(note, lines, &Vec::from_iter(KNOWN.into_iter().chain(features.names())))
 }
@@ -356,7 +358,8 @@ pub(crate) fn what_is_unknown(file: &[u8], format: i64) -> String {
     match features.iter().find(|feature| !is_known(feature)) {
         Some(feature) => format!("needs the feature {feature}, which this version does not have"),
         None => format!(
-            "has format {format}, this version knows format 1, and format 2 with the features {HISTORY} and {COMMIT_LOG}"
+            "has format {format}, this version knows format 1, and format 2 with the features {HISTORY} and \
+             {COMMIT_LOG}"
         ),
     }
 }

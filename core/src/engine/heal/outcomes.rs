@@ -1,8 +1,9 @@
 //! Keeps healing from changing the outcome of one of Kafka's transactions (P24).
 //!
-//! In one directory a marker goes only when its records are [settled](crate::engine::log::pack), and then the log forgets the
-//! outcome. A copy that was away still has these records as they were. Crash story: *the abort that was forgotten*.
-//! They were fetched, no marker and no entry of the index said that they were aborted, and a consumer got them.
+//! In one directory a marker goes only when its records are [settled](crate::engine::log::pack), and then the log
+//! forgets the outcome. A copy that was away still has these records as they were. Crash story: *the abort that was
+//! forgotten*. They were fetched, no marker and no entry of the index said that they were aborted, and a consumer got
+//! them.
 //!
 //! | the marker of a copy's records | they are |
 //! |---|---|

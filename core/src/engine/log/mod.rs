@@ -328,8 +328,8 @@ impl Log {
         self.marks.end(Level::Durable)
     }
 
-    /// Everything below this offset is forced in the log's own file, and the watermark file says so. The rest of what is
-    /// durable is in the commit log.
+    /// Everything below this offset is forced in the log's own file, and the watermark file says so. The rest of what
+    /// is durable is in the commit log.
     fn own_durable(&self) -> u64 {
         self.commit.own_durable
     }
@@ -344,8 +344,8 @@ impl Log {
         layout::is_of_topic(&self.identity.dir)
     }
 
-    /// Consumers get the messages below this offset. With `visible=replicated` it can be below what they have acknowledged: after a
-    /// start the broker does not know what its copies have, until they are complete.
+    /// Consumers get the messages below this offset. With `visible=replicated` it can be below what they have
+    /// acknowledged: after a start the broker does not know what its copies have, until they are complete.
     fn visible(&self) -> u64 {
         self.marks.end(self.rules.visible).max(self.start())
     }

@@ -1,6 +1,7 @@
 //! Bounds the memory for aborted transactions (P13). A log has an entry for each abort until the records are removed,
-//! and retention may never do that. So when the entries are too many, `compaction.rs` [settles](crate::engine::log::pack) the
-//! oldest segments of the log with the most, whether its topic is compacted or not.
+//! and retention may never do that. So when the entries are too many, `compaction.rs`
+//! [settles](crate::engine::log::pack) the oldest segments of the log with the most, whether its topic is compacted or
+//! not.
 
 use crate::engine::budget::memory::Use;
 use crate::engine::context::Context;

@@ -58,8 +58,8 @@ impl Closed {
         }
     }
 
-    /// Returns the task for steps 3 and 4. Start it with [`spawn_later`](crate::engine::context::tasks::Tasks::spawn_later),
-    /// because the files must be closed before.
+    /// Returns the task for steps 3 and 4. Start it with
+    /// [`spawn_later`](crate::engine::context::tasks::Tasks::spawn_later), because the files must be closed before.
     pub(crate) fn remove(self, storage: &LogStorage, name: LogName) -> impl AsyncFnOnce(Io) -> Removed + use<> {
         let Closed { dirs, mut removals, orphans } = self;
         if dirs.len() > 1 {

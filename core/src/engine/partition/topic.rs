@@ -19,7 +19,8 @@ use alloc::string::String;
 
 /// The messages, the settings and the waiters of a partition.
 pub(super) struct PartitionState {
-    /// The [folder](crate::engine::format::names::folder) of its name. Groups and work queues are known by their folders too.
+    /// The [folder](crate::engine::format::names::folder) of its name. Groups and work queues are known by their
+    /// folders too.
     pub(super) name: String,
     pub(super) log: LogHandle,
     pub(super) toml: TopicToml,

@@ -83,8 +83,9 @@ pub(crate) trait Codec {
     /// were left in it.
     fn next(&mut self, input: &mut Input) -> Next;
 
-    /// The memory of a request that the codec has begun to take from the input, over several calls of [`Codec::next`]. `None`:
-    /// there is no such request. It counts as the connection's memory, and must be complete within `--request-time` (P13).
+    /// The memory of a request that the codec has begun to take from the input, over several calls of [`Codec::next`].
+    /// `None`: there is no such request. It counts as the connection's memory, and must be complete within
+    /// `--request-time` (P13).
     fn unfinished_bytes(&self) -> Option<u64> {
         None
     }

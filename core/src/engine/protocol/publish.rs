@@ -6,8 +6,8 @@ use crate::engine::format::message::{Batch, Head, Message, Nulls};
 use alloc::rc::Rc;
 use alloc::vec::Vec;
 
-/// The [escaped](crate::engine::format::names) topic name in a request. `None` is the default topic. The codec has checked it. The name is
-/// shared, because most clients name the same topic in each request.
+/// The [escaped](crate::engine::format::names) topic name in a request. `None` is the default topic. The codec has
+/// checked it. The name is shared, because most clients name the same topic in each request.
 pub type TopicRef = Option<Rc<str>>;
 
 /// One message or one batch to publish.

@@ -1,5 +1,5 @@
-//! Recovery, first half: reads what a start has to know, decides whether it is damaged, and changes nothing. Most closed
-//! segments of a large log are not read (see `choose_what_to_read`).
+//! Recovery, first half: reads what a start has to know, decides whether it is damaged, and changes nothing. Most
+//! closed segments of a large log are not read (see `choose_what_to_read`).
 //!
 //! # The cases
 //!
@@ -383,7 +383,8 @@ impl TopicFindings {
         self.group.as_ref().map_or(self.name.clone(), |group| format!("{}/{group}", self.name))
     }
 
-    /// Whether messages are gone whose publishes the `producers` file does not reach. Either they had no ids, or the file is too old.
+    /// Whether messages are gone whose publishes the `producers` file does not reach. Either they had no ids, or the
+    /// file is too old.
     pub(crate) fn may_lack_publishes(&self) -> bool {
         let ends = self.segments.iter().skip(1).map(|next| next.base).chain([self.end]);
         let mut thinned = self.segments.iter().zip(ends).filter(|(segment, _)| segment.removed > 0);
@@ -833,7 +834,8 @@ async fn read_segments_of(
         topic.transactions.miss_below(first);
     }
     let mut expected = first;
-    // The offset of the first frame of a journal or the commit log that can't be read, although its checksum is correct.
+    // The offset of the first frame of a journal or the commit log that can't be read, although its checksum is
+    // correct.
     let mut unreadable = None;
     let next_bases: Vec<u64> = listed[1..].iter().map(|segment| segment.base).collect();
     for (at, ListedSegment { base, file, length, newest_ms }) in listed.into_iter().enumerate() {

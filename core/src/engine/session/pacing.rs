@@ -1,5 +1,5 @@
-//! Decides when the scripts of a session need a [permit](crate::engine::budget::permits), and counts the results of their
-//! queries (P13).
+//! Decides when the scripts of a session need a [permit](crate::engine::budget::permits), and counts the results of
+//! their queries (P13).
 
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::{Memory, Use};

@@ -10,7 +10,8 @@
 
 use super::{Class, Disk, Finished, NameWork, Shown};
 use crate::calls::{self, failure};
-use plimsoll_core::engine::effect::{EffectId, FileId, IoError, Outcome};
+use plimsoll_core::effect::EffectId;
+use plimsoll_core::engine::effect::{FileId, IoError, Outcome};
 use plimsoll_core::engine::format::layout;
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::io::Errno;

@@ -102,7 +102,8 @@ impl Decoders {
         at_once(self.decompress_in_steps(compression, input, Source::Producer { bytes_max }, &async |_, _| {}))
     }
 
-    /// After each step it calls `pause` with the [work](crate::engine::budget::meter) of that step and the memory in use.
+    /// After each step it calls `pause` with the [work](crate::engine::budget::meter) of that step and the memory in
+    /// use.
     pub(crate) async fn decompress_in_steps(
         self,
         compression: Compression,

@@ -1,5 +1,5 @@
-//! How a reader takes a compressed batch: as it is stored, from the [cache](crate::engine::log::unpacked), or by unpacking it.
-//! A plain batch with gaps goes through the cache too.
+//! How a reader takes a compressed batch: as it is stored, from the [cache](crate::engine::log::unpacked), or by
+//! unpacking it. A plain batch with gaps goes through the cache too.
 
 use super::{Chunk, Hint, Sink, file_of};
 use crate::engine::budget::memory::Use;

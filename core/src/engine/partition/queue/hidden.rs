@@ -1,7 +1,7 @@
 //! A work queue confirms markers and aborted records by itself, and reports no gap for them (P24).
 //!
-//! It passes those that the log [knows](crate::engine::log::hidden) without reading them, and a delivery finds the others. Such
-//! a confirmation needs no force: if a crash loses it, the queue finds these offsets hidden again.
+//! It passes those that the log [knows](crate::engine::log::hidden) without reading them, and a delivery finds the
+//! others. Such a confirmation needs no force: if a crash loses it, the queue finds these offsets hidden again.
 
 use super::Queue;
 use super::lease_table::{Bounds, Reader, Taken};

@@ -155,7 +155,8 @@ pub struct PendingStatus {
     pub offset: u64,
     /// How often it was reserved.
     pub deliveries: u32,
-    /// How long ago it was reserved last, or its lease was extended, in milliseconds. After a restart: since the broker has started.
+    /// How long ago it was reserved last, or its lease was extended, in milliseconds. After a restart: since the broker
+    /// has started.
     pub idle_ms: u64,
     /// Its state.
     pub state: PendingState,
@@ -166,7 +167,8 @@ pub struct PendingStatus {
 /// Who has reserved messages of a work queue, for `CONSUMERS`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ConsumerStatus {
-    /// The name of the consumer, or the address of a connection without a name. Empty: nobody has these messages. They were delivered, and are not confirmed.
+    /// The name of the consumer, or the address of a connection without a name. Empty: nobody has these messages. They
+    /// were delivered, and are not confirmed.
     pub name: String,
     /// The broker's number for the connection. 0: the consumer has a name.
     pub connection: u64,
@@ -185,7 +187,8 @@ pub struct ConsumerStatus {
 pub struct Hello {
     /// The broker's version.
     pub version: &'static str,
-    /// The most bytes of one message. [`Config`](crate::engine::config::Config) explains this limit and all that follow.
+    /// The most bytes of one message. [`Config`](crate::engine::config::Config) explains this limit and all that
+    /// follow.
     pub payload_bytes_max: u32,
     /// The most bytes of one batch.
     pub publish_batch_bytes_max: u32,

@@ -1,8 +1,8 @@
 //! Runs a request in each partition of a topic, and joins the replies.
 //!
-//! It is a [script](crate::engine::protocol::script), so other clients have their turns in between, and the reply counts as the
-//! connection's memory while it grows (P13). A crash can leave it done in only some partitions. The client has no reply
-//! then, and repeats it.
+//! It is a [script](crate::engine::protocol::script), so other clients have their turns in between, and the reply
+//! counts as the connection's memory while it grows (P13). A crash can leave it done in only some partitions. The
+//! client has no reply then, and repeats it.
 
 use super::encode::{self, encode_end, encode_reply};
 use crate::engine::error::{Code, RequestError};
@@ -76,7 +76,10 @@ impl FanOut {
             }
         }
         // A worker asks for its settings, and must go on beside a partition that is set aside.
-        let only_asks = matches!(&self.request, Request::Queue { command: QueueCommand::Configure { change }, .. } if change.is_empty());
+        let only_asks = match &self.request {
+            Request::Queue { command: QueueCommand::Configure { change }, .. } => change.is_empty(),
+            _ => false,
+        };
         if let Some((index, mut error)) = failure.filter(|_| !only_asks || first.is_none()) {
             if first.is_some() {
                 error.sentence = format!(

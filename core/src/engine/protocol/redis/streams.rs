@@ -1,6 +1,7 @@
 //! The commands of Redis for streams. A stream is a topic, and a consumer group is a work queue. docs/redis.md says what is different.
 //!
-//! Most of them are [scripts](crate::engine::protocol::script), so the broker knows nothing of their rules. This file has what they share.
+//! Most of them are [scripts](crate::engine::protocol::script), so the broker knows nothing of their rules. This file
+//! has what they share.
 //!
 //! | file | commands |
 //! |---|---|

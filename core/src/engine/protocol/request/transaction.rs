@@ -111,8 +111,8 @@ impl Transaction {
             return Ok(());
         }
         let sentence = format!(
-            "a transaction of {bytes} bytes is over the limit of {max}; {}; send less, or start the broker with a larger \
-             --max-publish-batch",
+            "a transaction of {bytes} bytes is over the limit of {max}; {}; send less, or start the broker with a \
+             larger --max-publish-batch",
             Transaction::UNDONE
         );
         Err(RequestError::new(Code::TooLarge, sentence))
