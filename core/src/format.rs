@@ -78,7 +78,7 @@ pub mod producers {
     };
 }
 
-/// All that the journal of a work queue says: the state of `journal`, the [backlog](crate::format::backlog), and why
+/// All that the journal of a work queue says: the state of `journal`, the backlog, and why
 /// deliveries have failed.
 pub mod queue_state {
     pub use crate::engine::format::queue_state::{ERROR_BYTES_MAX, Extension};

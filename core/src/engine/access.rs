@@ -64,8 +64,8 @@ impl Topics {
             Some(Ok(name)) if is_beginning => Ok(Topics::Beginning(names::escape(name).into())),
             Some(Ok(name)) => Ok(Topics::Named(names::escape(name).into())),
             _ => Err(format!(
-                "'{}' is no topic; write orders, orders.* or *; within a name a space is %20, a comma %2C, \
-                 a star %2A and % is %25",
+                "'{}' is no topic; write orders, orders.* or *; within a name a space is %20, \
+                 a comma %2C, a star %2A and % is %25",
                 text.escape_debug()
             )),
         }
