@@ -184,3 +184,26 @@ fn p14_it_needs_the_rights_to_consume_the_letters_and_to_publish() {
         assert_eq!(harness.ask(owner, b"FAILED @t * 0 9\n") == "END 0\n", expected.contains("OK"));
     }
 }
+
+#[test]
+fn p16_a_letter_belongs_to_one_of_two_requests_that_run_at_once() {
+    for rival in ["REDRIVE @t 0\n", "DROP @t q 0\n"] {
+        for effects in 0..60 {
+            let mut shop = Shop::new("dedup-sequences=0");
+            shop.fail("t", "a");
+            let other = shop.machine.connect();
+            shop.machine.send(shop.client, "REDRIVE @t 0\n");
+            for _ in 0..effects {
+                if let Some(effect) = shop.machine.runnable().last() {
+                    shop.machine.execute(*effect);
+                }
+            }
+            let mut replies = shop.machine.ask(other, rival);
+            shop.machine.wait(1_000_000_000);
+            replies += &shop.machine.take_replies(shop.client).unwrap();
+            let redriven = replies.matches("LETTER 0 OK").count();
+            assert_eq!(redriven + replies.matches("DROPPED 1").count(), 1, "after {effects} effects: {replies}");
+            shop.expect("READ @t 1 9", &format!("…END {redriven}"));
+        }
+    }
+}

@@ -279,11 +279,16 @@ pub fn interpret(offset: u64, payload: &[u8]) -> Option<Frame<'_>> {
 ///
 /// The search after damage calls this at every position, before it compares the checksum. If it checked batches there,
 /// the time for a message full of bytes that look like long batches would grow with the square of its length.
+#[inline(always)]
 pub(crate) fn outline(offset: u64, payload: &[u8]) -> Option<Frame<'_>> {
     let lag = u32::from_be_bytes(*payload.first_chunk()?);
     let kind_byte = *payload.get(4)?;
     let kind = Kind::from_byte(kind_byte)?;
     let value = payload.get(PREFIX_BYTES..)?;
+    // Readers come here for each message, and most frames are of this kind.
+    if kind == Kind::Message {
+        return (offset < u64::MAX).then_some(Frame { offset, count: 1, lag, kind, payload });
+    }
     let count = match kind {
         Kind::Message | Kind::QueueOperation => 1,
         Kind::LostRun | Kind::RemovedRun => u64::from_be_bytes(value.try_into().ok()?),

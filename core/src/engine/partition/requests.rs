@@ -137,6 +137,7 @@ impl Partition {
                 let (queue, topic) = self.queue(group)?;
                 queue.cancel(cx, topic, op, offsets)
             }
+            QueueCommand::Hold { ref offsets } => done(self.queue(group)?.0.hold(op, offsets.clone())),
             QueueCommand::Steal { offset } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.steal(cx, topic, Offset(offset))

@@ -9,6 +9,7 @@
 //! Letters outlive their topic. Those of an earlier topic of the same name belong to no queue, like those of a deleted
 //! queue.
 
+use super::PendingStatus;
 use super::redrive::{self, CheckLimits, Redriven};
 use super::script::{Client, Order, Script};
 use super::{
@@ -16,7 +17,6 @@ use super::{
     TopicRef, command,
 };
 use super::{Contents, PartitionName, WaitingKind, name_of};
-use super::{PendingState, PendingStatus};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::message::Message;
 use crate::engine::format::{job, layout, names};
@@ -375,13 +375,6 @@ async fn open_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTr
     Ok(open)
 }
 
-/// The letters that a consumer of the queue `redrive` holds, among the first that are pending from `from` on.
-async fn reserved_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTreeSet<u64>, RequestError> {
-    let mut pending = pending_letters(client, dead, from).await?;
-    pending.retain(|letter| matches!(letter.state, PendingState::Reserved { .. }));
-    Ok(pending.iter().map(|letter| letter.offset).collect())
-}
-
 async fn pending_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<Vec<PendingStatus>, RequestError> {
     let (topic, group) = (dead.clone(), String::from(REDRIVE_QUEUE));
     client.call(command::Pending { topic, group, from, max: AT_ONCE, idle_ms: 0, consumer: None }).await
@@ -423,10 +416,12 @@ async fn settle(
         settings: None,
     };
     client.call(open).await?;
-    // The `queue redrive` of earlier releases reserves the letters that it publishes.
-    if let Some(first) = retries.first().filter(|_| request.is_redrive()) {
-        let reserved = reserved_letters(client, dead, first.letter).await?;
-        retries.retain(|retry| !reserved.contains(&retry.letter));
+    // The hold lasts until the letters are marked. It leaves out those that an earlier release's redrive has reserved.
+    let held;
+    if request.is_redrive() {
+        let letters = retries.iter().map(|retry| retry.letter).collect();
+        held = client.call(command::Hold { topic: topic.clone(), group: group.clone(), offsets: letters }).await?;
+        retries.retain(|retry| held.contains(&retry.letter));
     }
     let mut result = Ok(());
     let mut retried: BTreeMap<String, BTreeSet<u64>> = BTreeMap::new();

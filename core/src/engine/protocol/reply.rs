@@ -19,6 +19,7 @@ use crate::engine::queue_settings::QueueSettings;
 use crate::engine::scram::Challenge;
 use alloc::boxed::Box;
 use alloc::collections::BTreeSet;
+use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -210,6 +211,7 @@ pub(crate) enum Reply {
     /// `CONSUMER …` lines.
     Consumers(Vec<ConsumerStatus>),
     Reassigned(Vec<u64>),
+    Holding(Rc<BTreeSet<u64>>),
     Member {
         was_listed: bool,
     },

@@ -20,6 +20,7 @@ mod backlog;
 mod dead_letters;
 mod delivery;
 mod hidden;
+mod holds;
 mod journal;
 mod lease_table;
 mod leases;
@@ -98,6 +99,7 @@ pub(super) struct Queue {
     timer: Option<Instant>,
     /// When it has delivered last, among the partitions of its topic (`rotation.rs`).
     pub(super) last_turn: u64,
+    holds: Vec<holds::Hold>,
 }
 
 impl Queue {
@@ -132,6 +134,7 @@ impl Queue {
             lone_jobs: BTreeSet::new(),
             timer: None,
             last_turn: 0,
+            holds: Vec::new(),
         };
         queue.reconfigure(cx);
         queue

@@ -73,6 +73,7 @@ impl Queue {
             return self.look_for(cx, topic, op, last);
         }
         offsets.retain(|offset| self.share.can_cancel(*offset));
+        offsets.retain(|offset| !self.is_held_by_another(op, offset.0));
         if offsets.is_empty() {
             return Ok(Outcome::Done(Reply::Cancelled { count: 0 }));
         }

@@ -11,6 +11,7 @@ use crate::engine::protocol::{
 use crate::engine::queue_settings::{QueueChange, QueueSettings};
 use alloc::boxed::Box;
 use alloc::collections::BTreeSet;
+use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -61,6 +62,11 @@ commands! {
 
     /// Leaves out the messages that a consumer has, or that are done, and returns the number of the others.
     Cancel { offsets: Vec<u64> } verb "CANCEL", needs Consume, returns u64 { Reply::Cancelled { count } => count };
+
+    /// Returns those of the messages that could be cancelled now. Until the script drops the result, no other
+    /// connection can hold or cancel them.
+    Hold { offsets: BTreeSet<u64> }
+        verb "REDRIVE", needs Consume, returns Rc<BTreeSet<u64>> { Reply::Holding(offsets) => offsets };
 
     /// Takes a message from its consumer.
     Steal { offset: u64 } verb "STEAL", needs Manage;
