@@ -199,8 +199,9 @@ fn p16_a_letter_belongs_to_one_of_two_requests_that_run_at_once() {
                 }
             }
             let mut replies = shop.machine.ask(other, rival);
-            shop.machine.wait(1_000_000_000);
-            replies += &shop.machine.take_replies(shop.client).unwrap();
+            // This waits for the first client's reply, which comes before the PONG.
+            replies += &shop.machine.ask(shop.client, "PING\n");
+            shop.client = other;
             let redriven = replies.matches("LETTER 0 OK").count();
             assert_eq!(redriven + replies.matches("DROPPED 1").count(), 1, "after {effects} effects: {replies}");
             shop.expect("READ @t 1 9", &format!("…END {redriven}"));
