@@ -109,13 +109,17 @@ fn committed_during_a_deletion() -> (Kafka, Producer) {
     let (mut k, producer) = with_open(plain());
     k.h.stop();
     k.restart();
+    begin_to_delete_b(&mut k);
+    assert_eq!(k.txn_end(&producer, COMMIT), 0);
+    (k, producer)
+}
+
+fn begin_to_delete_b(k: &mut Kafka) {
     k.h.hold(|effect, path| is_log_force(effect, path) && path.starts_with("topics/b/"));
     for line in ["PUB @b DURABLE the deletion waits for this\n", "DELETE @b\n"] {
         let client = k.h.connect();
         assert_eq!(k.h.ask(client, line.as_bytes()), "");
     }
-    assert_eq!(k.txn_end(&producer, COMMIT), 0);
-    (k, producer)
 }
 
 fn release(k: &mut Kafka) {
@@ -549,6 +553,35 @@ fn p24_a_topic_whose_deletion_is_undone_gets_the_commit_that_it_has_missed() {
     k.txn(&mut producer, A, &one(), COMMIT);
     k.restart();
     assert_eq!(k.markers(B), [(2, COMMIT)]);
+}
+
+#[test]
+fn p5_an_offset_for_a_topic_that_is_not_served_counts_only_if_it_is_the_same_topic() {
+    for (is_same_topic, is_damaged) in [(false, false), (false, true), (true, false), (true, true)] {
+        let mut k = broker(plain());
+        let producer = k.txn_init("app");
+        assert_eq!(k.txn_offset(&producer, B, 0), 0);
+        if !is_same_topic {
+            k.expect("DELETE @b", "DELETED …");
+            k.expect("CREATE @b", "CREATED b");
+        }
+        k.expect(&format!("PUB @b DURABLE {VALUE}"), "OK 0 DURABLE");
+        assert_eq!(k.commit(B, json!({"offset": 1})), 0);
+        k.h.stop();
+        if is_damaged {
+            flip_record_of_b(&mut k.h.disk);
+            k.config.serve_healthy = true;
+            k.restart();
+            assert_eq!(k.txn_end(&producer, COMMIT), 0);
+            flip_record_of_b(&mut k.h.disk);
+        } else {
+            k.restart();
+            begin_to_delete_b(&mut k);
+            assert_eq!(k.txn_end(&producer, COMMIT), 0);
+        }
+        k.restart();
+        assert_eq!(k.committed(B), Ok(if is_same_topic { 0 } else { 1 }), "damaged: {is_damaged}");
+    }
 }
 
 #[test]

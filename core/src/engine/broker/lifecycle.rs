@@ -132,7 +132,9 @@ impl Broker {
         lifecycle.start_result = StartResult { took_ns, topics, bytes_read, torn_tails: started.torn_tails };
         cx.enter(Phase::Serving);
         cx.report("READY", []);
-        started.quarantined.into_iter().for_each(|topic| partitions.quarantine(topic.topic, topic.damage));
+        for damaged in started.quarantined {
+            partitions.quarantine(damaged.topic, damaged.log_number, damaged.damage);
+        }
         let mut queues = Vec::new();
         for StartedLog { log, topic, role, placeholders } in started.logs {
             match role {

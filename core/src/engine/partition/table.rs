@@ -37,6 +37,9 @@ pub(crate) struct Partitions {
     commit_log: Option<PartitionId>,
     /// The topics that are not served, because they are damaged.
     quarantined: BTreeMap<String, Damage>,
+    /// The numbers of the logs that are not served, and that a later start may serve: they are damaged, or their
+    /// deletion is not durable yet. `None` stands for those whose number can't be read.
+    absent_logs: BTreeSet<Option<u64>>,
     pub(super) topics: Topics,
     awaits_commits: bool,
     /// Counts the publishes that may go to any partition of their topic.
@@ -50,6 +53,7 @@ impl Partitions {
             by_id: SortedMap::default(),
             names: SortedMap::default(),
             commit_log: None,
+            absent_logs: BTreeSet::new(),
             quarantined: BTreeMap::default(),
             topics: Topics::default(),
             awaits_commits: false,
@@ -81,9 +85,28 @@ impl Partitions {
         self.add_unnamed(partition);
     }
 
-    pub(crate) fn quarantine(&mut self, topic: String, damage: Damage) {
+    pub(crate) fn quarantine(&mut self, topic: String, log_number: Option<u64>, damage: Damage) {
         self.topics.dead_letter_logs.note(&topic, true);
         self.quarantined.insert(topic, damage);
+        self.absent_logs.insert(log_number);
+    }
+
+    /// The deletion of the logs with these numbers has begun.
+    pub(crate) fn note_deleting(&mut self, logs: &[u64]) {
+        self.absent_logs.extend(logs.iter().copied().map(Some));
+    }
+
+    /// The deletion of the logs with these numbers is durable.
+    pub(crate) fn note_deleted(&mut self, logs: &[u64]) {
+        for log in logs {
+            self.absent_logs.remove(&Some(*log));
+        }
+    }
+
+    /// The numbers of all logs that a later start may serve. `None`: one of them can't be read.
+    pub(crate) fn log_numbers(&self) -> Option<BTreeSet<u64>> {
+        let present = self.iter().map(|partition| Some(partition.log_number()));
+        present.chain(self.absent_logs.iter().copied()).collect()
     }
 
     /// Adds a pending partition. No request finds it before [`Partitions::name`].

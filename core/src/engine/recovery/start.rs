@@ -6,6 +6,7 @@
 use crate::engine::config::Config;
 use crate::engine::effect::{FieldValue, Halt, HaltKind, Report};
 use crate::engine::format::features::FrameFeatures;
+use crate::engine::format::frame::log_number;
 use crate::engine::format::journal::letters_producer;
 use crate::engine::format::queue_state::QueueState;
 use crate::engine::format::topic_file::{self, TopicToml};
@@ -56,6 +57,8 @@ pub(crate) struct Started {
 #[derive(Clone, Debug)]
 pub(crate) struct Quarantined {
     pub(crate) topic: String,
+    /// `None`: its `topic.toml` can't be read.
+    pub(crate) log_number: Option<u64>,
     pub(crate) damage: Damage,
 }
 
@@ -194,8 +197,9 @@ fn quarantine(io: &Io, findings: &mut DirectoryFindings) -> Vec<Quarantined> {
             topic.with_queues().filter(|log| log.conclusion == Conclusion::Corrupt).find_map(|log| log.damage.clone());
         let damage = damage.expect("what is corrupt has damage");
         let name = topic.name.clone();
+        let log_number = topic.has_toml.then(|| log_number(&topic.toml.log_id));
         topic.close(io);
-        Quarantined { topic: name, damage }
+        Quarantined { topic: name, log_number, damage }
     };
     damaged.into_iter().map(take_out).collect()
 }

@@ -18,6 +18,7 @@ use alloc::vec::Vec;
 pub(super) struct Deletion {
     /// Partition 0 comes first. Empty once they are closed.
     partitions: Vec<PartitionId>,
+    log_numbers: Vec<u64>,
     /// Those that have asked for it.
     operations: Vec<Ticket>,
 }
@@ -106,10 +107,15 @@ impl Catalogue {
         ids: Vec<PartitionId>,
         operation: Option<Ticket>,
     ) {
+        let mut log_numbers = Vec::new();
         for id in &ids {
-            partitions.get_mut(*id).expect("only a deletion removes it").retire(cx);
+            let partition = partitions.get_mut(*id).expect("only a deletion removes it");
+            log_numbers.push(partition.log_number());
+            partition.retire(cx);
         }
-        self.deleting.insert(key.into(), Deletion { partitions: ids, operations: Vec::from_iter(operation) });
+        partitions.note_deleting(&log_numbers);
+        self.deleting
+            .insert(key.into(), Deletion { partitions: ids, log_numbers, operations: Vec::from_iter(operation) });
     }
 
     /// A work queue of this partition has lost its name.
@@ -143,9 +149,11 @@ impl Catalogue {
         true
     }
 
-    pub(super) fn removed(&mut self, cx: &mut Context, removed: Removed) {
+    pub(super) fn removed(&mut self, cx: &mut Context, partitions: &mut Partitions, removed: Removed) {
         let key: &String = &removed.name.topic;
-        removed.answer(cx, &self.deleting.remove(key).expect("it was being deleted").operations);
+        let deletion = self.deleting.remove(key).expect("it was being deleted");
+        partitions.note_deleted(&deletion.log_numbers);
+        removed.answer(cx, &deletion.operations);
         // A growth that is being undone still has to refuse those who wait.
         if !self.growths.contains_key(key) {
             self.reserved.retain(|_, topic| topic != key);

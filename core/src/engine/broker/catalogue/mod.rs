@@ -148,7 +148,7 @@ impl Catalogue {
             Some(Ended::Partition { topic, partition, result }) => {
                 self.partition_created(cx, partitions, &topic, *partition, result)
             }
-            Some(Ended::Removal(removed)) => self.removed(cx, removed),
+            Some(Ended::Removal(removed)) => self.removed(cx, partitions, removed),
         }
     }
 

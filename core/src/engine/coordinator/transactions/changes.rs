@@ -32,6 +32,7 @@ use crate::engine::protocol::{Content, Level, Publish, Reply, Ticket};
 use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::cell::OnceCell;
 use core::mem;
 
 /// No producer is given this epoch, so it fences all. The next one gets a new producer id.
@@ -333,10 +334,16 @@ fn logs_with_records(cx: &Context, partitions: &mut Partitions, open: &IdState) 
 }
 
 fn push_offsets(batch: &mut CommitBatch, partitions: &mut Partitions, parts: &Parts) {
+    let all_logs = OnceCell::new();
     for (key, value) in parts.offsets() {
-        // It must not replace a commit in a new topic of the same name. A deletion alone can still be undone.
-        let is_replaced = partitions.at(&place_of(key)).is_ok_and(|partition| partition.log_number() != value.log);
-        if !is_replaced {
+        // The offset of a deleted log must not replace a commit in a later topic of the same name (P5).
+        let exists = match partitions.at(&place_of(key)).map(|partition| partition.log_number()) {
+            Ok(served) => served == value.log,
+            Err(_) => {
+                all_logs.get_or_init(|| partitions.log_numbers()).as_ref().is_none_or(|all| all.contains(&value.log))
+            }
+        };
+        if exists {
             batch.push(key.clone(), Some(value.clone()));
         }
     }
