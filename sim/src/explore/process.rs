@@ -129,11 +129,6 @@ impl World {
         if ended == Ended::Stopped || process.had_io_error || (self.history.is_damaged && was_ready) {
             return Ok(());
         }
-        // After an interrupted takeover, a start can't know whether an incomplete copy was ahead or stale.
-        let is_repeated_takeover = self.copies.served_from != Some(self.primary()) && !self.process.takes_over;
-        if is_repeated_takeover && self.process.refused_for.as_deref() == Some("missing-log") {
-            return self.repair();
-        }
         if self.machine.halt == Some(HaltKind::Corrupt) && std::mem::take(&mut self.may_need_repair) {
             return self.repair();
         }
@@ -173,8 +168,14 @@ impl World {
 
     pub(super) fn read_reports(&mut self) -> Flow {
         if let Some((choice, disk)) = self.machine.chosen.take() {
+            // Another directory was chosen in between and is gone, so the broker can't know that it has not served.
+            if !choice.membership.first
+                && self.primary() != choice.first
+                && self.copies.served_from == Some(choice.first)
+            {
+                self.members_may_rejoin();
+            }
             (self.copies.primary, self.copies.needed) = (choice.first.0, choice.membership.needed);
-            self.process.takes_over = choice.instead;
             self.process.left_out = choice.copies.iter().filter(|it| it.left_out.is_some()).map(|it| it.copy).collect();
             // It must have all that was replicated even before it fetches from the others, which can fail meanwhile.
             if self.expected.is_none() && !self.history.is_damaged && self.copies.served_from != Some(choice.first) {
@@ -186,7 +187,6 @@ impl World {
             match report.name {
                 "READY" if self.havoc.is_some() => self.process.ready = Some(self.history.tick()),
                 "READY" => self.became_ready()?,
-                "REFUSE_START" => self.process.refused_for = Some(field(&report, "reason").into()),
                 "COPIES" => {
                     self.process.counted = field(&report, "copies").split_whitespace().map(From::from).collect()
                 }

@@ -90,14 +90,10 @@ pub(super) struct Process {
     /// The names of the copies that count for `REPLICATED`.
     pub(super) counted: BTreeSet<String>,
     pub(super) left_out: Vec<CopyId>,
-    /// It knows that it serves from a copy.
-    pub(super) takes_over: bool,
     /// A disk or the store was away, or another broker used the store.
     pub(super) is_hindered: bool,
     /// It has said that clients use too much memory (P13).
     pub(super) evicts_clients: bool,
-    /// The reason in its line `REFUSE_START`.
-    pub(super) refused_for: Option<String>,
 }
 
 /// What is known of the directories, across processes.

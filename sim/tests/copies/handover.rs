@@ -1,6 +1,6 @@
 //! After a clean stop the first directory serves again, in place of a copy that had taken over (P23).
 
-use super::compressed::{step, wait_ms};
+use super::compressed::step;
 use super::kafka_txn::call;
 use super::{complete, machine, started};
 use plimsoll_core::effect::CopyId;
@@ -65,9 +65,42 @@ fn p23_a_takeover_after_a_handover_ends_the_members() {
     let (mut machine, member) = stopped_with_member();
     started(&mut machine);
     for _ in 0..2 {
-        // The broker stores the restored member as its own, or removes the rejected one.
-        wait_ms(&mut machine, 100);
         take_over(&mut machine);
         assert_eq!(call(&mut machine, "Heartbeat", &member).int("error"), UNKNOWN_MEMBER_ID);
+    }
+}
+
+/// The former primary may have the members under its own path, and nothing of its successor.
+#[test]
+fn p23_a_former_primary_that_takes_over_ends_its_own_members_though_the_power_fails() {
+    let (mut machine, member) = stopped_with_member();
+    machine.start();
+    assert!(machine.run_until(|machine| machine.is_ready()));
+    machine.kill(&mut Replay::default());
+    machine.replace_disk(CopyId(0));
+    let disks = Vec::from_iter(machine.directories.iter().map(|directory| directory.disk.clone()));
+    for effects in (0..).step_by(3) {
+        machine.directories.iter_mut().zip(&disks).for_each(|(directory, disk)| directory.disk = disk.clone());
+        machine.start();
+        (0..effects).for_each(|_| step(&mut machine));
+        let is_over = machine.is_ready();
+        machine.lose_power(&mut Seeded::new(effects, 0));
+
+        started(&mut machine);
+        assert_eq!(call(&mut machine, "Heartbeat", &member).int("error"), UNKNOWN_MEMBER_ID, "after {effects} effects");
+        machine.kill(&mut Replay::default());
+        if is_over {
+            break;
+        }
+    }
+}
+
+#[test]
+fn p23_members_that_have_joined_after_a_takeover_survive_restarts() {
+    let (mut machine, member) = stopped_with_member();
+    for _ in 0..3 {
+        started(&mut machine);
+        assert_eq!(call(&mut machine, "Heartbeat", &member).int("error"), 0);
+        machine.kill(&mut Replay::default());
     }
 }

@@ -346,6 +346,18 @@ fn p20_damage_that_looks_like_a_newer_version_is_healed() {
 }
 
 #[test]
+fn p20_a_flipped_digit_of_format_1_is_healed_though_no_checksum_covers_it() {
+    let (path, line) = ("topics/t/topic.toml", "format = 1");
+    let (mut machine, _) = serving();
+    machine.kill(&mut Replay::default());
+    let text = String::from_utf8(machine.content_of(CopyId(0)).read_file(path).unwrap()).unwrap();
+    let position = text.find(line).unwrap() + line.len() - 1;
+    machine.tamper(CopyId(0), &|disk| Vandal::new(disk).flip(path, position as u64, 1));
+    let client = started(&mut machine);
+    has_everything(&mut machine, client);
+}
+
+#[test]
 fn p20_a_missing_commit_log_is_fetched_from_a_copy_that_has_lost_its_toml() {
     let (mut machine, client) = serving();
     assert!(machine.ask(client, TRANSACTION).starts_with("COMMITTED REPLICATED 10"));

@@ -57,7 +57,7 @@ impl FoundMembers {
         };
     }
 
-    /// A lost run may have changed the members.
+    /// The members may have changed since, in a lost run or in a directory that is lost.
     pub(super) fn forget_texts(&mut self) {
         (self.inline, self.slots) = (None, [None, None]);
     }

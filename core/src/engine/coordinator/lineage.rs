@@ -11,6 +11,9 @@
 //!
 //! All of these are durable before READY, so a crash can't bring back what a start has rejected.
 //!
+//! A path can come back, if a former primary takes over again. So a start also rejects all that was stored
+//! [before the last takeover](end_at_takeover).
+//!
 //! After a clean stop all copies are equal, and `--data` serves again in place of a copy that had taken over. That
 //! loses nothing, so its starts also take the generations of the former primary (`copies/handover.rs`).
 //!
@@ -18,7 +21,7 @@
 //! with transactions always records one.
 
 use crate::engine::format::frame::LogId;
-use crate::engine::log::LogStorage;
+use crate::engine::log::{LogHandle, LogStorage};
 use alloc::string::String;
 use siphasher::sip::SipHasher24;
 
@@ -38,6 +41,11 @@ pub(crate) struct Origin {
 pub(super) fn last_break(storage: &LogStorage) -> u64 {
     let epoch = storage.recorder().and_then(|recorder| recorder.get().last_break());
     epoch.map_or(0, |epoch| SipHasher24::new_with_key(&epoch.id).hash(&epoch.number.to_be_bytes()).max(1))
+}
+
+/// Where this log ended at the last takeover. 0: none is known.
+pub(super) fn end_at_takeover(log: &LogHandle) -> u64 {
+    log.storage().recorder().and_then(|recorder| recorder.get().end_at_takeover(&log.id())).unwrap_or(0)
 }
 
 impl Origin {

@@ -6,6 +6,7 @@
 //! Such a run may also have ended any generation before it, so those are not restored (P23).
 
 use super::found_members::FoundMembers;
+use super::lineage;
 use super::records::Records;
 use super::store::{Store, place_of};
 use crate::engine::budget::meter;
@@ -42,6 +43,8 @@ pub(super) struct Load {
     ends: BTreeMap<PartitionId, u64>,
     /// The offsets of the commit that the last registration has announced.
     announced: Range<u64>,
+    /// Members that are stored below this offset must join again (`lineage.rs`).
+    end_at_takeover: u64,
     /// The lost runs that no earlier start has acted on, each with whether it was announced.
     losses: Vec<(Range<u64>, bool)>,
     /// They had room in the memory when they were stored, and are counted again when all is read.
@@ -65,6 +68,7 @@ impl Load {
             damage: None,
             ends: BTreeMap::new(),
             announced: 0..0,
+            end_at_takeover: 0,
             losses: Vec::new(),
             generations: BTreeMap::new(),
             transactional_ids: BTreeMap::new(),
@@ -78,6 +82,7 @@ impl Load {
     pub(super) fn begin(&mut self, cx: &mut Context, partitions: &mut Partitions) {
         if let Some(partition) = partitions.named(KAFKA_COMMITS) {
             self.ends = partitions.iter().map(|it| (it.id(), it.log().durable().0)).collect();
+            self.end_at_takeover = lineage::end_at_takeover(partition.log());
             self.read(cx, partition.log(), 0, None, 0);
             partitions.set_awaits_commits(true);
         } else if partitions.quarantined().contains_key(KAFKA_COMMITS) {
@@ -162,9 +167,12 @@ impl Load {
         }
     }
 
-    fn update_members(&mut self, name: Arc<str>, update: impl FnOnce(&mut FoundMembers)) {
+    fn update_members(&mut self, name: Arc<str>, offset: u64, update: impl FnOnce(&mut FoundMembers)) {
         let found = self.generations.entry(name.clone()).or_default();
         update(found);
+        if offset < self.end_at_takeover {
+            found.forget_texts();
+        }
         if found.is_empty() {
             self.generations.remove(&name);
         }
@@ -192,9 +200,9 @@ impl Load {
             if let Some(loss) = parse_loss(message) {
                 self.losses.retain(|(run, _)| *run != loss);
             } else if let Some((name, root)) = Root::parse(message) {
-                self.update_members(name, |found| found.take_root(cx, root, message.value));
+                self.update_members(name, offset, |found| found.take_root(cx, root, message.value));
             } else if let Some((name, key)) = PartKey::parse(message) {
-                self.update_members(name, |found| found.take_part(cx, key, message.value));
+                self.update_members(name, offset, |found| found.take_part(cx, key, message.value));
             } else if let Some(id) = id_of(message) {
                 self.take_transactional_id(cx, id, message);
             }

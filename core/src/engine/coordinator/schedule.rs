@@ -49,7 +49,7 @@ impl Coordinator {
             }
             self.change(cx, partitions, &name, |new, _| *new = group);
             self.store.restore_assigned(cx, partitions, &name, topics);
-            // Otherwise a takeover by the former primary would restore these members.
+            // The next handover knows only the lineage of this primary.
             if lineage != self.generations.lineage {
                 self.generations.changed(cx, &name, true);
             }

@@ -322,7 +322,11 @@ async fn begin(io: &Io, given: &Given, found: &[Found], chosen: &Found) -> Resul
         written => written.map_err(|why| failed(copy, why)),
     };
     for (copy, membership) in known().filter(|(_, membership)| membership.tried > 0) {
-        write(copy, Membership { tried: run, ..membership }).await?;
+        let mut marked = Membership { tried: run, ..membership };
+        if membership.clean {
+            marked.begun = if copy == chosen.copy && !before.may_be_behind() { before.run } else { 0 };
+        }
+        write(copy, marked).await?;
     }
     let directories = given.directories.len() as u64;
     let membership = Membership {
@@ -330,7 +334,8 @@ async fn begin(io: &Io, given: &Given, found: &[Found], chosen: &Found) -> Resul
         run,
         begun: before.served_run(),
         tried: run,
-        first: true,
+        // So a takeover that is interrupted is still one for the next start.
+        first: !before.may_be_behind(),
         clean: false,
         alone: before.run == 0 || before.alone || directories == 1,
         stored: before.stored,

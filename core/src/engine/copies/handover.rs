@@ -7,18 +7,12 @@
 //! - Until the first epoch of the new primary is durable, the files `copies.toml` show it.
 //! - From then on the id of the last epoch does. Its second half is a hash of its first half and of both paths, and
 //!   each start of that primary passes this on. A takeover or a repair begins an epoch without it.
-//!
-//! The id carries this because earlier versions would take a new line in the history for damage.
 
 use super::choose::Choice;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::history::Epoch;
 use alloc::string::String;
 use alloc::vec::Vec;
-use siphasher::sip::SipHasher24;
-
-/// How much of an epoch's id stays random.
-const RANDOM_BYTES: usize = 8;
 
 /// The paths of the directories of a start.
 #[derive(Default)]
@@ -51,10 +45,7 @@ impl Handover {
         self.former_primary(last).map_or(random, |former| self.marked(random, former))
     }
 
-    fn marked(&self, mut id: LogId, former: &str) -> LogId {
-        let parts = [&id[..RANDOM_BYTES], former.as_bytes(), b"\0", self.primary.as_bytes()];
-        let hash = SipHasher24::new().hash(&parts.concat());
-        id[RANDOM_BYTES..].copy_from_slice(&hash.to_be_bytes());
-        id
+    fn marked(&self, id: LogId, former: &str) -> LogId {
+        Epoch::marked_id(id, &[former.as_bytes(), b"\0", self.primary.as_bytes()].concat())
     }
 }

@@ -13,7 +13,7 @@ use crate::engine::config::Config;
 use crate::engine::effect::{CopyId, FieldValue, Halt, Report};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::features::FrameFeatures;
-use crate::engine::format::history::{History, RESTORED, Removal, UNBROKEN, WITHOUT_COPIES};
+use crate::engine::format::history::{Epoch, History, RESTORED, Removal, UNBROKEN, WITHOUT_COPIES};
 use crate::engine::format::{layout, topic_file};
 use crate::engine::heal::aside::{Aside, report};
 use crate::engine::heal::directory::{Healing, Mode};
@@ -95,7 +95,11 @@ pub(crate) async fn start(
     if own.run > 0 {
         started.omitted_copies = update_addresses(&io, &mut history, own, address, copies.as_ref()).await;
     }
-    let epoch_id = handover.next_epoch_id(history.epoch(), new_id());
+    let epoch_id = if own.is_taking_over() {
+        Epoch::takeover_id(new_id())
+    } else {
+        handover.next_epoch_id(history.epoch(), new_id())
+    };
     history.begin_epoch(missed, epoch_id, io.now().wall_ms, logs.collect());
     if copies.is_none() && !started.omitted_copies.is_empty() {
         // An open transaction may have more records in those copies, so it must not commit (P24).
@@ -107,7 +111,7 @@ pub(crate) async fn start(
         }
     }
     let recorder = Rc::new(Recorder::new(history));
-    let served = Membership { begun: 0, ..own };
+    let served = Membership { begun: 0, first: own.first || own.is_taking_over(), ..own };
     if let Some(copies) = &copies {
         copies.borrow_mut().begin_epoch(served, &recorder);
     }

@@ -21,7 +21,8 @@ pub struct Membership {
     pub begun: u64,
     /// The highest number that a start or a change has tried to use for a run.
     pub tried: u64,
-    /// In that run the broker served from this directory. So it can have messages that no other copy has.
+    /// In that run the broker served from this directory. So it can have messages that no other copy has. A start that
+    /// takes over sets this only when its epoch is durable.
     pub first: bool,
     /// The run has ended cleanly: all of its copies have the same.
     pub clean: bool,
@@ -46,6 +47,18 @@ impl Membership {
     /// The last run in which its data can have changed. A start that is refused or interrupted does not count.
     pub(crate) fn served_run(&self) -> u64 {
         if self.run > 0 && self.begun > 0 { self.begun } else { self.run }
+    }
+
+    /// Whether another directory may have served since this one was known to have everything.
+    pub(crate) fn may_be_behind(&self) -> bool {
+        // A start marks all directories as tried, and its own also as begun.
+        let was_another_chosen = self.tried > self.run && self.begun == 0;
+        self.run > 0 && if self.clean { was_another_chosen } else { !self.first }
+    }
+
+    /// Whether a start has chosen this directory though it may be behind, and has not begun its epoch yet.
+    pub(crate) fn is_taking_over(&self) -> bool {
+        self.begun > 0 && self.may_be_behind()
     }
 
     /// How many directories a start or a new run needs, so that one of them has every message that was answered `REPLICATED`.

@@ -13,6 +13,7 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
+use siphasher::sip::SipHasher24;
 
 /// The file is bounded. What it forgets only makes a copy that is very old look less related than it is.
 const EPOCHS_MAX: usize = 256;
@@ -45,6 +46,19 @@ pub(crate) struct Epoch {
 }
 
 impl Epoch {
+    /// Replaces the second half of an id by a hash of the first half and of `fact`. An id carries such facts because
+    /// earlier versions would take a new line in the history for damage.
+    pub(crate) fn marked_id(mut id: LogId, fact: &[u8]) -> LogId {
+        let (random, mark) = id.split_at_mut(size_of::<u64>());
+        mark.copy_from_slice(&SipHasher24::new().hash(&[random, fact].concat()).to_be_bytes());
+        id
+    }
+
+    /// The id of an epoch whose directory may lack what another one has served before.
+    pub(crate) fn takeover_id(random: LogId) -> LogId {
+        Epoch::marked_id(random, b"takeover")
+    }
+
     /// Whether this is the same epoch in another history. Copies of one run that each began a history share what came before.
     pub(crate) fn is(&self, other: &Epoch) -> bool {
         let are_first = self.number == 0 && other.number == 0;
@@ -175,6 +189,12 @@ impl History {
     /// The first offset of a log that was used after this epoch. `None`: the log was not served since.
     pub(crate) fn first_offset_after(&self, log: &LogId, epoch: u64) -> Option<u64> {
         self.logs.get(log)?.starts.iter().find(|(number, _)| *number > epoch).map(|(_, first)| *first)
+    }
+
+    /// Where a log ended at the last takeover. `None`: no takeover is known.
+    pub(crate) fn end_at_takeover(&self, log: &LogId) -> Option<u64> {
+        let takeover = self.epochs.iter().rfind(|epoch| epoch.id == Epoch::takeover_id(epoch.id))?;
+        self.first_offset_after(log, takeover.number.saturating_sub(1))
     }
 
     /// Notes the groups that a start has found in a log of its epoch.

@@ -25,7 +25,8 @@ use crate::engine::recovery::inspect::{TopicFindings, inspect};
 pub(super) async fn begin(io: &Io, plan: &Plan, entropy: LogId, is_healed: bool) -> Result<(), Trouble> {
     // In format 2, so that no version starts that would ignore the history.
     let own = if let Ok(Some(own)) = membership::read(io).await {
-        membership::write(io, own).await?;
+        // A takeover would fetch again from stale copies what this repair has given up.
+        membership::write(io, Membership { first: own.first || own.is_taking_over(), ..own }).await?;
         own
     } else if io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
         write_format(io, render_format_with_history()).await?;
