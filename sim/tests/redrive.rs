@@ -187,12 +187,13 @@ fn p14_it_needs_the_rights_to_consume_the_letters_and_to_publish() {
 
 #[test]
 fn p16_a_letter_belongs_to_one_of_two_requests_that_run_at_once() {
-    for rival in ["REDRIVE @t 0\n", "DROP @t q 0\n"] {
+    let (redrive, retry, drop) = ("REDRIVE @t 0\n", "RETRY @t q 0\n", "DROP @t q 0\n");
+    for (first, rival) in [(redrive, redrive), (redrive, drop), (retry, retry), (retry, drop), (retry, redrive)] {
         for effects in 0..60 {
             let mut shop = Shop::new("dedup-sequences=0");
             shop.fail("t", "a");
             let other = shop.machine.connect();
-            shop.machine.send(shop.client, "REDRIVE @t 0\n");
+            shop.machine.send(shop.client, first);
             for _ in 0..effects {
                 if let Some(effect) = shop.machine.runnable().last() {
                     shop.machine.execute(*effect);
@@ -202,9 +203,9 @@ fn p16_a_letter_belongs_to_one_of_two_requests_that_run_at_once() {
             // This waits for the first client's reply, which comes before the PONG.
             replies += &shop.machine.ask(shop.client, "PING\n");
             shop.client = other;
-            let redriven = replies.matches("LETTER 0 OK").count();
-            assert_eq!(redriven + replies.matches("DROPPED 1").count(), 1, "after {effects} effects: {replies}");
-            shop.expect("READ @t 1 9", &format!("…END {redriven}"));
+            let returned = replies.matches("LETTER 0 OK").count() + replies.matches("RETRIED 1").count();
+            assert_eq!(returned + replies.matches("DROPPED 1").count(), 1, "after {effects} effects: {replies}");
+            shop.expect("PUB @t DURABLE next", &format!("OK {} DURABLE", 1 + returned));
         }
     }
 }

@@ -418,7 +418,7 @@ async fn settle(
     client.call(open).await?;
     // The hold lasts until the letters are marked. It leaves out those that an earlier release's redrive has reserved.
     let held;
-    if request.is_redrive() {
+    if !retries.is_empty() {
         let letters = retries.iter().map(|retry| retry.letter).collect();
         held = client.call(command::Hold { topic: topic.clone(), group: group.clone(), offsets: letters }).await?;
         retries.retain(|retry| held.contains(&retry.letter));

@@ -1,5 +1,5 @@
-//! Holds keep other connections from the dead letters that a redrive is publishing. Otherwise a letter could come back
-//! twice, or come back and count as discarded. A hold is not stored, and ends with its script.
+//! Holds keep other connections from the dead letters that a retry or a redrive is publishing. Otherwise a letter could
+//! come back twice, or come back and count as discarded. A hold is not stored, and ends with its script.
 
 use super::Queue;
 use crate::engine::effect::ConnectionId;
@@ -9,7 +9,7 @@ use crate::engine::units::Offset;
 use alloc::collections::BTreeSet;
 use alloc::rc::{Rc, Weak};
 
-/// A connection has at most one that has not ended, because a redrive runs alone (P13).
+/// A connection has at most one that has not ended, because these scripts run alone (P13).
 pub(super) struct Hold {
     connection: ConnectionId,
     offsets: Weak<BTreeSet<u64>>,
