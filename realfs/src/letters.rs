@@ -8,7 +8,6 @@ pub(crate) use source::Source;
 use earlier::Earlier;
 use plimsoll_client::wire::parse_number;
 use plimsoll_client::{BrokerError, Client, Code, Error, Failed, Message, Position};
-use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// The work queue on the topic of dead letters.
@@ -49,8 +48,10 @@ pub(crate) struct Tally {
     pub(crate) passed_over: u64,
     /// Letters that the topic refuses.
     pub(crate) refused: u64,
-    /// Letters that were sent and whose reply did not come.
+    /// Letters that were sent, and of which the broker has not said whether they came back.
     pub(crate) unknown: u64,
+    /// Logs that were skipped, because their queue `redrive` is paused.
+    pub(crate) paused_logs: u64,
 }
 
 /// A dead letter.
@@ -123,7 +124,10 @@ pub(crate) fn redrive<E: From<Error>>(
 ) -> Result<(), E> {
     settle(client, topic, wanted, tally, |client, source, letters, tally| {
         let results = client.redrive(Some(&source.name), &offsets(letters)).inspect_err(|error| {
-            if error.is_indeterminate() {
+            // The broker can fail between publishing the letters and marking them.
+            if error.is_indeterminate()
+                || [Code::Stopping, Code::Halted, Code::DiskFull].into_iter().any(|code| error.is(code))
+            {
                 tally.unknown += letters.len() as u64;
             }
         })?;
@@ -161,16 +165,19 @@ fn settle<E: From<Error>>(
     tally: &mut Tally,
     mut request: impl FnMut(&mut Client, &Source, &[Letter], &mut Tally) -> Result<(), E>,
 ) -> Result<(), E> {
-    let mut sources = Source::all(client, topic)?;
-    let existing = BTreeSet::from_iter(client.topics()?);
-    sources.retain(|source| existing.contains(&source.dead_log()));
+    let sources = Source::all(client, topic)?;
     // The ends are read first. Otherwise a job that fails again at once would be redriven for ever.
     let mut selections = Vec::new();
     for source in &sources {
         let log = source.dead_log();
-        let is_paused = client.queues(Some(&log))?.iter().any(|queue| queue.group == GROUP && queue.paused);
-        if !is_paused {
-            selections.push(Selection::new(source, wanted, client.status(Some(&log))?.next));
+        let end = match client.status(Some(&log)) {
+            Err(error) if error.is(Code::NoTopic) => continue,
+            status => status?.next,
+        };
+        if client.queues(Some(&log))?.iter().any(|queue| queue.group == GROUP && queue.paused) {
+            tally.paused_logs += 1;
+        } else {
+            selections.push(Selection::new(source, wanted, end));
         }
     }
     for mut selection in selections {

@@ -180,10 +180,19 @@ fn a_redrive_takes_several_pages_of_letters_but_none_while_it_is_paused() {
     shell.ok("plimsoll topic create t && plimsoll topic create t.dead && seq 250 | plimsoll pub @t.dead");
     assert_eq!(shell.ok("plimsoll queue redrive @t --max 101"), "101 dead letters came back to t\n");
     shell.ok("plimsoll queue pause redrive @t.dead");
-    assert_eq!(shell.ok("plimsoll queue redrive @t"), "0 dead letters came back to t\n");
+    shell.ends("plimsoll queue redrive @t.dead", 0, "name the topic that they come from: t");
+    assert_eq!(shell.ends("plimsoll queue redrive @t", 0, "of t.dead is paused"), "0 dead letters came back to t\n");
     shell.ok("plimsoll queue resume redrive @t.dead");
     assert_eq!(shell.ok("plimsoll queue redrive @t"), "149 dead letters came back to t\n");
     assert_eq!(shell.ok("plimsoll consume @t"), shell.ok("seq 250"));
+}
+
+#[test]
+fn a_redrive_without_the_right_for_the_letters_is_refused() {
+    let setup = Shell::empty(&[]);
+    setup.ok("echo secret | plimsoll user add anna --users users --publish default --consume default");
+    let shell = Shell::empty(&["--users", setup.dir.path().join("users").to_str().unwrap()]);
+    assert_eq!(shell.ends("PLIMSOLL_PASSWORD=secret plimsoll queue redrive --user anna", 1, "default.dead"), "");
 }
 
 #[test]

@@ -245,7 +245,12 @@ fn settle(
     let mut tally = Tally::default();
     action(&mut gateway.access.open(&asked.caller)?, &letters.topic, &letters.wanted(), &mut tally)?;
     Ok(Done {
-        answer: json!({ "done": tally.done, "refused": tally.refused, "more": tally.done == LETTERS_MAX }),
+        answer: json!({
+            "done": tally.done,
+            "refused": tally.refused,
+            "paused": tally.paused_logs > 0,
+            "more": tally.done == LETTERS_MAX,
+        }),
         told: vec![
             ("topic", text(letters.topic)),
             ("letters", FieldValue::Number(tally.done)),

@@ -60,17 +60,33 @@ pub(super) fn run(args: Args) -> i32 {
         true => show(&args, client, &mut tally),
         false => redrive(&args, client, &mut tally).map_err(stdout::unfinished),
     };
-    if tally.done > 0 {
-        let advice = "`plimsoll queue retry` gives a job only to the queue in which it has failed";
-        let topic = &args.at.topic;
-        complain("queue redrive", format_args!("warning: every queue of {topic} runs redriven jobs again; {advice}"));
-    }
+    warn(&args.at.topic, &tally, result.is_ok());
     let summed = summary(&args, &tally, result.is_err());
     match exit_code("queue redrive", result) {
         _ if tally.unknown > 0 => exit::UNKNOWN,
         0 if tally.refused > 0 => exit::REFUSED,
         0 => exit_code("queue redrive", summed),
         code => code,
+    }
+}
+
+fn warn(topic: &str, tally: &Tally, has_succeeded: bool) {
+    if tally.done > 0 {
+        let advice = "`plimsoll queue retry` gives a job only to the queue in which it has failed";
+        complain("queue redrive", format_args!("warning: every queue of {topic} runs redriven jobs again; {advice}"));
+    }
+    if tally.paused_logs > 0 {
+        let queue = letters::GROUP;
+        complain(
+            "queue redrive",
+            format_args!("letters stay while the queue {queue} of {topic}.dead is paused; resume it"),
+        );
+    }
+    if let Some(origin) = topic.strip_suffix(".dead").filter(|_| has_succeeded && *tally == Tally::default()) {
+        complain(
+            "queue redrive",
+            format_args!("for the letters in {topic}, name the topic that they come from: {origin}"),
+        );
     }
 }
 
