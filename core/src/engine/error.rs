@@ -110,11 +110,9 @@ impl fmt::Display for Code {
 
 /// The one way to refuse a request: what is wrong, and a sentence that says what to do about it.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("{code} {sentence}")]
+#[error("{} {sentence}", .kind.code())]
 pub(crate) struct RequestError {
     pub(crate) kind: ErrorKind,
-    /// The code of `kind`.
-    pub(crate) code: Code,
     /// The part of a transaction that was refused, counted from 1.
     pub(crate) part: Option<u32>,
     /// For people; one line.
@@ -123,17 +121,20 @@ pub(crate) struct RequestError {
 
 impl RequestError {
     pub(crate) fn new(kind: impl Into<ErrorKind>, sentence: impl Into<String>) -> RequestError {
-        let kind = kind.into();
-        RequestError { kind, code: kind.code(), part: None, sentence: sentence.into() }
+        RequestError { kind: kind.into(), part: None, sentence: sentence.into() }
     }
 
     pub(crate) fn invalid_config(reason: String) -> RequestError {
         RequestError::new(KafkaError::InvalidConfig, reason + "; nothing was changed")
     }
 
+    pub(crate) fn code(&self) -> Code {
+        self.kind.code()
+    }
+
     /// Whether it has this code, or a special case of it.
     pub(crate) fn is(&self, code: Code) -> bool {
-        self.code == code
+        self.code() == code
     }
 
     pub(crate) fn for_kafka(&self) -> Option<KafkaError> {

@@ -32,7 +32,7 @@ impl Transaction {
     pub fn new(level: Level, parts: Vec<Request>) -> Result<Transaction, RequestError> {
         match engine::Transaction::level_of(level, &parts) {
             Ok(level) => Ok(Transaction { level, parts }),
-            Err(error) => Err(RequestError::new(error.code, error.sentence)),
+            Err(error) => Err(RequestError::new(error.code(), error.sentence)),
         }
     }
 

@@ -117,7 +117,7 @@ fn former_topic(partitions: &Partitions, letter: &DeadLetter) -> Option<String> 
 /// Reports why dead letters can't be published. This is repeated with each attempt.
 fn report_stuck(cx: &Context, topic: &str, error: RequestError) {
     // A full disk has a report of its own.
-    if error.code != Code::DiskFull {
+    if !error.is(Code::DiskFull) {
         let fields = [("topic", FieldValue::Text(topic.into())), ("reason", FieldValue::Text(error.sentence))];
         cx.report("DEAD_LETTERS_WAIT", fields);
     }

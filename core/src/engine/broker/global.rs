@@ -176,10 +176,10 @@ impl Broker {
                     }
                     partition.cause_of(&self.cx, what)?
                 }
-                (Err(error), Awaited::Offset(_)) if error.code == Code::NoTopic => {
+                (Err(error), Awaited::Offset(_)) if error.is(Code::NoTopic) => {
                     Some(Cause::Topic(names::folder(name_of(topic)).into()))
                 }
-                (Err(error), Awaited::OffsetOrDeletion(_)) if error.code == Code::NoTopic => None,
+                (Err(error), Awaited::OffsetOrDeletion(_)) if error.is(Code::NoTopic) => None,
                 (Err(error), _) => return Err(error),
             };
             ready.extend(cause.is_none().then_some(index));

@@ -119,7 +119,7 @@ impl Records {
 pub(super) fn topic_exists(partitions: &Partitions, topic_id: u128, queue: &UsedQueue) -> bool {
     match partitions.topic(&queue.topic) {
         Ok(first) => first.kafka_topic_id() == topic_id,
-        Err(error) => error.code == Code::Corrupt,
+        Err(error) => error.is(Code::Corrupt),
     }
 }
 

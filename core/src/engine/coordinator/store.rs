@@ -247,7 +247,7 @@ impl Store {
                     }
                     commits.push(Commit { place, offset, leader_epoch: None, metadata });
                 }
-                Err(error) if error.code == Code::Corrupt => unreadable.push(place),
+                Err(error) if error.is(Code::Corrupt) => unreadable.push(place),
                 Ok(None) | Err(_) => {}
             }
         }
@@ -706,7 +706,7 @@ fn is_log_deleted(partitions: &mut Partitions, key: &CommitKey, log: u64) -> boo
     match partitions.at(&place).map(|partition| partition.log_number()) {
         Ok(number) => number != log,
         // A repair can leave a partition whose topic has lost the number of its partitions.
-        Err(error) if error.code == Code::NoTopic => {
+        Err(error) if error.is(Code::NoTopic) => {
             partitions.named(&names::partition(&place.topic, place.index)).is_none_or(|it| it.log_number() != log)
         }
         Err(_) => false,

@@ -544,7 +544,8 @@ mod tests {
         fn what_was_encoded_is_decoded((salt, offset, durable, value, bytes) in frame(), behind: Vec<u8>) {
             let stream = [&bytes[..], &behind].concat();
             let Decoded::Frame(frame) = decode(&stream, salt) else { panic!("not a frame") };
-            prop_assert_eq!((frame.offset, frame.count, frame.kind, frame.size()), (offset, 1, Kind::Message, bytes.len()));
+            prop_assert_eq!((frame.offset, frame.count), (offset, 1));
+            prop_assert_eq!((frame.kind, frame.size()), (Kind::Message, bytes.len()));
             prop_assert_eq!(&frame.payload[PREFIX_BYTES..], &value[..]);
             if let Some(evidence) = frame.evidence() {
                 prop_assert_eq!(evidence, durable.min(offset));
@@ -560,7 +561,7 @@ mod tests {
         }
 
         #[test]
-        fn a_flipped_bit_is_noticed((salt, _, _, _, mut bytes) in frame(), place: prop::sample::Index, bit in 0_u32..8) {
+        fn a_flipped_bit_is_noticed((salt, .., mut bytes) in frame(), place: prop::sample::Index, bit in 0_u32..8) {
             let place = place.index(bytes.len());
             bytes[place] ^= 1_u8 << bit;
             prop_assert!(!matches!(decode(&bytes, salt), Decoded::Frame(_)));

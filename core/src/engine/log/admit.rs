@@ -38,7 +38,7 @@ impl Sender {
     fn is_exempt_from(self, refusal: &RequestError) -> bool {
         match self {
             Sender::Client(connection) | Sender::Patient(connection) => connection == BROKER,
-            Sender::Retry(_) => refusal.code == Code::TooLarge,
+            Sender::Retry(_) => refusal.is(Code::TooLarge),
         }
     }
 }
@@ -325,7 +325,7 @@ impl Log {
     #[inline(always)]
     fn wait_for_queue(&mut self, connection: ConnectionId) -> Option<Admission> {
         match self.queue_is_full(connection, 1, 0) {
-            Some(Admission::Refused(error)) if error.code != Code::DiskFull => Some(Admission::Wait),
+            Some(Admission::Refused(error)) if !error.is(Code::DiskFull) => Some(Admission::Wait),
             other => other,
         }
     }

@@ -187,7 +187,7 @@ impl Round {
     fn finish(mut self, cx: &Context, op: &Operation, set: &LogSet, request: &Request) -> HandlerResult {
         let wait_ms = request.delivery_wait_ms().unwrap_or(0);
         // A consumer that holds too many messages can't confirm any while it waits.
-        let is_stuck = self.error.as_ref().is_some_and(|error| !self.is_served || error.code == Code::TooManyReserved);
+        let is_stuck = self.error.as_ref().is_some_and(|error| !self.is_served || error.is(Code::TooManyReserved));
         let is_over = op.deadline.is_some_and(|deadline| deadline <= cx.now());
         if is_stuck || is_over || (wait_ms == 0 && self.unfinished.is_empty()) {
             return self.error.map_or(Ok(Outcome::Done(Reply::no_messages())), Err);

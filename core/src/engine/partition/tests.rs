@@ -173,7 +173,7 @@ fn p3_p4_the_force_answers_the_producer_and_wakes_the_consumer() {
 fn p6_a_group_is_free_when_its_holder_is_gone() {
     let (mut rig, first, second) = (Rig::new(Settings::NONE), caller(1), caller(2));
     assert!(rig.execute(&first, &fetch()).is_ok());
-    assert_eq!(rig.execute(&second, &fetch()).unwrap_err().code, crate::engine::error::Code::GroupBusy);
+    assert_eq!(rig.execute(&second, &fetch()).unwrap_err().code(), crate::engine::error::Code::GroupBusy);
     drop(first);
     assert!(rig.execute(&second, &fetch()).is_ok());
 }

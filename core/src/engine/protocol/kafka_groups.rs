@@ -261,7 +261,7 @@ async fn partition_count(client: &Client, topic: &str) -> Result<u32, RequestErr
     let request = command::DescribeCluster { topics: Some(Vec::from([topic.into()])) };
     let mut cluster = run_command(client, request).await?;
     let (_, view) = cluster.topics.remove(0);
-    view.map(|view| view.partitions).map_err(|error| refusal(error.code, error.sentence))
+    view.map(|view| view.partitions).map_err(|error| refusal(error.code(), error.sentence))
 }
 
 async fn ask_group<C: Command>(client: &Client, group: &str, command: C) -> Result<C::Output, RequestError> {

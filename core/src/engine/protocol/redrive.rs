@@ -58,5 +58,5 @@ pub(super) fn attempts(
 
 /// Whether a publish was refused for its size or for the number of its headers.
 pub(super) fn is_over_a_limit(error: &RequestError) -> bool {
-    matches!(error.code, Code::TooLarge | Code::LineTooLong | Code::BadRequest)
+    matches!(error.code(), Code::TooLarge | Code::LineTooLong | Code::BadRequest)
 }

@@ -415,8 +415,8 @@ impl Sessions {
                 && error.for_kafka().is_none()
                 && !(error.is(Code::NoTopic) && session.as_ref().is_some_and(|it| it.is_of_script(operation.request)))
             {
-                self.refused[error.code as usize] += 1;
-                if let Some(limit) = Limit::of(error.code) {
+                self.refused[error.code() as usize] += 1;
+                if let Some(limit) = Limit::of(error.code()) {
                     cx.limits.refused(&cx.io, limit, &error.sentence);
                 }
             }
@@ -545,5 +545,5 @@ impl Sessions {
 }
 
 fn report_refused_connection(cx: &Context, refusal: &RequestError) {
-    cx.limits.refused(&cx.io, Limit::of(refusal.code).unwrap_or(Limit::Connections), &refusal.sentence);
+    cx.limits.refused(&cx.io, Limit::of(refusal.code()).unwrap_or(Limit::Connections), &refusal.sentence);
 }

@@ -301,7 +301,7 @@ fn is_complete(partitions: &mut Partitions, state: &IdState) -> Result<bool, Req
             Ok(partition) if partition.log().may_lack_records(state.transaction(), added_at) => {
                 return Ok(false);
             }
-            Err(error) if exists || error.code == Code::Corrupt => {
+            Err(error) if exists || error.is(Code::Corrupt) => {
                 return Err(RequestError::new(Code::Corrupt, error.sentence));
             }
             _ => {}

@@ -117,7 +117,7 @@ impl DeadLetters {
             Err(error) => {
                 self.moves.insert(offset, Move::Damaged);
                 self.retry.get_or_insert(cx.now().after_ms(RETRY_MS));
-                if error.code == Code::Corrupt && share.note_damaged(offset) {
+                if error.is(Code::Corrupt) && share.note_damaged(offset) {
                     report_damage(cx, &error);
                 }
             }

@@ -99,7 +99,7 @@ impl Failure {
 
     /// For a request about a topic.
     pub(super) fn of_topic(error: RequestError) -> Failure {
-        let code = match error.code {
+        let code = match error.code() {
             Code::NoTopic => UNKNOWN_TOPIC_OR_PARTITION,
             Code::BadName => INVALID_TOPIC,
             Code::OutOfRange => OFFSET_OUT_OF_RANGE,
@@ -118,7 +118,7 @@ impl Failure {
 
     /// For a request about a group.
     pub(super) fn of_group(error: RequestError) -> Failure {
-        let code = match error.code {
+        let code = match error.code() {
             Code::Denied => GROUP_AUTHORIZATION_FAILED,
             Code::NoTopic | Code::NoGroup | Code::WrongKind => UNKNOWN_TOPIC_OR_PARTITION,
             Code::GroupBusy => NON_EMPTY_GROUP,
@@ -133,7 +133,7 @@ impl Failure {
 
     /// For a request about a transactional id.
     pub(super) fn of_transaction(error: RequestError) -> Failure {
-        let code = match error.code {
+        let code = match error.code() {
             Code::Denied => TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
             Code::NoTopic => UNKNOWN_TOPIC_OR_PARTITION,
             Code::TooLarge | Code::BadRequest => POLICY_VIOLATION,

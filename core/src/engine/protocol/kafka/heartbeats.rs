@@ -108,7 +108,7 @@ async fn topics_of(exchange: &mut Exchange, subscription: &Subscription) -> Outc
             (name, Ok(view)) if view.may_consume => {
                 topics.insert(view.id, SubscribedTopic { name, partitions: view.partitions });
             }
-            (_, Err(error)) if error.code != Code::Denied => {}
+            (_, Err(error)) if !error.is(Code::Denied) => {}
             // This refuses it, and tells the operator.
             _ => drop(exchange.authorize(Right::Consume, name).await?),
         }

@@ -272,7 +272,7 @@ pub(super) async fn delete(exchange: &Exchange, group: &str, topic: &str) -> Out
 
 /// For a request about the work queue of a share group.
 pub(super) fn of_queue(error: RequestError) -> Failure {
-    let code = match error.code {
+    let code = match error.code() {
         Code::Denied => TOPIC_AUTHORIZATION_FAILED,
         Code::BadName => INVALID_TOPIC,
         Code::WrongKind => {

@@ -144,7 +144,7 @@ pub(super) fn failures_in(view: SessionView) -> impl Iterator<Item = (TopicIdPar
 }
 
 fn of_acknowledgement(error: RequestError) -> Failure {
-    match error.code {
+    match error.code() {
         Code::NotReserved | Code::NoGroup | Code::WrongKind => Failure::new(INVALID_RECORD_STATE, error.sentence),
         _ => Failure::of_topic(error),
     }

@@ -349,7 +349,7 @@ fn topic_line(out: &mut Vec<u8>, topic: &TopicStatus) {
 
 /// Appends an error. `with_cause`: the connection has asked for the fields that follow the code.
 pub(crate) fn error(out: &mut Vec<u8>, error: &RequestError, with_cause: bool) {
-    text(out, "ERR ", error.code.as_str());
+    text(out, "ERR ", error.code().as_str());
     if with_cause {
         text(out, ";cause=", cause(error.kind));
         if let ErrorKind::BadQueueSetting(name) = error.kind {

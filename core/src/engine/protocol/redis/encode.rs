@@ -42,23 +42,23 @@ pub(super) trait Write {
             ErrorKind::Plain(Code::TooManyConnections) => {
                 self.error("ERR", &alloc::format!("max number of clients reached: {}", error.sentence));
             }
-            _ => self.error(error.code.as_str(), &error.sentence),
+            _ => self.error(error.code().as_str(), &error.sentence),
         }
     }
 
     /// The reply to a command for streams that is a single request, and was refused.
     fn stream_refusal(&mut self, error: &RequestError, form: &StreamForm) {
         match form {
-            StreamForm::Number if matches!(error.code, Code::NoGroup | Code::NoTopic) => self.integer(0),
+            StreamForm::Number if matches!(error.code(), Code::NoGroup | Code::NoTopic) => self.integer(0),
             // After HALTED the transaction may have been carried out.
-            StreamForm::Executed(_) if error.code != Code::Halted => self.aborted(error),
+            StreamForm::Executed(_) if !error.is(Code::Halted) => self.aborted(error),
             _ => self.refusal(error),
         }
     }
 
     /// The reply to an EXEC of which nothing was done.
     fn aborted(&mut self, error: &RequestError) {
-        let sentence = alloc::format!("Transaction discarded because of: {} {}", error.code.as_str(), error.sentence);
+        let sentence = alloc::format!("Transaction discarded because of: {} {}", error.code().as_str(), error.sentence);
         self.error("EXECABORT", &sentence);
     }
 }

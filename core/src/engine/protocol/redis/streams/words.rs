@@ -56,7 +56,7 @@ impl Group {
 
     /// For an error of a request to this group.
     pub(super) fn error(&self, error: RequestError) -> RequestError {
-        if matches!(error.code, Code::NoTopic | Code::NoGroup) { self.missing() } else { error }
+        if matches!(error.code(), Code::NoTopic | Code::NoGroup) { self.missing() } else { error }
     }
 }
 
