@@ -46,6 +46,7 @@ fn p23_members_survive_power_losses_during_and_after_a_handover() {
         let is_over = complete(&machine) == 2;
         machine.lose_power(&mut Seeded::new(effects, 0));
         // This start has no time to store the member either.
+        machine.reports.clear();
         machine.start();
         assert!(machine.run_until(|machine| machine.is_ready()));
         machine.lose_power(&mut Seeded::new(effects, 0));
@@ -74,6 +75,7 @@ fn p23_a_takeover_after_a_handover_ends_the_members() {
 #[test]
 fn p23_a_former_primary_that_takes_over_ends_its_own_members_though_the_power_fails() {
     let (mut machine, member) = stopped_with_member();
+    machine.reports.clear();
     machine.start();
     assert!(machine.run_until(|machine| machine.is_ready()));
     machine.kill(&mut Replay::default());
@@ -81,6 +83,7 @@ fn p23_a_former_primary_that_takes_over_ends_its_own_members_though_the_power_fa
     let disks = Vec::from_iter(machine.directories.iter().map(|directory| directory.disk.clone()));
     for effects in (0..).step_by(3) {
         machine.directories.iter_mut().zip(&disks).for_each(|(directory, disk)| directory.disk = disk.clone());
+        machine.reports.clear();
         machine.start();
         (0..effects).for_each(|_| step(&mut machine));
         let is_over = machine.is_ready();
