@@ -43,6 +43,17 @@ impl Kafka<'_> {
         }
     }
 
+    /// A compressed and a plain batch, in which compaction removes every second record.
+    pub(crate) fn write_replaced_records(&self, topic: &str) {
+        for codec in [ZSTD, NONE] {
+            let records =
+                Vec::from_iter((0..5).flat_map(|index| [record(&format!("{codec}-{index}")), record("shared")]));
+            let batch = wire::from_bytes(&records::compressed((-1, -1, -1), codec, &records));
+            let topics = json!([{"name": topic, "partitions": [{"index": 0, "records": batch}]}]);
+            self.call("Produce", 7, &json!({"topics": topics}));
+        }
+    }
+
     pub(crate) fn write_configs(&self) {
         let resources = json!({"resources": [
             {"kind": TOPIC, "name": "table", "configs": [{"config": "min.insync.replicas", "value": "1"}]},
@@ -95,10 +106,17 @@ impl Kafka<'_> {
         let topics = &joined["assignment"]["topics"];
         let heartbeat = json!({"group": "modern", "member": "m", "epoch": joined["epoch"], "topics": topics});
         self.call("ConsumerGroupHeartbeat", 1, &heartbeat);
+
+        // This group is too large for one message, so it is stored as a snapshot and a change.
+        let names = Vec::from_iter((0..20).map(|index| format!("{index}{}", "n".repeat(240))));
+        for (member, names) in [("first", &names[..]), ("second", &names[..1])] {
+            let join = json!({"group": "large", "member": member, "rebalance": 60_000, "names": names, "topics": []});
+            self.call("ConsumerGroupHeartbeat", 1, &join);
+        }
         vec![
             question("Heartbeat", 1, &member),
             question("DescribeGroups", 1, &json!({"groups": ["classic"]})),
-            question("ConsumerGroupDescribe", 0, &json!({"groups": ["modern"]})),
+            question("ConsumerGroupDescribe", 0, &json!({"groups": ["modern", "large"]})),
         ]
     }
 

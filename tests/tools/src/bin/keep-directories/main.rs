@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 
 /// Requests whose replies are the same before and after the end of the broker. The ids of removed messages are still
 /// known (P16).
-const LASTING: [&str; 34] = [
+const LASTING: [&str; 35] = [
     "READ 0 100 META",
     "SETTINGS @orders",
     "READ @orders 0 100 META",
@@ -50,6 +50,7 @@ const LASTING: [&str; 34] = [
     "READ @codecs 0 100 META",
     "SETTINGS @table",
     "READ @table 0 100 META",
+    "READ @sparse 0 100 META",
     "READ @ledger 0 4 META",
     "WAITING @labels#0 print due",
     "READ @labels.dead 0 10 META",
@@ -186,7 +187,15 @@ fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
         _ => {}
     }
     let directory = pack(&root);
-    for feature in ["record-batches", "kafka-transactions", "queue-resets", "kafka-configs", "compact-max-lag-ms"] {
+    let features = [
+        "record-batches",
+        "gapped-batches",
+        "kafka-transactions",
+        "queue-resets",
+        "kafka-configs",
+        "compact-max-lag-ms",
+    ];
+    for feature in features {
         assert!(directory.contains(&format!("\"{feature}\"")), "the feature {feature} is not listed");
     }
     for part in [".index\n", "/producers\n", "/billing.offset\n", "/queue.toml\n", "/.commit/"] {
@@ -271,6 +280,9 @@ fn write_as_kafka(client: &mut Connection, kafka: &Kafka<'_>) {
     say(client, "CREATE @table compact=yes compact-lag-ms=0 compact-max-lag-ms=1000");
     kafka.write_compressed("table");
     wait_for(client, "READ @table 0 100", "GAP 7 ");
+    say(client, "CREATE @sparse compact=yes compact-lag-ms=0 compact-max-lag-ms=1000");
+    kafka.write_replaced_records("sparse");
+    wait_for(client, "READ @sparse 0 100", "GAP 17 ");
     kafka.write_configs();
     kafka.write_transactions();
 
