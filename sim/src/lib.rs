@@ -9,6 +9,7 @@
 //! | a broker for a scripted test | [`harness`] |
 //! | what a file system may lose | [`disk`] |
 //! | which promises are checked, and by which check | [`promise`] |
+//! | why a check may be skipped | [`excuse`] |
 //! | how a seed or a tape decides what happens | [`tape`] |
 //! | many seeds at once, a shorter tape, a run as a page | [`batch`], [`shrink`], [`report`] |
 //! | how the checks are tested | [`mutant`] |
@@ -38,6 +39,8 @@ pub mod copies;
 mod dice;
 #[cfg(feature = "checks")]
 pub mod enumerate;
+#[cfg(feature = "checks")]
+pub mod excuse;
 #[cfg(feature = "checks")]
 pub mod explore;
 #[cfg(feature = "checks")]

@@ -10,6 +10,7 @@ use crate::promise::{Check, broken};
 /// The history must have learnt what is on this disk.
 pub(super) fn judge(history: &History, disk: &SimDisk) -> Check {
     for transaction in &history.transactions {
+        history.excuses.check("P21");
         let parts = &transaction.operations;
         let is_stored = |part: &&Operation| match part {
             Operation::Log(log, LogOp::Publish { batch, .. }) => {

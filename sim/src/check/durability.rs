@@ -1,6 +1,7 @@
 //! What a reply has promised is on the platter (P3, P4, P5), and at `REPLICATED` in enough copies (P18).
 
 use crate::disk::SimDisk;
+use crate::excuse::Excuse;
 use crate::history::History;
 use crate::history::call::{Group, Moment, Queue};
 use crate::history::log::Log;
@@ -48,8 +49,10 @@ pub(super) fn message(history: &History, disks: Disks<'_>, claim: Claim, offset:
     let log = &history.logs[claim.log];
     let layer = match claim.level {
         Level::Accepted => return Ok(()),
-        // A force that fails can take the message out of the page cache.
-        Level::Written if history.process.had_io_error => return Ok(()),
+        Level::Written if history.process.had_io_error => {
+            history.excuses.waive(promise, Excuse::FailedForce, 1);
+            return Ok(());
+        }
         Level::Written => Layer::Cache,
         Level::Durable | Level::Replicated => Layer::Platter,
     };
@@ -75,7 +78,7 @@ pub(super) fn verify(
     has_it: &dyn Fn(&SimDisk) -> bool,
     subject: &dyn Fn() -> String,
 ) -> Check {
-    if history.is_damaged || !history.is_live(claim.log) {
+    if !history.is_live(claim.log) || !history.excuses.must_check(promise, history.unhealed_damage()) {
         return Ok(());
     }
     let said =
@@ -83,11 +86,15 @@ pub(super) fn verify(
     if !has_it(disks.primary()) {
         return broken(promise, format!("{}, and the primary lacks it", said()));
     }
-    // A reply can wait behind others while a copy that had it is rebuilt.
-    let may_have_had_it = |disk: &SimDisk| {
-        has_it(disk) || (history.process.lost_copy > claim.sent && disk.cached_names(layout::TOPICS_OLD).is_some())
-    };
-    if claim.level == Level::Replicated && !disks.are_enough(may_have_had_it) {
+    if claim.level < Level::Replicated {
+        return Ok(());
+    }
+    // A reply can wait behind others while a copy that had it is rebuilt. All other copies are still checked.
+    let is_rebuilt =
+        |disk: &SimDisk| history.process.lost_copy > claim.sent && disk.cached_names(layout::TOPICS_OLD).is_some();
+    let is_met = disks.are_enough(has_it);
+    let excuse = Excuse::RebuiltCopy.when(!is_met && disks.are_enough(|disk| has_it(disk) || is_rebuilt(disk)));
+    if history.excuses.must_check("P18", excuse) && !is_met {
         return broken("P18", format!("{}, and too few copies have it", said()));
     }
     Ok(())

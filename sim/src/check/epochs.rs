@@ -4,6 +4,7 @@
 //! - It is never sent back behind what was replicated when it read it.
 //! - The leader epoch never goes back: Java's client would ignore that broker.
 
+use crate::excuse::Excuse;
 use crate::history::History;
 use crate::history::call::{LogOp, Outcome, Reader, Refusal};
 use crate::history::log::{Follower, FollowerStep};
@@ -42,7 +43,8 @@ pub(super) fn answered(history: &mut History, log: usize, op: &LogOp, outcome: &
         (LogOp::GetEndOfEpoch { leader, read_in }, Outcome::EpochEnded { epoch, end }) => {
             // The history keeps 16 starts of a log, and gives earlier ones the lowest end (docs/healing.md).
             let is_forgotten = leader - read_in >= 16 && history.census["starts"] > 16;
-            if (*end < follower.safe && !is_forgotten) || follower.diverged_at.is_some_and(|at| *end > at) {
+            let must_be_exact = history.excuses.must_check("P4", Excuse::ForgottenEpoch.when(is_forgotten));
+            if (must_be_exact && *end < follower.safe) || follower.diverged_at.is_some_and(|at| *end > at) {
                 return wrong(history, "a leader epoch has a wrong end");
             }
             if follower.diverged_at.take().is_some() {

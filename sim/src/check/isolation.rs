@@ -6,6 +6,7 @@
 use super::durability::{self, Claim, Disks};
 use super::offsets;
 use crate::disk::SimDisk;
+use crate::excuse::Excuse;
 use crate::history::call::Delivery;
 use crate::history::log::Retention;
 use crate::history::transactions::Fate;
@@ -20,7 +21,9 @@ use std::fmt;
 pub(super) fn decide(history: &mut History, number: usize, commits: bool, evidence: fmt::Arguments<'_>) -> Check {
     let is_possible = if commits { history.may_be_committed(number) } else { history.may_be_aborted(number) };
     let transaction = &mut history.kafka.all[number];
-    if !is_possible {
+    // Not even damage may commit what its producer has not asked to commit.
+    let excuse = Excuse::LostOutcome.when(transaction.fate == Fate::Damaged && is_possible);
+    if history.excuses.must_check("P24", excuse) && !is_possible {
         let outcome = if commits { "committed" } else { "aborted" };
         return broken("P24", format!("{evidence}, but transaction {number} can't be {outcome}: {transaction:?}"));
     }
@@ -46,7 +49,9 @@ pub(super) fn delivered(
     if let Some(stable) = delivery.stable.filter(|stable| !(stable_min..=stable_max).contains(stable)) {
         return broken("P24", format!("{name} is stable up to {stable}, and not {stable_min} to {stable_max}"));
     }
-    if delivery.names_gaps && !delivery.gaps.is_empty() && has_every_message(history, log) {
+    if let Some(gap) = delivery.gaps.last().filter(|_| delivery.names_gaps && has_every_message(history, log))
+        && history.excuses.must_check("P24", Excuse::DestroyedRecord.when(gap.start < history.logs[log].damaged_below))
+    {
         return broken("P24", format!("{name} has lost no message, and a reader gets the gaps {:?}", delivery.gaps));
     }
     if sent.call.reads_uncommitted {
@@ -74,7 +79,7 @@ pub(super) fn delivered(
 fn has_every_message(history: &History, log: usize) -> bool {
     let plan = history.plan_of(log);
     matches!(plan.retention, Retention::Everything | Retention::Reject)
-        && !(plan.compacts || history.may_drop(log, 0) || history.logs[log].has_retries || history.has_lost_data)
+        && !(plan.compacts || history.may_drop(log, 0) || history.logs[log].has_retries)
 }
 
 /// Learns from the platter whether an offset that no reply has named has a marker or a record.

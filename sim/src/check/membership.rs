@@ -19,6 +19,7 @@ pub(super) fn answered(history: &mut History, sent: &Sent, member: &Membership, 
             history.generations_told.insert(membership.generation.clone(), rank);
         }
         Outcome::Assigned(logs) => {
+            history.excuses.check("P5");
             if history.assignments.get(member) != Some(logs) {
                 return broken("P5", format!("{member:?} gets the logs {logs:?}, which its leader has not said"));
             }
@@ -50,6 +51,7 @@ pub(super) fn committed(history: &mut History, sent: &Sent, member: &Membership,
     ownership::was_empty(history, sent)?;
     let told = history.generations_told.get(&member.generation).copied().unwrap_or(0);
     if sent.generation.is_none() {
+        history.excuses.check("P23");
         if told < history.process.fenced_before {
             return broken("P23", format!("{member:?} commits after a restart, though a later generation had begun"));
         }

@@ -22,7 +22,8 @@
 //! | P24: fencing, and what a commit has stored | `transactions.rs` |
 //! | P23, P25: one owner for each partition | `ownership.rs` |
 //!
-//! `requests.rs` enters each request and reply into the history, and calls these.
+//! `requests.rs` enters each request and reply into the history, and calls these. They count each obligation, and skip
+//! one only for a reason from [`crate::excuse`].
 
 mod atomicity;
 mod durability;

@@ -13,6 +13,7 @@ const QUEUE_HEADER: &str = "plimsoll-queue";
 
 /// A reader has got this message, or it is on the platter.
 pub(super) fn seen(history: &mut History, log: usize, offset: u64, content: &Content) -> Result<Entry, Broken> {
+    history.excuses.check("P2");
     let Some(message) = identify(history, log, content) else {
         return broken("P2", format!("nobody has published offset {offset} of {}: {content:?}", history.address(log)));
     };
@@ -45,6 +46,9 @@ pub(super) fn placed(history: &mut History, number: usize, offset: u64, level: L
     let batch = history.batches[number].clone();
     if batch.attempts == 0 {
         return broken("P11", format!("batch {number} was refused, and is at offset {offset}"));
+    }
+    if batch.attempts > 1 || batch.follows.is_some() {
+        history.excuses.check("P16");
     }
     if let Some(first) = batch.offset.filter(|first| *first != offset) {
         return broken("P16", format!("batch {number} is at offset {first} and at offset {offset}"));

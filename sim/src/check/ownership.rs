@@ -47,6 +47,9 @@ pub(super) fn answered(history: &mut History, sent: &Sent, heartbeat: &Heartbeat
                 let promise = if owner.joined < history.process.started { "P23" } else { "P25" };
                 return broken(promise, format!("{member:?} has missed no timeout, and is refused: {refusal:?}"));
             }
+            if history.members.ended.contains(&member.id) {
+                history.excuses.check("P23");
+            }
             if history.members.by_id.remove(&member.id).is_some() {
                 history.count("members with an epoch fenced");
             }
@@ -66,6 +69,7 @@ pub(super) fn committed(
 ) -> Check {
     let tenure = history.members.tenures.get(&(member.clone(), history.id_of(log)));
     let has_lost_it = tenure.is_some_and(|ended| *ended < sent.moment) && history.is_live(log);
+    history.excuses.check("P25");
     match (outcome.refusal(), has_lost_it) {
         (None, true) => {
             return broken("P25", format!("{member:?} commits for {}, which another has got", history.address(log)));
@@ -119,6 +123,7 @@ fn heard(history: &mut History, sent: &Sent, heartbeat: &Heartbeat, assignment: 
         }
     }
     if owner.joined < history.process.started {
+        history.excuses.check("P23");
         history.count("heartbeats of restored members");
     }
 }
@@ -126,6 +131,7 @@ fn heard(history: &mut History, sent: &Sent, heartbeat: &Heartbeat, assignment: 
 fn is_only_owner(history: &mut History, member: &Membership) -> Check {
     // A response can come so late that its member has been evicted.
     let Some(owns) = alive(history, member).map(|owner| owner.owns.clone()) else { return Ok(()) };
+    history.excuses.check("P25");
     for (id, other) in history.members.alive(history.now_ns).filter(|(id, _)| **id != member.id) {
         if let Some(partition) = owns.keys().find(|partition| other.owns.contains_key(partition)) {
             return broken("P25", format!("{} gets {partition:?}, which {id} has not released", member.id));

@@ -4,6 +4,7 @@
 
 use super::{durability, offsets};
 use crate::disk::SimDisk;
+use crate::excuse::Excuse;
 use crate::feature::Feature;
 use crate::history::call::{LogOp, Moment, Operation, Outcome, Queue, QueueOp};
 use crate::history::log::{Deliveries, Lease, Retention};
@@ -24,6 +25,7 @@ pub(super) struct Job {
 }
 
 pub(super) fn delivered(history: &mut History, sent: &Sent, op: QueueOp, job: Job, disk: &SimDisk) -> Check {
+    history.excuses.check("P15");
     if let Some(why) = objection(history, sent, op, job, disk) {
         let (queue, name) = (job.queue.name(), history.address(job.log));
         return broken("P15", format!("the queue {queue} of {name} delivers offset {} {why}", job.offset));
@@ -67,11 +69,12 @@ pub(super) fn count_deliveries(history: &mut History, sent: &Sent, outcomes: &[O
         let (Job { log, queue, offset }, answered) = (job, history.tick());
         let known = &history.logs[log];
         let before = known.deliveries.get(&(queue, offset)).copied().unwrap_or_default();
-        // A crash can lose counts, and a queue that is moved back begins them anew.
-        let is_kept = (history.process.started..sent.moment).contains(&before.answered)
-            && queue != Queue::Stream
-            && !known.may_be_reset(queue);
-        let least = if is_kept { before.count + 1 } else { 1 };
+        // A queue that is moved back begins its counts anew.
+        let goes_on =
+            (1..sent.moment).contains(&before.answered) && queue != Queue::Stream && !known.may_be_reset(queue);
+        let is_kept = goes_on && before.answered >= history.process.started;
+        let excuse = history.excuses.covering(Excuse::LostDeliveryCount, before.answered).filter(|_| !is_kept);
+        let least = if goes_on && history.excuses.must_check("P15", excuse) { before.count + 1 } else { 1 };
         let most = before.replies + 1 + known.unlisted_deliveries[&queue];
         let count = told.unwrap_or(least);
         let mut limit = delivery_limit(history, job, disk, Layer::Cache).unwrap_or(u64::MAX);
@@ -86,7 +89,8 @@ pub(super) fn count_deliveries(history: &mut History, sent: &Sent, outcomes: &[O
         if !(least..=most).contains(&count) {
             return wrong(format!("and {least} to {most} would be right"));
         }
-        if least > limit {
+        // A restart does not use up the last delivery.
+        if is_kept && least > limit {
             return wrong(format!("over its limit of {limit}"));
         }
         if count >= limit && jobs.len() > 1 {
@@ -104,7 +108,7 @@ pub(super) fn count_deliveries(history: &mut History, sent: &Sent, outcomes: &[O
 
 /// The `max-deliveries` of the job's queue.
 fn delivery_limit(history: &History, Job { log, queue, .. }: Job, disk: &SimDisk, layer: Layer) -> Option<u64> {
-    if history.is_damaged || !history.is_live(log) {
+    if !history.is_live(log) {
         return None;
     }
     let dir = layout::queue(&layout::topic(&history.logs[log].folder()), &names::folder(&queue.escaped()));
@@ -131,7 +135,7 @@ fn objection(history: &History, sent: &Sent, op: QueueOp, job: Job, disk: &SimDi
         return Some("after it was confirmed or cancelled".into());
     }
     let is_in = |jobs: &BTreeMap<_, Moment>| jobs.get(&(queue, offset)).is_some_and(|since| *since < sent.moment);
-    if !history.has_lost_data && (is_in(&known.cancelled) || (is_in(&known.rejected) && !known.may_be_reset(queue))) {
+    if is_in(&known.cancelled) || (is_in(&known.rejected) && !known.may_be_reset(queue)) {
         return Some("after it was cancelled or rejected".into());
     }
     if entry.retry_for.is_some_and(|other| other != queue) {
@@ -145,16 +149,16 @@ fn objection(history: &History, sent: &Sent, op: QueueOp, job: Job, disk: &SimDi
     {
         return Some(format!("while client {} has it", lease.client));
     }
-    // A message that can't be read has no order.
-    let is_readable = history.is_live(log) && !history.was_ever_unreadable;
-    if queue != Queue::ByKey || message.content.key.is_none() || !is_readable {
+    if queue != Queue::ByKey || message.content.key.is_none() || !history.is_live(log) {
         return None;
     }
     let journal = durability::journal(known, queue, disk)?;
     for (before, other) in known.entries.range(..offset) {
         let earlier = &history.messages[other.message];
+        let excuse = history.excuses.covering(Excuse::UnreadableJob, history.made(other.message));
         if earlier.content.key == message.content.key
             && earlier.due_ms.is_none()
+            && history.excuses.must_check("P15", excuse)
             && !journal.is_done(*before)
             && !needs_no_worker(history, log, queue, *before, disk)
             && LogImage::read(&known.folder(), disk).messages.contains_key(before)
@@ -175,7 +179,8 @@ pub(super) fn needs_no_worker(history: &History, log: usize, queue: Queue, offse
         return true;
     }
     // A repair can move a queue back too, and keeps the cancellations that it can read.
-    if (known.may_be_reset(queue) || history.has_lost_data) && known.cancelled.contains_key(&(queue, offset)) {
+    let may_be_moved = known.may_be_reset(queue) || known.repaired_journals.contains_key(&queue);
+    if may_be_moved && known.cancelled.contains_key(&(queue, offset)) {
         return true;
     }
     // Without its config a share group begins at the end.
@@ -183,11 +188,11 @@ pub(super) fn needs_no_worker(history: &History, log: usize, queue: Queue, offse
         return true;
     }
     let is_its_letter = |letter| origin(history, log, &letter) == Some((queue, offset));
-    history.is_damaged
+    !history.excuses.must_check("P6", history.unhealed_damage())
         || letters(history, log, disk).into_iter().flat_map(|it| it.messages.into_values()).any(is_its_letter)
 }
 
-fn letters(history: &History, log: usize, disk: &SimDisk) -> Vec<LogImage> {
+pub(super) fn letters(history: &History, log: usize, disk: &SimDisk) -> Vec<LogImage> {
     history.logs[log].folders_of_dead_letters().iter().map(|folder| LogImage::read(folder, disk)).collect()
 }
 
@@ -204,16 +209,17 @@ pub(super) fn dead_letters(history: &History, log: usize, disk: &SimDisk) -> Che
     if let Some(letters) = letters.iter().find(|it| it.messages.len() as u64 != it.end) {
         return broken("P12", format!("{} of {} dead letters of {name} are left", letters.messages.len(), letters.end));
     }
-    if history.has_lost_data {
-        return Ok(());
-    }
     let (mut origins, mut retries_left) = (BTreeSet::new(), BTreeMap::new());
     for letter in letters.iter().flat_map(|it| it.messages.values()) {
         let Some((queue, offset)) = origin(history, log, letter) else { continue };
+        *retries_left.entry((queue, History::number_in(letter))).or_insert(0) += 1;
+        let is_repaired = known.repaired_journals.get(&queue).is_some_and(|end| offset < *end);
+        if !history.excuses.must_check("P16", Excuse::DestroyedRecord.when(is_repaired)) {
+            continue;
+        }
         if !origins.insert((queue, offset)) && !known.may_be_reset(queue) {
             return broken("P16", format!("offset {offset} of {name} has two dead letters of {}", queue.name()));
         }
-        *retries_left.entry((queue, History::number_in(letter))).or_insert(0) += 1;
         let is_early = matches!(letter.header("dead-deliveries"), Some("0" | "1")) && !known.shared.contains(&queue);
         if is_early || letter.header("dead-reason") == Some("restarted") {
             return broken("P15", format!("a job of {name} is given up, and not for its own failures: {letter:?}"));
@@ -224,7 +230,11 @@ pub(super) fn dead_letters(history: &History, log: usize, disk: &SimDisk) -> Che
             Some(error) => error == format!("of-{offset}"),
             None => known.shared.contains(&queue),
         };
-        if letter.header("dead-reason") == Some("aborted") && !has_reason && !history.was_ever_full {
+        let made = history.made(History::number_in(letter).expect("it has an origin"));
+        if letter.header("dead-reason") == Some("aborted")
+            && history.excuses.must_check("P15", history.excuses.covering(Excuse::LostReason, made))
+            && !has_reason
+        {
             return broken("P15", format!("a dead letter of {name} lacks its reason: {letter:?}"));
         }
     }
@@ -266,7 +276,7 @@ pub(crate) fn unfinished(history: &History, log: usize, queue: Queue, disk: &Sim
         return Some(offset);
     }
     let keeps_retries = matches!(plan.retention, Retention::Everything | Retention::Unconsumed);
-    if !keeps_retries || known.purged_below > 0 || !known.destroyed.is_empty() || known.may_be_reset(queue) {
+    if !keeps_retries || known.purged_below > 0 || known.may_be_reset(queue) {
         return None;
     }
     // A retry does not reach the letters from before the topic has grown (docs/partitions.md).
@@ -274,6 +284,7 @@ pub(crate) fn unfinished(history: &History, log: usize, queue: Queue, disk: &Sim
     for letter in letters(history, log, disk)[current].messages.values() {
         if let (Some((of, offset)), Some(message)) = (origin(history, log, letter), History::number_in(letter))
             && of == queue
+            && history.excuses.must_check("P6", Excuse::DestroyedRecord.when(offset < known.damaged_below))
             && !known.finished.contains(&(queue, message))
         {
             return Some(offset);

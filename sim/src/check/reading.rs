@@ -4,12 +4,14 @@ use super::durability::{self, Claim, Disks};
 use super::queues::{self, Job};
 use super::{isolation, offsets, removal};
 use crate::disk::SimDisk;
+use crate::excuse::Excuse;
 use crate::history::call::{Delivery, Group, LogOp};
 use crate::history::log::RecordRule;
 use crate::history::register::{Cell, NONE};
 use crate::history::{History, Sent};
 use crate::promise::{Check, broken};
 use plimsoll_core::engine::protocol::Level;
+use std::ops::Range;
 
 pub(super) fn delivered(
     history: &mut History,
@@ -91,20 +93,26 @@ fn has_its_time(history: &mut History, log: usize, offset: u64, time: i64) -> Ch
 fn has_no_news(history: &mut History, sent: &Sent, log: usize, assumed_end: u64) -> Check {
     history.count("partitions omitted by sessions");
     let end = history.logs[log].durable_end(sent.moment);
-    if assumed_end < end && history.is_live(log) && !history.plan_of(log).shows_only_replicated {
+    if history.is_live(log) && must_get_all(history, log, assumed_end..end) && assumed_end < end {
         let name = history.address(log);
         return broken("P6", format!("a session omits {name}, whose end has moved from {assumed_end} to {end}"));
     }
     Ok(())
 }
 
+/// Whether a reader has to get these durable offsets.
+fn must_get_all(history: &History, log: usize, offsets: Range<u64>) -> bool {
+    let may_be_hidden = history.plan_of(log).shows_only_replicated && !offsets.is_empty();
+    history.excuses.must_check("P6", Excuse::NotVisible.when(may_be_hidden))
+}
+
 fn in_order(history: &mut History, sent: &Sent, log: usize, from: u64, delivery: &Delivery, disk: &SimDisk) -> Check {
     let Some(span) = delivery.span() else {
-        if !delivery.is_crowded_out && !history.plan_of(log).shows_only_replicated {
-            let end = match sent.call.reads_uncommitted {
-                true => history.logs[log].durable_end(sent.moment),
-                false => history.stable_min(log, sent.moment),
-            };
+        let end = match sent.call.reads_uncommitted {
+            true => history.logs[log].durable_end(sent.moment),
+            false => history.stable_min(log, sent.moment),
+        };
+        if !delivery.is_crowded_out && must_get_all(history, log, from..end) {
             for offset in from..end {
                 if history.logs[log].entries.get(&offset).is_some_and(|entry| entry.retry_for.is_none()) {
                     removal::may_be_gone(history, log, offset, disk)?;
@@ -123,6 +131,7 @@ fn in_order(history: &mut History, sent: &Sent, log: usize, from: u64, delivery:
             }
         }
     }
+    history.excuses.check("P6");
     let ascends = delivery.messages.is_sorted_by(|(one, _), (next, _)| one < next);
     if span.start < from || covered != span.end - from || !ascends {
         return broken("P6", format!("a reader of {} from offset {from} gets {delivery:?}", history.address(log)));

@@ -2,6 +2,7 @@
 
 use super::durability::Disks;
 use super::{removal, transactions};
+use crate::excuse::Excuse;
 use crate::history::call::{LogOp, Moment, Operation, Outcome, Queue, QueueOp, Refusal, TopicOp};
 use crate::history::log::Retention;
 use crate::history::register::{Cell, NONE};
@@ -22,15 +23,18 @@ pub(super) fn judge(
     let is_joint = sent.call.is_transaction || sent.call.is_for_topic;
     let causes = if is_joint { &sent.call.operations[..] } else { std::slice::from_ref(operation) };
     let is_legal = causes.iter().any(|cause| has_cause(history, disks, sent, cause, refusal));
-    if !is_legal {
-        let promise = match refusal {
-            Refusal::DiskFull | Refusal::OverCapacity | Refusal::AnyOf(_) => "P11",
-            Refusal::OverMemory | Refusal::QueueFull => "P13",
-            Refusal::Corrupt | Refusal::OutOfRange | Refusal::NoTopic => "P1",
-            Refusal::OutOfOrder => "P16",
-            Refusal::Fenced | Refusal::Unstable => "P24",
-            _ => "P14",
-        };
+    let promise = match refusal {
+        Refusal::DiskFull | Refusal::OverCapacity | Refusal::AnyOf(_) => "P11",
+        Refusal::OverMemory | Refusal::QueueFull => "P13",
+        Refusal::Corrupt | Refusal::OutOfRange | Refusal::NoTopic => "P1",
+        Refusal::OutOfOrder => "P16",
+        Refusal::Fenced | Refusal::Unstable => "P24",
+        _ => "P14",
+    };
+    let excuse = history.excuses.covering(Excuse::UsedUpBallast, sent.moment);
+    let excuse =
+        excuse.filter(|_| !is_legal && may_mean_disk_full(refusal) && sent.has_rights && acknowledges(operation));
+    if history.excuses.must_check(promise, excuse) && !is_legal {
         return broken(promise, format!("{operation:?} is refused without a cause: {refusal:?}"));
     }
     if matches!(refusal, Refusal::OverCapacity | Refusal::OverMemory | Refusal::QueueFull)
@@ -64,7 +68,7 @@ fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &O
         Refusal::NoSession => sent.call.share.as_ref().is_some_and(|share| share.is_wrong),
         // A transaction needs the commit log, and can publish.
         Refusal::DiskFull if acknowledges(operation) && !sent.call.is_transaction => {
-            process.lacked_room || (process.was_full && process.is_stopping)
+            process.was_full && process.is_stopping
         }
         Refusal::DiskFull => process.was_full && !only_reads(operation),
         Refusal::OverMemory => config.memory_bytes > 0,
@@ -91,6 +95,10 @@ fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &O
             }
         },
     }
+}
+
+fn may_mean_disk_full(refusal: &Refusal) -> bool {
+    matches!(refusal, Refusal::AnyOf(all) if all.contains(&Refusal::DiskFull)) || *refusal == Refusal::DiskFull
 }
 
 fn only_reads(operation: &Operation) -> bool {

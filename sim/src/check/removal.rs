@@ -5,6 +5,7 @@
 use super::{isolation, ownership, queues};
 use crate::clients::records_of;
 use crate::disk::SimDisk;
+use crate::excuse::Excuse;
 use crate::feature::Feature;
 use crate::history::call::{Group, Moment, Queue};
 use crate::history::log::{CAPACITY_BYTES, Entry, RETAIN_BYTES, RETAIN_MS, RecordRule, Retention};
@@ -63,7 +64,11 @@ pub(super) fn starts_at(history: &mut History, log: usize, start: u64, since: Mo
 pub(crate) fn may_be_gone(history: &mut History, log: usize, offset: u64, disk: &SimDisk) -> Check {
     let known = &history.logs[log];
     let is_trimmed = known.trims.values().any(|keep| offset + keep < history.end_max(log));
-    if offset < known.purged_below || is_trimmed || known.destroyed.contains(&offset) || !history.is_live(log) {
+    let excuse = Excuse::DestroyedRecord.when(known.destroyed.contains(&offset));
+    if !history.is_live(log) || !history.excuses.must_check("P12", excuse) {
+        return Ok(());
+    }
+    if offset < known.purged_below || is_trimmed {
         return Ok(());
     }
     isolation::look_up(history, log, offset, disk)?;
@@ -71,8 +76,8 @@ pub(crate) fn may_be_gone(history: &mut History, log: usize, offset: u64, disk: 
     let Some(entry) = known.entries.get(&offset).copied() else {
         // Nobody knows which message it was, or it is a marker.
         let removes = plan.compacts || !matches!(plan.retention, Retention::Everything | Retention::Reject);
-        let may_be_lost_marker = history.has_transactions(log) && known.may_lack_markers;
-        if removes || known.markers.contains(&offset) || may_be_lost_marker {
+        let excuse = Excuse::DestroyedRecord.when(history.has_transactions(log) && offset < known.damaged_below);
+        if removes || known.markers.contains(&offset) || !history.excuses.must_check("P2", excuse) {
             return Ok(());
         }
         return broken("P2", format!("{} has a hole at offset {offset}", history.address(log)));
@@ -131,7 +136,7 @@ pub(super) fn may_be_there(history: &History, log: usize, offset: u64, since: Mo
         && history.is_committed(last.message)
         && known.gone.get(at).is_some_and(|gone| *gone < since)
         && !is_replaced(history, log, *at, *last)
-        && !known.destroyed.contains(at)
+        && history.excuses.must_check("P20", Excuse::DestroyedRecord.when(known.destroyed.contains(at)))
     {
         let name = history.address(log);
         return broken("P20", format!("offset {offset} of {name} is there, and its tombstone at {at} is gone"));
@@ -149,9 +154,11 @@ fn protector(history: &History, log: usize, offset: u64, entry: Entry, disk: &Si
             let made_ms = batch.made_ms - entry.retry_for.map_or(0, |_| history.set_back_ms);
             (history.wall_max_ms < made_ms + RETAIN_MS).then(|| "it is too young".into())
         }
-        Retention::ByBytes => (bytes_max(history, log, offset + 1) < RETAIN_BYTES).then(|| "too little is left".into()),
+        Retention::ByBytes => {
+            (bytes_max(history, log, offset + 1, disk) < RETAIN_BYTES).then(|| "too little is left".into())
+        }
         Retention::DropOldest if history.has_total_capacity => None,
-        Retention::DropOldest => (bytes_max(history, log, 0) < CAPACITY_BYTES).then(|| "there is room".into()),
+        Retention::DropOldest => (bytes_max(history, log, 0, disk) < CAPACITY_BYTES).then(|| "there is room".into()),
         Retention::Unconsumed => waiting_consumer(history, log, offset, entry, disk),
     }
 }
@@ -185,19 +192,27 @@ fn waiting_consumer(history: &History, log: usize, offset: u64, entry: Entry, di
 
 /// The messages from this offset on, with those that wait for room, have at most so many bytes. Compaction and
 /// packing are no reason for more.
-fn bytes_max(history: &History, log: usize, from: u64) -> u64 {
+fn bytes_max(history: &History, log: usize, from: u64, disk: &SimDisk) -> u64 {
     let known = &history.logs[log];
-    if known.has_retries || history.has_lost_data {
-        return u64::MAX;
-    }
-    let may_be_plain = history.plan_of(log).record_rule == Some(RecordRule::Uncompressed) || history.was_ever_full;
+    let overhead = OVERHEAD_BYTES_MAX + history.padding_bytes;
+    let is_uncompressed = history.plan_of(log).record_rule == Some(RecordRule::Uncompressed);
     let mut bytes = known.transactional.len() as u64 * (TRANSACTION_BYTES_MAX + 4 * history.padding_bytes);
+    if known.has_retries {
+        if !history.excuses.must_check("P12", history.unhealed_damage()) {
+            return u64::MAX;
+        }
+        // Each dead letter can have come back once, with one more header.
+        for letters in queues::letters(history, log, disk) {
+            bytes += letters.messages.values().map(|letter| letter.value.len() as u64 + 2 * overhead).sum::<u64>();
+        }
+    }
     for number in &known.batches {
         let batch = &history.batches[*number];
         if batch.offset.is_some_and(|first| first + batch.messages.len() as u64 <= from) {
             continue;
         }
-        let overhead = OVERHEAD_BYTES_MAX + history.padding_bytes;
+        // A full disk can lack the room to list the feature that compressed batches need.
+        let may_be_plain = is_uncompressed || history.last_full >= Some(batch.made);
         let messages = &history.messages[batch.messages.clone()];
         let plain: u64 = messages.iter().map(|message| message.content.value.len() as u64 + overhead).sum();
         bytes += match batch.is_compressed().then(|| records_of(*number, history).len() as u64 + overhead) {

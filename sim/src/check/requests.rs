@@ -85,6 +85,7 @@ pub(crate) fn disconnected(history: &mut History, client: usize) {
 /// The reply has an outcome for each operation.
 pub(crate) fn answered(history: &mut History, disks: Disks<'_>, sent: &Sent, outcomes: &[Outcome]) -> Check {
     history.count("replies");
+    history.excuses.check("P14");
     if sent.call.is_for_topic && outcomes.len() > 1 {
         history.count("replies for several partitions");
     }

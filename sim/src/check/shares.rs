@@ -91,7 +91,7 @@ fn assigned(history: &mut History, disks: Disks<'_>, sent: &Sent, queue: Queue, 
         let has_it = |log: &usize| durability::stored_value(history, *log, cell, disks.primary()) == Some(YES);
         let all = &history.topic_of(log).logs;
         let may_be_partial = all.iter().any(|log| history.logs[*log].opened.contains(&queue));
-        if !may_be_partial && !has_it(&log) && !history.is_damaged {
+        if !may_be_partial && history.excuses.must_check("P15", history.unhealed_damage()) && !has_it(&log) {
             return broken(
                 "P15",
                 format!("{} is assigned, and lacks the queue {}", history.address(log), queue.name()),
@@ -193,14 +193,14 @@ fn reset(history: &mut History, disks: Disks<'_>, sent: &Sent, first: Job, outco
 fn is_stored(history: &History, disks: Disks<'_>, sent: &Sent, first: Job) -> Check {
     let Job { log, queue, offset: to } = first;
     let (known, disk) = (&history.logs[log], disks.primary());
-    if history.is_damaged || !history.is_live(log) {
+    if !history.is_live(log) || !history.excuses.must_check("P15", history.unhealed_damage()) {
         return Ok(());
     }
     let journal = durability::journal(known, queue, disk).unwrap_or_default();
     for offset in LogImage::read(&known.folder(), disk).messages.into_keys() {
         let was_cancelled = known.cancelled.get(&(queue, offset)).is_some_and(|since| *since < sent.moment);
         // An earlier release would deliver it.
-        let needs_feature = was_cancelled && offset >= to && !history.has_lost_data && !history.may_drop(log, offset);
+        let needs_feature = was_cancelled && offset >= to && !history.may_drop(log, offset);
         if needs_feature && !format::lists(disk, Layer::Platter, "\"queue-resets\"") {
             return broken("P15", "a queue is reset to before a cancelled job, and its directory does not say so");
         }

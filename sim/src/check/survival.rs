@@ -4,6 +4,7 @@
 
 use super::{atomicity, durability, offsets, queues, removal, topics, transactions};
 use crate::disk::SimDisk;
+use crate::excuse::Excuse;
 use crate::feature::Feature;
 use crate::history::History;
 use crate::history::call::{Group, Moment, Queue};
@@ -30,6 +31,15 @@ impl Survival {
 
     pub(crate) fn is_lossy(self) -> bool {
         self.before != Moment::MAX
+    }
+
+    /// What allows the loss of all that it does not cover.
+    pub(crate) fn excuse(self) -> Excuse {
+        match (self.before, self.level) {
+            (0, None) => Excuse::TooManyLostDisks,
+            (_, None) => Excuse::NewerThanBackup,
+            (_, Some(_)) => Excuse::OnlyDurable,
+        }
     }
 
     fn covers(self, entry: Entry) -> bool {
@@ -75,6 +85,7 @@ pub(crate) fn nothing_is_stale(history: &History, log: usize, disk: &SimDisk, fi
     }
     for (offset, content) in LogImage::read(&known.folder(), disk).messages {
         let Some(entry) = known.entries.get(&offset) else { continue };
+        history.excuses.check("P20");
         match History::number_in(&content) {
             Some(number) if number == entry.message => removal::may_be_there(history, log, offset, Moment::MAX)?,
             Some(number) if number >= first_new => {}
@@ -99,6 +110,9 @@ impl Start<'_> {
             let end_max = self.history.end_max(log);
             let known = &mut self.history.logs[log];
             known.cells.end_all(now);
+            for queue in Queue::ALL {
+                known.may_lose_verdicts(queue, self.survival.before);
+            }
             for keep in std::mem::take(&mut known.trims).into_values() {
                 known.purged_below = known.purged_below.max(end_max.saturating_sub(keep));
             }
@@ -138,6 +152,10 @@ impl Start<'_> {
         let mut same_until = image.end;
         for (offset, entry) in history.logs[log].entries.clone() {
             let is_required = self.survival.covers(entry);
+            let excuse = self.survival.excuse().when(!is_required);
+            let excuse = excuse.or(Excuse::DestroyedRecord.when(history.logs[log].destroyed.contains(&offset)));
+            let is_owed = (is_required || entry.level >= Level::Durable)
+                && history.excuses.must_check(self.survival.promise.unwrap_or("P1"), excuse);
             let is_kept = match image.messages.get(&offset) {
                 Some(content) => History::number_in(content) == Some(entry.message),
                 // Whether it may have been removed is checked later.
@@ -146,7 +164,7 @@ impl Start<'_> {
             if is_kept {
                 continue;
             }
-            if is_required && !history.logs[log].destroyed.contains(&offset) {
+            if is_owed {
                 let (name, level) = (history.address(log), entry.level.as_str());
                 return broken("P1", format!("offset {offset} of {name} was {level}, and is lost after a start"));
             }
@@ -258,12 +276,19 @@ impl Start<'_> {
     }
 
     fn verify(&self, log: usize, cell: Cell, value: i64) -> Check {
-        let possible = self.history.logs[log].cells.possible(cell, self.survival.before);
+        let cells = &self.history.logs[log].cells;
+        let possible = cells.possible(cell, self.survival.before);
+        let promise = self.survival.promise.unwrap_or(durability::promise_of(cell));
+        if self.survival.is_lossy() && possible != cells.possible(cell, Moment::MAX) {
+            self.history.excuses.waive(promise, self.survival.excuse(), 1);
+        } else if !possible.contains(&NONE) {
+            self.history.excuses.check(promise);
+        }
         if possible.contains(&value) {
             return Ok(());
         }
         let name = self.history.address(log);
-        broken(durability::promise_of(cell), format!("after a start {cell:?} of {name} is {value}, not {possible:?}"))
+        broken(promise, format!("after a start {cell:?} of {name} is {value}, not {possible:?}"))
     }
 
     fn adopt(&mut self, log: usize, cell: Cell, value: i64) {

@@ -3,6 +3,7 @@
 
 use super::durability;
 use crate::disk::SimDisk;
+use crate::excuse::Excuse;
 use crate::history::call::{Group, LogOp, Outcome};
 use crate::history::log::Retention;
 use crate::history::register::{Cell, NONE, YES};
@@ -31,7 +32,7 @@ pub(super) fn answered(
     disk: &SimDisk,
 ) -> Check {
     let is_fetch = matches!((op, outcome), (LogOp::Fetch { .. }, Outcome::Delivered(_)));
-    if !is_fetch || history.is_damaged || history.process.is_stopping || !history.is_live(log) {
+    if !is_fetch || history.process.is_stopping || !history.is_live(log) {
         return Ok(());
     }
     if sent.call.operations.len() == 1 && history.plan_of(log).retention != Retention::Unconsumed {
@@ -42,11 +43,12 @@ pub(super) fn answered(
     if history.is_set(log, COMMITTED) || history.topic_of(log).logs.iter().any(may_be_deleted) {
         return Ok(());
     }
+    let excuse = history.unhealed_damage().or(history.excuses.covering(Excuse::UsedUpBallast, sent.moment));
+    let must_be_stored = history.excuses.must_check("P12", excuse);
     let value = durability::stored_value(history, log, COMMITTED, disk).expect("it is stored");
     let names = disk.forced_names(&layout::groups(&history.logs[log].dir())).unwrap_or_default();
     let has_placeholder = names.contains(&format!("{}.new", Group::Ordered.name()));
-    // A full disk can lack the room even for that (P11).
-    if value == NONE && !has_placeholder && !history.process.lacked_room {
+    if must_be_stored && value == NONE && !has_placeholder {
         return broken("P12", format!("a group has fetched from {}, and is not stored there", history.address(log)));
     }
     if value == 0 {
@@ -58,11 +60,12 @@ pub(super) fn answered(
 
 /// A member of a Kafka group has got these logs. Retention waits for its group from now on, with or without members.
 pub(super) fn assigned(history: &mut History, sent: &Sent, logs: &[usize]) {
-    if history.process.lacked_room {
-        return;
-    }
+    let excuse = history.excuses.covering(Excuse::UsedUpBallast, sent.moment);
     for log in logs.iter().copied() {
-        if history.is_live(log) && history.plan_of(log).retention == Retention::Unconsumed {
+        if history.is_live(log)
+            && history.plan_of(log).retention == Retention::Unconsumed
+            && history.excuses.must_check("P12", excuse)
+        {
             let (first, now) = (history.topic_of(log).logs[0], history.tick());
             history.logs[first].cells.settle(Cell::Subscribed(Group::Members), YES, sent.moment, now);
         }

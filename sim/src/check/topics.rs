@@ -116,6 +116,7 @@ pub(super) fn may_copy_settings(history: &mut History, source: usize, queue: Que
 
 /// After a start a topic has all its partitions, and a creation, growth or deletion has left no others.
 pub(super) fn is_whole(history: &History, topic: usize, partitions: usize, disk: &SimDisk) -> Check {
+    history.excuses.check("P9");
     let topic = &history.topics[topic];
     if topic.logs.len() < partitions {
         return broken("P1", format!("{} lacks partition {}", topic.name, topic.logs.len()));

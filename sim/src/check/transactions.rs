@@ -7,6 +7,7 @@
 use super::durability::{self, Claim, Disks};
 use super::{atomicity, isolation};
 use crate::disk::SimDisk;
+use crate::excuse::Excuse;
 use crate::feature::Feature;
 use crate::history::call::{Group, LogOp, Moment, Operation, Outcome, Refusal, StagedOffset, Step, TransactionOp};
 use crate::history::register::{Cell, YES};
@@ -166,6 +167,7 @@ fn is_stable(history: &History, log: usize, group: Group, since: Moment) -> Chec
 }
 
 fn step_is_done(history: &mut History, disks: Disks<'_>, sent: &Sent, number: usize, operation: &Operation) -> Check {
+    history.excuses.check("P24");
     if history.kafka.producer_of(number).fenced.is_some_and(|fenced| fenced < sent.moment) {
         return broken("P24", format!("a fenced producer may do {operation:?}"));
     }
@@ -207,7 +209,7 @@ fn step_is_done(history: &mut History, disks: Disks<'_>, sent: &Sent, number: us
 
 fn committed(history: &mut History, disks: Disks<'_>, sent: &Sent, number: usize) -> Check {
     let (transaction, now) = (history.kafka.all[number].clone(), history.tick());
-    if transaction.fate == Fate::Damaged {
+    if !history.excuses.must_check("P24", Excuse::LostOutcome.when(transaction.fate == Fate::Damaged)) {
         return Ok(());
     }
     history.count("transactions committed");

@@ -2,6 +2,7 @@
 
 use super::Exit;
 use super::meetings::{IMPOSSIBLE_PAIRS, Table};
+use super::obligations;
 use super::run::cores;
 use plimsoll_sim::batch::{self, Batch};
 use plimsoll_sim::disk::EffectKind::{self, *};
@@ -9,15 +10,16 @@ use plimsoll_sim::world::EffectFate::{self, Failed, NoSpace, TooManyFiles};
 use plimsoll_sim::world::{Coverage, Phase};
 use std::time::Instant;
 
-pub(crate) const ABOUT: &str =
-    "Count which features, effects and faults met, and fail if a combination is missing";
+pub(crate) const ABOUT: &str = "Count which features, effects and faults met, and fail if a combination is missing";
 
 #[derive(clap::Args)]
 #[command(
     after_help = "The first table counts the seeds in which two features, or a feature and a fault, acted on one topic.
-The second is of `run --one-disk`. It has a row for each kind of effect and each fate, and a column for each phase. \
+The second counts for each promise how many obligations were checked, and how many excused.
+The third is of `run --one-disk`. It has a row for each kind of effect and each fate, and a column for each phase. \
 A dot marks an impossible \
-combination; --reasons prints why. Exit code 14: a possible combination never happened, or an impossible one did."
+combination; --reasons prints why, and what allows each excuse. \
+Exit code 14: a possible combination never happened, or an impossible one did."
 )]
 pub(crate) struct Args {
     /// The first seed
@@ -29,10 +31,10 @@ pub(crate) struct Args {
     /// Print the result as a JSON object
     #[arg(long)]
     json: bool,
-    /// Count only the first table
+    /// Count only the first two tables
     #[arg(long)]
     features: bool,
-    /// Print why the combinations with a dot are impossible
+    /// Print why the combinations with a dot are impossible, and what allows each excuse
     #[arg(long)]
     reasons: bool,
     /// Number of threads [default: one per core]
@@ -145,6 +147,7 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
             let fates = if fates.is_empty() { "any".to_owned() } else { fates.join(", ") };
             println!("{} × {fates} × {}\n    {reason}", kinds.join(", "), phase.map_or("any", Phase::as_str));
         }
+        obligations::print_reasons();
         return Ok(Exit::Clean);
     }
     let started = Instant::now();
@@ -155,14 +158,16 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     let mut unmet: Vec<&String> = pairs.iter().filter(|(_, count)| *count == 0).map(|(pair, _)| pair).collect();
     unmet.retain(|pair| IMPOSSIBLE_PAIRS.iter().all(|(other, _)| other != pair));
     let of_features = serde_json::Value::from_iter(pairs.iter().cloned());
+    let of_promises = obligations::to_json(&table.obligations);
     if !args.json {
         table.print();
+        obligations::print(&table.obligations);
         for pair in &unmet {
             println!("EMPTY: {pair}");
         }
         println!("seeds={} pairs={} empty={}", args.count, pairs.len(), unmet.len());
     } else if args.features {
-        println!("{}", serde_json::json!({ "seeds": args.count, "features": of_features }));
+        println!("{}", serde_json::json!({ "seeds": args.count, "features": of_features, "promises": of_promises }));
     }
     if let Some((seed, verdict)) = &table.failure {
         eprintln!("seed {seed} breaks {}: {}", verdict.promise(), verdict.words());
@@ -221,7 +226,7 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     if args.json {
         let result = serde_json::json!({
             "seeds": args.count, "cells": all, "filled": filled, "empty": empty, "unexpected": unexpected,
-            "elapsed_s": (elapsed * 10.0).round() / 10.0, "features": of_features,
+            "elapsed_s": (elapsed * 10.0).round() / 10.0, "features": of_features, "promises": of_promises,
         });
         println!("{result}");
     } else {

@@ -2,6 +2,7 @@
 
 use super::run::progress;
 use plimsoll_sim::batch::{self, Batch};
+use plimsoll_sim::excuse::Obligations;
 use plimsoll_sim::explore::{self, Preset};
 use plimsoll_sim::feature::{Feature, Hazard, Meetings};
 use plimsoll_sim::tape::Decider;
@@ -13,6 +14,7 @@ pub(super) const IMPOSSIBLE_PAIRS: &[(&str, &str)] = &[];
 pub(super) struct Table {
     /// For each feature: a cell for each feature, and then one for each fault.
     rows: Vec<Vec<u64>>,
+    pub(super) obligations: Obligations,
     /// The first seed that has failed.
     pub(super) failure: Option<(u64, Verdict)>,
 }
@@ -23,12 +25,17 @@ fn columns() -> impl Iterator<Item = &'static str> {
 
 impl Table {
     pub(super) fn count(batch: &Batch) -> Table {
-        let mut table = Table { rows: vec![vec![0; columns().count()]; Feature::ALL.len()], failure: None };
+        let mut table = Table {
+            rows: vec![vec![0; columns().count()]; Feature::ALL.len()],
+            obligations: Obligations::default(),
+            failure: None,
+        };
         let one = |seed| (seed, explore::run(Decider::seeded(seed, false), Preset::ANY, None, false));
         let bar = progress(batch.count);
         batch::in_order(batch, &one, &mut |(seed, explored)| {
             bar.inc(1);
             table.add(&explored.meetings);
+            table.obligations.merge(&explored.obligations);
             if explored.finished.verdict != Verdict::Clean {
                 table.failure.get_or_insert((seed, explored.finished.verdict));
             }

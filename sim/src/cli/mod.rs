@@ -1,6 +1,7 @@
 //! The command line. Each command has a file, and a line in `verbs!` below.
 
 mod meetings;
+mod obligations;
 mod preset;
 
 use clap::{Parser, Subcommand};

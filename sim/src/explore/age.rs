@@ -2,6 +2,7 @@
 //! evening, so memory and files must not grow (P22).
 
 use super::state::{Flow, MILLIS, World, fail};
+use crate::excuse::Excuse;
 use crate::kafka::compression::NONE;
 use crate::kafka::records::{self, Record};
 use crate::kafka::transactions::Producer;
@@ -146,9 +147,13 @@ impl World {
             producers.push((producer, sequence, self.produce_as(layout::DEFAULT_TOPIC, producer, sequence)?));
         }
         let forgotten = self.forgotten_producers()?;
+        self.history.excuses.waive("P16", Excuse::ForgottenProducer, forgotten);
         for (rank, (producer, sequence, offset)) in producers.into_iter().enumerate().skip(forgotten) {
-            let is_checked = sequence > 0 || (rank - forgotten).is_multiple_of(16);
-            if is_checked && self.produce_as(layout::DEFAULT_TOPIC, producer, sequence)? != offset {
+            if sequence == 0 && !(rank - forgotten).is_multiple_of(16) {
+                continue;
+            }
+            self.history.excuses.check("P16");
+            if self.produce_as(layout::DEFAULT_TOPIC, producer, sequence)? != offset {
                 return fail("P16", format!("{forgotten} producers are forgotten, and one that is newer than {rank}"));
             }
         }

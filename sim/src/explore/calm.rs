@@ -4,6 +4,7 @@
 use super::state::{Flow, MILLIS, PROGRESS_MS, World, fail};
 use crate::check::{queues, space};
 use crate::clients::{KAFKA, LINE, REDIS};
+use crate::excuse::Excuse;
 use crate::feature::Feature;
 use crate::history::call::{Call, Group, LogOp, Operation, Outcome, Queue, QueueOp, Reader};
 use crate::history::log::Retention;
@@ -38,7 +39,7 @@ impl World {
         self.transactions_end()?;
         self.all_partitions_get_owners()?;
         // A work queue sets a message aside for a whole minute if it can't be read.
-        if self.history.was_ever_unreadable {
+        if self.history.excuses.covering(Excuse::UnreadableJob, 0).is_some() {
             self.wait(10_000)?;
         }
         if self.dice.percent("a client names whole topics", self.plan.with(Feature::Partitions, 50)) {
@@ -79,11 +80,13 @@ impl World {
     /// Repeats an attempt until it names no obstacle, which has to be in time (P22).
     pub(super) fn eventually(&mut self, mut attempt: impl FnMut(&mut World) -> Flow<Option<String>>) -> Flow {
         let (end_ns, mut pause_ms) = (self.now_ns() + PROGRESS_MS * MILLIS, 10);
+        self.history.excuses.check("P22");
         while let Some(obstacle) = attempt(self)? {
             if self.now_ns() >= end_ns || !self.machine.is_running() {
                 return fail("P22", format!("after {} s {obstacle}", PROGRESS_MS / 1000));
             }
             if self.is_calm && self.is_total_capacity_used_up() {
+                self.history.excuses.waive("P22", Excuse::UsedUpCapacity, 1);
                 self.lift_total_capacity();
             }
             self.wait(pause_ms.min((end_ns - self.now_ns()).div_ceil(MILLIS)))?;

@@ -177,8 +177,6 @@ impl World {
             if world.dice.percent("on a full disk", world.plan.against(Hazard::FullDisk, 80).min(80)) {
                 world.forget_process();
                 world.fill_disk();
-                // The start may give up the leader epochs to make room.
-                world.restart_followers();
                 world.machine.start();
                 world.observe()?;
             }
@@ -208,7 +206,7 @@ impl World {
 
     /// Damages the primary.
     fn vandalize(&mut self, change: &dyn Fn(&mut SimDisk)) {
-        (self.history.is_damaged, self.history.was_ever_unreadable) = (true, true);
+        self.history.is_damaged = true;
         self.history.count("files damaged");
         self.machine.tamper(self.primary(), change);
     }

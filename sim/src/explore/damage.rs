@@ -1,11 +1,12 @@
 //! A file is damaged that no current copy has. A repair gives up what is damaged, and no more (P7).
 
 use super::state::{Flow, World, fail};
+use crate::excuse::Excuse;
 
 use crate::disk::{Seeded, SimDisk, Vandal};
 use crate::feature::{Feature, Hazard};
 use crate::history::History;
-use crate::history::call::{Group, Queue};
+use crate::history::call::{Call, Group, Queue};
 use crate::history::register::{Cell, NONE};
 use crate::kafka::wire::{self, Parts};
 use crate::machine::Condition;
@@ -38,7 +39,6 @@ impl World {
         let Some(log) = logs.get(self.dice.below("log", logs.len())).copied() else { return Ok(()) };
         self.is_calm = true;
         if self.plan.has_copies() && !self.dice.percent("the copies are stale", 30) {
-            self.members_may_rejoin();
             self.havoc()?;
         } else {
             // The checkers read the disk when a broker is ready, so that must have healed all of it.
@@ -107,19 +107,37 @@ impl World {
                 let count = BATCH_MESSAGES_MAX.max(batch.map_or(0, |batch| batch.messages.len() as u64));
                 let hit = before.messages.range(first..first + count).map(|(offset, _)| *offset);
                 known.destroyed.extend(hit.filter(|offset| !healable.contains_key(offset)));
+                self.history.note_damaged_segment(log);
+                if !is_one_bit && before.markers.contains(&first) {
+                    self.history
+                        .may_lose_outcomes(|history, number| history.logs_of_transaction(number).contains(&log));
+                }
                 self.commits_are_not_denied(log)?;
             }
             // The checksum shows which bit it is.
             _ if is_one_bit => {}
             Victim::KafkaCommits => {
                 for known in &mut self.history.logs {
-                    known.cells.may_go_back(Cell::Committed(Group::Members), now);
-                    known.cells.may_go_back(Cell::Committed(Group::Assigned), now);
+                    for cell in [Group::Members, Group::Assigned].map(Cell::Committed) {
+                        self.history.excuses.waive("P5", Excuse::DestroyedRecord, known.cells.was_set(cell).into());
+                        known.cells.may_go_back(cell, now);
+                    }
                 }
+                self.history.may_lose_outcomes(|history, number| !history.kafka.all[number].has_all_markers);
             }
-            Victim::GroupOffset => known.cells.begin(Cell::Committed(Group::Ordered), before.start as i64, now),
-            Victim::Journal(queue) => known.cells.begin(Cell::AllDone(queue), NONE, now),
+            Victim::GroupOffset => {
+                self.history.excuses.waive("P5", Excuse::DestroyedRecord, 1);
+                known.cells.begin(Cell::Committed(Group::Ordered), before.start as i64, now);
+            }
+            Victim::Journal(queue) => {
+                self.history.excuses.waive("P15", Excuse::DestroyedRecord, known.cells.done_from(queue, 0).len());
+                known.cells.begin(Cell::AllDone(queue), NONE, now);
+                known.may_lose_verdicts(queue, 0);
+                known.repaired_journals.insert(queue, before.end);
+                known.deliveries.values_mut().for_each(|deliveries| deliveries.answered = 0);
+            }
             Victim::SettingsOfQueue => {
+                self.history.excuses.waive("P3", Excuse::DestroyedRecord, 1);
                 // A repair trusts the whole files of the other partitions more than the lines of a damaged one.
                 let setting = Cell::QueueSetting(Queue::ByKey);
                 for other in self.history.topic_of(log).logs.clone() {
@@ -132,7 +150,6 @@ impl World {
             }
             Victim::SettingsOfCommits | Victim::SettingsOfTopic => {}
         }
-        self.history.may_lose_markers(&Vec::from_iter((victim == Victim::Segment).then_some(log)));
         self.heal_or_repair(log)?;
         if victim == Victim::SettingsOfTopic && !is_one_bit {
             self.set_retention_again(log, &toml)?;
@@ -165,17 +182,18 @@ impl World {
 
     /// A segment of this log is damaged.
     pub(super) fn recover_from_damage(&mut self, log: usize) -> Flow {
-        self.history.may_lose_markers(&[log]);
+        self.history.note_damaged_segment(log);
         self.heal_or_repair(log)
     }
 
     /// No process runs. A start heals the primary, or the operator repairs it.
     fn heal_or_repair(&mut self, log: usize) -> Flow {
         self.history.has_lost_data = true;
-        self.history.transactions.clear();
-        self.restart_producers();
+        let is_in_log = |call: &mut Call| call.operations.iter().any(|part| part.log() == Some(log));
+        let repaired = self.history.transactions.extract_if(.., is_in_log).count();
+        self.history.excuses.waive("P21", Excuse::RepairedTransaction, repaired);
+        self.restart_producers(Excuse::DestroyedRecord);
         self.history.acted(log, Feature::Repair);
-        self.restart_followers();
         self.history.is_damaged = true;
         self.may_need_repair = self.dice.percent("a start is tried first", 60);
         if !self.may_need_repair {
@@ -256,7 +274,6 @@ impl World {
         }
         self.note(format_args!("{}: {path} has flipped bits at {positions:?}", self.machine.name_of(place)));
         self.history.meetings.struck(self.history.logs[log].topic, Hazard::Damage);
-        self.history.was_ever_unreadable = true;
         self.history.count("files damaged");
         // This bit turns no digit into another, so no file names a newer format afterwards.
         for position in positions {
@@ -280,7 +297,8 @@ impl World {
         let repaired = self.machine.repair(primary, &copies, u64::MAX);
         self.clear_away_process();
         self.note(format_args!("a repair: {repaired:?}"));
-        self.restart_followers();
+        self.restart_followers(Excuse::DestroyedRecord);
+        self.history.excuses.check("P7");
         match repaired {
             Some(Ok(repair)) if repair.questions.is_empty() => Ok(()),
             other => fail("P7", format!("a repair fails: {other:?}")),

@@ -1,7 +1,7 @@
 //! Disks that fill up, hang, fail, are missing, and are lost (P11, P18).
 
 use super::havoc::is_kept_aside;
-use super::state::{Flow, Order, World, fail};
+use super::state::{Flow, MILLIS, Order, World, fail};
 use crate::check::format;
 use crate::check::survival::{self, Survival};
 use crate::disk::{Replay, SimDisk};
@@ -18,9 +18,21 @@ impl World {
     pub(super) fn fill_disk(&mut self) {
         let left = self.dice.pick("sectors left", &[0, 0, 2, 10]);
         self.strike(Hazard::FullDisk, format_args!("the primary has {left} sectors left"));
-        (self.history.process.was_full, self.history.was_ever_full) = (true, true);
+        self.history.process.was_full = true;
         let disk = &mut self.machine.directories[self.copies.primary as usize].disk;
         disk.set_capacity(Some(disk.used_bytes() + left * u64::from(self.plan.disk.sector_bytes)));
+    }
+
+    /// The broker finds out only at its next attempt that there is room again.
+    pub(super) fn note_full_disk(&mut self) {
+        if self.is_disk_full() {
+            self.process.full_until_ns = self.now_ns() + 2 * self.machine.config.disk_full_retry_ms * MILLIS;
+        }
+        if self.now_ns() < self.process.full_until_ns {
+            self.history.note_full_disk();
+        } else {
+            self.history.process.lacks_room = false;
+        }
     }
 
     pub(super) fn is_disk_full(&self) -> bool {
@@ -144,6 +156,7 @@ impl World {
             let value = &self.history.messages[dropped.message].content.value;
             // A half that has stopped cleanly is made anew without the operator.
             let is_aside = || self.can_split() && is_kept_aside(disk, log, dropped.offset, value);
+            self.history.excuses.check("P18");
             if !dropped.is_on(disk, &self.history) && !is_aside() {
                 let (offset, name) = (dropped.offset, self.history.address(dropped.log));
                 return fail("P18", format!("offset {offset} of {name} was on disk{} alone, and is gone", home.0));
@@ -196,7 +209,7 @@ impl World {
             let is_same = |path: &String| match (original.get(path), copy.get(path)) {
                 // A reservation that fails can leave some of its zeros, and copies repeat only what has succeeded.
                 (Some(Some(own)), Some(Some(other)))
-                    if self.history.was_ever_full && path.ends_with(layout::LOG_SUFFIX) =>
+                    if self.history.last_full.is_some() && path.ends_with(layout::LOG_SUFFIX) =>
                 {
                     own.strip_prefix(&other[..]).is_some_and(|space| space.iter().all(|byte| *byte == 0))
                 }
@@ -211,7 +224,7 @@ impl World {
 
     /// See [`format::gaps_are_listed`].
     pub(super) fn gaps_are_listed(&self, place: CopyId) -> Flow {
-        if place != self.machine.store_id() && !self.history.is_damaged {
+        if place != self.machine.store_id() && self.history.unhealed_damage().is_none() {
             format::gaps_are_listed(&self.machine.name_of(place), self.machine.disk(place), Layer::Platter)?;
         }
         Ok(())
@@ -220,7 +233,7 @@ impl World {
     /// See `check/format.rs`.
     pub(super) fn features_are_listed(&self, place: CopyId) -> Flow {
         let has_transactions = !self.history.kafka.all.is_empty();
-        if (self.history.has_compression || has_transactions) && !self.history.is_damaged {
+        if (self.history.has_compression || has_transactions) && self.history.unhealed_damage().is_none() {
             let check = if has_transactions { format::features_are_listed } else { format::batches_are_listed };
             let name = self.machine.name_of(place);
             if place == self.machine.store_id() {

@@ -36,6 +36,7 @@ mod whole_topic;
 pub use plan::Preset;
 
 use crate::driver::panics;
+use crate::excuse::Obligations;
 use crate::feature::{Feature, Meetings};
 use crate::mutant::Mutant;
 use crate::promise::{Broken, Counts, broken};
@@ -57,6 +58,8 @@ pub struct Explored {
     pub meetings: Meetings,
     /// How often each thing has happened that the checks are there for.
     pub census: BTreeMap<&'static str, u64>,
+    /// How much of each promise was checked.
+    pub obligations: Obligations,
 }
 
 impl Explored {
@@ -95,7 +98,8 @@ impl World {
     fn explore(mut self) -> Explored {
         let verdict = match panics::catch(|| self.live()) {
             Ok(Ok(())) => Verdict::Clean,
-            Ok(Err(End::GivenUp)) => {
+            Ok(Err(End::GivenUp(excuse))) => {
+                self.history.excuses.waive("P22", excuse, self.history.live_logs().len());
                 self.history.count("runs that lost too much to go on");
                 Verdict::Clean
             }
@@ -109,7 +113,8 @@ impl World {
         tape.comments.push(TAPE_HEADING.into());
         let (hash, steps, unmet) = (self.trace.hash(), self.trace.steps, self.dice.decider.unmet());
         let finished = Finished { verdict, hash, steps, stats: self.stats, tape, unmet, trace: self.trace };
-        Explored { finished, meetings: self.history.meetings, census: self.history.census }
+        let obligations = self.history.excuses.obligations();
+        Explored { finished, obligations, meetings: self.history.meetings, census: self.history.census }
     }
 
     fn live(&mut self) -> Flow {

@@ -2,6 +2,7 @@
 
 use super::state::{Flow, MILLIS, World, fail};
 use crate::check::requests::{self, Disks};
+use crate::excuse::Excuse;
 use crate::feature::Feature;
 use crate::history::call::{Call, LogOp, Operation, Outcome, SESSION_MS};
 use crate::kafka::scram;
@@ -106,6 +107,10 @@ impl World {
         let now = self.machine.now();
         (self.history.now_ns, self.history.wall_ms) = (now.monotonic_ns, now.wall_ms);
         self.history.wall_max_ms = self.history.wall_max_ms.max(now.wall_ms);
+        self.note_full_disk();
+        if self.history.is_damaged {
+            self.history.grant(Excuse::UnreadableJob);
+        }
         self.read_reports()?;
         for number in 0..self.clients.len() {
             while self.receive(number)? {}
@@ -123,7 +128,9 @@ impl World {
             let process = self.history.process;
             let is_sharing = client.open.iter().any(|moment| self.history.open[moment].call.share.is_some());
             let lacks_code = is_sharing && (!process.has_served_shares || process.had_io_error);
-            if self.machine.is_running() && !process.is_stopping && !self.process.evicts_clients && !lacks_code {
+            let excuse =
+                Excuse::EvictedClient.when(self.process.evicts_clients).or(Excuse::NoErrorCode.when(lacks_code));
+            if self.machine.is_running() && !process.is_stopping && self.history.excuses.must_check("P14", excuse) {
                 return fail("P14", format!("the broker closes the connection of {}", client.name));
             }
             self.disconnect(number);
@@ -151,6 +158,12 @@ impl World {
         };
         self.trace.tell(now_ns, Lane::Broker, Kind::Reply, format_args!("to {}: {outcomes:?}", client.name));
         self.stats.requests += 1;
+        // `replies_are_in_time` has watched it, while the disk had room.
+        if self.history.last_full >= Some(sent.moment) {
+            self.history.excuses.waive("P22", Excuse::WaitForRoom, 1);
+        } else {
+            self.history.excuses.check("P22");
+        }
         let disks = Disks { machine: &self.machine, primary, needed: self.copies.needed };
         requests::answered(&mut self.history, disks, &sent, &outcomes)?;
         if let Some(share) = &sent.call.share {

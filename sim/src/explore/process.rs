@@ -2,6 +2,7 @@
 
 use super::state::{End, Flow, Process, World, fail};
 use crate::check::survival::{self, Survival};
+use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
 use crate::history::Circumstances;
 use crate::history::call::Moment;
@@ -110,9 +111,7 @@ impl World {
         self.history.process = Circumstances { started: self.history.tick(), ..Circumstances::default() };
         self.history.process.fenced_before = self.history.generations_told.values().copied().max().unwrap_or(0);
         (self.history.generation, self.history.sole_member) = (None, None);
-        if self.history.is_damaged {
-            self.history.may_lose_epochs();
-        }
+        self.note_lost_history();
     }
 
     /// A process that has ended by itself must have had a reason.
@@ -126,7 +125,8 @@ impl World {
         self.has_page_cache &= ended == Ended::Stopped;
         // Somebody else has filled the disk, so a start may lack room.
         let is_hindered = (self.process.is_hindered || process.was_full) && (!was_ready || process.is_stopping);
-        if ended == Ended::Stopped || process.had_io_error || (self.history.is_damaged && was_ready) {
+        let excuse = self.history.unhealed_damage().filter(|_| was_ready);
+        if ended == Ended::Stopped || !self.history.excuses.must_check("P10", excuse) || process.had_io_error {
             return Ok(());
         }
         if self.machine.halt == Some(HaltKind::Corrupt) && std::mem::take(&mut self.may_need_repair) {
@@ -137,13 +137,13 @@ impl World {
             && self.process.is_hindered
             && self.copies.lost + self.copies.missed > 1
         {
-            return Err(End::GivenUp);
+            return Err(End::GivenUp(Excuse::UnclearStart));
         }
         match ended {
             Ended::Halted(_) if is_hindered && self.machine.halt != Some(HaltKind::Corrupt) => Ok(()),
             Ended::Halted(_) if process.was_full && !was_ready && self.plan.has_copies() => Ok(()),
             Ended::Refused(_) if is_hindered => Ok(()),
-            Ended::Refused(_) if self.may_refuse_all_directories() => Err(End::GivenUp),
+            Ended::Refused(_) if self.may_refuse_all_directories() => Err(End::GivenUp(Excuse::UnclearStart)),
             Ended::Refused(why) => fail("P18", format!("all disks are there, and no directory is chosen: {why}")),
             _ if was_ready => {
                 fail(if process.was_full { "P11" } else { "P10" }, format!("without a failure: {ended:?}"))
@@ -168,8 +168,9 @@ impl World {
 
     pub(super) fn read_reports(&mut self) -> Flow {
         if let Some((choice, disk)) = self.machine.chosen.take() {
+            self.process.takes_over = !choice.membership.first;
             // Another directory was chosen in between and is gone, so the broker can't know that it has not served.
-            if !choice.membership.first
+            if self.process.takes_over
                 && self.primary() != choice.first
                 && self.copies.served_from == Some(choice.first)
             {
@@ -178,7 +179,10 @@ impl World {
             (self.copies.primary, self.copies.needed) = (choice.first.0, choice.membership.needed);
             self.process.left_out = choice.copies.iter().filter(|it| it.left_out.is_some()).map(|it| it.copy).collect();
             // It must have all that was replicated even before it fetches from the others, which can fail meanwhile.
-            if self.expected.is_none() && !self.history.is_damaged && self.copies.served_from != Some(choice.first) {
+            if self.expected.is_none()
+                && self.copies.served_from != Some(choice.first)
+                && self.history.excuses.must_check("P18", self.history.unhealed_damage())
+            {
                 self.serves_alone("the chosen directory", disk, self.survival_in_a_copy())?;
             }
         }
@@ -202,7 +206,10 @@ impl World {
                     }
                     self.history.process.lost_copy = self.history.tick();
                 }
-                "GROUP_NOT_RESTORED" if self.history.members.may_be_unstored => self.history.members.not_restored(),
+                "GROUP_NOT_RESTORED" if self.history.members.may_be_unstored => {
+                    self.history.excuses.waive("P23", Excuse::UnstoredMembers, self.history.members.by_id.len());
+                    self.history.members.not_restored();
+                }
                 "HEALED" | "COPY_HEALED" => self.history.count("files healed"),
                 "CORRUPT_RECORD" | "DAMAGED" if !self.history.is_damaged && !self.history.process.had_io_error => {
                     return fail("P1", format!("nothing is damaged, and the broker prints {report}"));
@@ -249,6 +256,10 @@ impl World {
             }
             None => self.survival_in_a_copy(),
         };
+        self.history.excuses.check("P8");
+        if survival.level != Some(Level::Written) {
+            self.history.grant(Excuse::LostDeliveryCount);
+        }
         let has_history = self.plan.has_copies() || self.history.has_lost_data;
         if has_history && self.history.kafka.epochs_lost.is_some() {
             self.history.note_break();
@@ -300,16 +311,17 @@ impl World {
             }
         } else {
             self.history.replicated_before = 0;
-            self.restart_producers();
+            self.restart_producers(survival.excuse());
         }
         // Leader epochs can't tell of a second fault before any copy knows of the first (docs/kafka.md).
         if self.copies.lost + self.copies.missed > 1 || survival.before == 0 {
-            self.restart_followers();
+            self.restart_followers(Excuse::UnsafeEpoch);
         }
     }
 
     /// Acknowledged messages are lost.
-    pub(super) fn restart_producers(&mut self) {
+    pub(super) fn restart_producers(&mut self, excuse: Excuse) {
+        self.history.excuses.waive("P16", excuse, self.history.live_logs().len());
         for client in &mut self.clients {
             client.producer = Default::default();
         }
@@ -321,8 +333,9 @@ impl World {
         }
     }
 
-    pub(super) fn restart_followers(&mut self) {
+    pub(super) fn restart_followers(&mut self, excuse: Excuse) {
         for log in &mut self.history.logs {
+            self.history.excuses.waive("P4", excuse, (log.follower.position > 0).into());
             log.follower = Default::default();
         }
     }

@@ -2,6 +2,7 @@
 //! have kept its generation, and a restore or a takeover must have ended it (P23).
 
 use super::state::{Expected, Flow, MILLIS, Resident, World, fail};
+use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
 use crate::kafka::codes::{COORDINATOR_LOAD_IN_PROGRESS, FENCED_INSTANCE_ID, UNKNOWN_MEMBER_ID};
 use crate::kafka::wire::Parts;
@@ -21,21 +22,26 @@ impl World {
 
     /// A process is ready on a backup, or on another directory than the last one.
     pub(super) fn members_must_rejoin(&mut self) {
-        self.history.attached.clear();
-        self.history.members.end(true);
-        if let Some(resident) = &mut self.resident {
-            // A second takeover can return to the first directory, which has lost nothing of its own.
-            let is_first = resident.expected == Expected::Member;
-            resident.expected = if is_first { Expected::Unknown } else { Expected::Either };
+        if self.copies.has_ended_members && !self.process.takes_over {
+            return self.members_may_rejoin();
         }
+        self.end_members(Expected::Unknown);
     }
 
     /// A repair has run, or the history may be lost.
     pub(super) fn members_may_rejoin(&mut self) {
+        let is_resident_known = self.resident.as_ref().is_some_and(|resident| resident.expected != Expected::Either);
+        let members = self.history.members.by_id.len() + usize::from(is_resident_known);
+        self.history.excuses.waive("P23", Excuse::EndedMembership, members);
+        self.end_members(Expected::Either);
+    }
+
+    fn end_members(&mut self, expected: Expected) {
+        self.copies.has_ended_members = true;
         self.history.attached.clear();
-        self.history.members.end(false);
+        self.history.members.end(expected == Expected::Unknown);
         if let Some(resident) = &mut self.resident {
-            resident.expected = Expected::Either;
+            resident.expected = expected;
         }
     }
 
@@ -49,8 +55,7 @@ impl World {
             self.sync_gets(&request, UNKNOWN_MEMBER_ID, "a member after a restore or a takeover")?;
             self.history.count("members ended by takeovers");
         }
-        // With little memory a start need not restore it.
-        if self.machine.config.memory_bytes > 0 || !self.dice.percent("the member is replaced", 40) {
+        if !self.dice.percent("the member is replaced", 40) {
             return Ok(());
         }
         self.recover_fully()?;
@@ -87,6 +92,7 @@ impl World {
 
     fn sync_gets(&mut self, request: &Value, error: i64, who: &str) -> Flow {
         let reply = self.ask_coordinator("SyncGroup", request)?;
+        self.history.excuses.check("P23");
         if reply.int("error") != error || (error == 0 && reply.text("assignment") != ASSIGNMENT) {
             return fail("P23", format!("{who} should get the code {error}, and is answered {reply}"));
         }

@@ -2,6 +2,7 @@
 
 use super::state::{Flow, MILLIS, Order, PROGRESS_MS, Trigger, World, fail};
 use crate::disk::{EffectKind, FailedForce, Fault, Seeded};
+use crate::excuse::Excuse;
 use crate::feature::Hazard;
 use crate::paths;
 use crate::trace::{Kind, Lane};
@@ -189,7 +190,7 @@ impl World {
         let Some(capacity) = disk.options().capacity_bytes else { return };
         let room = capacity.saturating_sub(disk.used_bytes() - disk.allocated_bytes(layout::BALLAST));
         // The largest write for an acknowledgement is the watermark file of a new log.
-        self.history.process.lacked_room |= room < 8192;
+        self.history.process.lacks_room |= room < 8192;
     }
 
     fn show(&mut self, effect: (CopyId, EffectId), kind: Option<EffectKind>) {
@@ -206,7 +207,9 @@ impl World {
         (self.history.process.had_io_error, self.has_page_cache) = (true, false);
         // A start leaves out the directory that has failed.
         self.copies.missed += u64::from(self.process.ready.is_none());
-        self.history.was_ever_unreadable |= kind == EffectKind::Read;
+        if kind == EffectKind::Read {
+            self.history.grant(Excuse::UnreadableJob);
+        }
         match kind {
             EffectKind::Force if self.plan.disk.profile.failed_force.contains(&FailedForce::MarkedClean) => {
                 Fault::Force(FailedForce::MarkedClean)

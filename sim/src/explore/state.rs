@@ -6,6 +6,7 @@ use crate::check::survival::{Dropped, Survival};
 use crate::clients::{self, client::Client};
 use crate::dice::Dice;
 use crate::disk::{EffectKind, Seeded, SimDisk};
+use crate::excuse::Excuse;
 use crate::feature::Hazard;
 use crate::history::History;
 use crate::history::call::{Moment, Outcome};
@@ -33,7 +34,7 @@ const UNTIL_CLOCK_COUNTS_MS: i64 = 100_000_000_000;
 pub(super) enum End {
     Broken(Broken),
     /// So much is lost that the broker rightly leaves the decision to a person.
-    GivenUp,
+    GivenUp(Excuse),
 }
 
 impl From<Broken> for End {
@@ -94,6 +95,10 @@ pub(super) struct Process {
     pub(super) is_hindered: bool,
     /// It has said that clients use too much memory (P13).
     pub(super) evicts_clients: bool,
+    /// Until then it may take the disk for full.
+    pub(super) full_until_ns: u64,
+    /// It knows that another directory may have served before it.
+    pub(super) takes_over: bool,
 }
 
 /// What is known of the directories, across processes.
@@ -112,6 +117,8 @@ pub(super) struct Copies {
     pub(super) missed: u64,
     /// The store has counted while no other directory did, so it can be newer than all of them.
     pub(super) is_store_ahead: bool,
+    /// The members have been ended on this machine, so a former primary or a handover can bring others back.
+    pub(super) has_ended_members: bool,
     /// It fails during the next start.
     pub(super) away: Option<CopyId>,
     /// Durable messages that a broker had to go on without, each with the disk that has it.

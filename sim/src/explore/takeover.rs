@@ -3,6 +3,7 @@
 use super::state::{Copies, End, Flow, MILLIS, World, fail};
 use crate::clients::LINE;
 use crate::disk::Replay;
+use crate::excuse::Excuse;
 use crate::feature::Hazard;
 use crate::history::call::Outcome;
 use crate::machine::{Condition, Machine};
@@ -95,7 +96,7 @@ impl World {
     /// The clients use another machine from now on. Returns the old one.
     pub(super) fn move_to(&mut self, machine: Machine) -> Machine {
         if !self.has_right_clock {
-            self.restart_followers();
+            self.restart_followers(Excuse::UnsafeEpoch);
         }
         self.copies = Copies { needed: self.copies.needed, ..Copies::default() };
         self.forget_process();
@@ -124,6 +125,7 @@ impl World {
 
     fn is_fenced(&mut self, old: &mut Machine) -> Flow {
         old.set_condition(old.store_id(), Condition::Works);
+        self.history.excuses.check("P19");
         let client = old.connect();
         for _ in 0..3 {
             old.send(client, "PUB REPLICATED only here\n");

@@ -123,15 +123,15 @@ impl History {
         self.kafka.epochs_lost = Some(self.moment);
     }
 
-    /// Damage may have taken markers of these logs, and any outcome whose markers were not written yet.
-    pub(crate) fn may_lose_markers(&mut self, logs: &[usize]) {
-        self.note_break();
-        for log in logs {
-            self.logs[*log].may_lack_markers = true;
-        }
+    /// A segment of this log is damaged.
+    pub(crate) fn note_damaged_segment(&mut self, log: usize) {
+        self.logs[log].damaged_below = self.end_max(log);
+    }
+
+    /// Damage may have taken the evidence that these transactions were committed.
+    pub(crate) fn may_lose_outcomes(&mut self, is_hit: impl Fn(&History, usize) -> bool) {
         for number in 0..self.kafka.all.len() {
-            let is_hit = self.logs_of_transaction(number).iter().any(|log| logs.contains(log));
-            if self.may_be_committed(number) && (is_hit || !self.kafka.all[number].has_all_markers) {
+            if self.may_be_committed(number) && is_hit(self, number) {
                 self.kafka.all[number].fate = Fate::Damaged;
             }
         }

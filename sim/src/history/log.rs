@@ -133,8 +133,10 @@ pub(crate) struct Log {
     pub(crate) transactional: BTreeMap<usize, usize>,
     /// The offsets at which the platter has had a marker since the last start.
     pub(crate) markers: BTreeSet<u64>,
-    /// It was damaged, and may not have been healed.
-    pub(crate) may_lack_markers: bool,
+    /// Damage may have taken any marker or unanswered record below this offset.
+    pub(crate) damaged_below: u64,
+    /// For each queue whose journal has lost records: where the log ended then.
+    pub(crate) repaired_journals: BTreeMap<Queue, u64>,
     pub(crate) entries: BTreeMap<u64, Entry>,
     /// Offsets that were seen to be removed, each since when.
     pub(crate) gone: BTreeMap<u64, Moment>,
@@ -198,6 +200,16 @@ impl Log {
 
     pub(crate) fn may_be_reset(&self, queue: Queue) -> bool {
         self.resets.values().any(|other| *other == queue)
+    }
+
+    /// The cancellations and rejections of a queue from that moment on may be lost.
+    pub(crate) fn may_lose_verdicts(&mut self, queue: Queue, since: Moment) {
+        for (_, certain) in self.cancelled.range_mut((queue, 0)..(queue, u64::MAX)) {
+            if *certain >= since {
+                *certain = Moment::MAX;
+            }
+        }
+        self.rejected.retain(|(of, _), certain| *of != queue || *certain < since);
     }
 
     pub(crate) fn note_consumed(&mut self, group: Group, next: u64) {

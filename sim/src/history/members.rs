@@ -15,9 +15,8 @@ pub(crate) struct Members {
     pub(crate) by_id: BTreeMap<String, Owner>,
     /// Who has had a partition in which epoch, and since when another has had it. `Moment::MAX`: nobody is known to.
     pub(crate) tenures: BTreeMap<(Membership, PartitionId), Moment>,
-    /// Those that have not joined again since the first restore or takeover.
+    /// Those that have not joined again since the last restore or takeover.
     pub(crate) ended: BTreeSet<String>,
-    may_have_other_lineage: bool,
     /// A client has sent a heartbeat.
     pub(crate) were_tried: bool,
     /// A client has tried to set the session timeout.
@@ -50,10 +49,9 @@ impl Members {
         })
     }
 
-    /// A restore, a repair or a takeover ends the members (P23). A second takeover can return to the first directory.
+    /// A restore, a repair or a takeover ends the members (P23).
     pub(crate) fn end(&mut self, is_certain: bool) {
-        let is_first = !std::mem::replace(&mut self.may_have_other_lineage, true);
-        self.ended = self.by_id.keys().filter(|_| is_certain && is_first).cloned().collect();
+        self.ended = self.by_id.keys().filter(|_| is_certain).cloned().collect();
         self.by_id.clear();
         self.tenures.clear();
     }

@@ -1,12 +1,14 @@
 //! What the clients of all protocols have sent and were told. [`crate::check`] judges by it, and keeps it up to date.
 
 pub(crate) mod call;
+mod excuses;
 mod fates;
 pub(crate) mod log;
 pub(crate) mod members;
 pub(crate) mod register;
 pub(crate) mod transactions;
 
+use crate::excuse::Excuse;
 use crate::feature::{Feature, Meetings};
 use crate::stored::image::Content;
 use call::{
@@ -62,8 +64,9 @@ pub(crate) struct History {
     pub(crate) set_back_ms: i64,
     /// A producer has made a compressed batch.
     pub(crate) has_compression: bool,
-    pub(crate) was_ever_full: bool,
-    pub(crate) was_ever_unreadable: bool,
+    /// The last moment at which the broker may have taken the disk for full.
+    pub(crate) last_full: Option<Moment>,
+    pub(crate) excuses: excuses::Excuses,
     /// A start has gone back to an earlier state, or a repair has given something up.
     pub(crate) has_lost_data: bool,
     /// A file is damaged and not healed yet, so the disks can't be compared with replies.
@@ -86,8 +89,8 @@ pub(crate) struct SoleMember {
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Circumstances {
     pub(crate) was_full: bool,
-    /// At some time the disk had too little room for an acknowledgement, even without the ballast.
-    pub(crate) lacked_room: bool,
+    /// Since it was last filled, the disk has had too little room for an acknowledgement, even without the ballast.
+    pub(crate) lacks_room: bool,
     pub(crate) had_io_error: bool,
     pub(crate) is_stopping: bool,
     pub(crate) has_named_limit: bool,
@@ -176,6 +179,31 @@ impl History {
     pub(crate) fn tick(&mut self) -> Moment {
         self.moment += 1;
         self.moment
+    }
+
+    /// A fault excuses something for the messages and requests that exist now.
+    pub(crate) fn grant(&mut self, excuse: Excuse) {
+        self.excuses.grant(excuse, self.moment);
+    }
+
+    /// The broker may take the disk for full now.
+    pub(crate) fn note_full_disk(&mut self) {
+        self.last_full = Some(self.moment);
+        self.grant(Excuse::LostReason);
+        self.grant(Excuse::LostDeliveryCount);
+        if self.process.lacks_room {
+            self.grant(Excuse::UsedUpBallast);
+        }
+    }
+
+    /// The excuse for any comparison with the disks.
+    pub(crate) fn unhealed_damage(&self) -> Option<Excuse> {
+        Excuse::UnhealedDamage.when(self.is_damaged)
+    }
+
+    /// When a client has made this message.
+    pub(crate) fn made(&self, message: usize) -> Moment {
+        self.batches[self.messages[message].batch].made
     }
 
     /// A client makes a batch. Each message comes with the time at which it is due.

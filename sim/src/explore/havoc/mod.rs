@@ -19,6 +19,7 @@ pub(super) use extent::Extent;
 use super::state::{End, Flow, World, fail};
 use crate::check::survival::Survival;
 use crate::clients::LINE;
+use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
 use crate::machine::Condition;
 use plimsoll_core::engine::format::names::escape;
@@ -42,14 +43,14 @@ impl World {
         self.until_quiet(None)?;
         self.mend_copies();
         self.havoc = Some(Extent::before(&self.history, self.disk(), has_stale_copy));
-        (self.history.is_damaged, self.history.was_ever_unreadable) = (true, true);
+        self.history.is_damaged = true;
+        self.history.excuses.waive("P18", Excuse::UnhealedDamage, self.copies.stranded.len());
         self.copies.stranded.clear();
-        self.history.note_break();
 
         self.damage_several_times()?;
         if self.dice.percent("the operator repairs at once", 5) {
             self.the_operator_repairs()?;
-            return Err(End::GivenUp);
+            return Err(End::GivenUp(Excuse::BeyondHealing));
         }
         let healed = self.heals_by_itself();
         self.nothing_was_destroyed()?;
@@ -57,11 +58,21 @@ impl World {
         if self.extent().is_beyond_healing(primary, places) {
             self.history.count("rounds beyond healing");
             self.the_operator_saves_the_rest()?;
-            return Err(End::GivenUp);
+            return Err(End::GivenUp(Excuse::BeyondHealing));
         }
         healed?;
         self.history.count("rounds healed");
         self.go_on_after_healing()
+    }
+
+    /// A start that does not know the past begins anew, as after a repair.
+    pub(super) fn note_lost_history(&mut self) {
+        if self.havoc.as_ref().is_some_and(|extent| !extent.knows_the_past()) {
+            self.history.may_lose_epochs();
+            self.history.note_break();
+            self.members_may_rejoin();
+            self.restart_followers(Excuse::LostHistory);
+        }
     }
 
     fn extent(&mut self) -> &mut Extent {
@@ -190,6 +201,7 @@ impl World {
     }
 
     fn go_on_after_healing(&mut self) -> Flow {
+        self.note_lost_history();
         (self.havoc, self.history.is_damaged) = (None, false);
         self.history.acted_on_all(Feature::Repair);
         for place in self.machine.places() {
@@ -198,8 +210,6 @@ impl World {
         for log in self.addressable_logs() {
             self.read_to_end(log)?;
         }
-        // The leader epochs may have been lost with the history.
-        self.restart_followers();
         self.stop()?;
         self.expected = Some(HEALED);
         self.serve()

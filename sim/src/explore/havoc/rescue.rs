@@ -2,6 +2,7 @@
 
 use crate::check::{format, isolation, survival};
 use crate::disk::Vandal;
+use crate::excuse::Excuse;
 use crate::explore::state::{Flow, World, fail};
 
 use crate::machine::Ended;
@@ -39,22 +40,25 @@ impl World {
                 isolation::read_outcomes(&mut self.history, log, disk)?;
             }
         }
-        if copies.is_empty() || !self.extent().knows_the_past() {
+        if copies.is_empty() {
             return Ok(());
         }
-        if !is_complete {
+        let lost_history = Excuse::LostHistory.when(!self.extent().knows_the_past());
+        if self.history.excuses.must_check("P20", lost_history) && !is_complete {
             return fail("P20", format!("after a repair the copies do not become complete: {:?}", self.machine.ended));
         }
         for log in self.history.live_logs() {
-            // A value that may be deleted or aborted counts as damaged.
-            if self.history.outdates_copies(log) && self.extent().needs_current_copy {
-                continue;
-            }
+            let may_be_outdated = self.history.outdates_copies(log) && self.extent().needs_current_copy;
+            let excuse = lost_history.or(Excuse::MayBeDeleted.when(may_be_outdated));
             let image = LogImage::read(&self.history.logs[log].folder(), self.disk());
             for (_, record) in self.extent().owed.clone().into_iter().filter(|(of, _)| *of == log) {
                 let is_there =
                     image.messages.get(&record.offset).is_some_and(|it| it.value.as_bytes() == record.content);
-                if !is_there && whole.contains(&record) && self.is_still_owed(log, &record) {
+                if whole.contains(&record)
+                    && self.history.excuses.must_check("P20", excuse)
+                    && !is_there
+                    && self.is_still_owed(log, &record)
+                {
                     return fail(
                         "P20",
                         format!("a repair gives up the whole offset {} of {}", record.offset, record.log),
@@ -66,7 +70,11 @@ impl World {
     }
 
     pub(super) fn markers_may_be_lost(&mut self) {
-        self.history.may_lose_markers(&Vec::from_iter(0..self.history.logs.len()));
+        self.history.note_break();
+        for log in 0..self.history.logs.len() {
+            self.history.note_damaged_segment(log);
+        }
+        self.history.may_lose_outcomes(|_, _| true);
     }
 
     fn serve_what_is_healthy(&mut self) -> Flow {
@@ -74,7 +82,8 @@ impl World {
         self.restart_as_it_is()?;
         self.run_until(5000, World::are_copies_complete)?;
         self.machine.config.serve_healthy = false;
-        if !self.is_serving() || !self.extent().knows_the_past() {
+        let excuse = Excuse::LostHistory.when(!self.extent().knows_the_past());
+        if !self.is_serving() || !self.history.excuses.must_check("P20", excuse) {
             return Ok(());
         }
         let (connection, first_new) = (self.machine.connect(), self.extent().first_new_message);

@@ -3,6 +3,7 @@
 use super::census::Record;
 use crate::check::removal;
 use crate::disk::{SimDisk, Tree, Vandal};
+use crate::excuse::Excuse;
 use crate::explore::state::{Flow, World, fail};
 use crate::feature::Hazard;
 use crate::paths;
@@ -73,8 +74,11 @@ impl World {
             [("is removed", 2), ("has a flipped bit", 3), ("is cut", 1), ("is zeroed", 1), ("is unreadable", 1)];
         let deed = if used.is_empty() { "is removed" } else { self.dice.weighted("deed", &deeds) };
         let at = used.get(used.len() * self.dice.below("percent into it", 100) / 100).copied().unwrap_or(0);
-        // Another digit in the format is what a newer version writes, so that is refused.
-        let mask = if path.starts_with(layout::FORMAT) { 0x40 } else { 1 << self.dice.below("bit", 8) };
+        let mask = if path.starts_with(layout::FORMAT) {
+            self.dice.pick("mask", &[0x40, 1, 2])
+        } else {
+            1 << self.dice.below("bit", 8)
+        };
         let is_in_use = place == self.primary() && self.machine.is_running() && path.ends_with(layout::LOG_SUFFIX);
         self.extent().needs_current_copy |= deed == "is removed" && is_in_use;
         self.strike(Hazard::Damage, format_args!("{}: {path} {deed} ({at})", self.machine.name_of(place)));
@@ -164,7 +168,11 @@ impl World {
         let whole = self.whole_records(true);
         let whole = self.extent().census.with_carried(whole);
         for (log, record) in self.extent().owed.clone() {
-            if !whole.contains(&record) && self.is_still_owed(log, &record) {
+            let excuse = Excuse::DestroyedRecord.when(self.extent().destroyed.contains(&record));
+            if self.history.excuses.must_check("P20", excuse)
+                && !whole.contains(&record)
+                && self.is_still_owed(log, &record)
+            {
                 let Record { log, offset, .. } = record;
                 return fail(
                     "P20",
