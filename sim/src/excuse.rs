@@ -81,7 +81,7 @@ excuses! {
     /// One round of damage, if it has hit the files that say which copies are current.
     LostHistory, "lost-history",
         "If no current copy has the history either, stale copies heal nothing, and Kafka's leader epochs are lost";
-    /// The order of the jobs that existed when a read failed.
+    /// The order of the jobs that existed when a read failed, until the next start.
     UnreadableJob, "unreadable-job", "it sets a damaged message aside, counts it, and hands out all others";
 
     // ---- one disk ----

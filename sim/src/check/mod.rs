@@ -11,6 +11,7 @@
 //! | P4: leader epochs | `epochs.rs` |
 //! | P5, P23: generations of a group | `membership.rs` |
 //! | P6: readers miss nothing | `reading.rs` |
+//! | P7: `verify` and `repair` | `tools.rs` |
 //! | P11, P13, P14: each refusal has a cause | `refusals.rs` |
 //! | P12, P20: what may be removed, and that it stays away | `removal.rs` |
 //! | P12: a group of a whole topic is in each partition | `topic_groups.rs` |
@@ -41,6 +42,7 @@ pub(crate) mod requests;
 mod shares;
 pub(crate) mod space;
 pub(crate) mod survival;
+pub(crate) mod tools;
 mod topic_groups;
 mod topics;
 mod transactions;

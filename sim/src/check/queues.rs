@@ -155,7 +155,9 @@ fn objection(history: &History, sent: &Sent, op: QueueOp, job: Job, disk: &SimDi
     let journal = durability::journal(known, queue, disk)?;
     for (before, other) in known.entries.range(..offset) {
         let earlier = &history.messages[other.message];
-        let excuse = history.excuses.covering(Excuse::UnreadableJob, history.made(other.message));
+        // A start tries again what was set aside.
+        let since = history.made(other.message).max(history.process.started);
+        let excuse = history.excuses.covering(Excuse::UnreadableJob, since);
         if earlier.content.key == message.content.key
             && earlier.due_ms.is_none()
             && history.excuses.must_check("P15", excuse)

@@ -109,7 +109,7 @@ pub(super) fn may_be_compacted(history: &History, log: usize, offset: u64) -> bo
 }
 
 /// Whether only packing can have removed this offset from the middle of its log.
-pub(super) fn is_packed(history: &History, log: usize, offset: u64) -> bool {
+pub(crate) fn is_packed(history: &History, log: usize, offset: u64) -> bool {
     let (plan, known) = (history.plan_of(log), &history.logs[log]);
     let is_compactable = |entry: &Entry| plan.compacts && compaction_key(history, *entry).is_some();
     let is_candidate =

@@ -20,7 +20,7 @@ use std::ops::Range;
 
 /// Messages without a key fill segments. They have this size, and at most so many are published in a row.
 const FILLER_BYTES: usize = 200;
-const FILLERS_MAX: usize = 40;
+pub(super) const FILLERS_MAX: usize = 40;
 /// Enough for a pass, for the longest life of a tombstone, and for another pass.
 const COMPACTION_MS: u64 = 3500;
 
@@ -253,11 +253,11 @@ impl World {
         Ok(offset)
     }
 
-    fn fillers_per_segment(&self) -> usize {
+    pub(super) fn fillers_per_segment(&self) -> usize {
         self.machine.config.segment_bytes as usize / FILLER_BYTES + 1
     }
 
-    fn publish_fillers(&mut self, log: usize, count: usize) -> Flow {
+    pub(super) fn publish_fillers(&mut self, log: usize, count: usize) -> Flow {
         for _ in 0..count.min(FILLERS_MAX) {
             let call = self.publish_of(log, None, FILLER_BYTES);
             if self.offset_of(call)?.is_none() {
@@ -310,7 +310,7 @@ impl World {
         Ok(self.is_serving())
     }
 
-    fn image_of(&self, log: usize) -> LogImage {
+    pub(super) fn image_of(&self, log: usize) -> LogImage {
         LogImage::read(&self.history.logs[log].folder(), self.disk())
     }
 

@@ -1,14 +1,19 @@
 //! Things that clients do in several steps, which single random actions would hardly ever line up.
 
+use super::coincidences::FILLERS_MAX;
 use super::state::{Flow, World, fail};
 use crate::check::removal;
 use crate::clients::{KAFKA, LINE, REDIS};
-use crate::feature::Feature;
+use crate::feature::{Feature, Hazard};
 use crate::history::call::{Call, LogOp, Outcome, Queue, QueueOp};
+use crate::history::register::Cell;
 use crate::kafka::wire::{self, Parts};
 use crate::stored::image::{Content, text};
 use plimsoll_core::engine::access::Identity;
 use serde_json::json;
+
+/// Enough for the broker to look for a segment that is worth packing.
+const PACKING_MS: u64 = 1100;
 
 impl World {
     /// A log gets more than a segment, and the ordered group passes it. Retention must still wait for all others.
@@ -32,6 +37,46 @@ impl World {
         self.send(LINE, Call::on_log(log, LogOp::Seek { to }))?;
         self.wait(10)?;
         self.send(KAFKA, Call::on_log(log, LogOp::GetStart))
+    }
+
+    /// The logs that have no groups, and whose segments a few messages can fill.
+    pub(super) fn packing_logs(&self) -> Vec<usize> {
+        let mut logs = self.addressable_logs();
+        logs.retain(|log| self.history.plan_of(*log).packs && self.fillers_per_segment() <= FILLERS_MAX);
+        logs
+    }
+
+    /// Workers confirm all jobs but the oldest, so the log is packed. Afterwards groups of any kind may come.
+    pub(super) fn one_job_stays_behind(&mut self) -> Flow {
+        self.recover_fully()?;
+        let logs = self.packing_logs();
+        let Some(log) = logs.get(self.dice.below("log", logs.len())).copied() else { return Ok(()) };
+        let call = |queue, op| Call::on_log(log, LogOp::Queue(queue, op));
+        self.ask(LINE, call(Queue::Stream, QueueOp::Open))?;
+        self.publish_fillers(log, 2 * self.fillers_per_segment())?;
+        for queue in Queue::ALL {
+            if !self.history.is_set(log, Cell::QueueExists(queue)) {
+                continue;
+            }
+            let jobs = offsets_in(self.ask(LINE, call(queue, QueueOp::Reserve { max: 100, lease_ms: 5000 }))?);
+            for offset in jobs.into_iter().skip(usize::from(queue == Queue::Stream)) {
+                self.ask(LINE, call(queue, QueueOp::Confirm { offset }))?;
+            }
+        }
+        let hazards = [Hazard::PowerLoss, Hazard::IoError].map(|hazard| (Some(hazard), self.plan.against(hazard, 1)));
+        if let Some(hazard) = self.dice.weighted("interrupted", &[(None, 6), hazards[0], hazards[1]]) {
+            self.arm(hazard, 3);
+        }
+        self.wait(PACKING_MS)?;
+        let image = self.image_of(log);
+        let is_packed =
+            |offset| !image.messages.contains_key(&offset) && removal::is_packed(&self.history, log, offset);
+        if (image.start..image.end).any(is_packed) {
+            self.history.acted(log, Feature::Packing);
+            let topic = self.history.logs[log].topic;
+            self.history.topics[topic].plan.packs = !self.dice.percent("groups come", 70);
+        }
+        Ok(())
     }
 
     /// A Redis consumer reads several times, and then claims all of that by id. It must get it all (P6).

@@ -9,11 +9,14 @@
 //! | how a process starts and ends | `process.rs` |
 //! | what happens to disks and machines | `disks.rs`, `takeover.rs`, `backup.rs`, `damage.rs`, `havoc/` |
 //! | what clients do in several steps | `episodes.rs`, `groups.rs`, `resident.rs`, `transactions.rs` |
+//! | malformed requests | `malformed.rs` |
+//! | interrupted recoveries, `verify` and `repair`, on a copy of the disk | `audit.rs` |
 //! | faults in several steps | `coincidences.rs` |
 //!
 //! The clients are in `clients/`, what they were told in `history/`, and the checkers in `check/`.
 
 mod age;
+mod audit;
 mod backup;
 mod calm;
 mod coincidences;
@@ -22,6 +25,7 @@ mod disks;
 mod episodes;
 mod groups;
 mod havoc;
+mod malformed;
 mod network;
 mod plan;
 mod process;
@@ -121,6 +125,9 @@ impl World {
         self.storm()?;
         self.calm()?;
         self.dice.scope = "end".into();
+        if self.dice.percent_aside("the tools are audited", 10) {
+            self.audit_tools()?;
+        }
         let is_small = self.machine.config.memory_bytes > 0;
         match self.dice.weighted("then", &[("nothing", 200), ("weeks", 1), ("a rush", 12 * u32::from(is_small))]) {
             "weeks" => self.age(),

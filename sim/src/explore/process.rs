@@ -76,6 +76,9 @@ impl World {
     }
 
     fn start(&mut self, is_disturbed: bool) -> Flow {
+        if is_disturbed && self.dice.percent_aside("the recovery is audited", 4) {
+            self.audit_recovery()?;
+        }
         self.forget_process();
         self.mend_copies();
         if let Some(copy) = self.copies.away.take() {

@@ -221,7 +221,11 @@ impl World {
     /// Lets a fault wait for one of the next effects. Each kind is equally likely, so rare ones are hit often.
     pub(super) fn arm(&mut self, hazard: Hazard, skips_max: usize) {
         use EffectKind::*;
-        let kind = self.dice.pick("at", &[Write, Write, Force, Force, ForceDir, Rename, Remove, Create, Read]);
+        let kind = if self.dice.percent_aside("at a rare effect", 20) {
+            self.dice.pick("at", &[Open, List, MakeDir, Reserve, Truncate, Link, RemoveDir])
+        } else {
+            self.dice.pick("at", &[Write, Write, Force, Force, ForceDir, Rename, Remove, Create, Read])
+        };
         let skips = self.dice.below("after so many", skips_max);
         self.trigger = Some(Trigger { hazard, kind, skips, scope: self.dice.scope.clone() });
     }

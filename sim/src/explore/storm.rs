@@ -70,6 +70,7 @@ const INCIDENTS: &[Incident] = &[
     incident("a read during a commit", |it| it.plan.with(Feature::KafkaTransactions, 8), World::read_during_commit),
     incident("members go on", |it| it.plan.with(Feature::ConsumerProtocol, 40), World::members_go_on),
     incident("a share group is reset", |it| it.plan.with(Feature::ShareGroups, 20), World::reset_share_group),
+    incident("a job stays behind", |it| if it.packing_logs().is_empty() { 0 } else { 50 }, World::one_job_stays_behind),
 ];
 
 impl World {
@@ -215,6 +216,9 @@ impl World {
                 self.strike(Hazard::Disconnect, format_args!("{name} loses its connection"));
                 self.disconnect(number);
             }
+        }
+        if self.dice.percent_aside("a malformed request", 15) {
+            self.send_malformed_request()?;
         }
         Ok(())
     }

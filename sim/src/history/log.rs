@@ -33,7 +33,7 @@ pub(crate) struct TopicPlan {
     pub(crate) compact_max_lag_ms: u64,
     pub(crate) roll_ms: u64,
     pub(crate) shows_only_replicated: bool,
-    /// It has only work queues, because any group would prevent packing.
+    /// It has only work queues so far, because any group would prevent packing.
     pub(crate) packs: bool,
     /// It takes effect when a Kafka client first sets a config.
     pub(crate) record_rule: Option<RecordRule>,

@@ -34,7 +34,7 @@ pub(crate) fn text(bytes: &[u8]) -> String {
 }
 
 /// A log that does not exist is empty.
-#[derive(Default)]
+#[derive(Default, PartialEq, Eq, Debug)]
 pub(crate) struct LogImage {
     pub(crate) start: u64,
     pub(crate) end: u64,

@@ -5,6 +5,7 @@
 //! one is reported by an error.
 
 use super::{Flow, Part, Todo, World};
+use crate::check::tools::Tools;
 use crate::disk::{SimDisk, Vandal};
 use crate::paths;
 use crate::promise::broken;
@@ -64,9 +65,13 @@ const DAMAGES: [(Damage, &str); 8] = [
 ];
 
 impl World {
+    pub(super) fn tools(&self) -> Tools<'_> {
+        Tools { config: &self.plan.config, now: self.now() }
+    }
+
     /// Decides whether the disk is damaged in this run, and whether the process is stopped before.
     pub(super) fn damage(&mut self) -> Flow {
-        self.verify_finds_old_damage()?;
+        self.tools().verify_finds_old_damage(&self.disk, &self.plan.topics)?;
         let answers =
             [(When::Never, "nobody"), (When::Stopped, "while it is stopped"), (When::Running, "while it runs")];
         let question = format_args!("somebody is at the disk");
@@ -79,7 +84,7 @@ impl World {
                     .rarely_from(Concern::Operator, Rate::one_in(8), &copies, format_args!("somebody copies the files"))
                     .0
                 {
-                    self.careless_copies_can_be_used()?;
+                    self.tools().careless_copies_can_be_used(&self.disk)?;
                 }
                 self.part = Part::Over;
                 Ok(())

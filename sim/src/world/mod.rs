@@ -20,7 +20,6 @@
 //! | how an effect fails | `faults.rs` |
 //! | what the operator does | `operator.rs` |
 //! | a disk that the broker fills itself | `small_disk.rs` |
-//! | what `verify` must find, and `repair` remove | `verify.rs` |
 //! | what may be removed from the disk | `removal.rs` |
 //! | what is read back at the end | `audit.rs` |
 //! | damage that can only be detected | `damage.rs` |
@@ -41,7 +40,6 @@ mod process;
 mod removal;
 mod small_disk;
 mod stranger;
-mod verify;
 
 pub use coverage::{Coverage, EffectFate, Phase};
 
@@ -320,7 +318,7 @@ impl World {
             self.step()?;
         }
         if self.checker.damaged {
-            return self.repair_leaves_no_damage(self.disk.clone());
+            return Ok(self.tools().repair_leaves_no_damage(self.disk.clone())?);
         }
         Ok(self.checker.everyone_got_everything()?)
     }

@@ -1,0 +1,82 @@
+//! Checks on a copy of the primary's disk, which leave the run as it is.
+
+use super::state::{Flow, World, fail};
+use crate::check::tools::Tools;
+use crate::disk::Replay;
+use crate::history::call::{Group, Queue};
+use crate::history::log::Log;
+use crate::machine::Machine;
+use crate::stored::image::LogImage;
+use crate::stored::{self, Journal, Layer};
+use plimsoll_core::engine::effect::CopyId;
+
+/// What a recovery has made of one log.
+#[derive(PartialEq, Eq, Debug)]
+struct Recovered {
+    image: LogImage,
+    committed: Option<u64>,
+    journals: Vec<Option<Journal>>,
+}
+
+impl Recovered {
+    fn read(log: &Log, machine: &Machine) -> Recovered {
+        let (folder, disk) = (log.folder(), machine.disk(CopyId(0)));
+        Recovered {
+            image: LogImage::read(&folder, disk),
+            committed: stored::committed(Layer::Cache, &folder, Group::Ordered.name(), disk),
+            journals: Queue::ALL.map(|queue| Journal::read(Layer::Cache, &folder, &queue.escaped(), disk)).into(),
+        }
+    }
+}
+
+impl World {
+    /// `verify` accepts the directory and finds old damage, and a repair that is killed many times removes that (P7).
+    pub(super) fn audit_tools(&self) -> Flow {
+        let tools = Tools { config: &self.machine.config, now: self.machine.now };
+        let folders = Vec::from_iter(self.history.live_logs().into_iter().map(|log| self.history.logs[log].folder()));
+        self.history.excuses.check("P7");
+        if let Some(damaged) = tools.verify_finds_old_damage(self.disk(), &folders)? {
+            tools.repair_leaves_no_damage(damaged)?;
+        }
+        Ok(())
+    }
+
+    /// A recovery that is killed again and again, each time later, ends like one that is not (P9). No process runs.
+    pub(super) fn audit_recovery(&mut self) -> Flow {
+        let mut disk = self.disk().clone();
+        disk.set_capacity(None);
+        let (mut undisturbed, mut killed) = (self.second_machine(disk.clone()), self.second_machine(disk));
+        undisturbed.start();
+        // The start that follows in the world judges a refusal.
+        if !undisturbed.run_until(Machine::is_ready) {
+            return Ok(());
+        }
+        let mut effects = 20 + self.dice.below("effects until the first kill", 40);
+        while !killed.is_ready() {
+            killed.kill(&mut Replay::default());
+            killed.start();
+            for _ in 0..effects {
+                match killed.runnable().first() {
+                    _ if killed.is_ready() || !killed.is_running() => break,
+                    Some(effect) => killed.execute(*effect),
+                    None => _ = killed.sleep(),
+                }
+            }
+            if !killed.is_running() || effects > 100_000 {
+                return fail("P9", format!("only a recovery that was interrupted fails: {:?}", killed.ended));
+            }
+            effects += effects / 3;
+        }
+        for log in &self.history.logs {
+            self.history.excuses.check("P9");
+            let (found, expected) = (Recovered::read(log, &killed), Recovered::read(log, &undisturbed));
+            if found != expected {
+                return fail(
+                    "P9",
+                    format!("after interrupted recoveries {} has {found:?}, not {expected:?}", log.dir()),
+                );
+            }
+        }
+        Ok(())
+    }
+}
