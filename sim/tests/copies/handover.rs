@@ -107,3 +107,19 @@ fn p23_members_that_have_joined_after_a_takeover_survive_restarts() {
         machine.kill(&mut Replay::default());
     }
 }
+
+#[test]
+fn p18_the_last_primary_is_not_called_a_copy_wherever_it_was_killed() {
+    let mut machine = machine(2);
+    started(&mut machine);
+    for effects in (0..).step_by(3) {
+        machine.kill(&mut Replay::default());
+        machine.reports.clear();
+        machine.start();
+        (0..effects).for_each(|_| step(&mut machine));
+        assert!(machine.reports.iter().all(|report| report.name != "SERVING_FROM_COPY"), "after {effects} effects");
+        if complete(&machine) == 2 {
+            break;
+        }
+    }
+}

@@ -254,7 +254,6 @@ async fn try_to_choose(io: &Io, given: &Given, requires_data: bool) -> Result<Ch
         });
     }
     let membership = begin(io, given, &found, chosen).await?;
-    let is_last = before.run == 0 || (before.tried == before.run && (before.first || before.clean));
     let copies = (0..).map(CopyId).zip(&given.directories).filter(|(copy, _)| *copy != chosen.copy);
     let copies = copies.map(|(copy, directory)| {
         let found = found.iter().find(|found| found.copy == copy);
@@ -263,7 +262,7 @@ async fn try_to_choose(io: &Io, given: &Given, requires_data: bool) -> Result<Ch
         StartOfCopy {
             copy,
             name: directory.name.clone(),
-            membership: Membership { tried: membership.tried, ..other },
+            membership: other.passed_over(membership.tried),
             is_store: false,
             left_out: directory.unusable.clone().or_else(|| is_ahead.then(is_ahead_of_others)),
         }
@@ -280,7 +279,7 @@ async fn try_to_choose(io: &Io, given: &Given, requires_data: bool) -> Result<Ch
         name: chosen.name.clone(),
         membership,
         copies: copies.chain(store).collect(),
-        instead: !is_last && given.directories.len() > 1,
+        instead: before.may_be_behind() && given.directories.len() > 1,
         last: io.last_numbers(),
     })
 }
@@ -322,10 +321,8 @@ async fn begin(io: &Io, given: &Given, found: &[Found], chosen: &Found) -> Resul
         written => written.map_err(|why| failed(copy, why)),
     };
     for (copy, membership) in known().filter(|(_, membership)| membership.tried > 0) {
-        let mut marked = Membership { tried: run, ..membership };
-        if membership.clean {
-            marked.begun = if copy == chosen.copy && !before.may_be_behind() { before.run } else { 0 };
-        }
+        let marked =
+            if copy == chosen.copy { Membership { tried: run, ..membership } } else { membership.passed_over(run) };
         write(copy, marked).await?;
     }
     let directories = given.directories.len() as u64;

@@ -17,7 +17,8 @@ pub struct Membership {
     /// The last run of which this copy was a part. 0: it was never whole.
     pub run: u64,
     /// If it was never whole: the run in which a broker began to make it. If it was chosen by a start that has not
-    /// got to serve: the last run that was served. Otherwise 0.
+    /// got to serve: the last run that was served. If it had everything, and a start has chosen another one: `run`.
+    /// Otherwise 0.
     pub begun: u64,
     /// The highest number that a start or a change has tried to use for a run.
     pub tried: u64,
@@ -51,14 +52,19 @@ impl Membership {
 
     /// Whether another directory may have served since this one was known to have everything.
     pub(crate) fn may_be_behind(&self) -> bool {
-        // A start marks all directories as tried, and its own also as begun.
-        let was_another_chosen = self.tried > self.run && self.begun == 0;
-        self.run > 0 && if self.clean { was_another_chosen } else { !self.first }
+        let is_passed_over = self.begun == self.run;
+        self.run > 0 && (is_passed_over || !(self.first || self.clean))
+    }
+
+    /// What the file says after a start has tried this run with another directory.
+    pub(crate) fn passed_over(self, tried: u64) -> Membership {
+        let is_news = self.begun == 0 && !self.may_be_behind();
+        Membership { tried, begun: if is_news { self.run } else { self.begun }, ..self }
     }
 
     /// Whether a start has chosen this directory though it may be behind, and has not begun its epoch yet.
     pub(crate) fn is_taking_over(&self) -> bool {
-        self.begun > 0 && self.may_be_behind()
+        !self.first && (1..self.run).contains(&self.begun)
     }
 
     /// How many directories a start or a new run needs, so that one of them has every message that was answered `REPLICATED`.
