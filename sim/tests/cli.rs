@@ -97,6 +97,7 @@ fn all_commands_print_their_help() {
         ("enumerate --list", "first-start"),
         ("mutants --list", "drop-force-of-segment"),
         ("coverage --reasons", "first start"),
+        ("coverage --reasons", "excuse only-durable"),
         ("enumerate --workload first-start --depth 1", "violations=0"),
     ] {
         let said = expect(dir.path(), line, 0);

@@ -177,7 +177,8 @@ impl World {
             Ok((!reply.starts_with("ALTERED")).then(|| format!("{request} is answered {reply}")))
         })?;
         self.machine.disconnect(connection);
-        Ok(())
+        // The history does not know these settings, so no takeover may undo them.
+        self.wait(1500)
     }
 
     /// A segment of this log is damaged.

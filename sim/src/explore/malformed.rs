@@ -24,7 +24,9 @@ impl World {
             _ => ("*2\r\n$4\r\nXADD\r\n:wrong\r\n".into(), "-"),
         };
         let connection = self.machine.connect();
-        self.command(connection, "ENABLE transactions")?;
+        if request.starts_with("TX ") {
+            self.command(connection, "ENABLE transactions")?;
+        }
         self.machine.send(connection, &request);
         self.observe()?;
         self.expect("a malformed request is answered", |world| world.machine.has_reply(connection))?;

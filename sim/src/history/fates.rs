@@ -5,6 +5,7 @@ use super::call::Moment;
 use super::log::Retention;
 use super::transactions::{Fate, Fence, Transaction};
 use crate::disk::SimDisk;
+use crate::excuse::Excuse;
 use crate::stored::image::LogImage;
 
 impl History {
@@ -75,6 +76,7 @@ impl History {
             || age_max_ms >= producer.timeout_ms
             || granted < self.kafka.last_break
             || self.may_lack_records(number)
+            || !self.excuses.must_check("P24", Excuse::HealedProducers.when(transaction.may_seem_cut))
     }
 
     /// Whether records of a transaction may have been removed while it was open.

@@ -69,6 +69,8 @@ pub(crate) struct Transaction {
     /// The first request for its commit.
     pub(crate) commit_sent: Option<Moment>,
     pub(crate) is_abort_sent: bool,
+    /// The broker may not know any more whether it has all its records.
+    pub(crate) may_seem_cut: bool,
     pub(crate) fate: Fate,
     /// A reply has said that it is over, or that its producer is fenced.
     pub(crate) ended: Option<Moment>,

@@ -107,6 +107,12 @@ impl World {
         for other in [layout::TOPICS_NEW, layout::TOPICS_OLD] {
             name = name.replace(other, layout::TOPICS);
         }
+        if self.history.logs.iter().any(|log| name == layout::producers(&log.dir())) {
+            // The history does not know which partitions a transaction has added before its first record.
+            for transaction in &mut self.history.kafka.all {
+                transaction.may_seem_cut |= transaction.ended.is_none();
+            }
+        }
         let is_compacted =
             name.ends_with(layout::LOG_SUFFIX) && self.is_compacted(layout::parent(layout::parent(&name)));
         let extent = self.extent();
