@@ -1,21 +1,25 @@
 //! The world in which all features meet.
 
 use plimsoll_sim::batch;
+use plimsoll_sim::excuse::Obligations;
 use plimsoll_sim::explore::{self, Preset};
 use plimsoll_sim::tape::{Decider, Tape};
 use plimsoll_sim::world::Verdict;
 
 /// The seeds must be clean, and reach each entry of the census at least so often.
-fn check_seeds(preset: Preset, seeds: u64, least: &[(&str, u64)]) {
+fn check_seeds(preset: Preset, seeds: u64, least: &[(&str, u64)]) -> Obligations {
+    let mut obligations = Obligations::default();
     let mut sums = vec![0; least.len()];
     for seed in 0..seeds {
         let explored = explore::run(Decider::seeded(seed, false), preset, None, false);
         assert_eq!(explored.finished.verdict, Verdict::Clean, "seed {seed} of {preset:?}");
+        obligations.merge(&explored.obligations);
         for (sum, (subject, _)) in sums.iter_mut().zip(least) {
             *sum += explored.count(subject);
         }
     }
     assert!(sums.iter().zip(least).all(|(sum, (_, least))| sum >= least), "{sums:?} of {least:?}");
+    obligations
 }
 
 /// For seeds with copies, which are slow. `tests/long/all samples` multiplies their number, and what they must reach.
@@ -28,7 +32,11 @@ fn check_sample(preset: Preset, seeds: u64, least: &[(&str, u64)]) {
 
 #[test]
 fn p22_seeds_with_any_features_keep_the_promises() {
-    check_seeds(Preset::ANY, 60, &[("requests interrupted", 60)]);
+    let obligations = check_seeds(Preset::ANY, 60, &[("requests interrupted", 60)]);
+    for promise in ["P1", "P2", "P3", "P4", "P5", "P6", "P12", "P14", "P15", "P18", "P22", "P24"] {
+        let excused: u64 = obligations.excused(promise).iter().map(|(_, count)| count).sum();
+        assert!(obligations.checked(promise) > 4 * excused, "a fifth of {promise} is excused: {obligations:?}");
+    }
 }
 
 #[test]

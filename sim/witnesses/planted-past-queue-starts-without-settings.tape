@@ -1,18 +1,12 @@
 # plimsoll-sim tape 2
 # mutant planted-past-queue-starts-without-settings
-# P18 after step 62
+# P18 after step 34
 # on the chosen directory alone: offset 0 of race:france#1 was REPLICATED, and is lost after a start
 plan, directories: 2
 plan, topics: 2
 plan, topic 1, partitions: 2
 plan, topic 1, visible when replicated: yes
-action 97, incident: kill
-action 97, start 1, disk1: hangs
-action 102, incident: stop
-action 102, start 1, disk0: hangs
-action 102, start 1, interrupted: Some(PowerLoss)
-action 102, start 1, after so many: 14
-action 102, start 2, disk1: hangs
+action 103, incident: broken copy
 action 104, request: publish
 action 104, topic: 1
 action 104, partition: 1
@@ -21,6 +15,7 @@ action 108, queue: ByKey
 action 108, topic: 1
 action 108, partition: 1
 action 143, incident: stop
+action 143, start 1, disk1: hangs
 action 150, request: work on jobs
 action 150, queue: ByKey
 action 150, topic: 1

@@ -1,12 +1,13 @@
 //! The primary is lost, and the copy that takes over is behind another one, which has seen a later start (P18, P20).
 
+use super::compressed::step;
 use super::{config, numbered, set, started};
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::{ConnectionId, CopyId};
 use plimsoll_core::format::layout;
 use plimsoll_sim::copies::{Condition, Machine};
-use plimsoll_sim::disk::{Options, POSIX, Replay};
+use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded};
 
 /// The second disk has 15 messages in each of the topics `t` and `u`, and serves. The third has all 40. It was made
 /// again after a restart, but the first disk was lost before a run began with it.
@@ -78,7 +79,22 @@ fn p18_a_takeover_fetches_a_topic_that_only_a_copy_has_which_did_not_count_yet()
     machine.kill(&mut Replay::default());
     machine.replace_disk(CopyId(0));
     set(&mut machine, 1, Condition::Works);
-    let client = started(&mut machine);
-    assert_eq!(machine.first(), Some(CopyId(1)));
-    assert_eq!(machine.ask(client, "READ @new 0 9\n"), "MSG 0 b\nEND 1\n");
+    let disks = Vec::from_iter(machine.directories.iter().map(|directory| directory.disk.clone()));
+    // A kill can interrupt the first attempt.
+    for effects in (0..).step_by(7) {
+        machine.directories.iter_mut().zip(&disks).for_each(|(directory, disk)| directory.disk = disk.clone());
+        machine.reports.clear();
+        machine.start();
+        (0..effects).for_each(|_| step(&mut machine));
+        let is_over = machine.is_ready();
+        machine.kill(&mut Seeded::new(effects, 0));
+
+        let client = started(&mut machine);
+        assert_eq!(machine.first(), Some(CopyId(1)));
+        assert_eq!(machine.ask(client, "READ @new 0 9\n"), "MSG 0 b\nEND 1\n", "after {effects} effects");
+        machine.kill(&mut Replay::default());
+        if is_over {
+            break;
+        }
+    }
 }
