@@ -62,6 +62,20 @@ fn p23_members_survive_power_losses_during_and_after_a_handover() {
 }
 
 #[test]
+fn p23_a_start_that_chose_another_directory_and_never_began_causes_no_takeover() {
+    let (mut machine, _) = stopped_with_member();
+    let file = |machine: &Machine| machine.directories[1].disk.read_file("copies.toml");
+    let before = file(&machine);
+    machine.start();
+    assert!(machine.run_until(|machine| file(machine) != before));
+    machine.kill(&mut Replay::default());
+    // The operator swaps the two flags.
+    machine.directories.swap(0, 1);
+    started(&mut machine);
+    assert!(machine.reports.iter().all(|report| report.name != "SERVING_FROM_COPY"));
+}
+
+#[test]
 fn p23_a_takeover_after_a_handover_ends_the_members() {
     let (mut machine, member) = stopped_with_member();
     started(&mut machine);

@@ -279,7 +279,7 @@ async fn try_to_choose(io: &Io, given: &Given, requires_data: bool) -> Result<Ch
         name: chosen.name.clone(),
         membership,
         copies: copies.chain(store).collect(),
-        instead: before.may_be_behind() && given.directories.len() > 1,
+        instead: membership.is_taking_over() && given.directories.len() > 1,
         last: io.last_numbers(),
     })
 }
@@ -308,6 +308,14 @@ fn is_ahead_of_others() -> String {
         .into()
 }
 
+/// Whether another directory may have served since the chosen one was known to have everything.
+fn may_be_behind(chosen: Membership, found: &[Found], directories: u64) -> bool {
+    // One that an earlier start has preferred would have a newer run, unless it is gone or that start was interrupted.
+    let with_data = found.iter().filter(|found| found.data().is_some()).count() as u64;
+    let is_any_gone = with_data < directories.max(chosen.directories);
+    chosen.run > 0 && (!chosen.had_everything() || (chosen.is_passed_over() && is_any_gone))
+}
+
 /// Begins a new run with the chosen directory alone. The others join it when they have everything.
 async fn begin(io: &Io, given: &Given, found: &[Found], chosen: &Found) -> Result<Membership, Refused> {
     let before = chosen.data().unwrap_or_default();
@@ -332,7 +340,7 @@ async fn begin(io: &Io, given: &Given, found: &[Found], chosen: &Found) -> Resul
         begun: before.served_run(),
         tried: run,
         // So a takeover that is interrupted is still one for the next start.
-        first: !before.may_be_behind(),
+        first: !may_be_behind(before, found, directories),
         clean: false,
         alone: before.run == 0 || before.alone || directories == 1,
         stored: before.stored,

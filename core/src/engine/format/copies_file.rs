@@ -50,15 +50,19 @@ impl Membership {
         if self.run > 0 && self.begun > 0 { self.begun } else { self.run }
     }
 
-    /// Whether another directory may have served since this one was known to have everything.
-    pub(crate) fn may_be_behind(&self) -> bool {
-        let is_passed_over = self.begun == self.run;
-        self.run > 0 && (is_passed_over || !(self.first || self.clean))
+    /// Whether no other directory has more of its last run.
+    pub(crate) fn had_everything(&self) -> bool {
+        self.first || self.clean
+    }
+
+    /// Whether a start has chosen another directory since this one had everything.
+    pub(crate) fn is_passed_over(&self) -> bool {
+        self.begun == self.run
     }
 
     /// What the file says after a start has tried this run with another directory.
     pub(crate) fn passed_over(self, tried: u64) -> Membership {
-        let is_news = self.begun == 0 && !self.may_be_behind();
+        let is_news = self.begun == 0 && self.had_everything();
         Membership { tried, begun: if is_news { self.run } else { self.begun }, ..self }
     }
 
