@@ -174,13 +174,16 @@ fn settle<E: From<Error>>(
             Err(error) if error.is(Code::NoTopic) => continue,
             status => status?.next,
         };
-        if client.queues(Some(&log))?.iter().any(|queue| queue.group == GROUP && queue.paused) {
-            tally.paused_logs += 1;
-        } else {
-            selections.push(Selection::new(source, wanted, end));
-        }
+        let queue = client.queues(Some(&log))?.into_iter().find(|queue| queue.group == GROUP);
+        selections.push((Selection::new(source, wanted, end), queue.map(|queue| queue.paused)));
     }
-    for mut selection in selections {
+    // A log gets that queue with its first settled letter, so a pause of the topic has missed those without one.
+    let is_any_paused = selections.iter().any(|(_, is_paused)| *is_paused == Some(true));
+    for (mut selection, is_paused) in selections {
+        if is_paused.unwrap_or(is_any_paused) {
+            tally.paused_logs += 1;
+            continue;
+        }
         while let Some(letters) = selection.next(client, tally)? {
             if !letters.is_empty() {
                 request(client, selection.source, &letters, tally)?;

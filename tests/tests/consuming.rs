@@ -188,6 +188,27 @@ fn a_redrive_takes_several_pages_of_letters_but_none_while_it_is_paused() {
 }
 
 #[test]
+fn a_pause_of_redrives_covers_the_partitions_that_had_none_yet() {
+    let shell = Shell::empty(&[]);
+    let mut client = Connection::open(shell.broker.address());
+    client.ask("CREATE @t partitions=2");
+    for name in ["@t#0", "@t#1"] {
+        client.ask(&format!("OPEN {name} q start max-deliveries=1"));
+        client.ask(&format!("PUB {name} DURABLE job"));
+        client.ask(&format!("RESERVE {name} q 1 0 60000"));
+        assert_eq!(client.line(), "END 1");
+        client.ask(&format!("ABORT {name} q 0"));
+    }
+    // This waits for the letters.
+    shell.ok("plimsoll queue redrive @t --dry-run");
+    assert_eq!(shell.ok("plimsoll queue redrive @t --max 1"), "1 dead letter came back to t\n");
+    shell.ok("plimsoll queue pause redrive @t.dead");
+    assert_eq!(shell.ends("plimsoll queue redrive @t", 0, "is paused"), "0 dead letters came back to t\n");
+    shell.ok("plimsoll queue resume redrive @t.dead");
+    assert_eq!(shell.ok("plimsoll queue redrive @t"), "1 dead letter came back to t\n");
+}
+
+#[test]
 fn a_redrive_without_the_right_for_the_letters_is_refused() {
     let setup = Shell::empty(&[]);
     setup.ok("echo secret | plimsoll user add anna --users users --publish default --consume default");
