@@ -79,7 +79,7 @@ fn many_seeds_keep_p24_with_kafka_transactions() {
         "reads beside an open transaction",
         "aborted records skipped",
     ];
-    check_sample(Preset::KAFKA_TRANSACTIONS, 20, &subjects.map(|subject| (subject, 1)));
+    check_sample(Preset::KAFKA_TRANSACTIONS, 40, &subjects.map(|subject| (subject, 1)));
     check_sample(Preset::KAFKA_TRANSACTIONS_WITH_COPIES, 7, &[("transactions committed", 7), ("takeovers", 1)]);
 }
 
