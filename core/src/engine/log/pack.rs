@@ -66,8 +66,13 @@ pub(super) struct PackState {
 
 /// Which messages stay in a segment.
 pub(crate) enum Keep {
-    /// Those with these offsets, which ascend, and all others of their batches.
-    Offsets(Vec<u64>),
+    /// Those that are not confirmed, and all others of their batches.
+    Unconfirmed {
+        /// Their offsets, which ascend.
+        live: Vec<u64>,
+        /// Messages with a key stay too. Only compaction knows whether an older value would take their place (P20).
+        is_compacted: bool,
+    },
     /// Those that compaction leaves. Batches get gaps for that, or are split.
     Latest(Rc<Keys>),
     /// All of them, and those of the following segments below this offset. See [`merge`].
@@ -77,7 +82,7 @@ pub(crate) enum Keep {
 impl Keep {
     /// For [`Segment::kept`].
     fn live(&self) -> u64 {
-        if let Keep::Offsets(live) = self { live.len() as u64 } else { u64::MAX }
+        if let Keep::Unconfirmed { live, .. } = self { live.len() as u64 } else { u64::MAX }
     }
 }
 

@@ -126,7 +126,7 @@ impl Packing {
         };
         let Some((id, PackCandidate { base, keep, .. })) = self.chosen.take_if(is_ready) else { return false };
         let partition = partitions.get(id).filter(|partition| match &keep {
-            Keep::Offsets(_) => partition.packs_below().is_some(),
+            Keep::Unconfirmed { .. } => partition.packs_below().is_some(),
             Keep::Latest(keys) if keys.compacts => partition.compaction().is_some(),
             Keep::Latest(_) | Keep::All { .. } => !partition.log().is_retired(),
         });

@@ -91,7 +91,8 @@ impl Partition {
         let offsets = self.log().worth_packing(&live, next.0, below_percent)?;
         let journals = self.queues.by_name().map(|queue| (queue.key(), queue.log().next())).collect();
         let base = Offset(offsets.start);
-        Some(PackCandidate { base, keep: Keep::Offsets(pack::within(&live, offsets).to_vec()), journals })
+        let (live, is_compacted) = (pack::within(&live, offsets).to_vec(), self.compaction().is_some());
+        Some(PackCandidate { base, keep: Keep::Unconfirmed { live, is_compacted }, journals })
     }
 
     // ---- snapshots and healing ----

@@ -80,7 +80,7 @@ impl Output {
         }
         // A marker stays while an earlier segment may have records that depend on it.
         let may_settle = match keep {
-            Keep::Offsets(_) => frame.marker().is_none_or(|marker| marker.first_offset >= segment.start),
+            Keep::Unconfirmed { .. } => frame.marker().is_none_or(|marker| marker.first_offset >= segment.start),
             Keep::Latest(keys) => frame.offset < keys.end,
             Keep::All { .. } => false,
         };
@@ -110,7 +110,11 @@ impl Output {
             {
                 self.compact(io, frame, keys, segment_end).await?;
             }
-            (kind, Keep::Offsets(live)) if kind.has_messages() && within(live, offsets.clone()).is_empty() => {
+            (kind, Keep::Unconfirmed { live, is_compacted })
+                if kind.has_messages()
+                    && within(live, offsets.clone()).is_empty()
+                    && !(*is_compacted && has_key(frame)) =>
+            {
                 self.remove(RemovedRun::of_messages(offsets, has_tombstone(frame) || may_hide_tombstone(frame)));
             }
             _ => self.copy(frame, self.stamp_read),
