@@ -2,9 +2,9 @@
 
 use crate::driver::panics;
 use crate::explore::{self, Preset};
-use crate::mutant::{Mutant, Mutation};
+use crate::mutant::Mutant;
 use crate::tape::{Decider, Leaning, Tape};
-use crate::world::{self, Finished, Stats, Verdict};
+use crate::verdict::{Finished, Stats, Verdict};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::{panic, thread};
@@ -48,21 +48,14 @@ impl SeedResult {
     }
 }
 
-fn mutation(mutant: Option<Mutant>) -> Mutation {
-    mutant.map_or_else(Mutation::none, Mutation::of)
-}
-
-/// Runs one seed.
+/// Runs one seed of [`Preset::ONE_DISK`].
 pub fn run_seed(seed: u64, mutant: Option<Mutant>, twice: bool) -> SeedResult {
-    result_of(seed, twice, || world::run(Decider::seeded(seed, false), mutation(mutant), false))
+    explore_seed(seed, Preset::ONE_DISK, mutant, twice)
 }
 
-/// Runs one seed of the world in which all features meet.
+/// Runs one seed of a preset.
 pub fn explore_seed(seed: u64, preset: Preset, mutant: Option<Mutant>, twice: bool) -> SeedResult {
-    result_of(seed, twice, || explore::run(Decider::seeded(seed, false), preset, mutant, false).finished)
-}
-
-fn result_of(seed: u64, twice: bool, run: impl Fn() -> Finished) -> SeedResult {
+    let run = || explore::run(Decider::seeded(seed, false), preset, mutant, false).finished;
     let finished = run();
     let mut differs = None;
     if twice && finished.verdict == Verdict::Clean {
@@ -73,40 +66,31 @@ fn result_of(seed: u64, twice: bool, run: impl Fn() -> Finished) -> SeedResult {
     SeedResult { seed, verdict, hash, differs, steps, stats }
 }
 
-/// Runs one seed, and records its tape and its trace in words.
+/// Runs one seed of [`Preset::ONE_DISK`], and records its tape and its trace in words.
 pub fn record_seed(seed: u64, mutant: Option<Mutant>) -> Finished {
-    let mut finished = world::run(Decider::seeded(seed, true), mutation(mutant), true);
+    let mut finished = explore::run(Decider::seeded(seed, true), Preset::ONE_DISK, mutant, true).finished;
     describe(&mut finished, mutant);
     finished.tape.comments.insert(1, format!("from seed {seed}"));
     finished
 }
 
-/// Runs one seed with a leaning, for at most `steps_max` steps, and records its tape.
+/// Runs one seed of [`Preset::ONE_DISK`] with a leaning, and records its tape. No action begins after `steps_max` steps.
 pub fn record_leaning(seed: u64, leaning: &Leaning, mutant: Option<Mutant>, steps_max: u64) -> Finished {
-    world::run_until(Decider::leaning(seed, true, leaning), mutation(mutant), false, steps_max)
+    explore::run_for_steps(Decider::leaning(seed, true, leaning), mutant, steps_max).finished
 }
 
-/// Runs one seed of the world in which all features meet, and records its tape.
+/// Runs one seed of a preset, and records its tape.
 pub fn record(seed: u64, preset: Preset, mutant: Option<Mutant>) -> Finished {
     let mut finished = explore::run(Decider::seeded(seed, true), preset, mutant, false).finished;
     describe(&mut finished, mutant);
     finished
 }
 
-/// Runs a tape.
+/// Runs a tape. The decisions of a `tape 1` are those of an older world, and end up in [`Finished::unmet`].
 pub fn replay(tape: &Tape, mutant: Option<Mutant>, keep_words: bool) -> Finished {
-    let mut finished = replay_until(tape, mutant, keep_words, u64::MAX);
+    let mut finished = explore::run(Decider::replaying(tape), Preset::ANY, mutant, keep_words).finished;
     describe(&mut finished, mutant);
     finished
-}
-
-/// Runs a tape in the world that its heading names. One of [`world`] ends after `steps_max` steps.
-pub(crate) fn replay_until(tape: &Tape, mutant: Option<Mutant>, keep_words: bool, steps_max: u64) -> Finished {
-    let decider = Decider::replaying(tape);
-    if tape.comments.iter().any(|comment| comment == explore::TAPE_HEADING) {
-        return explore::run(decider, Preset::ANY, mutant, keep_words).finished;
-    }
-    world::run_until(decider, mutation(mutant), keep_words, steps_max)
 }
 
 /// The mutant that the tape was recorded with, according to its comments.
@@ -117,9 +101,6 @@ pub fn mutant_of(tape: &Tape) -> Option<Mutant> {
 /// Writes into the tape how its run has ended.
 fn describe(finished: &mut Finished, mutant: Option<Mutant>) {
     let comments = &mut finished.tape.comments;
-    if comments.is_empty() {
-        comments.push("plimsoll-sim tape 1".to_owned());
-    }
     comments.extend(mutant.map(|mutant| format!("mutant {}", mutant.name())));
     comments.push(format!("{} after step {}", finished.verdict.promise(), finished.steps));
     comments.push(finished.verdict.words().replace('\n', " "));

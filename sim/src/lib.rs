@@ -3,7 +3,6 @@
 //! | to see | start at |
 //! |---|---|
 //! | a random run in which all protocols, features and faults meet | [`explore`] |
-//! | a random run on one disk, with a fault at any effect | [`world`] |
 //! | small workloads that are crashed at every possible moment | [`enumerate`](mod@enumerate) |
 //! | a broker with copies on several disks | [`copies`] |
 //! | a broker for a scripted test | [`harness`] |
@@ -28,10 +27,6 @@ pub mod batch;
 #[cfg(feature = "checks")]
 mod check;
 #[cfg(feature = "checks")]
-mod checker;
-#[cfg(feature = "checks")]
-mod clean_mark;
-#[cfg(feature = "checks")]
 mod clients;
 #[cfg(feature = "checks")]
 pub mod copies;
@@ -50,13 +45,9 @@ pub mod harness;
 #[cfg(feature = "checks")]
 mod history;
 #[cfg(feature = "checks")]
-pub mod jobs;
-#[cfg(feature = "checks")]
 pub mod kafka;
 #[cfg(feature = "checks")]
 mod machine;
-#[cfg(feature = "checks")]
-mod model;
 #[cfg(feature = "checks")]
 pub mod mutant;
 #[cfg(feature = "checks")]
@@ -64,16 +55,19 @@ mod paths;
 #[cfg(feature = "checks")]
 pub mod promise;
 #[cfg(feature = "checks")]
+mod released;
+#[cfg(feature = "checks")]
 pub mod report;
 #[cfg(feature = "checks")]
 pub mod shrink;
 #[cfg(feature = "checks")]
 mod stored;
 #[cfg(feature = "checks")]
-pub mod streams;
-#[cfg(feature = "checks")]
 pub mod tape;
 #[cfg(feature = "checks")]
 pub mod trace;
 #[cfg(feature = "checks")]
-pub mod world;
+mod verdict;
+
+#[cfg(feature = "checks")]
+pub use released::{jobs, streams, world};

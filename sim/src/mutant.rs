@@ -245,9 +245,6 @@ fn kebab(words: &str) -> String {
 /// Set in the ids of effects that the mutant adds. The broker doesn't know of them.
 const ADDED: u64 = 1 << 62;
 
-/// Set in the ids of effects whose completion the broker has already been told.
-const TOLD: u64 = 1 << 63;
-
 /// The state of a mutant in one simulated broker; does nothing where there is no mutant.
 #[derive(Debug, Default)]
 pub struct Mutation {
@@ -282,9 +279,14 @@ impl Mutation {
         Mutation { mutant: Some(mutant), seen, ..Mutation::default() }
     }
 
-    /// The same mutant for another broker, which has not done anything yet.
-    pub(crate) fn again(&self) -> Mutation {
-        Mutation { mutant: self.mutant, log_ids: self.log_ids.clone(), ..Mutation::default() }
+    pub(crate) fn mutant(&self) -> Option<Mutant> {
+        self.mutant
+    }
+
+    /// A broker starts, and numbers its effects anew.
+    pub(crate) fn begin_process(&mut self) {
+        (self.recovering, self.life) = (true, self.life + 1);
+        self.answered.clear();
     }
 
     /// Whether the broker is told that a reply was sent as soon as it asks for it.
@@ -307,7 +309,7 @@ impl Mutation {
             let is_known = self.ids.contains_key(&id[..]);
             let heard_in = *self.ids.entry(id.to_vec()).or_insert(self.life);
             if is_known && (!at_restart || heard_in < self.life) {
-                // Makes it the id of a producer that doesn't exist: real ones end in 1, 5, 7, 8 and 9.
+                // Makes it the id of a producer that doesn't exist.
                 let last = id.iter_mut().take_while(|byte| **byte != b':').last();
                 last.into_iter().for_each(|digit| *digit = b'0' + (*digit - b'0' + 5) % 10);
             }
@@ -324,26 +326,15 @@ impl Mutation {
         let _ = config;
     }
 
-    /// Whether the mutant added this effect, so that the broker must not be told of its completion.
-    pub(crate) fn is_added(id: EffectId) -> bool {
-        id.0 & ADDED != 0
+    /// Whether the broker waits for this completion. It does not if it was told early, or knows nothing of the effect.
+    pub(crate) fn is_awaited(&mut self, id: EffectId) -> bool {
+        !self.answered.remove(&id) && id.0 & ADDED == 0
     }
 
-    /// Whether the broker was told of this effect's completion before, so that this completion must be dropped.
-    pub(crate) fn was_answered(&mut self, id: EffectId) -> bool {
-        let told = EffectId(id.0 | TOLD);
-        // The first completion is the early one; the second one is real.
-        if self.answered.remove(&id) {
-            self.answered.insert(told);
-            return false;
-        }
-        self.answered.remove(&told)
-    }
-
-    /// The result that the broker is told.
-    pub(crate) fn told(&self, effect: &Effect, result: Result<Outcome, IoError>) -> Result<Outcome, IoError> {
-        match (self.mutant, effect) {
-            (Some(Mutant::SwallowForceFailure), Effect::Force { .. } | Effect::ForceDir { .. }) => Ok(Outcome::Done),
+    /// The result that the broker is told of an effect of this kind.
+    pub(crate) fn told(&self, kind: Option<EffectKind>, result: Result<Outcome, IoError>) -> Result<Outcome, IoError> {
+        match (self.mutant, kind) {
+            (Some(Mutant::SwallowForceFailure), Some(EffectKind::Force | EffectKind::ForceDir)) => Ok(Outcome::Done),
             _ => result,
         }
     }
@@ -357,10 +348,6 @@ impl Mutation {
         let Some(mutant) = self.mutant else {
             return emitted.into_iter().map(|(id, effect)| (id, effect, Tampering::None)).collect();
         };
-        // Only a process that has just started has no open file.
-        if files.is_empty() && !self.recovering {
-            (self.recovering, self.life) = (true, self.life + 1);
-        }
         let mut out = Vec::new();
         for (id, effect) in emitted {
             self.recovering &= !is_notice(&effect, Notice::Ready);
@@ -586,32 +573,32 @@ fn change_frames(bytes: &[u8], path: &str, log_ids: &BTreeMap<String, LogId>) ->
     Some(changed)
 }
 
-/// The reply without one of its messages, where it consists of at least two messages of one line each.
+/// The reply without one of its messages, where it consists of at least two messages of two lines each.
 fn without_message(reply: &[u8], which: impl Fn(usize) -> usize) -> Option<Vec<u8>> {
     // A lossy conversion would change the other messages, which is another bug.
     let text = std::str::from_utf8(reply).ok()?;
     let mut lines: Vec<&str> = text.lines().collect();
     let count: usize = lines.pop()?.strip_prefix("END ")?.parse().ok()?;
-    let fits = count == lines.len() && count >= 2 && lines.iter().all(|line| line.starts_with("MSG "));
-    if !fits || which(count) >= count {
+    if count < 2 || lines.len() != 2 * count || !lines.iter().step_by(2).all(|line| line.starts_with("MSGX ")) {
         return None;
     }
-    lines.remove(which(count));
+    let first = 2 * which(count);
+    lines.drain(first..first + 2);
     Some(format!("{}\nEND {}\n", lines.join("\n"), count - 1).into_bytes())
 }
 
-/// The reply with another last byte in its first message, where this has one line.
+/// The reply with another first byte in its first message.
 fn with_changed_message(reply: &[u8]) -> Option<Vec<u8>> {
-    let end = reply.iter().position(|byte| *byte == b'\n').filter(|_| reply.starts_with(b"MSG "))?;
+    let end = reply.iter().position(|byte| *byte == b'\n').filter(|_| reply.starts_with(b"MSGX "))?;
     let mut changed = reply.to_vec();
-    changed[end - 1] ^= 1;
+    *changed.get_mut(end + 1)? ^= 1;
     Some(changed)
 }
 
 /// A refusal instead of the confirmation of a single message.
 fn refusal(reply: &[u8]) -> Option<Vec<u8>> {
     let is_confirmation = reply.starts_with(b"OK ") && reply.iter().filter(|byte| **byte == b'\n').count() == 1;
-    is_confirmation.then(|| b"ERR QUEUE_FULL not really\n".to_vec())
+    is_confirmation.then(|| b"ERR DISK_FULL not really\n".to_vec())
 }
 
 /// The confirmation with an offset that is too large by one.

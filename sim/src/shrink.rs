@@ -1,14 +1,11 @@
 //! Makes a failing tape shorter: leaves out every decision that the failure doesn't need (ddmin, Zeller and Hildebrandt, 2002).
 //! The tape holds workload, configuration, faults and losses, so this shrinks them all.
-//!
-//! Leaving out single decisions isn't enough. Example: the power is lost after the fourth write. Without one of the requests, the
-//! same write is the third one, there is no fourth, and the power is never lost. So this also leaves out two decisions together,
-//! and makes the numbers in questions smaller when it leaves out a request.
 
 use crate::batch;
+use crate::explore::{self, Preset};
 use crate::mutant::Mutant;
-use crate::tape::{Tape, TapeLine};
-use crate::world::Verdict;
+use crate::tape::{Decider, Tape, TapeLine};
+use crate::verdict::Verdict;
 use std::collections::BTreeSet;
 
 /// The result of [`shrink`].
@@ -37,19 +34,17 @@ pub fn shrink_until(
     stop: &dyn Fn() -> bool,
 ) -> Shrunk {
     let is_witness = mutant.is_some() && is_clean(tape);
-    let mut shrinking =
-        Shrinking { mutant, is_witness, promise, budget, stop, tried: 0, best: tape.clone(), steps: u64::MAX / 2 };
+    let mut shrinking = Shrinking { mutant, is_witness, promise, budget, stop, tried: 0, best: tape.clone() };
     let Some(replayed) = shrinking.fails(&tape.lines) else { return Shrunk { tape: tape.clone(), tried: 1 } };
-    (shrinking.best, shrinking.steps) = replayed;
+    shrinking.best = replayed;
     loop {
-        let before = shrinking.cost();
+        let before = shrinking.best.lines.len();
         shrinking.leave_out_groups();
         shrinking.leave_out_chunks();
-        shrinking.renumber();
-        if shrinking.cost() == before {
+        if shrinking.best.lines.len() == before {
             shrinking.leave_out_pairs();
         }
-        if shrinking.cost() == before || shrinking.is_spent() {
+        if shrinking.best.lines.len() == before || shrinking.is_spent() {
             return Shrunk { tape: shrinking.best, tried: shrinking.tried };
         }
     }
@@ -64,8 +59,6 @@ struct Shrinking<'a> {
     stop: &'a dyn Fn() -> bool,
     tried: u64,
     best: Tape,
-    /// How many steps the shortest tape takes. A tape that takes more than twice as many counts as one that doesn't fail.
-    steps: u64,
 }
 
 impl Shrinking<'_> {
@@ -73,18 +66,13 @@ impl Shrinking<'_> {
         self.tried >= self.budget || (self.stop)()
     }
 
-    /// The number of decisions, then the sum of the numbers in their questions.
-    fn cost(&self) -> (usize, u64) {
-        cost(&self.best)
-    }
-
-    /// The tape and the number of steps of a run with these decisions, if it breaks the same promise. The tape lacks the
+    /// The tape of a run with these decisions, if it breaks the same promise. The tape lacks the
     /// decisions that the run didn't ask for.
-    fn fails(&mut self, lines: &[TapeLine]) -> Option<(Tape, u64)> {
+    fn fails(&mut self, lines: &[TapeLine]) -> Option<Tape> {
         self.tried += 1;
         let candidate = Tape { comments: self.best.comments.clone(), lines: lines.to_vec() };
-        let finished = batch::replay_until(&candidate, self.mutant, false, 2 * self.steps);
-        (finished.verdict.promise() == self.promise).then_some((finished.tape, finished.steps))
+        let finished = explore::run(Decider::replaying(&candidate), Preset::ANY, self.mutant, false).finished;
+        (finished.verdict.promise() == self.promise).then_some(finished.tape)
     }
 
     fn try_lines(&mut self, lines: &[TapeLine]) -> bool {
@@ -92,8 +80,10 @@ impl Shrinking<'_> {
             return false;
         }
         match self.fails(lines) {
-            Some((smaller, steps)) if cost(&smaller) < self.cost() && (!self.is_witness || is_clean(&smaller)) => {
-                (self.best, self.steps) = (smaller, steps);
+            Some(smaller)
+                if smaller.lines.len() < self.best.lines.len() && (!self.is_witness || is_clean(&smaller)) =>
+            {
+                self.best = smaller;
                 true
             }
             _ => false,
@@ -132,9 +122,7 @@ impl Shrinking<'_> {
             while from < self.best.lines.len() && !self.is_spent() {
                 let to = (from + size).min(self.best.lines.len());
                 let rest = [&self.best.lines[..from], &self.best.lines[to..]].concat();
-                // Without a request, the effects that follow have smaller numbers.
-                let is_request = size == 1 && self.best.lines[from].is_about_a_client();
-                let smaller = self.try_lines(&rest) || (is_request && self.try_renumbered(&rest));
+                let smaller = self.try_lines(&rest);
                 found |= smaller;
                 from = if smaller { from } else { to };
             }
@@ -145,28 +133,6 @@ impl Shrinking<'_> {
             } else {
                 chunks = (chunks * 2).min(self.best.lines.len());
             }
-        }
-    }
-
-    /// Tries these lines with one of their numbers smaller by one.
-    fn try_renumbered(&mut self, lines: &[TapeLine]) -> bool {
-        numbered(lines).iter().any(|name| name.number > 1 && self.try_lines(&name.renumbered(lines, name.number - 1)))
-    }
-
-    /// Tries to move the decisions to earlier effects.
-    fn renumber(&mut self) {
-        let mut tried = BTreeSet::new();
-        while let Some(name) = numbered(&self.best.lines).into_iter().find(|name| !tried.contains(name)) {
-            let smaller = [1, name.number / 2, name.number.saturating_sub(1)]
-                .into_iter()
-                .filter(|n| (1..name.number).contains(n));
-            for number in smaller {
-                let lines = name.renumbered(&self.best.lines, number);
-                if self.try_lines(&lines) {
-                    break;
-                }
-            }
-            tried.insert(name);
         }
     }
 
@@ -191,7 +157,7 @@ impl Shrinking<'_> {
 
 /// Whether a broker without a bug keeps every promise.
 fn is_clean(tape: &Tape) -> bool {
-    batch::replay_until(tape, None, false, u64::MAX).verdict == Verdict::Clean
+    batch::replay(tape, None, false).verdict == Verdict::Clean
 }
 
 /// The number of the action that a line is about, and the first part of its question.
@@ -204,70 +170,4 @@ fn actions(lines: &[TapeLine]) -> Vec<String> {
     let mut actions: Vec<String> = lines.iter().filter_map(of_action).map(|(action, _)| action.into()).collect();
     actions.dedup();
     actions
-}
-
-fn cost(tape: &Tape) -> (usize, u64) {
-    (tape.lines.len(), numbered(&tape.lines).iter().map(|name| name.number).sum())
-}
-
-/// An effect with its number in a question, such as `write 3 of default/watermark`.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-struct Numbered {
-    what: String,
-    number: u64,
-    of: String,
-}
-
-impl Numbered {
-    fn words(&self, number: u64) -> String {
-        format!("{} {number} {}", self.what, self.of)
-    }
-
-    /// The lines with another number for this effect in all questions.
-    fn renumbered(&self, lines: &[TapeLine], number: u64) -> Vec<TapeLine> {
-        let (from, to) = (self.words(self.number), self.words(number));
-        let renumber = |line: &TapeLine| {
-            let parts: Vec<String> = line
-                .question
-                .split(", ")
-                .map(|part| match part.strip_suffix(&from) {
-                    Some(before) if before.is_empty() || before.ends_with(' ') => format!("{before}{to}"),
-                    _ => part.to_owned(),
-                })
-                .collect();
-            TapeLine { question: parts.join(", "), answer: line.answer.clone() }
-        };
-        lines.iter().map(renumber).collect()
-    }
-}
-
-/// The numbered effects in the questions of these lines, each once.
-fn numbered(lines: &[TapeLine]) -> BTreeSet<Numbered> {
-    // An action counts no effects.
-    let parts = lines.iter().filter(|line| of_action(line).is_none()).flat_map(|line| line.question.split(", "));
-    let named = parts.filter_map(|part| {
-        let words: Vec<&str> = part.split(' ').collect();
-        let at = words.windows(2).position(|pair| pair[0].parse::<u64>().is_ok() && matches!(pair[1], "of" | "to"))?;
-        let (what, of) = (words[at.checked_sub(1)?], words[at + 1..].join(" "));
-        Some(Numbered { what: what.to_owned(), number: words[at].parse().ok()?, of })
-    });
-    named.collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn numbers_are_changed_wherever_they_are_meant() {
-        let text = "client 0, action 3: publishes\nafter write 12 of a/log/0.log: power lost\n\
-                    after write 12 of a/log/0.log, sector 12 of topics/a/log/0.log: old\nafter write 12 of b: power lost\n";
-        let lines = Tape::parse(text).expect("a tape").lines;
-        let names = numbered(&lines);
-        let name =
-            names.iter().find(|name| name.of == "of a/log/0.log" && name.what == "write").expect("it is counted");
-        let renumbered = Tape { comments: Vec::new(), lines: name.renumbered(&lines, 2) };
-        let expected = text.replace("write 12 of a/", "write 2 of a/");
-        assert_eq!(renumbered.to_string(), expected);
-    }
 }

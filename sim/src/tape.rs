@@ -78,13 +78,11 @@ pub type Leaning = Vec<Lean>;
 struct Leaner {
     leaning: Leaning,
     stream: Seeded,
-    /// In how many percent of the cases the details of plan, network, schedule and clients get the harmless answer.
-    mild_percent: u64,
 }
 
 impl Leaner {
     /// The answer that the leaning asks for, if it does.
-    fn lean(&mut self, concern: Concern, n: usize, words: &str, answer: &dyn Fn(usize) -> String) -> Option<usize> {
+    fn lean(&mut self, n: usize, words: &str, answer: &dyn Fn(usize) -> String) -> Option<usize> {
         for lean in &self.leaning {
             if lean.percent > 0
                 && matches(lean.question, words)
@@ -94,14 +92,7 @@ impl Leaner {
                 return Some(picked);
             }
         }
-        // What a client does next isn't a detail: with harmless answers only, clients would do nothing.
-        let is_detail = match concern {
-            Concern::Plan => !words.starts_with("plan, client ") && words != "plan, crashes",
-            Concern::Clients => words.matches(", ").count() > 1,
-            Concern::Schedule | Concern::Network => true,
-            _ => false,
-        };
-        (is_detail && self.stream.chance(self.mild_percent, 100)).then_some(0)
+        None
     }
 }
 
@@ -124,13 +115,6 @@ pub struct TapeLine {
     pub question: String,
     /// The answer.
     pub answer: String,
-}
-
-impl TapeLine {
-    /// Whether it decides what a client does.
-    pub(crate) fn is_about_a_client(&self) -> bool {
-        self.question.starts_with("client ")
-    }
 }
 
 impl fmt::Display for TapeLine {
@@ -212,9 +196,8 @@ impl Decider {
 
     /// Draws the answers from a seed and a leaning.
     pub fn leaning(seed: u64, record: bool, leaning: &Leaning) -> Decider {
-        let mut stream = Seeded::new(seed, CONCERNS as u64 + 1);
-        let mild_percent = [60, 85, 95][stream.below(3) as usize];
-        let leaner = Some(Leaner { leaning: leaning.clone(), stream, mild_percent });
+        let stream = Seeded::new(seed, CONCERNS as u64 + 1);
+        let leaner = Some(Leaner { leaning: leaning.clone(), stream });
         Decider { leaner, ..Decider::seeded(seed, record) }
     }
 
@@ -327,7 +310,7 @@ impl Decider {
     ) -> usize {
         let words = if self.record || self.leaner.is_some() { Some(self.number(question)) } else { None };
         let leant = match (&mut self.leaner, &words) {
-            (Some(leaner), Some(words)) => leaner.lean(concern, n, words, answer).filter(|picked| can_be(*picked)),
+            (Some(leaner), Some(words)) => leaner.lean(n, words, answer).filter(|picked| can_be(*picked)),
             _ => None,
         };
         let picked = match &mut self.source {

@@ -103,7 +103,12 @@ pub(super) fn verify(
 /// The promise that is broken if a cell has a wrong value.
 pub(super) fn promise_of(cell: Cell) -> &'static str {
     match cell {
-        Cell::Exists | Cell::Partitions | Cell::Setting | Cell::KafkaConfig | Cell::QueueSetting(_) => "P3",
+        Cell::Exists
+        | Cell::Partitions
+        | Cell::Setting
+        | Cell::KafkaConfig
+        | Cell::QueueSetting(_)
+        | Cell::Paused(_) => "P3",
         Cell::Committed(_) | Cell::Subscribed(_) => "P5",
         Cell::QueueExists(_) | Cell::Done(..) | Cell::AllDone(_) => "P15",
     }
@@ -130,6 +135,10 @@ pub(super) fn stored_value(history: &History, number: usize, cell: Cell, disk: &
         Cell::Committed(group) => {
             let topic = history.topic_of(number).stored_name(0);
             LogImage::read(layout::KAFKA_COMMITS, disk).commit(group.name(), &log.id, &topic, log.index)
+        }
+        Cell::Paused(queue) => {
+            let name = queue.map_or(Group::Ordered.name(), Queue::name);
+            of_topic().filter(|toml| toml.paused.iter().any(|paused| paused == name)).map(|_| YES)
         }
         Cell::QueueExists(queue) => of_queue(queue).map(|_| YES),
         // It follows the configs of its group, which are no cell.

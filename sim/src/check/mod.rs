@@ -12,6 +12,8 @@
 //! | P5, P23: generations of a group | `membership.rs` |
 //! | P6: readers miss nothing | `reading.rs` |
 //! | P7: `verify` and `repair` | `tools.rs` |
+//! | P10: a log that is marked as clean stays as it is | `clean_mark.rs` |
+//! | P10, P12, P13: single effects | `effects.rs` |
 //! | P11, P13, P14: each refusal has a cause | `refusals.rs` |
 //! | P12, P20: what may be removed, and that it stays away | `removal.rs` |
 //! | P12: a group of a whole topic is in each partition | `topic_groups.rs` |
@@ -27,7 +29,9 @@
 //! one only for a reason from [`crate::excuse`].
 
 mod atomicity;
+pub(crate) mod clean_mark;
 mod durability;
+pub(crate) mod effects;
 mod epochs;
 pub(crate) mod format;
 pub(crate) mod isolation;

@@ -6,7 +6,7 @@ use super::{durability, offsets};
 use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::feature::Feature;
-use crate::history::call::{LogOp, Moment, Operation, Outcome, Queue, QueueOp};
+use crate::history::call::{Delivery, LogOp, Moment, Operation, Outcome, Queue, QueueOp};
 use crate::history::log::{Deliveries, Lease, Retention};
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, Sent};
@@ -51,6 +51,21 @@ pub(super) fn sent(history: &mut History, operation: &Operation) {
         && matches!(op, QueueOp::Reserve { .. } | QueueOp::Claim { .. } | QueueOp::Take { .. })
     {
         *history.logs[log].unlisted_deliveries.entry(queue).or_default() += 1;
+    }
+}
+
+/// A reservation creates its queue, so one that meets a deletion can undo it.
+pub(super) fn may_be_created_again(history: &mut History, log: usize, queue: Queue, op: QueueOp) {
+    let reserves = |(other, op): (usize, &LogOp)| other == log && op.queue() == Some(queue) && op.consumes();
+    let meets = match op {
+        QueueOp::Delete => {
+            history.process.has_lost_replies || history.open.values().flat_map(Sent::on_logs).any(reserves)
+        }
+        _ => !history.is_set(log, Cell::QueueExists(queue)),
+    };
+    if meets {
+        let now = history.tick();
+        history.logs[log].cells.begin(Cell::QueueExists(queue), YES, now);
     }
 }
 
@@ -196,6 +211,33 @@ pub(super) fn needs_no_worker(history: &History, log: usize, queue: Queue, offse
 
 pub(super) fn letters(history: &History, log: usize, disk: &SimDisk) -> Vec<LogImage> {
     history.logs[log].folders_of_dead_letters().iter().map(|folder| LogImage::read(folder, disk)).collect()
+}
+
+/// A reader gets the dead letters in order, and only durable ones (P4).
+pub(super) fn letters_delivered(
+    history: &mut History,
+    log: usize,
+    from: u64,
+    delivery: &Delivery,
+    disk: &SimDisk,
+) -> Check {
+    if !history.is_live(log) || !history.excuses.must_check("P4", history.unhealed_damage()) {
+        return Ok(());
+    }
+    let has_them = |letters: &LogImage| {
+        let mut delivered = (from..).zip(&delivery.messages);
+        delivered.all(|(next, (offset, letter))| next == *offset && letters.messages.get(offset) == Some(letter))
+    };
+    if !delivery.gaps.is_empty() || !letters(history, log, disk).iter().any(has_them) {
+        return broken(
+            "P4",
+            format!("the dead letters of {} from offset {from} are not {delivery:?}", history.address(log)),
+        );
+    }
+    if !delivery.messages.is_empty() {
+        history.count("dead letters read");
+    }
+    Ok(())
 }
 
 /// The queue and the offset from which a dead letter has come. `None`: from an earlier topic of the same name.

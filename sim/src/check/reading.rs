@@ -5,9 +5,9 @@ use super::queues::{self, Job};
 use super::{isolation, offsets, removal};
 use crate::disk::SimDisk;
 use crate::excuse::Excuse;
-use crate::history::call::{Delivery, Group, LogOp};
+use crate::history::call::{Delivery, Group, LogOp, QueueOp};
 use crate::history::log::RecordRule;
-use crate::history::register::{Cell, NONE};
+use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, Sent};
 use crate::promise::{Check, broken};
 use plimsoll_core::engine::protocol::Level;
@@ -21,6 +21,13 @@ pub(super) fn delivered(
     delivery: &Delivery,
 ) -> Check {
     let disk = disks.primary();
+    let can_be_paused = matches!(op, LogOp::Fetch { .. } | LogOp::Queue(_, QueueOp::Reserve { .. }));
+    if can_be_paused && !history.logs[log].cells.may_be(Cell::Paused(op.queue()), NONE, sent.moment) {
+        history.count("requests of paused consumers");
+        if !delivery.messages.is_empty() {
+            return broken("P3", format!("{op:?} is paused in {}, and gets {delivery:?}", history.address(log)));
+        }
+    }
     let level = if history.plan_of(log).shows_only_replicated { Level::Replicated } else { Level::Durable };
     for (offset, content) in &delivery.messages {
         offsets::seen(history, log, *offset, content)?;
@@ -141,9 +148,17 @@ fn in_order(history: &mut History, sent: &Sent, log: usize, from: u64, delivery:
 
 /// The ordered group goes on at its committed offset, or after its last delivery to this client.
 fn fetched(history: &mut History, sent: &Sent, log: usize, delivery: &Delivery, disk: &SimDisk) -> Check {
-    let Some(span) = delivery.span() else { return Ok(()) };
     let known = &mut history.logs[log];
     let committed = known.cells.possible(Cell::Committed(Group::Ordered), sent.moment);
+    let Some(span) = delivery.span() else {
+        // A request for a topic is answered from one partition, and passes those that others hold.
+        if sent.call.is_for_topic || known.cells.may_be(Cell::Paused(None), YES, sent.moment) {
+            return Ok(());
+        }
+        let furthest =
+            committed.last().map(|offset| (*offset).max(0) as u64).max(known.fetched.get(&sent.client).copied());
+        return in_order(history, sent, log, furthest.unwrap_or(0), delivery, disk);
+    };
     let delivered = known.fetched.insert(sent.client, span.end);
     let positions = committed.iter().map(|offset| (*offset).max(0) as u64).chain(delivered);
     // Markers and aborted records can come first.

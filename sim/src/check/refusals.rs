@@ -133,6 +133,8 @@ fn has_cause_in_log(
         (Refusal::NoTopic, LogOp::Queue(queue, _)) if sent.call.share.is_some() => {
             history.attached.get(&(*queue, log)).is_none_or(|since| *since > sent.moment)
         }
+        // The first letter creates their topic.
+        (Refusal::NoTopic, LogOp::ReadLetters { from }) => *from == 0,
         (Refusal::NoQueue, LogOp::Queue(queue, _)) => known.cells.may_be(Cell::QueueExists(*queue), NONE, sent.moment),
         (Refusal::Conflict, LogOp::Publish { .. } | LogOp::Read { .. }) => false,
         (Refusal::Conflict, _) => true,

@@ -45,6 +45,7 @@ pub(crate) fn sent(history: &mut History, client: usize, has_rights: bool, call:
                 QueueOp::Open | QueueOp::Reserve { .. } if sent.call.is_for_topic => {
                     topics::may_get_queue(history, log, queue)
                 }
+                QueueOp::Reserve { .. } | QueueOp::Delete => queues::may_be_created_again(history, log, queue, op),
                 QueueOp::Configure { .. } => topics::may_copy_settings(history, log, queue),
                 _ => {}
             }
@@ -132,12 +133,17 @@ fn writes(history: &History, operation: &Operation) -> Vec<CellWrite> {
             }
             LogOp::Seek { to } => write(log, Cell::Committed(Group::Ordered), to as i64),
             LogOp::DeleteGroup => write(log, Cell::Committed(Group::Ordered), NONE),
+            LogOp::Pause { queue, is_paused } => write(log, Cell::Paused(queue), if is_paused { YES } else { NONE }),
             LogOp::Queue(queue, op) => match op {
                 QueueOp::Open => write(log, Cell::QueueExists(queue), YES),
                 QueueOp::Configure { lease_ms } => write(log, Cell::QueueSetting(queue), lease_ms as i64),
                 QueueOp::Confirm { offset } | QueueOp::Cancel { offset } => write(log, Cell::Done(queue, offset), YES),
                 QueueOp::Take { .. } => write(log, Cell::AllDone(queue), YES),
                 QueueOp::Rewind => write(log, Cell::AllDone(queue), NONE),
+                QueueOp::Delete => {
+                    write(log, Cell::QueueExists(queue), NONE);
+                    write(log, Cell::AllDone(queue), NONE);
+                }
                 _ => {}
             },
             _ => {}
@@ -173,7 +179,7 @@ fn writes(history: &History, operation: &Operation) -> Vec<CellWrite> {
 /// Whether a request can end a lease that this client gets at the same time.
 fn ends_leases(sent: &Sent, client: usize) -> bool {
     sent.on_logs().any(|(_, op)| match op {
-        LogOp::Queue(_, QueueOp::Claim { .. } | QueueOp::Rewind) => true,
+        LogOp::Queue(_, QueueOp::Claim { .. } | QueueOp::Rewind | QueueOp::Delete) => true,
         LogOp::Queue(_, QueueOp::Fail { .. }) => sent.client == client,
         _ => false,
     })
@@ -190,13 +196,13 @@ fn begin(history: &mut History, operation: &Operation, moment: Moment) {
                     history.batches[batch].attempts += 1;
                     known.trims.extend(keep.map(|keep| (moment, keep)));
                 }
-                LogOp::Commit { next: LATE_COMMIT.., .. } => {}
+                LogOp::Commit { next: LATE_COMMIT.., .. } | LogOp::Seek { to: LATE_COMMIT.. } => {}
                 LogOp::Commit { group, next, .. } => known.note_consumed(group, next),
                 LogOp::Seek { to } => known.note_consumed(Group::Ordered, to),
                 LogOp::Purge { before } => known.purged_below = known.purged_below.max(before),
                 LogOp::Queue(_, QueueOp::Retry) => known.has_retries = true,
                 LogOp::Queue(queue, QueueOp::Fail { offset, .. }) => _ = known.leases.remove(&(queue, offset)),
-                LogOp::Queue(queue, QueueOp::Claim { .. } | QueueOp::Rewind) => {
+                LogOp::Queue(queue, QueueOp::Claim { .. } | QueueOp::Rewind | QueueOp::Delete) => {
                     known.leases.retain(|(of, _), _| *of != queue);
                 }
                 _ => {}
@@ -296,6 +302,15 @@ fn answered_on_log(
         }
         (LogOp::Publish { batch, .. }, Outcome::Done { level, value: Some(offset) }) => {
             published(history, disks, Claim { log, level: *level, sent: sent.moment }, *batch, *offset as u64)?;
+        }
+        (
+            LogOp::Commit { group: Group::Ordered, next: LATE_COMMIT.., .. } | LogOp::Seek { to: LATE_COMMIT.. },
+            Outcome::Done { .. },
+        ) => {
+            return broken("P5", format!("the ordered group of {} is moved past the end", history.address(log)));
+        }
+        (LogOp::ReadLetters { from }, Outcome::Delivered(delivery)) => {
+            queues::letters_delivered(history, log, *from, delivery, disks.primary())?;
         }
         (_, Outcome::Delivered(delivery)) => {
             reading::delivered(history, disks, sent, (log, op), delivery)?;

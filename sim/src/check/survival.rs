@@ -67,6 +67,7 @@ pub(crate) fn started(history: &mut History, disk: &SimDisk, survival: Survival)
     start.judge().map_err(|broken| Broken { promise: survival.promise.unwrap_or(broken.promise), ..broken })?;
     atomicity::judge(start.history, disk)?;
     transactions::are_whole(start.history, disk)?;
+    start.history.process.is_ready = true;
     Ok(start.dropped)
 }
 
@@ -219,6 +220,9 @@ impl Start<'_> {
             self.cell(log, Cell::Partitions)?;
             self.cell(log, Cell::Setting)?;
             self.cell(log, Cell::KafkaConfig)?;
+        }
+        for cell in Cell::PAUSED {
+            self.cell(log, cell)?;
         }
         for group in Group::ALL {
             self.cell(log, Cell::Committed(group))?;

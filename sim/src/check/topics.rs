@@ -54,7 +54,7 @@ pub(super) fn find_logs(history: &mut History, topic: usize, disk: &SimDisk) -> 
 
 fn inherited_cells() -> impl Iterator<Item = Cell> {
     let of_queues = Queue::ALL.into_iter().flat_map(|queue| [Cell::QueueExists(queue), Cell::QueueSetting(queue)]);
-    of_queues.chain([Cell::Committed(Group::Ordered)])
+    of_queues.chain([Cell::Committed(Group::Ordered)]).chain(Cell::PAUSED)
 }
 
 /// A new partition can have the work queues and the ordered group of its topic. From now on it must keep them.

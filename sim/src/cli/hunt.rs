@@ -21,7 +21,7 @@ pub(crate) struct Args {
     /// The features and faults that every seed has
     #[arg(long, default_value = "any", value_parser = PRESETS.map(|(name, _)| name))]
     preset: String,
-    /// Hunt in the world of `run --one-disk`
+    /// Hunt with the preset of `run --one-disk`
     #[arg(long, conflicts_with = "preset")]
     one_disk: bool,
     /// The first seed
@@ -76,11 +76,8 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
 /// Returns whether the bug was found.
 fn hunt(name: &str, bug: Option<Mutant>, args: &Args) -> Result<bool, String> {
     let (_, preset) = PRESETS.into_iter().find(|(name, _)| *name == args.preset).expect("clap has checked it");
-    let one_disk = is_on_one_disk(args.one_disk, bug);
-    let is_clean = |seed, bug| match one_disk {
-        true => batch::run_seed(seed, bug, false).is_clean(),
-        false => batch::explore_seed(seed, preset, bug, false).is_clean(),
-    };
+    let preset = if is_on_one_disk(args.one_disk, bug) { Preset::ONE_DISK } else { preset };
+let is_clean = |seed, bug| batch::explore_seed(seed, preset, bug, false).is_clean();
     let threads = args.threads.map_or_else(cores, usize::from);
     let batch = Batch { first: args.seed, count: args.seeds_max, threads, twice: false, mutant: bug };
     let (mut found, bar) = (None, progress(batch.count).with_message(name.to_owned()));
@@ -92,7 +89,7 @@ fn hunt(name: &str, bug: Option<Mutant>, args: &Args) -> Result<bool, String> {
     });
     bar.finish_and_clear();
     let Some(seed) = found else { return Ok(false) };
-    let mut finished = if one_disk { batch::record_seed(seed, bug) } else { batch::record(seed, preset, bug) };
+    let mut finished = batch::record(seed, preset, bug);
     let promise = finished.verdict.promise();
     if let Some(dir) = &args.tapes {
         finished = batch::replay(&shrink::shrink(&finished.tape, bug, promise, args.budget).tape, bug, false);

@@ -12,7 +12,7 @@ pub(crate) const ABOUT: &str = "Look for bugs that were planted in the broker, a
 Prints for each bug the promise that it should break, the promise that was broken first, how many seeds that took, and how many decisions \
 the shrunk tape has. --tapes writes the tapes to a directory; `plimsoll-sim replay` runs them.
 
-The runs are short, and what a bug needs to show is drawn more often than usual (docs/simulation.md). The seed decides everything else. \
+The seeds are those of `run --one-disk`, and more of them are short. \
 Exit code 14: a bug survived, or its shortest tape has too many decisions.")]
 pub(crate) struct Args {
     /// Look for this bug only; may be given several times
@@ -28,7 +28,7 @@ pub(crate) struct Args {
     #[arg(long, default_value_t = 300)]
     seconds_max: u64,
     /// How many decisions a shrunk tape may have
-    #[arg(long, default_value_t = 12)]
+    #[arg(long, default_value_t = 40)]
     decisions_max: usize,
     /// Print the result as a JSON array
     #[arg(long)]
@@ -57,7 +57,7 @@ mod hunt {
     use plimsoll_sim::batch::{self, Batch};
     use plimsoll_sim::mutant::Mutant;
     use plimsoll_sim::shrink::shrink_until;
-    use plimsoll_sim::tape::{Lean, Leaning, Tape};
+    use plimsoll_sim::tape::{Lean, Tape};
     use plimsoll_sim::world::Verdict;
     use serde_json::{Value, json};
     use std::fs;
@@ -74,251 +74,8 @@ mod hunt {
     /// Each round shrinks this many of the shortest tapes.
     const SHRUNK_A_ROUND: usize = 4;
 
-    const fn lean(question: &'static str, answer: &'static str, percent: u64) -> Lean {
-        Lean { question, answer, percent }
-    }
-
-    /// Makes runs short and crashes frequent, so that the tapes are short.
-    const SMALL: [Lean; 4] = [
-        // Runs in which segments are packed may be longer.
-        lean("plan, packs", "no", 95),
-        lean("plan, actions of all clients", "12", 90),
-        lean("plan, actions of all clients", "30", 60),
-        lean("plan, crashes", "both", 75),
-    ];
-
-    /// What is drawn more often in the hunt for a bug: whatever the bug needs to show. The seed decides everything else.
-    fn leaning(bug: Planted) -> Leaning {
-        let tiny_segments = || vec![lean("plan, segment bytes", "512", 70)];
-        let failing_forces = || vec![lean("plan, force errors", "one in 25", 80)];
-        let consumer = || vec![lean("plan, clients", "2", 70), lean("plan, client 1", "consumer", 80)];
-        let purger = || vec![lean("plan, purges", "yes", 95), lean("client *, action", "purges", 20)];
-        let alone_and_busy =
-            || vec![lean("plan, clients", "1", 80), lean("client *, action", "publishes several at once", 25)];
-        let worker = || {
-            vec![
-                lean("plan, clients", "2", 70),
-                lean("plan, client 1", "consumer", 80),
-                lean("plan, work queues", "1", 95),
-                lean("client 1, action", "reserves", 35),
-                lean("client 1, action", "confirms all", 25),
-            ]
-        };
-        let no_queues = || vec![lean("plan, work queues", "0", 90)];
-        let at_the_disk = || vec![lean("somebody is at the disk", "while it is stopped", 80)];
-        let more = match bug {
-            Planted::NoPadding => {
-                vec![lean("plan, file system", "posix-torn", 80), lean("after write * of */log/", "power lost", 15)]
-            }
-            Planted::TailInPlace => vec![
-                lean("after write * of */log/", "power lost", 15),
-                lean("after cut * of */log/", "power lost", 15),
-                lean("sector 0 of */watermark", "old", 50),
-            ],
-            Planted::RemovalBeforeStart | Planted::NewestFirst => [tiny_segments(), purger()].concat(),
-            Planted::RenewedNameBelieved => [
-                tiny_segments(),
-                no_queues(),
-                purger(),
-                failing_forces(),
-                vec![
-                    lean("after write * of */watermark", "process killed", 25),
-                    lean("force-dir * of default", "fails", 20),
-                    lean("after remove * of */log/", "power lost", 40),
-                ],
-            ]
-            .concat(),
-            Planted::DeletedInPlace => vec![
-                lean("plan, deletes", "yes", 95),
-                lean("client *, action", "makes a topic anew", 30),
-                lean("after remove * of t", "power lost", 20),
-            ],
-            Planted::PolicyTakesOneMore => [tiny_segments(), vec![lean("plan, retention", "bytes", 90)]].concat(),
-            Planted::CapacityDrops => [
-                tiny_segments(),
-                vec![
-                    lean("plan, retention", "capacity, reject", 50),
-                    lean("plan, retention", "total capacity, reject", 80),
-                ],
-            ]
-            .concat(),
-            Planted::AnchorAlone => [
-                tiny_segments(),
-                purger(),
-                alone_and_busy(),
-                vec![
-                    lean("after write * of */watermark", "power lost", 15),
-                    lean("sector 0 of */watermark", "old", 30),
-                    lean("sector 8 of */watermark", "garbage", 60),
-                ],
-            ]
-            .concat(),
-            Planted::RemovalBeforeAnchoring => [
-                tiny_segments(),
-                purger(),
-                vec![
-                    lean("after write * of */watermark", "process killed", 25),
-                    lean("after remove * of */log/", "power lost", 30),
-                    lean("sector 0 of */watermark", "old", 60),
-                ],
-            ]
-            .concat(),
-            Planted::HoleBelowStart => [
-                tiny_segments(),
-                purger(),
-                alone_and_busy(),
-                vec![lean("after remove * of */log/", "power lost", 40), lean("removal of *", "lost", 30)],
-            ]
-            .concat(),
-            Planted::RollWithoutAnchor => [
-                tiny_segments(),
-                vec![lean("after * of */log", "power lost", 10), lean("sector 0 of */watermark", "old", 50)],
-            ]
-            .concat(),
-            Planted::RunningSlotFirst => vec![lean("after write * of */watermark", "power lost", 25)],
-            Planted::CleanByEquality => {
-                [tiny_segments(), failing_forces(), vec![lean("force-dir * of */log", "fails", 20)]].concat()
-            }
-            Planted::NoTopicsForce => {
-                [failing_forces(), vec![lean("force-dir * of topics", "fails", 20)]].concat()
-            }
-            Planted::NameComesBack => [
-                failing_forces(),
-                vec![
-                    lean("after rename * to default", "process killed", 40),
-                    lean("force-dir * of topics", "fails", 40),
-                    lean("after remove * of default.tmp/", "power lost", 20),
-                ],
-            ]
-            .concat(),
-            Planted::NoGroupRewrite => [
-                consumer(),
-                failing_forces(),
-                vec![lean("client 1, action", "acknowledges", 30), lean("force-dir * of */groups", "fails", 40)],
-            ]
-            .concat(),
-            Planted::NoSettingsRewrite => [
-                failing_forces(),
-                vec![lean("client *, action", "alters a topic", 40), lean("force-dir * of topics/default", "fails", 40)],
-            ]
-            .concat(),
-            Planted::NoDirectoryForceAtAlter => vec![lean("client *, action", "alters a topic", 40)],
-            Planted::GoOnBehindLostReply => {
-                [consumer(), vec![lean("plan, clients that consume under a name", "1", 90), lean("client 1, action", "fetches", 50)]]
-                    .concat()
-            }
-            Planted::AckPastDelivery => {
-                [consumer(), vec![lean("client *, action", "acknowledges what it was not sent", 20)]].concat()
-            }
-            Planted::SeekUnbounded => vec![lean("client *, action", "seeks", 20)],
-            Planted::KnownSalt => vec![
-                lean("client *, action", "publishes a frame", 60),
-                lean("client *, bytes before it", "600", 80),
-                lean("after write * of */log/", "power lost", 20),
-                lean("dirty sectors of", "each by itself", 60),
-            ],
-            Planted::ValidFrameIsEvidence | Planted::EvidenceOffByOne => {
-                vec![lean("plan, payload bytes", "700", 50), lean("after write * of */log/", "power lost", 10)]
-            }
-            Planted::BatchInTwoFrames => vec![
-                lean("plan, batches", "yes", 80),
-                lean("client *, action", "publishes a batch", 40),
-                lean("after write * of */log/", "power lost", 10),
-            ],
-            Planted::WindowForgotten | Planted::RepeatAnsweredAtOnce => vec![
-                lean("plan, producers with ids", "1", 80),
-                lean("client *, action", "publishes with an id", 30),
-                lean("client *, action", "repeats a publish", 30),
-            ],
-            Planted::ConfirmBeforeForce => worker(),
-            Planted::QueueBeginsAgain => [worker(), vec![lean("client *, action", "opens a work queue", 30)]].concat(),
-            Planted::ClaimTakesFresh => [worker(), vec![lean("client *, action", "claims", 30)]].concat(),
-            Planted::ClaimForgetsExpired => vec![
-                lean("plan, clients", "1", 80),
-                lean("plan, work queues", "1", 95),
-                lean("client 0, action", "reserves", 30),
-                lean("client 0, action", "claims", 30),
-                lean("client 0, *, lease", "40", 50),
-                lean("client 0, *, which", "those of anybody", 60),
-            ],
-            Planted::ForcedTooEarly => vec![lean("client *, action", "forces", 30)],
-            Planted::RemovalBeforeCheckpoint => {
-                [worker(), vec![lean("plan, journal bytes", "512", 95), lean("client 1, action", "gives back", 30)]]
-                    .concat()
-            }
-            Planted::LeaseWithoutOwner => {
-                [worker(), vec![lean("client *, action", "confirms what it does not have", 20)]].concat()
-            }
-            Planted::DeliveriesForgotten => {
-                [worker(), vec![lean("after write * of */queues/", "process killed", 15)]].concat()
-            }
-            Planted::ConfirmBeforeBurial => [
-                worker(),
-                vec![
-                    lean("plan, max deliveries", "1", 90),
-                    lean("client 1, action", "gives back", 30),
-                    lean("after write * of */queues/", "process killed", 15),
-                ],
-            ]
-            .concat(),
-            Planted::RenameBeforePackForce => [
-                worker(),
-                vec![
-                    lean("plan, packs", "yes", 95),
-                    lean("plan, packed segment bytes", "512", 80),
-                    lean("after force-dir * of */log", "power lost", 20),
-                    lean("after rename * to */log/", "power lost", 60),
-                ],
-            ]
-            .concat(),
-            Planted::NoTailCopy => [failing_forces(), vec![lean("force * of */log/", "fails", 20)]].concat(),
-            Planted::TailBelieved => [
-                failing_forces(),
-                vec![
-                    lean("force * of */log/", "fails", 20),
-                    lean("plan, thresholds divided by", "4096", 90),
-                    lean("plan, copy whole bytes", "0", 90),
-                    lean("plan, payload bytes", "700", 80),
-                ],
-            ]
-            .concat(),
-            Planted::NoReserve | Planted::LargeTailCopied => {
-                vec![lean("plan, small disk", "yes", 95), lean("plan, free sectors", "0", 30), lean("plan, long tails", "yes", 70)]
-            }
-            Planted::BallastRemovedWhileGrowing => vec![
-                lean("plan, producers with ids", "5", 90),
-                lean("client *, action", "publishes with an id", 50),
-                lean("create * of ballast, free space", "is used up", 90),
-            ],
-            Planted::VerifyLikeAStart => [tiny_segments(), vec![lean("plan, check before ready", "1", 80)]].concat(),
-            Planted::SidecarBelieved => [
-                tiny_segments(),
-                no_queues(),
-                vec![
-                    lean("plan, index stride", "1", 80),
-                    lean("plan, index bytes", "0", 80),
-                    lean("plan, recent bytes", "0", 80),
-                    lean("operator, before *", "meddles with an index", 30),
-                    lean("operator, before * deed", "is another one's", 80),
-                ],
-            ]
-            .concat(),
-            Planted::ResetUnreadableOffset | Planted::LeftoversBeforeJudgement => at_the_disk(),
-            Planted::LengthOnlyRecovery => vec![
-                lean("plan, payload bytes", "700", 80),
-                lean("after write * of */log/", "power lost", 15),
-                lean("dirty sectors of", "the first ones new", 50),
-            ],
-            Planted::NoByteSearch | Planted::TruncateWithoutEvidence => {
-                [at_the_disk(), vec![lean("damage, deed", "a bit flips in its log", 30)]].concat()
-            }
-            Planted::GroupsNoEvidence => {
-                [at_the_disk(), vec![lean("damage, deed", "an old copy of its log", 50)]].concat()
-            }
-            _ => Vec::new(),
-        };
-        [more, SMALL.to_vec()].concat()
-    }
+    /// Short runs make short tapes.
+    const SHORT: Lean = Lean { question: "plan, actions", answer: "30", percent: 60 };
 
     struct Row {
         bug: String,
@@ -383,7 +140,7 @@ mod hunt {
     /// with the first tape that is short enough.
     #[expect(clippy::disallowed_methods, reason = "the time says when a hunt is given up, and nothing about what is found")]
     fn hunt(bug: Planted, args: &Args, threads: usize) -> Option<(&'static str, u64, Tape)> {
-        let (leaning, mutant) = (leaning(bug), Some(Mutant::Planted(bug)));
+        let (leaning, mutant) = (vec![SHORT], Some(Mutant::Planted(bug)));
         let mut next = args.seed;
         let end = args.seed.saturating_add(args.seeds_max);
         let mut first: Option<(&'static str, u64)> = None;

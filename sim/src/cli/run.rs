@@ -56,7 +56,7 @@ pub(crate) struct Args {
     /// Stop after this many failing seeds
     #[arg(long, default_value_t = 10)]
     max_failures: u64,
-    /// Run the world that has one disk and only the line protocol, as the mutants of its effects need
+    /// Give every seed one disk, with kills, power losses and failing effects
     #[arg(long)]
     one_disk: bool,
     /// Run a broker with a bug (see `plimsoll-sim mutants --list`)
@@ -110,12 +110,11 @@ pub(crate) fn is_on_one_disk(is_asked_for: bool, mutant: Option<Mutant>) -> bool
     is_asked_for || of_effects.any(|other| Some(other) == mutant)
 }
 
+pub(crate) fn preset_of(one_disk: bool, mutant: Option<Mutant>) -> Preset { if is_on_one_disk(one_disk, mutant) { Preset::ONE_DISK } else { Preset::ANY } }
+
 /// The tape of what `run` does with this seed.
 pub(crate) fn tape_of(seed: u64, one_disk: bool, mutant: Option<Mutant>) -> Tape {
-    match is_on_one_disk(one_disk, mutant) {
-        true => batch::record_seed(seed, mutant).tape,
-        false => batch::record(seed, Preset::ANY, mutant).tape,
-    }
+    batch::record(seed, preset_of(one_disk, mutant), mutant).tape
 }
 
 pub(crate) fn cores() -> usize {
@@ -150,10 +149,7 @@ pub(crate) fn progress(seeds: u64) -> ProgressBar {
 fn run_batch(batch: &Batch, args: &Args, sum: &mut Sum) -> Result<(), String> {
     let bar = progress(batch.count);
     let mut failed = None;
-    let one = |seed| match is_on_one_disk(args.one_disk, batch.mutant) {
-        true => batch::run_seed(seed, batch.mutant, batch.twice),
-        false => batch::explore_seed(seed, Preset::ANY, batch.mutant, batch.twice),
-    };
+    let one = |seed| batch::explore_seed(seed, preset_of(args.one_disk, batch.mutant), batch.mutant, batch.twice);
     batch::in_order(batch, &one, &mut |result| {
         bar.inc(1);
         sum.add(&result);

@@ -47,6 +47,8 @@ pub(crate) struct Consumer {
     pub(super) positions: BTreeMap<(Group, usize), Position>,
     /// By log: where its last read without a group has ended.
     pub(super) read_until: BTreeMap<usize, u64>,
+    /// By log: the next dead letter.
+    pub(super) letters_read: BTreeMap<usize, u64>,
     /// The log, the queue and the offset of each message that it has reserved.
     pub(super) held: BTreeSet<(usize, Queue, u64)>,
     pub(super) membership: Membership,
@@ -152,6 +154,9 @@ impl Consumer {
                     return;
                 }
                 u64::try_from(*offset).map_or(Position::Reset, Position::At)
+            }
+            (LogOp::ReadLetters { .. }, Outcome::Delivered(delivery)) => {
+                return self.letters_read.extend(delivery.span().map(|span| (log, span.end)));
             }
             (LogOp::GetStart, Outcome::Done { value: Some(start), .. }) => {
                 for ((_, of), position) in &mut self.positions {

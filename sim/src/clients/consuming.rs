@@ -6,7 +6,7 @@ use super::fetch_session::FetchSession;
 use crate::feature::Feature;
 use crate::history::call::{Call, Group, LATE_COMMIT, LogOp, MemberOp, Membership, Operation, Queue, QueueOp, Reader};
 use crate::history::log::FollowerStep;
-use crate::history::register::Cell;
+use crate::history::register::{Cell, YES};
 
 impl Actor<'_> {
     pub(super) fn read(&mut self) -> Option<Call> {
@@ -61,16 +61,46 @@ impl Actor<'_> {
 
     pub(super) fn consume_in_order(&mut self) -> Option<Call> {
         let (log, group) = (self.log_with_groups()?, Group::Ordered);
-        let op = match self.dice.weighted("step", &[("next", 40), ("fetch", 8), ("seek", 2), ("delete", 1)]) {
-            "seek" => LogOp::Seek { to: self.offset(log) },
-            "delete" => LogOp::DeleteGroup,
-            "next" if let Some(Position::At(next)) = self.client.consumer.positions.remove(&(group, log)) => {
-                let commit = LogOp::Commit { group, next, member: None };
-                return Some(Call { level: self.safe_level(), ..Call::on_log(log, commit) });
-            }
-            _ => LogOp::Fetch { max: self.max() },
-        };
+        let op =
+            match self.dice.weighted("step", &[("next", 40), ("fetch", 8), ("seek", 2), ("delete", 1), ("too far", 1)])
+            {
+                "too far" if self.dice.percent("seeks", 50) => LogOp::Seek { to: LATE_COMMIT },
+                "too far" => LogOp::Commit { group, next: LATE_COMMIT, member: None },
+                "seek" => LogOp::Seek { to: self.offset(log) },
+                "delete" => LogOp::DeleteGroup,
+                "next" if let Some(Position::At(next)) = self.client.consumer.positions.remove(&(group, log)) => {
+                    let commit = LogOp::Commit { group, next, member: None };
+                    return Some(Call { level: self.safe_level(), ..Call::on_log(log, commit) });
+                }
+                _ => LogOp::Fetch { max: self.max() },
+            };
         self.waiting(vec![Operation::Log(log, op)])
+    }
+
+    /// A log, for a request that has no position to name its partition by.
+    fn log_by_name(&mut self) -> Option<usize> {
+        self.log().filter(|_| !self.client.codec.names_topics())
+    }
+
+    /// Pauses a consumer, or resumes one that may be paused.
+    pub(super) fn pause(&mut self) -> Option<Call> {
+        let (log, queue) = (self.log_by_name()?, self.dice.pick("queue", &[None, Some(Queue::Jobs)]));
+        let is_paused = !self.history.logs[log].cells.may_be(Cell::Paused(queue), YES, u64::MAX);
+        let exists = self.history.is_set(log, queue.map_or(Cell::Committed(Group::Ordered), Cell::QueueExists));
+        exists.then(|| Call::on_log(log, LogOp::Pause { queue, is_paused }))
+    }
+
+    pub(super) fn delete_queue(&mut self) -> Option<Call> {
+        let log = self.log_by_name().filter(|log| self.history.is_set(*log, Cell::QueueExists(Queue::Stream)))?;
+        Some(Call::on_log(log, LogOp::Queue(Queue::Stream, QueueOp::Delete)))
+    }
+
+    pub(super) fn read_letters(&mut self) -> Option<Call> {
+        let log = self.log_by_name()?;
+        // When a topic grows, its first partition begins another log of letters.
+        let has_one_log = self.history.logs[log].index > 0 || self.history.topic_of(log).logs.len() == 1;
+        let from = self.client.consumer.letters_read.get(&log).copied().filter(|_| has_one_log).unwrap_or(0);
+        Some(Call::on_log(log, LogOp::ReadLetters { from }))
     }
 
     pub(super) fn consume_assigned(&mut self) -> Option<Call> {

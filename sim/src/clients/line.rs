@@ -140,6 +140,10 @@ fn on_log(address: &Address, op: &LogOp, call: &Call, history: &History) -> Stri
         LogOp::Seek { to } => format!("SEEK @{topic} {group} {partition}{to}"),
         LogOp::DeleteGroup => format!("DELETE @{topic} {group}"),
         LogOp::Purge { before } => format!("PURGE @{topic} {partition}{before}"),
+        LogOp::Pause { queue, is_paused } => {
+            format!("{} @{topic} {}", if *is_paused { "PAUSE" } else { "RESUME" }, queue.map_or(group, Queue::name))
+        }
+        LogOp::ReadLetters { from } => format!("READ @{topic}.dead {from} 3 0 META"),
         LogOp::Queue(queue, op) => {
             let name = format!("@{topic} {}", queue.escaped());
             let exists = Cell::QueueExists(*queue);
@@ -161,6 +165,7 @@ fn on_log(address: &Address, op: &LogOp, call: &Call, history: &History) -> Stri
                     format!("ABORT {name} {partition}{offset} {delay_ms} reason=of-{offset}")
                 }
                 QueueOp::Cancel { offset } => format!("CANCEL {name} {partition}{offset}"),
+                QueueOp::Delete => format!("DELETE {name}"),
                 QueueOp::Retry => format!("RETRY {name} all"),
                 _ => unreachable!("the line protocol has no {op:?}"),
             }
@@ -214,7 +219,9 @@ fn outcomes(sent: &Sent, reply: &str) -> Option<Vec<Outcome>> {
         ["CONFIRMED" | "CANCELLED" | "KAFKAABORTED", "0", ..] => Outcome::Refused(Refusal::Conflict),
         ["KAFKAABORTED", "1"] => Outcome::DONE,
         ["OK" | "ACKED" | "SOUGHT" | "PURGED" | "CONFIRMED" | "CANCELLED" | "RETRIED", value, ..] => numbered(&value)?,
-        ["CREATED" | "ALTERED" | "DELETED" | "OPENED" | "CONFIGURED" | "ABORTED", ..] => Outcome::DONE,
+        ["CREATED" | "ALTERED" | "DELETED" | "OPENED" | "CONFIGURED" | "ABORTED" | "PAUSED" | "RESUMED", ..] => {
+            Outcome::DONE
+        }
         _ => return None,
     };
     if sent.call.is_for_topic { by_partition(outcome, &words, sent.call.operations.len()) } else { Some(vec![outcome]) }

@@ -11,7 +11,7 @@ use crate::explore::{self, Explored, Preset};
 use crate::mutant::Mutant;
 use crate::tape::Decider;
 use crate::trace::Trace;
-use crate::world::Verdict;
+use crate::verdict::Verdict;
 
 /// The figures of a run.
 #[derive(Clone, Copy, Debug, Default)]

@@ -3,7 +3,7 @@
 use super::kafka;
 use super::ledger::Ledger;
 use super::workload::ClientId;
-use crate::clean_mark;
+use crate::check::clean_mark;
 use crate::disk::{Fault, SimDisk, Target};
 use crate::driver::{START_TIME, advance_to, process::Process};
 use crate::paths;

@@ -38,6 +38,9 @@ impl World {
         if let Some(damaged) = tools.verify_finds_old_damage(self.disk(), &folders)? {
             tools.repair_leaves_no_damage(damaged)?;
         }
+        if !self.plan.has_copies() {
+            tools.careless_copies_can_be_used(self.disk())?;
+        }
         Ok(())
     }
 

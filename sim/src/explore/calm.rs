@@ -36,6 +36,7 @@ impl World {
                 })?;
             }
         }
+        self.consumers_resume()?;
         self.transactions_end()?;
         self.all_partitions_get_owners()?;
         // A work queue sets a message aside for a whole minute if it can't be read.
@@ -75,6 +76,19 @@ impl World {
         self.stranded_messages_are_safe()?;
         self.lose_power_in_calm()?;
         self.resident_returns()
+    }
+
+    fn consumers_resume(&mut self) -> Flow {
+        for log in self.history.live_logs() {
+            for cell in Cell::PAUSED {
+                if let Cell::Paused(queue) = cell
+                    && self.may_exist(log, cell)
+                {
+                    self.insist(LINE, &Call::on_log(log, LogOp::Pause { queue, is_paused: false }))?;
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Repeats an attempt until it names no obstacle, which has to be in time (P22).

@@ -234,6 +234,29 @@ impl World {
         });
     }
 
+    /// The same for one that is changed, or replaced by that of another segment.
+    pub(super) fn change_index(&mut self) {
+        let mut indexes = Vec::new();
+        for (path, bytes) in self.disk().tree() {
+            let length = bytes.map_or(0, |bytes| bytes.len() as u64);
+            if path.ends_with(layout::INDEX_SUFFIX) && length > 1 {
+                indexes.push((path, length));
+            }
+        }
+        let Some((path, length)) = indexes.get(self.dice.below("index", indexes.len())) else { return };
+        let (other, _) = &indexes[self.dice.below("other index", indexes.len())];
+        let change = self.dice.pick("it is", &["replaced", "replaced", "zeroed", "cut", "flipped"]);
+        self.machine.tamper(self.primary(), &|disk| {
+            let mut vandal = Vandal::of_sidecars(disk);
+            match change {
+                "replaced" => vandal.copy_file(other, path),
+                "zeroed" => vandal.zero(path),
+                "cut" => vandal.truncate(path, length / 2),
+                _ => vandal.flip(path, length / 3, 4),
+            }
+        });
+    }
+
     fn draw_victim(&mut self) -> Victim {
         let rare = [Victim::GroupOffset, Victim::SettingsOfCommits, Victim::SettingsOfQueue, Victim::SettingsOfTopic];
         let usual = [Victim::Segment, Victim::Segment, Victim::Segment, Victim::KafkaCommits, Victim::KafkaCommits];

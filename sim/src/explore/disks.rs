@@ -7,6 +7,7 @@ use crate::check::survival::{self, Survival};
 use crate::disk::{Replay, SimDisk};
 use crate::feature::{Feature, Hazard};
 use crate::machine::{Condition, Machine, Stall};
+use crate::mutant::Mutation;
 use crate::promise::Broken;
 use crate::stored::Layer;
 use plimsoll_core::engine::config::Config;
@@ -224,7 +225,7 @@ impl World {
 
     /// See [`format::gaps_are_listed`].
     pub(super) fn gaps_are_listed(&self, place: CopyId) -> Flow {
-        if place != self.machine.store_id() && self.history.unhealed_damage().is_none() {
+        if place != self.machine.store_id() && self.history.excuses.must_check("P1", self.history.unhealed_damage()) {
             format::gaps_are_listed(&self.machine.name_of(place), self.machine.disk(place), Layer::Platter)?;
         }
         Ok(())
@@ -233,7 +234,9 @@ impl World {
     /// See `check/format.rs`.
     pub(super) fn features_are_listed(&self, place: CopyId) -> Flow {
         let has_transactions = !self.history.kafka.all.is_empty();
-        if (self.history.has_compression || has_transactions) && self.history.unhealed_damage().is_none() {
+        if (self.history.has_compression || has_transactions)
+            && self.history.excuses.must_check("P1", self.history.unhealed_damage())
+        {
             let check = if has_transactions { format::features_are_listed } else { format::batches_are_listed };
             let name = self.machine.name_of(place);
             if place == self.machine.store_id() {
@@ -250,6 +253,7 @@ impl World {
         let config = Config { check_before_ready_bytes: 0, ..self.machine.config.clone() };
         let mut machine = Machine::with_config(config, Needed::Majority, 1, disk.options());
         (machine.directories[0].disk, machine.now) = (disk, self.machine.now);
+        machine.mutation = self.machine.mutation.mutant().map_or_else(Mutation::none, Mutation::of);
         machine.kill(&mut Replay::default());
         machine
     }

@@ -4,7 +4,7 @@ use super::coincidences::FILLERS_MAX;
 use super::state::{Flow, World, fail};
 use crate::check::removal;
 use crate::clients::{KAFKA, LINE, REDIS};
-use crate::feature::{Feature, Hazard};
+use crate::feature::Feature;
 use crate::history::call::{Call, LogOp, Outcome, Queue, QueueOp};
 use crate::history::register::Cell;
 use crate::kafka::wire::{self, Parts};
@@ -63,10 +63,7 @@ impl World {
                 self.ask(LINE, call(queue, QueueOp::Confirm { offset }))?;
             }
         }
-        let hazards = [Hazard::PowerLoss, Hazard::IoError].map(|hazard| (Some(hazard), self.plan.against(hazard, 1)));
-        if let Some(hazard) = self.dice.weighted("interrupted", &[(None, 6), hazards[0], hazards[1]]) {
-            self.arm(hazard, 3);
-        }
+        self.may_interrupt(3);
         self.wait(PACKING_MS)?;
         let image = self.image_of(log);
         let is_packed =

@@ -5,6 +5,7 @@
 use super::state::{Flow, World, fail};
 use crate::kafka::records::{self, Record};
 use crate::kafka::wire;
+use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::format::names::escape;
 use serde_json::json;
 
@@ -37,6 +38,34 @@ impl World {
             return fail("P14", format!("{request:?} is answered {reply:?}"));
         }
         self.machine.disconnect(connection);
+        Ok(())
+    }
+
+    /// A client that has not signed in may do nothing.
+    pub(super) fn stranger_is_refused(&mut self) -> Flow {
+        const REQUESTS: [&str; 11] = [
+            "TOPICS",
+            "STATUS",
+            "READ 0 1",
+            "FETCH strange 1 0",
+            "SEEK strange end",
+            "RESERVE strange 1 0 1000",
+            "PUB DURABLE wrong",
+            "PURGE 1",
+            "ALTER @default retain-ms=1",
+            "CREATE @strange",
+            "SNAPSHOT",
+        ];
+        if self.machine.config.users.is_none() {
+            return Ok(());
+        }
+        let (connection, request) = (self.machine.connect_as(Identity::Unknown), self.dice.pick("sends", &REQUESTS));
+        let reply = self.command(connection, request)?;
+        self.machine.disconnect(connection);
+        self.history.excuses.check("P14");
+        if !reply.is_empty() && !reply.starts_with("ERR DENIED ") {
+            return fail("P14", format!("a client that has not signed in sends {request}, and is answered {reply}"));
+        }
         Ok(())
     }
 

@@ -6,11 +6,13 @@
 //! | which features and faults a seed has | `plan.rs` |
 //! | the phases of a run | `storm.rs`, `calm.rs`, `age.rs` |
 //! | when effects run, and requests travel | `schedule.rs`, `network.rs` |
+//! | how an effect fails, and which has met which fault | `effects.rs`, `coverage.rs` |
 //! | how a process starts and ends | `process.rs` |
 //! | what happens to disks and machines | `disks.rs`, `takeover.rs`, `backup.rs`, `damage.rs`, `havoc/` |
 //! | what clients do in several steps | `episodes.rs`, `groups.rs`, `resident.rs`, `transactions.rs` |
 //! | malformed requests | `malformed.rs` |
 //! | interrupted recoveries, `verify` and `repair`, on a copy of the disk | `audit.rs` |
+//! | how some runs end | `review.rs`, `pressure.rs`, `detection.rs` |
 //! | faults in several steps | `coincidences.rs` |
 //!
 //! The clients are in `clients/`, what they were told in `history/`, and the checkers in `check/`.
@@ -20,16 +22,21 @@ mod audit;
 mod backup;
 mod calm;
 mod coincidences;
+pub(crate) mod coverage;
 mod damage;
+mod detection;
 mod disks;
+mod effects;
 mod episodes;
 mod groups;
 mod havoc;
 mod malformed;
 mod network;
 mod plan;
+mod pressure;
 mod process;
 mod resident;
+mod review;
 mod schedule;
 mod state;
 mod storm;
@@ -37,6 +44,7 @@ mod takeover;
 mod transactions;
 mod whole_topic;
 
+pub use crate::verdict::{Finished, Stats, Verdict};
 pub use plan::Preset;
 
 use crate::driver::panics;
@@ -45,7 +53,6 @@ use crate::feature::{Feature, Meetings};
 use crate::mutant::Mutant;
 use crate::promise::{Broken, Counts, broken};
 use crate::tape::Decider;
-use crate::world::{Finished, Verdict};
 use plimsoll_core::config::Config;
 use state::{End, Flow, World};
 use std::collections::BTreeMap;
@@ -88,6 +95,11 @@ pub fn run(decider: Decider, preset: Preset, mutant: Option<Mutant>, keep_words:
     World::new(decider, preset, mutant, &|_| {}, keep_words).explore()
 }
 
+/// Runs [`Preset::ONE_DISK`] with a storm that ends after so many steps.
+pub(crate) fn run_for_steps(decider: Decider, mutant: Option<Mutant>, steps_max: u64) -> Explored {
+    World { steps_max, ..World::new(decider, Preset::ONE_DISK, mutant, &|_| {}, false) }.explore()
+}
+
 /// Runs a seed. `change` can change the settings, and `tell` gets everything that has happened.
 pub(crate) fn run_and_tell(seed: u64, preset: Preset, change: &dyn Fn(&mut Config), tell: &dyn Fn(&str)) -> Explored {
     let explored =
@@ -123,13 +135,28 @@ impl World {
 
     fn live(&mut self) -> Flow {
         self.storm()?;
+        let earlier = self.disk().clone();
         self.calm()?;
         self.dice.scope = "end".into();
         if self.dice.percent_aside("the tools are audited", 10) {
             self.audit_tools()?;
         }
         let is_small = self.machine.config.memory_bytes > 0;
-        match self.dice.weighted("then", &[("nothing", 200), ("weeks", 1), ("a rush", 12 * u32::from(is_small))]) {
+        let on_one_disk = u32::from(!self.plan.has_copies());
+        let endings = [
+            ("nothing", 130),
+            ("weeks", 1),
+            ("a rush", 12 * u32::from(is_small)),
+            ("a review", 30),
+            ("slow readers", 4),
+            ("a small disk", 15 * on_one_disk),
+            ("damage", 40 * on_one_disk),
+        ];
+        match self.dice.weighted("then", &endings) {
+            "a review" => self.review(),
+            "slow readers" => self.readers_stall(),
+            "a small disk" => self.broker_fills_disk(),
+            "damage" => self.damage_is_detected(&earlier),
             "weeks" => self.age(),
             "a rush" => self.rush_of_producers(),
             _ => Ok(()),

@@ -25,6 +25,11 @@ pub struct Preset {
 impl Preset {
     /// The seed decides everything.
     pub const ANY: Preset = Preset { with: &[], without: &[], hazards: &[] };
+    /// One disk, with all that can happen to its effects.
+    pub const ONE_DISK: Preset = Preset {
+        hazards: &[Hazard::PowerLoss, Hazard::Kill, Hazard::IoError],
+        ..Preset::on_one_disk(&[Feature::Line])
+    };
     /// Several disks, which hang, fail, are missing and are lost.
     pub const COPIES: Preset =
         Preset::losing_disks(&[Feature::Line, Feature::Copies, Feature::Takeover]).without_store();
@@ -103,6 +108,8 @@ pub(super) struct Plan {
     pub(super) severity: u32,
     pub(super) has_slow_forces: bool,
     pub(super) has_slow_copies: bool,
+    /// Most starts meet a fault.
+    pub(super) has_fragile_starts: bool,
     /// The name of an action that is much more frequent than usual.
     pub(super) favourite: &'static str,
     pub(super) actions: usize,
@@ -150,7 +157,7 @@ impl Plan {
         let has_store = dice.percent("an object store", 100 * on(Feature::Store));
         let needs = [(Needed::Majority, 10), (Needed::All, copies), (Needed::Number(1), copies)];
         let profiles = Profile::all();
-        let profile = dice.pick("file system", &[0, 0, 0, 2, 3, 4, 5].map(|at| profiles[at].name));
+        let profile = dice.pick("file system", &[0, 0, 0, 0, 0, 2, 2, 3, 3, 4, 4, 5, 5, 1].map(|at| profiles[at].name));
         let profile = profiles.into_iter().find(|it| it.name == profile).expect("it is one of them");
         // Those from Kafka's transactions on are frequent anyway.
         let favourites = ACTIONS.iter().take_while(|action| action.feature != Some(Feature::KafkaTransactions)).count();
@@ -158,9 +165,14 @@ impl Plan {
             severity: dice.pick("severity", &[1, 1, 2, 4]),
             has_slow_forces: dice.percent("slow forces", 20),
             has_slow_copies: dice.percent("slow copies", 20),
+            has_fragile_starts: dice.percent_aside("fragile starts", if directories == 1 { 40 } else { 10 }),
             favourite: ACTIONS[dice.below("favourite action", favourites)].name,
             actions: dice.weighted("actions", &[(600, 1), (200, 6), (80, 5), (30, 3)]),
-            disk: Options { root_is_new: true, ..Options::new(profile) },
+            disk: Options {
+                root_is_new: true,
+                sector_bytes: dice.weighted("sector bytes", &[(512, 6), (4096, profile.power_safe_overwrite.into())]),
+                ..Options::new(profile)
+            },
             needed: dice.weighted("copies needed", &needs),
             directories,
             has_store,
@@ -216,6 +228,12 @@ impl Plan {
             idle_ms_max: 0,
             ..Config::default()
         };
+        if !self.disk.profile.power_safe_overwrite {
+            config.pad_forces = self.disk.sector_bytes;
+        }
+        if dice.percent_aside("odd settings", 30) {
+            draw_odd_settings(dice, &mut config);
+        }
         if dice.percent("a file of users", self.with(Feature::Users, 100)) {
             let users = config.users.insert(Users::parse(USERS).expect("a valid file"));
             if dice.percent("scram", 50) {
@@ -271,4 +289,19 @@ impl Plan {
             record_rule: dice.weighted("record rule", &rules),
         }
     }
+}
+
+/// Settings that change when the broker writes, forces and replies, and no promise.
+fn draw_odd_settings(dice: &mut Dice, config: &mut Config) {
+    config.batch_messages = dice.pick("batch messages", &[config.batch_messages, 1, 3]);
+    config.batch_bytes = dice.pick("batch bytes", &[config.batch_bytes, 1, 300]);
+    config.group_commit = config.pad_forces > 0 || !dice.percent("no group commit", 25);
+    config.gather_ns_max = dice.pick("gather ns", &[config.gather_ns_max, 0]);
+    config.unanswered_max = dice.pick("max unanswered", &[config.unanswered_max, 1, 3]);
+    config.unsent_bytes_max = dice.pick("max unsent bytes", &[config.unsent_bytes_max, 1, 2000]);
+    config.index_stride_bytes = dice.pick("odd index stride", &[config.index_stride_bytes, 1]);
+    config.index_bytes = dice.pick("index bytes", &[config.index_bytes, 0, 400]);
+    config.copy_whole_bytes_max = dice.pick("odd copy whole bytes", &[config.copy_whole_bytes_max, 600]);
+    config.topic_defaults.set(Setting::FlushIntervalMs, dice.pick("flush interval ms", &[None, Some(1), Some(30)]));
+    config.topic_defaults.set(Setting::FlushMessages, dice.pick("flush messages", &[None, None, Some(2), Some(20)]));
 }

@@ -1,5 +1,6 @@
 //! How a process starts and ends, and what it must have when it is ready.
 
+use super::coverage::Phase;
 use super::state::{End, Flow, Process, World, fail};
 use crate::check::survival::{self, Survival};
 use crate::excuse::Excuse;
@@ -76,6 +77,12 @@ impl World {
     }
 
     fn start(&mut self, is_disturbed: bool) -> Flow {
+        if is_disturbed
+            && self.stats.starts > 0
+            && self.dice.percent_aside("the power fails first", self.plan.against(Hazard::PowerLoss, 3))
+        {
+            self.crash(Hazard::PowerLoss);
+        }
         if is_disturbed && self.dice.percent_aside("the recovery is audited", 4) {
             self.audit_recovery()?;
         }
@@ -96,7 +103,10 @@ impl World {
             self.disturb_disks()?;
             let hazards =
                 [Hazard::PowerLoss, Hazard::Kill, Hazard::IoError].map(|it| (Some(it), self.plan.against(it, 1)));
-            if let Some(hazard) = self.dice.weighted("interrupted", &[&[(None, 12)], &hazards[..]].concat()) {
+            if let Some(hazard) = self.dice.weighted(
+                "interrupted",
+                &[&[(None, if self.plan.has_fragile_starts { 2 } else { 12 })], &hazards[..]].concat(),
+            ) {
                 let skips_max = self.dice.pick("within", &[40, 8]);
                 self.arm(hazard, skips_max);
             }
@@ -110,6 +120,11 @@ impl World {
 
     pub(super) fn forget_process(&mut self) {
         self.history.members.may_be_unstored |= self.history.process.was_full;
+        self.phase_of_start = match (self.process.ready, self.phase_of_start) {
+            (Some(_), _) => Phase::Recovery,
+            (None, Phase::FirstStart) => Phase::FirstStart,
+            (None, _) => Phase::RecoveryOfRecovery,
+        };
         self.process = Process::default();
         self.history.process = Circumstances { started: self.history.tick(), ..Circumstances::default() };
         self.history.process.fenced_before = self.history.generations_told.values().copied().max().unwrap_or(0);

@@ -1,15 +1,9 @@
 //! When effects run, and how time passes.
 
-use super::state::{Flow, MILLIS, Order, PROGRESS_MS, Trigger, World, fail};
-use crate::disk::{EffectKind, FailedForce, Fault, Seeded};
-use crate::excuse::Excuse;
-use crate::feature::Hazard;
-use crate::paths;
-use crate::trace::{Kind, Lane};
+use super::state::{Flow, MILLIS, Order, PROGRESS_MS, World, fail};
+use crate::disk::{EffectKind, Seeded};
 use plimsoll_core::effect::EffectId;
-use plimsoll_core::effect::IoErrorKind;
 use plimsoll_core::engine::effect::CopyId;
-use plimsoll_core::engine::format::layout;
 
 /// What happens between one action and the next.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -146,87 +140,7 @@ impl World {
             Order::Shuffled(shuffle) => runnable[shuffle.below(runnable.len() as u64) as usize],
             Order::OldestFirst => *runnable.iter().min_by_key(|(_, id)| *id).expect("there is one"),
         };
-        let kind = self.machine.kind_of(effect);
-        self.stats.forces += u64::from(matches!(kind, Some(EffectKind::Force | EffectKind::ForceDir)));
-        if matches!(kind, Some(EffectKind::Create | EffectKind::Rename))
-            && effect.0 == self.primary()
-            && self.is_serving()
-        {
-            let path = self.machine.path_of(effect);
-            let is_segment = paths::segment(&path).is_some_and(|(dir, _)| !dir.ends_with(layout::TMP));
-            self.stats.rolls += u64::from(is_segment && kind == Some(EffectKind::Create));
-            self.stats.packed += u64::from(is_segment && kind == Some(EffectKind::Rename));
-        }
-        self.show(effect, kind);
-        let fired = self.trigger.take_if(|trigger| Some(trigger.kind) == kind && trigger.skips == 0);
-        if let Some(trigger) = self.trigger.as_mut().filter(|trigger| Some(trigger.kind) == kind) {
-            trigger.skips -= 1;
-        }
-        let fault = fired.as_ref().filter(|it| it.hazard == Hazard::IoError).map(|it| self.io_error(it.kind));
-        self.note_lack_of_room();
-        let renames_segment =
-            kind == Some(EffectKind::Rename) && paths::segment(&self.machine.path_of(effect)).is_some();
-        self.machine.execute_with(effect, fault);
-        if renames_segment {
-            self.gaps_are_listed(effect.0)?;
-        }
-        if matches!(kind, Some(EffectKind::Write | EffectKind::Rename)) {
-            self.features_are_listed(effect.0)?;
-        }
-        self.observe()?;
-        if let Some(trigger) = fired.filter(|it| it.hazard != Hazard::IoError) {
-            self.dice.scope = trigger.scope;
-            self.crash(trigger.hazard);
-        }
+        self.execute(effect)?;
         Ok(true)
-    }
-
-    /// The space of the ballast is for acknowledgements, so only its end allows their refusal (P11).
-    fn note_lack_of_room(&mut self) {
-        if !self.history.process.was_full || self.process.ready.is_none() {
-            return;
-        }
-        let disk = self.disk();
-        let Some(capacity) = disk.options().capacity_bytes else { return };
-        let room = capacity.saturating_sub(disk.used_bytes() - disk.allocated_bytes(layout::BALLAST));
-        // The largest write for an acknowledgement is the watermark file of a new log.
-        self.history.process.lacks_room |= room < 8192;
-    }
-
-    fn show(&mut self, effect: (CopyId, EffectId), kind: Option<EffectKind>) {
-        self.trace.bytes(&effect.1.0.to_be_bytes());
-        if let (Some(kind), Some(_)) = (kind, &self.trace.lines) {
-            let (place, path) = (self.machine.name_of(effect.0), self.machine.path_of(effect));
-            let lane = if matches!(kind, EffectKind::Force | EffectKind::ForceDir) { Lane::Disk } else { Lane::Cache };
-            self.trace.tell(self.now_ns(), lane, Kind::Plain, format_args!("{place}: {} {path}", kind.as_str()));
-        }
-    }
-
-    fn io_error(&mut self, kind: EffectKind) -> Fault {
-        self.strike(Hazard::IoError, format_args!("that {} fails", kind.as_str()));
-        (self.history.process.had_io_error, self.has_page_cache) = (true, false);
-        // A start leaves out the directory that has failed.
-        self.copies.missed += u64::from(self.process.ready.is_none());
-        if kind == EffectKind::Read {
-            self.history.grant(Excuse::UnreadableJob);
-        }
-        match kind {
-            EffectKind::Force if self.plan.disk.profile.failed_force.contains(&FailedForce::MarkedClean) => {
-                Fault::Force(FailedForce::MarkedClean)
-            }
-            _ => Fault::Error(IoErrorKind::Other),
-        }
-    }
-
-    /// Lets a fault wait for one of the next effects. Each kind is equally likely, so rare ones are hit often.
-    pub(super) fn arm(&mut self, hazard: Hazard, skips_max: usize) {
-        use EffectKind::*;
-        let kind = if self.dice.percent_aside("at a rare effect", 20) {
-            self.dice.pick("at", &[Open, List, MakeDir, Reserve, Truncate, Link, RemoveDir])
-        } else {
-            self.dice.pick("at", &[Write, Write, Force, Force, ForceDir, Rename, Remove, Create, Read])
-        };
-        let skips = self.dice.below("after so many", skips_max);
-        self.trigger = Some(Trigger { hazard, kind, skips, scope: self.dice.scope.clone() });
     }
 }

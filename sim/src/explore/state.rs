@@ -1,11 +1,13 @@
 //! Everything that exists in a run.
 
+use super::coverage::{Phase, Sequences};
+use super::effects::Trigger;
 use super::havoc::Extent;
 use super::plan::{Plan, Preset};
 use crate::check::survival::{Dropped, Survival};
 use crate::clients::{self, client::Client};
 use crate::dice::Dice;
-use crate::disk::{EffectKind, Seeded, SimDisk};
+use crate::disk::{Seeded, SimDisk};
 use crate::excuse::Excuse;
 use crate::feature::Hazard;
 use crate::history::History;
@@ -15,7 +17,7 @@ use crate::mutant::{Mutant, Mutation};
 use crate::promise::Broken;
 use crate::tape::Decider;
 use crate::trace::{Kind, Lane, Trace};
-use crate::world::Stats;
+use crate::verdict::Stats;
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::effect::CopyId;
 use plimsoll_core::engine::protocol::Level;
@@ -77,6 +79,10 @@ pub(super) struct World {
     /// While a round of damage lasts, the disks can't be compared with the history.
     pub(super) havoc: Option<Extent>,
     pub(super) trigger: Option<Trigger>,
+    /// That of the next start, or of the one that runs.
+    pub(super) phase_of_start: Phase,
+    /// No action begins after so many steps.
+    pub(super) steps_max: u64,
     pub(super) order: Order,
     /// How many effects have run in that order.
     pub(super) reordered: u64,
@@ -99,6 +105,7 @@ pub(super) struct Process {
     pub(super) full_until_ns: u64,
     /// It knows that another directory may have served before it.
     pub(super) takes_over: bool,
+    pub(super) sequences: Sequences,
 }
 
 /// What is known of the directories, across processes.
@@ -153,15 +160,6 @@ pub(super) struct Backup {
     pub(super) begun: Moment,
 }
 
-/// A fault that waits for an effect. It counts only effects of one kind, and only from the action that has set it.
-pub(super) struct Trigger {
-    pub(super) hazard: Hazard,
-    pub(super) kind: EffectKind,
-    /// How many such effects pass before it.
-    pub(super) skips: usize,
-    pub(super) scope: String,
-}
-
 impl World {
     pub(super) fn new(
         decider: Decider,
@@ -173,7 +171,8 @@ impl World {
         let mut dice = Dice { decider, scope: "plan".into() };
         let plan = Plan::draw(&mut dice, preset);
         let mut config = plan.draw_config(&mut dice);
-        mutant.map_or_else(Mutation::none, Mutation::of).plant(&mut config);
+        let mutation = mutant.map_or_else(Mutation::none, Mutation::of);
+        mutation.plant(&mut config);
         change(&mut config);
         let has_right_clock = !dice.percent("a clock from before 2026", 25);
         let mut history = History::default();
@@ -202,6 +201,8 @@ impl World {
             may_need_repair: false,
             havoc: None,
             trigger: None,
+            phase_of_start: Phase::FirstStart,
+            steps_max: u64::MAX,
             order: Order::OldestFirst,
             reordered: 0,
             trace: Trace::new(keep_words),
@@ -209,6 +210,7 @@ impl World {
             plan,
         };
         world.machine = world.new_machine();
+        world.machine.mutation = mutation;
         world
     }
 

@@ -71,6 +71,8 @@ const INCIDENTS: &[Incident] = &[
     incident("members go on", |it| it.plan.with(Feature::ConsumerProtocol, 40), World::members_go_on),
     incident("a share group is reset", |it| it.plan.with(Feature::ShareGroups, 20), World::reset_share_group),
     incident("a job stays behind", |it| if it.packing_logs().is_empty() { 0 } else { 50 }, World::one_job_stays_behind),
+    incident("a wrong index", |it| it.plan.against(Hazard::Damage, 6), |it| it.quietly(World::change_index)),
+    incident("a stranger", |it| it.plan.with(Feature::Users, 10), World::stranger_is_refused),
 ];
 
 impl World {
@@ -83,6 +85,9 @@ impl World {
             self.resident_joins()?;
         }
         for number in 1..=self.plan.actions {
+            if self.trace.steps > self.steps_max {
+                break;
+            }
             self.dice.scope = format!("action {number}");
             let mut names = vec![("none", if self.plan.actions < 50 { 200 } else { 2000 })];
             names.extend(INCIDENTS.iter().map(|incident| (incident.name, (incident.weight)(self))));
@@ -204,8 +209,17 @@ impl World {
         Ok(())
     }
 
+    /// A fault may hit one of the next effects.
+    pub(super) fn may_interrupt(&mut self, skips_max: usize) {
+        let hazards = [Hazard::PowerLoss, Hazard::IoError, Hazard::Kill].map(|it| (Some(it), self.plan.against(it, 1)));
+        if let Some(hazard) = self.dice.weighted("interrupted", &[&[(None, 6)], &hazards[..]].concat()) {
+            self.arm(hazard, skips_max);
+        }
+    }
+
     fn stop_under_load(&mut self) -> Flow {
         self.strike(Hazard::Stop, format_args!("the broker is asked to stop"));
+        self.may_interrupt(2);
         self.stop()
     }
 

@@ -278,12 +278,26 @@ pub(crate) enum LogOp {
     Purge {
         before: u64,
     },
+    /// Pauses or resumes a queue, or without one the ordered group.
+    Pause {
+        queue: Option<Queue>,
+        is_paused: bool,
+    },
+    /// Reads the dead letters from this offset on.
+    ReadLetters {
+        from: u64,
+    },
     Queue(Queue, QueueOp),
 }
 
 impl LogOp {
     pub(crate) fn publish(batch: usize) -> LogOp {
         LogOp::Publish { batch, keep: None, by_key: false }
+    }
+
+    /// The queue that it names.
+    pub(crate) fn queue(&self) -> Option<Queue> {
+        if let LogOp::Queue(queue, _) = self { Some(*queue) } else { None }
     }
 
     /// Whether it asks for the next messages of a group or queue, and changes no cell.
@@ -354,6 +368,7 @@ pub(crate) enum QueueOp {
     Retry,
     /// Moves it back to the start.
     Rewind,
+    Delete,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -88,6 +88,8 @@ pub(crate) struct SoleMember {
 /// What has happened to the running process that allows refusals.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Circumstances {
+    /// Its start has been judged.
+    pub(crate) is_ready: bool,
     pub(crate) was_full: bool,
     /// Since it was last filled, the disk has had too little room for an acknowledgement, even without the ballast.
     pub(crate) lacks_room: bool,

@@ -21,6 +21,8 @@ pub(crate) enum Cell {
     Committed(Group),
     /// Retention waits for this Kafka group in every partition. It is not stored as such.
     Subscribed(Group),
+    /// Of a queue, or without one of the ordered group.
+    Paused(Option<Queue>),
     QueueExists(Queue),
     /// One setting of the queue stands for all.
     QueueSetting(Queue),
@@ -28,6 +30,11 @@ pub(crate) enum Cell {
     Done(Queue, u64),
     /// A write to this counts as one to each `Done` of the queue.
     AllDone(Queue),
+}
+
+impl Cell {
+    /// What clients pause.
+    pub(crate) const PAUSED: [Cell; 2] = [Cell::Paused(None), Cell::Paused(Some(Queue::Jobs))];
 }
 
 #[derive(Clone, Debug)]

@@ -10,17 +10,19 @@ pub use store::Store;
 use crate::copies::mutant::CopyMutant;
 use crate::disk::{Choices, EffectKind, Fault, Options, Seeded, SimDisk, Target};
 use crate::driver::{START_TIME, advance_to, client::Client};
+use crate::mutant::{Mutation, Tampering};
 use crate::notice::Notice;
 use crate::passwords;
 use bytes::Bytes;
 use plimsoll_core::config::Config as ReleasedConfig;
 use plimsoll_core::effect::EffectId;
 use plimsoll_core::effect::IoErrorKind;
+use plimsoll_core::engine;
 use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::broker::Broker;
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Needed, Standby};
-use plimsoll_core::engine::effect::{ConnectionId, CopyId, Effect, HaltKind, Outcome, Report};
+use plimsoll_core::engine::effect::{ConnectionId, CopyId, Effect, FileId, HaltKind, Outcome, Report};
 use plimsoll_core::engine::event::{Event, Now};
 use plimsoll_core::engine::recovery::Tool;
 use std::cell::RefCell;
@@ -118,6 +120,10 @@ pub struct Machine {
     pub ended: Option<Ended>,
     /// The bug that its processes have.
     pub mutant: Option<CopyMutant>,
+    /// The same for a bug that needs no copies.
+    pub(crate) mutation: Mutation,
+    /// The paths under which the broker has opened files in its primary.
+    files: BTreeMap<FileId, String>,
     is_fenced: bool,
     /// The directories that are on one file system. Each of the others has its own.
     pub shared_file_system: Vec<CopyId>,
@@ -125,6 +131,8 @@ pub struct Machine {
     pub(crate) config: Config,
     /// Why the last process has halted, if it has.
     pub(crate) halt: Option<HaltKind>,
+    /// How the last effect in a directory has failed, if it has.
+    pub(crate) last_error: Option<engine::effect::IoErrorKind>,
     pub(crate) needed: Needed,
     /// What the client had not read whose connection the broker has closed last.
     pub(crate) last_words: Option<Vec<u8>>,
@@ -154,11 +162,14 @@ impl Machine {
             reports: Vec::new(),
             ended: None,
             mutant: None,
+            mutation: Mutation::none(),
+            files: BTreeMap::new(),
             is_fenced: false,
             shared_file_system: Vec::new(),
             stalls: BTreeMap::new(),
             config,
             halt: None,
+            last_error: None,
             last_words: None,
             needed,
             process: Process::Off,
@@ -174,6 +185,8 @@ impl Machine {
     /// Starts a process. A directory whose disk does not answer can't be used.
     pub fn start(&mut self) {
         self.starts += 1;
+        self.mutation.begin_process();
+        self.files.clear();
         self.is_fenced = false;
         let mut entropy = [self.random; 16];
         entropy[..4].copy_from_slice(&self.starts.to_be_bytes());
@@ -320,7 +333,7 @@ impl Machine {
             .unwrap_or_default()
     }
 
-    fn peek(&self, (copy, id): (CopyId, EffectId)) -> Option<(&Effect, &SimDisk)> {
+    pub(crate) fn peek(&self, (copy, id): (CopyId, EffectId)) -> Option<(&Effect, &SimDisk)> {
         match self.directories.get(copy.0 as usize) {
             Some(Directory { disk, .. }) => Some((disk.queued().find(|(of, _)| *of == id)?.1, disk)),
             None => self.store.as_ref()?.access.peek(),
@@ -339,12 +352,15 @@ impl Machine {
         }
         let Directory { disk, condition } = &mut self.directories[copy.0 as usize];
         // A file is closed whatever the disk does.
-        let closes = disk.queued().any(|(of, effect)| of == id && matches!(effect, Effect::CloseFile { .. }));
-        let fails = *condition == Condition::Fails && !closes;
+        let kind = disk.queued().find(|(of, _)| *of == id).and_then(|(_, effect)| EffectKind::for_effect(effect));
+        let fails = *condition == Condition::Fails && kind != Some(EffectKind::Close);
         let fault = fails.then_some(Fault::Error(IoErrorKind::Other)).or(fault);
-        let result = disk.run(id, fault);
+        let result = self.mutation.told(kind, disk.run(id, fault));
+        self.last_error = result.as_ref().err().map(|error| error.kind);
         self.pass(EFFECT_NS);
-        self.events.push_back(Event::Completed { id, result });
+        if self.mutation.is_awaited(id) {
+            self.events.push_back(Event::Completed { id, result });
+        }
         self.handle_events();
     }
 
@@ -409,7 +425,16 @@ impl Machine {
 
     /// The same for a protocol that is no text.
     pub fn send_bytes(&mut self, connection: ConnectionId, requests: &[u8]) {
-        self.tell_of(connection, Event::Received { connection, bytes: Bytes::copy_from_slice(requests) });
+        let mut heard = requests.to_vec();
+        self.mutation.hear(&mut heard);
+        self.tell_of(connection, Event::Received { connection, bytes: Bytes::from(heard) });
+    }
+
+    /// From now on a client reads nothing, so its replies wait in the broker.
+    pub(crate) fn stop_reading(&mut self, connection: ConnectionId) {
+        if let Some(client) = self.clients.get_mut(&connection) {
+            client.stalled = !self.mutation.counts_as_sent();
+        }
     }
 
     /// What a client has received and not taken yet. `None`: it is not connected.
@@ -512,6 +537,9 @@ impl Machine {
                 None
             }
         };
+        if first.is_some() {
+            emitted = self.mutate(emitted);
+        }
         for (id, effect) in emitted {
             if let Some(result) = self.mutant.and_then(|mutant| mutant.skips(&effect, first.is_some())) {
                 self.events.push_back(Event::Completed { id, result });
@@ -533,6 +561,35 @@ impl Machine {
                 other => self.carry_out(other),
             }
         }
+    }
+
+    /// The effects that are carried out in place of those that the broker has emitted.
+    fn mutate(&mut self, emitted: Vec<(EffectId, Effect)>) -> Vec<(EffectId, Effect)> {
+        if self.mutation.mutant().is_none() {
+            return emitted;
+        }
+        let mut effects = Vec::new();
+        for (id, effect, tampering) in self.mutation.mutate(emitted, &self.files) {
+            match &effect {
+                Effect::Create { file, path } | Effect::Open { file, path } => {
+                    _ = self.files.insert(*file, path.clone())
+                }
+                Effect::CloseFile { file } => _ = self.files.remove(file),
+                Effect::Rename { from, to } => {
+                    for path in self.files.values_mut().filter(|path| *path == from) {
+                        path.clone_from(to);
+                    }
+                }
+                _ => {}
+            }
+            if tampering != Tampering::None && EffectKind::for_effect(&effect).is_some() {
+                self.events.push_back(Event::Completed { id, result: Ok(Outcome::Done) });
+            }
+            if tampering != Tampering::Lost {
+                effects.push((id, effect));
+            }
+        }
+        effects
     }
 
     fn serve(&mut self, choice: Choice) {

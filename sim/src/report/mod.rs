@@ -5,7 +5,7 @@
 
 use crate::promise::PROMISES;
 use crate::trace::{Kind, Lane, Line};
-use crate::world::{Finished, Verdict};
+use crate::verdict::{Finished, Verdict};
 use std::fmt::Write;
 
 /// The page shows at most this many steps. Of a longer run it shows the first steps, which say what kind of run it is, and the last

@@ -6,13 +6,9 @@ use plimsoll_core::engine::effect::Effect;
 use plimsoll_core::engine::format::layout::{self, INDEX_SUFFIX, TMP};
 use plimsoll_core::engine::format::watermark::Watermark;
 
-/// To be called before an effect is executed. `path` tells what it is about, and `read` returns a file as the process sees it.
-pub(crate) fn check(
-    effect: &Effect,
-    path: impl FnOnce() -> String,
-    read: impl FnOnce(&str) -> Option<Vec<u8>>,
-) -> Check {
-    let changes = matches!(
+/// Whether the mark forbids effects of this kind.
+pub(crate) fn concerns(effect: &Effect) -> bool {
+    matches!(
         effect,
         Effect::Create { .. }
             | Effect::MakeDir { .. }
@@ -20,8 +16,16 @@ pub(crate) fn check(
             | Effect::Remove { .. }
             | Effect::RemoveDir { .. }
             | Effect::Truncate { .. }
-    );
-    if !changes {
+    )
+}
+
+/// To be called before an effect is executed. `path` tells what it is about, and `read` returns a file as the process sees it.
+pub(crate) fn check(
+    effect: &Effect,
+    path: impl FnOnce() -> String,
+    read: impl FnOnce(&str) -> Option<Vec<u8>>,
+) -> Check {
+    if !concerns(effect) {
         return Ok(());
     }
     let path = path();

@@ -1,0 +1,117 @@
+//! At the end of some runs the operator sends the requests that no client of the history has.
+
+use super::state::{Flow, World, fail};
+use crate::feature::Hazard;
+use crate::stored::image::LogImage;
+use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::engine::format::names::escape;
+
+impl World {
+    pub(super) fn review(&mut self) -> Flow {
+        let operator = self.machine.connect();
+        for log in self.history.live_logs() {
+            self.marks_and_times_are_right(operator, log)?;
+        }
+        self.create_own_topic(operator)?;
+        self.force_is_durable(operator)?;
+        self.claims_respect_leases(operator)?;
+        self.lost_reply_is_repeated()?;
+        self.queue_keeps_its_beginning(operator)
+    }
+
+    /// The topic `own` keeps everything, and the history does not know it.
+    pub(super) fn create_own_topic(&mut self, operator: ConnectionId) -> Flow {
+        self.must_answer("P3", operator, "CREATE @own retain-ms=0 compact=no", "CREATED")
+    }
+
+    /// The reply has to begin so.
+    pub(super) fn must_answer(
+        &mut self,
+        promise: &'static str,
+        client: ConnectionId,
+        request: &str,
+        reply: &str,
+    ) -> Flow {
+        let answer = self.command(client, request)?;
+        self.history.excuses.check(promise);
+        if !answer.starts_with(reply) {
+            return fail(promise, format!("{request:.80} is answered {answer:?}, and not {reply:?}"));
+        }
+        Ok(())
+    }
+
+    /// A search by time passes no message of that time or later, also if the clock was set back.
+    fn marks_and_times_are_right(&mut self, operator: ConnectionId, log: usize) -> Flow {
+        let name = escape(&self.history.address(log)).into_owned();
+        let status = self.command(operator, &format!("STATUS @{name}"))?;
+        let marks = ["start=", "durable=", "written=", "next="].map(|field| number_after(field, &status));
+        self.history.excuses.check("P2");
+        if !marks.is_sorted() || marks[1] < Some(self.history.logs[log].durable_end(u64::MAX)) {
+            return fail("P2", format!("the marks of {name} are wrong: {status}"));
+        }
+        let mut times = Vec::new();
+        for line in self.command(operator, &format!("READ @{name} 0 1000 0 META"))?.lines() {
+            times.extend(number_after("MSGX ", line).zip(number_after(" time=", line)));
+        }
+        let Some((_, middle)) = times.get(times.len() / 2) else { return Ok(()) };
+        for time in [*middle, middle + 1] {
+            let reply = self.command(operator, &format!("FIND @{name} time={time}"))?;
+            let Some(found) = number_after("FOUND ", &reply) else {
+                return fail("P6", format!("FIND is answered {reply}"));
+            };
+            let left = self.image_of(log).messages;
+            let is_wrong = |(offset, own): &&(u64, u64)| if *own >= time { *offset < found } else { *offset == found };
+            self.history.excuses.check("P6");
+            if let Some((offset, own)) = times.iter().filter(|(offset, _)| left.contains_key(offset)).find(is_wrong) {
+                return fail(
+                    "P6",
+                    format!("{name} has the time {time} from offset {found} on, but {offset} has {own}"),
+                );
+            }
+        }
+        Ok(())
+    }
+
+    fn force_is_durable(&mut self, operator: ConnectionId) -> Flow {
+        for value in ["first", "second"] {
+            self.must_answer("P3", operator, &format!("PUB @own ACCEPTED {value}"), "OK")?;
+        }
+        self.must_answer("P3", operator, "FORCE", "FORCED DURABLE")?;
+        if LogImage::read("own", self.disk()).end < 2 {
+            return fail("P3", "FORCE is answered, and the platter lacks a message");
+        }
+        Ok(())
+    }
+
+    fn claims_respect_leases(&mut self, operator: ConnectionId) -> Flow {
+        let other = self.machine.connect();
+        self.must_answer("P6", operator, "RESERVE @own work 1 0 2000", "MSG 0 first")?;
+        self.must_answer("P15", other, "CLAIM @own work 9 1000 2000", "END 0")?;
+        self.must_answer("P15", other, "CONFIRM @own work 0", "ERR NOT_RESERVED")?;
+        self.wait(2100)?;
+        self.must_answer("P6", other, "CLAIM @own work 9 1000 2000", "MSG 0 first")
+    }
+
+    /// The broker can't know whether a consumer with a name has got its last reply.
+    fn lost_reply_is_repeated(&mut self) -> Flow {
+        for _ in 0..2 {
+            let consumer = self.machine.connect();
+            self.command(consumer, "CONSUMER anna")?;
+            self.must_answer("P6", consumer, "FETCH @own readers 1 0", "MSG 0 first")?;
+            self.machine.disconnect(consumer);
+        }
+        Ok(())
+    }
+
+    fn queue_keeps_its_beginning(&mut self, operator: ConnectionId) -> Flow {
+        self.must_answer("P15", operator, "OPEN @own late end", "OPENED 2")?;
+        self.crash(Hazard::PowerLoss);
+        self.serve()?;
+        let worker = self.machine.connect();
+        self.must_answer("P15", worker, "RESERVE @own late 9 0 1000", "END 0")
+    }
+}
+
+fn number_after(prefix: &str, line: &str) -> Option<u64> {
+    line.split_once(prefix)?.1.split_whitespace().next()?.parse().ok()
+}
