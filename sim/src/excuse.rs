@@ -69,6 +69,8 @@ excuses! {
     UnhealedDamage, "unhealed-damage", "Until then an old message can be damaged unnoticed; its reader gets an error.";
     /// The records whose last whole copy was damaged, and the progress that they stored.
     DestroyedRecord, "destroyed-record", "A repair gives up damaged records, and keeps the others.";
+    /// The last durable message, if a bit flips right after a power loss. That can look like a torn tail.
+    DecayAtTheTail, "decay-at-the-tail", "If a device breaks these rules, Plimsoll detects the damage where possible";
     /// The progress of the logs, after damage that needs the operator. The run ends with the repair.
     BeyondHealing, "beyond-healing", "and no copy heals it (P20), the broker does not start";
     /// The transactions with a part in the repaired log.

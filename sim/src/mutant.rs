@@ -562,7 +562,7 @@ fn change_frames(bytes: &[u8], path: &str, log_ids: &BTreeMap<String, LogId>) ->
     let (dir, name) = path.trim_end_matches(layout::TMP).split_once("/log/")?;
     let salt = Salt::new(log_ids.get(dir)?, layout::parse_segment(name)?);
     let Decoded::Frame(frame) = frame::decode(bytes, salt) else { return None };
-    if !frame.kind.has_messages() {
+    if !frame.kind.has_messages() || frame.record_batch().is_some() {
         return None;
     }
     let mut payload = frame.payload.to_vec();

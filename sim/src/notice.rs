@@ -1,6 +1,6 @@
 //! What the lines that the broker prints for the operator mean to the simulator.
 
-use plimsoll_core::engine::effect::{FieldValue, Report};
+use plimsoll_core::engine::effect::Report;
 
 /// The meaning of a line.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -9,12 +9,8 @@ pub(crate) enum Notice {
     Ready,
     /// The broker refuses to start.
     StartRefused,
-    /// Recovery found a topic corrupt.
-    TopicCorrupt,
-    /// A reader met a damaged record.
-    RecordCorrupt,
-    /// Memory was short, so repeated publishes may not be recognised.
-    ProducersForgotten,
+    /// It has begun to refuse requests for a limit.
+    LimitReached,
     /// The simulator does not decide anything by this line.
     Other,
 }
@@ -22,21 +18,11 @@ pub(crate) enum Notice {
 impl Notice {
     /// The meaning of this line.
     pub(crate) fn of(report: &Report) -> Notice {
-        let is_corrupt = |(key, value): &(&str, FieldValue)| {
-            *key == "status" && matches!(value, FieldValue::Text(status) if status == "CORRUPT")
-        };
         match report.name {
             "READY" => Notice::Ready,
             "REFUSE_START" => Notice::StartRefused,
-            "CORRUPT_RECORD" => Notice::RecordCorrupt,
-            "PRODUCERS_FORGOTTEN" => Notice::ProducersForgotten,
-            _ if report.fields.iter().any(is_corrupt) => Notice::TopicCorrupt,
+            "LIMIT_REACHED" => Notice::LimitReached,
             _ => Notice::Other,
         }
-    }
-
-    /// Whether no client will be served.
-    pub(crate) fn is_refusal(self) -> bool {
-        matches!(self, Notice::StartRefused | Notice::TopicCorrupt)
     }
 }

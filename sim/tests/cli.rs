@@ -154,3 +154,10 @@ fn a_mistake_does_not_make_a_failure_pass() {
     }
     expect(dir.path(), "kafka --mutant drop-write", 2);
 }
+
+#[test]
+fn a_tape_of_the_older_world_opens_and_says_so() {
+    let dir = dir();
+    fs::write(dir.path().join("old.tape"), "# plimsoll-sim tape 1\nforce-dir 1 of topics: fails\n").unwrap();
+    assert!(expect(dir.path(), "replay --tape old.tape", 0).contains("this tape is of an older world"));
+}

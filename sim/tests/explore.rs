@@ -46,6 +46,15 @@ fn seeds_with_streams_and_jobs_keep_the_promises() {
 }
 
 #[test]
+fn seeds_on_one_disk_keep_the_promises() {
+    check_seeds(
+        Preset::ONE_DISK,
+        60,
+        &[("requests of paused consumers", 1), ("dead letters read", 1), ("queues deleted", 1)],
+    );
+}
+
+#[test]
 fn seeds_with_kafka_keep_the_promises() {
     let subjects = [
         "requests interrupted",

@@ -10,7 +10,7 @@ use crate::machine::Machine;
 use crate::promise::{Check, broken};
 use crate::stored::image::{self, LogImage};
 use crate::stored::{self, Journal, Layer};
-use plimsoll_core::engine::effect::CopyId;
+use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::protocol::Level;
 use plimsoll_core::engine::settings::Setting;
@@ -18,20 +18,19 @@ use plimsoll_core::engine::settings::Setting;
 /// The disks of the broker that has answered.
 #[derive(Clone, Copy)]
 pub(crate) struct Disks<'a> {
-    pub(crate) machine: &'a Machine,
-    pub(crate) primary: CopyId,
+    pub(crate) primary: &'a SimDisk,
+    pub(crate) config: &'a Config,
+    /// With the copies. `None`: there are none.
+    pub(crate) machine: Option<&'a Machine>,
     /// How many directories `REPLICATED` needs.
     pub(crate) needed: u64,
 }
 
 impl Disks<'_> {
-    pub(super) fn primary(&self) -> &SimDisk {
-        self.machine.disk(self.primary)
-    }
-
     fn are_enough(&self, has_it: impl Fn(&SimDisk) -> bool) -> bool {
-        let directories = self.machine.directories.iter().filter(|directory| has_it(&directory.disk)).count();
-        let is_in_store = self.machine.store.is_none() || has_it(&self.machine.stored());
+        let Some(machine) = self.machine else { return false };
+        let directories = machine.directories.iter().filter(|directory| has_it(&directory.disk)).count();
+        let is_in_store = machine.store.is_none() || has_it(&machine.stored());
         directories as u64 >= self.needed && is_in_store
     }
 }
@@ -83,7 +82,7 @@ pub(super) fn verify(
     }
     let said =
         || format!("a reply says that {} of {} is {}", subject(), history.address(claim.log), claim.level.as_str());
-    if !has_it(disks.primary()) {
+    if !has_it(disks.primary) {
         return broken(promise, format!("{}, and the primary lacks it", said()));
     }
     if claim.level < Level::Replicated {

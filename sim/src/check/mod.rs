@@ -12,6 +12,7 @@
 //! | P5, P23: generations of a group | `membership.rs` |
 //! | P6: readers miss nothing | `reading.rs` |
 //! | P7: `verify` and `repair` | `tools.rs` |
+//! | P9: an interrupted recovery ends like any other | `recovery.rs` |
 //! | P10: a log that is marked as clean stays as it is | `clean_mark.rs` |
 //! | P10, P12, P13: single effects | `effects.rs` |
 //! | P11, P13, P14: each refusal has a cause | `refusals.rs` |
@@ -40,6 +41,7 @@ mod offsets;
 mod ownership;
 pub(crate) mod queues;
 mod reading;
+pub(crate) mod recovery;
 mod refusals;
 pub(crate) mod removal;
 pub(crate) mod requests;
@@ -48,5 +50,5 @@ pub(crate) mod space;
 pub(crate) mod survival;
 pub(crate) mod tools;
 mod topic_groups;
-mod topics;
+pub(crate) mod topics;
 mod transactions;

@@ -141,6 +141,44 @@ pub(super) fn lease(history: &History, Job { log, queue, offset }: Job, since: M
     (!may_run_again).then_some(*lease)
 }
 
+/// A consumer has finished a job, so no other one had it.
+pub(super) fn had_lease(history: &History, sent: &Sent, op: &LogOp, job: Job) -> Check {
+    match lease(history, job, sent.moment) {
+        Some(lease) if sent.call.needs_lease && lease.client != sent.client => {
+            broken("P15", format!("{op:?} succeeds, while client {} has the job", lease.client))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// The only worker has asked for all jobs, and holds these. It must not lack one that is ready (P6).
+pub(crate) fn withholds_nothing(
+    history: &History,
+    log: usize,
+    queue: Queue,
+    held: &BTreeSet<u64>,
+    disk: &SimDisk,
+) -> Check {
+    let (known, mut busy_keys) = (&history.logs[log], BTreeSet::new());
+    for (offset, content) in LogImage::read(&known.folder(), disk).messages {
+        history.excuses.check("P6");
+        let due_ms = History::number_in(&content).and_then(|number| history.messages[number].due_ms);
+        let waits = due_ms > Some(history.wall_ms) || content.key.as_ref().is_some_and(|key| busy_keys.contains(key));
+        if held.contains(&offset) {
+            busy_keys.extend(content.key.filter(|_| queue == Queue::ByKey));
+        } else if !waits
+            && !known.cells.may_be(Cell::Done(queue, offset), YES, Moment::MAX)
+            && !needs_no_worker(history, log, queue, offset, disk)
+        {
+            return broken(
+                "P6",
+                format!("the queue {} of {} withholds offset {offset}", queue.name(), history.address(log)),
+            );
+        }
+    }
+    Ok(())
+}
+
 fn objection(history: &History, sent: &Sent, op: QueueOp, job: Job, disk: &SimDisk) -> Option<String> {
     let Job { log, queue, offset } = job;
     let known = &history.logs[log];
@@ -247,7 +285,7 @@ fn origin(history: &History, log: usize, letter: &Content) -> Option<(Queue, u64
 }
 
 /// No dead letter is removed, stored twice or retried twice, and each has its reason.
-pub(super) fn dead_letters(history: &History, log: usize, disk: &SimDisk) -> Check {
+pub(crate) fn dead_letters(history: &History, log: usize, disk: &SimDisk) -> Check {
     let (known, name) = (&history.logs[log], history.address(log));
     let letters = letters(history, log, disk);
     if let Some(letters) = letters.iter().find(|it| it.messages.len() as u64 != it.end) {
@@ -264,7 +302,10 @@ pub(super) fn dead_letters(history: &History, log: usize, disk: &SimDisk) -> Che
         if !origins.insert((queue, offset)) && !known.may_be_reset(queue) {
             return broken("P16", format!("offset {offset} of {name} has two dead letters of {}", queue.name()));
         }
-        let is_early = matches!(letter.header("dead-deliveries"), Some("0" | "1")) && !known.shared.contains(&queue);
+        let has_expired = known.expiring.contains(&queue) && letter.header("dead-reason") == Some("too-old");
+        let is_early = matches!(letter.header("dead-deliveries"), Some("0" | "1"))
+            && !known.shared.contains(&queue)
+            && !has_expired;
         if is_early || letter.header("dead-reason") == Some("restarted") {
             return broken("P15", format!("a job of {name} is given up, and not for its own failures: {letter:?}"));
         }

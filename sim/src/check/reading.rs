@@ -20,7 +20,7 @@ pub(super) fn delivered(
     (log, op): (usize, &LogOp),
     delivery: &Delivery,
 ) -> Check {
-    let disk = disks.primary();
+    let disk = disks.primary;
     let can_be_paused = matches!(op, LogOp::Fetch { .. } | LogOp::Queue(_, QueueOp::Reserve { .. }));
     if can_be_paused && !history.logs[log].cells.may_be(Cell::Paused(op.queue()), NONE, sent.moment) {
         history.count("requests of paused consumers");

@@ -55,7 +55,7 @@ pub(super) fn judge(
 }
 
 fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &Operation, refusal: &Refusal) -> bool {
-    let (config, process) = (&disks.machine.config, history.process);
+    let (config, process) = (disks.config, history.process);
     match refusal {
         _ if sent.has_rights && transactions::explains(history, sent, operation, refusal) => true,
         Refusal::AnyOf(all) => all.iter().any(|refusal| has_cause(history, disks, sent, operation, refusal)),
@@ -72,7 +72,7 @@ fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &O
         }
         Refusal::DiskFull => process.was_full && !only_reads(operation),
         Refusal::OverMemory => config.memory_bytes > 0,
-        Refusal::TooFewCopies => disks.machine.places().len() > 1,
+        Refusal::TooFewCopies => disks.machine.is_some(),
         Refusal::Corrupt => history.is_damaged || process.had_io_error,
         _ => match operation {
             Operation::Log(log, op) => {
@@ -117,7 +117,7 @@ fn has_cause_in_log(
     op: &LogOp,
     refusal: &Refusal,
 ) -> bool {
-    let (config, plan, known) = (&disks.machine.config, history.plan_of(log), &history.logs[log]);
+    let (config, plan, known) = (disks.config, history.plan_of(log), &history.logs[log]);
     match (refusal, op) {
         (Refusal::OverCapacity, LogOp::Publish { .. } | LogOp::Queue(_, QueueOp::Retry)) => {
             config.total_capacity_bytes > 0 || matches!(plan.retention, Retention::Reject | Retention::DropOldest)
@@ -148,7 +148,7 @@ fn has_cause_in_log(
             *at > known.durable_end(sent.moment)
                 || plan.shows_only_replicated
                 || known.gone.contains_key(at)
-                || removal::may_be_gone(history, log, *at, disks.primary()).is_ok()
+                || removal::may_be_gone(history, log, *at, disks.primary).is_ok()
         }
         _ => false,
     }

@@ -3,6 +3,7 @@
 pub(crate) use super::durability::Disks;
 
 use super::durability::{self, Claim};
+use super::queues::Job;
 use super::{
     epochs, membership, offsets, ownership, queues, reading, refusals, removal, shares, topic_groups, topics,
     transactions,
@@ -106,7 +107,7 @@ pub(crate) fn answered(history: &mut History, disks: Disks<'_>, sent: &Sent, out
             shares::answered(history, disks, sent, operation, outcome)?;
         }
     }
-    queues::count_deliveries(history, sent, outcomes, disks.primary())?;
+    queues::count_deliveries(history, sent, outcomes, disks.primary)?;
     if sent.call.is_transaction && !matches!(outcomes[0], Outcome::Refused(_)) {
         history.transactions.push(sent.call.clone());
     }
@@ -200,6 +201,7 @@ fn begin(history: &mut History, operation: &Operation, moment: Moment) {
                 LogOp::Commit { group, next, .. } => known.note_consumed(group, next),
                 LogOp::Seek { to } => known.note_consumed(Group::Ordered, to),
                 LogOp::Purge { before } => known.purged_below = known.purged_below.max(before),
+                LogOp::Queue(queue, QueueOp::Expire { .. }) => _ = known.expiring.insert(queue),
                 LogOp::Queue(_, QueueOp::Retry) => known.has_retries = true,
                 LogOp::Queue(queue, QueueOp::Fail { offset, .. }) => _ = known.leases.remove(&(queue, offset)),
                 LogOp::Queue(queue, QueueOp::Claim { .. } | QueueOp::Rewind | QueueOp::Delete) => {
@@ -275,7 +277,7 @@ fn answered_one(
             Ok(())
         }
         (Operation::Topic(topic, op @ (TopicOp::Create | TopicOp::Grow { .. })), Outcome::Done { .. }) => {
-            let partitions = topics::find_logs(history, *topic, disks.primary());
+            let partitions = topics::find_logs(history, *topic, disks.primary);
             let topic = &mut history.topics[*topic];
             topic.unfinished = None;
             if partitions < topic.plan.partitions || topic.logs.len() < partitions {
@@ -310,7 +312,7 @@ fn answered_on_log(
             return broken("P5", format!("the ordered group of {} is moved past the end", history.address(log)));
         }
         (LogOp::ReadLetters { from }, Outcome::Delivered(delivery)) => {
-            queues::letters_delivered(history, log, *from, delivery, disks.primary())?;
+            queues::letters_delivered(history, log, *from, delivery, disks.primary)?;
         }
         (_, Outcome::Delivered(delivery)) => {
             reading::delivered(history, disks, sent, (log, op), delivery)?;
@@ -322,10 +324,11 @@ fn answered_on_log(
             }
         }
         (LogOp::Queue(queue, QueueOp::Confirm { offset } | QueueOp::Fail { offset, .. }), Outcome::Done { .. }) => {
+            queues::had_lease(history, sent, op, Job { log, queue: *queue, offset: *offset })?;
             history.logs[log].taken.retain(|job, delivered| *job != (*queue, *offset) || *delivered > sent.moment);
         }
         (LogOp::Queue(_, QueueOp::Retry), Outcome::Done { value: Some(1..), .. }) => {
-            queues::retried(history, log, disks.primary())?;
+            queues::retried(history, log, disks.primary)?;
         }
         // A copy can be between storing the group and deleting it.
         (LogOp::DeleteGroup, Outcome::Done { .. }) => {
@@ -347,11 +350,11 @@ fn answered_on_log(
             durability::cell(history, disks, Claim { log, level: Level::Durable, sent: sent.moment }, cell)?;
         }
         (LogOp::GetStart | LogOp::Purge { .. }, Outcome::Done { value: Some(start), .. }) => {
-            removal::starts_at(history, log, *start as u64, sent.moment, disks.primary())?;
+            removal::starts_at(history, log, *start as u64, sent.moment, disks.primary)?;
         }
         _ => {}
     }
-    topic_groups::answered(history, sent, (log, op), outcome, disks.primary())?;
+    topic_groups::answered(history, sent, (log, op), outcome, disks.primary)?;
     epochs::answered(history, log, op, outcome)
 }
 
@@ -399,14 +402,15 @@ fn note_features(history: &mut History, disks: Disks<'_>, sent: &Sent, operation
                     history.count("commits taken");
                 }
                 Operation::Log(_, LogOp::Queue(_, QueueOp::Confirm { .. })) => features.push(Feature::Queues),
+                Operation::Log(_, LogOp::Queue(_, QueueOp::Delete)) => history.count("queues deleted"),
                 Operation::Log(_, LogOp::Purge { before: 1.. }) => features.push(Feature::Purge),
                 Operation::Topic(_, TopicOp::Delete) => features.push(Feature::Deletion),
                 _ => {}
             }
             features.extend(sent.call.is_transaction.then_some(Feature::Transactions));
-            if *level == Level::Replicated {
-                features.extend((disks.machine.directories.len() > 1).then_some(Feature::Copies));
-                features.extend(disks.machine.store.is_some().then_some(Feature::Store));
+            if let (Level::Replicated, Some(machine)) = (level, disks.machine) {
+                features.extend((machine.directories.len() > 1).then_some(Feature::Copies));
+                features.extend(machine.store.is_some().then_some(Feature::Store));
             }
         }
         _ => {}

@@ -88,7 +88,7 @@ fn assigned(history: &mut History, disks: Disks<'_>, sent: &Sent, queue: Queue, 
     let (cell, now) = (Cell::QueueExists(queue), history.tick());
     for log in logs {
         history.attached.entry((queue, log)).or_insert(now);
-        let has_it = |log: &usize| durability::stored_value(history, *log, cell, disks.primary()) == Some(YES);
+        let has_it = |log: &usize| durability::stored_value(history, *log, cell, disks.primary) == Some(YES);
         let all = &history.topic_of(log).logs;
         let may_be_partial = all.iter().any(|log| history.logs[*log].opened.contains(&queue));
         if !may_be_partial && history.excuses.must_check("P15", history.unhealed_damage()) && !has_it(&log) {
@@ -192,7 +192,7 @@ fn reset(history: &mut History, disks: Disks<'_>, sent: &Sent, first: Job, outco
 
 fn is_stored(history: &History, disks: Disks<'_>, sent: &Sent, first: Job) -> Check {
     let Job { log, queue, offset: to } = first;
-    let (known, disk) = (&history.logs[log], disks.primary());
+    let (known, disk) = (&history.logs[log], disks.primary);
     if !history.is_live(log) || !history.excuses.must_check("P15", history.unhealed_damage()) {
         return Ok(());
     }

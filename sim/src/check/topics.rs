@@ -128,3 +128,14 @@ pub(super) fn is_whole(history: &History, topic: usize, partitions: usize, disk:
     }
     Ok(())
 }
+
+/// A topic has grown while its queues and its ordered group stayed as they were. So each partition has them.
+pub(crate) fn has_inherited(history: &History, topic: usize) -> Check {
+    let Some((first, others)) = history.topics[topic].logs.split_first() else { return Ok(()) };
+    for cell in inherited_cells().filter(|cell| history.is_set(*first, *cell)) {
+        if let Some(log) = others.iter().find(|log| !history.is_set(**log, cell)) {
+            return broken("P9", format!("{} lacks {cell:?} of its topic", history.address(*log)));
+        }
+    }
+    Ok(())
+}

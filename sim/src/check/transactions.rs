@@ -228,7 +228,7 @@ fn committed(history: &mut History, disks: Disks<'_>, sent: &Sent, number: usize
         history.logs_of_transaction(number).into_iter().partition(|log| history.is_live(*log));
     for log in live {
         isolation::has_marker(history, disks, Claim { log, level: sent.call.level, sent: sent.moment }, number)?;
-        isolation::read_outcomes(history, log, disks.primary())?;
+        isolation::read_outcomes(history, log, disks.primary)?;
         history.acted(log, Feature::KafkaTransactions);
     }
     history.kafka.all[number].has_all_markers = deleted.is_empty();

@@ -241,7 +241,11 @@ impl Actor<'_> {
                 "fail" => QueueOp::Fail { offset, delay_ms: self.dice.pick("delay ms", &[0, 0, 0, 3000]) },
                 _ => QueueOp::Confirm { offset },
             };
-            return Some(Call { level: self.safe_level(), ..Call::on_log(log, LogOp::Queue(queue, op)) });
+            return Some(Call {
+                level: self.safe_level(),
+                needs_lease: self.speaks(Feature::Line),
+                ..Call::on_log(log, LogOp::Queue(queue, op))
+            });
         }
         let log = self.log()?;
         let op = match step {

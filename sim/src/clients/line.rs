@@ -165,6 +165,7 @@ fn on_log(address: &Address, op: &LogOp, call: &Call, history: &History) -> Stri
                     format!("ABORT {name} {partition}{offset} {delay_ms} reason=of-{offset}")
                 }
                 QueueOp::Cancel { offset } => format!("CANCEL {name} {partition}{offset}"),
+                QueueOp::Expire { after_ms } => format!("CONFIGURE {name} expire-ms={after_ms}"),
                 QueueOp::Delete => format!("DELETE {name}"),
                 QueueOp::Retry => format!("RETRY {name} all"),
                 _ => unreachable!("the line protocol has no {op:?}"),

@@ -3,7 +3,7 @@
 
 pub(crate) mod actions;
 pub(crate) mod client;
-mod codec;
+pub(crate) mod codec;
 mod consuming;
 mod fetch_session;
 mod heartbeating;
@@ -17,7 +17,7 @@ mod redis;
 mod resp;
 mod sharing;
 mod transacting;
-mod transactor;
+pub(crate) mod transactor;
 mod whole_topic;
 
 pub(crate) use kafka::{producer_of, records_of};
@@ -55,6 +55,10 @@ pub(crate) const KAFKA: usize = 2;
 pub(crate) const ALL_KAFKA: [usize; 3] = [KAFKA, 5, 6];
 /// The first client that names whole topics.
 pub(crate) const TOPICS: usize = 10;
+
+pub(crate) fn codec_of(client: usize) -> &'static dyn Codec {
+    ROSTER[client].1
+}
 
 pub(crate) fn all() -> Vec<Client> {
     ROSTER.into_iter().map(|(name, codec, has_rights)| Client::new(name, codec, has_rights)).collect()

@@ -4,7 +4,6 @@ use super::actions::Actor;
 use super::client::Phase;
 use super::transactor::Transactor;
 use crate::feature::Feature;
-use crate::history::PublishId;
 use crate::history::call::{Call, Group, LogOp, Operation, Reader, StagedOffset, Step, TransactionOp};
 
 /// A client's transactional id is its name, unless it takes another one's.
@@ -72,12 +71,8 @@ impl Actor<'_> {
             self.plan(transaction, Step::AddLog(log));
         }
         let batch = self.new_batch(log);
-        let sequence = self.client.transactor.sequences.entry(log).or_default();
-        let id = PublishId::Numbers { producer: self.history.kafka.grant_of(transaction).id, sequence: *sequence };
-        *sequence += self.history.batches[batch].messages.len() as i32;
-        self.history.batches[batch].id = Some(id);
-        self.history.add_to_transaction(transaction, batch);
-        self.client.transactor.planned.push_back(Operation::Log(log, LogOp::publish(batch)));
+        let publish = self.client.transactor.add_batch(self.history, transaction, batch);
+        self.client.transactor.planned.push_back(publish);
         Some(())
     }
 

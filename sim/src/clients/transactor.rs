@@ -2,9 +2,10 @@
 //! succeeds, also on a new connection or to a new broker. It learns only from a refusal that it is a zombie.
 
 use crate::history::call::{LogOp, Operation, Outcome, Refusal, Step, TransactionOp};
+use crate::history::{History, PublishId};
 use std::collections::{BTreeMap, VecDeque};
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Transactor {
     /// Both are numbers in the history.
     pub(crate) producer: Option<usize>,
@@ -18,7 +19,7 @@ pub(crate) struct Transactor {
 }
 
 impl Transactor {
-    pub(super) fn awaits(&self, operation: &Operation) -> bool {
+    pub(crate) fn awaits(&self, operation: &Operation) -> bool {
         match (self.planned.front(), operation) {
             (Some(Operation::Transaction(own)), Operation::Transaction(op)) => own == op,
             (
@@ -30,7 +31,7 @@ impl Transactor {
     }
 
     /// The outcome of the step that it awaits.
-    pub(super) fn answered(&mut self, outcome: &Outcome) {
+    pub(crate) fn answered(&mut self, outcome: &Outcome) {
         match outcome.refusal() {
             None => match self.planned.pop_front() {
                 Some(Operation::Transaction(TransactionOp::Init { producer, .. })) => self.producer = Some(producer),
@@ -42,6 +43,17 @@ impl Transactor {
             Some(Refusal::AnyOf(_) | Refusal::Ending | Refusal::Loading | Refusal::TooFewCopies) => {}
             Some(_) => self.give_up(),
         }
+    }
+
+    /// Gives a batch the next sequence. Returns the step that sends it.
+    pub(crate) fn add_batch(&mut self, history: &mut History, transaction: usize, batch: usize) -> Operation {
+        let log = history.batches[batch].log;
+        let sequence = self.sequences.entry(log).or_default();
+        history.batches[batch].id =
+            Some(PublishId::Numbers { producer: history.kafka.grant_of(transaction).id, sequence: *sequence });
+        *sequence += history.batches[batch].messages.len() as i32;
+        history.add_to_transaction(transaction, batch);
+        Operation::Log(log, LogOp::publish(batch))
     }
 
     /// Whether all its steps have succeeded.

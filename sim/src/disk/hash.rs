@@ -35,3 +35,26 @@ impl StateHash {
         self.0 ^ (self.0 >> 67)
     }
 }
+
+/// For types that derive `Hash`. Their numbers count by value, so neither byte order nor word size matters.
+impl std::hash::Hasher for StateHash {
+    fn write(&mut self, bytes: &[u8]) {
+        self.bytes(bytes);
+    }
+
+    fn write_u32(&mut self, n: u32) {
+        self.number(n.into());
+    }
+
+    fn write_u64(&mut self, n: u64) {
+        self.number(n);
+    }
+
+    fn write_usize(&mut self, n: usize) {
+        self.number(n as u64);
+    }
+
+    fn finish(&self) -> u64 {
+        StateHash::finish(self.clone()) as u64
+    }
+}

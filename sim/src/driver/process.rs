@@ -17,13 +17,24 @@ pub(crate) struct Process {
     pub(crate) events: VecDeque<Event>,
     pub(crate) halted: Option<Halt>,
     pub(crate) ready: bool,
+    /// It has printed `LIMIT_REACHED`.
+    pub(crate) has_named_limit: bool,
     stopped: bool,
 }
 
 impl Process {
     pub(crate) fn start(config: Config, disk: SimDisk, now: Now) -> Process {
         let broker = Broker::new(config).expect("a valid configuration");
-        Process { broker, disk, now, events: [Event::Start].into(), halted: None, ready: false, stopped: false }
+        Process {
+            broker,
+            disk,
+            now,
+            events: [Event::Start].into(),
+            halted: None,
+            ready: false,
+            has_named_limit: false,
+            stopped: false,
+        }
     }
 
     /// Whether the process has ended by itself.
@@ -50,6 +61,7 @@ impl Process {
                     self.events.push_back(Event::Sent { connection, bytes: bytes.len() as u64 });
                     replies.push((connection.0 as usize, bytes));
                 }
+                Effect::Report(report) if Notice::of(&report) == Notice::LimitReached => self.has_named_limit = true,
                 Effect::Report(report) => self.ready |= Notice::of(&report) == Notice::Ready,
                 Effect::Halt(halt) => self.halted = Some(halt),
                 Effect::Stopped => self.stopped = true,

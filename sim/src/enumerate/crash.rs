@@ -1,7 +1,7 @@
 //! One crash on the way to a state: how it is told to people, written for `--replay`, and found again.
 
 use super::Finding;
-use super::ledger::Ledger;
+use super::clients::Clients;
 use super::machine::{Machine, Observer, changes_something, in_words};
 use crate::disk::{Replay, SimDisk, Vandal};
 use crate::promise::Broken;
@@ -99,7 +99,7 @@ pub(super) struct Seeker {
     /// The crash came before the broker was ready.
     pub(super) before_ready: bool,
     /// What the crash has left.
-    pub(super) found: Option<(SimDisk, Ledger)>,
+    pub(super) found: Option<(SimDisk, Clients)>,
     /// The crash in words.
     pub(super) told: String,
 }
@@ -136,7 +136,7 @@ impl Seeker {
 }
 
 impl Observer for Seeker {
-    fn at(&mut self, machine: &Machine, ledger: &Ledger) -> Result<(), Broken> {
+    fn at(&mut self, machine: &Machine, clients: &Clients) -> Result<(), Broken> {
         self.at += 1;
         if self.at - 1 != self.point {
             return Ok(());
@@ -153,14 +153,14 @@ impl Observer for Seeker {
                 left
             }
         };
-        let mut ledger = ledger.restarted(self.end == End::PowerLost);
+        let mut clients = clients.restarted(self.end == End::PowerLost);
         if let Some(rot) = &self.rot {
             rot.damage(&mut left);
             if self.end == End::PowerLost {
-                ledger.forgive_last();
+                clients.excuse_last_message();
             }
         }
-        self.found = Some((left, ledger));
+        self.found = Some((left, clients));
         Ok(())
     }
 }

@@ -1,13 +1,14 @@
 //! Explores every crash: at each moment, for each subset of the pending effects, and with every disk that may be left.
 
-use super::contents::Contents;
+use super::clients::Clients;
 use super::crash::{Crash, End, Rot};
-use super::ledger::Ledger;
 use super::machine::{Machine, Observer};
 use super::{Depth, Item, Search};
+use crate::check::recovery::Recovered;
 use crate::disk::{Enumerator, SimDisk, StateHash};
 use crate::promise::Broken;
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::Hash;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 
@@ -17,7 +18,7 @@ pub(super) struct Explorer<'s, 'a> {
     /// The depth of the states that it finds.
     depth: usize,
     /// If a recovery is observed: what it ends with, and how the process before it ended.
-    recovery: Option<(&'s Contents, End)>,
+    recovery: Option<(&'s Recovered, End)>,
     /// The last crash.
     before: Option<&'s Crash<'s>>,
     run: usize,
@@ -40,7 +41,7 @@ impl<'s, 'a> Explorer<'s, 'a> {
     pub(super) fn of_recovery(
         search: &'s Search<'a>,
         depth: usize,
-        ends: (&'s Contents, End),
+        ends: (&'s Recovered, End),
         before: &'s Crash<'s>,
     ) -> Explorer<'s, 'a> {
         let (recovery, before, seen) = (Some(ends), Some(before), BTreeSet::new());
@@ -48,11 +49,11 @@ impl<'s, 'a> Explorer<'s, 'a> {
     }
 
     /// Every crash of this disk, with the effects that are pending on it.
-    fn crashes(&mut self, disk: &SimDisk, subset: usize, ledger: &Ledger, ready: bool) -> Result<(), String> {
+    fn crashes(&mut self, disk: &SimDisk, subset: usize, clients: &Clients, ready: bool) -> Result<(), String> {
         let at = Arc::new(disk.clone());
         let (before, run, point) = (self.before, self.run, self.point);
         let crash = Crash { before, run, point, subset, end: End::Killed, picks: &[], rot: None, disk: &at };
-        let killed = Arc::new(ledger.restarted(false));
+        let killed = Arc::new(clients.restarted(false));
         let expected = self.recovery.filter(|_| !ready).map(|(contents, _)| contents);
         let promised = hash_of(&killed, expected);
         let mut enumerator = Enumerator::default();
@@ -67,7 +68,7 @@ impl<'s, 'a> Explorer<'s, 'a> {
         }
         // After a power loss, the next recovery must end with the same contents only if this one began without a page cache, too.
         let expected = self.recovery.filter(|(_, end)| !ready && *end == End::PowerLost).map(|(contents, _)| contents);
-        let lost = Arc::new(ledger.restarted(true));
+        let lost = Arc::new(clients.restarted(true));
         let promised = hash_of(&lost, expected);
         let key = key_of(disk, promised);
         if let Some(states) = self.counters().points_seen.get(key) {
@@ -98,8 +99,8 @@ impl<'s, 'a> Explorer<'s, 'a> {
         crash: &Crash<'_>,
         at: &Arc<SimDisk>,
         left: SimDisk,
-        ledger: &Arc<Ledger>,
-        expected: Option<&Contents>,
+        clients: &Arc<Clients>,
+        expected: Option<&Recovered>,
         promised: u128,
     ) {
         let key = key_of(&left, promised);
@@ -110,27 +111,26 @@ impl<'s, 'a> Explorer<'s, 'a> {
         // A power loss leaves many disks. Bits flip only on those of a moment without pending effects.
         let is_quiet = crash.end == End::Killed || at.queued().next().is_none();
         if self.search.workload.rots && crash.rot.is_none() && is_quiet {
-            self.flip_each_byte(crash, at, &left, ledger);
+            self.flip_each_byte(crash, at, &left, clients);
         }
         match &mut self.items {
             Some(items) => {
                 let Crash { run, point, subset, end, picks, rot, .. } = *crash;
-                let (at, ledger, picks, rot) = (at.clone(), ledger.clone(), picks.to_vec(), rot.cloned());
-                items.push(Item { run, point, subset, end, picks, rot, at, left, ledger, key });
+                let (at, clients, picks, rot) = (at.clone(), clients.clone(), picks.to_vec(), rot.cloned());
+                items.push(Item { run, point, subset, end, picks, rot, at, left, clients, key });
             }
-            None => self.search.state(&left, ledger, expected, self.depth, key, crash),
+            None => self.search.state(&left, clients, expected, self.depth, key, crash),
         }
     }
 
     /// Flips a bit in each byte of this disk in turn.
-    fn flip_each_byte(&mut self, crash: &Crash<'_>, at: &Arc<SimDisk>, left: &SimDisk, ledger: &Arc<Ledger>) {
-        let mut ledger = Ledger::clone(ledger);
+    fn flip_each_byte(&mut self, crash: &Crash<'_>, at: &Arc<SimDisk>, left: &SimDisk, clients: &Arc<Clients>) {
+        let mut clients = Clients::clone(clients);
         if crash.end == End::PowerLost {
-            // A known limit: the running slot may be one batch old. Then a flipped bit in the last forced batch looks like a torn tail.
-            ledger.forgive_last();
+            clients.excuse_last_message();
         }
-        let ledger = Arc::new(ledger);
-        let promised = hash_of(&ledger, None);
+        let clients = Arc::new(clients);
+        let promised = hash_of(&clients, None);
         for (path, bytes) in left.tree() {
             let Some(bytes) = bytes else { continue };
             for (position, _) in bytes.iter().enumerate().filter(|(at, _)| is_used(&bytes, *at)) {
@@ -138,7 +138,7 @@ impl<'s, 'a> Explorer<'s, 'a> {
                 let mut damaged = left.clone();
                 rot.damage(&mut damaged);
                 self.counters().states.fetch_add(1, Relaxed);
-                self.left(&Crash { rot: Some(&rot), ..*crash }, at, damaged, &ledger, None, promised);
+                self.left(&Crash { rot: Some(&rot), ..*crash }, at, damaged, &clients, None, promised);
             }
         }
     }
@@ -149,9 +149,9 @@ impl<'s, 'a> Explorer<'s, 'a> {
 }
 
 impl Observer for Explorer<'_, '_> {
-    fn at(&mut self, machine: &Machine, ledger: &Ledger) -> Result<(), Broken> {
+    fn at(&mut self, machine: &Machine, clients: &Clients) -> Result<(), Broken> {
         let mut hash = StateHash::new();
-        ledger.hash_into(&mut hash);
+        clients.hash_into(&mut hash);
         hash.number(u64::from(machine.process.ready));
         let promised = hash.finish();
         for (subset, disk) in machine.subsets().iter().enumerate() {
@@ -163,7 +163,7 @@ impl Observer for Explorer<'_, '_> {
                 continue;
             }
             self.counters().crash_points.fetch_add(1, Relaxed);
-            if let Err(sentence) = self.crashes(disk, subset, ledger, machine.process.ready) {
+            if let Err(sentence) = self.crashes(disk, subset, clients, machine.process.ready) {
                 self.search.too_many.lock().expect("no thread panics").get_or_insert(sentence);
                 self.search.stop.store(true, Relaxed);
             }
@@ -184,11 +184,10 @@ fn is_used(bytes: &[u8], at: usize) -> bool {
     bytes[start..bytes.len().min(start + BLOCK)].iter().any(|byte| *byte != 0)
 }
 
-fn hash_of(ledger: &Ledger, expected: Option<&Contents>) -> u128 {
+fn hash_of(clients: &Clients, expected: Option<&Recovered>) -> u128 {
     let mut hash = StateHash::new();
-    ledger.hash_into(&mut hash);
-    hash.number(u64::from(expected.is_some()));
-    expected.into_iter().for_each(|contents| contents.hash_into(&mut hash));
+    clients.hash_into(&mut hash);
+    expected.hash(&mut hash);
     hash.finish()
 }
 

@@ -1,9 +1,10 @@
 //! A broker on a simulated disk that executes one effect at a time, so that an observer can look at it between any two.
 
-use super::kafka;
-use super::ledger::Ledger;
-use super::workload::ClientId;
-use crate::check::clean_mark;
+use super::clients::Clients;
+use super::workload::{ClientId, OPERATOR};
+use crate::check::recovery::Recovered;
+use crate::check::requests::Disks;
+use crate::check::{clean_mark, effects};
 use crate::disk::{Fault, SimDisk, Target};
 use crate::driver::{START_TIME, advance_to, process::Process};
 use crate::paths;
@@ -23,8 +24,11 @@ const STEPS_MAX: usize = 100_000;
 /// A broker, its disk, its clock and the replies to its clients.
 pub(super) struct Machine {
     pub(super) process: Process,
-    /// For each client: the beginning of a line that is not complete.
-    clients: Vec<Vec<u8>>,
+    pub(super) config: Config,
+    /// What the disk had when the broker became ready.
+    pub(super) recovered: Option<Recovered>,
+    /// For each client: the beginning of a reply that is not complete.
+    received: Vec<Vec<u8>>,
     /// How many effects were executed that can change the disk.
     pub(super) ops: u64,
     /// The n-th effect from now that fits the aim fails like this.
@@ -43,7 +47,7 @@ pub(super) enum Aim {
 /// Is called at every moment at which the power may fail.
 pub(super) trait Observer {
     /// Called before each effect is executed, and when the broker is quiet.
-    fn at(&mut self, machine: &Machine, ledger: &Ledger) -> Result<(), Broken>;
+    fn at(&mut self, machine: &Machine, clients: &Clients) -> Result<(), Broken>;
 
     /// Whether the effects that it observes are counted.
     fn counts(&self) -> bool {
@@ -55,7 +59,7 @@ pub(super) trait Observer {
 pub(super) struct Blind;
 
 impl Observer for Blind {
-    fn at(&mut self, _: &Machine, _: &Ledger) -> Result<(), Broken> {
+    fn at(&mut self, _: &Machine, _: &Clients) -> Result<(), Broken> {
         Ok(())
     }
 }
@@ -65,19 +69,21 @@ impl Machine {
     pub(super) fn boot(config: &Config, disk: SimDisk, after_ms: i64) -> Machine {
         // This time does not depend on the moment of the last crash. So equal disks lead to equal recoveries.
         let now = Now { wall_ms: START_TIME.wall_ms + after_ms, ..START_TIME };
-        Machine { process: Process::start(config.clone(), disk, now), clients: Vec::new(), ops: 0, fault: None }
-    }
-
-    /// The wall time.
-    pub(super) fn wall_ms(&self) -> i64 {
-        self.process.now.wall_ms
+        Machine {
+            process: Process::start(config.clone(), disk, now),
+            config: config.clone(),
+            recovered: None,
+            received: Vec::new(),
+            ops: 0,
+            fault: None,
+        }
     }
 
     /// A client sends bytes. A new client connects first.
     pub(super) fn send(&mut self, client: ClientId, bytes: &[u8]) {
-        while self.clients.len() <= client {
-            let connection = ConnectionId(self.clients.len() as u64);
-            self.clients.push(Vec::new());
+        while self.received.len() <= client {
+            let connection = ConnectionId(self.received.len() as u64);
+            self.received.push(Vec::new());
             self.process.events.push_back(Event::Connected {
                 connection,
                 peer: String::from("sim"),
@@ -88,16 +94,17 @@ impl Machine {
         self.process.events.push_back(Event::Received { connection: ConnectionId(client as u64), bytes });
     }
 
-    /// The Kafka client sends a request, which must be answered when the broker is quiet.
-    pub(super) fn ask_kafka(
+    /// All requests must be answered when the broker is quiet.
+    pub(super) fn run_until_answered(
         &mut self,
-        request: kafka::Request,
-        ledger: &mut Ledger,
+        clients: &mut Clients,
         observer: &mut dyn Observer,
     ) -> Result<(), Broken> {
-        self.send(0, &ledger.kafka().request(request));
-        self.run(ledger, observer, usize::MAX)?;
-        ledger.kafka().check_answered()
+        self.run(clients, observer, usize::MAX)?;
+        match clients.history.open.values().next() {
+            Some(sent) => broken("P14", format!("{:?} is not answered", sent.call.operations)),
+            None => Ok(()),
+        }
     }
 
     /// Asks the process to stop.
@@ -130,18 +137,23 @@ impl Machine {
     }
 
     /// Executes effects until none is left, or until `steps` were executed.
-    pub(super) fn run(&mut self, ledger: &mut Ledger, observer: &mut dyn Observer, steps: usize) -> Result<(), Broken> {
+    pub(super) fn run(
+        &mut self,
+        clients: &mut Clients,
+        observer: &mut dyn Observer,
+        steps: usize,
+    ) -> Result<(), Broken> {
         for _ in 0..steps.min(STEPS_MAX) {
-            self.handle_events(ledger)?;
+            self.handle_events(clients)?;
             if self.process.is_over() {
-                return observer.at(self, ledger);
+                return observer.at(self, clients);
             }
-            let Some((id, effect)) = self.next() else { return observer.at(self, ledger) };
+            let Some((id, effect)) = self.next() else { return observer.at(self, clients) };
             if changes_something(&effect) {
                 let name = |file| self.process.disk.path_of(file).unwrap_or_default();
                 let path = || Target::for_effect(&effect).map(|target| target.path(name)).unwrap_or_default();
                 clean_mark::check(&effect, path, |path| self.process.disk.cached_file(path, 0, u64::MAX))?;
-                observer.at(self, ledger)?;
+                observer.at(self, clients)?;
                 self.ops += 1;
             }
             let fault = self.fault_of(&effect);
@@ -149,27 +161,34 @@ impl Machine {
             let is_packing = self.process.ready && self.is_of_packing(&effect);
             let result = self.process.disk.run(id, fault);
             if result.is_err() && !is_packing && matches!(effect, Effect::Force { .. } | Effect::ForceDir { .. }) {
-                ledger.a_force_failed();
+                clients.a_force_failed();
+            }
+            if result.is_ok() {
+                effects::succeeded(&clients.history, &self.config, &effect, &self.process.disk)?;
             }
             self.process.events.push_back(Event::Completed { id, result });
         }
         if steps >= STEPS_MAX {
             return broken("P8", format!("the broker still emits effects after {STEPS_MAX} of them"));
         }
-        self.handle_events(ledger)
+        self.handle_events(clients)
     }
 
     /// Lets time pass. The broker is woken at the times that it has asked for.
-    pub(super) fn advance(&mut self, ms: u64, ledger: &mut Ledger, observer: &mut dyn Observer) -> Result<(), Broken> {
+    pub(super) fn advance(
+        &mut self,
+        ms: u64,
+        clients: &mut Clients,
+        observer: &mut dyn Observer,
+    ) -> Result<(), Broken> {
         let end_ns = self.process.now.monotonic_ns + ms * 1_000_000;
         while let Some(wake) = self.process.broker.next_wake().filter(|wake| *wake <= end_ns) {
             advance_to(&mut self.process.now, wake);
-            ledger.clock_shows(self.process.now.wall_ms);
             self.process.events.push_back(Event::Wake);
-            self.run(ledger, observer, usize::MAX)?;
+            self.run(clients, observer, usize::MAX)?;
         }
         advance_to(&mut self.process.now, end_ns);
-        ledger.clock_shows(self.process.now.wall_ms);
+        clients.clock_shows(self.process.now);
         Ok(())
     }
 
@@ -216,22 +235,21 @@ impl Machine {
         }
     }
 
-    fn handle_events(&mut self, ledger: &mut Ledger) -> Result<(), Broken> {
+    fn handle_events(&mut self, clients: &mut Clients) -> Result<(), Broken> {
+        clients.clock_shows(self.process.now);
         while let Some(replies) = self.process.step() {
+            if self.process.ready && !clients.history.process.is_ready {
+                self.recovered = Some(clients.ready(&self.process.disk)?);
+            }
+            clients.history.process.has_named_limit = self.process.has_named_limit;
             for (client, bytes) in replies {
-                self.clients[client].extend_from_slice(&bytes);
-                if let Some(kafka) = &mut ledger.kafka {
-                    kafka.receive(&mut self.clients[client])?;
+                if client == OPERATOR {
+                    assert!(!bytes.starts_with(b"ERR"), "a workload can't be prepared: {bytes:?}");
                     continue;
                 }
-                while let Some(end) = self.clients[client].iter().position(|byte| *byte == b'\n') {
-                    let line: Vec<u8> = self.clients[client].drain(..=end).collect();
-                    let line = String::from_utf8_lossy(&line[..end]);
-                    match &mut ledger.topics {
-                        Some(topics) => topics.line(&line),
-                        None => ledger.line(client, &line)?,
-                    }
-                }
+                self.received[client].extend_from_slice(&bytes);
+                let disks = Disks { primary: &self.process.disk, config: &self.config, machine: None, needed: 1 };
+                clients.receive(client, &mut self.received[client], disks)?;
             }
         }
         Ok(())

@@ -8,26 +8,7 @@
 //! Two states are the same if their disks are equal byte for byte and the same was promised. Each different state is recovered once.
 //! Nothing is sampled: a workload with more states than the bound fails.
 //!
-//! # What is checked after every recovery
-//!
-//! - The start ends, and is not refused (P8).
-//! - Messages that were answered DURABLE are there (P1). Messages that were delivered are there and unchanged (P4). After a kill this is
-//!   also true for messages that were answered WRITTEN, unless a force had failed.
-//! - Offsets have no holes and begin at 0, no message is stored twice, and no message has other bytes than those that were sent. A batch is
-//!   stored as a whole or not at all (P2, P7).
-//! - Groups continue where they were told that they are, and no further (P5, P6).
-//! - A recovery that was interrupted ends like one that was not (P9).
-//! - If a bit flips after the crash, either the start is refused and changes nothing, or no promised message is missing (P7).
-//! - A message with an id is stored once, also after it is published again (P16).
-//! - Messages that a client was told to be removed do not come back. Messages that a policy keeps are there. Refused messages are not
-//!   stored (P11, P12).
-//! - A work queue does not deliver confirmed messages again. Every other message is delivered or is a dead letter, once. Counts of deliveries
-//!   are never too high. A queue is deleted completely or not at all. Packing removes only what all queues are done with (P12, P15).
-//! - Of a transaction all parts are done, or none (P21).
-//! - Compaction keeps the last value of each key, and no deleted value comes back (P6).
-//! - A Kafka group has its last answered commit or deletion, or the one that was in flight (P5).
-//! - A Kafka transaction has committed all its records and its offset, or nothing, and its producer can go on (P24).
-//! - The broker accepts a new message, and it answers a repeated ACK with an offset that survives (P3, P5).
+//! The clients write the same history as those of a seed, and the checkers of `check/` judge each reply and each start.
 //!
 //! | question | file |
 //! |---|---|
@@ -36,42 +17,38 @@
 //! | how a broker runs one effect at a time | `machine.rs` |
 //! | where crashes happen, and what they leave | `explorer.rs` |
 //! | what clients read after a recovery | `read_back.rs` |
-//! | what was promised, and whether a reply breaks it | `ledger/`, `queue.rs`, `kafka.rs`, `topics.rs` |
-//! | the same for Kafka's transactions | `transactions.rs` |
+//! | how requests are written, and reach the checkers | `script.rs`, `clients.rs` |
 //! | how the way to a broken promise is told and replayed | `crash.rs` |
 
-mod contents;
+mod clients;
 mod crash;
 mod explorer;
-mod kafka;
-mod ledger;
 mod machine;
-mod queue;
 mod read_back;
-mod topics;
-mod transactions;
-mod views;
+mod script;
 mod workload;
 mod workloads;
 
 pub use workload::Workload;
 pub use workloads::{WORKLOADS, workloads_v2};
 
+use crate::check::recovery::Recovered;
 use crate::disk::{Fault, Options, Replay, SimDisk, StateHash};
-use crate::promise::Broken;
-use contents::Contents;
+use crate::promise::{Broken, broken};
+use crate::stored::image::LogImage;
+use clients::Clients;
 use crash::{Crash, End, Rot, Seeker};
 use explorer::{Explorer, Seen};
-use ledger::Ledger;
 use machine::{Aim, Blind, Machine, Observer};
 use plimsoll_core::config::Config as ReleasedConfig;
 use plimsoll_core::effect::IoErrorKind;
 use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::settings::Setting;
+use read_back::ReadBack;
+use std::hash::Hash;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
-use workload::{Fails, Step};
+use workload::{ClientId, Fails, KAFKA, OPERATOR, Step};
 
 /// Stands in the place of the promise if something panicked.
 pub const PANIC: &str = "PANIC";
@@ -198,7 +175,7 @@ struct Item {
     at: Arc<SimDisk>,
     /// The disk that was left.
     left: SimDisk,
-    ledger: Arc<Ledger>,
+    clients: Arc<Clients>,
     key: u128,
 }
 
@@ -285,7 +262,7 @@ impl<'a> Search<'a> {
                             rot: item.rot.as_ref(),
                             disk: &item.at,
                         };
-                        self.state(&item.left, &item.ledger, None, 1, item.key, &crash);
+                        self.state(&item.left, &item.clients, None, 1, item.key, &crash);
                         let done = done.fetch_add(1, Relaxed) + 1;
                         let distinct = self.depths.iter().map(|depth| depth.distinct.load(Relaxed)).sum();
                         progress(Progress { done, of: items.len(), distinct });
@@ -312,21 +289,16 @@ impl<'a> Search<'a> {
             ..Options::new(workload.profile)
         };
         let mut machine = Machine::boot(&self.config, SimDisk::new(options), 0);
-        let refuses = self.config.topic_defaults.get(Setting::CapacityBytes).is_some()
-            && self.config.topic_defaults.get(Setting::OnFull) == Some(0);
-        let may_refuse = refuses || self.config.total_capacity_bytes > 0;
-        let deliveries_max = self.config.topic_defaults.get(Setting::MaxDeliveries);
-        let mut ledger = Ledger::new(workload, may_refuse, deliveries_max);
-        ledger.clock_shows(machine.wall_ms());
+        let mut clients = Clients::new(workload, &self.config);
         if let Some(before) = workload.before {
-            machine.run(&mut ledger, &mut Blind, usize::MAX)?;
-            self.steps(before, &mut machine, &mut ledger, &mut Blind)?;
+            machine.run(&mut clients, &mut Blind, usize::MAX)?;
+            self.steps(before, &mut machine, &mut clients, &mut Blind)?;
         }
         let before = machine.ops;
         let ways: Vec<Fault> = match workload.fails {
             Fails::Nothing if run > 0 => return Ok(false),
             Fails::Nothing => {
-                self.steps(workload.steps, &mut machine, &mut ledger, observer)?;
+                self.steps(workload.steps, &mut machine, &mut clients, observer)?;
                 self.count_ops(0, machine.ops - before);
                 return Ok(true);
             }
@@ -338,7 +310,7 @@ impl<'a> Search<'a> {
         };
         let aim = if workload.fails == Fails::Forces { Aim::Force } else { Aim::Packing };
         machine.fault = Some((aim, (run / ways.len()) as u64, ways[run % ways.len()]));
-        self.steps(workload.steps, &mut machine, &mut ledger, &mut AfterFault(observer))?;
+        self.steps(workload.steps, &mut machine, &mut clients, &mut AfterFault(observer))?;
         self.count_ops(0, machine.ops - before);
         Ok(machine.fault.is_none())
     }
@@ -353,7 +325,7 @@ impl<'a> Search<'a> {
         &self,
         steps: &[Step],
         machine: &mut Machine,
-        ledger: &mut Ledger,
+        clients: &mut Clients,
         observer: &mut dyn Observer,
     ) -> Result<(), Broken> {
         let mut boots = 0;
@@ -362,23 +334,31 @@ impl<'a> Search<'a> {
                 continue;
             }
             match *step {
-                Step::Send(client, requests) => {
-                    let requests = workload::written_out(requests);
-                    ledger.note(client, &requests, self.workload.groups);
-                    machine.send(client, &workload::on_the_wire(&requests));
+                Step::Send(client, requests) => send(client, requests, machine, clients),
+                Step::Prepare(request) => {
+                    machine.send(OPERATOR, request.as_bytes());
+                    machine.run(clients, observer, usize::MAX)?;
                 }
-                Step::Kafka(request) => machine.ask_kafka(request, ledger, observer)?,
-                Step::Topic(request, view) => topics::change(machine, ledger, observer, request, view)?,
+                Step::Kafka(requests) => {
+                    for request in requests.lines() {
+                        send(KAFKA, request, machine, clients);
+                        machine.run_until_answered(clients, observer)?;
+                    }
+                }
                 Step::WithoutRoom(request) => {
                     let used_bytes = machine.process.disk.used_bytes();
                     machine.process.disk.set_capacity(Some(used_bytes));
-                    machine.ask_kafka(request, ledger, observer)?;
+                    clients.history.process.was_full = true;
+                    self.steps(&[Step::Kafka(request)], machine, clients, observer)?;
                     machine.process.disk.set_capacity(None);
                 }
-                Step::Effects(n) => machine.run(ledger, observer, n)?,
-                Step::Quiet => machine.run(ledger, observer, usize::MAX)?,
-                Step::Ms(ms) => machine.advance(ms, ledger, observer)?,
-                Step::Stop => machine.stop(),
+                Step::Effects(n) => machine.run(clients, observer, n)?,
+                Step::Quiet => machine.run(clients, observer, usize::MAX)?,
+                Step::Ms(ms) => machine.advance(ms, clients, observer)?,
+                Step::Stop => {
+                    clients.history.process.is_stopping = true;
+                    machine.stop();
+                }
                 Step::Restart | Step::Reboot => {
                     boots += 1;
                     let mut disk = machine.process.disk.clone();
@@ -389,11 +369,14 @@ impl<'a> Search<'a> {
                     let (ops, fault) = (machine.ops, machine.fault);
                     *machine = Machine::boot(&self.config, disk, boots * self.workload.restart_ms);
                     (machine.ops, machine.fault) = (ops, fault);
-                    *ledger = ledger.restarted(false);
-                    ledger.clock_shows(machine.wall_ms());
+                    *clients = clients.restarted(false);
                 }
-                Step::Compacted(offsets) => self.check_compacted(offsets, machine, ledger)?,
-                Step::Begins(start) => ledger.begins(start)?,
+                Step::Has(offsets) => {
+                    let left = LogImage::read(self.workload.topic, &machine.process.disk).messages;
+                    if !left.keys().eq(offsets) {
+                        return broken("P12", format!("the offsets {:?} are left instead of {offsets:?}", left.keys()));
+                    }
+                }
             }
         }
         Ok(())
@@ -403,17 +386,17 @@ impl<'a> Search<'a> {
     fn state(
         &self,
         left: &SimDisk,
-        ledger: &Ledger,
-        expected: Option<&Contents>,
+        clients: &Clients,
+        expected: Option<&Recovered>,
         depth: usize,
         key: u128,
         crash: &Crash<'_>,
     ) {
-        let recovered = self.recover(left, ledger, expected, depth, &mut Blind);
+        let recovered = self.recover(left, clients, expected, depth, &mut Blind);
         let mut hash = StateHash::new();
         hash.wide(key);
         match &recovered {
-            Ok(contents) => contents.hash_into(&mut hash),
+            Ok(contents) => contents.hash(&mut hash),
             Err(broken) => hash.bytes(broken.promise.as_bytes()),
         }
         let mut sum = self.depths[depth - 1].hash.lock().expect("no thread panics");
@@ -426,7 +409,7 @@ impl<'a> Search<'a> {
             Ok(contents) => {
                 // The same recovery again, now with crashes: each must end with the same contents.
                 let mut explorer = Explorer::of_recovery(self, depth + 1, (&contents, crash.end), crash);
-                let again = self.recover(left, ledger, expected, depth, &mut explorer);
+                let again = self.recover(left, clients, expected, depth, &mut explorer);
                 debug_assert!(again.is_ok());
             }
         }
@@ -436,16 +419,18 @@ impl<'a> Search<'a> {
     fn recover(
         &self,
         left: &SimDisk,
-        ledger: &Ledger,
-        expected: Option<&Contents>,
+        clients: &Clients,
+        expected: Option<&Recovered>,
         depth: usize,
         observer: &mut dyn Observer,
-    ) -> Result<Contents, Broken> {
+    ) -> Result<Recovered, Broken> {
         let attempt = catch_unwind(AssertUnwindSafe(|| {
             let mut machine = Machine::boot(&self.config, left.clone(), depth as i64 * self.workload.restart_ms);
-            let mut ledger = ledger.clone();
-            ledger.clock_shows(machine.wall_ms());
-            let recovered = self.read_back(&mut machine, &mut ledger, expected, depth, observer);
+            let mut clients = clients.clone();
+            clients.history.excuses.count_apart();
+            let recovered =
+                ReadBack { workload: self.workload, machine: &mut machine, clients: &mut clients, observer }
+                    .run(expected);
             if observer.counts() {
                 self.count_ops(depth, machine.ops);
             }
@@ -478,33 +463,42 @@ impl<'a> Search<'a> {
         if let Err(broken) = self.workload_run(run, &mut seeker) {
             return Ok(Some(broken));
         }
-        let (mut left, mut ledger) = seeker.found.take().ok_or(format!("the workload has no crash {first}"))?;
+        let (mut left, mut clients) = seeker.found.take().ok_or(format!("the workload has no crash {first}"))?;
         say(seeker.told);
         let mut expected = None;
         for depth in 1.. {
-            let recovered = self.recover(&left, &ledger, expected.as_ref(), depth, &mut Blind);
+            let recovered = self.recover(&left, &clients, expected.as_ref(), depth, &mut Blind);
             let contents = match recovered {
                 Err(broken) => return Ok(Some(broken)),
                 Ok(contents) => contents,
             };
-            say(format!("recovery {depth} ends with {} messages: {:?}", contents.log.len(), contents.log));
+            say(format!("recovery {depth} ends with {}", contents.summary()));
             let Some(crash) = crashes.next() else { return Ok(None) };
             let mut seeker = Seeker::parse(crash)?;
-            let _ = self.recover(&left, &ledger, expected.as_ref(), depth, &mut seeker);
+            let _ = self.recover(&left, &clients, expected.as_ref(), depth, &mut seeker);
             let found = seeker.found.take().ok_or(format!("recovery {depth} has no crash {crash}"))?;
             say(seeker.told);
             expected = if seeker.before_ready && seeker.end == End::Killed { Some(contents) } else { None };
-            (left, ledger) = found;
+            (left, clients) = found;
         }
         Ok(None)
     }
+}
+
+fn send(client: ClientId, requests: &str, machine: &mut Machine, clients: &mut Clients) {
+    let mut bytes = Vec::new();
+    for line in requests.lines() {
+        let call = clients.call_for(line.trim_start_matches('!'));
+        bytes.extend(clients.send(client, call, line.starts_with('!')));
+    }
+    machine.send(client, &bytes);
 }
 
 /// Observes only after the fault of this run has happened.
 struct AfterFault<'a>(&'a mut dyn Observer);
 
 impl Observer for AfterFault<'_> {
-    fn at(&mut self, machine: &Machine, ledger: &Ledger) -> Result<(), Broken> {
-        if machine.fault.is_some() { Ok(()) } else { self.0.at(machine, ledger) }
+    fn at(&mut self, machine: &Machine, clients: &Clients) -> Result<(), Broken> {
+        if machine.fault.is_some() { Ok(()) } else { self.0.at(machine, clients) }
     }
 }

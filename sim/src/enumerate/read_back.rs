@@ -1,243 +1,197 @@
-//! What clients do after each recovery: they read everything back, and check that the broker goes on working.
+//! What clients do after each recovery: they read everything back, repeat what they can, and go on working.
 
-use super::contents::Contents;
-use super::kafka::Request;
-use super::ledger::{LETTERS, Ledger};
-use super::machine::{Blind, Machine, Observer};
-use super::transactions::Request::{Fetch, GetOffset};
-use super::{Search, topics, workload};
-use crate::check::format;
-use crate::promise::{Broken, broken};
+use super::clients::Clients;
+use super::machine::{Machine, Observer};
+use super::workload::{COMPACTED_MS, ClientId, KAFKA, Workload};
+use crate::check::recovery::Recovered;
+use crate::check::{format, queues, topics};
+use crate::history::call::{Call, Group, LogOp, Moment, Operation, Outcome, Queue, QueueOp, Reader, TopicOp};
+use crate::history::register::Cell;
+use crate::promise::{Broken, Check, broken};
 use crate::stored::Layer;
-use plimsoll_core::engine::effect::HaltKind;
+use std::collections::BTreeSet;
 
-impl Search<'_> {
-    /// Lets the broker recover, reads everything back, and returns it. `expected`: what the recovery must end with.
-    pub(super) fn read_back(
-        &self,
-        machine: &mut Machine,
-        ledger: &mut Ledger,
-        expected: Option<&Contents>,
-        depth: usize,
-        observer: &mut dyn Observer,
-    ) -> Result<Contents, Broken> {
-        let groups = self.workload.groups;
-        if self.workload.compresses() {
-            format::features_are_listed("the disk", &machine.process.disk, Layer::Platter)?;
+pub(super) struct ReadBack<'a> {
+    pub(super) workload: &'a Workload,
+    pub(super) machine: &'a mut Machine,
+    pub(super) clients: &'a mut Clients,
+    pub(super) observer: &'a mut dyn Observer,
+}
+
+const LINE: ClientId = 0;
+
+impl ReadBack<'_> {
+    /// Lets the broker recover, and returns what it has. `expected`: what the recovery must end with.
+    pub(super) fn run(mut self, expected: Option<&Recovered>) -> Result<Recovered, Broken> {
+        self.features_are_listed()?;
+        self.machine.run(self.clients, self.observer, usize::MAX)?;
+        let process = &self.machine.process;
+        let recovered = match (&process.halted, self.machine.recovered.take()) {
+            (None, Some(recovered)) => recovered,
+            // The damage was detected. Nothing may be changed, so that a person can still save the data.
+            (Some(_), _) if process.disk.is_damaged() && self.machine.ops == 0 => return Ok(Recovered::default()),
+            (Some(_), _) if process.disk.is_damaged() => return broken("P7", "a start that was refused changes files"),
+            (Some(halt), _) => return broken("P8", format!("the start failed: {}", halt.reason)),
+            (None, None) => return broken("P8", "the start does not end"),
+        };
+        if let Some(expected) = expected {
+            recovered.equals(expected, &self.clients.history)?;
         }
-        machine.run(ledger, observer, usize::MAX)?;
-        match &machine.process.halted {
-            Some(_) if machine.process.disk.is_damaged() => {
-                // The damage was detected. Nothing may be changed, so that a person can still save the data.
-                if machine.ops > 0 {
-                    return broken("P7", format!("a start that was refused made {} changes", machine.ops));
-                }
-                return Ok(Contents::default());
-            }
-            Some(halt) if halt.kind == HaltKind::Corrupt => {
-                return broken("P8", format!("the start was refused: {}", halt.reason));
-            }
-            Some(halt) => return broken("P8", format!("the start failed: {}", halt.reason)),
-            None if !machine.process.ready => return broken("P8", "the start does not end"),
-            None => {}
-        }
-        if self.workload.has_kafka_transactions() {
-            return read_back_transactions(machine, ledger, expected, observer);
+        topics::has_inherited(&self.clients.history, 0)?;
+        if self.clients.history.topics[0].logs.is_empty() {
+            self.ask(LINE, Operation::Topic(0, TopicOp::Create).into())?;
         }
         if self.workload.uses_kafka() {
-            return self.read_back_with_kafka(machine, ledger, expected, observer);
-        }
-        if self.workload.changes_topics() {
-            let contents = topics::read_back(machine, ledger)?;
-            check_same_outcome(&contents, expected, ledger)?;
-            return observer.at(machine, ledger).map(|()| contents);
-        }
-        let mut ask_of = |client: usize, topic: &str, machine: &mut Machine, ledger: &mut Ledger, requests: &str| {
-            let with_topic = |line: &str| match line.split_once(' ') {
-                // These two name their topic themselves.
-                _ if line == LETTERS => format!("{line}\n"),
-                Some(("ID", _)) => format!("{line}\n"),
-                Some((verb, rest)) => format!("{verb} @{topic} {rest}\n"),
-                None => format!("{line} @{topic}\n"),
-            };
-            let requests: String = requests.lines().map(with_topic).collect();
-            ledger.note(client, &requests, groups);
-            machine.send(client, &workload::on_the_wire(&requests));
-            machine.run(ledger, observer, usize::MAX)
-        };
-        let beside = self.workload.beside;
-        if let Some(topic) = beside {
-            ask_of(workload::BESIDE, topic, machine, ledger, "READ 0 1000\nSTATUS\n")?;
-        }
-        let topic = self.workload.topic;
-        let mut ask =
-            |machine: &mut Machine, ledger: &mut Ledger, requests: &str| ask_of(0, topic, machine, ledger, requests);
-        let jobs = ledger.requests_for_jobs();
-        if !jobs.is_empty() {
-            ask(machine, ledger, &jobs)?;
-        }
-        ask(machine, ledger, "READ 0 1000\n")?;
-        let is_gone = ledger.contents().is_gone;
-        if is_gone {
-            // A new topic of this name can be created at once, and it is empty.
-            ask(machine, ledger, "CREATE\nREAD 0 1000\n")?;
-        }
-        for group in groups {
-            ask(machine, ledger, &format!("FETCH {group} 1000 0\n"))?;
-        }
-        if ledger.has_altered() {
-            ask(machine, ledger, "SETTINGS\n")?;
-        }
-        ask(machine, ledger, "STATUS\n")?;
-        ledger.check_contents(groups)?;
-        let queues = self.workload.queues.iter();
-        let reserve: String = queues.clone().map(|queue| format!("RESERVE {queue} 1000 0 1000000\n")).collect();
-        let mut look: String = queues.map(|queue| format!("PENDING {queue}\n")).collect();
-        if ledger.has_letters() {
-            look.push_str(&format!("{LETTERS}\n"));
-        }
-        look.push_str(&ledger.request_for_reasons());
-        // First all of these deliveries, and then the look: a message that dies of its delivery must be a dead letter by then.
-        ask(machine, ledger, &reserve)?;
-        ask(machine, ledger, &look)?;
-        ledger.check_queues()?;
-        ledger.check_transactions()?;
-        ledger.forget_confirmations();
-        if self.config.index_stride_bytes < self.config.segment_bytes {
-            // Single messages from the middle of the log, so that the sidecars are used.
-            for offset in ledger.contents().start + 1..ledger.contents().end {
-                ask(machine, ledger, &format!("READ {offset} 1\n"))?;
+            self.go_on_with_kafka()?;
+        } else {
+            for log in self.clients.history.live_logs() {
+                self.go_on(log)?;
             }
         }
-        let contents = Contents { is_gone, ..ledger.contents() };
-        check_same_outcome(&contents, expected, ledger)?;
-        for (group, committed) in &contents.committed {
-            if *committed > 0 && groups.contains(group) {
-                ask(machine, ledger, &format!("ACK {group} 0\n"))?;
-            }
+        self.features_are_listed()?;
+        Ok(recovered)
+    }
+
+    fn go_on(&mut self, log: usize) -> Check {
+        let known = &self.clients.history.logs[log];
+        let (has_group, has_retries) = (known.cells.was_fetched, known.has_retries);
+        let used = Queue::ALL.into_iter().filter(|queue| known.cells.was_set(Cell::QueueExists(*queue)));
+        let mut workers = Vec::from_iter(used.map(|queue| (queue, BTreeSet::new())));
+        if has_retries {
+            self.on_log(log, LogOp::Queue(Queue::Jobs, QueueOp::Retry))?;
         }
-        for queue in self.workload.queues {
-            if let Some(offset) = ledger.first_held(queue) {
-                ask(machine, ledger, &format!("CONFIRM {queue} {offset}\n"))?;
-            }
+        self.read_all(LINE, log)?;
+        if has_group {
+            self.consume(log)?;
         }
-        // Publishes with an id are repeated, and are still stored once (P16).
-        let repeated = ledger.repeated();
-        ask(machine, ledger, &repeated)?;
-        let message = format!("after-restart-{depth}");
-        ask(machine, ledger, &format!("PUB DURABLE {message}\n"))?;
-        if ledger.has_refused(&message) {
-            // The topic is full. A purge makes room.
-            let message = format!("after-purge-{depth}");
-            ask(machine, ledger, &format!("PURGE {}\n", contents.end))?;
-            ask(machine, ledger, &format!("PUB DURABLE {message}\n"))?;
-            if ledger.has_refused(&message) {
-                return broken("P12", "everything was purged, and there is no room for a message");
-            }
+        for (queue, held) in &mut workers {
+            self.reserve_all(log, *queue, held)?;
+            self.confirm_one(log, *queue, held)?;
         }
-        ask(machine, ledger, "READ 0 1000\nSTATUS\n")?;
-        if let Some(beside) = beside {
-            for requests in [&format!("PUB DURABLE n-restart-{depth}\n"), "READ 0 1000\nSTATUS\n"] {
-                ask_of(workload::BESIDE, beside, machine, ledger, requests)?;
-            }
-            // The new message may have removed messages of this topic.
-            ask_of(0, topic, machine, ledger, "READ 0 1000\nSTATUS\n")?;
-        }
-        ledger.check_contents(&[])?;
-        // Now the queues deliver the new message, and nothing else.
-        ask_of(0, topic, machine, ledger, &reserve)?;
-        ledger.look_at_queues_again();
-        ask_of(0, topic, machine, ledger, &look)?;
-        ledger.check_queues()?;
-        for queue in self.workload.queues {
+        self.publish(log)?;
+        self.read_all(LINE, log)?;
+        for (queue, held) in &mut workers {
+            self.reserve_all(log, *queue, held)?;
             // Each confirmation lets the next message of its key go.
-            while let Some(offset) = ledger.first_held(queue).filter(|_| ledger.has_order()) {
-                ask_of(0, topic, machine, ledger, &format!("CONFIRM {queue} {offset}\n"))?;
-                ask_of(0, topic, machine, ledger, &reserve)?;
-                ledger.check_queues()?;
+            while (*queue == Queue::ByKey || has_retries) && self.confirm_one(log, *queue, held)? {
+                self.reserve_all(log, *queue, held)?;
             }
         }
-        Ok(contents)
+        let (history, disk) = (&self.clients.history, &self.machine.process.disk);
+        if has_retries && let Some(offset) = queues::unfinished(history, log, Queue::Jobs, disk) {
+            return broken("P6", format!("the retry of offset {offset} is lost"));
+        }
+        queues::dead_letters(history, log, disk)
     }
 
-    fn read_back_with_kafka(
-        &self,
-        machine: &mut Machine,
-        ledger: &mut Ledger,
-        expected: Option<&Contents>,
-        observer: &mut dyn Observer,
-    ) -> Result<Contents, Broken> {
-        let contents = self.fetch_all(machine, ledger, observer)?;
-        check_same_outcome(&contents, expected, ledger)?;
-        // Compaction goes on from whatever the crash has left.
-        machine.advance(workload::COMPACTED_MS, ledger, observer)?;
-        machine.ask_kafka(Request::Put("after-restart"), ledger, observer)?;
-        if self.workload.compresses() {
-            machine.ask_kafka(Request::Compressed(&["compressed", "after-restart"]), ledger, observer)?;
-            format::features_are_listed("the disk", &machine.process.disk, Layer::Platter)?;
-        }
-        if let Some(group) = self.workload.groups.first() {
-            machine.ask_kafka(Request::Commit { group, offset: contents.end as i64 + 1 }, ledger, observer)?;
-        }
-        self.fetch_all(machine, ledger, observer)?;
-        Ok(contents)
-    }
-
-    /// The Kafka client reads all commits and the whole topic.
-    fn fetch_all(
-        &self,
-        machine: &mut Machine,
-        ledger: &mut Ledger,
-        observer: &mut dyn Observer,
-    ) -> Result<Contents, Broken> {
-        ledger.kafka().rewind();
-        for group in self.workload.groups {
-            machine.ask_kafka(Request::Committed(group), ledger, observer)?;
-        }
-        loop {
-            machine.ask_kafka(Request::Fetch, ledger, observer)?;
-            if let Some(contents) = ledger.kafka().contents() {
-                return Ok(contents.clone());
-            }
-        }
-    }
-
-    /// Checks that compaction has left exactly these offsets.
-    pub(super) fn check_compacted(
-        &self,
-        offsets: &[u64],
-        machine: &mut Machine,
-        ledger: &mut Ledger,
-    ) -> Result<(), Broken> {
-        let left: Vec<u64> = self.fetch_all(machine, ledger, &mut Blind)?.log.into_keys().collect();
-        if left != offsets {
-            return broken("P6", format!("compaction has left the offsets {left:?} instead of {offsets:?}"));
+    fn read_all(&mut self, client: ClientId, log: usize) -> Check {
+        // Single messages from the middle of a segment use its sidecar.
+        let config = &self.machine.config;
+        let (mut from, max) = (0, if config.index_stride_bytes < config.segment_bytes { 1 } else { 1000 });
+        while let Outcome::Delivered(delivery) =
+            self.ask(client, Call::on_log(log, LogOp::Read { from, max, reader: Reader::Anybody }))?
+            && let Some(span) = delivery.span()
+        {
+            from = span.end;
         }
         Ok(())
     }
-}
 
-fn read_back_transactions(
-    machine: &mut Machine,
-    ledger: &mut Ledger,
-    expected: Option<&Contents>,
-    observer: &mut dyn Observer,
-) -> Result<Contents, Broken> {
-    for request in [Fetch, GetOffset] {
-        machine.ask_kafka(Request::Transactional(request), ledger, observer)?;
+    /// The group repeats its last acknowledgement. The answer must not rest on the page cache.
+    fn consume(&mut self, log: usize) -> Check {
+        self.on_log(log, LogOp::Fetch { max: 1000 })?;
+        let committed = self.clients.history.logs[log].cells.possible(Cell::Committed(Group::Ordered), Moment::MAX);
+        if let Some(&next @ 1..) = committed.first() {
+            self.on_log(log, LogOp::Commit { group: Group::Ordered, next: next as u64, member: None })?;
+        }
+        Ok(())
     }
-    let contents = ledger.kafka().transactions.contents();
-    check_same_outcome(&contents, expected, ledger)?;
-    for request in ledger.kafka().transactions.resumption().into_iter().chain([Fetch, GetOffset]) {
-        machine.ask_kafka(Request::Transactional(request), ledger, observer)?;
-    }
-    Ok(contents)
-}
 
-fn check_same_outcome(contents: &Contents, expected: Option<&Contents>, ledger: &Ledger) -> Result<(), Broken> {
-    if let Some(expected) = expected.filter(|expected| !contents.is_as_good_as(expected, ledger.keeps_by_time())) {
-        let what = format!("an uninterrupted recovery ends with {expected:?}, and this one with {contents:?}");
-        return broken("P9", what);
+    fn reserve_all(&mut self, log: usize, queue: Queue, held: &mut BTreeSet<u64>) -> Check {
+        let reserve = LogOp::Queue(queue, QueueOp::Reserve { max: 1000, lease_ms: 1_000_000 });
+        while let Outcome::Delivered(delivery) = self.on_log(log, reserve.clone())?
+            && delivery.span().is_some()
+        {
+            match (&delivery.messages[..], &delivery.counts[..]) {
+                // A job that comes alone also runs alone (docs/queue-reference.md: redeliveries).
+                ([(offset, _)], [count]) if *count > 1 => {
+                    _ = self.on_log(log, LogOp::Queue(queue, QueueOp::Confirm { offset: *offset }))?
+                }
+                (messages, _) => held.extend(messages.iter().map(|(offset, _)| *offset)),
+            }
+        }
+        queues::withholds_nothing(&self.clients.history, log, queue, held, &self.machine.process.disk)
     }
-    Ok(())
+
+    /// Returns whether there was one.
+    fn confirm_one(&mut self, log: usize, queue: Queue, held: &mut BTreeSet<u64>) -> Result<bool, Broken> {
+        let Some(offset) = held.pop_first() else { return Ok(false) };
+        self.on_log(log, LogOp::Queue(queue, QueueOp::Confirm { offset })).map(|_| true)
+    }
+
+    /// Repeats the publishes that have an id, and adds a message.
+    fn publish(&mut self, log: usize) -> Check {
+        for batch in self.clients.history.logs[log].batches.clone() {
+            if self.clients.history.batches[batch].id.is_some() {
+                self.on_log(log, LogOp::publish(batch))?;
+            }
+        }
+        let publish = LogOp::publish(self.clients.new_batch(log, &["new"]));
+        if self.on_log(log, publish.clone())?.refusal().is_none() {
+            return Ok(());
+        }
+        self.on_log(log, LogOp::Purge { before: self.clients.history.logs[log].durable_end(Moment::MAX) })?;
+        match self.on_log(log, publish)?.refusal() {
+            Some(_) => broken("P12", "everything was purged, and there is no room for a message"),
+            None => Ok(()),
+        }
+    }
+
+    fn go_on_with_kafka(&mut self) -> Check {
+        self.read_with_kafka()?;
+        let mut requests = Vec::new();
+        if self.clients.history.kafka.producers.is_empty() {
+            // Compaction goes on from whatever the crash has left.
+            self.machine.advance(COMPACTED_MS, self.clients, self.observer)?;
+            requests.extend(["PUB DURABLE new/*150", "COMMIT assigned 3"]);
+            requests.extend(self.clients.history.has_compression.then_some("LZ4 x/*150 y/*150"));
+        } else {
+            if let Some(unanswered) = self.clients.transactor.planned.front() {
+                self.ask(KAFKA, unanswered.clone().into())?;
+            }
+            requests.extend(["TXN add", "TXN produce", "TXN commit"]);
+        }
+        for request in requests {
+            let call = self.clients.call_for(request);
+            self.ask(KAFKA, call)?;
+        }
+        self.read_with_kafka()
+    }
+
+    fn read_with_kafka(&mut self) -> Check {
+        for log in self.clients.history.live_logs() {
+            self.read_all(KAFKA, log)?;
+            for group in [Group::Assigned, Group::Members] {
+                self.ask(KAFKA, Call::on_log(log, LogOp::GetCommitted { group }))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn features_are_listed(&self) -> Check {
+        if self.workload.uses_kafka() {
+            format::features_are_listed("the disk", &self.machine.process.disk, Layer::Platter)?;
+        }
+        Ok(())
+    }
+
+    fn on_log(&mut self, log: usize, op: LogOp) -> Result<Outcome, Broken> {
+        self.ask(LINE, Call::on_log(log, op))
+    }
+
+    fn ask(&mut self, client: ClientId, call: Call) -> Result<Outcome, Broken> {
+        self.machine.send(client, &self.clients.send(client, call, false));
+        self.machine.run_until_answered(self.clients, self.observer)?;
+        Ok(self.clients.last.take().expect("it was answered"))
+    }
 }

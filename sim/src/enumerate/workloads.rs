@@ -1,10 +1,9 @@
 //! The workloads, and the configurations that they need.
 
-use super::kafka::Request::{Commit, Compressed, DeleteGroup, Put, Tombstone, Transactional};
-use super::transactions::Request as Txn;
-use super::workload::Step::{Begins, Compacted, Effects, Kafka, Ms, Quiet, Reboot, Restart, Send, Stop, Topic};
-use super::workload::{BESIDE, COMPACTED_MS, Fails, Keeps, LATER_MS, Step, Workload};
+use super::workload::Step::{Effects, Has, Kafka, Ms, Prepare, Quiet, Reboot, Restart, Send, Stop};
+use super::workload::{BESIDE, COMPACTED_MS, Fails, KEEPS_ALL, LATER_MS, Step, Workload};
 use crate::disk::{BTRFS, EXT4, POSIX, POSIX_TORN};
+use crate::history::log::{CAPACITY_BYTES, RETAIN_MS, Retention, TopicPlan};
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::settings::Setting;
 
@@ -17,12 +16,9 @@ const PLAIN: Workload = Workload {
     config: tiny,
     before: Some(&[Send(0, "PUB DURABLE m0\n"), Quiet]),
     steps: &[],
-    groups: &[],
-    queues: &[],
-    packs: false,
     topic: "default",
     beside: None,
-    keeps: Keeps::All,
+    plan: KEEPS_ALL,
     restart_ms: 60_000,
     fails: Fails::Nothing,
     rots: false,
@@ -73,12 +69,9 @@ fn consumed() -> Config {
     config
 }
 
-/// How long [`aged`] keeps messages.
-const AGE_MS: u64 = 1000;
-
 fn aged() -> Config {
     let mut config = Config { idle_anchor_ms: 10_000, ..roomy() };
-    config.topic_defaults.set(Setting::RetainMs, Some(AGE_MS));
+    config.topic_defaults.set(Setting::RetainMs, Some(RETAIN_MS as u64));
     config.topic_defaults.set(Setting::RollMs, Some(400));
     config
 }
@@ -86,7 +79,7 @@ fn aged() -> Config {
 /// Room for four frames of 150 bytes.
 fn full(drops: bool) -> Config {
     let mut config = tiny();
-    config.topic_defaults.set(Setting::CapacityBytes, Some(900));
+    config.topic_defaults.set(Setting::CapacityBytes, Some(CAPACITY_BYTES));
     config.topic_defaults.set(Setting::OnFull, Some(u64::from(drops)));
     config
 }
@@ -94,20 +87,6 @@ fn full(drops: bool) -> Config {
 /// Room for four frames of 200 bytes and a few small ones, in all topics together.
 fn full_together() -> Config {
     Config { total_capacity_bytes: 1140, ..tiny() }
-}
-
-/// A message becomes a dead letter after one delivery.
-fn deadly() -> Config {
-    let mut config = roomy();
-    config.topic_defaults.set(Setting::MaxDeliveries, Some(1));
-    config
-}
-
-/// A retry is durable in time only if the broker asks for that.
-fn deadly_and_flushed_later() -> Config {
-    let mut config = deadly();
-    config.topic_defaults.set(Setting::FlushIntervalMs, Some(5));
-    config
 }
 
 /// A journal begins a new segment at nearly every operation.
@@ -138,38 +117,39 @@ fn padded() -> Config {
     Config { pad_forces: 512, ..roomy() }
 }
 
-const CHANGES: &[Step] = &[
-    Send(0, "ALTER @default retain-bytes=1000001\n"),
-    Effects(3),
-    Send(1, "ALTER @default retain-bytes=1000002\nPUB DURABLE m1\n"),
-    Quiet,
-];
+const CHANGES: &[Step] = &[Send(0, "ALTER 100001\n"), Effects(3), Send(1, "ALTER 100002\nPUB DURABLE m1\n"), Quiet];
 
 /// Eight operations for a journal.
-const AGAIN: &str = "ABORT q 1\nRESERVE q 1 0 1000\nABORT q 1\nRESERVE q 1 0 1000\nABORT q 1\nRESERVE q 1 0 1000\nABORT q 1\nRESERVE q 1 0 1000\n";
+const AGAIN: &str = "ABORT jobs 1\nRESERVE jobs 1 0 1000\nABORT jobs 1\nRESERVE jobs 1 0 1000\n";
 
 /// Three messages in a closed segment and one in the next, all reserved by one consumer.
 const STUCK: &[Step] = &[
+    Send(0, "OPEN stream\n"),
+    Quiet,
     Send(0, "PUB DURABLE m0*140\nPUB DURABLE m1*140\nPUB DURABLE m2*140\nPUB DURABLE m3*140\n"),
     Quiet,
-    Send(1, "RESERVE q 4 0 1000000\n"),
+    Send(1, "RESERVE stream 4 0 1000000\n"),
     Quiet,
     Ms(20),
     Quiet,
 ];
 
 /// The second message is confirmed only later.
-const PACKED: &[Step] = &[Send(1, "CONFIRM q 0 2\n"), Quiet, Ms(1_500), Quiet, Send(1, "CONFIRM q 1\n"), Quiet];
+const PACKED: &[Step] =
+    &[Send(1, "CONFIRM stream 0\nCONFIRM stream 2\n"), Quiet, Ms(1_500), Quiet, Send(1, "CONFIRM stream 1\n"), Quiet];
 
 /// Three closed segments, in which only the messages 0 and 6 are not confirmed.
 const THINNED: &[Step] = &[
+    Send(0, "OPEN stream\n"),
+    Quiet,
     Send(0, "PUB DURABLE m0*20\nPUB DURABLE m1*200\nPUB DURABLE m2*200\nPUB DURABLE m3*200\nPUB DURABLE m4*200\n"),
     Quiet,
     Send(0, "PUB DURABLE m5*200\nPUB DURABLE m6*20\nPUB DURABLE m7*200\nPUB DURABLE m8*200\n"),
     Quiet,
-    Send(1, "RESERVE q 9 0 1000000\n"),
+    Send(1, "RESERVE stream 9 0 1000000\n"),
     Quiet,
-    Send(1, "CONFIRM q 1 2 3 4 5 7\n"),
+    Send(1, "CONFIRM stream 1\nCONFIRM stream 2\nCONFIRM stream 3\n"),
+    Send(1, "CONFIRM stream 4\nCONFIRM stream 5\nCONFIRM stream 7\n"),
     Quiet,
     Ms(20),
     Quiet,
@@ -201,7 +181,7 @@ const SHARING: &[Step] = &[
     Quiet,
     Send(0, "PUB DURABLE m1\nPUB DURABLE m2\n"),
     Quiet,
-    Send(2, "FETCH g 1 0\nACK g 0\n"),
+    Send(2, "FETCH 1\nACK 0\n"),
     Quiet,
     Stop,
     Quiet,
@@ -211,11 +191,35 @@ const SHARING: &[Step] = &[
 
 /// A workload on that directory. It changes many files at a time, and with the harshest profile their states are too many.
 const SHARED: Workload =
-    Workload { profile: &EXT4, config: sharing, before: Some(SHARING), groups: &["g"], beside: Some("b"), ..PLAIN };
+    Workload { profile: &EXT4, config: sharing, before: Some(SHARING), beside: Some("b"), ..PLAIN };
 
-const fn txn(request: Txn) -> Step {
-    Kafka(Transactional(request))
+const fn retaining(retention: Retention) -> TopicPlan {
+    TopicPlan { retention, ..KEEPS_ALL }
 }
+
+/// Two more messages of this size fit into the capacity.
+const ALMOST_FULL: &[Step] = &[
+    Send(0, "PUB DURABLE m0*150\nPUB DURABLE m1*150\nPUB DURABLE m2*150\n"),
+    Send(0, "PUB DURABLE m3*150\nPUB DURABLE m4*150\nPUB DURABLE m5*150\n"),
+    Quiet,
+];
+
+/// The first of two jobs has failed once, and client 1 has it again.
+const LAST_DELIVERY: &[Step] = &[
+    Prepare("CREATE @default.dead\n"),
+    Send(0, "OPEN jobs\nPUB DURABLE m0\nPUB DURABLE m1\n"),
+    Quiet,
+    Send(1, "RESERVE jobs 1 0 1000\nABORT jobs 0\n"),
+    Quiet,
+    Ms(20),
+    Send(1, "RESERVE jobs 1 0 1000\n"),
+    Quiet,
+    Ms(20),
+    Quiet,
+];
+
+const TWO_PARTITIONS: TopicPlan = TopicPlan { partitions: 2, ..KEEPS_ALL };
+const TWO_RECORDS: &str = "TXN add\nTXN @t#1 add\nTXN produce\nTXN @t#1 produce";
 
 /// One of Kafka's transactions is aborted. The next has its records, and is open across a restart.
 const IN_TRANSACTION: Workload = Workload {
@@ -223,19 +227,17 @@ const IN_TRANSACTION: Workload = Workload {
     profile: &EXT4,
     config: sharing,
     before: Some(&[
-        txn(Txn::CreateTopic),
-        txn(Txn::Init),
-        txn(Txn::Begin),
-        txn(Txn::Produce(0)),
-        txn(Txn::Abort),
-        txn(Txn::Begin),
-        txn(Txn::Produce(0)),
-        txn(Txn::Produce(1)),
+        Send(0, "CREATE\n"),
+        Quiet,
+        Kafka("TXN init\nTXN add\nTXN produce\nTXN abort"),
+        Kafka(TWO_RECORDS),
         Stop,
         Quiet,
         Reboot,
         Quiet,
     ]),
+    topic: "t",
+    plan: TWO_PARTITIONS,
     ..PLAIN
 };
 
@@ -250,18 +252,17 @@ static ALL: &[Workload] = &[
             Send(2, "PUB ACCEPTED a1\n"),
             Effects(1),
             Send(3, "READ 0 100\n"),
-            Send(4, "FETCH g 100 0\n"),
+            Send(4, "FETCH 100\n"),
             Send(0, "PUB WRITTEN w2\n"),
             Effects(1),
             Send(1, "PUB DURABLE d2\n"),
             Send(3, "READ 0 100\n"),
-            Send(4, "FETCH g 100 0\n"),
+            Send(4, "FETCH 100\n"),
             Effects(2),
             Send(3, "READ 0 100\n"),
-            Send(4, "FETCH g 100 0\n"),
+            Send(4, "FETCH 100\n"),
             Quiet,
         ],
-        groups: &["g"],
         ..PLAIN
     },
     Workload {
@@ -353,19 +354,18 @@ static ALL: &[Workload] = &[
     },
     Workload {
         name: "acks",
-        about: "two groups fetch and acknowledge, with ACKs close after each other and one of an offset that was not delivered",
+        about: "a group fetches and acknowledges, with ACKs close after each other and one of an offset that was not delivered",
         before: Some(&[Send(0, "PUB DURABLE m0\nPUB DURABLE m1\nPUB DURABLE m2\n"), Quiet]),
         steps: &[
-            Send(1, "FETCH g 2 0\n"),
+            Send(1, "FETCH 2\n"),
             Quiet,
-            Send(1, "ACK g 0\n"),
+            Send(1, "ACK 0\n"),
             Effects(2),
-            Send(1, "ACK g 1\nACK g 2\n"),
+            Send(1, "ACK 1\n!ACK 2\n"),
             Quiet,
-            Send(2, "FETCH h 1 0\nACK h 0\n"),
+            Send(1, "FETCH 1\nACK 2\n"),
             Quiet,
         ],
-        groups: &["g", "h"],
         ..PLAIN
     },
     Workload { name: "settings", about: "the settings of a topic are changed twice", steps: CHANGES, ..PLAIN },
@@ -387,13 +387,12 @@ static ALL: &[Workload] = &[
             Send(0, "PUB WRITTEN w2\n"),
             Quiet,
             Send(1, "PUB DURABLE d1\n"),
-            Send(2, "FETCH g 100 0\n"),
+            Send(2, "FETCH 100\n"),
             Quiet,
             Send(0, "PUB ACCEPTED a2\n"),
             Quiet,
             Ms(6),
         ],
-        groups: &["g"],
         ..PLAIN
     },
     Workload {
@@ -458,14 +457,13 @@ static ALL: &[Workload] = &[
             Effects(3),
             Send(1, "PUB DURABLE d1\n"),
             Quiet,
-            Send(2, "FETCH g 1 0\nACK g 0\n"),
+            Send(2, "FETCH 1\nACK 0\n"),
             Quiet,
             Send(0, "PURGE 3\n"),
             Quiet,
             Ms(20),
             Quiet,
         ],
-        groups: &["g"],
         ..PLAIN
     },
     Workload {
@@ -480,27 +478,29 @@ static ALL: &[Workload] = &[
     },
     Workload {
         name: "retain-consumed",
-        about: "messages are removed when both groups have acknowledged them, and not when one has",
+        about: "messages are removed when a group and a queue are done with them, and not when one is",
         config: consumed,
         before: Some(&[
+            Send(1, "OPEN stream\nFETCH 1\n"),
+            Quiet,
             Send(0, "PUB DURABLE m0*190\nPUB DURABLE m1*190\nPUB DURABLE m2*190\n"),
             Quiet,
-            Send(1, "FETCH g 100 0\nACK g 0\nFETCH h 100 0\nACK h 0\n"),
+            Send(1, "FETCH 100\nACK 0\nRESERVE stream 3 0 1000\nCONFIRM stream 0\nCONFIRM stream 1\n"),
             Quiet,
+            Ms(20),
+            Has(&[0, 1, 2]),
         ]),
         steps: &[
-            Send(1, "ACK g 2\n"),
-            Quiet,
-            Send(1, "ACK h 1\n"),
+            Send(1, "ACK 2\n"),
             Effects(4),
             Send(0, "PUB DURABLE d1*190\n"),
             Quiet,
             Send(2, "READ 0 100\n"),
             Quiet,
-            Begins(2),
+            Has(&[2, 3]),
         ],
-        groups: &["g", "h"],
-        keeps: Keeps::Unconsumed,
+        plan: retaining(Retention::Unconsumed),
+        sector_bytes: 4096,
         ..PLAIN
     },
     Workload {
@@ -512,39 +512,40 @@ static ALL: &[Workload] = &[
             Ms(450),
             Send(0, "PUB DURABLE d1\n"),
             Quiet,
-            Ms(700),
+            Ms(1700),
             Send(1, "READ 0 100\n"),
             Quiet,
-            Begins(1),
+            Has(&[1]),
             Send(0, "PUB ACCEPTED a1\n"),
             Quiet,
         ],
-        keeps: Keeps::Ms(AGE_MS as i64),
+        plan: retaining(Retention::ByAge),
         // When this process ends, the second message is too young to be removed. When the next one starts, it may be too old.
-        restart_ms: 1300,
+        restart_ms: 2300,
         ..PLAIN
     },
     Workload {
         name: "drop-oldest",
         about: "a full topic removes its oldest segment for a new message, and no other",
         config: || full(true),
-        before: Some(&[Send(0, "PUB DURABLE m0*150\nPUB DURABLE m1*150\nPUB DURABLE m2*150\n"), Quiet]),
+        before: Some(ALMOST_FULL),
         steps: &[
             Send(0, "PUB DURABLE d1*150\nPUB WRITTEN w1*150\n"),
             Send(1, "PUB DURABLE d2*150\n"),
             Quiet,
             Send(2, "READ 0 100\n"),
             Quiet,
-            Begins(2),
+            Has(&[2, 3, 4, 5, 6, 7, 8]),
         ],
-        keeps: Keeps::Last(4),
+        plan: retaining(Retention::DropOldest),
         ..PLAIN
     },
     Workload {
         name: "reject",
         about: "a full topic refuses messages and stores nothing of them, and a PURGE makes room",
         config: || full(false),
-        before: Some(&[Send(0, "PUB DURABLE m0*150\nPUB DURABLE m1*150\nPUB DURABLE m2*150\n"), Quiet]),
+        plan: retaining(Retention::Reject),
+        before: Some(ALMOST_FULL),
         steps: &[
             Send(0, "PUB DURABLE d1*150\nPUB DURABLE d2*150\n"),
             Send(1, "PUB WRITTEN w1*150\n"),
@@ -561,26 +562,28 @@ static ALL: &[Workload] = &[
         about: "all topics together are full: one removes its oldest segment, the other refuses messages",
         config: full_together,
         before: Some(&[
-            Send(0, "CREATE @t on-full=drop-oldest\nPUB @t DURABLE m0*200\nPUB @t DURABLE m1*200\n"),
+            Send(0, "CREATE @t\n"),
             Quiet,
-            Send(BESIDE, "PUB DURABLE n0*200\nPUB DURABLE n1*200\n"),
+            Send(0, "PUB @t DURABLE m0*200\nPUB @t DURABLE m1*200\n"),
+            Quiet,
+            Send(BESIDE, "PUB @default DURABLE n0*200\nPUB @default DURABLE n1*200\n"),
             Quiet,
         ]),
         steps: &[
-            Send(BESIDE, "PUB WRITTEN n2*200\n"),
+            Send(BESIDE, "PUB @default WRITTEN n2*200\n"),
             Quiet,
             Send(0, "PUB @t DURABLE d1*200\nREAD @t 0 100\n"),
             Quiet,
-            Begins(2),
-            Send(BESIDE, "PUB DURABLE n3*200\nPUB DURABLE n4*200\n"),
+            Has(&[2]),
+            Send(BESIDE, "PUB @default DURABLE n3*200\nPUB @default DURABLE n4*200\n"),
             Quiet,
             Send(0, "READ @t 0 100\n"),
             Quiet,
-            Begins(3),
+            Has(&[]),
         ],
         topic: "t",
         beside: Some("default"),
-        keeps: Keeps::Last(0),
+        plan: retaining(Retention::DropOldest),
         ..PLAIN
     },
     Workload {
@@ -588,13 +591,15 @@ static ALL: &[Workload] = &[
         sector_bytes: 4096,
         about: "a group and a topic are deleted, and a topic of the same name is created",
         before: Some(&[
-            Send(0, "CREATE @t\nPUB @t DURABLE m0\n"),
+            Send(0, "CREATE @t\n"),
             Quiet,
-            Send(1, "FETCH @t g 1 0\nACK @t g 0\n"),
+            Send(0, "PUB @t DURABLE m0\n"),
+            Quiet,
+            Send(1, "FETCH 1\nACK 0\n"),
             Quiet,
         ]),
         steps: &[
-            Send(1, "DELETE @t g\n"),
+            Send(1, "DELETE group\n"),
             Quiet,
             Send(0, "PUB @t WRITTEN w1\n"),
             Send(2, "DELETE @t\n"),
@@ -604,7 +609,6 @@ static ALL: &[Workload] = &[
             Send(0, "PUB @t DURABLE d1\n"),
             Quiet,
         ],
-        groups: &["g"],
         topic: "t",
         ..PLAIN
     },
@@ -612,22 +616,21 @@ static ALL: &[Workload] = &[
         name: "queue",
         about: "two consumers of a work queue reserve, give back and confirm messages, and a lease ends",
         config: roomy,
-        before: Some(&[Send(0, "PUB DURABLE m0\nPUB DURABLE m1\n"), Quiet, Send(1, "RESERVE q 1 0 100\n"), Quiet]),
+        before: Some(&[Send(0, "PUB DURABLE m0\nPUB DURABLE m1\n"), Quiet, Send(1, "RESERVE jobs 1 0 100\n"), Quiet]),
         steps: &[
-            Send(2, "RESERVE q 1 0 100\n"),
+            Send(2, "RESERVE jobs 1 0 100\n"),
             Effects(1),
-            Send(1, "CONFIRM q 0\n"),
-            Send(2, "CONFIRM q 0\n"),
+            Send(3, "!CONFIRM jobs 0\n"),
+            Send(1, "CONFIRM jobs 0\n"),
             Effects(2),
             Send(0, "PUB WRITTEN w1\n"),
-            Send(2, "RESERVE q 2 100 100\n"),
+            Send(2, "RESERVE jobs 2 100 100\n"),
             Quiet,
             Ms(150),
             Quiet,
-            Send(1, "RESERVE q 1 0 100\nABORT q 1 1000\n"),
+            Send(1, "RESERVE jobs 1 0 100\nABORT jobs 1 1000\n"),
             Quiet,
         ],
-        queues: &["q"],
         ..PLAIN
     },
     Workload {
@@ -638,18 +641,17 @@ static ALL: &[Workload] = &[
         before: Some(&[
             Send(0, "PUB DURABLE m0\nPUB DURABLE m1\nPUB DURABLE m2\n"),
             Quiet,
-            Send(1, "RESERVE q 2 0 1000\nCONFIRM q 0\n"),
+            Send(1, "RESERVE jobs 2 0 1000\nCONFIRM jobs 0\n"),
             Send(1, AGAIN),
             Send(1, AGAIN),
             Quiet,
         ]),
         steps: &[
-            Send(1, "ABORT q 1\nRESERVE q 1 0 1000\n"),
+            Send(1, "ABORT jobs 1\nRESERVE jobs 1 0 1000\n"),
             Effects(3),
-            Send(2, "RESERVE q 1 0 1000\nCONFIRM q 2\n"),
+            Send(2, "RESERVE jobs 1 0 1000\nCONFIRM jobs 2\n"),
             Quiet,
         ],
-        queues: &["q"],
         ..PLAIN
     },
     Workload {
@@ -660,39 +662,30 @@ static ALL: &[Workload] = &[
         before: Some(&[
             Send(0, "PUB DURABLE m0\nPUB DURABLE later1\nPUB DURABLE m2\n"),
             Quiet,
-            Send(1, "RESERVE q 2 0 1000\nCONFIRM q 0\n"),
-            Send(1, "ABORT q 2\nRESERVE q 1 0 1000\nABORT q 2\nRESERVE q 1 0 1000\n"),
+            Send(1, "RESERVE jobs 2 0 1000\nCONFIRM jobs 0\n"),
+            Send(1, "ABORT jobs 2\nRESERVE jobs 1 0 1000\nABORT jobs 2\nRESERVE jobs 1 0 1000\n"),
             Quiet,
         ]),
         steps: &[
             Send(0, "PUB DURABLE later3\n"),
             Quiet,
-            Send(1, "ABORT q 2\nRESERVE q 2 0 1000\nCONFIRM q 2\n"),
+            Send(1, "ABORT jobs 2\nRESERVE jobs 2 0 1000\nCONFIRM jobs 2\n"),
             Quiet,
             Ms(LATER_MS as u64 + 1),
-            Send(2, "RESERVE q 1 0 1000\nCONFIRM q 1\n"),
+            Send(2, "RESERVE jobs 1 0 1000\nCONFIRM jobs 1\n"),
             Quiet,
         ],
-        queues: &["q"],
         ..PLAIN
     },
     Workload {
         name: "dead-letters",
-        about: "a message becomes a dead letter after one delivery, and that is forced before the queue is done with it",
+        about: "a message becomes a dead letter after its last delivery, and that is forced before the queue is done with it",
         // A start forces three logs together here. A power loss before that leaves too many disks to try. Workloads with one log do that.
         depth: 1,
-        config: deadly,
+        config: roomy,
         sector_bytes: 4096,
-        before: Some(&[
-            Send(0, "CREATE @default.dead\nPUB DURABLE m0\nPUB DURABLE m1\n"),
-            Quiet,
-            Send(1, "RESERVE q 1 0 1000\n"),
-            Quiet,
-            Ms(20),
-            Quiet,
-        ]),
-        steps: &[Send(1, "ABORT q 0\n"), Quiet, Send(2, "RESERVE q 1 0 1000\nCONFIRM q 1\n"), Quiet],
-        queues: &["q"],
+        before: Some(LAST_DELIVERY),
+        steps: &[Send(1, "ABORT jobs 0\n"), Quiet, Send(2, "RESERVE jobs 1 0 1000\nCONFIRM jobs 1\n"), Quiet],
         ..PLAIN
     },
     Workload {
@@ -703,15 +696,14 @@ static ALL: &[Workload] = &[
         config: roomy,
         sector_bytes: 4096,
         before: Some(&[
-            Send(0, "OPEN q start order=key\nPUB DURABLE a/0\nPUB DURABLE b/1\nPUB DURABLE a/2\nPUB DURABLE b/3\n"),
+            Send(0, "OPEN by%20key\nPUB DURABLE a/0\nPUB DURABLE b/1\nPUB DURABLE a/2\nPUB DURABLE b/3\n"),
             Quiet,
-            Send(1, "RESERVE q 2 0 1000\n"),
+            Send(1, "RESERVE by%20key 2 0 1000\n"),
             Quiet,
             Ms(20),
             Quiet,
         ]),
-        steps: &[Send(2, "RESERVE q 2 1000 1000\n"), Send(1, "CONFIRM q 0\n"), Quiet, Ms(20), Quiet],
-        queues: &["q"],
+        steps: &[Send(2, "RESERVE by%20key 2 1000 1000\n"), Send(1, "CONFIRM by%20key 0\n"), Quiet, Ms(20), Quiet],
         ..PLAIN
     },
     Workload {
@@ -721,16 +713,15 @@ static ALL: &[Workload] = &[
         depth: 1,
         config: roomy,
         sector_bytes: 4096,
-        before: Some(&[Send(0, "OPEN q start\nPUB DURABLE m0\nPUB DURABLE later1\n"), Quiet, Ms(20), Quiet]),
+        before: Some(&[Send(0, "OPEN jobs\nPUB DURABLE m0\nPUB DURABLE later1\n"), Quiet, Ms(20), Quiet]),
         steps: &[
-            Send(1, "CANCEL q 1\n"),
+            Send(1, "CANCEL jobs 1\n"),
             Quiet,
             Send(0, "PUB DURABLE m2\nPUB DURABLE m3\n"),
             Quiet,
-            Send(1, "CANCEL q 0 3\n"),
+            Send(1, "CANCEL jobs 0\nCANCEL jobs 3\n"),
             Quiet,
         ],
-        queues: &["q"],
         ..PLAIN
     },
     Workload {
@@ -740,9 +731,8 @@ static ALL: &[Workload] = &[
         depth: 1,
         config: roomy,
         sector_bytes: 4096,
-        before: Some(&[Send(0, "OPEN q start\nPUB DURABLE m0\n"), Quiet, Ms(20), Quiet]),
-        steps: &[Send(1, "CONFIGURE q lease-ms=40000\n"), Quiet, Send(1, "CONFIGURE q lease-ms=50000\n"), Quiet],
-        queues: &["q"],
+        before: Some(&[Send(0, "OPEN jobs\nPUB DURABLE m0\n"), Quiet, Ms(20), Quiet]),
+        steps: &[Send(1, "CONFIGURE jobs 40000\n"), Quiet, Send(1, "CONFIGURE jobs 50000\n"), Quiet],
         ..PLAIN
     },
     Workload {
@@ -750,18 +740,10 @@ static ALL: &[Workload] = &[
         about: "a message is given back with a reason, and its dead letter has that",
         // As for `dead-letters`.
         depth: 1,
-        config: deadly,
+        config: roomy,
         sector_bytes: 4096,
-        before: Some(&[
-            Send(0, "CREATE @default.dead\nPUB DURABLE m0\n"),
-            Quiet,
-            Send(1, "RESERVE q 1 0 1000\n"),
-            Quiet,
-            Ms(20),
-            Quiet,
-        ]),
-        steps: &[Send(1, "ABORT q 0 reason=no-such-address\n"), Quiet],
-        queues: &["q"],
+        before: Some(LAST_DELIVERY),
+        steps: &[Send(1, "ABORT jobs 0\n"), Quiet],
         ..PLAIN
     },
     Workload {
@@ -769,16 +751,16 @@ static ALL: &[Workload] = &[
         about: "a message that was never delivered is too old, and becomes one dead letter",
         // As for `dead-letters`.
         depth: 1,
-        config: deadly,
+        config: roomy,
         sector_bytes: 4096,
         before: Some(&[
-            Send(0, "CREATE @default.dead\nOPEN q start expire-ms=10\nPUB DURABLE m0\n"),
+            Prepare("CREATE @default.dead\n"),
+            Send(0, "OPEN jobs\nEXPIRE jobs 10\nPUB DURABLE m0\n"),
             Quiet,
             Ms(20),
             Quiet,
         ]),
-        steps: &[Send(1, "RESERVE q 1 0 1000\n"), Quiet],
-        queues: &["q"],
+        steps: &[Send(1, "RESERVE jobs 1 0 1000\n"), Quiet],
         ..PLAIN
     },
     Workload {
@@ -788,23 +770,21 @@ static ALL: &[Workload] = &[
         depth: 1,
         // Five logs have a slot that is not forced. If each could tear, there would be too many disks to try.
         profile: &EXT4,
-        config: deadly_and_flushed_later,
+        config: flushed_later,
         sector_bytes: 4096,
         before: Some(&[
-            Send(0, "CREATE @default.dead\nOPEN @default.dead redrive start\nPUB DURABLE m0\n"),
+            Prepare("CREATE @default.dead\nOPEN @default.dead redrive start\n"),
+            Send(0, "OPEN jobs\nOPEN stream\nPUB DURABLE m0\n"),
             Quiet,
-            Send(1, "RESERVE q 1 0 1000\nRESERVE other 1 0 1000\n"),
-            Quiet,
-            Send(1, "ABORT q 0\nCONFIRM other 0\n"),
-            Quiet,
-            // The ledger tells letters by their payloads, so the retry must not become one.
-            Send(1, "CONFIGURE q max-deliveries=0\nCONFIGURE other max-deliveries=0\nREAD @default.dead 0 1000\n"),
+            Send(1, "RESERVE jobs 1 0 1000\nABORT jobs 0\nRESERVE stream 1 0 1000\nCONFIRM stream 0\n"),
             Quiet,
             Ms(20),
+            Send(1, "RESERVE jobs 1 0 1000\nABORT jobs 0\n"),
+            Quiet,
+            Ms(40),
             Quiet,
         ]),
-        steps: &[Send(1, "RETRY q all\n"), Quiet],
-        queues: &["q", "other"],
+        steps: &[Send(1, "RETRY jobs\n"), Quiet],
         ..PLAIN
     },
     Workload {
@@ -815,13 +795,12 @@ static ALL: &[Workload] = &[
         before: Some(&[
             Send(0, "PUB DURABLE m0\nPUB DURABLE m1\nPUB DURABLE m2\n"),
             Quiet,
-            Send(1, "RESERVE q 2 0 1000\nCONFIRM q 0 1\n"),
+            Send(1, "RESERVE stream 2 0 1000\nCONFIRM stream 0\nCONFIRM stream 1\n"),
             Quiet,
             Ms(20),
             Quiet,
         ]),
-        steps: &[Send(2, "DELETE @default q\n"), Quiet, Send(1, "RESERVE q 1 0 1000\nCONFIRM q 0\n"), Quiet],
-        queues: &["q"],
+        steps: &[Send(2, "DELETE stream\n"), Quiet, Send(1, "RESERVE stream 1 0 1000\nCONFIRM stream 0\n"), Quiet],
         ..PLAIN
     },
     Workload {
@@ -831,9 +810,7 @@ static ALL: &[Workload] = &[
         config: packing,
         before: Some(STUCK),
         steps: PACKED,
-        queues: &["q"],
-        packs: true,
-        keeps: Keeps::Unconsumed,
+        plan: retaining(Retention::Unconsumed),
         ..PLAIN
     },
     Workload {
@@ -844,9 +821,7 @@ static ALL: &[Workload] = &[
         config: packing,
         before: Some(STUCK),
         steps: PACKED,
-        queues: &["q"],
-        packs: true,
-        keeps: Keeps::Unconsumed,
+        plan: retaining(Retention::Unconsumed),
         ..PLAIN
     },
     Workload {
@@ -857,7 +832,7 @@ static ALL: &[Workload] = &[
         config: packing,
         before: Some(STUCK),
         steps: &[
-            Send(1, "CONFIRM q 0 2\n"),
+            Send(1, "CONFIRM stream 0\nCONFIRM stream 2\n"),
             Quiet,
             Ms(1_500),
             Quiet,
@@ -868,9 +843,7 @@ static ALL: &[Workload] = &[
             Send(0, "PUB DURABLE d2\n"),
             Quiet,
         ],
-        queues: &["q"],
-        packs: true,
-        keeps: Keeps::Unconsumed,
+        plan: retaining(Retention::Unconsumed),
         fails: Fails::Packing,
         ..PLAIN
     },
@@ -891,12 +864,11 @@ static ALL: &[Workload] = &[
             Quiet,
             Send(1, "PUB DURABLE m1*100\n"),
             Quiet,
-            Send(1, "FETCH g 1 0\nACK g 0\n"),
+            Send(1, "FETCH 1\nACK 0\n"),
             Quiet,
             Send(1, "PUB DURABLE m2*60\n"),
             Quiet,
         ],
-        groups: &["g"],
         fails: Fails::Forces,
         ..PLAIN
     },
@@ -904,9 +876,9 @@ static ALL: &[Workload] = &[
         name: "shared-force",
         about: "two topics and a group share forces, and a record also covers what was only written",
         steps: &[
-            Send(2, "FETCH g 9 0\n"),
+            Send(2, "FETCH 9\n"),
             Quiet,
-            Send(2, "ACK g 1\n"),
+            Send(2, "ACK 1\n"),
             Send(BESIDE, "PUB @b WRITTEN w1\n"),
             Send(0, "PUB DURABLE d1\n"),
             Effects(2),
@@ -923,11 +895,11 @@ static ALL: &[Workload] = &[
         about: "a checkpoint frees the commit log while more comes, and a SEEK waits for it",
         config: checkpointing,
         steps: &[
-            Send(2, "FETCH g 9 0\nACK g 2\n"),
+            Send(2, "FETCH 9\nACK 2\n"),
             Send(0, "TX PUB DURABLE d1*150\n"),
             Effects(4),
             Send(BESIDE, "PUB @b DURABLE d2\n"),
-            Send(2, "SEEK g 1\n"),
+            Send(2, "SEEK 1\n"),
             Quiet,
         ],
         ..SHARED
@@ -936,13 +908,7 @@ static ALL: &[Workload] = &[
         name: "shared-force-fails",
         about: "each force of a round and of the checkpoint of a stop fails",
         depth: 1,
-        steps: &[
-            Send(2, "FETCH g 9 0\nACK g 2\n"),
-            Send(0, "TX PUB DURABLE t1; +PUB @b DURABLE t2\n"),
-            Quiet,
-            Stop,
-            Quiet,
-        ],
+        steps: &[Send(2, "FETCH 9\nACK 2\n"), Send(0, "TX PUB DURABLE t1; PUB @b DURABLE t2\n"), Quiet, Stop, Quiet],
         fails: Fails::Forces,
         ..SHARED
     },
@@ -950,7 +916,7 @@ static ALL: &[Workload] = &[
         name: "first-transaction",
         about: "the first transaction creates the commit log and the file of its group",
         before: Some(&[Send(0, "PUB DURABLE m0\n"), Quiet, Stop, Quiet, Reboot, Quiet]),
-        steps: &[Send(2, "FETCH g 9 0\n"), Quiet, Send(2, "TX PUB DURABLE t1; ACK g 0\n"), Quiet],
+        steps: &[Send(2, "FETCH 9\n"), Quiet, Send(2, "TX PUB DURABLE t1; ACK 0\n"), Quiet],
         beside: None,
         depth: 1,
         ..SHARED
@@ -962,21 +928,20 @@ static ALL: &[Workload] = &[
             Send(BESIDE, "CREATE @b\n"),
             Send(0, "TX PUB DURABLE m0\nPUB DURABLE m1\n"),
             Quiet,
-            Send(2, "FETCH g 9 0\nACK g 0\nRESERVE q 1 0 1000000\n"),
+            Send(2, "FETCH 9\nACK 0\nRESERVE jobs 1 0 1000000\n"),
             Quiet,
             Stop,
             Quiet,
             Reboot,
             Quiet,
-            Send(2, "FETCH g 9 0\nRESERVE q 1 0 1000000\n"),
+            Send(2, "FETCH 9\nRESERVE jobs 1 0 1000000\n"),
             Quiet,
         ]),
         steps: &[
-            Send(2, "TX PUB DURABLE t1; +PUB @b DURABLE t2; CONFIRM q 0; ACK g 1\n"),
+            Send(2, "TX PUB DURABLE t1; PUB @b DURABLE t2; CONFIRM jobs 0; ACK 1\n"),
             Send(0, "PUB WRITTEN w1\n"),
             Quiet,
         ],
-        queues: &["q"],
         depth: 1,
         ..SHARED
     },
@@ -984,14 +949,14 @@ static ALL: &[Workload] = &[
         name: "transaction-recovery",
         about: "a transaction in two topics, with the crashes of its recovery",
         profile: &POSIX,
-        steps: &[Send(0, "TX PUB DURABLE t1; +PUB @b DURABLE t2\n"), Quiet],
+        steps: &[Send(0, "TX PUB DURABLE t1; PUB @b DURABLE t2\n"), Quiet],
         ..SHARED
     },
     Workload {
         name: "transaction-behind-much",
         about: "a transaction waits until a topic has forced what is too large for its record",
         config: carrying_little,
-        steps: &[Send(0, "PUB ACCEPTED a1*200\nTX PUB DURABLE t1; +PUB @b DURABLE t2\nPUB DURABLE d1*100\n"), Quiet],
+        steps: &[Send(0, "PUB ACCEPTED a1*200\nTX PUB DURABLE t1; PUB @b DURABLE t2\nPUB DURABLE d1*100\n"), Quiet],
         depth: 1,
         ..SHARED
     },
@@ -1013,14 +978,13 @@ static ALL: &[Workload] = &[
             Quiet,
             Send(0, "PUB DURABLE m2\n"),
             Quiet,
-            Send(1, "FETCH g 3 0\nACK g 0\n"),
+            Send(1, "FETCH 3\nACK 0\n"),
             Quiet,
             Send(0, "PUB DURABLE m3\n"),
             Quiet,
             Send(0, "PUB ACCEPTED a1\n"),
             Quiet,
         ],
-        groups: &["g"],
         rots: true,
         ..PLAIN
     },
@@ -1032,9 +996,7 @@ static ALL: &[Workload] = &[
         config: merging,
         before: Some(THINNED),
         steps: &[Ms(1_500), Quiet],
-        queues: &["q"],
-        packs: true,
-        keeps: Keeps::Unconsumed,
+        plan: retaining(Retention::Unconsumed),
         ..PLAIN
     },
     Workload {
@@ -1042,13 +1004,19 @@ static ALL: &[Workload] = &[
         about: "a replaced and a deleted value are removed, and later the tombstone",
         depth: 1,
         config: compacting,
-        before: Some(&[Kafka(Put("deleted")), Kafka(Put("replaced")), Kafka(Put("replaced")), Ms(20)]),
+        plan: TopicPlan { compacts: true, ..KEEPS_ALL },
+        before: Some(&[
+            Kafka("PUB DURABLE deleted/*150"),
+            Kafka("PUB DURABLE replaced/*150"),
+            Kafka("PUB DURABLE replaced/*150"),
+            Ms(20),
+        ]),
         steps: &[
-            Kafka(Tombstone("deleted")),
-            Kafka(Put("kept")),
-            Kafka(Put("active")),
+            Kafka("PUB DURABLE deleted/null"),
+            Kafka("PUB DURABLE kept/*150"),
+            Kafka("PUB DURABLE active/*150"),
             Ms(COMPACTED_MS),
-            Compacted(&[2, 4, 5]),
+            Has(&[2, 4, 5]),
         ],
         ..PLAIN
     },
@@ -1056,8 +1024,8 @@ static ALL: &[Workload] = &[
         name: "first-compressed",
         about: "the first compressed batch adds a feature to the format, and is stored whole or not at all",
         depth: 1,
-        before: Some(&[Kafka(Put("a")), Ms(20)]),
-        steps: &[Kafka(Compressed(&["b", "c", "d"])), Kafka(Compressed(&["e", "f"]))],
+        before: Some(&[Kafka("PUB DURABLE a/*150"), Ms(20)]),
+        steps: &[Kafka("LZ4 b/*150 c/*150 d/*150"), Kafka("LZ4 e/*150 f/*150")],
         ..PLAIN
     },
     Workload {
@@ -1065,13 +1033,14 @@ static ALL: &[Workload] = &[
         about: "compaction removes a value from the middle of a compressed batch",
         depth: 1,
         config: compacting,
+        plan: TopicPlan { compacts: true, ..KEEPS_ALL },
         before: Some(&[
-            Kafka(Compressed(&["a", "b", "replaced", "c"])),
-            Kafka(Put("replaced")),
-            Kafka(Put("d")),
+            Kafka("LZ4 a/*150 b/*150 replaced/*150 c/*150"),
+            Kafka("PUB DURABLE replaced/*150"),
+            Kafka("PUB DURABLE d/*150"),
             Ms(20),
         ]),
-        steps: &[Kafka(Put("e")), Ms(COMPACTED_MS), Compacted(&[0, 1, 3, 4, 5, 6])],
+        steps: &[Kafka("PUB DURABLE e/*150"), Ms(COMPACTED_MS), Has(&[0, 1, 3, 4, 5, 6])],
         ..PLAIN
     },
     Workload {
@@ -1079,30 +1048,28 @@ static ALL: &[Workload] = &[
         about: "the first commit of a Kafka group creates the topic of the commits",
         depth: 1,
         sector_bytes: 4096,
-        before: Some(&[Kafka(Put("a")), Ms(20)]),
-        steps: &[Kafka(Commit { group: "g", offset: 1 })],
-        groups: &["g"],
+        before: Some(&[Kafka("PUB DURABLE a/*150"), Ms(20)]),
+        steps: &[Kafka("COMMIT assigned 1")],
         ..PLAIN
     },
     Workload {
         name: "kafka-commits",
         about: "a Kafka group commits forwards and back, another is deleted, and the commits are compacted",
+        profile: &EXT4,
         depth: 1,
         before: Some(&[
-            Kafka(Put("a")),
-            Kafka(Put("b")),
-            Kafka(Commit { group: "deleted", offset: 1 }),
-            Kafka(Commit { group: "idle", offset: 2 }),
+            Send(BESIDE, "CREATE @b\n"),
+            Quiet,
+            Kafka("PUB DURABLE a\nPUB DURABLE b\nCOMMIT members 1\nCOMMIT @b assigned 0"),
+            Kafka("COMMIT assigned 1\nCOMMIT assigned 0\nCOMMIT members 2"),
+            Kafka("COMMIT assigned 2\nCOMMIT assigned 0"),
             Ms(20),
         ]),
         steps: &[
-            Kafka(Commit { group: "g", offset: 1 }),
-            Kafka(DeleteGroup("deleted")),
-            Kafka(Commit { group: "g", offset: 2 }),
-            Kafka(Commit { group: "g", offset: 0 }),
+            Kafka("COMMIT assigned 1\nUNSUBSCRIBE members\nCOMMIT assigned 2\nCOMMIT assigned 0"),
             Ms(COMPACTED_MS),
         ],
-        groups: &["g", "deleted", "idle"],
+        beside: Some("b"),
         ..PLAIN
     },
     Workload {
@@ -1112,7 +1079,9 @@ static ALL: &[Workload] = &[
         profile: &EXT4,
         sector_bytes: 4096,
         before: Some(&[Quiet]),
-        steps: &[Topic("CREATE @t partitions=2", "t#0; t#1")],
+        steps: &[Send(0, "CREATE\n"), Quiet],
+        topic: "t",
+        plan: TWO_PARTITIONS,
         ..PLAIN
     },
     Workload {
@@ -1122,14 +1091,17 @@ static ALL: &[Workload] = &[
         profile: &EXT4,
         sector_bytes: 4096,
         before: Some(&[
-            Topic("CREATE @t", "t"),
-            Topic("PUB @t DURABLE a", "t a"),
-            Topic("OPEN @t q start", "t a q"),
-            Topic("SEEK @t g end", "t a q g"),
+            Send(0, "CREATE\n"),
+            Quiet,
+            Send(0, "PUB DURABLE a\nOPEN stream\n"),
+            Quiet,
+            Send(0, "SEEK 1\n"),
+            Quiet,
             Reboot,
             Quiet,
         ]),
-        steps: &[Topic("ALTER @t partitions=2", "t#0 a q g; t#1 q g")],
+        steps: &[Send(0, "GROW 2\n"), Quiet],
+        topic: "t",
         ..PLAIN
     },
     Workload {
@@ -1138,52 +1110,47 @@ static ALL: &[Workload] = &[
         depth: 1,
         profile: &EXT4,
         sector_bytes: 4096,
-        before: Some(&[
-            Topic("CREATE @t partitions=2", "t#0; t#1"),
-            Topic("PUB @t#1 DURABLE a", "t#0; t#1 a"),
-            Reboot,
-            Quiet,
-        ]),
-        steps: &[Topic("DELETE @t", "")],
+        before: Some(&[Send(0, "CREATE\n"), Quiet, Send(0, "PUB @t#1 DURABLE a\n"), Quiet, Reboot, Quiet]),
+        steps: &[Send(0, "DELETE\n"), Quiet],
+        topic: "t",
+        plan: TWO_PARTITIONS,
         ..PLAIN
     },
     Workload {
         name: "kafka-txn-commit",
         about: "a Kafka transaction commits records in two partitions and an offset: all or nothing",
-        steps: &[txn(Txn::AddGroup), txn(Txn::SendOffset), txn(Txn::Commit)],
+        steps: &[Kafka("TXN group\nTXN offset\nTXN commit")],
         ..IN_TRANSACTION
     },
     Workload {
         name: "kafka-txn-full",
         about: "on a full disk a Kafka transaction commits in two steps: first its outcome, then its markers",
         before: Some(&[
-            txn(Txn::CreateTopic),
-            txn(Txn::Init),
-            txn(Txn::Begin),
-            txn(Txn::Produce(0)),
-            txn(Txn::Produce(1)),
-            txn(Txn::AddGroup),
-            txn(Txn::SendOffset),
+            Send(0, "CREATE\n"),
+            Quiet,
+            Kafka("TXN init"),
+            Kafka(TWO_RECORDS),
+            Kafka("TXN group\nTXN offset"),
             Stop,
             Quiet,
             Reboot,
             Quiet,
-            Step::WithoutRoom(Transactional(Txn::AlterInVain)),
+            Step::WithoutRoom("!CONFIG 100000"),
         ]),
-        steps: &[txn(Txn::Commit)],
+        steps: &[Kafka("TXN commit")],
         ..IN_TRANSACTION
     },
     Workload {
         name: "kafka-txn-fence",
         about: "a new producer aborts the open Kafka transaction of its id, and begins its own",
-        steps: &[txn(Txn::Init), txn(Txn::Begin)],
+        steps: &[Kafka("TXN init\nTXN add")],
         ..IN_TRANSACTION
     },
     Workload {
         name: "kafka-txn-begin",
         about: "a Kafka transaction begins and gets its records, and commits each once after any crash",
-        before: Some(&[txn(Txn::CreateTopic), txn(Txn::Init), Stop, Quiet, Reboot, Quiet]),
-        steps: &[txn(Txn::Begin), txn(Txn::Produce(0)), txn(Txn::Produce(1)), txn(Txn::AddGroup)],
+        before: Some(&[Send(0, "CREATE\n"), Quiet, Kafka("TXN init"), Stop, Quiet, Reboot, Quiet]),
+        steps: &[Kafka(TWO_RECORDS), Kafka("TXN group")],
         ..IN_TRANSACTION
     },
 ];

@@ -1,33 +1,11 @@
 //! Checks on a copy of the primary's disk, which leave the run as it is.
 
 use super::state::{Flow, World, fail};
+use crate::check::recovery::Recovered;
 use crate::check::tools::Tools;
 use crate::disk::Replay;
-use crate::history::call::{Group, Queue};
-use crate::history::log::Log;
 use crate::machine::Machine;
-use crate::stored::image::LogImage;
-use crate::stored::{self, Journal, Layer};
 use plimsoll_core::engine::effect::CopyId;
-
-/// What a recovery has made of one log.
-#[derive(PartialEq, Eq, Debug)]
-struct Recovered {
-    image: LogImage,
-    committed: Option<u64>,
-    journals: Vec<Option<Journal>>,
-}
-
-impl Recovered {
-    fn read(log: &Log, machine: &Machine) -> Recovered {
-        let (folder, disk) = (log.folder(), machine.disk(CopyId(0)));
-        Recovered {
-            image: LogImage::read(&folder, disk),
-            committed: stored::committed(Layer::Cache, &folder, Group::Ordered.name(), disk),
-            journals: Queue::ALL.map(|queue| Journal::read(Layer::Cache, &folder, &queue.escaped(), disk)).into(),
-        }
-    }
-}
 
 impl World {
     /// `verify` accepts the directory and finds old damage, and a repair that is killed many times removes that (P7).
@@ -70,16 +48,7 @@ impl World {
             }
             effects += effects / 3;
         }
-        for log in &self.history.logs {
-            self.history.excuses.check("P9");
-            let (found, expected) = (Recovered::read(log, &killed), Recovered::read(log, &undisturbed));
-            if found != expected {
-                return fail(
-                    "P9",
-                    format!("after interrupted recoveries {} has {found:?}, not {expected:?}", log.dir()),
-                );
-            }
-        }
-        Ok(())
+        let [found, expected] = [killed, undisturbed].map(|machine| Recovered::read(machine.disk(CopyId(0))));
+        Ok(found.equals(&expected, &self.history)?)
     }
 }

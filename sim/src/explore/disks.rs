@@ -172,6 +172,7 @@ impl World {
         (self.trigger, self.order) = (None, Order::OldestFirst);
         self.make_room();
         self.mend_copies();
+        self.run_until(10, |world| world.machine.delayed.is_empty())?;
         if self.process.left_out.is_empty() {
             self.expect("all requests are answered", |world| world.history.open.is_empty())?;
         }

@@ -18,6 +18,8 @@ pub(super) struct Trigger {
     kind: EffectKind,
     /// `None`: any phase, and any disk.
     phase: Option<Phase>,
+    /// How its path ends. Empty: any.
+    suffix: &'static str,
     /// How many such effects pass before it.
     skips: usize,
     scope: String,
@@ -34,6 +36,21 @@ impl World {
     /// Lets a fault wait for one of the next effects. Each kind is equally likely, so rare ones are hit often.
     pub(super) fn arm(&mut self, hazard: Hazard, skips_max: usize) {
         use EffectKind::*;
+        let scope = self.dice.scope.clone();
+        if self.dice.percent_aside("at a tender spot", 30) {
+            let spots = [
+                (Write, "/watermark"),
+                (Write, ".log"),
+                (Force, ".log"),
+                (Remove, ".log"),
+                (ForceDir, "topics"),
+                (ForceDir, "/orders"),
+                (ForceDir, "/log"),
+            ];
+            let ((kind, suffix), skips) = (self.dice.pick("spot", &spots), self.dice.below("after so many", 3));
+            self.trigger = Some(Trigger { hazard, kind, phase: None, suffix, skips, scope });
+            return;
+        }
         let kind = if self.dice.percent_aside("at a rare effect", 20) {
             self.dice.pick("at", &[Open, List, MakeDir, Reserve, Truncate, Link, RemoveDir, Close])
         } else {
@@ -43,7 +60,7 @@ impl World {
         let is_aimed = self.is_serving() && self.dice.percent_aside("in a rare phase", 15);
         let phases = [Phase::Roll, Phase::Retention, Phase::WorkQueue, Phase::Packing];
         let phase = is_aimed.then(|| self.dice.pick("phase", &phases));
-        self.trigger = Some(Trigger { hazard, kind, phase, skips, scope: self.dice.scope.clone() });
+        self.trigger = Some(Trigger { hazard, kind, phase, suffix: "", skips, scope });
     }
 
     pub(super) fn execute(&mut self, runnable: (CopyId, EffectId)) -> Flow {
@@ -57,7 +74,7 @@ impl World {
         self.stats.forces += u64::from(matches!(kind, EffectKind::Force | EffectKind::ForceDir));
         let on_primary = self.look_at(runnable, kind)?;
         let phase = on_primary.as_ref().map(|it| it.phase);
-        let fired = self.fire(kind, phase);
+        let fired = self.fire(kind, on_primary.as_ref());
         let mut fault = None;
         if let Some(trigger) = fired.as_ref().filter(|it| it.hazard == Hazard::IoError && kind != EffectKind::Close) {
             let scope = std::mem::replace(&mut self.dice.scope, trigger.scope.clone());
@@ -129,9 +146,12 @@ impl World {
     }
 
     /// The trigger, if it has waited for this effect.
-    fn fire(&mut self, kind: EffectKind, phase: Option<Phase>) -> Option<Trigger> {
-        let trigger =
-            self.trigger.as_mut().filter(|it| it.kind == kind && (it.phase.is_none() || it.phase == phase))?;
+    fn fire(&mut self, kind: EffectKind, on_primary: Option<&OnPrimary>) -> Option<Trigger> {
+        let (path, phase) = on_primary.map_or(("", None), |it| (&it.path, Some(it.phase)));
+        let is_meant = |it: &&mut Trigger| {
+            it.kind == kind && path.ends_with(it.suffix) && (it.phase.is_none() || it.phase == phase)
+        };
+        let trigger = self.trigger.as_mut().filter(is_meant)?;
         if trigger.skips == 0 {
             return self.trigger.take();
         }

@@ -164,7 +164,12 @@ impl World {
         } else {
             self.history.excuses.check("P22");
         }
-        let disks = Disks { machine: &self.machine, primary, needed: self.copies.needed };
+        let disks = Disks {
+            primary: self.machine.disk(primary),
+            config: &self.machine.config,
+            machine: self.plan.has_copies().then_some(&self.machine),
+            needed: self.copies.needed,
+        };
         requests::answered(&mut self.history, disks, &sent, &outcomes)?;
         if let Some(share) = &sent.call.share {
             client.consumer.answered_in_session(share, &outcomes);

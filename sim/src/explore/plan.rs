@@ -108,7 +108,7 @@ pub(super) struct Plan {
     pub(super) severity: u32,
     pub(super) has_slow_forces: bool,
     pub(super) has_slow_copies: bool,
-    /// Most starts meet a fault.
+    /// Processes end often, and most starts meet a fault.
     pub(super) has_fragile_starts: bool,
     /// The name of an action that is much more frequent than usual.
     pub(super) favourite: &'static str,
@@ -193,6 +193,11 @@ impl Plan {
     /// A weight that counts only with a hazard.
     pub(super) fn against(&self, hazard: Hazard, weight: u32) -> u32 {
         if self.hazards.contains(&hazard) { weight * self.severity } else { 0 }
+    }
+
+    /// The weight of a hazard that can end the process.
+    pub(super) fn ending(&self, hazard: Hazard, weight: u32) -> u32 {
+        self.against(hazard, if self.has_fragile_starts { 3 * weight } else { weight })
     }
 
     /// Files and thresholds are small, so that a short run takes the paths of a long one.

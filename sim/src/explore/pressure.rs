@@ -63,6 +63,10 @@ impl World {
         if !self.machine.is_running() {
             return fail("P11", format!("the disk is only full, and the broker ends: {:?}", self.machine.ended));
         }
+        let disk = &mut self.machine.directories[0].disk;
+        if disk.allocated_bytes(layout::BALLAST) == 0 && self.dice.percent("consumers use up the ballast", 50) {
+            disk.set_capacity(Some(disk.used_bytes()));
+        }
         let (before, hazard) = (self.data_bytes(), self.dice.pick("crash", &[Hazard::Kill, Hazard::PowerLoss]));
         self.crash(hazard);
         // The simulated power loss is harsher than a file system. It brings back files whose space is in use again,

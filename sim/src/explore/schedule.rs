@@ -14,6 +14,8 @@ enum Pause {
     PrimaryOnly,
     /// They do all but forces.
     WithoutForces,
+    /// They do all, but the broker learns of one effect some milliseconds late.
+    OneIsLate,
     Effects(u32),
     Milliseconds(u64),
 }
@@ -38,6 +40,7 @@ impl World {
             (Pause::UntilQuiet, 36),
             (Pause::PrimaryOnly, if self.plan.has_slow_copies { 1000 } else { 14 }),
             (Pause::WithoutForces, if self.plan.has_slow_forces { 200 } else { 8 }),
+            (Pause::OneIsLate, 5),
             (Pause::Effects(0), 14),
             (Pause::Effects(1), 8),
             (Pause::Effects(2), 8),
@@ -50,9 +53,22 @@ impl World {
             Pause::UntilQuiet => self.until_quiet(None),
             Pause::PrimaryOnly => self.until_quiet(Some(self.primary())),
             Pause::WithoutForces => self.run_without_forces(),
+            Pause::OneIsLate => self.delay_one_completion(),
             Pause::Effects(count) => (0..count).try_for_each(|_| self.execute_one(None).map(drop)),
             Pause::Milliseconds(ms) => self.wait(ms),
         }
+    }
+
+    fn delay_one_completion(&mut self) -> Flow {
+        let primary = Some(self.primary());
+        for _ in 0..self.dice.pick("effects before it", &[0, 0, 1, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]) {
+            self.execute_one(primary)?;
+        }
+        // With copies a backend has to keep the order of completions.
+        self.machine.delays_next_until_ns = (!self.plan.has_copies()).then(|| self.now_ns() + 3 * MILLIS);
+        self.execute_one(primary)?;
+        self.machine.delays_next_until_ns = None;
+        self.until_quiet(None)
     }
 
     pub(super) fn run_without_forces(&mut self) -> Flow {
@@ -114,6 +130,7 @@ impl World {
 
     /// Lets time pass until the broker wants to be woken, or until this time.
     fn idle_until(&mut self, end_ns: u64) -> Flow {
+        let end_ns = self.machine.delayed.keys().next().map_or(end_ns, |(at_ns, _)| end_ns.min(*at_ns));
         let wake_ns = self.machine.broker().and_then(|broker| broker.next_wake()).unwrap_or(end_ns);
         self.machine.wait(wake_ns.min(end_ns).saturating_sub(self.now_ns()));
         self.observe()?;

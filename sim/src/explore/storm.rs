@@ -22,9 +22,9 @@ const fn incident(name: &'static str, weight: fn(&World) -> u32, happen: fn(&mut
 }
 
 const INCIDENTS: &[Incident] = &[
-    incident("power loss", |it| it.plan.against(Hazard::PowerLoss, 16), |it| it.crash_soon(Hazard::PowerLoss)),
-    incident("kill", |it| it.plan.against(Hazard::Kill, 8), |it| it.crash_soon(Hazard::Kill)),
-    incident("io error", |it| it.plan.against(Hazard::IoError, 5), |it| it.crash_soon(Hazard::IoError)),
+    incident("power loss", |it| it.plan.ending(Hazard::PowerLoss, 16), |it| it.crash_soon(Hazard::PowerLoss)),
+    incident("kill", |it| it.plan.ending(Hazard::Kill, 8), |it| it.crash_soon(Hazard::Kill)),
+    incident("io error", |it| it.plan.ending(Hazard::IoError, 8), |it| it.crash_soon(Hazard::IoError)),
     incident("stop", |it| it.plan.against(Hazard::Stop, 4), World::stop_under_load),
     incident("disconnect", |it| it.plan.against(Hazard::Disconnect, 30), World::drop_connections),
     incident("set the clock", |it| it.plan.against(Hazard::Clock, 6), World::set_clock),

@@ -25,7 +25,7 @@ mod disk;
 
 pub use disk::NaiveDisk;
 
-use crate::clean_mark;
+use crate::check::clean_mark;
 use crate::driver::{START_TIME, advance_to, client::Client};
 use crate::passwords;
 use bytes::Bytes;

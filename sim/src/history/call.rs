@@ -15,7 +15,7 @@ pub(crate) const LATE_COMMIT: u64 = 100_000;
 pub(crate) const SESSION_MS: u64 = 400;
 
 /// A consumer group that commits one offset in each log.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
 pub(crate) enum Group {
     /// The broker remembers how far it has delivered.
     Ordered,
@@ -38,7 +38,7 @@ impl Group {
 }
 
 /// A work queue.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
 pub(crate) enum Queue {
     /// It has no settings, and can be moved back.
     Stream,
@@ -92,6 +92,8 @@ pub(crate) struct Call {
     pub(crate) reads_uncommitted: bool,
     /// It wants no committed offset that a transaction may still replace.
     pub(crate) requires_stable: bool,
+    /// It must not finish a job that another consumer has.
+    pub(crate) needs_lease: bool,
 }
 
 /// A read that tells the broker only what has changed since the last one. Its operations are still all that it wants.
@@ -140,6 +142,7 @@ impl Call {
             share: None,
             reads_uncommitted: false,
             requires_stable: false,
+            needs_lease: false,
         }
     }
 
@@ -332,6 +335,10 @@ pub(crate) enum QueueOp {
     Reserve {
         max: u64,
         lease_ms: u64,
+    },
+    /// From now on a job of this age becomes a dead letter.
+    Expire {
+        after_ms: u64,
     },
     /// Reserves and confirms at once.
     Take {

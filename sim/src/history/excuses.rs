@@ -2,14 +2,13 @@
 
 use super::call::Moment;
 use crate::excuse::{Excuse, Obligations};
-use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::rc::Rc;
+use std::sync::{Arc, Mutex, MutexGuard};
 
 #[derive(Clone, Default)]
 pub(crate) struct Excuses {
     /// A clone of the history, by which a second machine is judged, counts here too.
-    obligations: Rc<RefCell<Obligations>>,
+    obligations: Arc<Mutex<Obligations>>,
     /// The last moment at which each excuse was granted.
     granted: BTreeMap<Excuse, Moment>,
 }
@@ -18,18 +17,18 @@ impl Excuses {
     /// Counts an obligation, and returns whether it has to be checked. A checker has no other way to skip one.
     #[must_use]
     pub(crate) fn must_check(&self, promise: &'static str, excuse: Option<Excuse>) -> bool {
-        self.obligations.borrow_mut().add(promise, excuse, 1);
+        self.counts().add(promise, excuse, 1);
         excuse.is_none()
     }
 
     /// Counts an obligation for which there is no excuse.
     pub(crate) fn check(&self, promise: &'static str) {
-        self.obligations.borrow_mut().add(promise, None, 1);
+        self.counts().add(promise, None, 1);
     }
 
     /// Counts obligations that the history is about to forget, so that no checker will meet them.
     pub(crate) fn waive(&self, promise: &'static str, excuse: Excuse, count: usize) {
-        self.obligations.borrow_mut().add(promise, Some(excuse), count as u64);
+        self.counts().add(promise, Some(excuse), count as u64);
     }
 
     /// The excuse covers the messages and requests that exist now, and no later ones.
@@ -43,7 +42,16 @@ impl Excuses {
     }
 
     pub(crate) fn obligations(&self) -> Obligations {
-        self.obligations.borrow().clone()
+        self.counts().clone()
+    }
+
+    /// From now on this clone counts for itself, so that threads don't wait for each other.
+    pub(crate) fn count_apart(&mut self) {
+        self.obligations = Arc::default();
+    }
+
+    fn counts(&self) -> MutexGuard<'_, Obligations> {
+        self.obligations.lock().expect("counting does not panic")
     }
 }
 

@@ -169,6 +169,8 @@ pub(crate) struct Log {
     pub(crate) rejected: BTreeMap<(Queue, u64), Moment>,
     /// The queues that share consumers have used. These can't say why a job has failed.
     pub(crate) shared: BTreeSet<Queue>,
+    /// The queues whose jobs may expire.
+    pub(crate) expiring: BTreeSet<Queue>,
     /// The queues that other workers have tried to create.
     pub(crate) opened: BTreeSet<Queue>,
     /// The resets that were not refused, by the moment at which they were sent.

@@ -147,7 +147,7 @@ impl Batch {
     }
 }
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum PublishId {
     Text,
     Numbers { producer: i64, sequence: i32 },

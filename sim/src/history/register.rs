@@ -10,7 +10,7 @@ pub(crate) const NONE: i64 = -1;
 pub(crate) const YES: i64 = 1;
 
 /// A cell of one log. Those of a whole topic are in its first partition.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
 pub(crate) enum Cell {
     Exists,
     Partitions,
@@ -72,6 +72,14 @@ impl Cells {
 
     pub(crate) fn may_be(&self, cell: Cell, value: i64, since: Moment) -> bool {
         self.possible(cell, since).contains(&value)
+    }
+
+    /// Each cell that may have a value from now on, with its possible values.
+    pub(crate) fn current(&self) -> impl Iterator<Item = (Cell, BTreeSet<i64>)> {
+        self.writes
+            .keys()
+            .map(|cell| (*cell, self.possible(*cell, Moment::MAX)))
+            .filter(|(_, values)| *values != [NONE].into())
     }
 
     /// The values of the writes that can still take effect.

@@ -136,6 +136,10 @@ pub struct Machine {
     pub(crate) needed: Needed,
     /// What the client had not read whose connection the broker has closed last.
     pub(crate) last_words: Option<Vec<u8>>,
+    /// The process learns of the next effect in a directory only at this time.
+    pub(crate) delays_next_until_ns: Option<u64>,
+    /// Such completions, by their times.
+    pub(crate) delayed: BTreeMap<(u64, EffectId), Event>,
     process: Process,
     events: VecDeque<Event>,
     pub(crate) now: Now,
@@ -170,6 +174,8 @@ impl Machine {
             config,
             halt: None,
             last_error: None,
+            delays_next_until_ns: None,
+            delayed: BTreeMap::new(),
             last_words: None,
             needed,
             process: Process::Off,
@@ -223,6 +229,7 @@ impl Machine {
     pub fn kill(&mut self, choices: &mut dyn Choices) {
         self.process = Process::Off;
         self.events.clear();
+        self.delayed.clear();
         self.clients.clear();
         self.directories.iter_mut().for_each(|of| of.disk.kill(choices));
         self.store.iter_mut().for_each(Reach::begin_process);
@@ -358,8 +365,10 @@ impl Machine {
         let result = self.mutation.told(kind, disk.run(id, fault));
         self.last_error = result.as_ref().err().map(|error| error.kind);
         self.pass(EFFECT_NS);
-        if self.mutation.is_awaited(id) {
-            self.events.push_back(Event::Completed { id, result });
+        match self.delays_next_until_ns.take() {
+            _ if !self.mutation.is_awaited(id) => {}
+            Some(at_ns) => _ = self.delayed.insert((at_ns, id), Event::Completed { id, result }),
+            None => self.events.push_back(Event::Completed { id, result }),
         }
         self.handle_events();
     }
@@ -482,6 +491,7 @@ impl Machine {
     fn pass(&mut self, ns: u64) {
         let end = self.now.monotonic_ns + ns;
         advance_to(&mut self.now, end);
+        self.events.extend(self.delayed.extract_if(.., |(at_ns, _), _| *at_ns <= end).map(|(_, event)| event));
     }
 
     fn tell_of(&mut self, connection: ConnectionId, event: Event) {

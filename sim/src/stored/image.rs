@@ -10,7 +10,7 @@ use plimsoll_core::engine::format::transaction::{Marker, TransactionKey};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What a message consists of. Simulated clients publish only text.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Hash)]
 pub(crate) struct Content {
     pub(crate) key: Option<String>,
     /// Empty for a tombstone.
@@ -34,7 +34,7 @@ pub(crate) fn text(bytes: &[u8]) -> String {
 }
 
 /// A log that does not exist is empty.
-#[derive(Default, PartialEq, Eq, Debug)]
+#[derive(Clone, Default, PartialEq, Eq, Debug, Hash)]
 pub(crate) struct LogImage {
     pub(crate) start: u64,
     pub(crate) end: u64,
@@ -46,7 +46,7 @@ pub(crate) struct LogImage {
 }
 
 /// What the next marker of a record's transaction says.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
 pub(crate) enum Ending {
     Committed,
     Aborted,

@@ -15,7 +15,6 @@ use plimsoll_core::engine::format::message::Message;
 use plimsoll_core::engine::format::offset_file::parse_offset;
 use plimsoll_core::engine::format::topic_file::TopicToml;
 use plimsoll_core::engine::format::watermark::{self, Watermark};
-use plimsoll_core::engine::queue_settings::QueueSettings;
 use plimsoll_core::format::compression::Decoders;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -135,17 +134,6 @@ impl StoredLog {
         self.recorded_end
     }
 
-    /// The salt of the newest segment, which no client may know.
-    pub(crate) fn active_salt(&mut self, disk: &SimDisk) -> Option<Salt> {
-        let newest = self.bases(disk).into_iter().max()?;
-        Some(Salt::new(&self.log_id(disk)?, newest))
-    }
-
-    /// Every message without a hole before it, with its offset.
-    pub(crate) fn messages(&mut self, disk: &SimDisk) -> Vec<(u64, Vec<u8>)> {
-        self.read_all(disk, |frame| messages_in(frame, |message| message.value.to_vec())).0
-    }
-
     /// The same with any items of each frame, and the end of the log.
     fn read_all<T>(&mut self, disk: &SimDisk, items: impl Fn(&Frame<'_>) -> Vec<(u64, T)>) -> (Vec<(u64, T)>, u64) {
         let mut messages = Vec::new();
@@ -188,20 +176,6 @@ impl StoredLog {
             }
         }
         Recorded::read(self.layer, &log_id, disk).all().any(|frame| is_meant(&frame))
-    }
-
-    /// The offsets that packing has removed from a segment.
-    pub(crate) fn removed(&mut self, disk: &SimDisk, base: u64) -> Vec<u64> {
-        let Some(log_id) = self.log_id(disk) else { return Vec::new() };
-        let bytes = self.segment(disk, base);
-        let runs = frames(&bytes, Salt::new(&log_id, base)).filter(|(_, frame)| frame.kind == Kind::RemovedRun);
-        runs.flat_map(|(_, frame)| frame.offset..frame.offset + frame.count).collect()
-    }
-
-    /// The latest timestamp of the messages in a segment. During a merge its file also has those from `next` on.
-    pub(crate) fn newest_ms(&mut self, disk: &SimDisk, base: u64, next: u64) -> Option<i64> {
-        let (salt, bytes) = (Salt::new(&self.log_id(disk)?, base), self.segment(disk, base));
-        frames(&bytes, salt).filter(|(_, frame)| frame.offset < next).filter_map(|(_, frame)| frame.time_ms()).max()
     }
 
     /// Whether the frames of a segment follow each other up to this offset, and one of them ends there.
@@ -349,7 +323,7 @@ impl StoredLog {
 }
 
 /// The state that the journal of a work queue describes.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Hash)]
 pub(crate) struct Journal {
     /// No message from here on was delivered.
     pub(crate) next: u64,
@@ -475,53 +449,11 @@ impl Journal {
     }
 }
 
-/// Whether a work queue has settings of its own.
-pub(crate) fn has_settings(layer: Layer, topic: &str, queue: &str, disk: &SimDisk) -> bool {
-    let file = layer.file(disk, &layout::log_toml(&layout::queue(&layout::topic(topic), queue)), 0, 4096);
-    TopicToml::parse(&file.unwrap_or_default()).is_ok_and(|toml| toml.queue != QueueSettings::default())
-}
-
 /// The committed offset of an ordered group. `None`: it has no file that can be read.
 pub(crate) fn committed(layer: Layer, topic: &str, group: &str, disk: &SimDisk) -> Option<u64> {
     let in_file = parse_offset(&layer.file(disk, &layout::group_offset(&layout::topic(topic), group), 0, 100)?)?;
     let log_id = StoredLog::new(layer, topic).log_id(disk)?;
     Some(in_file.max(Recorded::read(layer, &log_id, disk).group(group)))
-}
-
-/// The dead letters of a topic.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct DeadLetters {
-    /// The first offset that is still stored.
-    pub(crate) start: u64,
-    /// For each letter: the work queue, and the offset that the message had there.
-    pub(crate) all: BTreeSet<(String, u64)>,
-}
-
-/// Reads the dead letters of a topic.
-pub(crate) fn dead_letters(layer: Layer, topic: &str, disk: &SimDisk) -> DeadLetters {
-    let mut log = StoredLog::new(layer, &layout::dead_letters(topic));
-    let Some(log_id) = log.log_id(disk) else { return DeadLetters::default() };
-    let mut letters = DeadLetters { start: log.first(disk).unwrap_or(0), all: BTreeSet::new() };
-    let mut end = letters.start;
-    let mut note = |frame: Frame<'_>| {
-        for (_, message) in frame.messages().into_iter().flatten() {
-            let header = |name: &str| {
-                let (_, value) = message.headers().find(|(header, _)| *header == name.as_bytes())?;
-                String::from_utf8(value.to_vec()).ok()
-            };
-            let offset = header("dead-offset").and_then(|offset| offset.parse().ok());
-            letters.all.extend(header("dead-group").zip(offset));
-        }
-    };
-    for base in log.bases(disk) {
-        end = end.max(base);
-        for (_, frame) in frames(&log.segment(disk, base), Salt::new(&log_id, base)) {
-            end = end.max(frame.offset + frame.count);
-            note(frame);
-        }
-    }
-    Recorded::read(layer, &log_id, disk).behind(end).for_each(note);
-    letters
 }
 
 fn take<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {
