@@ -1,5 +1,4 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant answer-force-dir-early
-# liveness after step 3720
-# nothing fails any more, but after 3605 steps and 3600 s: process 2, recovering; 0 effects pending; no client waits; audit: round 0, None, 0 replies to come
-after force-dir 1 of topics: power lost
+# P5 after step 14
+# a reply says that Committed(Ordered) = {3} of orders is DURABLE, and the primary lacks it

@@ -1,6 +1,8 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant answer-write-early
-# P3 after step 152
-# OK 0 WRITTEN of default, but the page cache ends at 0
-plan, clients: 3
-client 2, action 5: publishes WRITTEN
+# P24 after step 15
+# a reply says that the marker of transaction 1 of orders is DURABLE, and the primary lacks it
+plan, ballast bytes: 8192
+action 17, incident: a read during a commit
+action 61, incident: an end on a full disk
+action 61, it commits: yes

@@ -1,12 +1,17 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant cut-before-the-copy
-# P9 after step 940
-# the start is refused after an interrupted recovery, and accepted after one that was not interrupted
-plan, auto-create: yes
-plan, clients: 6
-plan, deletes: yes
-client 5, action 6: reserves
-client 5, action 6, topic: t1
-client 2, action 8: publishes several at once
-client 2, action 8, message 2, topic: t1
-force 1 of t1/queues/q0/log/0.log.tmp: fails, pages marked clean
+# P10 after step 17
+# the broker does not halt after a failed cut of topics/orders/log/00000000000000000000.log
+plan, topic 0, compacts: yes
+action 59, request: publish
+action 163, request: publish
+action 163, messages: 2
+action 163, key #2: foobar
+action 163, tombstone: yes
+action 165, incident: damage
+action 170, incident: io error
+action 170, at a rare effect: yes
+action 170, at: Truncate
+action 177, request: consume a partition
+action 177, order of effects: 2
+action 177, pause: Milliseconds(60)

@@ -1,4 +1,9 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant cut-the-copy
-# P1 after step 345
-# offset 0 of default had to survive and is gone after the start
+# P8 after step 46
+# nothing is damaged, and a start fails: Halted("topic __kafka_commits: short-payload")
+plan, ballast bytes: 8192
+plan, thresholds divided by: 64
+plan, topic 0, retains: Unconsumed
+action 27, request: consume with an epoch
+action 36, request: transact in Kafka

@@ -1,11 +1,18 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant drop-cut
-# P3 after step 615
-# OK 3 DURABLE of default, but the platter ends at 3
-plan, copy whole bytes: 2048
-plan, clients: 3
-client 1, action 4: publishes DURABLE
-client 1, action 4, size: the limit
-client 1, action 9: publishes with an id
-after the audit, dirty sectors of topics/default/watermark: each by itself
-after the audit, sector 0 of topics/default/watermark: unforced version 1
+# P15 after step 32
+# a reply says that Done(Shared, 1) = {1} of orders is DURABLE, and the primary lacks it
+plan, copy whole bytes: 0
+action 18, request: share
+action 19, request: publish
+action 19, client: kafka-1
+action 19, messages: 4
+action 19, codec: zstd
+action 19, more messages: 1
+action 19, delay ms: 100
+action 47, request: publish
+action 51, request: publish
+action 51, messages: 4
+action 51, delay ms #3: 100
+action 52, request: share
+action 63, incident: kill

@@ -1,5 +1,5 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant drop-force-dir-of-queues
-# P15 after step 192
-# OPENED 0 new of work queue q0 of default, but the platter has None
-client 0, action 4: opens a work queue
+# P15 after step 5
+# a reply says that QueueExists(Stream) = {1} of orders is DURABLE, and the primary lacks it
+action 10, request: work

@@ -1,6 +1,7 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant drop-force-of-tmp
-# P3 after step 155
-# ALTERED default to 1099511627801, but the platter has None
-plan, clients: 3
-client 1, action 8: alters a topic
+# P1 after step 5
+# disk0 has a batch of orders, and does not list "record-batches"
+action 3, request: publish
+action 3, client: kafka-1
+action 3, codec: snappy

@@ -1,6 +1,6 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant drop-force-of-watermark
-# P9 after step 141
-# the start is refused after an interrupted recovery, and accepted after one that was not interrupted
-after write 1 of default/watermark: power lost
-after write 1 of default/watermark, length of topics/default/watermark: 1 back from the newest
+# P8 after step 11
+# nothing is damaged, and a start fails: Halted("topic default: watermark-unreadable")
+action 11, incident: power loss
+action 11, disk0, length of topics/default/watermark: 1 back from the newest

@@ -1,5 +1,5 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant drop-remove-of-copy
-# P9 after step 324
-# the start is refused after an interrupted recovery, and accepted after one that was not interrupted
-after create 1 of default/log/0.log.tmp: power lost
+# P8 after step 7
+# no broker starts on a backup: Some(Halted("I/O failure during recovery: exists already: topics/default/log/00000000000000000000.log.tmp"))
+action 74, incident: backup

@@ -1,4 +1,4 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant drop-rename-of-group
-# P5 after step 185
-# ACKED 1 of group g0, but the platter has None
+# P5 after step 14
+# a reply says that Committed(Ordered) = {3} of orders is DURABLE, and the primary lacks it

@@ -1,4 +1,5 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant drop-rename-of-tail
-# P3 after step 456
-# OK 1 DURABLE of default, but the platter ends at 1
+# P3 after step 12
+# a reply says that offset 0 of orders is DURABLE, and the primary lacks it
+action 11, incident: power loss

@@ -1,5 +1,5 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant drop-slot
-# P9 after step 141
-# the start is refused after an interrupted recovery, and accepted after one that was not interrupted
-after force 1 of default/watermark: power lost
+# P9 after step 1
+# only a recovery that was interrupted fails: Some(Halted("topic default: watermark-unreadable"))
+beginning, start 1, the recovery is audited: yes

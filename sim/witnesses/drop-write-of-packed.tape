@@ -1,13 +1,9 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant drop-write-of-packed
-# P4 after step 626
-# offset 22 of default is delivered, but the platter ends at 11
-plan, fetch bytes: 1
-plan, idle anchor ms: 1
-plan, work queues: 2
-plan, packs: yes
-client 0, action 6: publishes several at once
-client 0, action 6, how many: 30
-client 1, action 51: reserves
-client 1, action 51, most: 1
-client 2, action 55: purges
+# P8 after step 46
+# nothing is damaged, and a start fails: Halted("topic __kafka_commits: missing-segment")
+plan, ballast bytes: 8192
+plan, thresholds divided by: 64
+plan, topic 0, retains: Unconsumed
+action 27, request: consume with an epoch
+action 36, request: transact in Kafka

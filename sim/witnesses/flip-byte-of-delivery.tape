@@ -1,4 +1,6 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant flip-byte-of-delivery
-# P4 after step 172
-# offset 0 of default was delivered as 8 bytes that nobody published: "m0.audiu"
+# P2 after step 10
+# batch 0 lacks its first messages
+action 2, request: publish with an id
+action 2, messages: 4

@@ -1,4 +1,4 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant flip-byte
-# P3 after step 169
-# OK 0 DURABLE of default, but the platter ends at 0
+# P3 after step 6
+# a reply says that offset 0 of orders is DURABLE, and the primary lacks it

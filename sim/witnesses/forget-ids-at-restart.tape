@@ -1,6 +1,8 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant forget-ids-at-restart
-# P16 after step 492
-# message 0 of default with the id 0:1 is stored at 0 and once more at 2
-plan, clients: 3
-client 1, action 5: publishes with an id
+# P16 after step 12
+# batch 0 is at offset 0 and at offset 1
+action 155, request: publish with an id
+action 160, incident: power loss
+action 171, request: publish with an id
+action 171, repeats: Some(0)

@@ -1,6 +1,7 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant forget-ids
-# P16 after step 188
-# message 0 of default with the id 0:1 is stored at 0 and once more at 1
-plan, clients: 3
-client 1, action 5: publishes with an id
+# P16 after step 6
+# batch 0 is at offset 0 and at offset 1
+action 51, request: publish with an id
+action 53, request: publish with an id
+action 53, repeats: Some(0)

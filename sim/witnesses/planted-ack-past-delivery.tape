@@ -1,9 +1,8 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-ack-past-delivery
-# P5 after step 177
-# group g0 of default is committed at 7, which is not durable
-plan, clients: 2
-client 1, action 4: fetches and waits
-client 0, action 7: publishes bytes with key and headers
-client 1, action 10: acknowledges what it was not sent
-client 1, action 10, offset: beyond the end
+# P5 after step 7
+# the ordered group of orders is moved past the end
+action 141, request: publish
+action 143, request: consume in order
+action 150, request: consume in order
+action 150, step: too far

@@ -1,4 +1,4 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-acknowledge-before-force
-# P3 after step 166
-# OK 0 DURABLE of default, but the platter ends at 0
+# P3 after step 6
+# a reply says that offset 0 of orders is DURABLE, and the primary lacks it

@@ -1,7 +1,8 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-batch-in-two-frames
-# P14 after step 480
-# Publish(0) was answered by Published { offset: 0, level: Durable, count: Some(1) } (connection 3)
-plan, batches: yes
-client 0, action 23: publishes with an id
-client 0, action 23, as a batch: yes
+# P3 after step 5
+# a reply says that offset 5 of orders is DURABLE, and the primary lacks it
+action 3, request: publish
+action 3, client: kafka-1
+action 3, codec: snappy
+action 3, more messages: 5

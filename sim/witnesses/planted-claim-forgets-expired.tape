@@ -1,11 +1,5 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-claim-forgets-expired
-# P6 after step 240
-# a CLAIM of work queue q0 of default leaves out offset 0
-client 0, action 64: publishes DURABLE
-client 0, action 65: reserves
-client 0, action 65, lease: 1 ms
-client 0, action 69: publishes DURABLE
-client 0, action 70: publishes bytes with key and headers
-client 0, action 71: claims
-client 0, action 71, which: those of anybody
+# P6 after step 33
+# CLAIM @own work 9 1000 2000 is answered "END 0\n", and not "MSG 0 first"
+end, then: a review

@@ -1,8 +1,5 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-claim-takes-fresh
-# P15 after step 220
-# work queue q0 of default delivered offset 0 to consumer 1, but consumer 1 has reserved it for 59996 ms more
-client 0, action 31: publishes DURABLE
-client 0, action 32: reserves
-client 0, action 39: claims
-client 0, action 39, which: those of 100 ms ago
+# P15 after step 31
+# CLAIM @own work 9 1000 2000 is answered "MSG 0 first\nEND 1\n", and not "END 0"
+end, then: a review

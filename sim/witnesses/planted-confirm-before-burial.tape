@@ -1,9 +1,13 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-confirm-before-burial
-# P15 after step 332
-# work queue q0 of default is done with offset 0, which nobody confirmed and which is no dead letter
-plan, max deliveries: 1
-client 0, action 4: publishes DURABLE
-client 0, action 5: reserves
-after force-dir 1 of default.dead.tmp/groups: power lost
-plan, work queues: 1
+# P6 after step 28
+# after a start Done(Jobs, 0) of orders is 1, not {-1}
+action 45, request: publish
+action 69, request: work on jobs
+action 125, request: work on jobs
+action 127, incident: stop
+action 138, incident: io error
+action 138, at a rare effect: yes
+action 144, request: work on jobs
+action 146, request: work on jobs
+action 146, step: fail

@@ -1,5 +1,5 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-confirm-before-force
-# P15 after step 255
-# CONFIRMED 0 of work queue q0 of default, but the platter has it pending
-client 0, action 2: reserves
+# P15 after step 13
+# a reply says that Done(Stream, 0) = {1} of orders is DURABLE, and the primary lacks it
+action 10, request: work

@@ -1,7 +1,5 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-deleted-in-place
-# P12 after step 242
-# the last segment of t1 was removed
-plan, deletes: yes
-client 0, action 3: makes a topic anew
-client 0, action 4: makes a topic anew
+# P12 after step 6
+# segment 0 of orders is removed, [] are left, and the durable start is 0
+action 71, request: delete a topic

@@ -1,6 +1,5 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-force-covers-later
-# P3 after step 161
-# OK 1 DURABLE of default, but the platter ends at 1
-client 0, action 5: publishes ACCEPTED
-client 0, action 6: publishes DURABLE
+# P15 after step 15
+# a reply says that Done(Stream, 1) = {1} of orders is DURABLE, and the primary lacks it
+action 10, request: work

@@ -1,6 +1,5 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-forced-too-early
-# P3 after step 156
-# OK 0 DURABLE of default, but the platter ends at 0
-client 0, action 6: publishes ACCEPTED
-client 0, action 7: forces
+# P3 after step 29
+# FORCE is answered, and the platter lacks a message
+end, then: a review

@@ -1,7 +1,6 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-groups-no-evidence
-# P7 after step 910
-# default was durable up to 3 before, and is durable up to 0 now
-somebody is at the disk: while it is stopped
-damage, file: topics/default/watermark
-damage, deed: an old copy of its log is put back under newer groups
+# P7 after step 22
+# offset 0 of orders was DURABLE, and is lost after a start
+end, then: damage
+end, what: an old log

@@ -1,10 +1,6 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-large-tail-copied
-# P11 after step 586
-# the broker has filled the disk, and does not start: no room during recovery: no space left for writing 30029 bytes at 0; make room and start again
-plan, space ahead: 0
-plan, clients: 3
-plan, small disk: yes
-plan, long tails: yes
-client 2, action 6: publishes several at once
-after close 3 of reserve: process killed
+# P11 after step 32
+# the broker has filled the disk, and does not start: Some(Halted("no room during recovery: no space left for writing 60029 bytes at 0; make room and start again"))
+end, then: a small disk
+end, bytes: 60000

@@ -1,10 +1,10 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-leftovers-before-judgement
-# P7 after step 867
-# the start was refused after damage (topics/default/producers: a bit flips at 0), but files were changed
-plan, pad-forces: 512
-plan, segment bytes: 512
-plan, thresholds divided by: 64
-somebody is at the disk: while it is stopped
-damage, file: topics/default/producers
-damage, what else is left: a copy that was not finished
+# P7 after step 41
+# topics/orders/queues/stream/queue.toml is flipped at 0, and the start that is refused changes files: Some(Halted("topic orders/stream: topic-unreadable"))
+plan, index stride: 150
+action 4, request: work
+action 6, incident: a group runs ahead
+end, then: damage
+end, file: 6
+end, a temporary file is left: yes

@@ -1,9 +1,15 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-length-only-recovery
-# P10 after step 245
-# the broker halted, though no effect has failed in this process: I/O failure during recovery: /log/00000000000000000000.log changed while it was being copied
-client 0, action 3: publishes several at once
-client 0, action 4: publishes several at once
-after write 3 of default/log/0.log: power lost
-after write 3 of default/log/0.log, dirty sectors of topics/default/log/00000000000000000000.log: the first ones new
-after write 3 of default/log/0.log, new sectors of topics/default/log/00000000000000000000.log: all but the last 1
+# P1 after step 30
+# offset 7 of orders was DURABLE, and is lost after a start
+plan, topic 0, roll ms: 30
+action 13, incident: a producer goes on
+action 13, steps: 12
+action 21, request: publish with an id
+action 21, bytes: 200
+action 33, request: transact in Kafka
+action 51, request: publish with an id
+action 56, incident: damage
+action 56, segment from the end: 6
+action 56, percent into it: 75
+action 56, a start is tried first: yes

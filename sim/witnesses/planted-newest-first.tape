@@ -1,18 +1,27 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-newest-first
-# P12 after step 395
-# segment 5 of default was removed before older ones: [0, 10, 15] are left
-plan, segment bytes: 512
-client 0, action 1: publishes several at once
-client 0, action 7: publishes several at once
-client 0, action 11: publishes bytes with key and headers
-client 0, action 13: publishes ACCEPTED
-client 0, action 14: publishes ACCEPTED
-client 0, action 15: publishes DURABLE
-client 0, action 16: publishes DURABLE
-client 0, action 18: publishes DURABLE
-client 0, action 19: publishes ACCEPTED
-client 0, action 20: publishes several at once
-client 0, action 21: publishes DURABLE
-client 0, action 24: publishes several at once
-client 0, action 27: purges
+# P12 after step 18
+# segment 4 of orders is removed, [0, 13] are left, and the durable start is 13
+plan, topic 0, retains: Unconsumed
+action 2, request: publish with an id
+action 2, messages: 4
+action 2, key: rare
+action 2, key #2: abc
+action 2, key #3: abc
+action 3, request: publish
+action 3, client: kafka-1
+action 3, messages: 2
+action 3, codec: snappy
+action 3, more messages: 5
+action 3, key: abc
+action 3, key #2: abc
+action 3, key #3: rare
+action 3, bytes #3: 30
+action 3, key #4: foobar
+action 3, bytes #5: 30
+action 3, delay ms #5: 1500
+action 3, key #6: abc
+action 3, bytes #6: 200
+action 3, delay ms #6: 5
+action 3, key #7: abc
+action 3, bytes #7: 30

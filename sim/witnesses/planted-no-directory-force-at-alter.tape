@@ -1,5 +1,7 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-no-directory-force-at-alter
-# P3 after step 157
-# ALTERED default to 1099511627776, but the platter has None
-client 0, action 0: alters a topic
+# P3 after step 7
+# a reply says that Paused(Some(Jobs)) = {1} of orders is DURABLE, and the primary lacks it
+action 119, request: work on jobs
+action 120, request: pause
+action 120, queue: Some(Jobs)

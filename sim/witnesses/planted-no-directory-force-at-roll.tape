@@ -1,6 +1,6 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-no-directory-force-at-roll
-# P3 after step 476
-# OK 1 DURABLE of default, but the platter ends at 1
-plan, pad-forces: 512
-plan, segment bytes: 512
+# P15 after step 17
+# a reply says that Done(ByKey, 2) = {1} of orders is DURABLE, and the primary lacks it
+action 13, request: work on jobs
+action 13, queue: ByKey

@@ -1,9 +1,18 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-no-group-rewrite
-# P5 after step 398
-# ACKED 1 of group g0, but the platter has None
-plan, clients: 2
-client 1, action 0: fetches and waits
-client 0, action 1: publishes bytes with key and headers
-client 1, action 1: acknowledges all
-force-dir 1 of default/groups: fails
+# P5 after step 42
+# after a start Committed(Ordered) of orders is 0, not {1}
+plan, ballast bytes: 8192
+plan, topic 0, retains: Unconsumed
+action 35, request: publish
+action 36, request: transact in Kafka
+action 37, request: transact in Kafka
+action 39, incident: a late end
+action 40, request: consume in order
+action 103, incident: power loss
+action 103, at a later effect: yes
+action 104, request: consume in order
+action 103, start 1, interrupted: Some(IoError)
+action 103, start 1, at a rare effect: yes
+action 103, start 1, after so many: 34
+action 119, request: work on jobs

@@ -1,9 +1,8 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-no-padding
-# P8 after step 293
-# the start was refused, though there were only crashes before it: RECOVERY topic=default status=CORRUPT records=0 durable=1 reason=bad-length expectedOffset=0 position=0 group=seeker groupOffset=1 file=topics/default/log/00000000000000000000.log elapsedMs=0
+# P8 after step 47
+# nothing is damaged, and a start fails: Halted("topic own/work: below-watermark")
 plan, file system: posix-torn
-client 0, action 2: publishes ACCEPTED
-after write 2 of default/log/0.log: power lost
-after write 2 of default/log/0.log, dirty sectors of topics/default/log/00000000000000000000.log: each by itself
-after write 2 of default/log/0.log, sector 0 of topics/default/log/00000000000000000000.log: garbage
+end, then: a review
+end, disk0, dirty sectors of topics/own/queues/work/log/00000000000000000000.log: each by itself
+end, disk0, sector 0 of topics/own/queues/work/log/00000000000000000000.log: zero

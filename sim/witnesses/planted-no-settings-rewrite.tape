@@ -1,20 +1,9 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-no-settings-rewrite
-# P3 after step 741
-# retain-bytes of default is 1099511627778, but 1099511627804 was acknowledged
-client 0, action 2: alters a topic
-force-dir 1 of default: fails
-client 0, action 11: alters a topic
-client 0, action 12: publishes DURABLE
-client 0, action 15: creates a topic
-client 0, action 17: publishes several at once
-client 0, action 18: alters a topic
-client 0, action 19: alters a topic
-client 0, action 20: publishes ACCEPTED
-client 0, action 22: alters a topic
-client 0, action 25: alters a topic
-client 0, action 26: alters a topic
-client 0, action 27: publishes DURABLE
-client 0, action 28: alters a topic
-force-dir 3 of default: fails
-after the audit, rename of topics/default/topic.toml.tmp to topic.toml #2: lost
+# P3 after step 30
+# after a start Setting of orders is 100008, not {-1}
+beginning, start 1, interrupted: Some(IoError)
+beginning, start 1, at a tender spot: yes
+beginning, start 1, spot: (ForceDir, /orders)
+beginning, in a hurry: yes
+action 28, request: alter a topic

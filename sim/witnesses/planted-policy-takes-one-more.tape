@@ -1,19 +1,27 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-policy-takes-one-more
-# P12 after step 699
-# default begins at 5 now, but only offsets below 0 may be removed
-plan, retention: bytes
-plan, segment bytes: 512
-client 0, action 3: publishes several at once
-client 0, action 4: publishes several at once
-client 0, action 5: publishes WRITTEN
-client 0, action 6: publishes DURABLE
-client 0, action 7: publishes a frame
-client 0, action 8: publishes bytes with key and headers
-client 0, action 10: publishes several at once
-client 0, action 11: publishes bytes with key and headers
-client 0, action 12: publishes DURABLE
-client 0, action 25: publishes DURABLE
-client 0, action 26: publishes several at once
-client 0, action 27: publishes DURABLE
-client 0, action 29: publishes bytes with key and headers
+# P1 after step 33
+# Log(0, Read { from: 5, max: 50, reader: Of(Members) }) is refused without a cause: OutOfRange
+plan, file system: posix-torn
+plan, fetch bytes: 300
+plan, topic 0, retains: Unconsumed
+action 1, request: share
+action 12, request: transact
+action 13, request: publish
+action 13, messages: 4
+action 13, bytes #4: 200
+action 14, incident: members go on
+action 14, turns: 12
+action 14, turn 3, step: consume
+action 14, turn 6, step: consume
+action 48, request: share
+action 52, request: share
+action 53, request: publish
+action 94, request: consume with an epoch
+action 94, step: consume
+action 120, request: consume with an epoch
+action 120, step: consume
+action 120, commits: yes
+action 123, incident: members go on
+action 123, turns: 12
+action 123, turn 6, step: consume

@@ -1,6 +1,8 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-queue-begins-again
-# P15 after step 742
-# work queue q0 of default delivered offset 0 to consumer 3, but it begins at 1
-client 0, action 8: publishes DURABLE
-client 0, action 9: opens a work queue
+# P15 after step 22
+# the queue shared of orders delivers offset 0 after it was confirmed or cancelled
+plan, topic 0, roll ms: 30
+action 16, request: publish
+action 37, request: share
+action 39, incident: damage

@@ -1,6 +1,12 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-read-past-line
-# P4 after step 156
-# offset 0 of default is delivered, but the platter ends at 0
-client 0, action 1: publishes ACCEPTED
-client 0, action 2: fetches and waits
+# P4 after step 10
+# a reply says that offset 0 of orders is DURABLE, and the primary lacks it
+action 14, incident: a producer goes on
+action 17, request: publish
+action 17, unforced: Some(Accepted)
+action 17, order of effects: 3
+action 17, pause: Effects(0)
+action 20, incident: a producer goes on
+action 20, client: 1
+action 21, request: consume in order

@@ -1,11 +1,17 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-removal-before-start
-# P12 after step 226
-# segment 0 of default was removed, but the durable start is 0, below 4
-plan, segment bytes: 512
-client 0, action 6: publishes several at once
-client 0, action 6, message 1, size: large
-client 0, action 7: publishes DURABLE
-client 0, action 9: publishes several at once
-client 0, action 10: publishes bytes with key and headers
-client 0, action 11: purges
+# P12 after step 18
+# segment 0 of .commit is removed, [1] are left, and the durable start is 0
+plan, commit log bytes: 1500
+plan, topics: 2
+action 2, request: transact in Kafka
+action 15, incident: a producer goes on
+action 15, topic: 1
+action 17, incident: a producer goes on
+action 17, steps: 4
+action 17, step #3: commit
+action 55, request: transact in Kafka
+action 55, step: commit
+action 55, pause: WithoutForces
+action 57, request: publish
+action 57, order of effects: 2

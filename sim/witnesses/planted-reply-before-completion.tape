@@ -1,5 +1,6 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-reply-before-completion
-# P3 after step 150
-# OK 0 WRITTEN of default, but the page cache ends at 0
-client 0, action 2: publishes WRITTEN
+# P3 after step 5
+# a reply says that offset 0 of orders is WRITTEN, and the primary lacks it
+action 193, request: publish
+action 193, unforced: Some(Written)

@@ -1,6 +1,8 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-reset-unreadable-offset
-# P7 after step 838
-# the committed offset of group g0 of default is 0, but 3 was acknowledged
-somebody is at the disk: while it is stopped
-damage, file: topics/default/groups/g0.offset
+# P5 after step 18
+# after a start Committed(Ordered) of orders is -1, not {0, 3}
+action 507, incident: a group runs ahead
+action 566, incident: damage
+action 566, file: GroupOffset
+action 566, a start is tried first: yes

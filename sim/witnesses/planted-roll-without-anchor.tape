@@ -1,13 +1,10 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-roll-without-anchor
-# P8 after step 545
-# the start was refused, though there were only crashes before it: RECOVERY topic=default status=CORRUPT records=2 durable=6 reason=short-payload expectedOffset=2 position=201 file=topics/default/log/00000000000000000000.log elapsedMs=0
-plan, segment bytes: 512
-client 0, action 5: publishes bytes with key and headers
-client 0, action 6: publishes several at once
-client 0, action 8: publishes DURABLE
-after write 1 of default/log/5.log: power lost
-after write 1 of default/log/5.log, dirty sectors of topics/default/watermark: each by itself
-after write 1 of default/log/5.log, sector 0 of topics/default/watermark: old
-after write 10 of default/watermark: power lost
-after write 10 of default/watermark, length of topics/default/log/00000000000000000000.log #2: 190 back from the newest
+# P8 after step 36
+# nothing is damaged, and a start fails: Halted("topic __kafka_commits: short-payload")
+plan, kafka-groups: yes
+beginning, a member stays: yes
+calm, the member is replaced: yes
+calm, disk0, dirty sectors of topics/__kafka_commits/watermark #2: each by itself
+calm, disk0, sector 0 of topics/__kafka_commits/watermark: stale
+calm, disk0, length of topics/__kafka_commits/log/00000000000000000005.log #2: 79 back from the newest

@@ -1,14 +1,14 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-running-slot-first
-# P9 after step 806
-# the start is refused after an interrupted recovery, and accepted after one that was not interrupted
-client 0, action 3: publishes several at once
-client 0, action 8: publishes ACCEPTED
-client 0, action 9: publishes bytes with key and headers
-client 0, action 10: publishes WRITTEN
-after write 14 of default/watermark: power lost
-after write 14 of default/watermark, dirty sectors of topics/default/watermark: each by itself
-after write 14 of default/watermark, sector 8 of topics/default/watermark: garbage
-after write 15 of default/watermark: power lost
-after write 15 of default/watermark, dirty sectors of topics/default/watermark: each by itself
-after write 15 of default/watermark, sector 0 of topics/default/watermark: stale
+# P8 after step 27
+# nothing is damaged, and a start fails: Halted("topic orders: watermark-unreadable")
+action 1, incident: power loss
+action 1, start 1, interrupted: Some(PowerLoss)
+action 1, start 2, interrupted: Some(PowerLoss)
+action 1, start 2, at a tender spot: yes
+action 1, start 2, after so many: 2
+action 1, start 2, write in progress to topics/orders/watermark at 4096: 48 bytes done
+action 1, start 3, interrupted: Some(PowerLoss)
+action 1, start 4, interrupted: Some(PowerLoss)
+action 1, start 4, at a tender spot: yes
+action 1, start 4, write in progress to topics/orders/watermark at 0: 48 bytes done

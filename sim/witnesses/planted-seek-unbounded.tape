@@ -1,7 +1,7 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-seek-unbounded
-# P5 after step 159
-# group g0 of default is committed at 5, which is not durable
-client 0, action 31: seeks
-client 0, action 31, to: an offset
-client 0, action 31, offset: beyond the end
+# P5 after step 6
+# the ordered group of orders is moved past the end
+action 52, request: consume in order
+action 52, step: too far
+action 52, seeks: yes

@@ -1,4 +1,7 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-slot-before-force
-# P3 after step 168
-# OK 0 DURABLE of default, but the platter ends at 0
+# P3 after step 6
+# a reply says that offset 0 of orders is DURABLE, and the primary lacks it
+action 9, request: produce in sequence
+action 13, request: produce in sequence
+action 13, order of effects: 4

@@ -1,13 +1,15 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-tail-believed
-# P3 after step 357
-# OK 1 DURABLE of default, but the platter ends at 0
+# P3 after step 14
+# a reply says that offset 1 of orders is DURABLE, and the primary lacks it
+plan, file system: posix-torn
+plan, segment bytes: 67108864
 plan, copy whole bytes: 0
-plan, payload bytes: 700
 plan, thresholds divided by: 4096
-client 0, action 3: publishes bytes with key and headers
-force 1 of default/log/0.log: fails, pages marked clean
-client 0, action 4: publishes WRITTEN
-pause after action 5 of client 0: 20 times
-client 0, action 15: publishes too much
-client 0, action 20: publishes several at once
+beginning, start 1, interrupted: Some(IoError)
+beginning, start 1, at a tender spot: yes
+beginning, start 1, spot: (Force, .log)
+beginning, start 1, after so many: 1
+beginning, start 1, it: lets the next one fail
+beginning, in a hurry: yes
+action 1, request: publish

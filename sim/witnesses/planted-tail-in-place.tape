@@ -1,10 +1,12 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-tail-in-place
-# P1 after step 349
-# offset 0 of default had to survive and is gone after the start
-client 0, action 4: publishes DURABLE
-client 0, action 6: publishes DURABLE
-after write 2 of default/log/0.log: power lost
-after write 2 of default/log/0.log, dirty sectors of topics/default/watermark: each by itself
-after write 2 of default/log/0.log, sector 0 of topics/default/watermark: old
-after cut 1 of default/log/0.log: power lost
+# P8 after step 20
+# nothing is damaged, and a start fails: Halted("topic orders: below-watermark")
+plan, space ahead: 512
+plan, total capacity: 8000
+plan, odd settings: yes
+plan, batch messages: 1
+action 19, request: transact
+action 19, key: foobar
+action 29, incident: kill
+action 30, incident: power loss

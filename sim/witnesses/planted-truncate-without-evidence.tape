@@ -1,7 +1,11 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-truncate-without-evidence
-# P7 after step 880
-# default was durable up to 3 before, and is durable up to 1 now
-somebody is at the disk: while it is stopped
-damage, file: topics/default/groups/g0.offset
-damage, deed: a bit flips in its log, and an old copy of all but the log is put back
+# P1 after step 20
+# offset 5 of orders was DURABLE, and is lost after a start
+plan, segment bytes: 67108864
+action 402, incident: a group runs ahead
+action 508, request: publish with an id
+action 508, messages: 2
+action 515, request: publish
+action 525, incident: damage
+action 525, a start is tried first: yes

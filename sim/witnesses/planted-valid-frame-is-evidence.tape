@@ -1,13 +1,20 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-valid-frame-is-evidence
-# P8 after step 276
-# the start was refused, though there were only crashes before it: RECOVERY topic=default status=CORRUPT records=4 durable=1 reason=crc-mismatch expectedOffset=4 position=2931 validRecordAt=4389 file=topics/default/log/00000000000000000000.log elapsedMs=0
-plan, payload bytes: 700
-client 0, action 4: publishes bytes with key and headers
-client 0, action 5: publishes several at once
-client 0, action 5, how many: 30
-after write 5 of default/log/0.log: power lost
-after write 5 of default/log/0.log, length of topics/default/log/00000000000000000000.log: 1 back from the newest
-after write 5 of default/log/0.log, length of topics/default/log/00000000000000000000.log #2: 1992 back from the newest
-after write 5 of default/log/0.log, dirty sectors of topics/default/log/00000000000000000000.log: the first ones new
-after write 5 of default/log/0.log, new sectors of topics/default/log/00000000000000000000.log: all but the last 15
+# P8 after step 19
+# nothing is damaged, and a start fails: Halted("topic orders/stream: bad-length")
+plan, journal bytes: 4096
+action 1, request: work
+action 6, request: publish
+action 6, messages: 4
+action 51, request: publish
+action 54, request: publish
+action 57, request: publish
+action 57, delay ms: 1500
+action 58, request: publish with an id
+action 58, messages: 2
+action 58, delay ms #2: 100
+action 63, incident: power loss
+action 63, at a later effect: yes
+action 64, request: work
+action 63, disk0, dirty sectors of topics/orders/queues/stream/log/00000000000000000000.log: each by itself
+action 63, disk0, sector 0 of topics/orders/queues/stream/log/00000000000000000000.log: old

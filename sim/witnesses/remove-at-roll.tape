@@ -1,19 +1,17 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant remove-at-roll
-# P12 after step 1591
-# the last segment of default was removed
-plan, pad-forces: 4096
-plan, retention: total capacity, reject
-plan, auto-create: yes
-plan, topics: 3
-plan, clients: 6
-client 2, action 4: publishes DURABLE
-client 2, action 4, topic: t2
-client 4, action 5: makes a topic anew
-client 0, action 8: publishes with an id
-client 3, action 8: publishes with an id
-client 3, action 8, topic: t1
-pause after action 9 of client 5: 4 times
-client 5, action 10: publishes bytes with key and headers
-client 0, action 9: publishes WRITTEN
-client 0, action 9, topic: t2
+# P12 after step 9
+# segment 0 of orders is removed, [] are left, and the durable start is 0
+action 3, request: publish
+action 3, client: kafka-1
+action 3, messages: 2
+action 3, codec: snappy
+action 3, more messages: 5
+action 3, bytes #2: 30
+action 3, key #3: rare
+action 3, bytes #3: 30
+action 3, key #4: foobar
+action 3, key #5: 21
+action 3, bytes #5: 30
+action 3, bytes #6: 200
+action 3, bytes #7: 30

@@ -1,4 +1,4 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant remove-before-the-copy
-# P12 after step 259
-# the last segment of default was removed
+# P12 after step 20
+# segment 0 of default is removed, [] are left, and the durable start is 0

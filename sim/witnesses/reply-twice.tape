@@ -1,4 +1,4 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant reply-twice
-# P14 after step 173
-# a reply without a request: "MSG 0 m0.audit\nEND 1\n"
+# P14 after step 10
+# line-1 gets a reply without a request

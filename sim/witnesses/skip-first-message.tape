@@ -1,6 +1,4 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant skip-first-message
-# P5 after step 268
-# the committed offset of group g0 of default, by the beginning of a delivery, is 1, but 0 was acknowledged
-plan, clients: 6
-client 4, action 3: publishes several at once
+# P6 after step 9
+# a reader of orders from offset 0 gets Delivery { messages: [(1, Content { key: None, value: "1.", headers: [] }), (2, Content { key: None, value: "2.", headers: [] })], gaps: [], names_gaps: true, stable: None, is_crowded_out: false, leader_epoch: None, times: [], counts: [], first_sent: None, assumed_end: None }

@@ -1,6 +1,5 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant skip-last-message
-# P6 after step 286
-# a FETCH for group g0 of default found nothing, but it is at 3 of 4
-plan, clients: 6
-client 4, action 3: publishes several at once
+# P15 after step 16
+# the queue stream of orders makes delivery 2 of offset 2, and 1 to 1 would be right
+action 10, request: work

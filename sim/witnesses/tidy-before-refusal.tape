@@ -1,5 +1,5 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant tidy-before-refusal
-# P7 after step 745
-# the start was refused after damage (plimsoll.toml: a bit flips at 0), but files were changed
-somebody is at the disk: while it is stopped
+# P7 after step 22
+# topics/orders/groups/ordered.offset is flipped at 0, and the start that is refused changes files: Some(Halted("topic orders: group-unreadable"))
+end, then: damage

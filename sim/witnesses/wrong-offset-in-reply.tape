@@ -1,4 +1,4 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant wrong-offset-in-reply
-# P3 after step 169
-# OK 1 DURABLE of default, but the platter ends at 1
+# P3 after step 8
+# a reply says that offset 3 of orders is DURABLE, and the primary lacks it

@@ -12,7 +12,7 @@ pub(crate) const ABOUT: &str = "Look for bugs that were planted in the broker, a
 Prints for each bug the promise that it should break, the promise that was broken first, how many seeds that took, and how many decisions \
 the shrunk tape has. --tapes writes the tapes to a directory; `plimsoll-sim replay` runs them.
 
-The seeds are those of `run --one-disk`, and more of them are short. \
+The seeds are those of `run --one-disk`, and what a rare bug needs is drawn more often. \
 Exit code 14: a bug survived, or its shortest tape has too many decisions.")]
 pub(crate) struct Args {
     /// Look for this bug only; may be given several times
@@ -57,7 +57,7 @@ mod hunt {
     use plimsoll_sim::batch::{self, Batch};
     use plimsoll_sim::mutant::Mutant;
     use plimsoll_sim::shrink::shrink_until;
-    use plimsoll_sim::tape::{Lean, Tape};
+    use plimsoll_sim::tape::{Lean, Leaning, Tape};
     use plimsoll_sim::world::Verdict;
     use serde_json::{Value, json};
     use std::fs;
@@ -67,15 +67,56 @@ mod hunt {
     /// Runs end after this many steps: a long run makes a long tape.
     const STEPS_MAX: u64 = 5000;
     /// How many runs it may take to shrink a tape.
-    const SHRINK_BUDGET: u64 = 3000;
+    const SHRINK_BUDGET: u64 = 1000;
     /// A round ends after this many failing seeds, or after this many seeds if one of them failed.
-    const FOUND_MAX: usize = 12;
+    const FOUND_MAX: usize = 4;
     const SEEDS_A_ROUND: u64 = 60;
     /// Each round shrinks this many of the shortest tapes.
     const SHRUNK_A_ROUND: usize = 4;
 
-    /// Short runs make short tapes.
-    const SHORT: Lean = Lean { question: "plan, actions", answer: "30", percent: 60 };
+    const fn lean(question: &'static str, answer: &'static str, percent: u64) -> Lean {
+        Lean { question, answer, percent }
+    }
+
+    /// What is drawn more often, for the bugs that few seeds show. Short runs make short tapes.
+    fn leaning(bug: Planted) -> Leaning {
+        let at = |spot| vec![lean("at a tender spot", "yes", 80), lean(", spot", spot, 80), lean("so many", "0", 50)];
+        let with = |fault| vec![lean("incident", fault, 15), lean("plan, file system", "posix", 80)];
+        let in_starts = |fault| vec![lean("start *, interrupted", fault, 50)];
+        let often = |request| vec![lean(", request", request, 40)];
+        let parts = match bug {
+            Planted::NoTopicsForce => vec![at("(ForceDir, topics"), in_starts("Some(IoError"), with("io error")],
+            Planted::NameComesBack => vec![
+                vec![lean(", spot", "(Remove", 40), lean("plan, deletion", "yes", 100)],
+                at("(ForceDir, topics"),
+                in_starts("Some(PowerLoss"),
+                in_starts("Some(IoError"),
+                with("io error"),
+                often("delete a topic"),
+            ],
+            Planted::NoSettingsRewrite => vec![at("(ForceDir, /orders"), with("io error"), often("alter")],
+            Planted::RunningSlotFirst | Planted::AnchorAlone => {
+                vec![at("(Write, /watermark"), with("power loss"), in_starts("Some(PowerLoss")]
+            }
+            Planted::NoPadding => vec![vec![lean("plan, file system", "posix-torn", 90)], at("(Write, .log")],
+            Planted::ValidFrameIsEvidence => vec![at("(Write, .log"), with("power loss"), vec![lean("bytes", "200", 80)]],
+            Planted::TailBelieved => vec![
+                vec![lean("copy whole bytes", "0", 90), lean("divided by", "4096", 90), lean("bytes", "200", 80)],
+                at("(Force, .log"),
+                with("io error"),
+            ],
+            Planted::NoReserve | Planted::LargeTailCopied => vec![vec![lean("end, then", "a small disk", 90)]],
+            Planted::RepeatAnsweredAtOnce => vec![often("publish with an id"), vec![lean("pause", "Effects(0)", 50)]],
+            Planted::VerifyLikeAStart => vec![vec![lean("tools are audited", "yes", 90)]],
+            Planted::BallastRemovedWhileGrowing => vec![
+                vec![lean("plan, ballast", "8192", 90), lean("pause", "OneIsLate", 60), lean("bytes", "200", 80)],
+                often("publish with an id"),
+                with("full disk"),
+            ],
+            _ => Vec::new(),
+        };
+        [parts.concat(), vec![lean("plan, actions", "30", 60)]].concat()
+    }
 
     struct Row {
         bug: String,
@@ -140,7 +181,7 @@ mod hunt {
     /// with the first tape that is short enough.
     #[expect(clippy::disallowed_methods, reason = "the time says when a hunt is given up, and nothing about what is found")]
     fn hunt(bug: Planted, args: &Args, threads: usize) -> Option<(&'static str, u64, Tape)> {
-        let (leaning, mutant) = (vec![SHORT], Some(Mutant::Planted(bug)));
+        let (leaning, mutant) = (leaning(bug), Some(Mutant::Planted(bug)));
         let mut next = args.seed;
         let end = args.seed.saturating_add(args.seeds_max);
         let mut first: Option<(&'static str, u64)> = None;
