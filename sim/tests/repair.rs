@@ -211,6 +211,37 @@ fn a_damaged_journal_delivers_rather_twice_than_never() {
     }
 }
 
+#[test]
+fn p15_a_damaged_journal_keeps_the_order_of_a_key() {
+    let mut h = started(plain());
+    let c = h.connect();
+    h.ask(c, b"OPEN work start order=key\n");
+    for _ in 0..4 {
+        h.ask(c, b"PUBN DURABLE 1 key=k\nx\n");
+    }
+    for request in
+        ["RESERVE work 9 0 9000", "CONFIRM work 0", "RESERVE work 9 0 9000", "CONFIRM work 1", "RESERVE work 9 0 9000"]
+    {
+        h.ask(c, format!("{request}\n").as_bytes());
+    }
+    h.stop();
+    let journal = layout::segment(&layout::queue(&layout::topic("default"), "work"), 0);
+    let length = h.disk.file(&journal).unwrap().iter().rposition(|byte| *byte != 0).unwrap();
+    for position in (10..length - 2).step_by(20) {
+        let mut disk = h.disk.clone();
+        disk.file_mut(&journal)[position..][..2].fill(0xee);
+        let mut h = Harness::with_disk(plain(), repaired(&disk, in_place()).0);
+        h.start();
+        let (c, mut offsets) = (h.connect(), Vec::new());
+        while let Some(reply) = h.ask(c, b"RESERVE work 9 0 9000\n").strip_prefix("MSG ") {
+            assert_eq!(&reply[1..], " x\nEND 1\n", "at {position}");
+            h.ask(c, format!("CONFIRM work {}\n", &reply[..1]).as_bytes());
+            offsets.push(reply[..1].parse::<u64>().unwrap());
+        }
+        assert!(offsets.is_sorted() && offsets.ends_with(&[2, 3]), "at {position}: {offsets:?}");
+    }
+}
+
 /// The marker is removed last, and this can be undone by a power loss (crash story: *the marker that came back*).
 #[test]
 fn a_marker_that_comes_back_costs_nothing() {

@@ -1,10 +1,12 @@
-# plimsoll-sim tape 1
+# plimsoll-sim tape 2
 # mutant planted-repeat-answered-at-once
-# P3 after step 185
-# OK 1 DURABLE of default, but the platter ends at 0
-plan, clients: 4
-client 0, action 0: publishes ACCEPTED
-client 2, action 1: publishes with an id
-client 2, action 1, level: ACCEPTED
-client 2, action 2: publishes DURABLE
-client 0, action 2: repeats a publish
+# P3 after step 7
+# a reply says that offset 0 of orders is DURABLE, and the primary lacks it
+action 1, request: publish with an id
+action 1, unforced: Some(Accepted)
+action 1, pause: Effects(0)
+action 2, request: publish
+action 2, unforced: Some(Accepted)
+action 2, pause: Effects(0)
+action 3, request: publish with an id
+action 3, repeats: Some(0)

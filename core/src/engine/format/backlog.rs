@@ -1,9 +1,11 @@
 //! The index of the messages that a work queue has looked at and not delivered: scheduled ones, and those that are ordered by key.
 //! A million of them take about 30 MiB. `queue_state.rs` stores the index, and `partition/queue/backlog.rs` decides with it.
 
+use super::message::Message;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::ops::Range;
+use siphasher::sip::SipHasher24;
 
 /// One message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -20,6 +22,11 @@ pub struct Entry {
 impl Entry {
     /// The message is pending, and holds back its key.
     pub const TAKEN: i64 = i64::MIN;
+
+    pub(crate) fn of(offset: u64, message: &Message<'_>, is_ordered: bool) -> Entry {
+        let key = message.key.filter(|_| is_ordered).map_or(0, |key| SipHasher24::new().hash(key).max(1));
+        Entry { offset, due_ms: message.due_ms().unwrap_or(0), key }
+    }
 
     pub(crate) fn is_scheduled(&self) -> bool {
         self.due_ms > 0

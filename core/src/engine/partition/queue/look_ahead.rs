@@ -15,7 +15,6 @@ use crate::engine::context::tasks::Tasks;
 use crate::engine::effect::FieldValue;
 use crate::engine::format::backlog::Entry;
 use crate::engine::format::journal;
-use crate::engine::format::message::Message;
 use crate::engine::format::queue_state::Extension;
 use crate::engine::io::{Home, Io, LogKey, TaskId};
 use crate::engine::log::LogHandle;
@@ -28,7 +27,6 @@ use crate::engine::units::{Instant, Offset};
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
-use siphasher::sip::SipHasher24;
 
 /// One step looks at so many messages, or bytes, or makes so many due.
 const STEP_MESSAGES: u64 = 1024;
@@ -82,11 +80,6 @@ impl LookAhead {
     pub(super) fn is_busy(&self) -> bool {
         self.is_reading() || (!self.found.is_empty() && !self.is_disk_full)
     }
-}
-
-pub(super) fn entry(offset: u64, message: &Message<'_>, is_ordered: bool) -> Entry {
-    let key = message.key.filter(|_| is_ordered).map_or(0, |key| SipHasher24::new().hash(key).max(1));
-    Entry { offset, due_ms: message.due_ms().unwrap_or(0), key }
 }
 
 impl Queue {
@@ -264,7 +257,7 @@ async fn look(io: Io, log: LogHandle, offsets: Range<u64>, queue: String, is_ord
             foreign.push(offset);
         }
         Item::Message { offset, message, .. } => {
-            entries[(offset - start) as usize] = entry(offset, &message, is_ordered)
+            entries[(offset - start) as usize] = Entry::of(offset, &message, is_ordered)
         }
         _ => {}
     });

@@ -1,8 +1,8 @@
 //! The last check before a delivery. However a message was taken, it does not go out early, too late, or to the wrong queue (P15).
 
 use super::Queue;
-use super::look_ahead::entry;
 use crate::engine::context::Context;
+use crate::engine::format::backlog::Entry;
 use crate::engine::format::journal;
 use crate::engine::format::queue_state::Extension;
 use crate::engine::log::admit::Appended;
@@ -42,7 +42,7 @@ impl Queue {
             {
                 foreign.push(offset);
             } else if deliveries == Some(1) && due_ms.is_some_and(|due_ms| due_ms > now_ms) {
-                early.push(entry(offset, &message, self.is_ordered()));
+                early.push(Entry::of(offset, &message, self.is_ordered()));
             } else if due_ms.unwrap_or(message.timestamp_ms) < oldest_ms {
                 old.push(offset);
             }

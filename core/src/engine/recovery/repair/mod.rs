@@ -22,6 +22,7 @@ mod epoch;
 mod format_file;
 mod identify;
 mod kafka_commits;
+mod key_order;
 mod losses;
 pub(crate) mod marker;
 mod originals;

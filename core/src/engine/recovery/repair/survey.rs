@@ -5,6 +5,7 @@ use super::commit_log::CommitLog;
 use super::correction::{self, CORRECTED, CORRECTED_NOTE};
 use super::identify::{FoundLog, Obstacle, identify};
 use super::kafka_commits::KafkaCommits;
+use super::key_order;
 use super::originals::Originals;
 use super::plan::{Hurt, Plan};
 use super::segments::{self, Found};
@@ -21,6 +22,7 @@ use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
 use crate::engine::io::Io;
 use crate::engine::log::create::new_log_id;
+use crate::engine::queue_settings::QueueSetting;
 use crate::engine::recovery::inspect::PRODUCERS_UNREADABLE;
 use crate::engine::recovery::redo::Redo;
 use alloc::collections::BTreeMap;
@@ -83,7 +85,7 @@ impl Survey<'_> {
         for entry in self.originals.list(&layout::queues(&log.dir)).await? {
             if entry.is_dir && layout::is_group_name(&entry.name) {
                 let queue = LogName::queue(topic, &entry.name);
-                delivered = delivered.max(self.queue(queue, log.start()).await?);
+                delivered = delivered.max(self.queue(queue, &log).await?);
             }
         }
         let mut tracker = Tracker::begin(self.originals, &self.plan, &log).await?;
@@ -144,14 +146,14 @@ impl Survey<'_> {
     /// A journal with a hole can't be replayed by a broker. So the repair replays what is left, and writes the result as
     /// a checkpoint into a new segment. A message whose confirmation is lost is delivered again. No message counts as
     /// confirmed that was not.
-    async fn queue(&mut self, name: LogName, topic_start: u64) -> Result<u64, Obstacle> {
+    async fn queue(&mut self, name: LogName, topic: &FoundLog) -> Result<u64, Obstacle> {
         if self.originals.list(&name.dir()).await?.is_empty() {
             return Ok(0);
         }
         let log = self.identify(name).await?;
         // A journal that has removed its beginning starts with a checkpoint. If that is lost, nothing says what was
         // confirmed, and the queue begins with the first message that is there.
-        let next = if log.start() == 0 { log.toml.begins } else { topic_start };
+        let next = if log.start() == 0 { log.toml.begins } else { topic.start() };
         let mut state = QueueState::at(next);
         state.may_lack_records = true;
         let mut is_readable = true;
@@ -191,6 +193,9 @@ impl Survey<'_> {
             // would count as published already, and would be lost.
             let lost: u64 = hurts.iter().map(|hurt| hurt.lost.end - hurt.lost.start).sum();
             state.replayed.sequence = state.replayed.sequence.saturating_add(u32::try_from(lost).unwrap_or(u32::MAX));
+            if log.toml.queue.get(QueueSetting::Order) == Some(1) {
+                key_order::restore(self.originals, topic, &mut state).await?;
+            }
             // The last delivery may have been confirmed. As a failure, it could make a sound job a dead letter.
             for kept in state.replayed.pending.values_mut().filter(|kept| lost > 0 && kept.dying.is_none()) {
                 kept.deliveries = kept.deliveries.saturating_sub(1);
