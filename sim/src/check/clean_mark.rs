@@ -1,6 +1,7 @@
 //! Checks the clean mark (docs/file-format.md): while a log has it, nothing in its directory may change but messages, slots and sidecars.
 //! After a kill, the next start leaves such a log alone. It would not write again what may be only in the page cache (P10).
 
+use crate::paths;
 use crate::promise::{Check, broken};
 use plimsoll_core::engine::effect::Effect;
 use plimsoll_core::engine::format::layout::{self, INDEX_SUFFIX, TMP};
@@ -29,7 +30,9 @@ pub(crate) fn check(
         return Ok(());
     }
     let path = path();
-    let Some(dir) = log_of(&path).filter(|_| !path.ends_with(INDEX_SUFFIX)) else { return Ok(()) };
+    // A new watermark file has no mark, so it is one way to clear that.
+    let is_allowed = path.ends_with(INDEX_SUFFIX) || paths::of_watermark(path.trim_end_matches(TMP)).is_some();
+    let Some(dir) = log_of(&path).filter(|_| !is_allowed) else { return Ok(()) };
     match read(&layout::watermark(&dir)) {
         Some(file) if Watermark::read(&file).is_marked_clean() => {
             broken("P10", format!("{path} is changed while {dir} is marked as clean"))

@@ -78,7 +78,7 @@ pub(crate) async fn make(io: &Io, bytes: u64) -> Result<(), Trouble> {
     }
     let (file, length) = open(io, layout::BALLAST).await?;
     let resized = resize(io, file, length, bytes).await;
-    io.close(file);
+    close(io, file).await;
     if let Err(Trouble::Full(_)) = resized {
         io.remove(layout::BALLAST).await.map_err(Trouble::Halt)?;
     }
@@ -102,7 +102,7 @@ pub(crate) async fn make_reserve(io: &Io, bytes: u64) -> Result<(), Trouble> {
         }
         piece /= 2;
     }
-    io.close(file);
+    close(io, file).await;
     resized
 }
 
@@ -120,6 +120,11 @@ async fn open(io: &Io, path: &str) -> Result<(FileId, u64), Trouble> {
         created => created.map(|file| (file, 0)),
     }
     .map_err(Trouble::full_or_halt)
+}
+
+/// The removal of a file frees no space while it is open.
+async fn close(io: &Io, file: FileId) {
+    let _ = io.call(Effect::CloseFile { file }).await;
 }
 
 async fn resize(io: &Io, file: FileId, length: u64, bytes: u64) -> Result<(), Trouble> {

@@ -244,8 +244,12 @@ impl Queue {
 /// finds that out.
 async fn look(io: Io, log: LogHandle, offsets: Range<u64>, queue: String, is_ordered: bool) -> Found {
     let Range { start, end } = offsets;
-    let wanted = Wanted { next: start, limit: end, messages_max: end - start, bytes_max: STEP_BYTES, hint: None };
-    let delivered = read::deliver(io.clone(), log.clone(), wanted).await;
+    let wanted = || Wanted { next: start, limit: end, messages_max: end - start, bytes_max: STEP_BYTES, hint: None };
+    let mut delivered = read::deliver(io.clone(), log.clone(), wanted()).await;
+    // Messages whose keys stay unknown lose their order, so one failed read is not enough for that (P15).
+    if is_ordered && delivered.damage.is_some() {
+        delivered = read::deliver(io.clone(), log.clone(), wanted()).await;
+    }
     let seen = match delivered.damage {
         Some(_) => read::next_readable(&io, &log, &delivered, end).await,
         None => delivered.next.clamp(start + 1, end),
