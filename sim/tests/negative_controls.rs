@@ -17,7 +17,7 @@ use plimsoll_sim::mutant::Mutant;
 
 /// The planted bug, the workload that shows it, the number of crashes that this takes, and the promise that is broken
 /// first.
-const CONTROLS: [(Planted, &str, usize, &str); 45] = [
+const CONTROLS: [(Planted, &str, usize, &str); 61] = [
     (Planted::AcknowledgeBeforeForce, "levels", 1, "P1"),
     (Planted::LengthOnlyRecovery, "ahead", 1, "P8"),
     (Planted::NoByteSearch, "rot", 1, "P1"),
@@ -63,17 +63,36 @@ const CONTROLS: [(Planted, &str, usize, &str); 45] = [
     (Planted::JobExpiresUnrecorded, "expire", 1, "P16"),
     (Planted::JobRetryNotForced, "retry", 1, "P2"),
     (Planted::JobRetriedEverywhere, "retry", 1, "P15"),
+    (Planted::KafkaTombstoneGoesFirst, "compaction", 1, "P6"),
+    (Planted::KafkaLastValueRemoved, "compaction", 1, "P6"),
+    (Planted::RenameBeforePackForce, "compaction", 1, "P8"),
+    (Planted::KafkaCommitAnsweredEarly, "kafka-first-commit", 1, "P5"),
+    (Planted::KafkaCommitAnsweredEarly, "kafka-commits", 1, "P5"),
+    (Planted::RenameBeforePackForce, "kafka-commits", 1, "P8"),
+    (Planted::KafkaBatchBeforeFeature, "first-compressed", 1, "P1"),
+    (Planted::RenameBeforePackForce, "split-batch", 1, "P8"),
+    (Planted::TxnCommitAnsweredEarly, "kafka-txn-commit", 1, "P24"),
+    (Planted::TxnOffsetsLost, "kafka-txn-commit", 1, "P24"),
+    (Planted::TxnStartForgetsCommit, "kafka-txn-full", 1, "P24"),
+    (Planted::TxnMarkerMissing, "kafka-txn-fence", 1, "P24"),
+    (Planted::TxnRecordsLostAtStart, "kafka-txn-begin", 1, "P24"),
+    (Planted::PastPendingPartitionStays, "create-partitions", 1, "P9"),
+    (Planted::PastPendingPartitionStays, "grow-partitions", 1, "P9"),
+    (Planted::PastFirstPartitionGoesLast, "delete-partitions", 1, "P8"),
 ];
 
 #[test]
 fn every_control_is_found_and_can_be_replayed() {
+    let mut wrong = Vec::new();
     for (bug, name, depth, promise) in CONTROLS {
         let workload = workloads_v2().find(|workload| workload.name == name).unwrap();
         let settings = Settings { depth: Some(depth), threads: 1, states_max: 100_000, first_only: true };
         let plant = move |config: &mut Config| config.planted = Some(bug);
         let findings = enumerate(workload, &settings, &plant, &|_| {}).unwrap();
-        let broken = findings.broken.unwrap_or_else(|| panic!("{bug:?} was not found by {name}"));
-        assert_eq!(broken.promise, promise, "{bug:?}: {}", broken.what);
+        let Some(broken) = findings.broken.as_ref().filter(|broken| broken.promise == promise) else {
+            wrong.push(format!("{bug:?} in {name}: {:?}", findings.broken.map(|it| (it.promise, it.what))));
+            continue;
+        };
         assert_eq!(broken.story.len(), broken.path.len());
         if broken.path.is_empty() {
             // This bug needs no crash, so it has no path.
@@ -87,6 +106,7 @@ fn every_control_is_found_and_can_be_replayed() {
         let mended = replay(workload, &broken.path.join("/"), &|_| {}, &mut |_| {});
         assert!(!matches!(mended, Ok(Some(_))), "{bug:?}: {mended:?}");
     }
+    assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
 #[test]
@@ -111,9 +131,7 @@ fn every_bug_has_a_witness() {
         include_str!("negative_controls/transactions.rs"),
         include_str!("stories/main.rs"),
         include_str!("stories/commit_log.rs"),
-        include_str!("stories/kafka_workloads.rs"),
         include_str!("stories/merging.rs"),
-        include_str!("stories/topic_workloads.rs"),
     ];
     let mut missing = Vec::new();
     for (bug, _) in Planted::ALL {

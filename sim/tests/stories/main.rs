@@ -6,12 +6,9 @@
 
 mod commit_log;
 #[cfg(feature = "planted")]
-mod kafka_workloads;
 mod merging;
 mod scene;
 #[cfg(feature = "planted")]
-mod topic_workloads;
-
 use bytes::Bytes;
 use commit_log::*;
 use merging::*;
