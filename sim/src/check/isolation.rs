@@ -143,3 +143,15 @@ fn records_in(history: &History, image: &LogImage) -> Vec<StoredRecord> {
     }
     records
 }
+
+/// All producers have ended their transactions, so each record has its marker.
+pub(crate) fn none_is_open(history: &History, disk: &SimDisk) -> Check {
+    for log in history.live_logs() {
+        history.excuses.check("P24");
+        let endings = LogImage::read(&history.logs[log].folder(), disk).endings;
+        if let Some((offset, _)) = endings.iter().find(|(_, ending)| **ending == Ending::Missing) {
+            return broken("P24", format!("offset {offset} of {} has no marker", history.address(log)));
+        }
+    }
+    Ok(())
+}

@@ -243,7 +243,11 @@ impl<'a> Search<'a> {
             match self.workload_run(run, &mut explorer) {
                 Ok(true) => {}
                 Ok(false) => break,
-                Err(broken) => self.broken(0, broken, None),
+                // Later runs would break the same promise, and never reach the last effect.
+                Err(broken) => {
+                    self.broken(0, broken, None);
+                    break;
+                }
             }
         }
         let (next, done) = (AtomicUsize::new(0), AtomicUsize::new(0));

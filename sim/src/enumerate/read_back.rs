@@ -4,7 +4,7 @@ use super::clients::Clients;
 use super::machine::{Machine, Observer};
 use super::workload::{COMPACTED_MS, ClientId, KAFKA, Workload};
 use crate::check::recovery::Recovered;
-use crate::check::{format, queues, topics};
+use crate::check::{format, isolation, queues, topics};
 use crate::history::call::{Call, Group, LogOp, Moment, Operation, Outcome, Queue, QueueOp, Reader, TopicOp};
 use crate::history::register::Cell;
 use crate::promise::{Broken, Check, broken};
@@ -114,7 +114,7 @@ impl ReadBack<'_> {
         {
             match (&delivery.messages[..], &delivery.counts[..]) {
                 // A job that comes alone also runs alone (docs/queue-reference.md: redeliveries).
-                ([(offset, _)], [count]) if *count > 1 => {
+                ([(offset, _)], [count]) if *count > 1 && queue == Queue::Jobs => {
                     _ = self.on_log(log, LogOp::Queue(queue, QueueOp::Confirm { offset: *offset }))?
                 }
                 (messages, _) => held.extend(messages.iter().map(|(offset, _)| *offset)),
@@ -165,7 +165,8 @@ impl ReadBack<'_> {
             let call = self.clients.call_for(request);
             self.ask(KAFKA, call)?;
         }
-        self.read_with_kafka()
+        self.read_with_kafka()?;
+        isolation::none_is_open(&self.clients.history, &self.machine.process.disk)
     }
 
     fn read_with_kafka(&mut self) -> Check {

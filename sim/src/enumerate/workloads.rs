@@ -696,7 +696,11 @@ static ALL: &[Workload] = &[
         config: roomy,
         sector_bytes: 4096,
         before: Some(&[
-            Send(0, "OPEN by%20key\nPUB DURABLE a/0\nPUB DURABLE b/1\nPUB DURABLE a/2\nPUB DURABLE b/3\n"),
+            Send(0, "OPEN by%20key\n"),
+            Quiet,
+            // Otherwise the next delivery would be the last, and come alone whatever its key is.
+            Prepare("CONFIGURE by%20key max-deliveries=0\n"),
+            Send(0, "PUB DURABLE a/0\nPUB DURABLE b/1\nPUB DURABLE a/2\nPUB DURABLE b/3\n"),
             Quiet,
             Send(1, "RESERVE by%20key 2 0 1000\n"),
             Quiet,
