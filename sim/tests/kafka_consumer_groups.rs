@@ -297,3 +297,30 @@ fn p13_members_and_their_subscriptions_count_towards_the_memory() {
     k.h.advance_ms(SESSION_MS);
     assert_eq!(large.clone().beat(&mut k), Ok(0));
 }
+
+#[test]
+fn p23_a_leave_is_answered_when_it_is_stored() {
+    let (mut k, a) = with_owner(Member::new("a"));
+    k.h.hold(is_log_force);
+    k.h.send(k.client, &request(HEARTBEAT, &a.with("epoch", -1).0));
+    assert!(k.responses(k.client).is_empty());
+    k.h.release();
+    k.h.run();
+    assert_eq!(k.responses(k.client)[0].int("error"), 0);
+}
+
+#[test]
+fn a_member_keeps_its_topics_when_one_with_another_subscription_joins() {
+    let (mut k, _) = with_owner(Member::new("a"));
+    k.expect("CREATE @other partitions=6", "CREATED other…");
+    assert_eq!(Member::new("b").with("names", json!(["other"])).beat(&mut k), Ok(6));
+}
+
+#[test]
+fn an_empty_group_with_commits_keeps_its_type() {
+    let (mut k, a) = with_owner(Member::new("a"));
+    assert_eq!(a.commit(&mut k, 0), 0);
+    assert!(a.with("epoch", -1).beat(&mut k).is_ok());
+    let group = describe(&mut k);
+    assert_eq!((group.int("error"), group.text("state")), (0, "Empty"));
+}

@@ -272,6 +272,7 @@ fn p11_on_a_full_disk_groups_rebalance_and_commit_and_are_stored_later() {
             assert_eq!(reports(&k.h, "GROUP_NOT_RESTORED"), ["GROUP_NOT_RESTORED group=kafka:g waitMs=9000"]);
             k.h.advance_ms(SESSION_MS - 1);
             assert_eq!([error(&mut k, "JoinGroup", &newcomer("b")), delete(&mut k)], [COORDINATOR_LOAD_IN_PROGRESS; 2]);
+            assert_eq!(commit(&mut k, &json!({"group": "g", "generation": -1}), "t"), COORDINATOR_LOAD_IN_PROGRESS);
             k.h.advance_ms(300);
             join(&mut k, newcomer("b"));
         }
@@ -428,4 +429,10 @@ fn the_commits_of_a_live_group_can_be_deleted_in_topics_that_it_does_not_read() 
         assert_eq!(Vec::from_iter(response.partitions().map(|it| it.int("error"))), of_topics);
         assert_eq!([k.committed(("t", 0)), k.committed(("u", 0))], [Ok(0), Ok(left)]);
     }
+}
+
+#[test]
+fn a_stable_group_is_described_with_its_protocol() {
+    let (mut k, _) = with_member(plain());
+    assert_eq!(describe(&mut k).text("protocol"), "range");
 }

@@ -364,3 +364,32 @@ fn p15_a_member_prefetches_no_last_delivery_while_it_works_on_an_expired_batch()
     assert_eq!((a.fetch(&mut k), a.acknowledge(&mut k, 0, &[ACCEPT; 4])), (vec![], INVALID_RECORD_STATE));
     assert_eq!(a.fetch(&mut k), [(0, 2)]);
 }
+
+#[test]
+fn a_fetch_without_jobs_names_the_lease_of_its_queue() {
+    let mut k = with_jobs(plain(), "lease-ms=7000", 0);
+    let fetch = Member::join(&mut k, "a").next_request(json!([]));
+    assert_eq!(k.call("ShareFetch", fetch).int("lease"), 7000);
+}
+
+#[test]
+fn a_member_keeps_its_epoch_and_gets_a_deleted_queue_again() {
+    let mut k = with_jobs(plain(), "", 0);
+    let joined = k.call("ShareGroupHeartbeat", json!({"group": "g", "member": "a", "names": ["t"]}));
+    let heartbeat = json!({"group": "g", "member": "a", "epoch": joined["epoch"]});
+    assert_eq!(k.call("ShareGroupHeartbeat", heartbeat.clone())["epoch"], joined["epoch"]);
+    k.expect("DELETE @t g", "DELETED …");
+    assert_eq!(k.call("ShareGroupHeartbeat", heartbeat).int("error"), 0);
+    k.expect("QUEUES @t", "QUEUE name=g … | END 1");
+}
+
+#[test]
+fn a_group_whose_queue_is_paused_is_not_reported_as_deleted() {
+    let mut k = with_jobs(plain(), "", 1);
+    Member::join(&mut k, "a").leave(&mut k);
+    k.expect("PAUSE @t g", "PAUSED g");
+    assert_ne!(delete(&mut k), 0);
+    k.expect("RESUME @t g", "RESUMED g");
+    k.expect("DELETE @t g", "DELETED …");
+    assert_eq!(delete(&mut k), 0);
+}
