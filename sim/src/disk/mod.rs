@@ -356,14 +356,20 @@ impl SimDisk {
 
     /// The current path of an open file. `None`: it has no name.
     pub fn path_of(&self, file: FileId) -> Option<String> {
-        let ino = self.handles.get(&file)?.ino;
-        let mut found = None;
-        self.walk(ROOT, "", &mut |path, child| {
-            if child == ino {
-                found = Some(path.to_owned());
+        self.path_below(ROOT, self.handles.get(&file)?.ino)
+    }
+
+    /// Of several names the last. Every effect of a seed asks for this, so no other path is built.
+    fn path_below(&self, dir: Ino, file: Ino) -> Option<String> {
+        for (name, child) in self.dirs.get(&dir)?.cached.iter().rev() {
+            if *child == file {
+                return Some(name.clone());
             }
-        });
-        found
+            if let Some(rest) = self.path_below(*child, file) {
+                return Some([name, "/", &rest].concat());
+            }
+        }
+        None
     }
 
     /// How many bytes count for the capacity.

@@ -65,7 +65,10 @@ impl World {
             // The next job of a key is free only when the accept in this request is durable.
             let accepts = !operations.is_empty();
             operations.push(on(QueueOp::Reserve { max: 100, lease_ms: queue.lease_ms_min() }));
-            self.act_until_answered(KAFKA, |actor| Some(actor.in_share_session(queue, operations)))?;
+            // A fetch that may not wait gives up amid a long row of compacted jobs.
+            self.act_until_answered(KAFKA, |actor| {
+                Some(Call { wait_ms: 20, ..actor.in_share_session(queue, operations) })
+            })?;
             let Some(Outcome::Delivered(delivery)) = self.last_reply.pop() else { break };
             operations = delivery.messages.into_iter().map(|(offset, _)| on(QueueOp::Confirm { offset })).collect();
             if operations.is_empty() && !accepts {
