@@ -447,9 +447,11 @@ pub(crate) async fn find_time(io: Io, log: LogHandle, time_ms: i64, limit: u64) 
             end = frame.offset + frame.count;
             // The log may start in the middle of a batch. All messages of a batch have the same time.
             let is_there = frame.offset < limit && frame.offset + frame.count > start;
-            let hit = is_there && frame.time_ms().is_some_and(|accepted| accepted >= time_ms);
+            let is_late = frame.time_ms().is_some_and(|accepted| accepted >= time_ms);
+            // The message after a marker or an aborted record can have an earlier time than that.
+            let hit = is_there && is_late && log.borrow().skip_hidden(frame.offset) == frame.offset;
             if hit {
-                found = Some(log.borrow().skip_hidden(frame.offset).min(limit).max(start));
+                found = Some(frame.offset.max(start));
             }
             !hit && frame.offset + frame.count < limit
         })
