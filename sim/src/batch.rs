@@ -74,7 +74,8 @@ pub fn record_seed(seed: u64, mutant: Option<Mutant>) -> Finished {
     finished
 }
 
-/// Runs one seed of [`Preset::ONE_DISK`] with a leaning, and records its tape. No action begins after `steps_max` steps.
+/// Runs one seed of [`Preset::ONE_DISK`] with a leaning, and records its tape.
+/// No action begins after `steps_max` steps.
 pub fn record_leaning(seed: u64, leaning: &Leaning, mutant: Option<Mutant>, steps_max: u64) -> Finished {
     explore::run_for_steps(Decider::leaning(seed, true, leaning), mutant, steps_max).finished
 }

@@ -129,7 +129,7 @@ pub enum Mutant {
     DropForceOfPacked,
     /// Writes to the new file of a packed segment are lost.
     DropWriteOfPacked,
-    /// Files are never closed.
+    /// The files of logs are never closed.
     DropClose,
     /// A bug that shows only with copies.
     OfCopies(CopyMutant),
@@ -423,7 +423,7 @@ impl Mutation {
             Mutant::DropRenameOfTopic => (Lost, EffectKind::Rename, is_other_topic),
             Mutant::DropRemoveOfCopy => (Lost, EffectKind::Remove, is_new_segment_file),
             Mutant::DropCut => (Lost, EffectKind::Truncate, true),
-            Mutant::DropClose => (Lost, EffectKind::Close, true),
+            Mutant::DropClose => (Lost, EffectKind::Close, path.starts_with(layout::TOPICS)),
             _ => return Tampering::None,
         };
         let every = match mutant {
@@ -544,9 +544,10 @@ impl Mutation {
 /// The path that an effect changes; of a rename the old one. Empty where no mutant needs it.
 fn path_of(effect: &Effect, files: &BTreeMap<FileId, String>) -> String {
     match effect {
-        Effect::Write { file, .. } | Effect::Force { file } | Effect::Truncate { file, .. } => {
-            files.get(file).cloned().unwrap_or_default()
-        }
+        Effect::Write { file, .. }
+        | Effect::Force { file }
+        | Effect::Truncate { file, .. }
+        | Effect::CloseFile { file } => files.get(file).cloned().unwrap_or_default(),
         Effect::ForceDir { dir: path } | Effect::Rename { from: path, .. } | Effect::Remove { path } => path.clone(),
         _ => String::new(),
     }

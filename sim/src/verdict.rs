@@ -12,7 +12,7 @@ pub enum Verdict {
     Clean,
     /// A promise was broken.
     Broken(Broken),
-    /// Nothing fails any more, and still a request is never answered, a message never delivered or a process never ready.
+    /// Nothing fails any more, and still a reply, a delivery or `READY` never comes.
     Stuck(String),
     /// The core panicked.
     Panicked(String),

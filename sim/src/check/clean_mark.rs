@@ -20,7 +20,8 @@ pub(crate) fn concerns(effect: &Effect) -> bool {
     )
 }
 
-/// To be called before an effect is executed. `path` tells what it is about, and `read` returns a file as the process sees it.
+/// To be called before an effect is executed. `path` tells what it is about, and `read` returns a file as the
+/// process sees it.
 pub(crate) fn check(
     effect: &Effect,
     path: impl FnOnce() -> String,

@@ -99,7 +99,9 @@ mod hunt {
                 vec![at("(Write, /watermark"), with("power loss"), in_starts("Some(PowerLoss")]
             }
             Planted::NoPadding => vec![vec![lean("plan, file system", "posix-torn", 90)], at("(Write, .log")],
-            Planted::ValidFrameIsEvidence => vec![at("(Write, .log"), with("power loss"), vec![lean("bytes", "200", 80)]],
+            Planted::ValidFrameIsEvidence => {
+                vec![at("(Write, .log"), with("power loss"), vec![lean("bytes", "200", 80)]]
+            }
             Planted::TailBelieved => vec![
                 vec![lean("copy whole bytes", "0", 90), lean("divided by", "4096", 90), lean("bytes", "200", 80)],
                 at("(Force, .log"),

@@ -49,7 +49,9 @@ fn check_tape(tape: &Tape) -> Result<(), String> {
     let has_actions = tape.lines.iter().any(|line| line.question.starts_with("action "));
     match tape.comments.iter().find_map(|comment| comment.strip_prefix("plimsoll-sim tape ")) {
         Some("2") => {}
-        None | Some("1") if !has_actions => { eprintln!("this tape is of an older world, so its decisions are ignored; version 0.6.0 can replay it"); }
+        None | Some("1") if !has_actions => {
+            eprintln!("this tape is of an older world, so its decisions are ignored; version 0.6.0 can replay it");
+        }
         _ => return Err("its first line must be `# plimsoll-sim tape 2`".into()),
     }
     if let Some(comment) = tape.comments.iter().find(|comment| comment.starts_with("mutant"))

@@ -110,7 +110,9 @@ pub(crate) fn is_on_one_disk(is_asked_for: bool, mutant: Option<Mutant>) -> bool
     is_asked_for || of_effects.any(|other| Some(other) == mutant)
 }
 
-pub(crate) fn preset_of(one_disk: bool, mutant: Option<Mutant>) -> Preset { if is_on_one_disk(one_disk, mutant) { Preset::ONE_DISK } else { Preset::ANY } }
+pub(crate) fn preset_of(one_disk: bool, mutant: Option<Mutant>) -> Preset {
+    if is_on_one_disk(one_disk, mutant) { Preset::ONE_DISK } else { Preset::ANY }
+}
 
 /// The tape of what `run` does with this seed.
 pub(crate) fn tape_of(seed: u64, one_disk: bool, mutant: Option<Mutant>) -> Tape {

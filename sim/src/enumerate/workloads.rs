@@ -354,7 +354,7 @@ static ALL: &[Workload] = &[
     },
     Workload {
         name: "acks",
-        about: "a group fetches and acknowledges, with ACKs close after each other and one of an offset that was not delivered",
+        about: "a group fetches and acknowledges, twice in a row, and once more than it has got",
         before: Some(&[Send(0, "PUB DURABLE m0\nPUB DURABLE m1\nPUB DURABLE m2\n"), Quiet]),
         steps: &[
             Send(1, "FETCH 2\n"),
@@ -679,7 +679,7 @@ static ALL: &[Workload] = &[
     },
     Workload {
         name: "dead-letters",
-        about: "a message becomes a dead letter after its last delivery, and that is forced before the queue is done with it",
+        about: "a message becomes a dead letter that is forced before the queue is done with it",
         // A start forces three logs together here. A power loss before that leaves too many disks to try. Workloads with one log do that.
         depth: 1,
         config: roomy,

@@ -135,6 +135,7 @@ impl World {
             None => Ok(effects::succeeded(&self.history, &self.machine.config, effect, self.disk())?),
             Some(error)
                 if is_ready
+                    && self.machine.delayed.is_empty()
                     && effects::must_halt(kind, path, error)
                     && self.history.excuses.must_check("P10", self.history.unhealed_damage())
                     && self.machine.is_running() =>
