@@ -5,10 +5,9 @@
 //! (feature `planted`), the named promise must be broken.
 
 mod commit_log;
-#[cfg(feature = "planted")]
 mod merging;
 mod scene;
-#[cfg(feature = "planted")]
+
 use bytes::Bytes;
 use commit_log::*;
 use merging::*;
