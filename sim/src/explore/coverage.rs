@@ -1,6 +1,5 @@
 //! Which kind of effect has ended in which way while the broker was doing what: the table of `plimsoll-sim coverage`.
 
-use super::state::World;
 use crate::disk::{EffectKind, SimDisk};
 use crate::paths;
 use plimsoll_core::engine::effect::{Effect, IoErrorKind};
@@ -108,7 +107,7 @@ pub(super) struct Sequences {
 
 impl Sequences {
     /// The phase of an effect of a serving broker, if it belongs to a sequence.
-    fn phase_of(&mut self, effect: &Effect, kind: EffectKind, path: &str, disk: &SimDisk) -> Option<Phase> {
+    pub(super) fn phase_of(&mut self, effect: &Effect, kind: EffectKind, path: &str, disk: &SimDisk) -> Option<Phase> {
         use EffectKind::*;
         let dir = path.split_once("/log").map(|(dir, _)| dir).or(paths::of_watermark(path))?;
         if matches!(effect, Effect::Rename { from, .. } if paths::is_new_segment_file(from)) {
@@ -140,28 +139,6 @@ fn moves_start(effect: &Effect, path: &str, disk: &SimDisk) -> bool {
     let Effect::Write { bytes, .. } = effect else { return false };
     let Some(new) = watermark::decode(bytes).filter(|slot| slot.start > 0) else { return false };
     Watermark::read(&disk.read_file(path).unwrap_or_default()).current().is_some_and(|old| old.start < new.start)
-}
-
-impl World {
-    /// What the broker was doing when it emitted this effect on its primary. Call it once, before the effect runs.
-    pub(super) fn phase_of(&mut self, effect: &Effect, kind: EffectKind, path: &str) -> Phase {
-        if self.process.ready.is_none() {
-            return self.phase_of_start;
-        }
-        if paths::is_in_snapshot(path) {
-            return Phase::Serving;
-        }
-        let disk = self.machine.disk(self.primary());
-        match self.process.sequences.phase_of(effect, kind, path, disk) {
-            Some(phase) => phase,
-            // Everything else that happens during a stop was begun by an earlier request.
-            None if self.history.process.is_stopping && matches!(kind, EffectKind::Write | EffectKind::Force) => {
-                Phase::Shutdown
-            }
-            None if path.contains("/queues") => Phase::WorkQueue,
-            None => Phase::Serving,
-        }
-    }
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Carries out one effect on a disk, with the fault that waits for it.
 
 use super::coverage::{EffectFate, Phase};
-use super::state::{Flow, MILLIS, World, fail};
+use super::state::{Flow, MILLIS, Trigger, World, fail};
 use crate::check::{clean_mark, effects};
 use crate::disk::{EffectKind, FailedForce, Fault};
 use crate::excuse::Excuse;
@@ -11,19 +11,6 @@ use crate::trace::{Kind, Lane};
 use plimsoll_core::effect::{EffectId, IoErrorKind};
 use plimsoll_core::engine::effect::{CopyId, Effect};
 use plimsoll_core::engine::format::layout;
-
-/// A fault that waits for an effect. It counts only the effects that it aims at, from the action that has set it.
-pub(super) struct Trigger {
-    hazard: Hazard,
-    kind: EffectKind,
-    /// `None`: any phase, and any disk.
-    phase: Option<Phase>,
-    /// How its path ends. Empty: any.
-    suffix: &'static str,
-    /// How many such effects pass before it.
-    skips: usize,
-    scope: String,
-}
 
 /// An effect on the primary.
 struct OnPrimary {
@@ -121,6 +108,26 @@ impl World {
             clean_mark::check(&effect, || path.clone(), |path| self.disk().read_file(path))?;
         }
         Ok(Some(OnPrimary { effect, path, phase }))
+    }
+
+    /// What the broker was doing when it emitted this effect on its primary. Call it once, before the effect runs.
+    fn phase_of(&mut self, effect: &Effect, kind: EffectKind, path: &str) -> Phase {
+        if self.process.ready.is_none() {
+            return self.phase_of_start;
+        }
+        if paths::is_in_snapshot(path) {
+            return Phase::Serving;
+        }
+        let disk = self.machine.disk(self.primary());
+        match self.process.sequences.phase_of(effect, kind, path, disk) {
+            Some(phase) => phase,
+            // Everything else that happens during a stop was begun by an earlier request.
+            None if self.history.process.is_stopping && matches!(kind, EffectKind::Write | EffectKind::Force) => {
+                Phase::Shutdown
+            }
+            None if path.contains("/queues") => Phase::WorkQueue,
+            None => Phase::Serving,
+        }
     }
 
     fn executed(&mut self, OnPrimary { effect, path, phase }: &OnPrimary, kind: EffectKind) -> Flow {
