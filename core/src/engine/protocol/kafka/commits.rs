@@ -23,6 +23,11 @@ pub(super) fn existing_partition(topic: &Outcome<(Arc<str>, TopicView)>, index: 
     }
 }
 
+/// A topic that is deleted after its lookup fails the commits of all topics. A second attempt leaves it out.
+pub(super) fn may_blame_other_topic(stored: &Outcome, topics: usize) -> bool {
+    topics > 1 && stored.error_code() == UNKNOWN_TOPIC_OR_PARTITION
+}
+
 /// `leader_epoch`: negative if the client knows none.
 pub(super) fn new_commit(place: TopicPartition, offset: i64, leader_epoch: i32, metadata: &str) -> Outcome<Commit> {
     if metadata.len() > METADATA_BYTES_MAX {

@@ -1,6 +1,8 @@
 //! OffsetCommit stores where a group continues in some partitions.
 
-use crate::engine::protocol::kafka::commits::{consumable_topic, existing_partition, new_commit};
+use crate::engine::protocol::kafka::commits::{
+    consumable_topic, existing_partition, may_blame_other_topic, new_commit,
+};
 use crate::engine::protocol::kafka::groups::group_command;
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::{Commit, MemberIdentity, TopicPartition, command};
@@ -51,28 +53,12 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: OffsetCommitRequest = exchange.request.read()?;
-    let mut commits = Vec::new();
-    // For each partition of the request, the code with which it was refused.
     let mut refusals = Vec::new();
-    for topic in &request.topics {
-        let found = consumable_topic(exchange, &topic.name).await;
-        for partition in &topic.partitions {
-            let commit =
-                existing_partition(&found, partition.partition_index).and_then(|place| partition.commit(place));
-            refusals.push(commit.as_ref().err().map(|failure| failure.code));
-            commits.extend(commit);
-        }
+    let mut stored = store(exchange, &request, &mut refusals).await;
+    if may_blame_other_topic(&stored, request.topics.len()) {
+        refusals.clear();
+        stored = store(exchange, &request, &mut refusals).await;
     }
-    let who = MemberIdentity {
-        member: request.member_id,
-        instance: request.group_instance_id,
-        generation: request.generation_id_or_member_epoch,
-    };
-    let stored = if commits.is_empty() {
-        Ok(())
-    } else {
-        group_command(exchange, command::StoreCommits { group: request.group_id.as_str().into(), who, commits }).await
-    };
     // Only version 9 has that error.
     let stale_code = if exchange.version < 9 { UNSUPPORTED_VERSION } else { STALE_MEMBER_EPOCH };
     let stored = stored.map_err(|failure| failure.replacing(STALE_MEMBER_EPOCH, stale_code));
@@ -91,6 +77,30 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         }
     }
     Some(())
+}
+
+/// For each partition, `refusals` gets the code with which that one was refused.
+async fn store(exchange: &Exchange, request: &OffsetCommitRequest, refusals: &mut Vec<Option<i16>>) -> Outcome {
+    let mut commits = Vec::new();
+    for topic in &request.topics {
+        let found = consumable_topic(exchange, &topic.name).await;
+        for partition in &topic.partitions {
+            let commit =
+                existing_partition(&found, partition.partition_index).and_then(|place| partition.commit(place));
+            refusals.push(commit.as_ref().err().map(|failure| failure.code));
+            commits.extend(commit);
+        }
+    }
+    let who = MemberIdentity {
+        member: request.member_id.clone(),
+        instance: request.group_instance_id.clone(),
+        generation: request.generation_id_or_member_epoch,
+    };
+    if commits.is_empty() {
+        Ok(())
+    } else {
+        group_command(exchange, command::StoreCommits { group: request.group_id.as_str().into(), who, commits }).await
+    }
 }
 
 impl PartitionRequest {
