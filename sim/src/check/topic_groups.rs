@@ -43,6 +43,13 @@ pub(super) fn answered(
     if history.is_set(log, COMMITTED) || history.topic_of(log).logs.iter().any(may_be_deleted) {
         return Ok(());
     }
+    // A paused group does not begin to read further partitions.
+    let may_be_paused =
+        |other: &usize| *other != log && history.logs[*other].cells.may_be(Cell::Paused(None), YES, sent.moment);
+    let is_empty = matches!(outcome, Outcome::Delivered(delivery) if delivery.span().is_none());
+    if sent.call.is_for_topic && is_empty && history.topic_of(log).logs.iter().any(may_be_paused) {
+        return Ok(());
+    }
     let excuse = history.unhealed_damage().or(history.excuses.covering(Excuse::UsedUpBallast, sent.moment));
     let must_be_stored = history.excuses.must_check("P12", excuse);
     let value = durability::stored_value(history, log, COMMITTED, disk).expect("it is stored");
