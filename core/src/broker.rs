@@ -47,7 +47,9 @@ impl Broker {
     /// # Errors
     /// Returns the error of [`ConfigV2::validate`].
     pub fn new_v2(config: ConfigV2) -> Result<Broker, String> {
-        Ok(Broker { engine: engine::Broker::new(config.into())? })
+        let engine = engine::Broker::new(config.into())?;
+        engine.allow_silent_closes();
+        Ok(Broker { engine })
     }
 
     /// Serves from the directory that was chosen, and uses the others as its copies. Call this before the first event.

@@ -142,6 +142,8 @@ struct Shared {
     meter: Meter,
     threshold_divisor: u64,
     decoders: Decoders,
+    /// The backend may never complete a `CloseFile`.
+    has_silent_closes: bool,
     /// Tasks that have given way, in the order in which they continue (see [`Io::give_way`]).
     gave_way: VecDeque<EffectId>,
     /// Effects that count as failed from a time on (see [`Io::with_timeout`]).
@@ -269,6 +271,14 @@ impl Io {
     /// The decoders for compressed batches.
     pub(crate) fn decoders(&self) -> Decoders {
         self.shared.borrow().decoders
+    }
+
+    pub(crate) fn allow_silent_closes(&self) {
+        self.shared.borrow_mut().has_silent_closes = true;
+    }
+
+    pub(crate) fn has_silent_closes(&self) -> bool {
+        self.shared.borrow().has_silent_closes
     }
 
     pub(crate) fn set_decoders(&self, decoders: Decoders) {
