@@ -3,7 +3,7 @@
 use super::coincidences::FILLERS_MAX;
 use super::state::{Flow, World, fail};
 use crate::check::removal;
-use crate::clients::{KAFKA, LINE, REDIS};
+use crate::clients::{ALL_KAFKA, KAFKA, LINE, REDIS};
 use crate::feature::Feature;
 use crate::history::call::{Call, LogOp, Outcome, Queue, QueueOp};
 use crate::history::register::Cell;
@@ -94,6 +94,18 @@ impl World {
                     format!("a claim by id leaves out offset {offset} of {}", self.history.address(log)),
                 );
             }
+        }
+        Ok(())
+    }
+
+    /// All classic members are in one generation. In the storm one of them mostly times out before.
+    pub(super) fn members_rebalance(&mut self) -> Flow {
+        for _ in 0..10 {
+            for client in ALL_KAFKA {
+                self.act(client, |actor| actor.consume_as_member())?;
+                self.until_quiet(None)?;
+            }
+            self.wait(5)?;
         }
         Ok(())
     }

@@ -159,6 +159,9 @@ impl World {
             "damage" => self.damage_is_detected(&earlier),
             "weeks" => self.age(),
             "a rush" => self.rush_of_producers(),
+            _ if self.dice.percent("members rebalance", self.plan.with(Feature::KafkaGroups, 15)) => {
+                self.members_rebalance()
+            }
             _ => Ok(()),
         }
     }
