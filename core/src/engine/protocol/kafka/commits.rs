@@ -23,9 +23,20 @@ pub(super) fn existing_partition(topic: &Outcome<(Arc<str>, TopicView)>, index: 
     }
 }
 
-/// A topic that is deleted after its lookup fails the commits of all topics. A second attempt leaves it out.
-pub(super) fn may_blame_other_topic(stored: &Outcome, topics: usize) -> bool {
-    topics > 1 && stored.error_code() == UNKNOWN_TOPIC_OR_PARTITION
+/// Stores the commits of so many topics. `store` gives each partition that it refuses a code. Returns those codes, and
+/// the outcome of all other partitions.
+pub(super) async fn store_commits(
+    topics: usize,
+    store: impl AsyncFn(&mut Vec<Option<i16>>) -> Outcome,
+) -> (Vec<Option<i16>>, Outcome) {
+    let mut refusals = Vec::new();
+    let mut stored = store(&mut refusals).await;
+    // A topic that is deleted after its lookup fails the commits of all topics. A second attempt leaves it out.
+    if topics > 1 && stored.error_code() == UNKNOWN_TOPIC_OR_PARTITION {
+        refusals.clear();
+        stored = store(&mut refusals).await;
+    }
+    (refusals, stored)
 }
 
 /// `leader_epoch`: negative if the client knows none.

@@ -1,8 +1,6 @@
 //! OffsetCommit stores where a group continues in some partitions.
 
-use crate::engine::protocol::kafka::commits::{
-    consumable_topic, existing_partition, may_blame_other_topic, new_commit,
-};
+use crate::engine::protocol::kafka::commits::{consumable_topic, existing_partition, new_commit, store_commits};
 use crate::engine::protocol::kafka::groups::group_command;
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::{Commit, MemberIdentity, TopicPartition, command};
@@ -53,12 +51,8 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: OffsetCommitRequest = exchange.request.read()?;
-    let mut refusals = Vec::new();
-    let mut stored = store(exchange, &request, &mut refusals).await;
-    if may_blame_other_topic(&stored, request.topics.len()) {
-        refusals.clear();
-        stored = store(exchange, &request, &mut refusals).await;
-    }
+    let (refusals, stored) =
+        store_commits(request.topics.len(), async |refusals| store(exchange, &request, refusals).await).await;
     // Only version 9 has that error.
     let stale_code = if exchange.version < 9 { UNSUPPORTED_VERSION } else { STALE_MEMBER_EPOCH };
     let stored = stored.map_err(|failure| failure.replacing(STALE_MEMBER_EPOCH, stale_code));

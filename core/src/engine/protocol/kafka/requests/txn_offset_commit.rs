@@ -1,8 +1,6 @@
 //! TxnOffsetCommit gives a transaction the offsets that its commit stores for a group.
 
-use crate::engine::protocol::kafka::commits::{
-    consumable_topic, existing_partition, may_blame_other_topic, new_commit,
-};
+use crate::engine::protocol::kafka::commits::{consumable_topic, existing_partition, new_commit, store_commits};
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::transactions::{authorized_id, code_or_close, coordinate, group_name};
 use crate::engine::protocol::{MemberIdentity, ProducerEpoch, command};
@@ -54,12 +52,8 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: TxnOffsetCommitRequest = exchange.request.read()?;
-    let mut refusals = Vec::new();
-    let mut stored = store(exchange, &request, &mut refusals).await;
-    if may_blame_other_topic(&stored, request.topics.len()) {
-        refusals.clear();
-        stored = store(exchange, &request, &mut refusals).await;
-    }
+    let (refusals, stored) =
+        store_commits(request.topics.len(), async |refusals| store(exchange, &request, refusals).await).await;
     let common_code = code_or_close(&stored, false)?;
 
     let topics = Streamed::new(request.topics.len());
