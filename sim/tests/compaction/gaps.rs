@@ -146,6 +146,23 @@ fn p20_packing_does_not_bring_a_deleted_or_replaced_value_back() {
 }
 
 #[test]
+fn p20_a_pack_that_is_under_way_ends_when_the_topic_becomes_compacted() {
+    let mut k = Kafka::new(small());
+    k.expect("CREATE @c retain-consumed=yes pack-below-percent=90", "CREATED c");
+    super::fill(&mut k, "ab A b");
+    let worker = k.h.connect();
+    assert!(k.h.ask(worker, b"RESERVE @c work 6 0 600000\n").ends_with("END 6\n"));
+    k.h.hold(|_, path| path.contains("/c/log/") && path.ends_with(".tmp"));
+    assert_eq!(k.h.ask(worker, b"CONFIRM @c work 1 2 3 4 5\n"), "CONFIRMED 5\n");
+    k.h.advance_ms(2000);
+    assert!(k.h.held() > 0, "a pack has begun");
+    k.expect("ALTER @c compact=with-retention compact-lag-ms=600000", "ALTERED c");
+    k.h.release();
+    k.h.advance_ms(5000);
+    assert_eq!(super::left(&mut k), "0a 1b 2A 3b");
+}
+
+#[test]
 fn p22_a_consumer_that_needs_a_record_to_advance_passes_an_expired_tombstone_at_the_end() {
     let mut k = compacted(small(), "compact-max-lag-ms=1000 tombstone-ms=0");
     k.append(C, &super::letters("abcA"));

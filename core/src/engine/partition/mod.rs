@@ -427,8 +427,12 @@ impl Partition {
 
     /// Applies the topic's settings, and those of the broker, to its logs.
     pub(crate) fn reconfigure(&mut self, cx: &mut Context) {
-        let visible = self.log().visible_level();
+        let (visible, was_compacted) = (self.log().visible_level(), self.compaction().is_some());
         self.topic.policy = defaults::policy(self.name(), &self.topic.settings_in_force(), &cx.config);
+        // A pack that has begun without compaction would remove a tombstone before its value (P20).
+        if self.compaction().is_some() && !was_compacted {
+            self.log().cancel_packing();
+        }
         self.log().set_rules(cx, Rules::of_named(self.name(), &self.topic.policy, &cx.config));
         self.log().check_retention(cx);
         if self.log().retains_consumed() && cx.is_serving() && !self.log().is_retired() {
