@@ -320,3 +320,21 @@ fn p16_a_lost_message_that_is_published_again_is_no_duplicate() {
     let mut k = Kafka::on(disk, config());
     k.expect("PUBN @jobs DURABLE 1 id=7:2\nx\nPUBN @jobs DURABLE 1 id=7:3\nx", "OK 12 DURABLE | OK 3 DURABLE");
 }
+
+#[test]
+fn p6_a_repair_pauses_a_partition_only_if_its_file_may_have_done_that_and_says_so() {
+    let mut k = Kafka::new(config());
+    k.expect(&format!("CREATE @t partitions=2 {KEEPS}\nPUB @t#1 DURABLE order"), "CREATED t | OK 0 DURABLE");
+    k.expect("SEEK @t#0 billing 0\nSEEK @t#1 billing 0\nPAUSE @t#0 billing", "… | PAUSED billing");
+    let whole = stopped(k);
+    for (garbled, is_paused) in [("created_ms", false), ("\ntopic_id", true)] {
+        let mut disk = whole.clone();
+        let file = disk.file_mut("topics/t%231/topic.toml");
+        let at = file.windows(garbled.len()).position(|bytes| bytes == garbled.as_bytes()).unwrap();
+        file[at..at + 2].fill(b'?');
+        let repair = format!("{:?}", repair(&mut disk, in_place(), None));
+        assert_eq!(repair.contains("stay paused until you resume them: billing"), is_paused, "{repair}");
+        let reply = if is_paused { "END 0" } else { "MSG 0 order | END 1" };
+        Kafka::on(disk, config()).expect("FETCH @t#1 billing 9 0", reply);
+    }
+}

@@ -7,7 +7,7 @@ use crate::disk::{Seeded, SimDisk, Vandal};
 use crate::feature::{Feature, Hazard};
 use crate::history::History;
 use crate::history::call::{Call, Group, Queue};
-use crate::history::register::{Cell, NONE, YES};
+use crate::history::register::{Cell, NONE};
 use crate::kafka::wire::{self, Parts};
 use crate::machine::Condition;
 use crate::stored::image::LogImage;
@@ -148,18 +148,7 @@ impl World {
                     }
                 }
             }
-            Victim::SettingsOfTopic => {
-                // The same for pauses.
-                for cell in Cell::PAUSED {
-                    let logs = &self.history.topic_of(log).logs;
-                    if logs.iter().any(|other| *other != log && self.history.logs[*other].cells.may_be(cell, YES, now))
-                    {
-                        self.history.excuses.waive("P3", Excuse::DestroyedRecord, 1);
-                        self.history.logs[log].cells.begin(cell, YES, now);
-                    }
-                }
-            }
-            Victim::SettingsOfCommits => {}
+            Victim::SettingsOfTopic | Victim::SettingsOfCommits => {}
         }
         self.heal_or_repair(log)?;
         if victim == Victim::SettingsOfTopic && !is_one_bit {

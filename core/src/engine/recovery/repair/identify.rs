@@ -34,6 +34,8 @@ pub(super) struct FoundLog {
     pub(super) toml_damage: Option<String>,
     /// Whether `toml` has all that the file said.
     pub(super) is_toml_whole: bool,
+    /// No pause can be missing in `toml`.
+    pub(super) shows_pauses: bool,
     /// The slots that belong to this log.
     pub(super) slots: Watermark,
     /// Whether the watermark file must be written again.
@@ -173,6 +175,7 @@ pub(super) async fn identify(
     }
     let is_toml_whole = toml.as_ref().is_some_and(|toml| toml.log_id == id || is_new_id);
     let anew = TopicToml { log_id: id, created_ms: originals.io.now().wall_ms, ..TopicToml::default() };
+    let shows_pauses = is_toml_whole || (toml.is_none() && settings::shows_pauses(&text));
     let toml = match toml {
         Some(toml) if is_toml_whole => TopicToml { log_id: id, ..toml },
         Some(_) => settings::salvaged(&name, &[], anew),
@@ -188,6 +191,7 @@ pub(super) async fn identify(
         toml,
         toml_damage,
         is_toml_whole,
+        shows_pauses,
         slots,
         watermark_is_hurt,
         segments,

@@ -33,7 +33,7 @@ impl Survey<'_> {
         let others = if is_partial { read_tomls(io, |folder| !is_in_scope(folder)).await } else { BTreeMap::new() };
         let mut folders: Folders<'_> =
             others.iter().map(|(name, toml)| (&name[..], Folder::unread(toml.as_ref()))).collect();
-        for (name, Surveyed { toml, is_toml_whole, is_used }) in &self.surveyed {
+        for (name, Surveyed { toml, is_toml_whole, is_used, .. }) in &self.surveyed {
             folders.insert(name, Folder { toml: is_toml_whole.then_some(toml), is_used: *is_used, is_damaged: false });
         }
         let assembly = assemble(io, &folders).await;
@@ -90,8 +90,11 @@ impl Survey<'_> {
                 self.plan.hurt_file(&name, &layout::log_toml(&name.dir()), FOREIGN_PARTITION, note);
                 self.write_toml(topic, index);
             } else if !self.surveyed[&name.topic].is_toml_whole {
-                self.pause_like(&name, &siblings);
-                self.rejoin(topic, index, "it gets the settings and the pauses that the others have");
+                let mut note = String::from("it gets the settings that the others have");
+                if !self.surveyed[&name.topic].shows_pauses {
+                    note += &self.pause_like(&name, &siblings);
+                }
+                self.rejoin(topic, index, &note);
             }
             for (folder, toml) in self.salvaged_queues.remove(&name.topic).unwrap_or_default() {
                 let Some(queue) = siblings.settings_of(&folder) else { continue };
@@ -154,11 +157,11 @@ impl Survey<'_> {
             self.plan.write(layout::group_offset(&partition.dir(), group), encode_offset(0).into());
             added.push(group);
         }
-        self.pause_like(partition, siblings);
+        let paused = self.pause_like(partition, siblings);
         if added.is_empty() {
-            return Ok(String::new());
+            return Ok(paused);
         }
-        Ok(format!("; it gets these work queues and groups of the other partitions: {}", added.join(", ")))
+        Ok(format!("; it gets these work queues and groups of the other partitions: {}{paused}", added.join(", ")))
     }
 
     /// `model`: the file of the queue in another partition.
@@ -177,9 +180,19 @@ impl Survey<'_> {
         self.plan.new_dirs.push(dir);
     }
 
-    fn pause_like(&mut self, partition: &LogName, siblings: &Siblings) {
+    /// Pauses what is paused in all other partitions. Returns that as the end of a note.
+    fn pause_like(&mut self, partition: &LogName, siblings: &Siblings) -> String {
         let surveyed = self.surveyed.get_mut(&partition.topic).expect("it is among those that are repaired");
-        surveyed.toml.paused.extend(siblings.paused().cloned());
+        let mut paused = Vec::new();
+        for name in siblings.paused() {
+            if surveyed.toml.paused.insert(name.clone()) {
+                paused.push(&name[..]);
+            }
+        }
+        if paused.is_empty() {
+            return String::new();
+        }
+        format!("; as in all other partitions, these stay paused until you resume them: {}", paused.join(", "))
     }
 
     /// Corrects the plan for an unreadable `topic.toml`, which was made for a topic with one partition.

@@ -12,6 +12,9 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
+/// A line can be read if it can be added to these.
+const SMALLEST_FILE: &str = "format = 1\nlog_id = \"00000000000000000000000000000000\"\ncreated_ms = 0\n";
+
 /// What a damaged file has said, if its checksum shows that.
 pub(super) fn corrected(file: &[u8]) -> Option<TopicToml> {
     let in_format_1 = [b"format = 1\n", &correction::toml(file)?[..]].concat();
@@ -81,8 +84,20 @@ pub(super) fn is_brokers_own(log: &LogName) -> bool {
     log.queue.is_none() && [layout::KAFKA_COMMITS, layout::COMMIT_LOG].contains(&&log.topic[..])
 }
 
+/// Whether the damaged file of a partition still shows which consumers are paused. Their line, if there is one, is the
+/// last before the topic's name and id.
+pub(super) fn shows_pauses(file: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(file);
+    let lines = Vec::from_iter(text.lines());
+    let Some(after) = lines.iter().position(|line| line.starts_with("name = ") || line.starts_with("topic_id = "))
+    else {
+        return false;
+    };
+    lines[..after].last().is_some_and(|last| TopicToml::parse(format!("{SMALLEST_FILE}{last}\n").as_bytes()).is_ok())
+}
+
 fn readable_lines(file: &[u8]) -> TopicToml {
-    let (mut text, mut toml) = (format!("format = 1\nlog_id = \"{:032}\"\ncreated_ms = 0\n", 0), TopicToml::default());
+    let (mut text, mut toml) = (String::from(SMALLEST_FILE), TopicToml::default());
     // A line without its end may have lost digits.
     for line in String::from_utf8_lossy(file).split_inclusive('\n').filter(|line| line.ends_with('\n')) {
         let longer = format!("{text}{line}");

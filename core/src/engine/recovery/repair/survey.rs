@@ -63,6 +63,7 @@ pub(super) struct Surveyed {
     /// What its file says after the repair of this folder alone.
     pub(super) toml: TopicToml,
     pub(super) is_toml_whole: bool,
+    pub(super) shows_pauses: bool,
     pub(super) is_used: bool,
 }
 
@@ -111,8 +112,8 @@ impl Survey<'_> {
         self.watermark(&log, log.start(), durable);
         self.toml(&log);
         let is_used = end.max(log.pending.end) > 0;
-        self.surveyed
-            .insert(topic.clone(), Surveyed { toml: log.toml.clone(), is_toml_whole: log.is_toml_whole, is_used });
+        let FoundLog { is_toml_whole, shows_pauses, .. } = log;
+        self.surveyed.insert(topic.clone(), Surveyed { toml: log.toml.clone(), is_toml_whole, shows_pauses, is_used });
         self.producers(&log, &lost).await?;
         if log.name.topic == layout::KAFKA_COMMITS {
             self.transactions.kafka_commits = Some(KafkaCommits { log, end, is_writable: true });
