@@ -15,6 +15,7 @@ mod compaction;
 mod compressed_reading;
 mod consumers;
 mod copies;
+mod damaged_jobs;
 mod dedup;
 mod disk_costs;
 mod disk_full;

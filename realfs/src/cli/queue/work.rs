@@ -303,6 +303,11 @@ impl Policy for CommandPolicy<'_> {
         match why {
             NoJob::Idle => return Ok(self.on_idle(client)),
             NoJob::Gap => self.was_full = false,
+            // It can take a repair to end this, so a worker with `--wait` would never end.
+            NoJob::Error(Failure::Client(error)) if error.is(Code::Corrupt) && self.has_waited_enough() => {
+                self.fail_if_set_aside(client)?;
+                return Err(error.into());
+            }
             NoJob::Error(Failure::Client(error)) => self.go_on_after(client, error)?,
             NoJob::Error(failure) => return Err(failure),
         }

@@ -25,7 +25,7 @@ use alloc::vec::Vec;
 use core::ops::Range;
 
 /// How long a damaged message is set aside before it is read again. The device may have had a passing failure.
-const DAMAGED_MS: u64 = 60_000;
+pub(super) const DAMAGED_MS: u64 = 60_000;
 /// The same for one whose marker is no longer visible, as after a change to `visible=replicated`.
 const UNDECIDED_MS: u64 = 100;
 
@@ -131,6 +131,8 @@ impl Queue {
             Ok(self.begin_reading(cx, topic, op, taken, Purpose::Reserve { request, deadline, gap }))
         } else if has_none && request.wait_ms == 0 && self.look.is_busy() {
             Ok(Outcome::wait([Cause::Reads(self.key())]))
+        } else if let Err(damage) = self.check_no_damage_blocks(topic) {
+            Err(damage)
         } else if (has_none && !self.share.has_due(now)) || self.share.room_for_new(bounds) > 0 {
             Ok(Outcome::no_messages(&cx.config, now, waits_for, request.wait_ms))
         } else {
@@ -460,8 +462,8 @@ impl Queue {
     }
 }
 
-/// Reads the messages that were taken for a consumer, in the same order, until the reply has about `bytes_max`. A work
-/// queue has no order, so this goes on behind a damaged message.
+/// Reads the messages that were taken for a consumer, in the same order, until the reply has about `bytes_max`.
+/// They don't depend on each other, so this goes on after a damaged message.
 async fn read_taken(
     io: Io,
     log: LogHandle,

@@ -6,13 +6,17 @@
 //!
 //! One record adds messages to the backlog and moves the queue behind them. It takes effect only when the journal has it, and
 //! needs no force: if a crash loses it, the queue looks at these messages again.
+//!
+//! A queue with an order looks no further than a damaged message, because that can have any key (P15).
 
 use super::Queue;
+use super::delivery::DAMAGED_MS;
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::effect::FieldValue;
+use crate::engine::error::RequestError;
 use crate::engine::format::backlog::Entry;
 use crate::engine::format::journal;
 use crate::engine::format::queue_state::Extension;
@@ -21,9 +25,10 @@ use crate::engine::log::LogHandle;
 use crate::engine::log::admit::Appended;
 use crate::engine::log::read::{self, Wanted};
 use crate::engine::operation::Cause;
-use crate::engine::partition::topic::PartitionState;
+use crate::engine::partition::topic::{PartitionState, report_damage};
 use crate::engine::protocol::Item;
 use crate::engine::units::{Instant, Offset};
+use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -38,6 +43,8 @@ const BLOCKED_MAX: u64 = 1 << 20;
 const READY_FOR_KEYS_MAX: u64 = 1 << 10;
 /// Timers follow the monotonic clock, and times of messages the wall clock. A step of that is noticed within this time.
 const CLOCK_CHECK_MS: u64 = 500;
+/// The first pause before a damaged message is read again. It doubles up to [`DAMAGED_MS`].
+const FIRST_PAUSE_MS: u64 = 100;
 
 /// See the module.
 pub(super) struct LookAhead {
@@ -51,6 +58,15 @@ pub(super) struct LookAhead {
     is_disk_full: bool,
     /// The loss of scheduled messages below this offset was reported.
     reported: Offset,
+    unreadable: Option<Unreadable>,
+}
+
+/// The message at which a queue with an order has stopped to look.
+struct Unreadable {
+    offset: Offset,
+    error: RequestError,
+    pause_ms: u64,
+    read_again: Instant,
 }
 
 #[derive(Default)]
@@ -58,6 +74,8 @@ struct Found {
     entries: Vec<Entry>,
     /// Those of them that are hidden, or for another queue.
     foreign: Vec<u64>,
+    /// The message after them, if it is damaged and its key is needed.
+    damaged: Option<(Offset, RequestError)>,
 }
 
 impl Found {
@@ -68,8 +86,15 @@ impl Found {
 
 impl LookAhead {
     pub(super) fn new(journal: LogKey) -> LookAhead {
-        let (tasks, none) = (Tasks::new(Home::Log(journal)), Offset(0));
-        LookAhead { suspected: none, needed: none, tasks, found: Found::default(), is_disk_full: false, reported: none }
+        LookAhead {
+            suspected: Offset(0),
+            needed: Offset(0),
+            tasks: Tasks::new(Home::Log(journal)),
+            found: Found::default(),
+            is_disk_full: false,
+            reported: Offset(0),
+            unreadable: None,
+        }
     }
 
     pub(super) fn is_reading(&self) -> bool {
@@ -124,12 +149,49 @@ impl Queue {
         }
         let ready_max = if self.expects_times(topic) { READY_MAX } else { READY_FOR_KEYS_MAX };
         let is_enough = backlog.ready() >= cx.io.scaled(ready_max) || backlog.blocked() >= BLOCKED_MAX;
-        let is_idle = !self.look.is_reading() && self.look.found.is_empty();
+        let is_pausing = self.unreadable(topic).is_some_and(|it| cx.now() < it.read_again);
+        let is_idle = !self.look.is_reading() && self.look.found.is_empty() && !is_pausing;
         if is_idle && (!is_enough || next < self.look.needed) && !self.is_cramped(cx) && self.is_open(cx) {
             let offsets = next.0..topic.log.stable().0.min(next.0 + cx.io.scaled(STEP_MESSAGES));
             let (log, name, is_ordered) = (topic.log.clone(), self.raw_name(), self.is_ordered());
             self.look.tasks.spawn(cx, topic.log.in_use(), |io| look(io, log, offsets, name, is_ordered));
         }
+    }
+
+    fn unreadable(&self, topic: &PartitionState) -> Option<&Unreadable> {
+        let is_next = |it: &&Unreadable| it.offset == self.share.next() && it.offset >= topic.log.start();
+        self.look.unreadable.as_ref().filter(is_next)
+    }
+
+    /// The damaged message that holds back all later ones.
+    pub(super) fn blocking_damage(&self, topic: &PartitionState) -> Option<Offset> {
+        self.unreadable(topic).map(|it| it.offset)
+    }
+
+    /// What a consumer is told of that.
+    pub(super) fn check_no_damage_blocks(&self, topic: &PartitionState) -> Result<(), RequestError> {
+        let Some(Unreadable { offset, error, .. }) = self.unreadable(topic) else { return Ok(()) };
+        let sentence = format!(
+            "{}; work queue {} has order=key, so later jobs wait until you repair the topic or cancel job {offset}",
+            error.sentence, self.name
+        );
+        Err(RequestError { sentence, ..error.clone() })
+    }
+
+    /// When to try whether the device or a copy has brought that message back.
+    pub(super) fn next_read_of_damage(&self, cx: &Context, topic: &PartitionState) -> Option<Instant> {
+        self.unreadable(topic).map(|it| it.read_again).filter(|at| *at > cx.now())
+    }
+
+    fn note_unreadable(&mut self, cx: &mut Context, offset: Offset, error: RequestError) {
+        let pause_ms = match &self.look.unreadable {
+            Some(known) if known.offset == offset => (2 * known.pause_ms).min(DAMAGED_MS),
+            _ => {
+                report_damage(cx, &error);
+                FIRST_PAUSE_MS
+            }
+        };
+        self.look.unreadable = Some(Unreadable { offset, error, pause_ms, read_again: cx.now().after_ms(pause_ms) });
     }
 
     fn is_open(&self, cx: &Context) -> bool {
@@ -180,9 +242,18 @@ impl Queue {
 
     /// Continues a task, if it is this one's. Returns whether it has ended.
     pub(super) fn resume_look(&mut self, cx: &mut Context, topic: &mut PartitionState, task: TaskId) -> bool {
-        let Some(found) = self.look.tasks.resume(task) else { return false };
-        self.look.found = found;
-        self.record_found(cx, topic);
+        let Some(mut found) = self.look.tasks.resume(task) else { return false };
+        match found.damaged.take() {
+            Some((offset, error)) => self.note_unreadable(cx, offset, error),
+            None => self.look.unreadable = None,
+        }
+        if found.is_empty() {
+            self.changed(cx, topic);
+            topic.wake(cx, &Cause::Reads(self.key()));
+        } else {
+            self.look.found = found;
+            self.record_found(cx, topic);
+        }
         true
     }
 
@@ -192,7 +263,8 @@ impl Queue {
             return;
         }
         // The queue may have moved meanwhile.
-        let (Found { mut entries, mut foreign }, next) = (core::mem::take(&mut self.look.found), self.share.next());
+        let Found { mut entries, mut foreign, .. } = core::mem::take(&mut self.look.found);
+        let next = self.share.next();
         entries.retain(|entry| entry.offset >= next.0);
         self.look.is_disk_full = false;
         if entries.first().is_some_and(|first| first.offset == next.0) && self.is_open(cx) {
@@ -209,7 +281,7 @@ impl Queue {
                 }
                 self.skip_foreign(cx, &foreign);
             } else {
-                self.look.found = Found { entries, foreign };
+                self.look.found = Found { entries, foreign, damaged: None };
             }
         }
         self.changed(cx, topic);
@@ -240,17 +312,23 @@ impl Queue {
     }
 }
 
-/// An entry for each of the first of these offsets, and at least one. A message that is gone or damaged is ready: its delivery
-/// finds that out.
+/// An entry for each of the first of these offsets. A message that is gone is ready, and without an order so is a
+/// damaged one: its delivery finds that out.
 async fn look(io: Io, log: LogHandle, offsets: Range<u64>, queue: String, is_ordered: bool) -> Found {
     let Range { start, end } = offsets;
     let wanted = || Wanted { next: start, limit: end, messages_max: end - start, bytes_max: STEP_BYTES, hint: None };
     let mut delivered = read::deliver(io.clone(), log.clone(), wanted()).await;
-    // Messages whose keys stay unknown lose their order, so one failed read is not enough for that (P15).
+    // Consumers need not hear of a single failed read.
     if is_ordered && delivered.damage.is_some() {
         delivered = read::deliver(io.clone(), log.clone(), wanted()).await;
     }
-    let seen = match delivered.damage {
+    let mut damaged = None;
+    let seen = match &delivered.damage {
+        Some(error) if is_ordered => {
+            let offset = delivered.next.clamp(start, end);
+            damaged = Some((Offset(offset), error.clone()));
+            offset
+        }
         Some(_) => read::next_readable(&io, &log, &delivered, end).await,
         None => delivered.next.clamp(start + 1, end),
     };
@@ -269,5 +347,5 @@ async fn look(io: Io, log: LogHandle, offsets: Range<u64>, queue: String, is_ord
         foreign.extend((start..seen).filter(|offset| delivered.is_hidden(*offset)));
         foreign.sort_unstable();
     }
-    Found { entries, foreign }
+    Found { entries, foreign, damaged }
 }

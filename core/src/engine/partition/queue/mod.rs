@@ -254,7 +254,7 @@ impl Queue {
         self.dead_letters.advance(cx, topic, &self.share, &self.journal);
     }
 
-    /// A lease or a delay has ended, a scheduled message may be due, or a damaged dead letter is to be read again.
+    /// A lease or a delay has ended, a scheduled message may be due, or a damaged message is to be read again.
     pub(super) fn timer_fired(&mut self, cx: &mut Context, topic: &PartitionState) {
         self.timer = None;
         if cx.is_serving() {
@@ -289,7 +289,12 @@ impl Queue {
     pub(super) fn changed(&mut self, cx: &mut Context, topic: &PartitionState) {
         self.dead_letters.advance(cx, topic, &self.share, &self.journal);
         self.has_more(cx, topic);
-        let next = [self.share.next_change(cx.now()), self.dead_letters.next_retry(), self.next_due(cx)];
+        let next = [
+            self.share.next_change(cx.now()),
+            self.dead_letters.next_retry(),
+            self.next_due(cx),
+            self.next_read_of_damage(cx, topic),
+        ];
         let next = next.into_iter().flatten().min();
         let (at, timer) = (next.filter(|_| cx.is_serving()), Timer::Queue(self.key()));
         cx.timers.reset(&mut self.timer, at, timer);
@@ -348,6 +353,7 @@ impl Queue {
             ready: self.with_unseen(topic, status.ready + backlog.ready),
             scheduled: backlog.scheduled,
             blocked: backlog.blocked,
+            damaged: status.damaged + u64::from(self.blocking_damage(topic).is_some()),
             ..status
         }
     }

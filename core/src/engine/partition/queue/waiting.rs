@@ -5,7 +5,9 @@ use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
+use crate::engine::format::backlog::Entry;
 use crate::engine::format::cancellations;
+use crate::engine::log::admit::Appended;
 use crate::engine::log::commit::Answer;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output, Wait};
 use crate::engine::partition::topic::PartitionState;
@@ -69,6 +71,14 @@ impl Queue {
         }
         offsets.retain(|offset| *offset >= topic.log.start() || *offset < self.share.next());
         offsets.retain(|offset| topic.log.skip_hidden(*offset) == *offset);
+        // A job that nobody will run needs no key, so the queue can go on after it.
+        if let Some(Offset(offset)) = self.blocking_damage(topic).filter(|offset| offsets.contains(offset)) {
+            match self.defer(cx, &[Entry { offset, due_ms: 0, key: 0 }]) {
+                Appended::At(_) => {}
+                Appended::Later => return Ok(self.journal.wait_for_room(cx)),
+                Appended::Full => return Err(self.no_room()),
+            }
+        }
         if let Some(&last) = offsets.last().filter(|last| **last >= self.share.next()) {
             return self.look_for(cx, topic, op, last);
         }
@@ -96,6 +106,7 @@ impl Queue {
             return Ok(Outcome::wait([Cause::Reads(self.key())]));
         }
         self.look.needed = Offset(0);
+        self.check_no_damage_blocks(topic)?;
         cx.memory.check(Use::State)?;
         Err(self.no_room())
     }

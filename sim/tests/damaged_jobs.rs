@@ -1,0 +1,64 @@
+//! A message that can't be read may have any key, so a queue with `order=key` goes no further (P7, P15).
+
+use crate::common::{plain, reports};
+use crate::kafka_client::Kafka;
+use plimsoll_core::config::Config;
+
+const SEGMENT: &str = "topics/t/log/00000000000000000000.log";
+const REFUSED: &str = "ERR CORRUPT …work queue q has order=key, so later jobs wait until you repair the topic or \
+                       cancel job 1";
+
+/// The worker has done job 0. Job 1 is damaged, and job 2 has its key.
+fn with_damaged_job() -> Kafka {
+    let mut k = Kafka::new(Config { recent_bytes: 0, ..plain() });
+    k.expect("CREATE @t", "CREATED t");
+    for (key, value) in [("a", "open"), ("b", "paid"), ("b", "sent")] {
+        k.expect(&format!("PUBN @t DURABLE 4 key={key}\n{value}"), "OK …");
+    }
+    flip(&mut k, b"paid");
+    k.expect("OPEN @t q start order=key\nRESERVE @t q 9 0 9000\nCONFIRM @t q 0", "… MSG 0 open | END 1 | CONFIRMED 1");
+    k
+}
+
+fn flip(k: &mut Kafka, value: &[u8]) {
+    let file = k.h.disk.file_mut(SEGMENT);
+    let at = file.windows(value.len()).position(|bytes| bytes == value).expect("the value");
+    file[at] ^= 0x20;
+}
+
+#[test]
+fn p15_later_jobs_wait_until_a_damaged_one_can_be_read() {
+    let mut k = with_damaged_job();
+    for _ in 0..3 {
+        k.expect("RESERVE @t q 9 0 9000", REFUSED);
+        k.h.advance_ms(100_000);
+    }
+    k.expect("QUEUES @t", "… damaged=1 …");
+    assert_eq!(reports(&k.h, "CORRUPT_RECORD").len(), 1);
+
+    flip(&mut k, b"Paid");
+    k.h.advance_ms(60_000);
+    k.expect("QUEUES @t", "… damaged=0 …");
+    k.expect("RESERVE @t q 9 0 9000\nCONFIRM @t q 1", "MSG 1 paid | END 1 | CONFIRMED 1");
+    k.expect("RESERVE @t q 9 0 9000", "MSG 2 sent | END 1");
+}
+
+#[test]
+fn p22_the_operator_can_give_up_a_damaged_job() {
+    for (request, reply) in [("CANCEL @t q 1", "CANCELLED 1"), ("PURGE @t 2", "PURGED 2")] {
+        let mut k = with_damaged_job();
+        k.expect("CANCEL @t q 2", REFUSED);
+        k.expect(request, reply);
+        k.expect("RESERVE @t q 9 0 9000\nRESERVE @t q 9 0 9000", "…MSG 2 sent…");
+        k.expect("QUEUES @t", "… damaged=0 …");
+    }
+}
+
+#[test]
+fn p7_a_damaged_job_stops_no_other_partition_and_no_queue_without_an_order() {
+    let mut k = with_damaged_job();
+    k.expect("RESERVE @t plain 9 0 9000", "MSG 0 open | MSG 2 sent | END 2");
+    k.expect("ALTER @t partitions=2\nPUB @t#1 DURABLE other", "ALTERED t | OK 0 DURABLE");
+    let twice = "ENABLE partitions\nRESERVE @t q 9 0 9000\nRESERVE @t q 9 0 9000";
+    k.expect(twice, &format!("… MSG 0 other | END 1 | {REFUSED}"));
+}
