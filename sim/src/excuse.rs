@@ -60,6 +60,10 @@ excuses! {
     /// One answer to a consumer whose epoch is that old.
     ForgottenEpoch, "forgotten-epoch",
         "A Kafka consumer that has slept through more than 16 starts can read messages again.";
+    /// The jobs that a queue has skipped because they were purged.
+    UndonePurge, "undone-purge",
+        "A deletion, a purge or a new setting is answered when it is durable in the primary. If that disk or the \
+         log's `watermark` is lost before a copy has the change, it is undone.";
     /// The members of that moment, if the broker can rightly keep them or end them.
     EndedMembership, "ended-membership", "After a restore, a repair or a takeover its members join again.";
 
@@ -69,8 +73,8 @@ excuses! {
     UnhealedDamage, "unhealed-damage", "Until then an old message can be damaged unnoticed; its reader gets an error.";
     /// The records whose last whole copy was damaged, and the progress that they stored.
     DestroyedRecord, "destroyed-record", "A repair gives up damaged records, and keeps the others.";
-    /// The last durable message, if a bit flips right after a power loss. That can look like a torn tail.
-    DecayAtTheTail, "decay-at-the-tail", "If a device breaks these rules, Plimsoll detects the damage where possible";
+    /// The last forced messages, if they decay before anything shows that they were forced. That looks like a torn tail.
+    DecayAtTheTail, "decay-at-the-tail", "If a start finds damage in something that is known to have been durable";
     /// The progress of the logs, after damage that needs the operator. The run ends with the repair.
     BeyondHealing, "beyond-healing", "and no copy heals it (P20), the broker does not start";
     /// The transactions with a part in the repaired log.
@@ -87,8 +91,8 @@ excuses! {
     /// One round of damage, if it has hit the files that say which copies are current.
     LostHistory, "lost-history",
         "If no current copy has the history either, stale copies heal nothing, and Kafka's leader epochs are lost";
-    /// The order of the jobs that existed when a read failed, until the next start.
-    UnreadableJob, "unreadable-job", "it sets a damaged message aside, counts it, and hands out all others";
+    /// The time limit of the jobs whose read has failed. They are read again after a minute.
+    UnreadableJob, "unreadable-job", "sets a damaged message aside, counts it, and hands out all others";
 
     // ---- one disk ----
 

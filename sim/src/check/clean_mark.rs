@@ -7,6 +7,8 @@ use plimsoll_core::engine::effect::Effect;
 use plimsoll_core::engine::format::layout::{self, INDEX_SUFFIX, TMP};
 use plimsoll_core::engine::format::watermark::Watermark;
 
+const STAGED: &str = "~heal.tmp";
+
 /// Whether the mark forbids effects of this kind.
 pub(crate) fn concerns(effect: &Effect) -> bool {
     matches!(
@@ -32,7 +34,10 @@ pub(crate) fn check(
     }
     let path = path();
     // A new watermark file has no mark, so it is one way to clear that.
-    let is_allowed = path.ends_with(INDEX_SUFFIX) || paths::of_watermark(path.trim_end_matches(TMP)).is_some();
+    let is_watermark = paths::of_watermark(path.trim_end_matches(STAGED).trim_end_matches(TMP)).is_some();
+    // A heal stages its files beside the log. They become part of it by their renames.
+    let is_staging = path.ends_with(STAGED) && !matches!(effect, Effect::Rename { .. });
+    let is_allowed = path.ends_with(INDEX_SUFFIX) || is_watermark || is_staging;
     let Some(dir) = log_of(&path).filter(|_| !is_allowed) else { return Ok(()) };
     match read(&layout::watermark(&dir)) {
         Some(file) if Watermark::read(&file).is_marked_clean() => {

@@ -141,6 +141,18 @@ pub(super) fn lease(history: &History, Job { log, queue, offset }: Job, since: M
     (!may_run_again).then_some(*lease)
 }
 
+/// Whether a client certainly has a job, which nothing has removed or finished.
+pub(super) fn is_held(history: &History, sent: &Sent, job: Job) -> bool {
+    lease(history, job, sent.moment).is_some_and(|lease| lease.client == sent.client) && is_still_there(history, job)
+}
+
+pub(super) fn is_still_there(history: &History, Job { log, queue, offset }: Job) -> bool {
+    let (known, plan) = (&history.logs[log], history.plan_of(log));
+    let keeps = matches!(plan.retention, Retention::Everything | Retention::Unconsumed) && !plan.compacts;
+    let is_purged = offset < known.purged_below || !known.trims.is_empty();
+    keeps && !is_purged && history.is_live(log) && !known.cells.may_be(Cell::Done(queue, offset), YES, Moment::MAX)
+}
+
 /// A consumer has finished a job, so no other one had it.
 pub(super) fn had_lease(history: &History, sent: &Sent, op: &LogOp, job: Job) -> Check {
     match lease(history, job, sent.moment) {
@@ -208,13 +220,11 @@ fn objection(history: &History, sent: &Sent, op: QueueOp, job: Job, disk: &SimDi
     let journal = durability::journal(known, queue, disk)?;
     for (before, other) in known.entries.range(..offset) {
         let earlier = &history.messages[other.message];
-        // A start tries again what was set aside.
-        let since = history.made(other.message).max(history.process.started);
-        let excuse = history.excuses.covering(Excuse::UnreadableJob, since);
-        if earlier.content.key == message.content.key
-            && earlier.due_ms.is_none()
-            && history.excuses.must_check("P15", excuse)
-            && !journal.is_done(*before)
+        if earlier.content.key != message.content.key || earlier.due_ms.is_some() {
+            continue;
+        }
+        history.excuses.check("P15");
+        if !journal.is_done(*before)
             && !needs_no_worker(history, log, queue, *before, disk)
             && LogImage::read(&known.folder(), disk).messages.contains_key(before)
         {
@@ -249,6 +259,12 @@ pub(super) fn needs_no_worker(history: &History, log: usize, queue: Queue, offse
 
 pub(super) fn letters(history: &History, log: usize, disk: &SimDisk) -> Vec<LogImage> {
     history.logs[log].folders_of_dead_letters().iter().map(|folder| LogImage::read(folder, disk)).collect()
+}
+
+/// Those that a reader of this partition gets. The first partition has older ones too, from before its topic has grown.
+pub(super) fn current_letters(history: &History, log: usize, disk: &SimDisk) -> LogImage {
+    let current = usize::from(history.logs[log].index == 0 && history.topic_of(log).logs.len() > 1);
+    LogImage::read(&history.logs[log].folders_of_dead_letters()[current], disk)
 }
 
 /// A reader gets the dead letters in order, and only durable ones (P4).
@@ -365,8 +381,7 @@ pub(crate) fn unfinished(history: &History, log: usize, queue: Queue, disk: &Sim
         return None;
     }
     // A retry does not reach the letters from before the topic has grown (docs/partitions.md).
-    let current = usize::from(known.index == 0 && history.topic_of(log).logs.len() > 1);
-    for letter in letters(history, log, disk)[current].messages.values() {
+    for letter in current_letters(history, log, disk).messages.values() {
         if let (Some((of, offset)), Some(message)) = (origin(history, log, letter), History::number_in(letter))
             && of == queue
             && history.excuses.must_check("P6", Excuse::DestroyedRecord.when(offset < known.damaged_below))

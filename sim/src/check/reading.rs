@@ -30,10 +30,11 @@ pub(super) fn delivered(
     }
     let level = if history.plan_of(log).shows_only_replicated { Level::Replicated } else { Level::Durable };
     for (offset, content) in &delivery.messages {
-        if offsets::identify(history, log, content).is_none() && history.logs[log].entries.contains_key(offset) {
-            return broken("P4", format!("offset {offset} of {} is delivered as {content:?}", history.address(log)));
+        if let Err(wrong) = offsets::seen(history, log, *offset, content) {
+            let was_known = history.logs[log].entries.contains_key(offset);
+            let is_altered = was_known && offsets::identify(history, log, content).is_none();
+            return broken(if is_altered { "P4" } else { wrong.promise }, wrong.what);
         }
-        offsets::seen(history, log, *offset, content)?;
         removal::may_be_there(history, log, *offset, sent.moment)?;
         history.logs[log].entries.entry(*offset).and_modify(|entry| entry.level = entry.level.max(level));
         history.count("delivered");

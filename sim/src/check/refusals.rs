@@ -1,9 +1,10 @@
 //! Each refusal has a cause that the manual names (P11, P13, P14).
 
 use super::durability::Disks;
+use super::queues::{self, Job};
 use super::{removal, transactions};
 use crate::excuse::Excuse;
-use crate::history::call::{LogOp, Moment, Operation, Outcome, Queue, QueueOp, Refusal, TopicOp};
+use crate::history::call::{Group, LATE_COMMIT, LogOp, Moment, Operation, Outcome, Queue, QueueOp, Refusal, TopicOp};
 use crate::history::log::Retention;
 use crate::history::register::{Cell, NONE};
 use crate::history::{History, Sent};
@@ -134,10 +135,12 @@ fn has_cause_in_log(
             history.attached.get(&(*queue, log)).is_none_or(|since| *since > sent.moment)
         }
         // The first letter creates their topic.
-        (Refusal::NoTopic, LogOp::ReadLetters { from }) => *from == 0,
+        (Refusal::NoTopic, LogOp::ReadLetters { from }) => {
+            *from == 0
+                && (!history.is_undisturbed(sent) || queues::current_letters(history, log, disks.primary).end == 0)
+        }
         (Refusal::NoQueue, LogOp::Queue(queue, _)) => known.cells.may_be(Cell::QueueExists(*queue), NONE, sent.moment),
-        (Refusal::Conflict, LogOp::Publish { .. } | LogOp::Read { .. }) => false,
-        (Refusal::Conflict, _) => true,
+        (Refusal::Conflict, _) => may_conflict(history, sent, log, op),
         (Refusal::OutOfOrder, LogOp::Publish { batch, .. }) => {
             let batch = &history.batches[*batch];
             let before = batch.follows.map(|before| &history.batches[before]);
@@ -146,10 +149,41 @@ fn has_cause_in_log(
         }
         (Refusal::OutOfRange, LogOp::Read { from: at, .. } | LogOp::Seek { to: at } | LogOp::Purge { before: at }) => {
             *at > known.durable_end(sent.moment)
-                || plan.shows_only_replicated
                 || known.gone.contains_key(at)
+                || !history.excuses.must_check("P6", Excuse::NotVisible.when(plan.shows_only_replicated))
                 || removal::may_be_gone(history, log, *at, disks.primary).is_ok()
         }
+        _ => false,
+    }
+}
+
+/// Whether another consumer can have the group or the job, or there may be nothing to do.
+fn may_conflict(history: &History, sent: &Sent, log: usize, op: &LogOp) -> bool {
+    let known = &history.logs[log];
+    let may_lack = |cell| known.cells.may_be(cell, NONE, sent.moment);
+    let has_rival = || history.topic_of(log).logs.iter().any(|log| history.logs[*log].has_rival_of(sent));
+    match *op {
+        LogOp::Fetch { .. } | LogOp::Seek { .. } => has_rival(),
+        LogOp::DeleteGroup | LogOp::Pause { queue: None, .. } => {
+            has_rival() || may_lack(Cell::Committed(Group::Ordered))
+        }
+        LogOp::Commit { group: Group::Ordered, next, .. } => {
+            let is_delivered = next < LATE_COMMIT && known.fetched.get(&sent.client).is_some_and(|end| next <= *end);
+            // A transaction is also refused for what was acknowledged before.
+            has_rival() || !is_delivered || known.was_moved || sent.call.is_transaction
+        }
+        // A Kafka group can have members, or the other protocol.
+        LogOp::Commit { .. } => true,
+        LogOp::Pause { queue: Some(queue), .. } => may_lack(Cell::QueueExists(queue)),
+        // One wrong offset of a share consumer refuses all others. `shares.rs` judges that.
+        LogOp::Queue(..) if sent.call.share.is_some() => true,
+        LogOp::Queue(queue, QueueOp::Confirm { offset }) if !sent.call.is_transaction => {
+            !queues::is_held(history, sent, Job { log, queue, offset })
+        }
+        LogOp::Queue(queue, QueueOp::Reserve { .. } | QueueOp::Claim { .. } | QueueOp::Take { .. }) => {
+            may_lack(Cell::QueueExists(queue))
+        }
+        LogOp::Queue(..) => true,
         _ => false,
     }
 }

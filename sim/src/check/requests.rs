@@ -39,7 +39,7 @@ pub(crate) fn sent(history: &mut History, client: usize, has_rights: bool, call:
         shares::sent(history, &sent, operation);
         queues::sent(history, operation);
         if let Operation::Log(log, op) = operation {
-            topic_groups::sent(history, *log, op);
+            topic_groups::sent(history, client, *log, op);
         }
         if let Operation::Log(log, LogOp::Queue(queue, op)) = *operation {
             match op {
@@ -78,8 +78,10 @@ pub(crate) fn interrupted(history: &mut History, moment: Moment) {
 
 /// A client has lost its connection, and with it its leases and its place in the ordered group.
 pub(crate) fn disconnected(history: &mut History, client: usize) {
+    let now = history.tick();
     for log in &mut history.logs {
         log.leases.retain(|_, lease| lease.client != client);
+        log.group_users.entry(client).and_modify(|until| *until = now.min(*until));
         log.fetched.remove(&client);
     }
 }

@@ -2,12 +2,12 @@
 //! queue, and a reset runs all jobs again that were not cancelled. `queues.rs` judges the deliveries.
 
 use super::durability::{self, Claim, Disks};
-use super::queues::{self, Job};
+use super::queues::{self, Job, is_still_there};
 use super::{format, topics};
 use crate::disk::SimDisk;
 use crate::feature::Feature;
 use crate::history::call::{LogOp, Moment, Operation, Outcome, Queue, QueueOp, Refusal, ShareOp};
-use crate::history::log::{Lease, Retention};
+use crate::history::log::Lease;
 use crate::history::members::JOINS;
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, Sent};
@@ -118,7 +118,7 @@ fn acknowledged(
     if let Some(refusal) = outcome.refusal() {
         // One wrong offset refuses all of its partition.
         let is_alone = sent.on_logs().filter(|(other, op)| *other == log && !op.consumes()).count() == 1;
-        if *refusal == Refusal::Conflict && holder == Some(sent.client) && is_alone && is_still_there(history, job) {
+        if *refusal == Refusal::Conflict && is_alone && queues::is_held(history, sent, job) {
             return broken("P15", format!("{op:?} in {name} is refused, though its consumer has the job"));
         }
         return Ok(());
@@ -149,13 +149,6 @@ fn acknowledged(
         _ => {}
     }
     Ok(())
-}
-
-fn is_still_there(history: &History, Job { log, queue, offset }: Job) -> bool {
-    let (known, plan) = (&history.logs[log], history.plan_of(log));
-    let keeps = matches!(plan.retention, Retention::Everything | Retention::Unconsumed) && !plan.compacts;
-    let is_purged = offset < known.purged_below || !known.trims.is_empty();
-    keeps && !is_purged && history.is_live(log) && !known.cells.may_be(Cell::Done(queue, offset), YES, Moment::MAX)
 }
 
 /// `first`: where the queue is to go on.

@@ -237,15 +237,14 @@ impl Start<'_> {
             let mut done = Vec::new();
             for offset in image.messages.keys().copied() {
                 let cell = Cell::Done(queue, offset);
-                // A queue has skipped what was purged, also if a takeover undoes the purge.
                 let was_purged = self.survival.is_lossy() && offset < self.history.logs[log].purged_below;
                 if !journal.is_done(offset) {
                     self.verify(log, cell, NONE)?;
                 } else if let Err(broken) = self.verify(log, cell, YES)
-                    && !was_purged
                     && !queues::needs_no_worker(self.history, log, queue, offset, self.disk)
                     && !self.history.logs[log].was_gone.contains(&offset)
                     && !removal::may_be_compacted(self.history, log, offset)
+                    && self.history.excuses.must_check("P6", Excuse::UndonePurge.when(was_purged))
                 {
                     return Err(Broken { promise: "P6", ..broken });
                 }

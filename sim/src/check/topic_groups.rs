@@ -4,7 +4,7 @@
 use super::durability;
 use crate::disk::SimDisk;
 use crate::excuse::Excuse;
-use crate::history::call::{Group, LogOp, Outcome};
+use crate::history::call::{Group, LogOp, Moment, Outcome};
 use crate::history::log::Retention;
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, Sent};
@@ -13,9 +13,13 @@ use plimsoll_core::engine::format::layout;
 
 const COMMITTED: Cell = Cell::Committed(Group::Ordered);
 
-/// Notes where the broker may store the group from now on, although it has acknowledged nothing there.
-pub(super) fn sent(history: &mut History, log: usize, op: &LogOp) {
-    history.logs[log].cells.was_fetched |= matches!(op, LogOp::Fetch { .. });
+/// Notes who may hold the group, and where the broker may store it although it has acknowledged nothing there.
+pub(super) fn sent(history: &mut History, client: usize, log: usize, op: &LogOp) {
+    let known = &mut history.logs[log];
+    known.cells.was_fetched |= matches!(op, LogOp::Fetch { .. });
+    if matches!(op, LogOp::Fetch { .. } | LogOp::Seek { .. } | LogOp::Commit { group: Group::Ordered, .. }) {
+        known.group_users.insert(client, Moment::MAX);
+    }
 }
 
 /// A fetch by the name of the topic may be under way, and reach this new partition.
@@ -43,11 +47,8 @@ pub(super) fn answered(
     if history.is_set(log, COMMITTED) || history.topic_of(log).logs.iter().any(may_be_deleted) {
         return Ok(());
     }
-    // A paused group does not begin to read further partitions.
-    let may_be_paused =
-        |other: &usize| *other != log && history.logs[*other].cells.may_be(Cell::Paused(None), YES, sent.moment);
     let is_empty = matches!(outcome, Outcome::Delivered(delivery) if delivery.span().is_none());
-    if sent.call.is_for_topic && is_empty && history.topic_of(log).logs.iter().any(may_be_paused) {
+    if sent.call.is_for_topic && is_empty && may_be_paused_everywhere(history, log, sent.moment) {
         return Ok(());
     }
     let excuse = history.unhealed_damage().or(history.excuses.covering(Excuse::UsedUpBallast, sent.moment));
@@ -63,6 +64,14 @@ pub(super) fn answered(
         history.logs[log].cells.settle(COMMITTED, 0, sent.moment, now);
     }
     Ok(())
+}
+
+/// A group that is paused wherever it exists does not fetch from the other partitions of its topic.
+fn may_be_paused_everywhere(history: &History, log: usize, since: Moment) -> bool {
+    let may_be = |log: &usize, cell, value| history.logs[*log].cells.may_be(cell, value, since);
+    let logs = &history.topic_of(log).logs;
+    logs.iter().any(|log| may_be(log, Cell::Paused(None), YES))
+        && logs.iter().all(|log| may_be(log, Cell::Paused(None), YES) || may_be(log, COMMITTED, NONE))
 }
 
 /// A member of a Kafka group has got these logs. Retention waits for its group from now on, with or without members.

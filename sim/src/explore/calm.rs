@@ -40,7 +40,7 @@ impl World {
         self.transactions_end()?;
         self.all_partitions_get_owners()?;
         // A work queue sets a message aside for a whole minute if it can't be read.
-        if self.history.excuses.covering(Excuse::UnreadableJob, 0).is_some() {
+        if !self.history.excuses.must_check("P22", self.history.excuses.covering(Excuse::UnreadableJob, 0)) {
             self.wait(10_000)?;
         }
         if self.dice.percent("a client names whole topics", self.plan.with(Feature::Partitions, 50)) {

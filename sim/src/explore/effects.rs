@@ -66,6 +66,11 @@ impl World {
         if let Some(trigger) = fired.as_ref().filter(|it| it.hazard == Hazard::IoError && kind != EffectKind::Close) {
             let scope = std::mem::replace(&mut self.dice.scope, trigger.scope.clone());
             fault = Some(self.io_error(kind, on_primary.as_ref().map(|it| &it.effect)));
+            if kind == EffectKind::Read && self.dice.percent_aside("the next read fails too", 50) {
+                let scope = format!("{}, again", trigger.scope);
+                self.trigger =
+                    Some(Trigger { hazard: Hazard::IoError, kind, phase: None, suffix: "", skips: 0, scope });
+            }
             self.dice.scope = scope;
         }
         let renames_segment = kind == EffectKind::Rename && paths::segment(&self.machine.path_of(runnable)).is_some();
@@ -99,12 +104,7 @@ impl World {
         let (effect, path) =
             (self.machine.peek(runnable).expect("it can run").0.clone(), self.machine.path_of(runnable));
         let phase = self.phase_of(&effect, kind, &path);
-        // A start that heals replaces whole files, by the rules of P20.
-        let may_heal = self.plan.has_copies() && !self.is_serving();
-        if clean_mark::concerns(&effect)
-            && !may_heal
-            && self.history.excuses.must_check("P10", self.history.unhealed_damage())
-        {
+        if clean_mark::concerns(&effect) && self.history.excuses.must_check("P10", self.history.unhealed_damage()) {
             clean_mark::check(&effect, || path.clone(), |path| self.disk().read_file(path))?;
         }
         Ok(Some(OnPrimary { effect, path, phase }))

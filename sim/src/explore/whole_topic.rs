@@ -2,6 +2,7 @@
 
 use super::state::{Flow, World, fail};
 use crate::clients::TOPICS;
+use crate::excuse::Excuse;
 use crate::history::call::{Call, LogOp, Outcome, Queue, QueueOp};
 use crate::history::register::Cell;
 
@@ -35,7 +36,8 @@ impl World {
         while outcomes.iter().any(|outcome| matches!(outcome, Outcome::Delivered(it) if it.span().is_some())) {
             outcomes = self.ask_all(logs, &fetch)?;
         }
-        if outcomes[0].refusal().is_some() || self.history.plan_of(logs[0]).shows_only_replicated {
+        let excuse = Excuse::NotVisible.when(self.history.plan_of(logs[0]).shows_only_replicated);
+        if outcomes[0].refusal().is_some() || !self.history.excuses.must_check("P6", excuse) {
             return Ok(());
         }
         for (log, end) in logs.iter().copied().zip(ends) {

@@ -1,5 +1,6 @@
 //! What is known of a topic, and of the log of each partition.
 
+use super::Sent;
 use super::call::{Group, Moment, Queue, TopicOp};
 use super::register::Cells;
 use plimsoll_core::engine::format::frame::LogId;
@@ -158,6 +159,8 @@ pub(crate) struct Log {
     pub(crate) consumed: BTreeMap<Group, u64>,
     /// For each client: how far the ordered group was delivered to it.
     pub(crate) fetched: BTreeMap<usize, u64>,
+    /// The clients that have asked for the ordered group, each with the end of its connection. `Moment::MAX`: it lasts.
+    pub(crate) group_users: BTreeMap<usize, Moment>,
     pub(crate) leases: BTreeMap<(Queue, u64), Lease>,
     /// What was delivered, and not confirmed or given back since, each with the moment of its delivery.
     pub(crate) taken: BTreeMap<(Queue, u64), Moment>,
@@ -198,6 +201,11 @@ impl Log {
 
     pub(crate) fn dir(&self) -> String {
         layout::topic(&self.folder())
+    }
+
+    /// Whether another connection can have held the ordered group while this request was under way.
+    pub(crate) fn has_rival_of(&self, sent: &Sent) -> bool {
+        self.group_users.iter().any(|(client, until)| *client != sent.client && *until > sent.moment)
     }
 
     pub(crate) fn may_be_reset(&self, queue: Queue) -> bool {

@@ -3,6 +3,7 @@
 
 use super::census::{self, Record};
 use crate::disk::SimDisk;
+use crate::excuse::Excuse;
 use crate::explore::state::World;
 use crate::history::call::{Group, Queue};
 use crate::history::log::Log;
@@ -46,6 +47,7 @@ impl World {
             let is_shown = carried.iter().any(|it| it.log == folder && it.offset > hole)
                 || disks.iter().any(|disk| evidence(known, disk) > hole);
             if may_look_torn && !is_shown {
+                self.history.excuses.waive("P7", Excuse::DecayAtTheTail, tail.len());
                 extent.destroyed.extend(tail);
             }
         }
