@@ -10,6 +10,10 @@ use std::sync::Arc;
 
 impl SimDisk {
     pub(super) fn runnable_places(&self) -> Vec<usize> {
+        // The oldest effect waits for no other.
+        if self.pending.len() < 2 {
+            return Vec::from_iter(0..self.pending.len());
+        }
         let mut opening = BTreeSet::new();
         let mut writing = BTreeSet::new();
         let mut working = BTreeSet::new();
@@ -86,7 +90,7 @@ impl SimDisk {
                 let ino = self.find(path)?;
                 let found = self.files.get(&ino).ok_or_else(|| error(IoErrorKind::Other, "is a directory", path))?;
                 let length = found.cached.length;
-                self.open(*file, ino);
+                self.open(*file, ino, path);
                 return Ok(Outcome::Opened { length });
             }
             Effect::Read { file, position, length } => {
@@ -118,7 +122,7 @@ impl SimDisk {
                 let ino = self.new_ino();
                 self.files.insert(ino, Arc::new(File::default()));
                 self.rename_in(dir, seq, Change::Create { name, ino });
-                self.open(*file, ino);
+                self.open(*file, ino, path);
             }
             Effect::Rename { from, to } => self.rename(seq, from, to)?,
             Effect::Link { from, to } => {
@@ -213,7 +217,7 @@ impl SimDisk {
         let (how, kind) = match fault {
             None => {
                 self.commit_file(seq, ino);
-                if !self.has_name_in(ROOT, ino) {
+                if self.path_of(file).is_none() {
                     return Err(error(IoErrorKind::NotFound, "a forced file has no name", &format!("{file:?}")));
                 }
                 return Ok(Outcome::Done);
@@ -410,14 +414,8 @@ impl SimDisk {
         fits
     }
 
-    /// Whether the process sees a name of this file in the directory or below it.
-    fn has_name_in(&self, dir: Ino, ino: Ino) -> bool {
-        let leads_to_it = |child: &Ino| *child == ino || self.has_name_in(*child, ino);
-        self.dirs.get(&dir).is_some_and(|dir| dir.cached.values().any(leads_to_it))
-    }
-
-    fn open(&mut self, file: FileId, ino: Ino) {
-        let before = self.handles.insert(file, Handle { ino, failed_writes: BTreeSet::new() });
+    fn open(&mut self, file: FileId, ino: Ino, path: &str) {
+        let before = self.handles.insert(file, Handle { ino, path: path.into(), failed_writes: BTreeSet::new() });
         assert!(before.is_none(), "the contract: {file:?} is used twice");
     }
 

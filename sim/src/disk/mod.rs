@@ -198,6 +198,8 @@ pub struct SimDisk {
 #[derive(Clone)]
 struct Handle {
     ino: Ino,
+    /// The name under which it was opened.
+    path: Arc<str>,
     /// Writes that have failed, and that no force has reported.
     failed_writes: BTreeSet<u64>,
 }
@@ -261,7 +263,10 @@ impl SimDisk {
 
     /// [`SimDisk::execute`] with the engine's types.
     pub(crate) fn run(&mut self, id: EffectId, fault: Option<Fault>) -> Result<Outcome, IoError> {
-        let at = self.runnable_places().into_iter().find(|at| self.pending[*at].id == id);
+        let at = match self.pending.first() {
+            Some(oldest) if oldest.id == id => Some(0),
+            _ => self.runnable_places().into_iter().find(|at| self.pending[*at].id == id),
+        };
         let pending = self.pending.remove(at.unwrap_or_else(|| panic!("{id:?} is not runnable")));
         self.carry_out(pending.seq, &pending.effect, fault)
     }
@@ -356,10 +361,15 @@ impl SimDisk {
 
     /// The current path of an open file. `None`: it has no name.
     pub fn path_of(&self, file: FileId) -> Option<String> {
-        self.path_below(ROOT, self.handles.get(&file)?.ino)
+        let Handle { ino, path, .. } = self.handles.get(&file)?;
+        // Every effect of a seed asks for this, and few files are renamed while they are open.
+        if self.find(path).is_ok_and(|found| found == *ino) {
+            return Some(String::from(&**path));
+        }
+        self.path_below(ROOT, *ino)
     }
 
-    /// Of several names the last. Every effect of a seed asks for this, so no other path is built.
+    /// Of several names the last.
     fn path_below(&self, dir: Ino, file: Ino) -> Option<String> {
         for (name, child) in self.dirs.get(&dir)?.cached.iter().rev() {
             if *child == file {

@@ -30,7 +30,8 @@ impl Content {
 }
 
 pub(crate) fn text(bytes: &[u8]) -> String {
-    String::from_utf8_lossy(bytes).into_owned()
+    // The lossy conversion is several times as slow, also for valid text.
+    str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes).into_owned(), String::from)
 }
 
 /// A log that does not exist is empty.
