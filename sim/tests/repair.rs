@@ -308,6 +308,8 @@ pub(crate) enum Trouble {
     Never,
     PowerLoss(u64),
     Error(u64),
+    /// The same, and the machine keeps running.
+    ErrorWithoutReboot(u64),
 }
 
 /// Repairs, and then loses power. `None`: the power was lost before the repair had ended.
@@ -318,7 +320,10 @@ pub(crate) fn repair_until(disk: &mut SimDisk, trouble: Trouble, seed: u64) -> O
     while let Some(event) = events.pop_front() {
         let mut effects = Vec::new();
         if let Some(ended) = repairer.handle(Harness::new(small()).now(), event, &mut effects) {
-            disk.crash(&mut Seeded::new(seed, 1));
+            match trouble {
+                Trouble::ErrorWithoutReboot(_) => disk.kill(&mut Seeded::new(seed, 1)),
+                _ => disk.crash(&mut Seeded::new(seed, 1)),
+            }
             return Some(ended);
         }
         for (id, effect) in effects {
@@ -334,7 +339,9 @@ pub(crate) fn repair_until(disk: &mut SimDisk, trouble: Trouble, seed: u64) -> O
                         disk.crash(&mut Seeded::new(seed, 0));
                         return None;
                     }
-                    Trouble::Error(at) if at == changes => fault = Some(Fault::Error(IoErrorKind::Other)),
+                    Trouble::Error(at) | Trouble::ErrorWithoutReboot(at) if at == changes => {
+                        fault = Some(Fault::Error(IoErrorKind::Other));
+                    }
                     _ => {}
                 }
                 changes += 1;

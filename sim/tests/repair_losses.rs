@@ -338,3 +338,29 @@ fn p6_a_repair_pauses_a_partition_only_if_its_file_may_have_done_that_and_says_s
         Kafka::on(disk, config()).expect("FETCH @t#1 billing 9 0", reply);
     }
 }
+
+/// Crash story: *the directory that was only found*.
+#[test]
+fn p10_a_repair_that_is_repeated_after_an_error_trusts_no_directory_that_it_has_made() {
+    let mut k = Kafka::new(config());
+    k.expect(&format!("CREATE @t partitions=2 {KEEPS}\nENABLE partitions\nOPEN @t work start"), "… OPENED …");
+    let damaged = settled(&without(&stopped(k), "topics/t%231"));
+    for at in 0.. {
+        let mut interrupted = damaged.clone();
+        if repair_until(&mut interrupted, Trouble::ErrorWithoutReboot(at), at).unwrap().is_ok() {
+            assert!(at > 30, "{at}");
+            break;
+        }
+        // Each power loss keeps other names.
+        for seed in 0..4 {
+            let mut disk = interrupted.clone();
+            repair_until(&mut disk, Trouble::Never, seed).unwrap().unwrap();
+            // If the error has hit the removal of the marker, that can be back, and a start asks for one more run.
+            if disk.read_file(layout::REPAIRING).is_some() {
+                repair_until(&mut disk, Trouble::Never, seed).unwrap().unwrap();
+            }
+            let mut k = Kafka::on(files_of(&disk), config());
+            assert!(k.line("QUEUES @t#1").contains("name=work "), "after an error at change {at}");
+        }
+    }
+}

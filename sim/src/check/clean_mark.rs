@@ -37,7 +37,10 @@ pub(crate) fn check(
     let is_watermark = paths::of_watermark(path.trim_end_matches(STAGED).trim_end_matches(TMP)).is_some();
     // A heal stages its files beside the log. They become part of it by their renames.
     let is_staging = path.ends_with(STAGED) && !matches!(effect, Effect::Rename { .. });
-    let is_allowed = path.ends_with(INDEX_SUFFIX) || is_watermark || is_staging;
+    // Nobody relies on the name of this directory while it is empty (crash story: *the directory that was only found*).
+    let is_empty_queues =
+        path.ends_with("/queues") && matches!(effect, Effect::MakeDir { .. } | Effect::RemoveDir { .. });
+    let is_allowed = path.ends_with(INDEX_SUFFIX) || is_watermark || is_staging || is_empty_queues;
     let Some(dir) = log_of(&path).filter(|_| !is_allowed) else { return Ok(()) };
     match read(&layout::watermark(&dir)) {
         Some(file) if Watermark::read(&file).is_marked_clean() => {

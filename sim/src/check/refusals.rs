@@ -5,7 +5,7 @@ use super::queues::{self, Job};
 use super::{removal, transactions};
 use crate::excuse::Excuse;
 use crate::history::call::{Group, LATE_COMMIT, LogOp, Moment, Operation, Outcome, Queue, QueueOp, Refusal, TopicOp};
-use crate::history::log::Retention;
+use crate::history::log::{Log, Retention};
 use crate::history::register::{Cell, NONE};
 use crate::history::{History, Sent};
 use crate::promise::{Check, broken};
@@ -161,7 +161,9 @@ fn has_cause_in_log(
 fn may_conflict(history: &History, sent: &Sent, log: usize, op: &LogOp) -> bool {
     let known = &history.logs[log];
     let may_lack = |cell| known.cells.may_be(cell, NONE, sent.moment);
-    let has_rival = || history.topic_of(log).logs.iter().any(|log| history.logs[*log].has_rival_of(sent));
+    // A move goes on after its connection has ended, also if that was an earlier one of this client.
+    let is_taken = |log: &Log| log.has_rival_of(sent) || (log.was_moved && history.process.has_lost_replies);
+    let has_rival = || history.topic_of(log).logs.iter().any(|log| is_taken(&history.logs[*log]));
     match *op {
         LogOp::Fetch { .. } | LogOp::Seek { .. } => has_rival(),
         LogOp::DeleteGroup | LogOp::Pause { queue: None, .. } => {

@@ -373,7 +373,10 @@ impl<'a> Suspect<'a> {
     ) -> Result<bool, Trouble> {
         let Suspect { io, config, history, dir, id, .. } = *self;
         for inner in layout::inner_dirs(into) {
-            files::make_dirs(io, &inner).await?;
+            // One that exists must stay while the log has the clean mark.
+            if io.list(&inner).await.is_err() {
+                files::make_dirs(io, &inner).await?;
+            }
         }
         if let Some(slot) = plan.slot {
             let file = layout::watermark(dir);

@@ -87,14 +87,19 @@ pub(crate) async fn force(io: &Io, path: String) -> Result<(), Trouble> {
     forced
 }
 
-/// Creates a directory with its parents, and forces their names.
+/// Creates a directory with its parents, and forces their names. Call it before you put something there.
+///
+/// An empty one is created anew, because the force of its name may have failed (crash story: *the directory that was
+/// only found*).
 pub(crate) fn make_dirs<'a>(io: &'a Io, dir: &'a str) -> Pin<Box<dyn Future<Output = Result<(), Trouble>> + 'a>> {
     Box::pin(async move {
         match io.list(dir).await {
-            Err(error) if error.kind == IoErrorKind::NotFound => {}
+            Err(error) if error.kind == IoErrorKind::NotFound => make_dirs(io, layout::parent(dir)).await?,
+            Ok(entries) if entries.is_empty() && dir != layout::DATA => {
+                io.call(Effect::RemoveDir { path: dir.into() }).await.map_err(Trouble::Halt)?;
+            }
             listed => return listed.map(|_| ()).map_err(Trouble::Halt),
         }
-        make_dirs(io, layout::parent(dir)).await?;
         io.make_dir(dir).await.map_err(Trouble::full_or_halt)?;
         io.force_dir(layout::parent(dir)).await.map_err(Trouble::Halt)
     })
