@@ -341,6 +341,10 @@ pub(crate) fn dead_letters(history: &History, log: usize, disk: &SimDisk) -> Che
     }
     for (offset, entry) in &known.entries {
         let Some(queue) = entry.retry_for else { continue };
+        // A repair forgets the id of a retry that it gives up, so an interrupted request can make it again.
+        if !history.excuses.must_check("P16", Excuse::DestroyedRecord.when(known.destroyed.contains(offset))) {
+            continue;
+        }
         let left = retries_left.entry((queue, Some(entry.message))).or_insert(0);
         *left -= 1;
         if *left < 0 {
