@@ -73,7 +73,7 @@ excuses! {
     UnhealedDamage, "unhealed-damage", "Until then an old message can be damaged unnoticed; its reader gets an error.";
     /// The records whose last whole copy was damaged, and the progress that they stored.
     DestroyedRecord, "destroyed-record", "A repair gives up damaged records, and keeps the others.";
-    /// The last forced messages, if they decay before anything shows that they were forced. That looks like a torn tail.
+    /// The last messages, if they decay before anything shows that they were forced. That looks like a torn tail.
     DecayAtTheTail, "decay-at-the-tail", "If a start finds damage in something that is known to have been durable";
     /// The progress of the logs, after damage that needs the operator. The run ends with the repair.
     BeyondHealing, "beyond-healing", "and no copy heals it (P20), the broker does not start";

@@ -16,7 +16,8 @@ fn with_damaged_job() -> Kafka {
         k.expect(&format!("PUBN @t DURABLE 4 key={key}\n{value}"), "OK …");
     }
     flip(&mut k, b"paid");
-    k.expect("OPEN @t q start order=key\nRESERVE @t q 9 0 9000\nCONFIRM @t q 0", "… MSG 0 open | END 1 | CONFIRMED 1");
+    k.expect("OPEN @t q start order=key", "OPENED 0 new");
+    k.expect("RESERVE @t q 9 0 9000\nCONFIRM @t q 0", "MSG 0 open | END 1 | CONFIRMED 1");
     k
 }
 

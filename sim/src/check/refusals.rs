@@ -162,7 +162,8 @@ fn may_conflict(history: &History, sent: &Sent, log: usize, op: &LogOp) -> bool 
     let known = &history.logs[log];
     let may_lack = |cell| known.cells.may_be(cell, NONE, sent.moment);
     // A move goes on after its connection has ended, also if that was an earlier one of this client.
-    let is_taken = |log: &Log| log.has_rival_of(sent) || (log.was_moved && history.process.has_lost_replies);
+    let is_taken =
+        |log: &Log| log.has_rival_of(sent.client, sent.moment) || (log.was_moved && history.process.has_lost_replies);
     let has_rival = || history.topic_of(log).logs.iter().any(|log| is_taken(&history.logs[*log]));
     match *op {
         LogOp::Fetch { .. } | LogOp::Seek { .. } => has_rival(),

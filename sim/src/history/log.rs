@@ -1,6 +1,5 @@
 //! What is known of a topic, and of the log of each partition.
 
-use super::Sent;
 use super::call::{Group, Moment, Queue, TopicOp};
 use super::register::Cells;
 use plimsoll_core::engine::format::frame::LogId;
@@ -203,9 +202,9 @@ impl Log {
         layout::topic(&self.folder())
     }
 
-    /// Whether another connection can have held the ordered group while this request was under way.
-    pub(crate) fn has_rival_of(&self, sent: &Sent) -> bool {
-        self.group_users.iter().any(|(client, until)| *client != sent.client && *until > sent.moment)
+    /// Whether another client can have held the ordered group after that moment.
+    pub(crate) fn has_rival_of(&self, client: usize, since: Moment) -> bool {
+        self.group_users.iter().any(|(other, until)| *other != client && *until > since)
     }
 
     pub(crate) fn may_be_reset(&self, queue: Queue) -> bool {
