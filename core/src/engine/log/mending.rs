@@ -13,6 +13,8 @@ use core::cell::Cell;
 pub(super) struct Mending {
     /// An offset that a reader could not read.
     pub(super) unreadable: Cell<Option<u64>>,
+    /// The segments in which readers have met damage that no copy can heal, until the scrub finds them whole.
+    pub(super) met_by_readers: BTreeSet<FileId>,
     /// The base offset of the segment that is being healed. It is neither packed nor removed meanwhile.
     pub(super) segment: Option<u64>,
     /// The files that could not be healed, and when that was tried last.
@@ -44,6 +46,14 @@ impl LogHandle {
     /// An offset that a reader could not read since the last call.
     pub(crate) fn take_unreadable(&self) -> Option<Offset> {
         self.borrow().mending.unreadable.take().map(Offset)
+    }
+
+    /// Counts the segment with this offset as damaged. The scrub may not read it for days, or while it is active.
+    pub(crate) fn count_as_damaged(&self, Offset(offset): Offset) {
+        let log = &mut *self.borrow_mut();
+        let file = log.segment_of(offset).map(|segment| segment.file);
+        log.mending.met_by_readers.retain(|file| log.segments.iter().any(|segment| segment.file == *file));
+        log.mending.met_by_readers.extend(file);
     }
 
     /// Begins to heal the segment with this base offset, if that is possible.
@@ -119,7 +129,8 @@ impl Log {
 
     /// The number of segments in which damage was found, and of other files that can't be healed.
     pub(super) fn damaged_files(&self) -> u64 {
-        let damaged = self.segments.iter().filter(|segment| segment.checked == Checked::Damaged);
+        let met = &self.mending.met_by_readers;
+        let damaged = self.segments.iter().filter(|it| it.checked == Checked::Damaged || met.contains(&it.file));
         let files = damaged.map(|segment| Target::Segment(segment.base)).chain(self.unhealed_files().cloned());
         files.collect::<BTreeSet<_>>().len() as u64
     }

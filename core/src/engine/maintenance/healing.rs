@@ -77,12 +77,14 @@ impl Healing {
         !self.waiting.is_empty() || !self.tasks.is_empty()
     }
 
-    /// Heals what readers could not read.
+    /// Heals what readers could not read. Without copies it can only be counted.
     pub(super) fn heal_for_readers(&mut self, cx: &Context, partitions: &Partitions) {
-        if self.copies.is_some() {
-            for log in partitions.logs() {
-                let unreadable = log.take_unreadable();
-                unreadable.into_iter().for_each(|offset| self.heal(cx, log, Target::Segment(offset.0), None));
+        for log in partitions.logs() {
+            let Some(offset) = log.take_unreadable() else { continue };
+            if self.copies.is_some() {
+                self.heal(cx, log, Target::Segment(offset.0), None);
+            } else {
+                log.count_as_damaged(offset);
             }
         }
     }
