@@ -9,7 +9,7 @@ use super::failure::{Failure, complain};
 use super::signals;
 use memchr::memchr;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use rustix::process::{Pid, PidfdFlags, Signal, kill_process_group, pidfd_open};
+use rustix::process::{Pid, PidfdFlags, Signal, kill_process_group, pidfd_open, set_parent_process_death_signal};
 use std::fmt::Display;
 use std::fs::File;
 use std::io::{self, Read};
@@ -115,6 +115,14 @@ impl Runner {
         if self.prints_to_stderr {
             command.stdout(io::stderr());
         }
+        // If this process is killed, its message goes to another consumer, which must not be overtaken (P15).
+        let end_with_parent = || {
+            // A sandbox may forbid it.
+            let _ = set_parent_process_death_signal(Some(Signal::KILL));
+            Ok(())
+        };
+        // SAFETY: between fork and exec it makes one system call, and neither allocates nor takes a lock.
+        unsafe { command.pre_exec(end_with_parent) };
         command.spawn()
     }
 
