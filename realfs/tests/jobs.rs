@@ -4,8 +4,9 @@ use crate::cli::Broker;
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
-use std::thread;
+use std::os::unix::fs::FileExt;
 use std::time::{Duration, Instant};
+use std::{fs, thread};
 
 impl Broker {
     /// Runs a verb whose arguments have no spaces, and checks its exit code and a part of standard error. Returns standard output.
@@ -297,6 +298,37 @@ fn p15_a_job_that_kills_queue_work_takes_no_parallel_job_with_it() {
     }
     assert_eq!(broker.letters(1)[0]["value"], "poison");
     assert_eq!(broker.json("queue list")[0]["confirmed"], 4);
+}
+
+#[test]
+fn p15_a_command_does_not_outlive_its_worker() {
+    let broker = Broker::start(&[]);
+    broker.ok("pub job");
+    // The output is complete when the last process that has the pipes has ended.
+    let exec = "kill -9 $PPID; sleep 2; echo overtaken";
+    let output = broker.command(&["queue", "work", "q", "--exec", exec]).output().unwrap();
+    let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert!(output.status.code().is_none() && !printed.contains("overtaken"), "{printed}");
+}
+
+#[test]
+fn p7_a_worker_says_that_jobs_wait_for_a_damaged_one() {
+    let broker = Broker::start(&["--recent-bytes", "off"]);
+    broker.ok("pub --key anna paid sent");
+    broker.ok("queue create read --order key");
+    let begun = Instant::now();
+    while broker.json("queue list")[0]["blocked"] != 1 {
+        assert!(begun.elapsed() < Duration::from_secs(30), "the queue does not read the keys");
+        thread::sleep(Duration::from_millis(10));
+    }
+    let path = broker._dir.path().join("data/topics/default/log/00000000000000000000.log");
+    let at = fs::read(&path).unwrap().windows(4).position(|bytes| bytes == b"paid").unwrap();
+    fs::File::options().write(true).open(&path).unwrap().write_all_at(b"P", at as u64).unwrap();
+
+    broker.ends("queue work read --wait 200ms --exec true", 0, "has damaged jobs that can't be read: 1, and 1 more");
+    broker.ok("queue create unread --order key");
+    broker.ends("queue work unread --wait 200ms --exec true", 1, "so later jobs wait until you repair");
+    assert_eq!(broker.json("status")[0]["damaged_segments"], 1);
 }
 
 #[test]

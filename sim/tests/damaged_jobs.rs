@@ -5,8 +5,7 @@ use crate::kafka_client::Kafka;
 use plimsoll_core::config::Config;
 
 const SEGMENT: &str = "topics/t/log/00000000000000000000.log";
-const REFUSED: &str = "ERR CORRUPT …work queue q has order=key, so later jobs wait until you repair the topic or \
-                       cancel job 1";
+const REFUSED: &str = "ERR CORRUPT …q has order=key, so later jobs wait until you repair the topic or cancel job 1";
 
 /// The worker has done job 0. Job 1 is damaged, and job 2 has its key.
 fn with_damaged_job() -> Kafka {
@@ -50,6 +49,7 @@ fn p22_the_operator_can_give_up_a_damaged_job() {
         let mut k = with_damaged_job();
         k.expect("CANCEL @t q 2", REFUSED);
         k.expect(request, reply);
+        k.expect("STATUS @t", "… damagedSegments=1 …");
         k.expect("RESERVE @t q 9 0 9000\nRESERVE @t q 9 0 9000", "…MSG 2 sent…");
         k.expect("QUEUES @t", "… damaged=0 …");
     }
@@ -61,5 +61,16 @@ fn p7_a_damaged_job_stops_no_other_partition_and_no_queue_without_an_order() {
     k.expect("RESERVE @t plain 9 0 9000", "MSG 0 open | MSG 2 sent | END 2");
     k.expect("ALTER @t partitions=2\nPUB @t#1 DURABLE other", "ALTERED t | OK 0 DURABLE");
     let twice = "ENABLE partitions\nRESERVE @t q 9 0 9000\nRESERVE @t q 9 0 9000";
-    k.expect(twice, &format!("… MSG 0 other | END 1 | {REFUSED}"));
+    k.expect(twice, "… MSG 0 other | END 1 | ERR CORRUPT … cancel job 0:1");
+}
+
+#[test]
+fn p7_the_error_names_all_jobs_of_a_damaged_batch() {
+    let mut k = Kafka::new(Config { recent_bytes: 0, ..plain() });
+    k.expect("CREATE @t\nPUBB @t DURABLE 3 24\n\0\0\0\x04open\0\0\0\x04paid\0\0\0\x04sent", "CREATED t | OK 0 …");
+    k.expect("PUB @t DURABLE later", "OK 3 DURABLE");
+    flip(&mut k, b"paid");
+    k.expect("OPEN @t q start order=key\nRESERVE @t q 9 0 9000", "… cancel the jobs 0 to 2");
+    k.expect("CANCEL @t q 0 1 2", "CANCELLED 3");
+    k.expect("RESERVE @t q 9 0 9000", "MSG 3 later | END 1");
 }

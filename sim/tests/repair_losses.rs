@@ -334,6 +334,7 @@ fn p6_a_repair_pauses_a_partition_only_if_its_file_may_have_done_that_and_says_s
         file[at..at + 2].fill(b'?');
         let repair = format!("{:?}", repair(&mut disk, in_place(), None));
         assert_eq!(repair.contains("stay paused until you resume them: billing"), is_paused, "{repair}");
+        assert_eq!(repair.contains("a pause of only this partition may be lost"), is_paused, "{repair}");
         let reply = if is_paused { "END 0" } else { "MSG 0 order | END 1" };
         Kafka::on(disk, config()).expect("FETCH @t#1 billing 9 0", reply);
     }

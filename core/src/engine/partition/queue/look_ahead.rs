@@ -61,9 +61,9 @@ pub(super) struct LookAhead {
     unreadable: Option<Unreadable>,
 }
 
-/// The message at which a queue with an order has stopped to look.
+/// The messages at which a queue with an order has stopped to look.
 struct Unreadable {
-    offset: Offset,
+    offsets: Range<Offset>,
     error: RequestError,
     pause_ms: u64,
     read_again: Instant,
@@ -74,8 +74,8 @@ struct Found {
     entries: Vec<Entry>,
     /// Those of them that are hidden, or for another queue.
     foreign: Vec<u64>,
-    /// The message after them, if it is damaged and its key is needed.
-    damaged: Option<(Offset, RequestError)>,
+    /// The messages after them, if they are damaged and their keys are needed.
+    damaged: Option<(Range<Offset>, RequestError)>,
 }
 
 impl Found {
@@ -159,20 +159,27 @@ impl Queue {
     }
 
     fn unreadable(&self, topic: &PartitionState) -> Option<&Unreadable> {
-        let is_next = |it: &&Unreadable| it.offset == self.share.next() && it.offset >= topic.log.start();
-        self.look.unreadable.as_ref().filter(is_next)
+        let next = self.share.next();
+        self.look.unreadable.as_ref().filter(|it| it.offsets.start == next && next >= topic.log.start())
     }
 
     /// The damaged message that holds back all later ones.
     pub(super) fn blocking_damage(&self, topic: &PartitionState) -> Option<Offset> {
-        self.unreadable(topic).map(|it| it.offset)
+        self.unreadable(topic).map(|it| it.offsets.start)
     }
 
     /// What a consumer is told of that.
     pub(super) fn check_no_damage_blocks(&self, topic: &PartitionState) -> Result<(), RequestError> {
-        let Some(Unreadable { offset, error, .. }) = self.unreadable(topic) else { return Ok(()) };
+        let Some(Unreadable { offsets, error, .. }) = self.unreadable(topic) else { return Ok(()) };
+        let partition = topic.part.as_ref().map_or(String::new(), |part| format!("{}:", part.index));
+        let (first, last) = (offsets.start.0, offsets.end.0 - 1);
+        let jobs = if first == last {
+            format!("job {partition}{first}")
+        } else {
+            format!("the jobs {partition}{first} to {partition}{last}")
+        };
         let sentence = format!(
-            "{}; work queue {} has order=key, so later jobs wait until you repair the topic or cancel job {offset}",
+            "{}; work queue {} has order=key, so later jobs wait until you repair the topic or cancel {jobs}",
             error.sentence, self.name
         );
         Err(RequestError { sentence, ..error.clone() })
@@ -183,15 +190,15 @@ impl Queue {
         self.unreadable(topic).map(|it| it.read_again).filter(|at| *at > cx.now())
     }
 
-    fn note_unreadable(&mut self, cx: &mut Context, offset: Offset, error: RequestError) {
+    fn note_unreadable(&mut self, cx: &mut Context, offsets: Range<Offset>, error: RequestError) {
         let pause_ms = match &self.look.unreadable {
-            Some(known) if known.offset == offset => (2 * known.pause_ms).min(DAMAGED_MS),
+            Some(known) if known.offsets.start == offsets.start => (2 * known.pause_ms).min(DAMAGED_MS),
             _ => {
                 report_damage(cx, &error);
                 FIRST_PAUSE_MS
             }
         };
-        self.look.unreadable = Some(Unreadable { offset, error, pause_ms, read_again: cx.now().after_ms(pause_ms) });
+        self.look.unreadable = Some(Unreadable { offsets, error, pause_ms, read_again: cx.now().after_ms(pause_ms) });
     }
 
     fn is_open(&self, cx: &Context) -> bool {
@@ -244,7 +251,7 @@ impl Queue {
     pub(super) fn resume_look(&mut self, cx: &mut Context, topic: &mut PartitionState, task: TaskId) -> bool {
         let Some(mut found) = self.look.tasks.resume(task) else { return false };
         match found.damaged.take() {
-            Some((offset, error)) => self.note_unreadable(cx, offset, error),
+            Some((offsets, error)) => self.note_unreadable(cx, offsets, error),
             None => self.look.unreadable = None,
         }
         if found.is_empty() {
@@ -325,9 +332,9 @@ async fn look(io: Io, log: LogHandle, offsets: Range<u64>, queue: String, is_ord
     let mut damaged = None;
     let seen = match &delivered.damage {
         Some(error) if is_ordered => {
-            let offset = delivered.next.clamp(start, end);
-            damaged = Some((Offset(offset), error.clone()));
-            offset
+            let readable = read::next_readable(&io, &log, &delivered, end).await;
+            damaged = Some((Offset(delivered.next)..Offset(readable), error.clone()));
+            delivered.next
         }
         Some(_) => read::next_readable(&io, &log, &delivered, end).await,
         None => delivered.next.clamp(start + 1, end),

@@ -92,6 +92,7 @@ impl Survey<'_> {
             } else if !self.surveyed[&name.topic].is_toml_whole {
                 let mut note = String::from("it gets the settings that the others have");
                 if !self.surveyed[&name.topic].shows_pauses {
+                    note += "; a pause of only this partition may be lost";
                     note += &self.pause_like(&name, &siblings);
                 }
                 self.rejoin(topic, index, &note);
