@@ -14,6 +14,8 @@ const ASSIGNMENT: &str = "its share";
 impl World {
     pub(super) fn resident_joins(&mut self) -> Flow {
         if self.plan.features.contains(&Feature::KafkaGroups) && self.dice.percent("a member stays", 40) {
+            // A broker that still takes its disk for full may say that it can't store the member.
+            self.wait_ns(self.process.full_until_ns.saturating_sub(self.now_ns()))?;
             let (joined_ns, request) = (self.now_ns(), self.join_as_resident()?);
             self.resident = Some(Resident { request, joined_ns, expected: Expected::Member });
         }
