@@ -41,4 +41,4 @@ action 61, start 1, disk0: is lost
 action 61, start 1, disk1: fails
 action 61, start 2, interrupted: Some(IoError)
 action 61, start 2, at: ForceDir
-action 61, start 2, after so many: 21
+action 61, start 2, after so many: 22
