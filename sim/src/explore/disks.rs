@@ -1,10 +1,11 @@
 //! Disks that fill up, hang, fail, are missing, and are lost (P11, P18).
 
 use super::havoc::is_kept_aside;
-use super::state::{Flow, MILLIS, Order, World, fail};
+use super::state::{End, Flow, MILLIS, Order, World, fail};
 use crate::check::format;
 use crate::check::survival::{self, Survival};
 use crate::disk::{Replay, SimDisk};
+use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
 use crate::machine::{Condition, Machine, Stall};
 use crate::mutant::Mutation;
@@ -195,7 +196,11 @@ impl World {
             self.serve()?;
         }
         self.is_calm = was_calm;
-        self.expect("all copies are complete", World::are_copies_complete)
+        let completed = self.expect("all copies are complete", World::are_copies_complete);
+        if completed.is_err() && self.is_superseded_after_several_faults() {
+            return Err(End::GivenUp(Excuse::UnclearStart));
+        }
+        completed
     }
 
     /// The copies have the same files as the primary, byte for byte. Indexes are rebuilt only on demand.

@@ -150,11 +150,7 @@ impl World {
         if self.machine.halt == Some(HaltKind::Corrupt) && std::mem::take(&mut self.may_need_repair) {
             return self.repair();
         }
-        // A copy has served while the primary and the store were away, and the store is newer (docs/takeover.md).
-        if self.machine.halt == Some(HaltKind::Superseded)
-            && self.process.is_hindered
-            && self.copies.lost + self.copies.missed > 1
-        {
+        if self.is_superseded_after_several_faults() {
             return Err(End::GivenUp(Excuse::UnclearStart));
         }
         match ended {
@@ -169,6 +165,13 @@ impl World {
             _ if self.history.is_damaged => fail("P20", format!("a start does not heal: {ended:?}")),
             _ => fail("P8", format!("nothing is damaged, and a start fails: {ended:?}")),
         }
+    }
+
+    /// A copy has served while the primary and the store were away, and the store is newer (docs/takeover.md).
+    pub(super) fn is_superseded_after_several_faults(&self) -> bool {
+        let absent = self.copies.lost + self.copies.missed;
+        let may_be_behind = absent > 1 || (absent == 1 && self.copies.is_store_ahead);
+        self.machine.halt == Some(HaltKind::Superseded) && self.process.is_hindered && may_be_behind
     }
 
     /// Where half of the directories are enough for a start, each half can serve without the other.
