@@ -17,7 +17,8 @@ const COMMITTED: Cell = Cell::Committed(Group::Ordered);
 pub(super) fn sent(history: &mut History, client: usize, log: usize, op: &LogOp) {
     let known = &mut history.logs[log];
     known.cells.was_fetched |= matches!(op, LogOp::Fetch { .. });
-    if matches!(op, LogOp::Fetch { .. } | LogOp::Seek { .. } | LogOp::Commit { group: Group::Ordered, .. }) {
+    let moves_it = matches!(op, LogOp::Seek { .. } | LogOp::DeleteGroup);
+    if moves_it || matches!(op, LogOp::Fetch { .. } | LogOp::Commit { group: Group::Ordered, .. }) {
         known.group_users.insert(client, Moment::MAX);
     }
 }
