@@ -144,6 +144,8 @@ struct Shared {
     decoders: Decoders,
     /// The backend may never complete a `CloseFile`.
     has_silent_closes: bool,
+    /// The closes in the data directory that have not completed, and for which nobody waits.
+    closes: BTreeSet<EffectId>,
     /// Tasks that have given way, in the order in which they continue (see [`Io::give_way`]).
     gave_way: VecDeque<EffectId>,
     /// Effects that count as failed from a time on (see [`Io::with_timeout`]).
@@ -542,6 +544,9 @@ impl Io {
         shared.next_effect += 1;
         let id = EffectId(shared.next_effect);
         let is_on_disk = matches!(effect, Effect::CloseFile { .. });
+        if is_on_disk && self.copy.is_none() && !shared.has_silent_closes && self.owner != Owner::Task(TaskId::ONLY) {
+            shared.closes.insert(id);
+        }
         shared.outbox.push((id, if is_on_disk { self.addressed(effect) } else { effect }));
     }
 
@@ -611,7 +616,10 @@ impl Io {
     /// it. For other owners it is returned. `None`: no such effect was emitted, or it is completed already.
     pub(crate) fn complete(&self, id: EffectId, result: IoResult) -> Option<(Owner, Option<IoResult>)> {
         let mut shared = self.shared.borrow_mut();
-        let Waiting { owner, lane, results } = shared.waiting.remove(&id)?;
+        let Some(Waiting { owner, lane, results }) = shared.waiting.remove(&id) else {
+            shared.closes.remove(&id);
+            return None;
+        };
         shared.deadlines.remove(&id);
         if let Some(length) = shared.reads.running.remove(&id) {
             shared.reads.bytes -= u64::from(length);
@@ -699,6 +707,15 @@ impl Io {
             }
         }
         self.tell(Effect::CloseFile { file });
+    }
+
+    /// Waits for the closes that were emitted so far. A file that was removed or replaced keeps its space until then.
+    pub(crate) async fn wait_for_closes(&self) {
+        let closes = core::mem::take(&mut self.shared.borrow_mut().closes);
+        self.shared.borrow_mut().waiting.extend(closes.iter().map(|id| (*id, self.waiting())));
+        for id in closes {
+            let _ = self.wait(id).await;
+        }
     }
 
     pub(crate) async fn wait_read(&self, id: EffectId) -> IoResult<Bytes> {

@@ -18,7 +18,7 @@ use core::cell::Cell;
 /// the files of many topics at once.
 const RESTORED_AT_ONCE: u64 = 2048;
 
-/// How often a step is repeated on a full disk. The space of a file that was just replaced can become free a moment later.
+/// How often a step is repeated on a full disk. A file system can free the space of a closed file a moment later.
 const RETRIES: usize = 2;
 
 /// The space that a start has.
@@ -101,6 +101,7 @@ impl Room {
         let Sizes { ballast, reserve } = self.sizes;
         let mut made = if_room(ballast::make_reserve(io, reserve).await)?;
         if made.is_none() {
+            io.wait_for_closes().await;
             ballast::make(io, 0).await?;
             made = if_room(ballast::make_reserve(io, reserve).await)?;
         }
@@ -109,6 +110,7 @@ impl Room {
 
     async fn release(&self, io: &Io) -> Result<(), Trouble> {
         self.is_tight.set(true);
+        io.wait_for_closes().await;
         ballast::release(io).await
     }
 }
