@@ -563,6 +563,23 @@ fn p11_a_confirm_is_not_refused_because_the_broker_tries_for_room() {
     assert_eq!((h.replies(c).as_str(), h.unfired_failures()), ("CONFIRMED 1\n", 0));
 }
 
+#[test]
+fn p11_a_confirm_gets_the_space_of_the_ballast_though_its_failure_is_reported_after_the_removal() {
+    let mut h = started(Config { space_ahead: 1, ballast_bytes: 1000, ..plain() });
+    let c = h.connect();
+    h.ask(c, b"PUB DURABLE x\n");
+    h.ask(c, b"RESERVE q 1 0 60000\n");
+    h.disk.set_capacity(Some(h.disk.used()));
+    h.fail_next(is_journal_chunk, IoErrorKind::NoSpace);
+    h.hold(is_journal_chunk);
+    assert_eq!(h.ask(c, b"CONFIRM q 0\n"), "");
+    assert!(ask(&mut h, "CREATE @t\n").starts_with("ERR DISK_FULL "));
+    assert_eq!((h.disk.file("ballast"), h.held()), (None, 1));
+    h.release();
+    h.run();
+    assert_eq!(h.replies(c), "CONFIRMED 1\n");
+}
+
 /// The disk is so slow that the second attempt meets the next probe.
 #[test]
 fn p14_a_confirm_without_room_waits_for_only_one_probe() {

@@ -412,9 +412,17 @@ impl Log {
     ///
     /// A record waits for only one probe. On a slow disk that is really full, each attempt could meet the next one.
     pub(super) fn met_probe(&mut self) {
+        self.space.awaits_probe |= self.take_second_attempt() && self.stores_progress();
+    }
+
+    /// Space was missing, and may have come back before the log has heard of that. Returns whether to try again (P11).
+    pub(super) fn missed_release(&mut self) -> bool {
+        core::mem::take(&mut self.space.may_miss_release) && self.take_second_attempt()
+    }
+
+    fn take_second_attempt(&mut self) -> bool {
         let next = self.next();
-        let is_first = self.space.probed_at.replace(next) != Some(next);
-        self.space.awaits_probe |= is_first && self.stores_progress();
+        self.space.probed_at.replace(next) != Some(next)
     }
 
     /// Space was missing while the ballast was there. The progress of consumers waits for its removal (P11).

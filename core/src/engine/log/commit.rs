@@ -336,6 +336,10 @@ impl Commit {
         self.coverage.committed_position = 0;
     }
 
+    pub(crate) fn is_writing(&self) -> bool {
+        self.writes.iter().any(|write| matches!(write.state, WriteState::InFlight(_)))
+    }
+
     fn has_in_flight_before(&self, force: EffectId) -> bool {
         self.writes.iter().any(|write| matches!(write.state, WriteState::InFlight(id) if id < force))
     }

@@ -159,6 +159,8 @@ impl Driver {
                     self.log.borrow_mut().met_probe();
                 } else if self.log.storage().disk.can_release(&error) && cx.is_serving() {
                     self.log.borrow_mut().met_ballast();
+                } else if cx.is_serving() && self.log.borrow_mut().missed_release() {
+                    self.log.retry(cx);
                 }
                 // Whether the waiters are refused depends on what maintenance can free, so they are retried after that.
                 cx.notify(Notice::DiskFull(error, Some(self.log.key())));

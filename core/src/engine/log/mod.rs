@@ -144,6 +144,8 @@ struct Space {
     awaits_probe: bool,
     /// The next offset of the log when it last lacked space during a probe.
     probed_at: Option<u64>,
+    /// A step was under way when the ballast or a probe gave its space back. It may have failed just before that.
+    may_miss_release: bool,
     pace: space::Pace,
 }
 
