@@ -191,7 +191,6 @@ impl Check {
         }
         let places = Rc::new(self.index.close());
         let mut log = log.borrow_mut();
-        log.mending.met_by_readers.remove(&self.file);
         let Some(segment) = log.segments.find_mut(|segment| segment.file == self.file) else {
             return Progress::Gone;
         };

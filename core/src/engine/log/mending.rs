@@ -6,6 +6,7 @@ use crate::engine::effect::FileId;
 use crate::engine::format::log_file::Target;
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::vec::Vec;
 use core::cell::Cell;
 
 /// The state of healing in one log.
@@ -13,8 +14,8 @@ use core::cell::Cell;
 pub(super) struct Mending {
     /// An offset that a reader could not read.
     pub(super) unreadable: Cell<Option<u64>>,
-    /// The segments in which readers have met damage that no copy can heal, until the scrub finds them whole.
-    pub(super) met_by_readers: BTreeSet<FileId>,
+    /// The segments in which readers have met damage that no copy can heal, each with the last such offset.
+    met_by_readers: BTreeMap<FileId, Offset>,
     /// The base offset of the segment that is being healed. It is neither packed nor removed meanwhile.
     pub(super) segment: Option<u64>,
     /// The files that could not be healed, and when that was tried last.
@@ -49,11 +50,23 @@ impl LogHandle {
     }
 
     /// Counts the segment with this offset as damaged. The scrub may not read it for days, or while it is active.
-    pub(crate) fn count_as_damaged(&self, Offset(offset): Offset) {
+    pub(crate) fn count_as_damaged(&self, offset: Offset) {
         let log = &mut *self.borrow_mut();
-        let file = log.segment_of(offset).map(|segment| segment.file);
-        log.mending.met_by_readers.retain(|file| log.segments.iter().any(|segment| segment.file == *file));
-        log.mending.met_by_readers.extend(file);
+        let met = log.segment_of(offset.0).map(|segment| (segment.file, offset));
+        log.mending.met_by_readers.retain(|file, _| log.segments.iter().any(|segment| segment.file == *file));
+        log.mending.met_by_readers.extend(met);
+    }
+
+    /// The offsets for which segments count as damaged.
+    pub(crate) fn counted_as_damaged(&self) -> Vec<Offset> {
+        self.borrow().mending.met_by_readers.values().copied().collect()
+    }
+
+    /// This offset can be read again.
+    pub(crate) fn count_as_readable(&self, offset: Offset) {
+        let mending = &mut self.borrow_mut().mending;
+        mending.met_by_readers.retain(|_, met| *met != offset);
+        mending.unreadable.update(|unreadable| unreadable.filter(|unreadable| *unreadable != offset.0));
     }
 
     /// Begins to heal the segment with this base offset, if that is possible.
@@ -130,7 +143,7 @@ impl Log {
     /// The number of segments in which damage was found, and of other files that can't be healed.
     pub(super) fn damaged_files(&self) -> u64 {
         let met = &self.mending.met_by_readers;
-        let damaged = self.segments.iter().filter(|it| it.checked == Checked::Damaged || met.contains(&it.file));
+        let damaged = self.segments.iter().filter(|it| it.checked == Checked::Damaged || met.contains_key(&it.file));
         let files = damaged.map(|segment| Target::Segment(segment.base)).chain(self.unhealed_files().cloned());
         files.collect::<BTreeSet<_>>().len() as u64
     }

@@ -10,8 +10,9 @@ use crate::engine::copies::scrub::{Pace, RootDamage, scrub_copies};
 use crate::engine::effect::{CopyId, IoError, IoErrorKind};
 use crate::engine::heal::aside::report;
 use crate::engine::heal::small::Target;
-use crate::engine::io::{Home, LogKey, TaskId};
+use crate::engine::io::{Home, Io, LogKey, TaskId};
 use crate::engine::log::mending::Healable;
+use crate::engine::log::read::{self, Wanted};
 use crate::engine::log::{LogHandle, Trouble};
 use crate::engine::partition::Partitions;
 use crate::engine::units::Offset;
@@ -47,6 +48,8 @@ enum Ended {
     Scrub(Vec<RootDamage>),
     /// The healing of those.
     Root(Result<(), Trouble>),
+    /// The second look at what readers could not read.
+    Reread,
 }
 
 impl Healing {
@@ -199,7 +202,7 @@ impl Healing {
     /// Continues a task, if it is this one's.
     pub(super) fn resume(&mut self, cx: &mut Context, task: TaskId) {
         match self.tasks.resume(task) {
-            None => {}
+            None | Some(Ended::Reread) => {}
             Some(Ended::Mending(log, file, result)) => self.mended(cx, &log, file, result),
             Some(Ended::Scrub(damaged)) => {
                 self.scrubbing = None;
@@ -244,8 +247,14 @@ impl Healing {
     // ---- the second half of a scrub round ----
 
     /// A round begins: everything is tried again.
-    pub(super) fn round_begins(&mut self, partitions: &Partitions) {
-        partitions.logs().for_each(|log| log.forget_failed_heals());
+    pub(super) fn round_begins(&mut self, cx: &mut Context, partitions: &Partitions) {
+        for log in partitions.logs() {
+            log.forget_failed_heals();
+            let offsets = log.counted_as_damaged();
+            if !offsets.is_empty() {
+                self.tasks.spawn(cx, log.in_use(), |io| reread(io, log.clone(), offsets));
+            }
+        }
         self.pace = Rc::default();
     }
 
@@ -273,4 +282,15 @@ impl Healing {
     pub(super) fn stop_scrubbing_copies(&mut self) {
         self.scrubbing.take().into_iter().for_each(|task| self.tasks.cancel(task));
     }
+}
+
+/// The device may have had a passing failure. The rest of the round would not show that for an active segment.
+async fn reread(io: Io, log: LogHandle, offsets: Vec<Offset>) -> Ended {
+    for offset in offsets {
+        let wanted = Wanted { next: offset.0, limit: offset.0 + 1, messages_max: 1, bytes_max: 0, hint: None };
+        if read::deliver(io.clone(), log.clone(), wanted).await.damage.is_none() {
+            log.count_as_readable(offset);
+        }
+    }
+    Ended::Reread
 }

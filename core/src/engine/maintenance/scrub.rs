@@ -156,7 +156,7 @@ impl Scrub {
         cx.timers.reset(&mut self.timer, Some(at.max(cx.now())), Timer::Scrub);
     }
 
-    fn begin_round(&mut self, cx: &Context, partitions: &Partitions, healing: &mut Healing, unread_only: bool) {
+    fn begin_round(&mut self, cx: &mut Context, partitions: &Partitions, healing: &mut Healing, unread_only: bool) {
         let mut round = Round {
             unread_only,
             begun: cx.now(),
@@ -172,7 +172,7 @@ impl Scrub {
         } else {
             partitions.iter().map(|partition| partition.log().bytes_to_check(unread_only)).sum()
         };
-        healing.round_begins(partitions);
+        healing.round_begins(cx, partitions);
         self.round = Some(round);
         if !unread_only {
             self.last = cx.now();
