@@ -220,6 +220,7 @@ pub(super) fn xread(setup: Setup, words: &mut Words<'_>) -> Parsed {
             if ready.is_empty() {
                 break;
             }
+            let mut damage = None;
             for index in ready {
                 if run.is_full() && found.len() >= STREAMS_WHEN_FULL {
                     break;
@@ -228,14 +229,29 @@ pub(super) fn xread(setup: Setup, words: &mut Words<'_>) -> Parsed {
                 let request = read(key, nexts[index], if run.is_full() { 1 } else { max });
                 // If it was deleted meanwhile, all messages of a stream with its name are new.
                 let behind = unless(Code::NoTopic, run.collect(request, &mut entries, u64::MAX).await);
-                let behind = unless(Code::OutOfRange, behind)?.flatten();
+                let behind = match unless(Code::OutOfRange, behind) {
+                    Err(error) if error.is(Code::Corrupt) => {
+                        damage.get_or_insert(error);
+                        continue;
+                    }
+                    behind => behind?.flatten(),
+                };
                 nexts[index] = behind.map_or(0, |behind| behind.unwrap_or(nexts[index]));
                 found.extend((entries.count() > 0).then_some((key, entries)));
             }
+            report_if_alone(damage, &found)?;
         }
         write_streams(run, out, &found);
         Ok(())
     })
+}
+
+/// Damage in one stream does not stop the others. Its error takes the place of a reply without messages.
+fn report_if_alone(damage: Option<RequestError>, found: &[(&Key, Entries)]) -> Result<(), RequestError> {
+    match damage {
+        Some(error) if found.iter().all(|(_, entries)| entries.count() == 0) => Err(error),
+        _ => Ok(()),
+    }
 }
 
 /// An XREADGROUP.
@@ -303,7 +319,7 @@ impl GroupRead {
                 }
             }
         }
-        let mut found = Vec::new();
+        let (mut found, mut damage) = (Vec::new(), None);
         for (group, place) in &self.streams {
             // Other consumers may have taken the jobs before such a one meanwhile.
             if place.is_none() && !found.is_empty() && self.delivers_alone(run, group, None).await {
@@ -316,11 +332,13 @@ impl GroupRead {
             match self.read(run, group, *place, max, wait_ms).await {
                 Ok(entries) if entries.count() > 0 || place.is_some() => found.push((&group.key, entries)),
                 Ok(_) => {}
+                Err(error) if error.is(Code::Corrupt) => _ = damage.get_or_insert(group.error(error)),
                 // What the others have delivered must reach the client. Its next command gets the error.
                 Err(_) if found.iter().any(|(_, entries)| entries.count() > 0) => {}
                 Err(error) => return Err(group.error(error)),
             }
         }
+        report_if_alone(damage, &found)?;
         Ok(found)
     }
 
