@@ -1,8 +1,13 @@
 //! A message that can't be read may have any key, so a queue with `order=key` goes no further (P7, P15).
 
 use crate::common::{plain, reports};
-use crate::kafka_client::Kafka;
+use crate::kafka_client::{Kafka, only_partition};
+use crate::kafka_share_groups::Member;
+use crate::streams::{resp, told};
 use plimsoll_core::config::Config;
+use plimsoll_sim::kafka::codes::CORRUPT_MESSAGE;
+use plimsoll_sim::kafka::wire::Parts;
+use serde_json::json;
 
 const SEGMENT: &str = "topics/t/log/00000000000000000000.log";
 const REFUSED: &str = "ERR CORRUPT …q has order=key, so later jobs wait until you repair the topic or cancel job 1";
@@ -70,7 +75,52 @@ fn p7_the_error_names_all_jobs_of_a_damaged_batch() {
     k.expect("CREATE @t\nPUBB @t DURABLE 3 24\n\0\0\0\x04open\0\0\0\x04paid\0\0\0\x04sent", "CREATED t | OK 0 …");
     k.expect("PUB @t DURABLE later", "OK 3 DURABLE");
     flip(&mut k, b"paid");
-    k.expect("OPEN @t q start order=key\nRESERVE @t q 9 0 9000", "… cancel the jobs 0 to 2");
-    k.expect("CANCEL @t q 0 1 2", "CANCELLED 3");
+    k.expect("OPEN @t q start order=key\nRESERVE @t q 9 0 9000", "… cancel the jobs 0-2");
+    k.expect("QUEUES @t", "… damaged=3 …");
+    k.expect("CANCEL @t q 0\nRESERVE @t q 9 0 9000", "CANCELLED 1 | … cancel the jobs 1-2");
+    k.expect("CANCEL @t q 1 2", "CANCELLED 2");
+    assert_eq!(reports(&k.h, "CORRUPT_RECORD").len(), 1);
     k.expect("RESERVE @t q 9 0 9000", "MSG 3 later | END 1");
+}
+
+#[test]
+fn p7_a_scrub_forgets_a_read_error_that_has_passed() {
+    let mut k = with_damaged_job();
+    let scrub = |k: &mut Kafka, status| {
+        k.expect("SCRUB NOW", "SCRUB …");
+        k.h.advance_ms(1000);
+        k.expect("STATUS @t", status);
+    };
+    scrub(&mut k, "… damagedSegments=1 …");
+    flip(&mut k, b"Paid");
+    scrub(&mut k, "… damagedSegments=0 …");
+}
+
+#[test]
+fn p7_a_share_consumer_hears_of_the_damage_when_it_has_got_the_earlier_jobs() {
+    let mut k = with_damaged_job();
+    k.expect("OPEN @t g start order=key", "OPENED 0 new");
+    let mut member = Member::join(&mut k, "a");
+    assert_eq!(member.fetch(&mut k), [(0, 1)]);
+    let refused = only_partition(&k.call("ShareFetch", member.next_request(json!([]))));
+    assert_eq!(refused.int("error"), CORRUPT_MESSAGE);
+    assert!(refused.to_string().contains("cancel job 1"), "{refused}");
+    k.expect("CANCEL @t g 1", "CANCELLED 1");
+    // A fetch without a wait can come before the queue has read the next key.
+    assert_eq!([member.fetch(&mut k), member.fetch(&mut k)].concat(), [(2, 1)]);
+}
+
+#[test]
+fn p7_damage_in_one_stream_does_not_stop_the_others_of_a_read() {
+    let mut k = with_damaged_job();
+    let client = k.h.connect();
+    let mut ask = |commands| told(&k.h.ask(client, &resp(commands)));
+    assert_eq!(ask("XADD u * a 1; XGROUP CREATE u q 0"), "0-1 +OK");
+    let in_group = "XREADGROUP GROUP q c BLOCK 100 STREAMS t u > >";
+    assert_eq!(ask(in_group), "u 0-1 a 1");
+    assert_eq!(ask("XREAD STREAMS t u 0-1 0"), "u 0-1 a 1");
+    for read in [in_group, "XREADGROUP GROUP q c BLOCK 100 STREAMS t >", "XREAD STREAMS t u 0-1 0-1"] {
+        let reply = ask(read);
+        assert!(reply.starts_with('-') && reply.contains("offset 1 of topic t can't be read"), "{read}: {reply}");
+    }
 }

@@ -15,7 +15,7 @@ const REJECT: i8 = 3;
 const RENEW: i8 = 4;
 
 /// A member of the group `g`, with a session for partition 0 of the topic `t`.
-struct Member {
+pub(crate) struct Member {
     id: String,
     topic_id: Value,
     epoch: i64,
@@ -23,13 +23,13 @@ struct Member {
 
 impl Member {
     #[track_caller]
-    fn join(k: &mut Kafka, id: &str) -> Member {
+    pub(crate) fn join(k: &mut Kafka, id: &str) -> Member {
         let response = k.call("ShareGroupHeartbeat", json!({"group": "g", "member": id, "names": ["t"]}));
         assert_eq!(response.int("error"), 0, "{response}");
         Member { id: id.into(), topic_id: response["assignment"]["topics"][0]["id"].clone(), epoch: 0 }
     }
 
-    fn next_request(&mut self, acknowledgements: Value) -> Value {
+    pub(crate) fn next_request(&mut self, acknowledgements: Value) -> Value {
         self.epoch += 1;
         json!({"group": "g", "member": self.id, "epoch": self.epoch - 1, "max": 1 << 20, "max_records": 500,
             "topics": [{"id": self.topic_id, "partitions": [{"index": 0, "acknowledgements": acknowledgements}]}]})
@@ -37,7 +37,7 @@ impl Member {
 
     /// Returns offsets with their delivery counts.
     #[track_caller]
-    fn fetch(&mut self, k: &mut Kafka) -> Vec<(i64, i64)> {
+    pub(crate) fn fetch(&mut self, k: &mut Kafka) -> Vec<(i64, i64)> {
         acquired(&k.call("ShareFetch", self.next_request(json!([]))))
     }
 

@@ -227,7 +227,12 @@ impl Session {
         let (queue, mut failures, mut lease_ms) = (call.queue(), Vec::new(), None);
         for partition in &self.partitions {
             match call.find(cx, partitions, *partition) {
-                Ok(found) => lease_ms = found.lease_ms_of(cx, &queue).into_iter().chain(lease_ms).min(),
+                Ok(found) => {
+                    lease_ms = found.lease_ms_of(cx, &queue).into_iter().chain(lease_ms).min();
+                    if let Err(damage) = found.check_not_stuck(cx, &queue) {
+                        failures.push((*partition, Some(damage)));
+                    }
+                }
                 Err(error) => failures.push((*partition, error)),
             }
         }

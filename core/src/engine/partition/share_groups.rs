@@ -19,6 +19,11 @@ impl Partition {
         Some(self.queues.named(queue)?.lease_ms(cx, None))
     }
 
+    /// Fails if the queue has nothing to deliver because its jobs wait for a damaged one.
+    pub(crate) fn check_not_stuck(&self, cx: &Context, queue: &str) -> Result<(), RequestError> {
+        self.queues.find(queue).map_or(Ok(()), |queue| queue.check_not_stuck(cx, &self.topic))
+    }
+
     pub(crate) fn progress_of(&mut self, cx: &Context, queue: &str) -> Option<QueueProgress> {
         Some(self.queues.named(queue)?.share_progress(cx, &self.topic))
     }

@@ -93,7 +93,7 @@ impl Queue {
         reserved: u64,
     ) -> HandlerResult {
         let (now, waits_for) = (cx.now(), [Cause::Message(self.key())]);
-        if topic.is_paused(&self.name) {
+        if topic.is_paused(&self.name) || self.unforced_reset.is_some() {
             return Ok(Outcome::no_messages(&cx.config, now, waits_for, request.wait_ms));
         }
         if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {

@@ -160,29 +160,41 @@ impl Queue {
 
     fn unreadable(&self, topic: &PartitionState) -> Option<&Unreadable> {
         let next = self.share.next();
-        self.look.unreadable.as_ref().filter(|it| it.offsets.start == next && next >= topic.log.start())
+        self.look.unreadable.as_ref().filter(|it| it.offsets.contains(&next) && next >= topic.log.start())
     }
 
-    /// The damaged message that holds back all later ones.
-    pub(super) fn blocking_damage(&self, topic: &PartitionState) -> Option<Offset> {
-        self.unreadable(topic).map(|it| it.offsets.start)
+    /// The damaged messages that hold back all later ones.
+    pub(super) fn blocking_damage(&self, topic: &PartitionState) -> Option<Range<Offset>> {
+        self.unreadable(topic).map(|it| self.share.next()..it.offsets.end)
     }
 
     /// What a consumer is told of that.
     pub(super) fn check_no_damage_blocks(&self, topic: &PartitionState) -> Result<(), RequestError> {
         let Some(Unreadable { offsets, error, .. }) = self.unreadable(topic) else { return Ok(()) };
         let partition = topic.part.as_ref().map_or(String::new(), |part| format!("{}:", part.index));
-        let (first, last) = (offsets.start.0, offsets.end.0 - 1);
+        let (first, last) = (self.share.next().0, offsets.end.0 - 1);
         let jobs = if first == last {
             format!("job {partition}{first}")
         } else {
-            format!("the jobs {partition}{first} to {partition}{last}")
+            format!("the jobs {partition}{first}-{last}")
         };
         let sentence = format!(
             "{}; work queue {} has order=key, so later jobs wait until you repair the topic or cancel {jobs}",
             error.sentence, self.name
         );
         Err(RequestError { sentence, ..error.clone() })
+    }
+
+    /// The same, but only when the jobs before the damage are handed out.
+    pub(in crate::engine::partition) fn check_not_stuck(
+        &self,
+        cx: &Context,
+        topic: &PartitionState,
+    ) -> Result<(), RequestError> {
+        if self.look.unreadable.is_none() || self.can_deliver(cx, topic) || topic.is_paused(&self.name) {
+            return Ok(());
+        }
+        self.check_no_damage_blocks(topic)
     }
 
     /// When to try whether the device or a copy has brought that message back.
@@ -192,7 +204,7 @@ impl Queue {
 
     fn note_unreadable(&mut self, cx: &mut Context, offsets: Range<Offset>, error: RequestError) {
         let pause_ms = match &self.look.unreadable {
-            Some(known) if known.offsets.start == offsets.start => (2 * known.pause_ms).min(DAMAGED_MS),
+            Some(known) if known.offsets.contains(&offsets.start) => (2 * known.pause_ms).min(DAMAGED_MS),
             _ => {
                 report_damage(cx, &error);
                 FIRST_PAUSE_MS
@@ -332,7 +344,7 @@ async fn look(io: Io, log: LogHandle, offsets: Range<u64>, queue: String, is_ord
     let mut damaged = None;
     let seen = match &delivered.damage {
         Some(error) if is_ordered => {
-            let readable = read::next_readable(&io, &log, &delivered, end).await;
+            let readable = read::next_readable(&io, &log, &delivered, end.max(log.stable().0)).await;
             damaged = Some((Offset(delivered.next)..Offset(readable), error.clone()));
             delivered.next
         }

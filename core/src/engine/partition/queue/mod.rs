@@ -88,6 +88,9 @@ pub(super) struct Queue {
     look: LookAhead,
     /// Messages that were removed before they were ever delivered, until a consumer is told.
     gap: Option<Range<Offset>>,
+    /// With an order, nothing is delivered until the journal is forced at this offset. Otherwise a crash could undo the
+    /// reset, and a job that it has skipped would come after its successors (P15).
+    unforced_reset: Option<Offset>,
     journal: Journal,
     dead_letters: DeadLetters,
     members: Members,
@@ -126,6 +129,7 @@ impl Queue {
             share,
             look,
             gap: None,
+            unforced_reset: None,
             journal,
             dead_letters,
             members,
@@ -247,7 +251,9 @@ impl Queue {
                 topic.log.check_retention(cx);
                 cx.notify(Notice::Confirmed(topic.id()));
             }
-            if self.share.backlog.forced(self.log().durable()) {
+            let durable = self.log().durable();
+            let is_reset_forced = self.unforced_reset.take_if(|at| *at < durable).is_some();
+            if self.share.backlog.forced(durable) || is_reset_forced {
                 self.changed(cx, topic);
             }
         }
@@ -325,7 +331,7 @@ impl Queue {
         let is_ready = self.share.has_ready(limit, self.bounds(cx, topic), cx.now());
         // A queue that looks ahead does not pass a gap before a consumer has it.
         let has_gap = limit < start && start < topic.log.stable();
-        (is_ready || has_gap) && cx.is_serving() && !topic.is_paused(&self.name)
+        (is_ready || has_gap) && cx.is_serving() && !topic.is_paused(&self.name) && self.unforced_reset.is_none()
     }
 
     fn bounds(&self, cx: &Context, topic: &PartitionState) -> Bounds {
@@ -353,7 +359,7 @@ impl Queue {
             ready: self.with_unseen(topic, status.ready + backlog.ready),
             scheduled: backlog.scheduled,
             blocked: backlog.blocked,
-            damaged: status.damaged + u64::from(self.blocking_damage(topic).is_some()),
+            damaged: status.damaged + self.blocking_damage(topic).map_or(0, |it| it.end.0 - it.start.0),
             ..status
         }
     }

@@ -59,6 +59,7 @@ impl Queue {
         }
         let Some(at) = self.record_move(cx, topic, to, Offset(0))? else { return Ok(self.journal.wait_for_room(cx)) };
         self.gap = None;
+        self.unforced_reset = self.is_ordered().then_some(at);
         self.answer_when_safe(cx, op, at);
         self.changed(cx, topic);
         Ok(Outcome::Pending)

@@ -72,8 +72,8 @@ impl Queue {
         offsets.retain(|offset| *offset >= topic.log.start() || *offset < self.share.next());
         offsets.retain(|offset| topic.log.skip_hidden(*offset) == *offset);
         // A job that nobody will run needs no key, so the queue can go on after it.
-        if let Some(Offset(offset)) = self.blocking_damage(topic).filter(|offset| offsets.contains(offset)) {
-            match self.defer(cx, &[Entry { offset, due_ms: 0, key: 0 }]) {
+        while let Some(damaged) = self.blocking_damage(topic).filter(|it| offsets.binary_search(&it.start).is_ok()) {
+            match self.defer(cx, &[Entry { offset: damaged.start.0, due_ms: 0, key: 0 }]) {
                 Appended::At(_) => {}
                 Appended::Later => return Ok(self.journal.wait_for_room(cx)),
                 Appended::Full => return Err(self.no_room()),
