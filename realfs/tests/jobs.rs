@@ -96,6 +96,18 @@ fn cancel_names_what_it_could_not_cancel() {
 }
 
 #[test]
+fn cancel_takes_a_range() {
+    let broker = Broker::start(&[]);
+    broker.ok("pub a b c d --delay 1h");
+    broker.ok("queue create q");
+    for range in ["2-1", "1-", "0-100000", "0:1-0:2"] {
+        broker.ends(&format!("queue cancel q {range}"), 2, "write a range such as 2:17-20");
+    }
+    assert_eq!(broker.ok("queue cancel q 0:1-2"), "cancelled 0:1 in q\ncancelled 0:2 in q\n");
+    assert_eq!(broker.json("queue scheduled q").as_array().unwrap().len(), 2);
+}
+
+#[test]
 fn a_queue_is_told_its_settings_and_the_worker_follows_them() {
     let broker = Broker::start(&[]);
     broker.ok("pub old new");

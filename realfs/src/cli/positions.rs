@@ -70,6 +70,40 @@ impl fmt::Display for MessageName {
     }
 }
 
+/// One message, or several that follow each other: `2:17-20`.
+#[derive(Clone, Debug)]
+pub(crate) struct MessageRange {
+    partition: Option<u32>,
+    offsets: RangeInclusive<u64>,
+}
+
+/// A longer range is more likely a typing mistake.
+const RANGE_MESSAGES_MAX: u64 = 100_000;
+
+impl MessageRange {
+    pub(crate) fn names(&self) -> impl Iterator<Item = MessageName> {
+        self.offsets.clone().map(|offset| MessageName { partition: self.partition, offset })
+    }
+}
+
+impl FromStr for MessageRange {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<MessageRange, String> {
+        let Some((first, last)) = text.split_once('-') else {
+            let MessageName { partition, offset } = text.parse()?;
+            return Ok(MessageRange { partition, offsets: offset..=offset });
+        };
+        let MessageName { partition, offset: first } = first.parse()?;
+        match last.parse::<u64>() {
+            Ok(last) if last >= first && last - first < RANGE_MESSAGES_MAX => {
+                Ok(MessageRange { partition, offsets: first..=last })
+            }
+            _ => Err(format!("write a range such as 2:17-20, with 1 to {RANGE_MESSAGES_MAX} messages")),
+        }
+    }
+}
+
 /// The value of `--from` or `--to`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Bound {

@@ -3,7 +3,7 @@
 use super::super::failure::{Failure, complain, say};
 use super::super::partitions::{self, needs_positions};
 use super::super::place::Place;
-use super::super::positions::MessageName;
+use super::super::positions::MessageRange;
 use super::super::table::{Column, When};
 use super::super::time;
 use super::paging::{Entry, Paging, job_column};
@@ -34,12 +34,12 @@ pub(super) struct CancelArgs {
     /// The work queue
     #[arg(required_unless_present = "all_queues")]
     group: Option<String>,
-    /// The jobs, as `pub` or `queue scheduled` printed them
+    /// The jobs, as `pub` or `queue scheduled` printed them, or ranges such as 2:17-20
     #[arg(required_unless_present = "all_queues")]
-    jobs: Vec<MessageName>,
+    jobs: Vec<MessageRange>,
     /// Cancel these messages in every work queue of the topic
     #[arg(long, value_name = "JOBS", num_args = 1.., conflicts_with_all = ["group", "jobs"])]
-    all_queues: Vec<MessageName>,
+    all_queues: Vec<MessageRange>,
     #[command(flatten)]
     at: Place,
 }
@@ -86,7 +86,7 @@ pub(super) fn cancel(args: &CancelArgs) -> Result<usize, Failure> {
     let logs = partitions::logs(&mut client, topic)?;
     // A wrong name is found before anything is cancelled.
     let mut jobs = Vec::new();
-    for job in args.jobs.iter().chain(&args.all_queues) {
+    for job in args.jobs.iter().chain(&args.all_queues).flat_map(MessageRange::names) {
         let log = job.log(topic, &logs)?.name.as_str();
         let queues = match &args.group {
             Some(group) => vec![group.clone()],

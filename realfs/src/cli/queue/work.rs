@@ -494,7 +494,7 @@ impl<'a> CommandPolicy<'a> {
         if damaged > 0 {
             let notice = format!(
                 "{} has damaged jobs that can't be read: {damaged}, and {blocked} more wait for earlier jobs of their \
-                 keys; `plimsoll queue pending` lists them, and `plimsoll repair` removes the damage",
+                 keys; the broker's CORRUPT_RECORD lines name them, and `plimsoll repair` removes the damage",
                 self.args.group
             );
             self.shared.damage_notice.call_once(|| complain("queue work", notice));
