@@ -60,7 +60,7 @@ excuses! {
     /// One answer to a consumer whose epoch is that old.
     ForgottenEpoch, "forgotten-epoch",
         "A Kafka consumer that has slept through more than 16 starts can read messages again.";
-    /// The jobs that a queue has skipped because they were purged.
+    /// The jobs that a queue has skipped because a purge or retention had removed them.
     UndonePurge, "undone-purge",
         "A deletion, a purge or a new setting is answered when it is durable in the primary. If that disk or the \
          log's `watermark` is lost before a copy has the change, it is undone.";

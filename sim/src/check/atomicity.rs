@@ -46,7 +46,7 @@ pub(super) fn is_missing(history: &History, part: &Operation, disk: &SimDisk) ->
                 && durability::stored_value(history, *log, Cell::Done(queue, offset), disk) != Some(YES)
         }
         LogOp::Commit { group, next, .. } => {
-            !known.was_moved
+            known.last_move.is_none()
                 && durability::stored_value(history, *log, Cell::Committed(group), disk) < Some(next as i64)
         }
         _ => false,

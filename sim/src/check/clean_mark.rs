@@ -7,7 +7,8 @@ use plimsoll_core::engine::effect::Effect;
 use plimsoll_core::engine::format::layout::{self, INDEX_SUFFIX, TMP};
 use plimsoll_core::engine::format::watermark::Watermark;
 
-const STAGED: &str = "~heal.tmp";
+/// How the name of a file ends that a heal has staged.
+pub(crate) const STAGED: &str = "~heal.tmp";
 
 /// Whether the mark forbids effects of this kind.
 pub(crate) fn concerns(effect: &Effect) -> bool {

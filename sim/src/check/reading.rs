@@ -163,6 +163,7 @@ fn fetched(history: &mut History, sent: &Sent, log: usize, delivery: &Delivery, 
             committed.last().map(|offset| (*offset).max(0) as u64).max(known.fetched.get(&sent.client).copied());
         return in_order(history, sent, log, furthest.unwrap_or(0), delivery, disk);
     };
+    known.last_fetch.insert(sent.client, sent.moment);
     let delivered = known.fetched.insert(sent.client, span.end);
     let positions = committed.iter().map(|offset| (*offset).max(0) as u64).chain(delivered);
     // Markers and aborted records can come first.

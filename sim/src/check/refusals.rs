@@ -162,8 +162,9 @@ fn may_conflict(history: &History, sent: &Sent, log: usize, op: &LogOp) -> bool 
     let known = &history.logs[log];
     let may_lack = |cell| known.cells.may_be(cell, NONE, sent.moment);
     // A move goes on after its connection has ended, also if that was an earlier one of this client.
-    let is_taken =
-        |log: &Log| log.has_rival_of(sent.client, sent.moment) || (log.was_moved && history.process.has_lost_replies);
+    let is_taken = |log: &Log| {
+        log.has_rival_of(sent.client, sent.moment) || (log.last_move.is_some() && history.process.has_lost_move)
+    };
     let has_rival = || history.topic_of(log).logs.iter().any(|log| is_taken(&history.logs[*log]));
     match *op {
         LogOp::Fetch { .. } | LogOp::Seek { .. } => has_rival(),
@@ -172,8 +173,9 @@ fn may_conflict(history: &History, sent: &Sent, log: usize, op: &LogOp) -> bool 
         }
         LogOp::Commit { group: Group::Ordered, next, .. } => {
             let is_delivered = next < LATE_COMMIT && known.fetched.get(&sent.client).is_some_and(|end| next <= *end);
+            let was_moved = known.last_move >= known.last_fetch.get(&sent.client).copied();
             // A transaction is also refused for what was acknowledged before.
-            has_rival() || !is_delivered || known.was_moved || sent.call.is_transaction
+            has_rival() || !is_delivered || was_moved || sent.call.is_transaction
         }
         // A Kafka group can have members, or the other protocol.
         LogOp::Commit { .. } => true,

@@ -144,6 +144,10 @@ pub(super) fn may_be_there(history: &History, log: usize, offset: u64, since: Mo
     Ok(())
 }
 
+pub(super) fn may_be_removed_by_retention(history: &History, log: usize, offset: u64, disk: &SimDisk) -> bool {
+    history.logs[log].entries.get(&offset).is_some_and(|entry| protector(history, log, offset, *entry, disk).is_none())
+}
+
 /// Why retention must keep a message.
 fn protector(history: &History, log: usize, offset: u64, entry: Entry, disk: &SimDisk) -> Option<String> {
     let batch = &history.batches[history.messages[entry.message].batch];

@@ -53,7 +53,7 @@ pub(crate) fn sent(history: &mut History, client: usize, has_rights: bool, call:
         }
         // A transaction creates its ordered group first, and that stays if the transaction fails.
         if let (Operation::Log(log, LogOp::Commit { group, .. }), true) = (operation, sent.call.is_transaction)
-            && (history.logs[*log].was_moved || !history.is_set(*log, Cell::Committed(*group)))
+            && (history.logs[*log].last_move.is_some() || !history.is_set(*log, Cell::Committed(*group)))
         {
             let now = history.tick();
             history.logs[*log].cells.begin(Cell::Committed(*group), 0, now);
@@ -68,6 +68,7 @@ pub(crate) fn interrupted(history: &mut History, moment: Moment) {
     let sent = history.open.remove(&moment).expect("a request is open until now");
     history.count("requests interrupted");
     history.process.has_lost_replies = true;
+    history.process.has_lost_move |= sent.on_logs().any(|(_, op)| op.moves_group());
     for operation in &sent.call.operations {
         may_be_done(history, operation);
     }
@@ -108,6 +109,9 @@ pub(crate) fn answered(history: &mut History, disks: Disks<'_>, sent: &Sent, out
             transactions::answered(history, disks, sent, operation, outcome)?;
             shares::answered(history, disks, sent, operation, outcome)?;
         }
+    }
+    for (log, _) in sent.on_logs().filter(|(_, op)| sent.has_rights && op.moves_group()) {
+        history.logs[log].last_move = Some(history.tick());
     }
     queues::count_deliveries(history, sent, outcomes, disks.primary)?;
     if sent.call.is_transaction && !matches!(outcomes[0], Outcome::Refused(_)) {
@@ -193,7 +197,9 @@ fn begin(history: &mut History, operation: &Operation, moment: Moment) {
     match operation {
         Operation::Log(log, op) => {
             let known = &mut history.logs[*log];
-            known.was_moved |= matches!(op, LogOp::Seek { .. } | LogOp::DeleteGroup);
+            if op.moves_group() {
+                known.last_move = Some(moment);
+            }
             match *op {
                 LogOp::Publish { batch, keep, .. } => {
                     history.batches[batch].attempts += 1;

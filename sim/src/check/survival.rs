@@ -237,14 +237,19 @@ impl Start<'_> {
             let mut done = Vec::new();
             for offset in image.messages.keys().copied() {
                 let cell = Cell::Done(queue, offset);
-                let was_purged = self.survival.is_lossy() && offset < self.history.logs[log].purged_below;
+                // A copy can have the queue from after a removal, and the log from before it.
+                let was_purged = |history: &History| {
+                    self.survival.is_lossy()
+                        && (offset < history.logs[log].purged_below
+                            || removal::may_be_removed_by_retention(history, log, offset, self.disk))
+                };
                 if !journal.is_done(offset) {
                     self.verify(log, cell, NONE)?;
                 } else if let Err(broken) = self.verify(log, cell, YES)
                     && !queues::needs_no_worker(self.history, log, queue, offset, self.disk)
                     && !self.history.logs[log].was_gone.contains(&offset)
                     && !removal::may_be_compacted(self.history, log, offset)
-                    && self.history.excuses.must_check("P6", Excuse::UndonePurge.when(was_purged))
+                    && self.history.excuses.must_check("P6", Excuse::UndonePurge.when(was_purged(self.history)))
                 {
                     return Err(Broken { promise: "P6", ..broken });
                 }

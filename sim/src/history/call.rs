@@ -308,6 +308,11 @@ impl LogOp {
         matches!(self, LogOp::Fetch { .. } | LogOp::Queue(_, QueueOp::Reserve { .. } | QueueOp::Claim { .. }))
     }
 
+    /// Whether it moves or deletes the ordered group.
+    pub(crate) fn moves_group(&self) -> bool {
+        matches!(self, LogOp::Seek { .. } | LogOp::DeleteGroup)
+    }
+
     pub(crate) fn is_of_follower(&self) -> bool {
         matches!(
             self,

@@ -177,8 +177,10 @@ pub(crate) struct Log {
     pub(crate) opened: BTreeSet<Queue>,
     /// The resets that were not refused, by the moment at which they were sent.
     pub(crate) resets: BTreeMap<Moment, Queue>,
-    /// Somebody has tried to move or delete the ordered group.
-    pub(crate) was_moved: bool,
+    /// When a request to move or delete the ordered group was last sent or answered.
+    pub(crate) last_move: Option<Moment>,
+    /// When each client has sent the last fetch that has delivered something.
+    pub(crate) last_fetch: BTreeMap<usize, Moment>,
     pub(crate) has_retries: bool,
     pub(crate) follower: Follower,
 }

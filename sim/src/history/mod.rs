@@ -97,6 +97,8 @@ pub(crate) struct Circumstances {
     pub(crate) is_stopping: bool,
     pub(crate) has_named_limit: bool,
     pub(crate) has_lost_replies: bool,
+    /// One of them was for a move of an ordered group.
+    pub(crate) has_lost_move: bool,
     /// It has answered in a share session, so its groups are loaded.
     pub(crate) has_served_shares: bool,
     /// The last moment at which enough copies counted for `REPLICATED`. `Moment::MAX`: they do now.

@@ -1,5 +1,6 @@
 //! Finds the whole records on all disks, byte by byte, without the readers of the broker.
 
+use crate::check::clean_mark::STAGED;
 use crate::disk::{SimDisk, Tree};
 use crate::history::log::Log;
 use crate::machine::Machine;
@@ -40,7 +41,7 @@ impl Census {
     pub(super) fn in_file(&self, path: &str, bytes: &[u8]) -> Vec<Record> {
         let parsed = path.split_once("topics").and_then(|(_, rest)| rest.split_once('/')?.1.split_once("/log/"));
         let Some((log, name)) = parsed.filter(|(_, name)| name.contains(".log")) else { return Vec::new() };
-        let (log, base) = (log.replace("~heal.tmp", ""), name[..20].parse().expect("the name of a segment"));
+        let (log, base) = (log.replace(STAGED, ""), name[..20].parse().expect("the name of a segment"));
         let mut records = Vec::new();
         for id in self.0.get(&log).into_iter().flatten() {
             for frame in frames(bytes, Salt::new(id, base)) {
