@@ -116,6 +116,11 @@ impl Run {
     }
 }
 
+/// glibc merges small freed blocks at the next large allocation. What a preparation has freed must not be counted.
+fn merge_freed_blocks() {
+    drop(std::hint::black_box(Vec::<u8>::with_capacity(4096)));
+}
+
 fn main() -> ExitCode {
     let mut words = std::env::args().skip(1).peekable();
     if words.peek().is_none() {
@@ -130,7 +135,10 @@ fn main() -> ExitCode {
     };
     let mut run = Run::new();
     for first in (0..messages).step_by(AT_ONCE as usize) {
-        before.lines().for_each(|request| run.ask(request, first, false));
+        for request in before.lines() {
+            run.ask(request, first, false);
+            merge_freed_blocks();
+        }
         run.ask(request, first, true);
     }
     ExitCode::SUCCESS
