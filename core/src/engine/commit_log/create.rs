@@ -6,7 +6,7 @@
 //! 2. `plimsoll.toml` names the feature, and the history names the log. From now on no older version starts, and a missing
 //!    commit log is damage (crash story: *the version that knew no commit log*).
 //!
-//! Only then does it get a record. A start that finds it without step 2 does that step.
+//! Only then does it get a record. A start that finds it without step 2 makes step 1 durable, and then does step 2.
 
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;

@@ -16,7 +16,7 @@ use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::{HEADER_BYTES, LogId};
 use crate::engine::format::history::{Epoch, History, Removal};
 use crate::engine::format::topic_file::{self, FileError, TopicToml};
-use crate::engine::format::watermark::SEQUENCE_UNFINISHED;
+use crate::engine::format::watermark::{self, SEQUENCE_UNFINISHED, Slot, Watermark};
 use crate::engine::format::{layout, names};
 use crate::engine::io::opened::Opened;
 use crate::engine::io::{Io, IoResult, side_by_side};
@@ -73,7 +73,7 @@ pub(crate) struct Healing {
     pub(crate) unfetched: BTreeMap<String, Range<u64>>,
     aside: Aside,
     pub(crate) healed: Vec<HealedFile>,
-    /// A heal has failed that may have replaced a watermark first. The findings still have the old file open.
+    /// A watermark may have been replaced, though nothing counts as healed. The findings still have the old file open.
     has_stale_findings: bool,
     /// The directories of the logs that were taken whole from a copy, and so may lack the markers of transactions.
     pub(super) outdated: BTreeSet<String>,
@@ -316,10 +316,22 @@ impl Healing {
                 }
             }
             if let Some((text, from)) = newest {
+                self.clear_clean_mark(&dir).await?;
                 self.replace(&layout::log_toml(&dir), text, from).await?;
             }
         }
         Ok(())
+    }
+
+    /// A start leaves a log with the mark alone, so it would trust a name that this one has made and failed to force.
+    async fn clear_clean_mark(&mut self, dir: &str) -> Result<(), Trouble> {
+        // The findings may be older than a heal of this file.
+        let path = layout::watermark(dir);
+        let slots = Watermark::read(&read_whole(&self.io, &path).await.map_err(Trouble::Halt)?.unwrap_or_default());
+        let Some(marked) = slots.current().filter(|_| slots.is_marked_clean()) else { return Ok(()) };
+        let slot = Slot { sequence: marked.sequence + 1, clean: false, ..marked };
+        self.has_stale_findings = true;
+        files::replace(&self.io, dir, &path, watermark::new_file(&slot).into()).await
     }
 
     /// The logs of a topic that may lack something. If there are any, the topic's own log is the first.

@@ -122,11 +122,12 @@ pub(crate) async fn start(
     // What is left otherwise belongs to deleted logs.
     let kept = if quarantined.is_empty() { Vec::new() } else { core::mem::take(&mut findings.redo).records() };
     let has_commit_log = findings.commit_log().is_some();
+    let names_commit_log = has_commit_log && found.is_some_and(|found| found.names_commit_log);
     let format = Format {
-        text: topic_file::render_format(has_history, has_commit_log),
+        text: topic_file::render_format(has_history, names_commit_log),
         // Enabling a feature changes no log. So its force may have failed although all logs are marked as clean.
-        is_outdated: !io.features().is_empty()
-            || (has_commit_log && !found.is_some_and(|found| found.names_commit_log)),
+        is_outdated: !io.features().is_empty() || has_commit_log != names_commit_log,
+        with_commit_log: (has_commit_log && !names_commit_log).then(|| topic_file::render_format(has_history, true)),
     };
     let logs = findings.topics.iter().flat_map(TopicFindings::with_queues);
     let torn_tails = logs.filter(|log| log.conclusion == Conclusion::TruncatedTail).count() as u64;
@@ -209,6 +210,8 @@ struct Format {
     text: String,
     /// It may say something else on the device.
     is_outdated: bool,
+    /// The text that follows if the creation of the commit log was interrupted before the file named it.
+    with_commit_log: Option<String>,
 }
 
 /// Makes every log ready to be served: cuts torn tails, and forces what a crash may have left only in the page cache.
@@ -257,6 +260,11 @@ async fn restore_all(
     io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)?;
     io.force_dir(layout::DATA).await.map_err(Trouble::Halt)?;
     room.retry_each(io, &mut found, async |io, (found, log)| restore::settle(io, log, found).await).await?;
+    if let Some(text) = format.with_commit_log {
+        // Only now is its watermark durable. Without that a power loss would undo the creation, and the next start
+        // would miss a log that the file names.
+        room.retry(io, async || write_format(io, text.clone()).await).await?;
+    }
     partitions::remove_abandoned(io, room, &findings.leftovers, findings.abandoned).await?;
     remove_leftovers(io, &findings.leftovers, unfinished).await?;
     if io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
