@@ -613,8 +613,8 @@ fn p15_records_that_found_no_space_are_replaced_by_a_checkpoint() {
     let mut h = with_messages(config.clone(), 20);
     let (a, b) = (h.connect(), h.connect());
     h.ask(a, b"RESERVE q 1 0 100000\n");
-    // The two retries that follow at once fail as well.
-    (0..3).for_each(|_| h.fail_next(is_journal_write, IoErrorKind::NoSpace));
+    // The retry that follows at once fails as well.
+    (0..2).for_each(|_| h.fail_next(is_journal_write, IoErrorKind::NoSpace));
     // This RESERVE is answered when its record is written. The next ones are answered although their records can't be
     // written: otherwise no consumer would get a message.
     assert_eq!(h.ask(a, b"RESERVE q 1 0 100000\n"), "");

@@ -544,6 +544,7 @@ impl Io {
         shared.next_effect += 1;
         let id = EffectId(shared.next_effect);
         let is_on_disk = matches!(effect, Effect::CloseFile { .. });
+        // A tool is never told that a close has ended, so it must not wait for one.
         if is_on_disk && self.copy.is_none() && !shared.has_silent_closes && self.owner != Owner::Task(TaskId::ONLY) {
             shared.closes.insert(id);
         }

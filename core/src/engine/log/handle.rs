@@ -329,12 +329,16 @@ impl LogHandle {
         self.borrow_mut().space.freeing = is_freeing;
     }
 
-    /// A probe for free space has ended, or the ballast is removed. Returns whether the log has waited for that.
-    pub(crate) fn probe_ended(&self) -> bool {
+    /// The ballast or a probe has given its space back. Call it before [`retry`](Self::retry), whose steps have it.
+    pub(crate) fn space_released(&self) {
         let mut log = self.borrow_mut();
         let is_busy = log.roll == Roll::Running || log.space.coming.is_some() || log.commit.is_writing();
         log.space.may_miss_release = is_busy && log.stores_progress();
-        core::mem::take(&mut log.space.awaits_probe)
+    }
+
+    /// A probe for free space has ended, or the ballast is removed. Returns whether the log has waited for that.
+    pub(crate) fn probe_ended(&self) -> bool {
+        core::mem::take(&mut self.borrow_mut().space.awaits_probe)
     }
 
     /// Whether it can take more, now or soon.

@@ -168,6 +168,7 @@ pub(super) fn ballast_removed(cx: &mut Context, partitions: &mut Partitions) {
 }
 
 fn space_released(cx: &mut Context, partitions: &mut Partitions) {
+    partitions.logs().for_each(|log| log.space_released());
     retry_writes(cx, partitions);
     partitions.all_mut().for_each(|partition| partition.probe_ended(cx));
 }
