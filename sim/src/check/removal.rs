@@ -11,7 +11,9 @@ use crate::history::call::{Group, Moment, Queue};
 use crate::history::log::{CAPACITY_BYTES, Entry, RETAIN_BYTES, RETAIN_MS, RecordRule, Retention};
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, Message, SoleMember};
+use crate::paths;
 use crate::promise::{Check, broken};
+use crate::stored::{Layer, StoredLog};
 use std::ops::Range;
 
 /// No message takes more bytes in a segment beside its value, and no compressed batch beside what was sent.
@@ -144,8 +146,19 @@ pub(super) fn may_be_there(history: &History, log: usize, offset: u64, since: Mo
     Ok(())
 }
 
-pub(super) fn may_be_removed_by_retention(history: &History, log: usize, offset: u64, disk: &SimDisk) -> bool {
-    history.logs[log].entries.get(&offset).is_some_and(|entry| protector(history, log, offset, *entry, disk).is_none())
+/// A primary has written to this file.
+pub(crate) fn note_written_start(history: &mut History, path: &str, disk: &SimDisk) {
+    let Some(folder) = paths::of_watermark(path).and_then(paths::topic) else { return };
+    let Some(log) = history.live_logs().into_iter().find(|log| history.logs[*log].folder() == folder) else { return };
+    let start = StoredLog::new(Layer::Cache, folder).start_in(Layer::Cache, disk);
+    history.logs[log].written_start = history.logs[log].written_start.max(start);
+}
+
+/// Whether a primary has moved the start past this message, and retention allowed that.
+pub(super) fn was_removed_by_retention(history: &History, log: usize, offset: u64, disk: &SimDisk) -> bool {
+    let known = &history.logs[log];
+    offset < known.written_start
+        && known.entries.get(&offset).is_some_and(|entry| protector(history, log, offset, *entry, disk).is_none())
 }
 
 /// Why retention must keep a message.

@@ -241,7 +241,7 @@ impl Start<'_> {
                 let was_purged = |history: &History| {
                     self.survival.is_lossy()
                         && (offset < history.logs[log].purged_below
-                            || removal::may_be_removed_by_retention(history, log, offset, self.disk))
+                            || removal::was_removed_by_retention(history, log, offset, self.disk))
                 };
                 if !journal.is_done(offset) {
                     self.verify(log, cell, NONE)?;

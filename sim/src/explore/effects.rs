@@ -2,7 +2,7 @@
 
 use super::coverage::{EffectFate, Phase};
 use super::state::{Flow, MILLIS, Trigger, World, fail};
-use crate::check::{clean_mark, effects};
+use crate::check::{clean_mark, effects, removal};
 use crate::disk::{EffectKind, FailedForce, Fault};
 use crate::excuse::Excuse;
 use crate::feature::Hazard;
@@ -137,6 +137,10 @@ impl World {
         if is_ready && paths::segment(path).is_some_and(|(dir, _)| !dir.ends_with(layout::TMP)) {
             self.stats.rolls += u64::from(kind == EffectKind::Create);
             self.stats.packed += u64::from(kind == EffectKind::Rename);
+        }
+        if kind == EffectKind::Write {
+            let disk = self.machine.disk(self.primary());
+            removal::note_written_start(&mut self.history, path, disk);
         }
         match error {
             None => Ok(effects::succeeded(&self.history, &self.machine.config, effect, self.disk())?),

@@ -144,6 +144,8 @@ pub(crate) struct Log {
     pub(crate) was_gone: BTreeSet<u64>,
     /// Starts that it was seen to have, each since when.
     pub(crate) starts: BTreeMap<u64, Moment>,
+    /// The highest start that a primary has written. No reader may have seen it, and a copy may lack it.
+    pub(crate) written_start: u64,
     /// Clients have asked to remove the messages below this.
     pub(crate) purged_below: u64,
     /// Publishes without a reply that trim it, each with how many messages it keeps.

@@ -291,7 +291,7 @@ impl StoredLog {
         bases.iter().copied().filter(|base| *base <= start).max().or(bases.into_iter().min())
     }
 
-    fn start_in(&self, layer: Layer, disk: &SimDisk) -> u64 {
+    pub(crate) fn start_in(&self, layer: Layer, disk: &SimDisk) -> u64 {
         let slots = layer.file(disk, &layout::watermark(&self.dir), 0, watermark::FILE_BYTES as u64);
         Watermark::read(&slots.unwrap_or_default()).current().map_or(0, |slot| slot.start)
     }
