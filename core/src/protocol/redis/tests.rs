@@ -271,6 +271,8 @@ fn the_fields_of_an_entry_are_the_parts_of_a_message() {
         ("XADD s * order 17 key k customer 7", b"PUBN @s DURABLE 2 key=k h.redis-field=order h.customer=7\n17\n"),
         ("XADD s * a b value v", b"PUBN @s DURABLE 1 h.a=b h.redis-field=value\nv\n"),
         ("XADD s * key k value v", b"PUBN @s DURABLE 1 key=k h.redis-field=key h.redis-field=value\nv\n"),
+        ("XADD s * key k order 17", b"PUBN @s DURABLE 2 key=k h.redis-field=key h.redis-field=order\n17\n"),
+        ("XADD s * key k note ", b"PUBN @s DURABLE 0 key=k h.redis-field=key h.redis-field=note\n\n"),
         ("XADD a:50% * value ", b"PUBN @a:50%25 DURABLE 0\n\n"),
         ("XACK s g 7-1 5-1 6-0", b"CONFIRM @s g 5 7 any\n"),
         ("WAITAOF 1 0 0", b"FORCE\n"),

@@ -1,8 +1,9 @@
 //! The fields of an entry as the parts of a message, and back.
 //!
-//! The value of the message is the field `value`, or else the first one that is not empty. The field `key` is its key, and all others are
-//! headers. They are read as value, key and headers. For any other order, and another name of the value, a header [`FIELD`] with the name
-//! of the field stands in the place of the value. If the key does not follow it, a second one stands in the place of the key.
+//! The field `key` is the key of the message, unless no other can be its value. The value is the field `value`, or else
+//! the first other one that is not empty. All others are headers. They are read as value, key and headers. For any
+//! other order, and another name of the value, a header [`FIELD`] with the name of the field stands in the place of the
+//! value. If the key does not follow it, a second one stands in the place of the key.
 
 use super::arguments::Strings;
 use crate::engine::error::{Code, RequestError};
@@ -29,8 +30,11 @@ pub(super) fn to_message(mut strings: Strings<'_>) -> Result<Option<(Attributes,
     }
     let fields = if many.is_empty() { &one[..] } else { &many[..] };
     let named_value = fields.iter().position(|(name, content)| *name == VALUE && !content.is_empty());
+    let is_plain = |name: &[u8]| name != KEY && !job::is_header(name);
     let value = named_value
-        .or_else(|| fields.iter().position(|(name, content)| !content.is_empty() && !job::is_header(name)))
+        .or_else(|| fields.iter().position(|(name, content)| !content.is_empty() && is_plain(name)))
+        .or_else(|| fields.iter().position(|(name, _)| is_plain(name)))
+        .or_else(|| fields.iter().position(|(name, _)| !job::is_header(name)))
         .unwrap_or(0);
     // Of two marks with the name of the key, the first is that of the value.
     let first_key = if fields[value].0 == KEY { value } else { 0 };
