@@ -131,3 +131,28 @@ fn p18_require_data_refuses_to_begin_anew_and_allows_a_takeover() {
     fs::remove_dir_all(&data).unwrap();
     assert_eq!(Broker::start(&data, &flags).read_all(None).len(), 1);
 }
+
+#[test]
+fn commands_say_that_messages_wait_for_a_missing_copy() {
+    let scratch = tempfile::tempdir().unwrap();
+    let [data, mount, away] = directories(&scratch);
+    fs::create_dir(&mount).unwrap();
+    let broker = start(&data, &[&mount.join("copy")]);
+    let mut client = Connection::open(broker.address());
+    assert_eq!(client.ask("CREATE @v visible=replicated"), "CREATED v");
+    assert_eq!(client.ask("OPEN @v q start"), "OPENED 0 new");
+    fs::rename(&mount, away).unwrap();
+    broker.wait_for_line("COPIES needed=2 complete=1");
+    assert_eq!(client.ask("PUB @v DURABLE job"), "OK 0 DURABLE");
+    assert_eq!(client.ask("PUB DURABLE seen"), "OK 0 DURABLE");
+    let said = |words: &[&str]| {
+        let output = run([words, &["--address", broker.address()]].concat());
+        assert!(output.status.success(), "{words:?}");
+        String::from_utf8(output.stderr).unwrap()
+    };
+    let work = ["queue", "work", "q", "@v", "--wait", "100ms", "--exec", "true"];
+    for words in [&["consume", "@v"][..], &["queue", "list", "@v"], &work] {
+        assert!(said(words).contains("visible=replicated holds back 1 message of v,"), "{words:?}");
+    }
+    assert!(!said(&["consume"]).contains("holds back"));
+}

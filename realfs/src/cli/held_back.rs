@@ -1,5 +1,5 @@
-//! Says on standard error which messages wait for an open transaction of Kafka's. Otherwise their topic looks empty.
-//! These are only hints, so errors are ignored.
+//! Says on standard error which messages wait for an open transaction of Kafka's, or for their copies. Otherwise their
+//! topic looks empty. These are only hints, so errors are ignored.
 
 use super::failure::{complain, messages};
 use super::place::Listing;
@@ -20,11 +20,21 @@ pub(super) struct HeldBack {
     asked: Option<Instant>,
     /// The logs that were held back at the last look, each with the offset.
     told: BTreeSet<(String, u64)>,
+    /// The replicated watermark at the last look, if messages were above it.
+    replicated: Option<u64>,
+    has_told_of_copies: bool,
 }
 
 impl HeldBack {
     pub(super) fn new(command: &'static str, name: Option<&str>) -> HeldBack {
-        HeldBack { command, name: name.map(String::from), asked: None, told: BTreeSet::new() }
+        HeldBack {
+            command,
+            name: name.map(String::from),
+            asked: None,
+            told: BTreeSet::new(),
+            replicated: None,
+            has_told_of_copies: false,
+        }
     }
 
     /// A list that is repeated names only the transactions that are stuck.
@@ -47,6 +57,7 @@ impl HeldBack {
     }
 
     fn tell_if_older(&mut self, client: &mut Client, age: Duration) {
+        self.tell_of_copies(client, age);
         let Ok(mut all) = blockers(client) else { return };
         all.retain(|blocker| self.name.as_ref().is_none_or(|name| [&blocker.topic, &blocker.log].contains(&name)));
         all.sort_by_key(|blocker| blocker.first_offset);
@@ -63,6 +74,27 @@ impl HeldBack {
             complain(self.command, format_args!("in all, transactions hold back {} partitions", new.len()));
         }
         self.told = first_by_log.into_values().map(place).collect();
+    }
+
+    fn tell_of_copies(&mut self, client: &mut Client, age: Duration) {
+        let Some(name) = &self.name else { return };
+        let Ok(status) = client.status(Some(name)) else { return };
+        let replicated = status.replicated.filter(|replicated| *replicated < status.durable);
+        let has_moved = std::mem::replace(&mut self.replicated, replicated) != replicated;
+        self.has_told_of_copies &= !has_moved;
+        let Some(replicated) = replicated else { return };
+        if self.has_told_of_copies || (has_moved && !age.is_zero()) {
+            return;
+        }
+        let settings = client.settings(Some(name)).unwrap_or_default();
+        if settings.iter().any(|(setting, value, _)| setting == "visible" && value == "replicated") {
+            let count = messages(status.durable - replicated);
+            let hint = format!(
+                "visible=replicated holds back {count} of {name}, which too few copies have; see plimsoll status"
+            );
+            complain(self.command, hint);
+            self.has_told_of_copies = true;
+        }
     }
 
     fn print(&self, client: &mut Client, Blocker { log, id, age_ms, timeout_ms, first_offset, .. }: &Blocker) {
