@@ -485,3 +485,17 @@ fn p6_jobs_that_wait_for_a_retry_block_no_others() {
         shop.expect("RESERVE @t q 9 0 600000 META", "MSGX 2 …deliveries=2…END 2");
     }
 }
+
+#[test]
+fn a_dead_letter_that_a_repair_has_given_up_counts_no_longer_after_a_drop() {
+    let mut shop = Shop::new(plain());
+    shop.expect("OPEN @t q start max-deliveries=1", "OPENED 0 new");
+    ["first", "second", "third"].into_iter().for_each(|job| shop.fail("", job));
+    shop.expect("FAILED @t q 0 9", "…third…");
+    shop.repair("topics/t.dead/log/00000000000000000000.log", |file| {
+        let at = file.windows(6).position(|bytes| bytes == b"second").expect("the letter");
+        file[at] ^= 1;
+    });
+    shop.expect("DROP @t q all", "DROPPED 2");
+    shop.expect("QUEUES @t.dead", "…redrive… ready=0 …");
+}

@@ -173,6 +173,10 @@ impl Failed {
         matches!(self.readers, Readers::All(_))
     }
 
+    fn is_list(&self) -> bool {
+        matches!(self.action, Action::List(_))
+    }
+
     /// An error in one partition does not stop the others. The result is then the first error.
     async fn run_in_partitions(mut self, client: &Client, progress: &mut Progress) -> Result<Messages, RequestError> {
         let PartitionList { logs: partitions, is_plain } =
@@ -191,7 +195,7 @@ impl Failed {
                 continue;
             }
             // A full list still shows one letter of each log, so that the client knows where to go on.
-            if matches!(self.action, Action::List(_)) && client.keep(0) >= LIST_BYTES {
+            if self.is_list() && client.keep(0) >= LIST_BYTES {
                 request.action = Action::List(1);
             }
             match request.run_in_log(client, &dead, progress).await {
@@ -244,8 +248,20 @@ impl Failed {
             Err(error) if !error.is(Code::NoTopic) => return Err(error),
             _ => self.range = 0..0,
         }
-        let mut list = Messages::default();
-        while let Some((mut letters, open)) = self.next_letters(client, &dead).await? {
+        let (mut list, mut damage) = (Messages::default(), None);
+        loop {
+            let (mut letters, open) = match self.next_letters(client, &dead).await {
+                Ok(Some(next)) => next,
+                Ok(None) => break,
+                // A list can't have both letters and an error, and a redrive goes by the order of the letters.
+                Err(error) if error.is(Code::Corrupt) && !self.is_list() && !self.is_redrive() => {
+                    damage = damage.or(Some(error));
+                    self.range.start += 1;
+                    continue;
+                }
+                Err(error) => return Err(error),
+            };
+            let lost = without_letter(&open, &letters);
             let (mut chosen, mut retries) = (Vec::new(), Vec::new());
             letters.for_each(|item| match item {
                 Item::Message { message, .. } if self.since_creation && queues.is_older_than_topic(&message) => {}
@@ -268,15 +284,22 @@ impl Failed {
                 }
             } else if !chosen.is_empty() || !retries.is_empty() {
                 drop(letters);
-                settle(client, &self, &dead, chosen, retries, progress).await.map_err(|error| {
-                    match progress.count {
-                        0 if self.is_redrive() => error,
-                        count => RequestError::new(error.kind, format!("after {count} letters: {}", error.sentence)),
-                    }
-                })?;
+                let settled = settle(client, &self, &dead, chosen, retries, progress).await;
+                settled.map_err(|error| self.with_count(error, progress))?;
+            }
+            if !self.is_list() && !lost.is_empty() {
+                forget(client, &dead, lost).await.map_err(|error| self.with_count(error, progress))?;
             }
         }
-        Ok(list)
+        damage.map_or(Ok(list), |error| Err(self.with_count(error, progress)))
+    }
+
+    /// Adds to an error what the request has done nevertheless.
+    fn with_count(&self, error: RequestError, progress: &Progress) -> RequestError {
+        match progress.count {
+            0 if self.is_redrive() => error,
+            count => RequestError::new(error.kind, format!("after {count} letters: {}", error.sentence)),
+        }
     }
 
     async fn queues(&self, client: &Client) -> Result<Queues, RequestError> {
@@ -306,6 +329,7 @@ impl Failed {
         }
         let open = open_letters(client, dead, from).await?;
         let Some(&first) = open.first().filter(|first| **first < self.range.end) else { return Ok(None) };
+        self.range.start = first;
         let (from, max) = (Vec::from([(dead.clone(), ReadFrom::Offset(first))]), AT_ONCE.min(self.range.end - first));
         let mut messages = client.call(command::Read { from, max, wait_ms: 0, meta: true }).await?;
         // The list of open letters says nothing about those behind it.
@@ -373,6 +397,24 @@ async fn open_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTr
     }
     open.extend(pending_letters(client, dead, from).await?.iter().map(|letter| letter.offset));
     Ok(open)
+}
+
+fn without_letter(offsets: &BTreeSet<u64>, letters: &Messages) -> Vec<u64> {
+    let mut left = offsets.clone();
+    letters.for_each(|item| {
+        if let Item::Message { offset, .. } = item {
+            left.remove(&offset);
+        }
+    });
+    Vec::from_iter(left)
+}
+
+/// Marks letters that a repair has given up as dealt with. Otherwise they would count for ever.
+async fn forget(client: &Client, dead: &TopicRef, offsets: Vec<u64>) -> Result<(), RequestError> {
+    match client.call(command::Cancel { topic: dead.clone(), group: REDRIVE_QUEUE.into(), offsets }).await {
+        Err(error) if !error.is(Code::NoGroup) => Err(error),
+        _ => Ok(()),
+    }
 }
 
 async fn pending_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<Vec<PendingStatus>, RequestError> {
