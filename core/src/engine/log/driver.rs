@@ -47,13 +47,15 @@ pub(crate) struct Progress {
     pub(crate) has_rolled: bool,
     /// The log may take more.
     pub(crate) has_room: bool,
+    /// The start of the log may have moved.
+    pub(crate) has_anchored: bool,
     /// The mark of this level may have moved.
     pub(crate) moved: Option<Level>,
 }
 
 impl Progress {
     /// For trying again what waits for room.
-    pub(crate) const ROOM: Progress = Progress { has_rolled: false, has_room: true, moved: None };
+    pub(crate) const ROOM: Progress = Progress { has_rolled: false, has_room: true, has_anchored: false, moved: None };
 }
 
 impl Driver {
@@ -119,7 +121,7 @@ impl Driver {
                 self.log.borrow_mut().retention.blocked |= matches!(result, Err(Trouble::Full(_)));
                 let progress = self.step_ended(cx, "anchoring", result);
                 cx.notify(Notice::SpaceFreed);
-                progress
+                Progress { has_anchored: true, ..progress }
             }
             Ended::Roll(result) => self.rolled(cx, result),
             Ended::Sidecar => Progress::default(),

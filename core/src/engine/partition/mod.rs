@@ -354,6 +354,9 @@ impl Partition {
             cx.notify(Notice::Room);
             self.topic.wake(cx, &Cause::Room(key));
         }
+        if progress.has_anchored {
+            self.queues.each_named(|queue| queue.start_moved(cx, &self.topic));
+        }
         let Some(level) = progress.moved else { return };
         self.driver.answer_below(cx, level, self.log().mark(level));
         if level == Level::Durable {
@@ -543,9 +546,7 @@ impl Partition {
 
 fn status(cx: &Context, topic: &PartitionState, groups: &Groups, queues: &Queues) -> TopicStatus {
     let own = topic.log.status();
-    // Only healing, which needs copies, notes damage in a journal.
-    let journals = cx.has_copies.then(|| queues.all()).into_iter().flatten();
-    let in_journals: u64 = journals.map(|queue| queue.log().unhealed_count()).sum();
+    let in_journals: u64 = queues.all().map(|queue| queue.log().unhealed_count()).sum();
     TopicStatus {
         topic: topic.full_name().into(),
         has_copies: cx.has_copies,

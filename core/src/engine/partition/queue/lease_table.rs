@@ -604,6 +604,19 @@ impl LeaseTable {
         }
     }
 
+    /// Ends the delays of messages below the log's `start`. Until a consumer has their gap, they hold their keys.
+    #[inline]
+    pub(super) fn end_delays_below(&mut self, start: Offset, now: Instant) {
+        if self.ready.last().is_none_or(|(due, _)| *due <= now) {
+            return;
+        }
+        let removed = self.pending.range(..start).map(|(offset, _)| *offset);
+        let delayed: Vec<Offset> = removed.filter(|offset| self.is_delayed(*offset, now)).collect();
+        for offset in delayed {
+            self.postpone(offset, now);
+        }
+    }
+
     /// The message is confirmed, or no longer in the log. It is never delivered again.
     pub(super) fn finish(&mut self, offset: Offset) {
         self.finish_by(offset, None);

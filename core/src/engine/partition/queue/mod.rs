@@ -260,6 +260,13 @@ impl Queue {
         self.dead_letters.advance(cx, topic, &self.share, &self.journal);
     }
 
+    /// The start of the topic's log may have moved.
+    pub(super) fn start_moved(&mut self, cx: &mut Context, topic: &PartitionState) {
+        if self.share.offsets().next().is_some_and(|first| first < topic.log.start()) {
+            self.changed(cx, topic);
+        }
+    }
+
     /// A lease or a delay has ended, a scheduled message may be due, or a damaged message is to be read again.
     pub(super) fn timer_fired(&mut self, cx: &mut Context, topic: &PartitionState) {
         self.timer = None;
@@ -293,6 +300,7 @@ impl Queue {
 
     /// Call this when messages may have become ready or dead letters, or a lease has another end.
     pub(super) fn changed(&mut self, cx: &mut Context, topic: &PartitionState) {
+        self.share.end_delays_below(topic.log.start(), cx.now());
         self.dead_letters.advance(cx, topic, &self.share, &self.journal);
         self.has_more(cx, topic);
         let next = [
