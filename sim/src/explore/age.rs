@@ -2,6 +2,7 @@
 //! evening, so memory and files must not grow (P22).
 
 use super::state::{Flow, MILLIS, World, fail};
+use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::kafka::compression::NONE;
 use crate::kafka::records::{self, Record};
@@ -21,6 +22,13 @@ struct Usage {
     memory_bytes: u64,
     files: u64,
     disk_bytes: u64,
+}
+
+/// Both files of the history grow until they have 1,024 deletions, which takes longer than these weeks.
+fn bytes_of_deletions(disk: &SimDisk) -> u64 {
+    let files = [layout::HISTORY, layout::HISTORY_SPARE].map(|path| disk.read_file(path).unwrap_or_default());
+    let lines = files.iter().flat_map(|file| file.split_inclusive(|byte| *byte == b'\n'));
+    lines.filter(|line| line.starts_with(b"removed ")).map(|line| line.len() as u64).sum()
 }
 
 impl World {
@@ -53,9 +61,11 @@ impl World {
             let (peak, disk) = (&mut weeks[day / 7], self.disk());
             peak.memory_bytes = peak.memory_bytes.max(self.machine.broker().map_or(0, |broker| broker.memory_bytes()));
             peak.files = peak.files.max(disk.tree().len() as u64);
-            // The history grows until it has 1,024 deletions. The slack covers that once.
-            let spare_bytes = disk.read_file(layout::HISTORY_SPARE).map_or(0, |file| file.len() as u64);
-            peak.disk_bytes = peak.disk_bytes.max(disk.used_bytes() - spare_bytes);
+            peak.disk_bytes = peak.disk_bytes.max(disk.used_bytes() - bytes_of_deletions(disk));
+            if day % 7 == 6 {
+                let files = disk.tree().into_iter().filter_map(|(path, file)| Some((path, file?.len())));
+                self.note(format_args!("the files after a week: {:?}", Vec::from_iter(files)));
+            }
         }
         self.note(format_args!("the peaks of the weeks: {weeks:?}"));
         self.history.count("runs of weeks");

@@ -66,7 +66,7 @@ impl World {
         (self.store, self.standby) = (Store::new(&self.plan.disk), None);
         let mut machine = self.new_machine();
         machine.directories[0].disk = backup.disk;
-        machine.wait(30_000 * MILLIS);
+        machine.wait(self.replacement_ms() * MILLIS);
         self.move_to(machine);
         self.expected = Some(Survival { before: backup.begun, level: None, promise: None });
         self.serve()

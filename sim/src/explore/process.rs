@@ -141,6 +141,7 @@ impl World {
             self.history.count("refused starts");
         }
         self.has_page_cache &= ended == Ended::Stopped;
+        self.copies.was_stopped |= was_ready && ended == Ended::Stopped;
         // Somebody else has filled the disk, so a start may lack room.
         let is_hindered = (self.process.is_hindered || process.was_full) && (!was_ready || process.is_stopping);
         let excuse = self.history.unhealed_damage().filter(|_| was_ready);
@@ -270,6 +271,8 @@ impl World {
     fn became_ready(&mut self) -> Flow {
         let primary = self.primary();
         let home = self.copies.served_from.replace(primary);
+        let was_stopped = std::mem::take(&mut self.copies.was_stopped);
+        let is_handover = was_stopped && self.expected.is_none() && !self.process.takes_over;
         let survival = match self.expected.take() {
             Some(expected) => expected,
             None if home == Some(primary) => {
@@ -288,7 +291,7 @@ impl World {
         let dropped = survival::started(&mut self.history, self.machine.disk(primary), survival)?;
         if survival.is_lossy() {
             self.clients_go_back(survival);
-            self.members_must_rejoin();
+            if is_handover { self.members_may_rejoin() } else { self.members_must_rejoin() }
         }
         self.copies.stranded.retain(|(disk, _)| *disk != primary);
         if let Some(home) = home.filter(|home| *home != primary) {

@@ -125,6 +125,8 @@ pub(super) struct Copies {
     pub(super) is_store_ahead: bool,
     /// The members have been ended on this machine, so a former primary or a handover can bring others back.
     pub(super) has_ended_members: bool,
+    /// The last broker that was ready has stopped cleanly, so it can hand its members over to a copy.
+    pub(super) was_stopped: bool,
     /// It fails during the next start.
     pub(super) away: Option<CopyId>,
     /// Durable messages that a broker had to go on without, each with the disk that has it.

@@ -9,10 +9,14 @@ use crate::history::call::Outcome;
 use crate::machine::{Condition, Machine};
 use plimsoll_core::engine::protocol::Level;
 
-/// How long a standby waits. Nothing but the clock tells it of starts that the store has missed.
-const TAKEOVER_AFTER_MS: u64 = 30_000;
-
 impl World {
+    /// How long it takes until a broker goes on from what the old one has left. Nothing but the clock tells it of the
+    /// starts that it has missed. Each start takes a leader epoch and the clock gives one a second, but here starts can
+    /// come within milliseconds.
+    pub(super) fn replacement_ms(&self) -> u64 {
+        1000 * (self.history.census["starts"] + 10).max(30)
+    }
+
     fn take_standby(&mut self) -> Machine {
         let mut standby = self.standby.take().unwrap_or_else(|| self.new_machine());
         standby.store.as_mut().expect("the world has a store").take_over = true;
@@ -38,7 +42,7 @@ impl World {
         }
         self.trigger = None;
         let mut successor = self.take_standby();
-        successor.wait(TAKEOVER_AFTER_MS * MILLIS);
+        successor.wait(self.replacement_ms() * MILLIS);
         let is_contested = self.dice.percent("the old broker lives", 50);
         self.strike(Hazard::LostDisk, format_args!("another machine takes over"));
         if is_contested {
