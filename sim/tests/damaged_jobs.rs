@@ -26,7 +26,11 @@ fn with_damaged_job() -> Kafka {
 }
 
 fn flip(k: &mut Kafka, value: &[u8]) {
-    let file = k.h.disk.file_mut(SEGMENT);
+    flip_in(k, SEGMENT, value);
+}
+
+fn flip_in(k: &mut Kafka, path: &str, value: &[u8]) {
+    let file = k.h.disk.file_mut(path);
     let at = file.windows(value.len()).position(|bytes| bytes == value).expect("the value");
     file[at] ^= 0x20;
 }
@@ -123,4 +127,71 @@ fn p7_damage_in_one_stream_does_not_stop_the_others_of_a_read() {
         let reply = ask(read);
         assert!(reply.starts_with('-') && reply.contains("offset 1 of topic t can't be read"), "{read}: {reply}");
     }
+}
+
+#[test]
+fn p7_a_scrub_without_copies_reads_every_file_that_a_start_needs() {
+    let journal = "topics/t/queues/q/log/00000000000000000000.log";
+    let toml = ["plimsoll.toml", "topics/t/topic.toml", "topics/t/queues/q/queue.toml"];
+    for path in [SEGMENT, journal, "topics/t/groups/g.offset"].into_iter().chain(toml) {
+        let mut k = Kafka::new(plain());
+        k.expect("CREATE @t\nPUB @t DURABLE a\nPUB @t DURABLE b", "CREATED t | OK 0 DURABLE | OK 1 DURABLE");
+        k.expect("FETCH @t g 1 0\nACK @t g 0", "MSG 0 a | END 1 | ACKED …");
+        k.expect("RESERVE @t q 1 0 9000\nCONFIRM @t q 0", "MSG 0 a | END 1 | CONFIRMED 1");
+        k.h.advance_ms(100_000);
+        let scrub = |k: &mut Kafka, status| {
+            k.expect("SCRUB NOW", "SCRUB running=yes …");
+            k.h.advance_ms(1000);
+            k.expect("SCRUB", status);
+        };
+        scrub(&mut k, "SCRUB running=no … damagedSegments=0");
+        k.h.disk.file_mut(path)[0] ^= 0x40;
+        scrub(&mut k, "SCRUB running=no … damagedSegments=1");
+        let damaged = reports(&k.h, "DAMAGED");
+        assert!(damaged.len() == 1 && damaged[0].contains(path), "{path}: {damaged:?}");
+        k.h.disk.file_mut(path)[0] ^= 0x40;
+        scrub(&mut k, "SCRUB running=no … damagedSegments=0");
+    }
+}
+
+#[test]
+fn p7_a_scrub_without_copies_writes_a_damaged_watermark_again() {
+    let mut k = Kafka::new(plain());
+    k.expect("CREATE @t\nPUB @t DURABLE a", "CREATED t | OK 0 DURABLE");
+    k.h.advance_ms(100_000);
+    k.h.disk.file_mut("topics/t/watermark").fill(0xff);
+    k.expect("SCRUB NOW", "SCRUB running=yes …");
+    k.h.advance_ms(1000);
+    assert_eq!(reports(&k.h, "HEALED").len(), 1);
+    k.h.kill_and_restart(plain());
+    let client = k.h.connect();
+    assert!(k.h.ask(client, b"READ @t 0 9\n").starts_with("MSG 0 a\n"));
+}
+
+#[test]
+fn p22_a_removed_job_that_waits_for_its_retry_frees_its_key() {
+    for is_held_at_the_purge in [false, true] {
+        let mut k = Kafka::new(plain());
+        k.expect("CREATE @t\nOPEN @t q start order=key retry-ms=3600000", "CREATED t | OPENED 0 new");
+        k.expect("PUBN @t DURABLE 3 key=a\nbad\nPUBN @t DURABLE 4 key=a\ngood", "OK 0 DURABLE | OK 1 DURABLE");
+        k.expect("RESERVE @t q 9 0 9000", "MSG 0 bad | END 1");
+        k.h.advance_ms(if is_held_at_the_purge { 0 } else { 10_000 });
+        k.expect("PURGE @t 1", "PURGED 1");
+        k.h.advance_ms(10_000);
+        k.expect("RESERVE @t q 9 0 9000\nRESERVE @t q 9 0 9000", "GAP 0 …MSG 1 good…");
+    }
+}
+
+#[test]
+fn p7_a_damaged_dead_letter_does_not_keep_the_others_from_their_retry() {
+    let mut k = Kafka::new(Config { recent_bytes: 0, ..plain() });
+    k.expect("CREATE @t\nOPEN @t q start max-deliveries=1", "CREATED t | OPENED 0 new");
+    for job in ["first", "second", "third"] {
+        k.expect(&format!("PUB @t DURABLE {job}"), "OK …");
+        k.expect("RESERVE @t q 1 0 1000", "MSG … | END 1");
+        k.h.advance_ms(2000);
+    }
+    flip_in(&mut k, "topics/t.dead/log/00000000000000000000.log", b"second");
+    k.expect("RETRY @t q all", "ERR CORRUPT after 2 letters: …");
+    k.expect("RESERVE @t q 9 0 9000", "MSG 3 first | MSG 4 third | END 2");
 }

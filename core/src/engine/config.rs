@@ -197,10 +197,10 @@ settings! {
         /// it get an error that says what to do.
         serve_healthy: bool = false, "serve-healthy", Words(&["off", "on"]), 0..=1,
             NeedsRestart("only a start uses it");
-        /// How much of the closed segments is read in a second to find damage before a consumer does. While clients
+        /// How much of the stored files is read in a second to find damage before a consumer does. While clients
         /// send requests, it is a quarter of this.
         scrub_rate: u64 = 64 << 20, "scrub-rate", Or("off", &Bytes), 0..=1 << 40, Applied;
-        /// Time from the beginning of one check of all closed segments to the beginning of the next one.
+        /// Time from the beginning of one check of all files to the beginning of the next one.
         scrub_every_ms: u64 = 7 * 24 * 3_600_000, "scrub-every", Milliseconds, 0..=MS_MAX, Applied;
     }
     "Memory" {

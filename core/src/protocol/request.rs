@@ -365,7 +365,7 @@ pub enum Request {
     Topics,
     /// `SCRUB`.
     Scrub {
-        /// Whether to begin a check of all closed segments at once.
+        /// Whether to begin a check of all files at once.
         now: bool,
     },
     /// `PAUSE`, `RESUME`.

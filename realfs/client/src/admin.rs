@@ -96,7 +96,7 @@ pub struct TopicSummary {
     pub quarantined: Option<String>,
 }
 
-/// How far the broker is with the check of its closed segments.
+/// How far the broker is with the check of its files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct ScrubStatus {
@@ -161,7 +161,7 @@ requests! {
         ask("STATUS", topic, &[], "STATUS ", topic_status)
     }
 
-    /// How far the check of closed segments is. With `now` the broker begins to check all of them at once.
+    /// How far the check of the stored files is. With `now` the broker begins to check all of them at once.
     fn scrub(now: bool) -> ScrubStatus {
         ask("SCRUB", None, if now { &[Word::Text("NOW")] } else { &[] }, "SCRUB ", scrub_status)
     }

@@ -1,4 +1,4 @@
-//! `plimsoll scrub`: shows how far the check of closed segments is, or checks all of them now.
+//! `plimsoll scrub`: shows how far the check of the broker's files is, or checks all of them now.
 
 use super::connection::Connection;
 use super::failure::{Failure, complain, exit_code, output};
@@ -13,7 +13,7 @@ use std::time::Duration;
 /// Look for damage in the files of a running broker
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
-The broker reads its closed segments again and again in the background, and reports damage. This command shows how far it \
+The broker reads its files again and again in the background, and reports damage. This command shows how far it \
 is. With --now it begins at once, and the command waits until everything is checked. With copies, the broker checks all files in all of them, \
 and heals what is whole in any.
 
@@ -26,7 +26,7 @@ broker and run plimsoll repair.
 
 Exit codes: 0 no damage or all healed, 3 damage is left, 6 cannot connect.")]
 pub(crate) struct Args {
-    /// Check all closed segments now, and wait for the result
+    /// Check all files now, and wait for the result
     #[arg(long)]
     now: bool,
     /// Print a JSON object

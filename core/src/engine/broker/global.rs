@@ -26,7 +26,7 @@ impl Broker {
                 if *now {
                     maintenance.scrub_now(cx, partitions)?;
                 }
-                let content = Content::Scrub(maintenance.scrub_status(cx));
+                let content = Content::Scrub(maintenance.scrub_status(cx, partitions));
                 Ok(self.list(Listing::new(op, content)))
             }
             BrokerCommand::Snapshot { end } => maintenance.snapshot(cx, partitions, op, *end),
@@ -110,7 +110,7 @@ impl Broker {
                 .chain(self.maintenance.omitted_copies())
                 .collect(),
         };
-        Content::Metrics(List::new(&broker), self.maintenance.scrub_status(&self.cx))
+        Content::Metrics(List::new(&broker), self.maintenance.scrub_status(&self.cx, &self.partitions))
     }
 
     /// Clients with several addresses choose their broker by this reply.

@@ -187,7 +187,7 @@ fn broker_rows<'a>() -> [Row<OfBroker<'a>>; 25] {
 }
 
 static SCRUB: [Row<ScrubStatus>; 5] = [
-    row("running", Gauge, "1 while closed segments are being checked, else 0", |of| number(of.is_running)),
+    row("running", Gauge, "1 while the stored files are being checked, else 0", |of| number(of.is_running)),
     row("checked_bytes", Gauge, "Bytes that this check has read", |of| number(of.checked_bytes)),
     row("total_bytes", Gauge, "Bytes that this check has to read", |of| number(of.total_bytes)),
     row("unchecked_bytes", Gauge, "Bytes of closed segments that were not read since the start", |of| {

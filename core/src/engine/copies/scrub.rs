@@ -1,5 +1,5 @@
-//! The second half of a scrub round, if there are copies: reads every file of every copy, and those files of the primary
-//! that the first half leaves out. It changes nothing; what it finds goes to `mend.rs`.
+//! The second half of a scrub round: reads those files of the primary that the first half leaves out, and every file of
+//! every copy. It changes nothing. With copies, what it finds in logs goes to `mend.rs` at once.
 
 use super::{SharedCopies, State, caught_up, membership, reader};
 use crate::engine::config::Config;
@@ -35,54 +35,75 @@ pub(crate) struct Pace {
 /// A damaged file that belongs to no log, and where it is. `None` is the primary.
 pub(crate) type RootDamage = (&'static str, Option<CopyId>);
 
+/// The damage that is left to the caller.
+#[derive(Default)]
+pub(crate) struct Findings {
+    pub(crate) in_root: Vec<RootDamage>,
+    /// Empty if there are copies.
+    pub(crate) in_logs: Vec<(LogHandle, Target)>,
+}
+
 /// Checks all these logs, each with its small files.
-pub(crate) async fn scrub_copies(
+pub(crate) async fn scrub_files(
     io: Io,
-    copies: SharedCopies,
+    copies: Option<SharedCopies>,
     config: Rc<Config>,
     logs: Vec<(WeakLog, Vec<SmallFile>)>,
     pace: Rc<Pace>,
-) -> Vec<RootDamage> {
-    let mut damaged = Vec::new();
-    for place in [None].into_iter().chain(caught_up(&copies).await.into_iter().map(Some)) {
+) -> Findings {
+    let mut places = Vec::from([None]);
+    if let Some(copies) = &copies {
+        places.extend(caught_up(copies).await.into_iter().map(Some));
+    }
+    let mut findings = Findings::default();
+    for place in places {
         let on = place.map_or_else(|| io.clone(), |copy| reader(&io, copy, &config));
-        let mut scrub = Scrub { io: on, place, copies: &copies, pace: &pace, unpaced: 0 };
+        let mut scrub = Scrub { io: on, place, copies: copies.as_ref(), pace: &pace, unpaced: 0, damaged: Vec::new() };
         for (log, small) in &logs {
             if let Some(log) = log.upgrade() {
                 scrub.log(&log, small).await;
             }
         }
-        damaged.extend(scrub.root().await.into_iter().map(|path| (path, place)));
+        findings.in_root.extend(scrub.root().await.into_iter().map(|path| (path, place)));
+        findings.in_logs.append(&mut scrub.damaged);
     }
-    damaged
+    findings
 }
 
 /// The scrub of one directory.
 struct Scrub<'a> {
     io: Io,
     place: Option<CopyId>,
-    copies: &'a SharedCopies,
+    copies: Option<&'a SharedCopies>,
     pace: &'a Pace,
     /// The bytes since the last pause.
     unpaced: u64,
+    /// See [`Findings::in_logs`].
+    damaged: Vec<(LogHandle, Target)>,
 }
 
 impl Scrub<'_> {
     /// Whether the directory answers and follows. Otherwise what it lacks is no damage.
     fn counts(&self) -> bool {
-        let is_member = |copy| self.copies.borrow_mut().get_mut(copy).state == State::Member;
-        !self.io.has_timed_out() && self.place.is_none_or(is_member)
+        let is_member = |(copies, copy): (&SharedCopies, _)| copies.borrow_mut().get_mut(copy).state == State::Member;
+        !self.io.has_timed_out() && self.copies.zip(self.place).is_none_or(is_member)
     }
 
     async fn log(&mut self, log: &LogHandle, small: &[SmallFile]) {
         let (dir, id) = (String::from(log.dir()), log.id());
         let segments = log.written_segments();
         let (active, durable) = (log.active_base().0, log.durable().0);
-        caught_up(self.copies).await;
+        if let Some(copies) = self.copies {
+            caught_up(copies).await;
+        }
         for file in small {
             self.rest(FILE_BYTES).await;
-            if self.counts() && !(self.drop_cache(&file.path(&dir)).await && self.is_whole(file, &dir, &id).await) {
-                self.found(log, Target::Small(file.clone()));
+            if !self.counts() || (self.drop_cache(&file.path(&dir)).await && self.is_whole(file, &dir, &id).await) {
+                continue;
+            }
+            let target = Target::Small(file.clone());
+            if self.is_worth_telling(log, &target).await {
+                self.found(log, target);
             }
         }
         for (file, offsets) in segments {
@@ -96,9 +117,24 @@ impl Scrub<'_> {
             if !self.counts() || (self.drop_cache(&path).await && is_whole(self).await) {
                 continue;
             }
-            if log.segment_of(base).is_some_and(|segment| segment.file == file) {
-                self.found(log, Target::Segment(base));
+            let target = Target::Segment(base);
+            if self.is_worth_telling(log, &target).await && log.segment_of(base).is_some_and(|it| it.file == file) {
+                self.found(log, target);
             }
+        }
+    }
+
+    /// A check also fails for lack of descriptors, or if the broker has removed the file. A needless heal does no harm,
+    /// but without copies the operator would be told to repair.
+    async fn is_worth_telling(&self, log: &LogHandle, target: &Target) -> bool {
+        if self.copies.is_some() {
+            return true;
+        }
+        match (Opened::open(&self.io, &target.path(log.dir())).await, target) {
+            (Ok(Some(_)), _) => true,
+            (Ok(None), Target::Small(file)) => matches!(file, SmallFile::Toml | SmallFile::Watermark),
+            (Ok(None), Target::Segment(_)) => !log.is_packing(),
+            (Err(error), _) => error.kind != IoErrorKind::TooManyFiles,
         }
     }
 
@@ -143,20 +179,27 @@ impl Scrub<'_> {
         }
     }
 
-    fn found(&self, log: &LogHandle, target: Target) {
+    fn found(&mut self, log: &LogHandle, target: Target) {
         if self.counts() && !log.is_retired() {
-            self.copies.borrow_mut().found_damage(log.dir().into(), target, self.place);
+            match self.copies {
+                Some(copies) => copies.borrow_mut().found_damage(log.dir().into(), target, self.place),
+                None => self.damaged.push((log.clone(), target)),
+            }
         }
     }
 
     async fn root(&self) -> Vec<&'static str> {
         let io = &self.io;
-        let is_store = self.place.is_some_and(|copy| self.copies.borrow_mut().get_mut(copy).is_store);
+        let has_format = match read_whole(io, layout::FORMAT).await {
+            Ok(format) => topic_file::check_data_format(&format.unwrap_or_default()).is_ok(),
+            Err(error) => error.kind == IoErrorKind::TooManyFiles,
+        };
+        let Some(copies) = self.copies else { return Vec::from_iter((!has_format).then_some(layout::FORMAT)) };
+        let is_store = self.place.is_some_and(|copy| copies.borrow_mut().get_mut(copy).is_store);
         let has_membership = async |path| matches!(membership::read_file(io, path).await, Ok(Some(_)));
         let has_history = async |path| matches!(history::read_file(io, path).await, Ok(Some(_)));
-        let format = read_whole(io, layout::FORMAT).await.unwrap_or_default().unwrap_or_default();
         let all = [
-            (layout::FORMAT, topic_file::check_data_format(&format).is_ok()),
+            (layout::FORMAT, has_format),
             (layout::HISTORY, has_history(layout::HISTORY).await),
             (layout::HISTORY_SPARE, has_history(layout::HISTORY_SPARE).await),
             (layout::COPIES, has_membership(layout::COPIES).await),

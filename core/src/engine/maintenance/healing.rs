@@ -1,15 +1,15 @@
 //! Healing while the broker serves (P20): one file at a time, of those in which a reader, the scrub or the making of a
-//! copy has found damage. `copies/mend.rs` does the work.
+//! copy has found damage. `copies/mend.rs` does the work. Without copies the damage is only counted.
 
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::copies::SharedCopies;
 use crate::engine::copies::mend::{Mend, Mended, mend_root};
-use crate::engine::copies::scrub::{Pace, RootDamage, scrub_copies};
-use crate::engine::effect::{CopyId, IoError, IoErrorKind};
+use crate::engine::copies::scrub::{Findings, Pace, scrub_files};
+use crate::engine::effect::{CopyId, FieldValue, IoError, IoErrorKind};
 use crate::engine::heal::aside::report;
-use crate::engine::heal::small::Target;
+use crate::engine::heal::small::{SmallFile, Target};
 use crate::engine::io::{Home, Io, LogKey, TaskId};
 use crate::engine::log::mending::Healable;
 use crate::engine::log::read::{self, Wanted};
@@ -39,14 +39,15 @@ pub(super) struct Healing {
     tasks: Tasks<Ended>,
     pace: Rc<Pace>,
     healed: u64,
+    /// How many files that belong to no log the last scrub has left damaged.
+    damaged_in_root: u64,
 }
 
 /// The result of a task.
 enum Ended {
     Mending(LogHandle, Target, Result<Mended, Trouble>),
-    /// With the files that belong to no log and are damaged.
-    Scrub(Vec<RootDamage>),
-    /// The healing of those.
+    Scrub(Findings),
+    /// The healing of the files that belong to no log.
     Root(Result<(), Trouble>),
     /// The second look at what readers could not read.
     Reread,
@@ -63,6 +64,7 @@ impl Healing {
             tasks: Tasks::new(Home::Maintenance),
             pace: Rc::default(),
             healed: 0,
+            damaged_in_root: 0,
         }
     }
 
@@ -75,7 +77,11 @@ impl Healing {
         self.healed
     }
 
-    /// Whether the copies are being scrubbed, or something is being healed.
+    pub(super) fn damaged_in_root(&self) -> u64 {
+        self.damaged_in_root
+    }
+
+    /// Whether the second half of a scrub round runs, or something is being healed.
     pub(super) fn is_busy(&self) -> bool {
         !self.waiting.is_empty() || !self.tasks.is_empty()
     }
@@ -204,11 +210,12 @@ impl Healing {
         match self.tasks.resume(task) {
             None | Some(Ended::Reread) => {}
             Some(Ended::Mending(log, file, result)) => self.mended(cx, &log, file, result),
-            Some(Ended::Scrub(damaged)) => {
+            Some(Ended::Scrub(findings)) => {
                 self.scrubbing = None;
+                let Some(copies) = self.copies.clone() else { return self.count_damage(cx, findings) };
                 // These files are written again from memory.
+                let (damaged, config) = (findings.in_root, cx.config.clone());
                 self.healed += damaged.len() as u64;
-                let (copies, config) = (self.copies.clone().expect("they were scrubbed"), cx.config.clone());
                 self.tasks.spawn(
                     cx,
                     None,
@@ -216,6 +223,30 @@ impl Healing {
                 );
             }
             Some(Ended::Root(result)) => cx.halt_if_failed("writing the history of the directory", result),
+        }
+    }
+
+    /// Reports what a scrub without copies has found. It counts until the next round.
+    fn count_damage(&mut self, cx: &mut Context, findings: Findings) {
+        let report_damage = |cx: &Context, file: String| {
+            let reason = FieldValue::Text("it is missing, or can't be read whole".into());
+            cx.report("DAMAGED", [("file", FieldValue::Text(file)), ("reason", reason)]);
+        };
+        self.damaged_in_root = findings.in_root.len() as u64;
+        for (path, _) in findings.in_root {
+            report_damage(cx, path.into());
+        }
+        for (log, file) in findings.in_logs.into_iter().filter(|(log, _)| !log.is_retired()) {
+            let path = file.path(log.dir());
+            if file == Target::Small(SmallFile::Watermark) {
+                log.renew_watermark();
+                cx.pump_soon(log.key());
+                report(&cx.io, "HEALED", &path, None, ("from", "memory"));
+                self.healed += 1;
+            } else {
+                report_damage(cx, path);
+                log.healing_ended(file, Some(cx.now()));
+            }
         }
     }
 
@@ -270,16 +301,16 @@ impl Healing {
         self.pace.checked_bytes.take()
     }
 
-    pub(super) fn scrub_copies(&mut self, cx: &mut Context, partitions: &Partitions) {
-        let Some(copies) = self.copies.clone() else { return };
+    pub(super) fn scrub_files(&mut self, cx: &mut Context, partitions: &Partitions) {
+        let copies = self.copies.clone();
         let logs = partitions.all().flat_map(|it| it.logs().map(move |log| (log.downgrade(), it.small_files(log))));
         let (logs, config, pace) = (logs.collect(), cx.config.clone(), self.pace.clone());
-        let scrub = |io| async move { Ended::Scrub(scrub_copies(io, copies, config, logs, pace).await) };
+        let scrub = |io| async move { Ended::Scrub(scrub_files(io, copies, config, logs, pace).await) };
         self.scrubbing = Some(self.tasks.spawn(cx, None, scrub));
     }
 
-    /// Ends the scrub of the copies, which only reads.
-    pub(super) fn stop_scrubbing_copies(&mut self) {
+    /// Ends the second half of a round, which only reads.
+    pub(super) fn stop_scrubbing_files(&mut self) {
         self.scrubbing.take().into_iter().for_each(|task| self.tasks.cancel(task));
     }
 }

@@ -124,7 +124,7 @@ impl Maintenance {
         self.packing.stop();
         self.omitted_copies.stop();
         self.snapshot.give_up();
-        self.healing.stop_scrubbing_copies();
+        self.healing.stop_scrubbing_files();
     }
 
     /// Answers when frames with these features may be stored.
@@ -234,9 +234,10 @@ impl Maintenance {
         self.scrub.begin_now(cx, partitions, &mut self.healing)
     }
 
-    /// How far the round is, without what each partition knows of its segments.
-    pub(crate) fn scrub_status(&self, cx: &Context) -> ScrubStatus {
-        self.scrub.status(cx)
+    /// How far the round is, without what each topic knows of its files.
+    pub(crate) fn scrub_status(&self, cx: &Context, partitions: &Partitions) -> ScrubStatus {
+        let in_commit_log = partitions.commit_log().map_or(0, |partition| partition.log().unhealed_count());
+        ScrubStatus { damaged_segments: in_commit_log + self.healing.damaged_in_root(), ..self.scrub.status(cx) }
     }
 
     /// Heals what readers could not read.

@@ -4,7 +4,8 @@
 //! After a start, a first round checks the segments that the start has not read. One piece of one segment is read at a
 //! time, at a limited rate, and more slowly while clients send requests.
 //!
-//! With copies, what is damaged is healed, and a round through everything has a second half (`copies/scrub.rs`).
+//! A round through everything has a second half, for all other files (`copies/scrub.rs`). With copies, what is damaged
+//! is healed.
 
 use super::Activity;
 use super::healing::Healing;
@@ -64,7 +65,7 @@ struct Round {
     checked_bytes: u64,
     total_bytes: u64,
     damaged: u64,
-    /// The copies are still to be checked.
+    /// The other files are still to be checked.
     has_second_half: bool,
 }
 
@@ -111,7 +112,7 @@ impl Scrub {
 
     pub(super) fn reconfigure(&mut self, cx: &mut Context, partitions: &Partitions, healing: &mut Healing) {
         if cx.config.scrub_rate == 0 {
-            healing.stop_scrubbing_copies();
+            healing.stop_scrubbing_files();
         }
         cx.timers.reset(&mut self.timer, None, Timer::Scrub);
         self.arm(cx, partitions);
@@ -165,7 +166,7 @@ impl Scrub {
             checked_bytes: 0,
             total_bytes: 0,
             damaged: 0,
-            has_second_half: !unread_only && cx.has_copies,
+            has_second_half: !unread_only,
         };
         round.total_bytes = if round.has_second_half {
             healing.directories(cx) * partitions.logs().map(|log| log.bytes()).sum::<u64>()
@@ -249,14 +250,14 @@ impl Scrub {
         let round = self.round.as_mut().expect("it is running");
         round.checked_bytes += healing.pace(rate);
         if !healing.is_busy() && core::mem::take(&mut round.has_second_half) {
-            healing.scrub_copies(cx, partitions);
+            healing.scrub_files(cx, partitions);
         }
         if healing.is_busy() {
             return self.continue_at(cx, cx.now().after_ms(HEALING_MS));
         }
-        if cx.has_copies {
-            round.damaged = partitions.logs().map(|log| log.unhealed_count()).sum();
-        }
+        // With copies, what the first half has found is healed by now, or counts as unhealed.
+        let unhealed: u64 = partitions.logs().map(|log| log.unhealed_count()).sum();
+        round.damaged = if cx.has_copies { unhealed } else { round.damaged + unhealed + healing.damaged_in_root() };
         if round.checked_bytes > 0 {
             let fields = [
                 ("bytes", FieldValue::Number(round.checked_bytes)),

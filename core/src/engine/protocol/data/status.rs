@@ -46,7 +46,7 @@ pub struct TopicStatus {
     pub quarantined: Option<&'static str>,
 }
 
-/// How far the check of closed segments is, for `SCRUB`.
+/// How far the check of the stored files is, for `SCRUB`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ScrubStatus {
     /// Whether a round through the segments is running.

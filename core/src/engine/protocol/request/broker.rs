@@ -20,7 +20,7 @@ commands! {
 
     Metrics verb "METRICS", needs Observe;
 
-    /// `now`: begins a check of all closed segments at once.
+    /// `now`: begins a check of all files at once.
     Scrub { now: bool } verb "SCRUB", needs if *now { Manage } else { Observe };
 
     /// Makes a snapshot. With `end`, the connection needs it no longer.
