@@ -125,6 +125,10 @@ impl Queue {
             self.lone_jobs.extend(taken.first().map(|job| job.offset));
         }
         let has_none = limit <= self.share.next() && self.share.backlog.ready() == 0;
+        if taken.is_empty() && self.gap.is_some() && !has_none {
+            // No delivery follows that would write the record of the gap.
+            self.journal.flush(cx, &self.share);
+        }
         let outcome = if !taken.is_empty() || (self.gap.is_some() && has_none) {
             let gap = self.gap.take();
             let deadline = now.after_ms(request.wait_ms.min(cx.config.fetch_wait_ms_max));
@@ -185,7 +189,8 @@ impl Queue {
         self.share.take(max, limit, bounds, reader, now)
     }
 
-    /// Moves the queue behind the messages that were removed before it reached them. The gap is reported with the next message.
+    /// Moves the queue behind the messages that were removed before it reached them. The gap is reported with the
+    /// next message. The caller has to flush the journal, or a stop would wait for that record.
     pub(super) fn skip_removed(&mut self, cx: &mut Context, topic: &PartitionState, by: Ticket) {
         self.pass_hidden(cx, topic);
         let gap = self.share.next()..topic.log.start();

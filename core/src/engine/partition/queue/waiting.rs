@@ -100,6 +100,7 @@ impl Queue {
     /// The journal can confirm only a message that the queue has reached. So all up to this one go into the backlog.
     fn look_for(&mut self, cx: &mut Context, topic: &PartitionState, op: &Operation, last: Offset) -> HandlerResult {
         self.skip_removed(cx, topic, op.id);
+        self.journal.flush(cx, &self.share);
         self.look.needed = self.look.needed.max(last + 1);
         self.changed(cx, topic);
         if self.look.is_busy() {
