@@ -151,7 +151,7 @@ fn commands_say_that_messages_wait_for_a_missing_copy() {
         String::from_utf8(output.stderr).unwrap()
     };
     let work = ["queue", "work", "q", "@v", "--wait", "100ms", "--exec", "true"];
-    for words in [&["consume", "@v"][..], &["queue", "list", "@v"], &work] {
+    for words in [&["consume", "@v"][..], &["queue", "list", "@v"], &["export", "@v"], &work] {
         assert!(said(words).contains("visible=replicated holds back 1 message of v,"), "{words:?}");
     }
     assert!(!said(&["consume"]).contains("holds back"));

@@ -7,6 +7,7 @@ mod spool;
 mod target;
 
 use super::failure::{Failure, complain, exit_code, messages, offsets};
+use super::held_back::HeldBack;
 use super::partitions::{self, needs_positions};
 use super::place::Place;
 use super::positions::{Bound, Ranges, logs_between};
@@ -98,6 +99,10 @@ fn online(args: &Args) -> Result<Summary, Failure> {
     let (mut client, topic) = (args.at.connection.connect()?, args.at.topic.as_str());
     let logs = partitions::logs(&mut client, topic)?;
     let mut scans = Scan::plan(&mut client, logs_between(topic, &logs, args.from, args.to)?, args.from, args.to)?;
+    // With --json, standard error has only the summary.
+    if !args.json {
+        HeldBack::tell_for_scan(&mut client, "export", topic);
+    }
     let mut export = Export::open(args, needs_positions(topic, &logs), scans.iter().map(Scan::size).sum())?;
     export.summary.stops = Stop::all(&scans);
     if let [scan] = &mut scans[..] {

@@ -2,6 +2,7 @@
 
 use super::escape;
 use super::failure::{Failure, complain, exit_code, output};
+use super::held_back::HeldBack;
 use super::partitions::{self, needs_positions};
 use super::place::Place;
 use super::positions::{Bound, MessageName, logs_between};
@@ -89,6 +90,7 @@ fn find(args: &Args) -> Result<u64, Failure> {
     let mut logs = logs_between(topic, &logs, args.from, args.to)?;
     let damage = partitions::remove_damaged(&mut client, &mut logs);
     let mut scans = Scan::plan(&mut client, logs, args.from, args.to)?;
+    HeldBack::tell_for_scan(&mut client, "find", &args.at.topic);
     let progress = progress::begin("find", Unit::Messages, scans.iter().map(Scan::size).sum());
     let mut out = output();
     let mut found = 0;

@@ -43,6 +43,11 @@ impl HeldBack {
         HeldBack::new(command, (!listing.all).then_some(&listing.at.topic)).tell_if_older(client, age);
     }
 
+    /// For a command that reads a topic once, and names open transactions by itself.
+    pub(super) fn tell_for_scan(client: &mut Client, command: &'static str, topic: &str) {
+        HeldBack::new(command, Some(topic)).tell_of_copies(client, Duration::ZERO);
+    }
+
     /// For a command that ends.
     pub(super) fn tell(&mut self, client: &mut Client) {
         self.tell_if_older(client, Duration::ZERO);
