@@ -178,6 +178,17 @@ fn p15_a_reset_keeps_the_cancellations_across_checkpoints_and_restarts() {
 }
 
 #[test]
+fn p22_a_feature_is_enabled_though_the_format_file_was_damaged_under_the_broker() {
+    let mut k = with_jobs(plain(), "", 3);
+    k.expect("CANCEL @t g 1", "CANCELLED 1");
+    k.h.disk.file_mut("plimsoll.toml")[0] ^= 0x40;
+    assert_eq!(reset(&mut k, 0), 0);
+    assert!(String::from_utf8_lossy(k.h.disk.file("plimsoll.toml").unwrap()).contains("resets"));
+    k.restart();
+    assert_eq!(Member::join(&mut k, "a").fetch(&mut k), [(0, 1), (2, 1)]);
+}
+
+#[test]
 fn p13_a_queue_forgets_its_oldest_cancellations_and_refuses_a_reset_before_them() {
     let mut k = with_jobs(plain(), "", 0);
     k.append(("t", 0), &vec![record("k", Some("v")); 33_000]);

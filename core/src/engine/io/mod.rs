@@ -144,6 +144,8 @@ struct Shared {
     decoders: Decoders,
     /// The backend may never complete a `CloseFile`.
     has_silent_closes: bool,
+    /// See [`Io::known_format`].
+    format: Option<Bytes>,
     /// The closes in the data directory that have not completed, and for which nobody waits.
     closes: BTreeSet<EffectId>,
     /// Tasks that have given way, in the order in which they continue (see [`Io::give_way`]).
@@ -510,6 +512,17 @@ impl Io {
     pub(crate) fn add_features(&self, features: FrameFeatures) {
         let mut shared = self.shared.borrow_mut();
         shared.features = shared.features.union(features);
+    }
+
+    /// The primary's `plimsoll.toml`, as this process has last read or written it. `None` on a copy.
+    pub(crate) fn known_format(&self) -> Option<Bytes> {
+        self.shared.borrow().format.clone().filter(|_| self.copy.is_none())
+    }
+
+    pub(crate) fn note_format(&self, file: &[u8]) {
+        if self.copy.is_none() {
+            self.shared.borrow_mut().format = Some(Bytes::copy_from_slice(file));
+        }
     }
 
     /// Frames with these features may be stored: the primary and its copies list them durably.

@@ -12,6 +12,7 @@ use crate::engine::recovery::reading::read_small;
 use crate::engine::recovery::repair::Marker;
 use alloc::format;
 use alloc::string::String;
+use bytes::Bytes;
 use core::fmt;
 
 /// The error message of a tool that only reads, and so can't finish a staged heal.
@@ -72,6 +73,7 @@ pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, Refus
                     let has_staged_heal = topic_file::has_staged_heal(&bytes);
                     let features = FrameFeatures::listed_in(&bytes);
                     io.add_features(features);
+                    io.note_format(&bytes);
                     return Ok(Some(DataDirectory {
                         has_snapshot,
                         has_damaged,
@@ -154,15 +156,18 @@ pub(crate) async fn write_format(io: &Io, text: String) -> Result<(), Trouble> {
     replace_format(io, text).await
 }
 
-/// Adds [`Io::features`] to `plimsoll.toml`. Returns false if that is missing or damaged, so that every version refuses
-/// it.
+/// Adds [`Io::features`] to `plimsoll.toml`. If that is missing or damaged, the primary's is written from memory. For a
+/// copy's it returns false, because every version refuses that.
 pub(crate) async fn list_features(io: &Io) -> Result<bool, Trouble> {
     let _lock = io.lock(layout::FORMAT).await;
-    // A failed read has changed nothing, so it is no reason to halt.
-    let file = read_small(io, layout::FORMAT).await.map_err(Trouble::Full)?.unwrap_or_default();
-    if topic_file::check_data_format(&file).is_err() {
-        return Ok(false);
-    }
+    let read = read_small(io, layout::FORMAT).await;
+    let file = match (read, io.known_format()) {
+        (Ok(Some(file)), _) if topic_file::check_data_format(&file).is_ok() => file,
+        (_, Some(known)) => known,
+        (Ok(_), None) => return Ok(false),
+        // A failed read has changed nothing, so it is no reason to halt.
+        (Err(error), None) => return Err(Trouble::Full(error)),
+    };
     replace_format(io, String::from_utf8_lossy(&file).into_owned()).await?;
     Ok(true)
 }
@@ -182,5 +187,8 @@ pub(crate) async fn adopt_features(io: &Io, listed: FrameFeatures) -> Result<(),
 }
 
 async fn replace_format(io: &Io, text: String) -> Result<(), Trouble> {
-    files::replace(io, layout::DATA, layout::FORMAT, topic_file::add_features(text, io.features()).into()).await
+    let file = Bytes::from(topic_file::add_features(text, io.features()));
+    files::replace(io, layout::DATA, layout::FORMAT, file.clone()).await?;
+    io.note_format(&file);
+    Ok(())
 }
