@@ -267,7 +267,10 @@ impl Comparison<'_> {
             } else if let Some(record) = record.filter(|record| !record.is_run() && !was_never_durable) {
                 differs |= ours.is_none_or(|ours| !supersedes(ours, &record.frame()));
             }
-            offset = record.or(ours).map_or(offset + 1, |passed| passed.offsets.end).max(start);
+            let passed_end = record.or(ours).map_or(offset + 1, |passed| passed.offsets.end);
+            let has_messages = record.is_some_and(|record| !record.is_run());
+            let compared_end = ours.filter(|_| has_messages).map_or(passed_end, |ours| ours.offsets.end);
+            offset = first_lost(&mut own, compared_end..passed_end).await.max(start);
         }
         if differs { Some(Objection::Differs(path)) } else { is_damaged.then_some(Objection::Damaged(path)) }
     }
@@ -280,6 +283,20 @@ fn supersedes(ours: &Record, frame: &Frame<'_>) -> bool {
         || ours.payload == frame.payload
         || packed::settled_payload(frame).is_some_and(|settled| settled == ours.payload)
         || packed::settled_payload(&ours.frame()).is_some_and(|settled| settled == frame.payload)
+}
+
+/// The first of these offsets that the primary lacks or has given up. If there is none, their end.
+///
+/// A heal or a compaction can divide a batch, so one frame of a copy can span several records of the primary.
+async fn first_lost(own: &mut Records, offsets: Range<u64>) -> u64 {
+    let mut offset = offsets.start;
+    while offset < offsets.end {
+        match own.seek(offset).await {
+            Some(ours) if ours.offsets.start <= offset && ours.kind != Kind::LostRun => offset = ours.offsets.end,
+            _ => return offset,
+        }
+    }
+    offsets.end
 }
 
 /// What [`can_heal`] has found out about one log so far.
@@ -317,17 +334,20 @@ async fn compare_frames(pair: &LogPair<'_>, pending: &Pending) -> Frames {
     let mut own = Records::open(primary, dir, id).await;
     let (mut checks, mut found) = (HealChecks::default(), Frames::Superseded);
     for frame in pending.frames() {
-        let offset = frame.offset.max(start);
-        if offset >= frame.offset + frame.count {
+        let (mut offset, end) = (frame.offset.max(start), frame.offset + frame.count);
+        if offset >= end {
+            continue;
+        }
+        if own.seek(offset).await.is_some_and(|ours| ours.offsets.start <= offset && supersedes(ours, &frame)) {
+            offset = first_lost(&mut own, offset..end).await;
+        }
+        if offset == end {
             continue;
         }
         let ours = own.seek(offset).await.filter(|ours| ours.offsets.start <= offset);
-        if ours.is_some_and(|ours| supersedes(ours, &frame)) {
-            continue;
-        }
         // Retention may have removed it meanwhile.
         start = marks(primary, dir, &id).await.0;
-        if start >= frame.offset + frame.count {
+        if start >= end {
             continue;
         }
         let is_lacking = match ours {
