@@ -37,3 +37,21 @@ fn p18_an_index_that_only_one_side_has_does_not_make_a_copy_fail() {
         }
     }
 }
+
+#[test]
+fn p18_a_copy_removes_a_file_that_the_primary_had_lost_before_its_removal() {
+    const GROUP: &str = "topics/t/groups/g.offset";
+    let mut machine = Machine::new(config(), Needed::Majority, 2, &Options::new(&POSIX));
+    let client = started(&mut machine);
+    machine.ask(client, "CREATE @t\n");
+    machine.ask(client, "SEEK @t g 0\n");
+    assert_eq!(machine.ask(client, "PUB REPLICATED a\n"), "OK 0 REPLICATED\n");
+    assert!(machine.content_of(CopyId(1)).read_file(GROUP).is_some());
+    machine.remove_tree(CopyId(0), GROUP);
+
+    machine.reports.clear();
+    assert!(machine.ask(client, "DELETE @t g\n").starts_with("DELETED"));
+    assert_eq!(machine.ask(client, "PUB REPLICATED b\n"), "OK 1 REPLICATED\n");
+    assert_eq!(machine.content_of(CopyId(1)).read_file(GROUP), None);
+    assert_eq!(machine.reports.iter().find(|report| report.name == "COPY_LOST"), None);
+}

@@ -159,7 +159,9 @@ impl Broker {
     /// Passes the result of an effect to its owner.
     pub(super) fn completed(&mut self, id: EffectId, result: IoResult) {
         let Broker { cx, partitions, maintenance, replication, .. } = self;
-        replication.iter_mut().for_each(|replication| replication.completed(cx, id, result.is_ok()));
+        if let Some(replication) = replication {
+            replication.completed(cx, id, result.as_ref().err().map(|error| error.kind));
+        }
         let Some((owner, result)) = cx.io.complete(id, result).filter(|_| !cx.has_ended()) else { return };
         match (owner, result.map(|result| result.map(|_| ()))) {
             (Owner::Task(task), _) => self.resume(task),

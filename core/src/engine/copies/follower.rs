@@ -218,7 +218,8 @@ impl Follower {
                 let path_in_copy = place(path);
                 self.names.removed(path);
                 self.missing.removed(path);
-                (!was_missing).then_some((Effect::Remove { path: path_in_copy }, path.ends_with(layout::INDEX_SUFFIX)))
+                let may_be_missing = entry.found_nothing || path.ends_with(layout::INDEX_SUFFIX);
+                (!was_missing).then_some((Effect::Remove { path: path_in_copy }, may_be_missing))
             }
             // The file that is copied would get lost.
             Effect::Rename { .. } if !self.filling.is_empty() => return false,

@@ -46,7 +46,7 @@ pub(crate) use transfer::Unmade;
 
 use crate::engine::budget::memory::{Memory, Use};
 use crate::engine::config::Config;
-use crate::engine::effect::{CopyId, Effect, EffectId, Effects, FileId, IoError};
+use crate::engine::effect::{CopyId, Effect, EffectId, Effects, FileId, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::heal::small::Target;
 use crate::engine::heal::source::Source;
@@ -443,11 +443,11 @@ impl Copies {
     }
 
     /// An effect has ended. The copies will carry it out too.
-    pub(crate) fn completed(&mut self, now_ns: u64, id: EffectId, succeeded: bool) {
+    pub(crate) fn completed(&mut self, now_ns: u64, id: EffectId, error: Option<IoErrorKind>) {
         if let Some(copy) = self.on_copy.remove(&id) {
             self.get_mut(copy).in_flight.end(now_ns, id);
         } else {
-            self.stream.completed(now_ns, id, succeeded);
+            self.stream.completed(now_ns, id, error);
             self.pass_on();
         }
     }

@@ -5,7 +5,7 @@
 //! from those states is what the whole project proves. So groups, work queues, settings and packing are copied without code of their own.
 
 use super::names::Names;
-use crate::engine::effect::{Effect, EffectId, FileId};
+use crate::engine::effect::{Effect, EffectId, FileId, IoErrorKind};
 use crate::engine::format::layout;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -25,6 +25,8 @@ pub(super) struct Entry {
     /// The effect is a force that has not completed yet, but everything that it has to cover has. A copy begins with it now, so that all disks
     /// work at the same time. Its place in the sequence comes later.
     pub(super) is_ahead: bool,
+    /// The effect is a removal that has found no file. A copy can still have one, if only the primary has lost it.
+    pub(super) found_nothing: bool,
 }
 
 /// The sequence. It keeps only what is not completed yet.
@@ -68,10 +70,11 @@ impl Stream {
     }
 
     /// An effect has ended.
-    pub(super) fn completed(&mut self, now_ns: u64, id: EffectId, succeeded: bool) {
+    pub(super) fn completed(&mut self, now_ns: u64, id: EffectId, error: Option<IoErrorKind>) {
         let Some((after, effect)) = self.in_flight.remove(&id) else { return };
         self.forces.remove(&id);
-        if !succeeded {
+        let found_nothing = matches!(effect, Effect::Remove { .. }) && error == Some(IoErrorKind::NotFound);
+        if error.is_some() && !found_nothing {
             return;
         }
         self.position += 1;
@@ -84,7 +87,8 @@ impl Stream {
             _ => {}
         }
         let was_write = changed_file(&effect).is_some();
-        self.new.push(Entry { id, position: self.position, after, completed_ns: now_ns, effect, is_ahead: false });
+        let position = self.position;
+        self.new.push(Entry { id, position, after, completed_ns: now_ns, effect, is_ahead: false, found_nothing });
         if was_write && !self.forces.is_empty() {
             for covered in self.forces.values_mut() {
                 covered.remove(&id);
@@ -103,6 +107,7 @@ impl Stream {
             completed_ns: now_ns,
             effect: in_flight[&id].1.clone(),
             is_ahead: true,
+            found_nothing: false,
         });
         self.new.extend(ready);
     }

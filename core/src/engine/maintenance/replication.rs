@@ -127,8 +127,8 @@ impl Replication {
     }
 
     /// Any effect has ended.
-    pub(crate) fn completed(&mut self, cx: &Context, id: EffectId, succeeded: bool) {
-        self.copies.borrow_mut().completed(cx.now().0, id, succeeded);
+    pub(crate) fn completed(&mut self, cx: &Context, id: EffectId, error: Option<IoErrorKind>) {
+        self.copies.borrow_mut().completed(cx.now().0, id, error);
     }
 
     /// An effect was carried out in a copy too.
