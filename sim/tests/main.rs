@@ -90,3 +90,6 @@ mod turns;
 mod watermark;
 mod witnesses;
 mod world;
+
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -15,6 +15,9 @@ use plimsoll_sim::batch;
 use plimsoll_sim::enumerate::{Settings, enumerate, replay, workloads_v2};
 use plimsoll_sim::mutant::Mutant;
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// The planted bug, the workload that shows it, the number of crashes that this takes, and the promise that is broken
 /// first.
 const CONTROLS: [(Planted, &str, usize, &str); 61] = [
