@@ -450,6 +450,11 @@ impl<'a> Keys<'a> {
             format if keys.has_garbled_format(file) => {
                 return Err(damaged(format!("format is {format}, but {CHECKSUM} fits format {FORMAT_WITH_FEATURES}")));
             }
+            // Damage can have hit the key of its features.
+            FORMAT_WITH_FEATURES => {
+                keys.check_sum(file)?;
+                return Err(FileError::UnknownFormat(FORMAT_WITH_FEATURES));
+            }
             format => return Err(FileError::UnknownFormat(format)),
         }
         keys.only(known)
@@ -612,6 +617,22 @@ mod tests {
         assert_eq!(TopicToml::parse(newer.as_bytes()), Err(FileError::UnknownFormat(2)));
         toml.settings.set(Setting::CompactMaxLagMs, None);
         assert!(toml.render().contains("\nformat = 1\n"));
+    }
+
+    #[test]
+    fn no_flipped_bit_makes_a_file_with_features_a_newer_one() {
+        let mut toml = example();
+        toml.settings.set(Setting::CompactMaxLagMs, Some(5));
+        type Check = fn(&[u8]) -> Result<(), FileError>;
+        let of_topic: Check = |file| TopicToml::parse(file).map(drop);
+        for (text, check) in [(toml.render(), of_topic), (render_format_with_history(), check_data_format)] {
+            for bit in 0..8 * text.len() {
+                let mut file = text.clone().into_bytes();
+                file[bit / 8] ^= 1 << (bit % 8);
+                let is_newer = matches!(check(&file), Err(FileError::UnknownFormat(_)));
+                assert!(!is_newer, "{}", String::from_utf8_lossy(&file));
+            }
+        }
     }
 
     #[test]
