@@ -509,3 +509,27 @@ fn a_static_member_that_was_away_when_a_partition_was_created_begins_a_rebalance
     let again = k.exchange(&join);
     assert_eq!([again.int("generation"), again.int("skip")], [2, 0]);
 }
+
+#[test]
+fn p22_the_commits_are_loaded_when_a_read_error_has_passed() {
+    let mut k = Kafka::new(Config { recent_bytes: 0, ..plain() });
+    k.expect("CREATE @t", "CREATED t");
+    commit(&mut k, "g", 0, 7);
+    k.restart_without_loading();
+    k.h.fail_next(|effect, _| matches!(effect, Effect::Read { .. }), IoErrorKind::Other);
+    k.h.release();
+    k.h.run();
+    assert_eq!((k.h.unfired_failures(), committed(&mut k, "g", 0)), (0, Err(UNKNOWN_SERVER_ERROR)));
+    k.h.advance_ms(1000);
+    assert_eq!(committed(&mut k, "g", 0), Ok(7));
+}
+
+#[test]
+fn the_list_for_a_topic_has_only_its_groups_and_their_offsets_in_it() {
+    let mut k = filled(1);
+    k.expect("CREATE @u", "CREATED u");
+    commit(&mut k, "billing", 0, 4);
+    assert_eq!(k.commit(("u", 0), json!({"offset": 0})), 0);
+    let list = k.line("KAFKAGROUPS @t");
+    assert!(list.contains("name=billing ") && !list.contains("name=g "), "{list}");
+}

@@ -126,8 +126,8 @@ impl Load {
         if delivered.next >= log.durable().0 {
             return Some(self.finish(cx, partitions, store));
         }
-        if cx.is_serving() && (self.damage.is_none() || cx.has_copies) {
-            /// A copy may heal the damage.
+        if cx.is_serving() {
+            /// A read error may pass, and a copy may heal damage.
             const RETRY_NS: u64 = 1_000_000_000;
             self.read(cx, &log, delivered.next, delivered.hint, if self.damage.is_some() { RETRY_NS } else { 0 });
         }
