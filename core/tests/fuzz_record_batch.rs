@@ -83,3 +83,18 @@ fn lz4_accepts_the_same_blocks_as_a_library() {
     assert!(unpack(b"\x18a\x01\0\x50aaaaa").unwrap().is_portable);
     assert!(!unpack(b"\x18a\x01\0\x40aaaa").unwrap().is_portable);
 }
+
+#[test]
+fn forms_that_some_consumers_refuse_are_not_portable() {
+    let is_portable = |codec, input: &[u8]| Decoders::default().decompress(codec, input, 99).map(|it| it.is_portable);
+    assert_eq!(is_portable(Compression::Snappy, &[0]), Ok(false), "an empty block");
+    // One block of zstd with one literal, and with this header of its sequences.
+    let zstd = |sequences: &[u8]| {
+        let block_head = (2 + sequences.len() as u8) << 3 | 0b101;
+        [&[0x28, 0xb5, 0x2f, 0xfd, 0, 0, block_head, 0, 0, 1 << 3, b'a'], sequences].concat()
+    };
+    assert_eq!(is_portable(Compression::Zstd, &zstd(&[0])), Ok(true));
+    for no_sequences in [&[128, 0][..], &[128, 0, 0]] {
+        assert_ne!(is_portable(Compression::Zstd, &zstd(no_sequences)), Ok(true));
+    }
+}

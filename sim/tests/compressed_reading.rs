@@ -380,3 +380,16 @@ fn p13_readers_of_a_large_batch_unpack_it_once_and_delay_nobody() {
     let (alone, together) = (pongs_during(1), pongs_during(20));
     assert!(alone >= 8 && together < 2 * alone, "{alone} and {together}");
 }
+
+#[test]
+fn p13_the_reader_of_a_small_batch_does_not_wait_for_a_large_one() {
+    let mut k = with_batches(plain(), &[LZ4], 16_000);
+    store(&mut k, T, LZ4, &orders(16_000..16_010));
+    let [of_large, of_small] = [(); 2].map(|()| k.h.connect());
+    k.h.post(of_large, b"READ 15000 1\n");
+    k.h.post(of_small, b"READ 16000 1\n");
+    while !k.h.replies(of_small).contains(&value(16_000)) {
+        assert!(k.h.step());
+    }
+    assert_eq!(k.h.replies(of_large), "");
+}

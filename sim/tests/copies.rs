@@ -19,6 +19,7 @@ mod indexes;
 mod kafka_transactions;
 mod kafka_txn;
 mod removals;
+mod share_groups;
 mod slow_forces;
 mod staged;
 mod stalls;

@@ -99,6 +99,24 @@ fn p13_readers_of_many_compressed_batches_are_counted_and_leave_a_small_cache() 
     assert!(rig.allocated - before < 17 << 20, "{} bytes", rig.allocated - before);
 }
 
+#[test]
+fn p13_a_share_fetch_takes_a_small_multiple_of_its_records() {
+    let records = vec![Record { value: Some(vec![b'v'; 1000]), ..Record::default() }; 500];
+    let batch = wire::from_bytes(&records::batch(ANYBODY, &records));
+    let mut rig = Rig::new();
+    let (topic_id, client) = (rig.join(), rig.connect());
+    let topics = json!([{"id": topic_id, "partitions": [{"index": 0}]}]);
+    let mut fetch = json!({"group": "s", "member": "m", "max": 1 << 20, "max_records": 500, "topics": topics});
+    rig.call(client, "ShareFetch", &fetch);
+    let produce = json!({"topics": [{"name": "t", "partitions": [{"records": batch}]}]});
+    rig.exchange(client, &wire::request(wire::api("Produce"), 9, 0, &produce));
+    let before = rig.allocated;
+    (rig.peak, fetch["epoch"]) = (before, 1.into());
+    let response = rig.call(client, "ShareFetch", &fetch);
+    assert_eq!(response["topics"][0]["partitions"][0]["acquired"][0]["last"], 499);
+    assert!(rig.peak - before < 5 * 500_000, "{} bytes", rig.peak - before);
+}
+
 /// A fetch that waits a moment for these partitions of `t`.
 fn fetch_of(partitions: std::ops::Range<i64>, session: i64, epoch: i64) -> Vec<u8> {
     let topics = json!([{"name": "t", "partitions": Vec::from_iter(partitions.map(|index| json!({"index": index})))}]);
@@ -283,6 +301,7 @@ impl std::fmt::Display for Shape {
 /// A broker with the topic `t`. What passes between it and this backend is allocated and freed under measurement, so
 /// `allocated` is what the broker holds, with the replies that no client has taken.
 struct Rig {
+    config: Config,
     broker: Broker,
     disk: NaiveDisk,
     now: Now,
@@ -311,8 +330,10 @@ impl Rig {
 
     fn with(config: Config) -> Rig {
         let config = Config { ballast_bytes: 0, gather_ns_max: 0, ..config };
+        let config = Config { space_ahead: 64 << 10, auto_create_streams: false, ..config };
         let mut rig = Rig {
-            broker: Broker::new(Config { space_ahead: 64 << 10, auto_create_streams: false, ..config }).unwrap(),
+            broker: Broker::new(config.clone()).unwrap(),
+            config,
             disk: NaiveDisk::default(),
             now: Now { monotonic_ns: 1, wall_ms: 1 },
             events: VecDeque::from([Event::Start]),
@@ -331,6 +352,15 @@ impl Rig {
         assert_eq!(rig.line("CREATE @t partitions=2\n"), "CREATED t\n");
         (rig.allocated, rig.uncounted_max) = (rig.broker.memory_bytes() as i64, 0);
         rig
+    }
+
+    /// Kills the broker, and starts another.
+    fn restart(&mut self) {
+        self.disk.close_all();
+        self.broker = Broker::new(self.config.clone()).unwrap();
+        self.allocated = self.broker.memory_bytes() as i64;
+        self.events = VecDeque::from([Event::Start]);
+        self.run();
     }
 
     /// Sends a request, and takes its response, of which the last byte comes late.

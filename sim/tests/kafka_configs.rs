@@ -315,6 +315,25 @@ fn a_request_that_only_validates_gets_the_same_errors_and_changes_nothing() {
     }
 }
 
+#[test]
+fn a_request_that_only_validates_counts_the_topics_that_are_being_created() {
+    let mut k = Kafka::new(Config { topics_max: 7, ..plain() });
+    let validation = json!({"topics": [{"name": "b", "count": 4}], "checks": 1});
+    assert_eq!(errors(&k.call("CreateTopics", validation.clone())), [0]);
+    let other = k.h.connect();
+    k.h.hold(|effect, _| matches!(effect, Effect::ForceDir { .. }));
+    k.h.send(other, &creating("a", 4, ""));
+    assert!(k.responses(other).is_empty());
+    assert_ne!(errors(&k.call("CreateTopics", validation)), [0]);
+}
+
+#[test]
+fn a_topic_with_the_default_of_one_partition_has_no_setting_for_that() {
+    let mut k = Kafka::new(plain());
+    k.expect("CREATE @t", "CREATED t");
+    assert!(!first_toml(&k).contains("partitions"), "{}", first_toml(&k));
+}
+
 // ---- faults ----
 
 #[test]

@@ -279,6 +279,21 @@ fn p11_on_a_full_disk_groups_rebalance_and_commit_and_are_stored_later() {
     }
 }
 
+#[test]
+fn p11_on_a_full_disk_members_take_a_quarter_of_the_ballast() {
+    const BALLAST_BYTES: u64 = 128 << 10;
+    let (mut k, member) = with_member(Config { space_ahead: 512, ballast_bytes: BALLAST_BYTES, ..plain() });
+    k.h.disk.set_capacity(Some(k.h.disk.used()));
+    k.expect("CREATE @u", "ERR DISK_FULL …");
+    let (mut member, used_before) = (with_metadata(member, 200), k.h.disk.used());
+    for _ in 0..200 {
+        member = join(&mut k, member);
+    }
+    assert_eq!(reports(&k.h, "GROUP_NOT_STORED").len(), 1);
+    let taken = k.h.disk.used() - used_before;
+    assert!((BALLAST_BYTES / 8..BALLAST_BYTES / 3).contains(&taken), "{taken} bytes");
+}
+
 fn with_metadata(mut member: Value, bytes: usize) -> Value {
     member["protocols"][0]["metadata"] = "%".repeat(bytes).into();
     member

@@ -404,3 +404,19 @@ fn a_group_whose_queue_is_paused_is_not_reported_as_deleted() {
     k.expect("DELETE @t g", "DELETED …");
     assert_eq!(delete(&mut k), 0);
 }
+
+#[test]
+fn p13_a_fetch_acquires_jobs_in_at_most_16_partitions() {
+    let mut k = Kafka::new(plain());
+    k.expect("CREATE @t partitions=20", "CREATED t…");
+    assert_eq!(set_config(&mut k, "share.auto.offset.reset", Some("earliest")), 0);
+    let mut member = Member::join(&mut k, "a");
+    for index in 0..20 {
+        k.append(("t", index), &[record("k", Some("job"))]);
+    }
+    let mut body = member.next_request(json!([]));
+    body["topics"][0]["partitions"] = (0..20).map(|index| json!({"index": index})).collect();
+    body["wait"] = 100.into();
+    let response = k.call("ShareFetch", body);
+    assert_eq!(response.partitions().filter(|partition| !partition.list("acquired").is_empty()).count(), 16);
+}

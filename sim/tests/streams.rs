@@ -313,3 +313,14 @@ fn one_command_takes_many_keys() {
     assert_eq!(ask(&mut h, client, &format!("XREAD STREAMS {}{}", keys(500), " 0".repeat(500))), "k499 0-1 a 1");
     assert_eq!(ask(&mut h, client, &format!("EXISTS {0}; DEL {0}; EXISTS k499", keys(12_000))), ":2 :2 :0");
 }
+
+#[test]
+fn p13_a_group_lists_1000_consumers_without_messages_and_forgets_the_one_that_was_silent_longest() {
+    let (mut h, [client, ..]) = connected(plain());
+    assert_eq!(ask(&mut h, client, "XGROUP CREATE s g 0 MKSTREAM"), "+OK");
+    for number in 0..=1000 {
+        h.advance_ms(1);
+        assert_eq!(ask(&mut h, client, &format!("XGROUP CREATECONSUMER s g c{number}")), ":1");
+    }
+    assert_eq!(ask(&mut h, client, "XGROUP CREATECONSUMER s g c1; XGROUP CREATECONSUMER s g c0"), ":0 :1");
+}

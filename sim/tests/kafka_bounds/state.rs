@@ -1,6 +1,6 @@
 //! One user builds state of one kind until that is refused. The memory stays bounded, and another user can go on (P13).
 
-use crate::{Rig, join_of, sync_of};
+use crate::{Rig, UNCOUNTED_BYTES_MAX, join_of, sync_of};
 use plimsoll_core::access::{Identity, Users};
 use plimsoll_core::config::Config;
 use plimsoll_core::effect::ConnectionId;
@@ -33,7 +33,7 @@ const KINDS: [(&str, Add); 11] = [
     ("transactions", |client, name, bytes| {
         let mut body = client.call("InitProducerId", &init_of(name, 0));
         (body["transaction"], body["topics"]) = (name.into(), commit_of(name, bytes.min(4096))["topics"].take());
-        body["group"] = name.into();
+        body["group"] = padded(name, bytes).into();
         client.accepts("AddOffsetsToTxn", &body) && client.accepts("TxnOffsetCommit", &body)
     }),
     ("group configs", |client, name, bytes| {
@@ -65,6 +65,33 @@ fn check_kind(kind: &str, add: Add) {
     let produce = json!({"topics": [{"name": "t", "partitions": [{"records": batch}]}]});
     assert!(modest.accepts("Produce", &produce), "many {kind} stop producers");
     assert_eq!(rig.disconnected, 0, "{kind}");
+
+    rig.restart();
+    let uncounted = rig.allocated - rig.broker.memory_bytes() as i64;
+    assert!(uncounted <= rig.allocated / 4 + UNCOUNTED_BYTES_MAX, "{kind}: a start does not count {uncounted} bytes");
+}
+
+/// A request is admitted by an estimate. One that is too low breaks the bound, and one that is too high starves a user.
+#[test]
+fn p13_a_second_user_gets_about_its_part_of_the_reserve_for_each_kind_of_state() {
+    const PART_BYTES: u64 = MEMORY_BYTES / 32;
+    let mut wrong = Vec::new();
+    for (kind, add) in KINDS {
+        let mut rig = with_users(&["greedy", "modest"]);
+        let mut greedy = Client::new(&mut rig, "greedy");
+        if kind == "consumers" {
+            assert!(greedy.line("ALTER @t partitions=100\n"));
+        }
+        greedy.fill(join);
+        let mut modest = Client::new(&mut rig, "modest");
+        let before = modest.rig.broker.memory_bytes();
+        let added = (0..2000).take_while(|index| add(&mut modest, &format!("own{index}"), 20_000)).count();
+        let bytes = rig.broker.memory_bytes().saturating_sub(before);
+        if !(PART_BYTES / 4..PART_BYTES * 3 / 2).contains(&bytes) {
+            wrong.push(format!("{kind}: {added} take {bytes} bytes"));
+        }
+    }
+    assert_eq!(wrong, [""; 0]);
 }
 
 #[test]
@@ -126,11 +153,13 @@ fn with_users(names: &[&str]) -> Rig {
     let line = |name| format!("{name} $password publish=* consume=* manage=* transact=*\n");
     let users = Some(Users::parse(&String::from_iter(names.iter().map(line))).unwrap());
     let quotas = Config { groups_per_client_max: 1000, topics_per_client_max: 1000, ..Config::default() };
-    Rig::with(Config { memory_bytes: MEMORY_BYTES, users, ..quotas })
+    Rig::with(Config { memory_bytes: MEMORY_BYTES, recent_bytes: 0, users, ..quotas })
 }
 
 fn join(client: &mut Client<'_>, name: &str, bytes: usize) -> bool {
-    client.accepts("JoinGroup", &join_of(name, bytes))
+    let mut body = join_of(name, bytes);
+    body["protocols"][0]["name"] = padded("range", bytes).into();
+    client.accepts("JoinGroup", &body)
 }
 
 fn padded(name: &str, bytes: usize) -> String {

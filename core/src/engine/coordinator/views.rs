@@ -11,7 +11,6 @@ use crate::engine::operation::{HandlerResult, Operation, Outcome};
 use crate::engine::partition::Partitions;
 use crate::engine::protocol::{GroupState, GroupType, GroupView, Reply};
 use alloc::collections::BTreeSet;
-use alloc::sync::Arc;
 
 impl Coordinator {
     pub(super) fn without_members(&self, name: &str) -> GroupView {
@@ -30,11 +29,15 @@ impl Coordinator {
         GroupView { name: name.into(), state: GroupState::Empty, kind: kind.into(), ..view }
     }
 
-    pub(super) fn describe(&self, name: &Arc<str>) -> GroupView {
+    pub(super) fn describe(&self, name: &str) -> GroupView {
+        self.view(name, true)
+    }
+
+    fn view(&self, name: &str, with_members: bool) -> GroupView {
         match self.groups.get(name) {
-            Some((group, ..)) => GroupView { name: name.clone(), ..group.view(true) },
+            Some((group, ..)) => GroupView { name: name.into(), ..group.view(with_members) },
             None if self.exists(name) => self.without_members(name),
-            None => GroupView { name: name.clone(), ..GroupView::default() },
+            None => GroupView { name: name.into(), ..GroupView::default() },
         }
     }
 
@@ -48,11 +51,6 @@ impl Coordinator {
         names.extend(self.records.groups());
         cx.io.spend(names.len() as u64 * meter::TOPIC);
         names.retain(|name| cx.allows(&op.caller, Right::Observe, &shown_name(name)));
-        let view = |name: &str| match self.groups.get(name) {
-            Some((group, ..)) => GroupView { name: name.into(), ..group.view(false) },
-            None if self.exists(name) => self.without_members(name),
-            None => GroupView { name: name.into(), ..GroupView::default() },
-        };
-        Ok(Outcome::Done(Reply::KafkaGroups(names.into_iter().map(view).collect())))
+        Ok(Outcome::Done(Reply::KafkaGroups(names.into_iter().map(|name| self.view(name, false)).collect())))
     }
 }

@@ -88,3 +88,21 @@ impl Encoder for GzipEncoder {
         TABLE_BYTES + self.out.capacity()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn p13_an_encoder_counts_the_output_that_it_holds() {
+        let noise =
+            Vec::from_iter((0..250_000_u64).flat_map(|n| crc32fast::hash(&(n * n).to_le_bytes()).to_le_bytes()));
+        let encoders: [Box<dyn Encoder>; 2] = [Box::new(NoEncoder::default()), Box::new(GzipEncoder::new(1))];
+        for mut encoder in encoders {
+            encoder.write(&noise).unwrap();
+            let memory = encoder.memory();
+            let output_bytes = encoder.finish().unwrap().len();
+            assert!((output_bytes..3 * output_bytes).contains(&memory), "{memory} for {output_bytes}");
+        }
+    }
+}
