@@ -597,3 +597,20 @@ fn p14_a_confirm_without_room_waits_for_only_one_probe() {
     h.run();
     assert!(h.replies(c).starts_with("ERR DISK_FULL "));
 }
+
+#[test]
+fn p11_a_first_reserve_that_just_misses_the_space_of_the_ballast_gets_it() {
+    let mut h = started(Config { space_ahead: 512, ballast_bytes: 1 << 16, ..plain() });
+    let [worker, producer] = [(); 2].map(|()| h.connect());
+    assert_eq!(h.ask(producer, b"PUB DURABLE job\n"), "OK 0 DURABLE\n");
+    h.disk.set_capacity(Some(h.disk.used()));
+    // The creation of the queue has failed, and still cleans up when the ballast is removed.
+    h.hold(|effect, _| matches!(effect, Effect::RemoveDir { .. }));
+    assert_eq!(h.ask(worker, b"RESERVE q 1 0 60000\n"), "");
+    assert!(h.ask(producer, format!("PUB DURABLE {:9999}\n", 0).as_bytes()).starts_with("ERR DISK_FULL "));
+    assert_eq!(h.disk.file("ballast"), None);
+    h.release();
+    h.run();
+    let reply = h.replies(worker);
+    assert!(reply.starts_with("MSG 0 "), "{reply}");
+}

@@ -56,6 +56,8 @@ enum Ended {
         name: String,
         toml: Box<TopicToml>,
         opener: Option<Ticket>,
+        /// How often the broker had given space back when this began.
+        releases: u64,
         result: Result<LogHandle, Trouble>,
     },
     /// The search for the time at which an OPEN wants to begin.
@@ -187,13 +189,13 @@ impl Queues {
         let toml = Box::new(toml.named(full_name));
         let parts = Parts::of_journal(cx.io.clone(), &cx.config, topic.log.storage(), &topic.name, name, id);
         let (name, opener) = (String::from(full_name), is_open.then_some(op.id));
-        let (dir, log) = (self.dir.clone(), topic.log.clone());
+        let (dir, log, releases) = (self.dir.clone(), topic.log.clone(), topic.log.storage().disk.releases());
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
             let result = match dir.ensure(&io, &log).await {
                 Ok(()) => create::create(io, parts, toml.render()).await,
                 Err(trouble) => Err(trouble),
             };
-            Ended::Creation { name, toml, opener, result }
+            Ended::Creation { name, toml, opener, releases, result }
         });
         if !self.dir.is_durable() {
             // The log loses its clean mark, so it needs its idle timer again.
@@ -260,7 +262,7 @@ impl Queues {
     pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut PartitionState, task: TaskId) {
         match self.tasks.resume(task) {
             None => {}
-            Some(Ended::Creation { name, toml, opener, result: Ok(log) }) => {
+            Some(Ended::Creation { name, toml, opener, result: Ok(log), .. }) => {
                 let next = toml.begins;
                 self.add(cx, topic, name.clone(), log, (*toml, QueueState::at(next)));
                 // Its topic was deleted meanwhile, and that waits until this journal is at rest too.
@@ -271,7 +273,7 @@ impl Queues {
                 opener.into_iter().for_each(|open| cx.outbox.answer(open, Reply::Opened { next, is_new: true }));
                 topic.wake(cx, &Cause::Queue(topic.id(), names::folder(&name).into()));
             }
-            Some(Ended::Creation { name, opener, result: Err(trouble), .. }) => {
+            Some(Ended::Creation { name, opener, releases, result: Err(trouble), .. }) => {
                 let name = String::from(names::folder(&name));
                 self.creating.remove(&name);
                 let place = LogName::queue(&topic.name, &name);
@@ -280,7 +282,7 @@ impl Queues {
                     |what| RequestError::new(Code::DiskFull, format!("{what} {place} could not be made: {error}"));
                 opener.into_iter().for_each(|open| cx.outbox.refuse(open, refusal("work queue")));
                 // A first RESERVE may use the space of the ballast (P11).
-                if topic.log.storage().disk.can_release(&error) {
+                if topic.log.storage().disk.helps_retry(&error, releases) {
                     return topic.wake(cx, &Cause::Queue(topic.id(), name));
                 }
                 topic.refuse(cx, &Cause::Queue(topic.id(), name), &refusal("topic"));

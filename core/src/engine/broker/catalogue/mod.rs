@@ -75,8 +75,17 @@ pub(super) struct Catalogue {
 
 /// The result of a task.
 enum Ended {
-    Creation(String, Result<Box<(LogHandle, TopicToml)>, Trouble>),
-    Partition { topic: String, partition: Box<NewPartition>, result: Result<(), Trouble> },
+    /// `releases`: how often the broker had given space back when this began.
+    Creation {
+        name: String,
+        releases: u64,
+        result: Result<Box<(LogHandle, TopicToml)>, Trouble>,
+    },
+    Partition {
+        topic: String,
+        partition: Box<NewPartition>,
+        result: Result<(), Trouble>,
+    },
     Removal(Removed),
 }
 
@@ -121,7 +130,7 @@ impl Catalogue {
     pub(super) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) {
         match self.tasks.resume(task) {
             None => {}
-            Some(Ended::Creation(name, Ok(created))) => {
+            Some(Ended::Creation { name, result: Ok(created), .. }) => {
                 let (log, toml) = *created;
                 self.creating.remove(&name);
                 partitions.add(Partition::new(cx, log, toml, Vec::new()));
@@ -130,14 +139,12 @@ impl Catalogue {
                 cx.notify(Notice::Wake(Cause::Topic(name)));
                 cx.notify(Notice::Room);
             }
-            Some(Ended::Creation(name, Err(trouble))) => {
+            Some(Ended::Creation { name, releases, result: Err(trouble) }) => {
                 self.creating.remove(&name);
                 self.makers.remove(&name);
                 if let Some(error) = not_created(cx, &LogName::topic(&name), trouble) {
                     // The first commit of a Kafka group may use the space of the ballast (P11).
-                    if name == layout::KAFKA_COMMITS
-                        && (partitions.storage().disk.can_release(&error) || partitions.storage().disk.is_probing())
-                    {
+                    if name == layout::KAFKA_COMMITS && partitions.storage().disk.helps_retry(&error, releases) {
                         return cx.notify(Notice::Wake(Cause::Topic(name)));
                     }
                     let refusal = RequestError::new(Code::DiskFull, format!("topic {name} could not be made: {error}"));
@@ -305,8 +312,10 @@ impl Catalogue {
         self.makers.insert(name.into(), maker.into());
         let (parts, name) =
             (Parts::of_topic(cx.io.clone(), &cx.config, partitions.storage(), name, &toml), name.into());
+        let releases = partitions.storage().disk.releases();
         self.tasks.spawn(cx, None, |io| async move {
-            Ended::Creation(name, create::create(io, parts, toml.render()).await.map(|log| Box::new((log, toml))))
+            let result = create::create(io, parts, toml.render()).await.map(|log| Box::new((log, toml)));
+            Ended::Creation { name, releases, result }
         });
     }
 

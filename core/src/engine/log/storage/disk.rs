@@ -73,6 +73,12 @@ impl Disk {
         error.kind == IoErrorKind::NoSpace && (self.has_ballast() || self.is_removing_ballast.get())
     }
 
+    /// Whether a step that has failed can find room in another attempt. It began at this count of [`Disk::releases`].
+    pub(crate) fn helps_retry(&self, error: &IoError, releases_before: u64) -> bool {
+        let has_missed_space = self.is_probing() || self.releases() != releases_before;
+        self.can_release(error) || (error.kind == IoErrorKind::NoSpace && has_missed_space)
+    }
+
     /// The broker is ready. `has_ballast`: the start had room for the ballast.
     pub(crate) fn started(&self, has_ballast: bool) {
         self.has_ballast.set(has_ballast);
