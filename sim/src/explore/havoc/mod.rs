@@ -22,6 +22,7 @@ use crate::clients::LINE;
 use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
 use crate::machine::Condition;
+use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::format::names::escape;
 use plimsoll_core::engine::protocol::Level;
 
@@ -68,11 +69,28 @@ impl World {
     /// A start that does not know the past begins anew, as after a repair.
     pub(super) fn note_lost_history(&mut self) {
         if self.havoc.as_ref().is_some_and(|extent| !extent.knows_the_past()) {
-            self.history.may_lose_epochs();
-            self.history.note_break();
-            self.members_may_rejoin();
-            self.restart_followers(Excuse::LostHistory);
+            self.lose_history();
         }
+    }
+
+    /// A read has failed in the primary. A file counts as damaged after the second attempt (docs/healing.md).
+    pub(super) fn note_failed_read(&mut self, path: &str) {
+        let files = [layout::HISTORY, layout::HISTORY_SPARE];
+        if self.process.ready.is_some() || !files.contains(&path) {
+            return;
+        }
+        self.process.failed_history_reads += 1;
+        let existing = files.iter().filter(|file| self.disk().read_file(file).is_some()).count();
+        if self.process.failed_history_reads == 2 * existing {
+            self.lose_history();
+        }
+    }
+
+    fn lose_history(&mut self) {
+        self.history.may_lose_epochs();
+        self.history.note_break();
+        self.members_may_rejoin();
+        self.restart_followers(Excuse::LostHistory);
     }
 
     fn extent(&mut self) -> &mut Extent {
