@@ -294,6 +294,7 @@ fn p13_members_and_their_subscriptions_count_towards_the_memory() {
     let large = Member::new("b").with("names", Vec::from_iter((0..8).map(|digit| digit.to_string().repeat(30_000))));
     let refused = (0..70).find_map(|number| large.with("group", format!("g{number}")).beat(&mut k).err());
     assert_eq!((refused, a.beat(&mut k)), (Some(COORDINATOR_NOT_AVAILABLE), Ok(1)));
+    assert_eq!(a.with("names", large.0["names"].clone()).beat(&mut k), Err(COORDINATOR_NOT_AVAILABLE));
     assert_eq!(Member::new("a").beat(&mut k), Ok(1), "a member that joins again needs no more memory");
     k.h.advance_ms(SESSION_MS);
     assert_eq!(large.clone().beat(&mut k), Ok(0));

@@ -22,7 +22,11 @@ const KINDS: [(&str, Add); 11] = [
         let joined = client.call("JoinGroup", &join_of(name, 0));
         client.accepts("SyncGroup", &sync_of(name, &joined, bytes))
     }),
-    ("consumers", |client, name, bytes| client.accepts("ConsumerGroupHeartbeat", &heartbeat_of(name, bytes))),
+    ("consumers", |client, name, bytes| {
+        let mut body = heartbeat_of(name, bytes);
+        body["pattern"] = "x".repeat(1 + bytes.min(100)).into();
+        client.accepts("ConsumerGroupHeartbeat", &body)
+    }),
     ("share groups", |client, name, _| {
         let response = client.call("ShareGroupHeartbeat", &heartbeat_of(name, 0));
         !response["assignment"].list("topics").is_empty()
@@ -158,7 +162,7 @@ fn with_users(names: &[&str]) -> Rig {
 
 fn join(client: &mut Client<'_>, name: &str, bytes: usize) -> bool {
     let mut body = join_of(name, bytes);
-    body["protocols"][0]["name"] = padded("range", bytes).into();
+    (body["protocols"][0]["name"], body["instance"]) = (padded("range", bytes).into(), padded("i", bytes).into());
     client.accepts("JoinGroup", &body)
 }
 
