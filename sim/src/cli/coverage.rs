@@ -34,6 +34,9 @@ pub(crate) struct Args {
     /// Count only the first two tables
     #[arg(long)]
     features: bool,
+    /// Count only the third table
+    #[arg(long, conflicts_with = "features")]
+    effects: bool,
     /// Print why the combinations with a dot are impossible, and what allows each excuse
     #[arg(long)]
     reasons: bool,
@@ -53,6 +56,7 @@ struct Impossible {
 }
 
 const LINKED: &str = "only a snapshot links files, and it counts as serving";
+const DROPPED: &str = "only the scrub and a recovery drop cached pages";
 
 /// Why some combinations can't happen. The first entry that matches gives the reason.
 const IMPOSSIBLE: &[Impossible] = &[
@@ -102,17 +106,17 @@ const IMPOSSIBLE: &[Impossible] = &[
         reason: "a shutdown writes, forces and anchors; all other effects belong to earlier requests",
     },
     Impossible {
-        kinds: &[Read, Truncate],
+        kinds: &[Truncate],
         fates: &[],
         phase: Some(Phase::WorkQueue),
-        reason: "a journal is read only at the start, and only a roll truncates a file",
+        reason: "only a roll truncates a journal",
     },
     Impossible {
-        kinds: &[List, MakeDir, Open, Read, Reserve, Truncate, RemoveDir],
+        kinds: &[List, MakeDir, Open, Read, Truncate, RemoveDir],
         fates: &[],
         phase: Some(Phase::Packing),
-        reason: "packing creates, writes, forces and renames a new file, closes and removes one that failed, and forces the directory; \
-                 it reads the old file like any reader",
+        reason: "packing creates, reserves, writes, forces and renames a new file, closes and removes one that failed, \
+                 and forces the directory; it reads the old file like any reader",
     },
     Impossible {
         kinds: &[Truncate],
@@ -120,11 +124,16 @@ const IMPOSSIBLE: &[Impossible] = &[
         phase: Some(Phase::FirstStart),
         reason: "before the first start there is no file to truncate",
     },
+    Impossible { kinds: &[DropCache], fates: &[], phase: Some(Phase::FirstStart), reason: DROPPED },
+    Impossible { kinds: &[DropCache], fates: &[], phase: Some(Phase::Roll), reason: DROPPED },
+    Impossible { kinds: &[DropCache], fates: &[], phase: Some(Phase::Shutdown), reason: DROPPED },
+    Impossible { kinds: &[DropCache], fates: &[], phase: Some(Phase::Retention), reason: DROPPED },
+    Impossible { kinds: &[DropCache], fates: &[], phase: Some(Phase::Packing), reason: DROPPED },
     Impossible {
-        kinds: &[Truncate],
-        fates: &[],
-        phase: Some(Phase::Serving),
-        reason: "only a roll truncates a file while serving",
+        kinds: &[DropCache],
+        fates: &[NoSpace, TooManyFiles],
+        phase: None,
+        reason: "it needs neither space nor a descriptor",
     },
 ];
 
@@ -153,27 +162,19 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     let started = Instant::now();
     let threads = args.threads.map_or_else(cores, usize::from);
     let batch = Batch { first: args.seed, count: args.count, threads, twice: false, mutant: None };
-    let table = Table::count(&batch);
-    let pairs = table.cells();
-    let mut unmet: Vec<&String> = pairs.iter().filter(|(_, count)| *count == 0).map(|(pair, _)| pair).collect();
-    unmet.retain(|pair| IMPOSSIBLE_PAIRS.iter().all(|(other, _)| other != pair));
-    let of_features = serde_json::Value::from_iter(pairs.iter().cloned());
-    let of_promises = obligations::to_json(&table.obligations);
-    if !args.json {
-        table.print();
-        obligations::print(&table.obligations);
-        for pair in &unmet {
-            println!("EMPTY: {pair}");
+    let mut result = serde_json::json!({ "seeds": args.count });
+    let mut exit_of_features = Exit::Clean;
+    if !args.effects {
+        let table = Table::count(&batch);
+        exit_of_features = report_features(&table, &args, &mut result);
+        if args.json && args.features {
+            println!("{result}");
         }
-        println!("seeds={} pairs={} empty={}", args.count, pairs.len(), unmet.len());
-    } else if args.features {
-        println!("{}", serde_json::json!({ "seeds": args.count, "features": of_features, "promises": of_promises }));
+        if let Some((seed, verdict)) = &table.failure {
+            eprintln!("seed {seed} breaks {}: {}", verdict.promise(), verdict.words());
+            return Ok(super::exit_of(verdict));
+        }
     }
-    if let Some((seed, verdict)) = &table.failure {
-        eprintln!("seed {seed} breaks {}: {}", verdict.promise(), verdict.words());
-        return Ok(super::exit_of(verdict));
-    }
-    let exit_of_features = if unmet.is_empty() { Exit::Clean } else { Exit::Gate };
     if args.features {
         return Ok(exit_of_features);
     }
@@ -188,10 +189,6 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
         }
         true
     });
-    if let Some(result) = broken {
-        eprintln!("seed {} on one disk breaks {}: {}", result.seed, result.verdict.promise(), result.verdict.words());
-        return Ok(super::exit_of(&result.verdict));
-    }
     let (mut filled, mut empty, mut unexpected) = (0, Vec::new(), Vec::new());
     if !args.json {
         print!("{:<10} {:<15}", "effect", "fate");
@@ -224,10 +221,9 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     let all = EffectKind::ALL.len() * EffectFate::ALL.len() * Phase::ALL.len();
     let elapsed = started.elapsed().as_secs_f64();
     if args.json {
-        let result = serde_json::json!({
-            "seeds": args.count, "cells": all, "filled": filled, "empty": empty, "unexpected": unexpected,
-            "elapsed_s": (elapsed * 10.0).round() / 10.0, "features": of_features, "promises": of_promises,
-        });
+        (result["cells"], result["filled"]) = (all.into(), filled.into());
+        (result["empty"], result["unexpected"]) = (empty.clone().into(), unexpected.clone().into());
+        result["elapsed_s"] = ((elapsed * 10.0).round() / 10.0).into();
         println!("{result}");
     } else {
         empty.iter().for_each(|cell| println!("EMPTY: {cell}"));
@@ -239,5 +235,28 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
             empty.len()
         );
     }
+    if let Some(result) = broken {
+        eprintln!("seed {} on one disk breaks {}: {}", result.seed, result.verdict.promise(), result.verdict.words());
+        return Ok(super::exit_of(&result.verdict));
+    }
     Ok(if empty.is_empty() && unexpected.is_empty() { exit_of_features } else { Exit::Gate })
+}
+
+/// Prints the first two tables, or adds them to `json`.
+fn report_features(table: &Table, args: &Args, json: &mut serde_json::Value) -> Exit {
+    let pairs = table.cells();
+    let mut unmet: Vec<&String> = pairs.iter().filter(|(_, count)| *count == 0).map(|(pair, _)| pair).collect();
+    unmet.retain(|pair| IMPOSSIBLE_PAIRS.iter().all(|(other, _)| other != pair));
+    if args.json {
+        json["features"] = serde_json::Value::from_iter(pairs.iter().cloned());
+        json["promises"] = obligations::to_json(&table.obligations);
+    } else {
+        table.print();
+        obligations::print(&table.obligations);
+        for pair in &unmet {
+            println!("EMPTY: {pair}");
+        }
+        println!("seeds={} pairs={} empty={}", args.count, pairs.len(), unmet.len());
+    }
+    if unmet.is_empty() { Exit::Clean } else { Exit::Gate }
 }
