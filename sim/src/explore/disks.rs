@@ -1,7 +1,7 @@
 //! Disks that fill up, hang, fail, are missing, and are lost (P11, P18).
 
 use super::havoc::is_kept_aside;
-use super::state::{End, Flow, MILLIS, Order, World, fail};
+use super::state::{Copies, End, Flow, MILLIS, Order, World, fail};
 use crate::check::format;
 use crate::check::survival::{self, Survival};
 use crate::disk::{Replay, SimDisk};
@@ -14,6 +14,7 @@ use crate::stored::Layer;
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::copies::Needed;
 use plimsoll_core::engine::effect::CopyId;
+use plimsoll_core::engine::format::copies_file::Membership;
 use plimsoll_core::engine::format::layout;
 
 impl World {
@@ -151,13 +152,26 @@ impl World {
         self.recover_fully()
     }
 
+    /// Call this when a broker is ready, and has not made any copy anew yet.
+    pub(super) fn note_disks_chosen_in_vain(&mut self) {
+        let Copies { stranded, chosen_in_vain, .. } = &mut self.copies;
+        chosen_in_vain.retain(|disk| stranded.iter().any(|(home, _)| home == disk));
+        for (home, _) in stranded {
+            let file = self.machine.disk(*home).read_file(layout::COPIES).unwrap_or_default();
+            if Membership::parse(&file).is_ok_and(|it| !it.first && (1..it.run).contains(&it.begun)) {
+                chosen_in_vain.insert(*home);
+            }
+        }
+    }
+
     /// No start destroys a durable message that is on one disk alone.
     pub(super) fn stranded_messages_are_safe(&self) -> Flow {
         for (home, dropped) in &self.copies.stranded {
             let (disk, log) = (self.machine.disk(*home), &self.history.logs[dropped.log]);
             let value = &self.history.messages[dropped.message].content.value;
-            // A half that has stopped cleanly is made anew without the operator.
-            let is_aside = || self.can_split() && is_kept_aside(disk, log, dropped.offset, value);
+            // A half that has stopped cleanly is made anew without the operator, as every copy is.
+            let may_be_made_anew = self.can_split() || self.copies.chosen_in_vain.contains(home);
+            let is_aside = || may_be_made_anew && is_kept_aside(disk, log, dropped.offset, value);
             self.history.excuses.check("P18");
             if !dropped.is_on(disk, &self.history) && !is_aside() {
                 let (offset, name) = (dropped.offset, self.history.address(dropped.log));

@@ -217,7 +217,12 @@ impl World {
         if let (Some(kind), Some(_)) = (kind, &self.trace.lines) {
             let (place, path) = (self.machine.name_of(effect.0), self.machine.path_of(effect));
             let lane = if matches!(kind, EffectKind::Force | EffectKind::ForceDir) { Lane::Disk } else { Lane::Cache };
-            self.trace.tell(self.now_ns(), lane, Kind::Plain, format_args!("{place}: {} {path}", kind.as_str()));
+            let range = match self.machine.peek(effect).map(|(effect, _)| effect) {
+                Some(Effect::Write { position, bytes, .. }) => format!(", {} bytes at {position}", bytes.len()),
+                Some(Effect::Reserve { position, length, .. }) => format!(", {length} bytes at {position}"),
+                _ => String::new(),
+            };
+            self.trace.tell(self.now_ns(), lane, Kind::Plain, format_args!("{place}: {} {path}{range}", kind.as_str()));
         }
     }
 }

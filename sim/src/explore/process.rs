@@ -298,6 +298,7 @@ impl World {
             let on_home = dropped.into_iter().filter(|message| message.is_on(self.machine.disk(home), &self.history));
             self.copies.stranded.extend(on_home.map(|message| (home, message)));
         }
+        self.note_disks_chosen_in_vain();
         self.process.ready = Some(self.history.tick());
         self.has_page_cache = !self.history.process.had_io_error;
         if let Some(store) = &mut self.machine.store {

@@ -133,6 +133,8 @@ pub(super) struct Copies {
     pub(super) away: Option<CopyId>,
     /// Durable messages that a broker had to go on without, each with the disk that has it.
     pub(super) stranded: Vec<(CopyId, Dropped)>,
+    /// Those of these disks that an interrupted start has chosen since. They count as copies again.
+    pub(super) chosen_in_vain: BTreeSet<CopyId>,
 }
 
 /// Which of the effects that can run is the next.

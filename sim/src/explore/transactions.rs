@@ -1,8 +1,9 @@
 //! What Kafka's transactional producers do in several steps, and how their transactions end after the faults (P24).
 
-use super::state::{Flow, World, fail};
+use super::state::{Flow, MILLIS, World, fail};
 use crate::check::isolation;
 use crate::clients::{KAFKA, LINE, LONG_TIMEOUT_MS, producer_of};
+use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
 use crate::history::History;
 use crate::history::call::{Call, LogOp, Operation, Outcome, Reader, Step, TransactionOp};
@@ -105,9 +106,14 @@ impl World {
             self.send(KAFKA, call)?;
             return self.wait(PATIENCE_MS);
         }
+        let probes_end_ns = self.now_ns() + 4 * self.machine.config.disk_full_retry_ms * MILLIS;
         self.eventually(|world| {
             if world.clients[KAFKA].transactor.planned.is_empty() {
                 return Ok(None);
+            }
+            if world.now_ns() >= probes_end_ns && world.end_outgrows_ballast() {
+                world.history.excuses.waive("P22", Excuse::WaitForRoom, 1);
+                world.make_room();
             }
             if world.clients[KAFKA].open.is_empty() {
                 world.send(KAFKA, call.clone())?;
@@ -116,6 +122,14 @@ impl World {
         })?;
         self.history.count("ends on a full disk");
         self.await_markers(|_, other| other == number)
+    }
+
+    /// Without reserved space, the outcome, a marker and the file `producers` can each need a sector of the ballast.
+    fn end_outgrows_ballast(&self) -> bool {
+        let (config, disk) = (&self.machine.config, self.disk());
+        let is_small = config.ballast_bytes < 3 * u64::from(self.plan.disk.sector_bytes);
+        let is_used_up = disk.options().capacity_bytes.is_some_and(|capacity| disk.used_bytes() >= capacity);
+        config.space_ahead == 0 && is_small && is_used_up
     }
 
     /// An EndTxn arrives on a connection that its producer gave up before it began the open transaction (KAFKA-17754).
