@@ -105,6 +105,7 @@ impl Run {
         self.replies.clear();
         self.is_counted = is_counted;
         self.events.push_back(Event::Received { connection: CLIENT, bytes: Bytes::from(lines) });
+        merge_freed_blocks();
         self.go_on();
         let replies = String::from_utf8_lossy(&self.replies);
         let is_right = match request.split(' ').next() {
@@ -116,7 +117,7 @@ impl Run {
     }
 }
 
-/// glibc merges small freed blocks at the next large allocation. What a preparation has freed must not be counted.
+/// glibc merges small freed blocks at the next large allocation. What this program has freed must not be counted.
 fn merge_freed_blocks() {
     drop(std::hint::black_box(Vec::<u8>::with_capacity(4096)));
 }
@@ -137,7 +138,6 @@ fn main() -> ExitCode {
     for first in (0..messages).step_by(AT_ONCE as usize) {
         for request in before.lines() {
             run.ask(request, first, false);
-            merge_freed_blocks();
         }
         run.ask(request, first, true);
     }
