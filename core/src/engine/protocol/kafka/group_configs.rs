@@ -2,7 +2,7 @@
 
 use super::groups::{authorize_manager, group_command, record_of};
 use super::prelude::*;
-use super::share_queues::{configure, configure_request, of_queue, progress, settings_for};
+use super::share_queues::{configure, configure_request, of_queue, progress, settings_for, unless_deleted};
 use crate::engine::access::Right;
 use crate::engine::format::group_record::GroupRecord;
 use crate::engine::kafka_configs::{Edit, GroupConfig};
@@ -77,7 +77,7 @@ pub(super) async fn alter(
         for &setting in &changed_settings {
             change.add(setting, settings.get(setting));
         }
-        configure(exchange, group, &queue.topic, change).await?;
+        configure(exchange, group, &queue.topic, change).await.or_else(unless_deleted)?;
     }
     Ok(())
 }

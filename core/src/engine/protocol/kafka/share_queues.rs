@@ -39,6 +39,11 @@ pub(super) async fn progress(
     result.map_err(|failure| failure.replacing(GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED))
 }
 
+/// For a step of a request about a whole group. A topic or a queue that was deleted meanwhile leaves nothing to do.
+pub(super) fn unless_deleted(failure: Failure) -> Outcome {
+    if failure.code == UNKNOWN_TOPIC_OR_PARTITION { Ok(()) } else { Err(failure) }
+}
+
 /// Whether a later attempt can succeed without a change by the user.
 pub(super) fn may_pass(failure: &Failure) -> bool {
     [COORDINATOR_NOT_AVAILABLE, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_SERVER_ERROR].contains(&failure.code)

@@ -48,10 +48,10 @@ async fn delete(exchange: &Exchange, group: &str) -> Outcome {
     share_queues::check_idle(exchange, group, false).await?;
     let record = record_of(exchange, group).await?;
     for queue in record.queues.values() {
-        share_queues::check_deletion(exchange, group, &queue.topic).await?;
+        share_queues::check_deletion(exchange, group, &queue.topic).await.or_else(share_queues::unless_deleted)?;
     }
     for queue in record.queues.values() {
-        share_queues::delete(exchange, group, &queue.topic).await?;
+        share_queues::delete(exchange, group, &queue.topic).await.or_else(share_queues::unless_deleted)?;
     }
     group_command(exchange, command::ChangeRecord { group: group.into(), change: RecordChange::DeleteShareGroup }).await
 }
