@@ -98,3 +98,44 @@ fn p18_a_takeover_fetches_a_topic_that_only_a_copy_has_which_did_not_count_yet()
         }
     }
 }
+
+#[test]
+fn p18_a_takeover_fetches_a_journal_that_has_begun_anew_in_the_copy_that_is_ahead() {
+    let config = Config { journal_bytes: 512, ..config() };
+    let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+    let client = started(&mut machine);
+    for request in ["CREATE @t\n", "OPEN @t q start\n", "PUB @t REPLICATED a\n"] {
+        assert!(!machine.ask(client, request).starts_with("ERR"));
+    }
+    set(&mut machine, 1, Condition::Hangs);
+    for offset in 0..30 {
+        machine.ask(client, "PUB @t DURABLE a\n");
+        machine.ask(client, "RESERVE @t q 1 0 900\n");
+        assert!(!machine.ask(client, &format!("CONFIRM @t q {offset}\n")).starts_with("ERR"));
+        machine.run_until(|machine| machine.runnable().is_empty());
+    }
+    let first_segment = layout::segment("topics/t/queues/q", 0);
+    assert!(machine.directories[2].disk.read_file(&first_segment).is_none());
+    machine.kill(&mut Replay::default());
+    machine.replace_disk(CopyId(0));
+    set(&mut machine, 1, Condition::Works);
+    let disks = Vec::from_iter(machine.directories.iter().map(|directory| directory.disk.clone()));
+    // A power loss can interrupt the first attempt.
+    for effects in (0..).step_by(5) {
+        machine.directories.iter_mut().zip(&disks).for_each(|(directory, disk)| directory.disk = disk.clone());
+        machine.reports.clear();
+        machine.start();
+        (0..effects).for_each(|_| step(&mut machine));
+        let is_over = machine.is_ready();
+        machine.lose_power(&mut Seeded::new(effects, 0));
+
+        let client = started(&mut machine);
+        assert_eq!(machine.first(), Some(CopyId(1)));
+        let reserved = machine.ask(client, "RESERVE @t q 1 0 900\n");
+        assert!(reserved.contains(" 30 "), "after {effects} effects: {reserved}");
+        machine.kill(&mut Replay::default());
+        if is_over {
+            break;
+        }
+    }
+}

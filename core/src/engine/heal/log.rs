@@ -144,7 +144,10 @@ impl<'a> Suspect<'a> {
         let mut current = Vec::new();
         for (index, source) in sources.iter().enumerate() {
             let other = small::slot(&source.io, dir, &id).await;
-            if other.zip(self.end).is_some_and(|(other, end)| other.start > end || source.is_far_ahead_in(dir)) {
+            // A journal starts with a checkpoint, which stands for all that was purged.
+            let can_skip = layout::is_queue(dir) && source.is_current(history, &id);
+            let has_gap = other.is_some_and(|other| self.ends_before(other.start)) && !can_skip;
+            if has_gap || (other.is_some() && self.end.is_some() && source.is_far_ahead_in(dir)) {
                 // It was ahead, and has purged what would connect its messages with those of the primary.
                 plan.unconnected.push(index);
                 continue;
@@ -163,7 +166,7 @@ impl<'a> Suspect<'a> {
         current.sort_by_key(|(slot, _)| core::cmp::Reverse(slot.map(|slot| (slot.start, slot.sequence))));
         if let Some((Some(other), source)) = current.first() {
             // A higher start is a recorded removal. What is below it may be gone from every copy.
-            if slot.is_none_or(|own| self.end.is_none() && own.start < other.start) {
+            if slot.is_none_or(|own| self.end.is_none() && own.start < other.start) || self.ends_before(other.start) {
                 let durable = slot.map_or(other.durable, |own| own.durable.max(other.start));
                 (plan.slot, plan.slot_from) = (Some(Slot { durable, ..*other }), Some(*source));
             }
@@ -176,6 +179,11 @@ impl<'a> Suspect<'a> {
         }
         self.plan_small(&mut plan, current.into_iter().map(|(_, source)| source).collect()).await?;
         Ok(plan)
+    }
+
+    /// Whether the log is whole, and lacks records below this offset.
+    fn ends_before(&self, offset: u64) -> bool {
+        self.end.is_some_and(|end| end < offset)
     }
 
     /// Returns the leaders that the plan needs.
