@@ -27,6 +27,8 @@ const EFFECTS_MAX: u64 = 200_000;
 const REORDERED_MAX: u64 = 300;
 /// The same for the effects that overtake all forces.
 const WITHOUT_FORCES_MAX: u64 = 1_000;
+/// The same for a batch of the store, which in truth runs beside the disks.
+const STORE_TURNS_MAX: u64 = 1_000;
 
 impl World {
     pub(super) fn pause(&mut self) -> Flow {
@@ -148,6 +150,11 @@ impl World {
         if runnable.is_empty() || !self.machine.is_running() {
             return Ok(false);
         }
+        let store = self.machine.store_id();
+        let is_turn_of_disks = self.store_turns >= STORE_TURNS_MAX && runnable.iter().any(|(place, _)| *place != store);
+        if is_turn_of_disks {
+            runnable.retain(|(place, _)| *place != store);
+        }
         self.reordered += 1;
         if self.reordered > REORDERED_MAX && matches!(self.order, Order::NewestFirst) {
             self.order = Order::OldestFirst;
@@ -157,6 +164,9 @@ impl World {
             Order::Shuffled(shuffle) => runnable[shuffle.below(runnable.len() as u64) as usize],
             Order::OldestFirst => *runnable.iter().min_by_key(|(_, id)| *id).expect("there is one"),
         };
+        if !is_turn_of_disks {
+            self.store_turns = if effect.0 == store { self.store_turns % STORE_TURNS_MAX + 1 } else { 0 };
+        }
         self.execute(effect)?;
         Ok(true)
     }

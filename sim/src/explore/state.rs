@@ -85,6 +85,8 @@ pub(super) struct World {
     pub(super) order: Order,
     /// How many effects have run in that order.
     pub(super) reordered: u64,
+    /// How many effects of the store have run in a row.
+    pub(super) store_turns: u64,
     pub(super) trace: Trace,
     pub(super) stats: Stats,
 }
@@ -223,6 +225,7 @@ impl World {
             steps_max: u64::MAX,
             order: Order::OldestFirst,
             reordered: 0,
+            store_turns: 0,
             trace: Trace::new(keep_words),
             stats: Stats::default(),
             plan,
