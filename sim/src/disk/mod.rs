@@ -316,6 +316,10 @@ impl SimDisk {
         Some(file.read(self.unit(), 0, file.cached.length))
     }
 
+    pub(crate) fn has_unreadable_sector(&self, path: &str) -> bool {
+        self.find(path).ok().and_then(|ino| self.files.get(&ino)).is_some_and(|file| !file.unreadable.is_empty())
+    }
+
     /// At most `length` bytes of a file that no power loss can take, beginning at `from`. `None`: there is no such file, or a
     /// power loss can take its name.
     pub fn forced_file(&self, path: &str, from: u64, length: u64) -> Option<Vec<u8>> {

@@ -39,7 +39,7 @@ impl World {
             return;
         }
         let kind = if self.dice.percent_aside("at a rare effect", 20) {
-            self.dice.pick("at", &[Open, List, MakeDir, Reserve, Truncate, Link, RemoveDir, Close])
+            self.dice.pick("at", &[Open, List, MakeDir, Reserve, Truncate, Link, RemoveDir, Close, DropCache])
         } else {
             self.dice.pick("at", &[Write, Write, Force, Force, ForceDir, Rename, Remove, Create, Read])
         };
@@ -66,9 +66,6 @@ impl World {
         if let Some(trigger) = fired.as_ref().filter(|it| it.hazard == Hazard::IoError && kind != EffectKind::Close) {
             let scope = std::mem::replace(&mut self.dice.scope, trigger.scope.clone());
             fault = Some(self.io_error(kind, on_primary.as_ref().map(|it| &it.effect)));
-            if let Some(read) = on_primary.as_ref().filter(|_| kind == EffectKind::Read) {
-                self.note_failed_read(&read.path);
-            }
             if kind == EffectKind::Read && self.dice.percent_aside("the next read fails too", 50) {
                 let scope = format!("{}, again", trigger.scope);
                 self.trigger =

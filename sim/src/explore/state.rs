@@ -106,8 +106,6 @@ pub(super) struct Process {
     pub(super) full_until_ns: u64,
     /// It knows that another directory may have served before it.
     pub(super) takes_over: bool,
-    /// How many reads of the primary's history or its spare have failed during the start.
-    pub(super) failed_history_reads: usize,
     pub(super) sequences: Sequences,
 }
 

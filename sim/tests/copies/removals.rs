@@ -59,6 +59,43 @@ fn p20_removals_outlast_any_damage_to_one_file_of_the_history() {
     }
 }
 
+/// The errors may pass, and the copy lacks the removals.
+#[test]
+fn p20_a_start_halts_instead_of_replacing_a_history_that_it_cannot_read() {
+    let mut machine = killed_after_removals(0);
+    let whole = machine.directories[0].disk.clone();
+    for path in [HISTORY, HISTORY_SPARE] {
+        Vandal::new(&mut machine.directories[0].disk).unreadable(path, 0);
+    }
+    machine.start();
+    assert!(machine.run_until(|machine| !machine.is_running()));
+    let ended = format!("{:?}", machine.ended);
+    assert!(ended.contains("start again, and if that fails too, move topics/.history and"), "{ended}");
+    assert_eq!(machine.directories[0].disk.read_file(HISTORY), whole.read_file(HISTORY));
+    assert!(!has(&machine, "topics/gone"));
+
+    for path in [HISTORY, HISTORY_SPARE] {
+        Vandal::new(&mut machine.directories[0].disk).delete(path);
+    }
+    let client = started(&mut machine);
+    assert_eq!(machine.ask(client, "PUB @t REPLICATED c\n"), "OK 2 REPLICATED\n");
+}
+
+#[test]
+fn p20_after_a_clean_stop_a_copy_replaces_a_history_that_cannot_be_read() {
+    let mut machine = machine(2);
+    let client = started(&mut machine);
+    assert_eq!(machine.ask(client, "PUB REPLICATED a\n"), "OK 0 REPLICATED\n");
+    machine.stop();
+    assert!(machine.run_until(|machine| !machine.is_running()));
+    machine.kill(&mut Replay::default());
+    for path in [HISTORY, HISTORY_SPARE] {
+        Vandal::new(&mut machine.directories[0].disk).unreadable(path, 0);
+    }
+    let client = started(&mut machine);
+    assert_eq!(machine.ask(client, "PUB REPLICATED b\n"), "OK 1 REPLICATED\n");
+}
+
 /// That is what a version leaves that does not know the spare.
 #[test]
 fn p20_a_spare_that_has_missed_a_start_is_not_used() {

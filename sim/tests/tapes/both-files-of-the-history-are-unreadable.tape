@@ -1,5 +1,5 @@
 # plimsoll-sim tape 2
-# The checker did not know that four failed reads lose the history, which fences transactional producers
+# A start went on after four failed reads of the history, and transactional producers were fenced
 plan, directories: 2
 plan, topic 0, partitions: 2
 action 42, request: work

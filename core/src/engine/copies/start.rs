@@ -76,7 +76,10 @@ pub(crate) async fn start(
             healing.history
         }
         None if own.run == 0 && !started.has_history => return Ok((started, None)),
-        None => history::read(&io).await.unwrap_or_default().unwrap_or_else(|| History::unknown(new_id())),
+        None => match history::read(&io).await {
+            Ok(history) => history.unwrap_or_else(|| History::unknown(new_id())),
+            Err(error) => return Err(halt(history::unreadable(error), "beginning an epoch")),
+        },
     };
     history.epoch_mut().last_run = (own.set, own.served_run());
     if !started.has_history {

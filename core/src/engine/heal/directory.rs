@@ -21,7 +21,7 @@ use crate::engine::format::{layout, names};
 use crate::engine::io::opened::Opened;
 use crate::engine::io::{Io, IoResult, side_by_side};
 use crate::engine::log::create::new_log_id;
-use crate::engine::log::history;
+use crate::engine::log::history::{self, Stored};
 use crate::engine::log::{Trouble, files};
 use crate::engine::recovery::inspect::{
     Conclusion, DirectoryFindings, MISSING_GROUP, MISSING_LOG, PRODUCERS_UNREADABLE, TopicFindings, inspect,
@@ -115,9 +115,17 @@ impl Healing {
         sources: Vec<Source>,
         new_id: LogId,
     ) -> Result<Healing, Trouble> {
-        let found = history::read_file(io, layout::HISTORY).await.unwrap_or_default();
         let last_run = (own.set, own.served_run());
-        let fetched = if found.is_none() { fetch_history(io, &sources, last_run).await } else { None };
+        // Only after a clean stop it is certain that a copy has recorded every removal.
+        let has_all = |source: &Source| source.membership.clean && source.is_of(last_run) && source.history.is_some();
+        let (found, fetched) = match history::find(io).await {
+            Ok(Stored::InFile(history)) => (Some(history), None),
+            Ok(Stored::OnlyInSpare(spare)) => (None, fetch_history(Some(spare), &sources, last_run)),
+            Err(error) if mode == Mode::Start && !sources.iter().any(has_all) => {
+                return Err(history::unreadable(error));
+            }
+            Ok(Stored::Nowhere) | Err(_) => (None, fetch_history(None, &sources, last_run)),
+        };
         let (fetched, from) = fetched.unzip();
         let had_copies = own.run > 0 && (!own.alone || own.stored > 0);
         let mut healing = Healing {
@@ -575,10 +583,10 @@ impl Healing {
 ///
 /// Crash story: a copy hung, a topic was deleted, and the broker was killed. The next start took the history of that
 /// copy, and so fetched the topic. So the spare comes first, unless a version that ignores it has started since.
-async fn fetch_history(io: &Io, sources: &[Source], last_run: (LogId, u64)) -> Option<(History, String)> {
+fn fetch_history(spare: Option<History>, sources: &[Source], last_run: (LogId, u64)) -> Option<(History, String)> {
     let of_source = |source: &Source| Some((source.history.clone()?, source.name.clone()));
     let of_copy = sources.iter().filter(|source| source.is_of(last_run)).find_map(of_source);
-    let Ok(Some(spare)) = history::read_file(io, layout::HISTORY_SPARE).await else { return of_copy };
+    let Some(spare) = spare else { return of_copy };
     let has_ended_earlier = |epoch: &Epoch| epoch.is(spare.epoch()) && (1..last_run.1).contains(&epoch.last_run.1);
     let is_outdated = of_copy.as_ref().is_some_and(|(other, _)| other.epochs.iter().any(has_ended_earlier));
     if is_outdated { of_copy } else { Some((spare, layout::HISTORY_SPARE.into())) }

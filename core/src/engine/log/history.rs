@@ -3,23 +3,53 @@
 //! A copy that lags lacks the last removals, so a directory has the file twice (P20). The spare is written first: after
 //! a crash it is never the older one, and to use it is the same as to finish the write.
 
-use crate::engine::effect::EffectId;
+use crate::engine::effect::{EffectId, IoError};
 use crate::engine::format::history::{History, Removal};
 use crate::engine::format::layout;
 use crate::engine::io::{Io, IoResult};
 use crate::engine::log::{Trouble, files};
 use crate::engine::recovery::reading::read_with_retry;
+use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use core::cell::{Cell, Ref, RefCell};
 
+/// Where the history of a directory is whole.
+pub(crate) enum Stored {
+    InFile(History),
+    OnlyInSpare(History),
+    /// Both files are missing or damaged.
+    Nowhere,
+}
+
+/// Fails if no file is whole and the device has not read one of them, which may be whole at the next attempt.
+pub(crate) async fn find(io: &Io) -> IoResult<Stored> {
+    let file = read_file(io, layout::HISTORY).await;
+    if let Ok(Some(history)) = file {
+        return Ok(Stored::InFile(history));
+    }
+    match read_file(io, layout::HISTORY_SPARE).await? {
+        Some(history) => Ok(Stored::OnlyInSpare(history)),
+        None => file.map(|_| Stored::Nowhere),
+    }
+}
+
 /// Reads the history of a directory, or else its spare. `None`: both are missing or damaged.
 pub(crate) async fn read(io: &Io) -> IoResult<Option<History>> {
-    match read_file(io, layout::HISTORY).await {
-        Ok(Some(history)) => Ok(Some(history)),
-        main => read_file(io, layout::HISTORY_SPARE).await.unwrap_or_default().map_or(main, |spare| Ok(Some(spare))),
-    }
+    Ok(match find(io).await? {
+        Stored::InFile(history) | Stored::OnlyInSpare(history) => Some(history),
+        Stored::Nowhere => None,
+    })
+}
+
+/// A start writes the history again, so it must not go on without one that it could not read.
+///
+/// Crash story: four reads in a row failed. The start began a new history, and Kafka's leader epochs went back (P20).
+pub(crate) fn unreadable(error: IoError) -> Trouble {
+    let (file, spare) = (layout::HISTORY, layout::HISTORY_SPARE);
+    let detail = format!("{error}; start again, and if that fails too, move {file} and {spare} out of the directory");
+    Trouble::Halt(IoError { detail, ..error })
 }
 
 /// Reads one of the two files. `None`: it is missing or damaged.

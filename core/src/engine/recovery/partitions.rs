@@ -165,7 +165,7 @@ pub(super) async fn remove_abandoned(
     if abandoned.is_empty() {
         return Ok(());
     }
-    let mut history = history::read(io).await.unwrap_or_default();
+    let mut history = history::read(io).await.map_err(history::unreadable)?;
     let mut emptied = Vec::new();
     for partition in abandoned {
         if let Some(history) = &mut history {

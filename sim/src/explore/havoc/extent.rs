@@ -42,7 +42,7 @@ impl Extent {
         Extent { has_stale_copy, owed, first_new_message: history.messages.len(), ..Extent::default() }
     }
 
-    fn places_hit(&self, path: &str) -> BTreeSet<CopyId> {
+    pub(super) fn places_hit(&self, path: &str) -> BTreeSet<CopyId> {
         self.hits.get(path).cloned().unwrap_or_default()
     }
 

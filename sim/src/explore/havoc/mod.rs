@@ -19,9 +19,10 @@ pub(super) use extent::Extent;
 use super::state::{End, Flow, World, fail};
 use crate::check::survival::Survival;
 use crate::clients::LINE;
+use crate::disk::Vandal;
 use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
-use crate::machine::Condition;
+use crate::machine::{Condition, Ended};
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::format::names::escape;
 use plimsoll_core::engine::protocol::Level;
@@ -69,28 +70,29 @@ impl World {
     /// A start that does not know the past begins anew, as after a repair.
     pub(super) fn note_lost_history(&mut self) {
         if self.havoc.as_ref().is_some_and(|extent| !extent.knows_the_past()) {
-            self.lose_history();
+            self.history.may_lose_epochs();
+            self.history.note_break();
+            self.members_may_rejoin();
+            self.restart_followers(Excuse::LostHistory);
         }
     }
 
-    /// A read has failed in the primary. A file counts as damaged after the second attempt (docs/healing.md).
-    pub(super) fn note_failed_read(&mut self, path: &str) {
-        let files = [layout::HISTORY, layout::HISTORY_SPARE];
-        if self.process.ready.is_some() || !files.contains(&path) {
+    /// A start that halts because it can't read the history tells the operator to do this (docs/healing.md).
+    fn remove_history_if_unreadable(&mut self) {
+        let (files, primary) = ([layout::HISTORY, layout::HISTORY_SPARE], self.primary());
+        let was_hit = files.map(|file| self.extent().places_hit(file).contains(&primary));
+        let disk = self.disk();
+        let has_whole = files.iter().zip(was_hit).any(|(file, was_hit)| !was_hit && disk.read_file(file).is_some());
+        if has_whole || !files.iter().any(|file| disk.has_unreadable_sector(file)) {
             return;
         }
-        self.process.failed_history_reads += 1;
-        let existing = files.iter().filter(|file| self.disk().read_file(file).is_some()).count();
-        if self.process.failed_history_reads == 2 * existing {
-            self.lose_history();
+        self.note(format_args!("the operator removes the history"));
+        for file in files {
+            self.extent().hits.entry(file.into()).or_default().insert(primary);
+            if self.disk().read_file(file).is_some() {
+                self.machine.tamper(primary, &|disk| Vandal::new(disk).delete(file));
+            }
         }
-    }
-
-    fn lose_history(&mut self) {
-        self.history.may_lose_epochs();
-        self.history.note_break();
-        self.members_may_rejoin();
-        self.restart_followers(Excuse::LostHistory);
     }
 
     fn extent(&mut self) -> &mut Extent {
@@ -192,6 +194,9 @@ impl World {
     /// A broker halts if a file vanishes under it, and is started again.
     fn becomes_complete(&mut self) -> Flow {
         for attempt in 0..3 {
+            if attempt > 0 && matches!(self.machine.ended, Some(Ended::Halted(_))) {
+                self.remove_history_if_unreadable();
+            }
             if attempt > 0 || !self.machine.is_running() {
                 self.restart_as_it_is()?;
             }
