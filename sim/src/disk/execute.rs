@@ -323,7 +323,7 @@ impl SimDisk {
     }
 
     /// Makes the pending operations durable that `which` chooses.
-    fn commit_names(&mut self, which: impl Fn(Ino, &NameOp) -> bool) {
+    pub(super) fn commit_names(&mut self, which: impl Fn(Ino, &NameOp) -> bool) {
         let profile = self.options.profile;
         for of in self.dirty_dirs.clone() {
             let dir = Arc::make_mut(self.dirs.get_mut(&of).expect("a dirty directory"));

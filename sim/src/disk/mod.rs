@@ -125,6 +125,8 @@ use std::sync::{Arc, OnceLock};
 const ROOT: Ino = 1;
 /// How many removed files are remembered, because their content may show through as stale.
 const REMOVED_MAX: usize = 4;
+/// Removed files and directories are dropped whenever so many have been created. They would slow down a long run.
+const CREATIONS_PER_SWEEP: Ino = 256;
 
 /// What kind of disk it is.
 #[derive(Clone, Debug)]
@@ -347,7 +349,7 @@ impl SimDisk {
 
     fn find_forced(&self, path: &str) -> Option<Ino> {
         let mut ino = self.root_is_durable.then_some(ROOT)?;
-        for name in path.split('/').filter(|name| !name.is_empty()) {
+        for name in names_in(path) {
             ino = self.dirs.get(&ino)?.forced(name)?;
         }
         Some(ino)
@@ -451,6 +453,11 @@ impl SimDisk {
         self.root_is_durable = true;
     }
 
+    /// All operations on names become durable.
+    pub(crate) fn settle_names(&mut self) {
+        self.commit_names(|_, _| true);
+    }
+
     fn forget_process(&mut self) {
         self.pending.clear();
         self.handles.clear();
@@ -460,7 +467,13 @@ impl SimDisk {
             file.late_error = false;
             file.touched();
         }
-        let mentioned: BTreeSet<Ino> = self.dirs.values().flat_map(|dir| dir.mentions()).chain([ROOT]).collect();
+        self.drop_nameless();
+    }
+
+    /// Drops the files and directories that are not open, and to which no power loss can give a name.
+    fn drop_nameless(&mut self) {
+        let mut mentioned: BTreeSet<Ino> = self.dirs.values().flat_map(|dir| dir.mentions()).chain([ROOT]).collect();
+        mentioned.extend(self.handles.values().map(|handle| handle.ino));
         self.dirs.retain(|ino, _| mentioned.contains(ino));
         let dirs = &self.dirs;
         self.dirty_dirs.retain(|ino| dirs.contains_key(ino));
@@ -500,13 +513,16 @@ impl SimDisk {
     }
 
     fn new_ino(&mut self) -> Ino {
+        if self.ino_next.is_multiple_of(CREATIONS_PER_SWEEP) {
+            self.drop_nameless();
+        }
         self.ino_next += 1;
         self.ino_next - 1
     }
 
     fn find(&self, path: &str) -> Result<Ino, IoError> {
         let mut ino = ROOT;
-        for name in path.split('/').filter(|name| !name.is_empty()) {
+        for name in names_in(path) {
             let dir = self.dirs.get(&ino).ok_or_else(|| error(IoErrorKind::Other, "not a directory", path))?;
             let entry = dir.cached.get(name);
             ino = *entry.ok_or_else(|| error(IoErrorKind::NotFound, "no such file or directory", path))?;
@@ -559,6 +575,11 @@ fn not_open(file: FileId) -> IoError {
 
 fn error(kind: IoErrorKind, what: &str, path: &str) -> IoError {
     IoError { kind, detail: format!("{what}: {path}") }
+}
+
+fn names_in(path: &str) -> impl Iterator<Item = &str> {
+    // The search for a single `char` is made for long texts, and is slower here.
+    path.split(['/']).filter(|name| !name.is_empty())
 }
 
 pub(crate) fn parent(path: &str) -> &str {

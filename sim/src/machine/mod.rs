@@ -301,15 +301,25 @@ impl Machine {
 
     /// The effects that can be carried out next.
     pub fn runnable(&self) -> Vec<(CopyId, EffectId)> {
-        let answering = (0..).map(CopyId).zip(&self.directories).filter(|(_, of)| of.condition != Condition::Hangs);
-        let in_store = self.store.as_ref().and_then(|store| {
-            // A start does not wait for ever.
-            let answers = store.condition != Condition::Hangs || !matches!(self.process, Process::Serving { .. });
-            store.access.next().filter(|_| answers)
-        });
-        let on_disks = answering.flat_map(|(copy, of)| of.disk.runnable().into_iter().map(move |id| (copy, id)));
-        let on_disks = on_disks.filter(|(copy, id)| !self.is_stalled(*copy, *id));
-        on_disks.chain(in_store.map(|id| (self.store_id(), id))).collect()
+        let mut runnable = Vec::new();
+        for (copy, directory) in (0..).map(CopyId).zip(&self.directories) {
+            if directory.condition == Condition::Hangs || directory.disk.queued().next().is_none() {
+                continue;
+            }
+            for id in directory.disk.runnable() {
+                if !self.is_stalled(copy, id) {
+                    runnable.push((copy, id));
+                }
+            }
+        }
+        // A start does not wait for ever.
+        if let Some(store) = &self.store
+            && (store.condition != Condition::Hangs || !matches!(self.process, Process::Serving { .. }))
+            && let Some(id) = store.access.next()
+        {
+            runnable.push((self.store_id(), id));
+        }
+        runnable
     }
 
     fn is_stalled(&self, copy: CopyId, id: EffectId) -> bool {

@@ -158,6 +158,8 @@ impl Access {
                 }
                 let is_force = matches!(change, Effect::Force { .. } | Effect::ForceDir { .. });
                 let result = self.apply(id, change);
+                // A store loses no power, and each clone below would carry all its operations on names.
+                self.seen.settle_names();
                 let mut stores = || choices.choose(8, format_args!("the store keeps it"), &|it| it.to_string()) == 0;
                 if is_force || stores() {
                     self.store.borrow_mut().stored = self.seen.clone();
