@@ -13,7 +13,7 @@ use crate::engine::protocol::{NewQueue, PartitionName, QueueScope, Reply};
 use crate::engine::topic::Topic;
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -278,7 +278,9 @@ impl Partitions {
                 None if queue.begins_at_end => partition.log().decided_end(),
                 None => partition.log().start(),
             };
-            if !partition.queues.has(folder) {
+            if let Some(existing) = partition.queues.find(folder) {
+                logs.insert(partition.full_name().into(), existing.next().0);
+            } else {
                 if !creates {
                     continue;
                 }
@@ -286,21 +288,20 @@ impl Partitions {
                 if queue.extends && existing.is_none() {
                     return Err(no_queue(&partition.topic, folder));
                 }
-                check_settings(cx, &partition.topic, &settings)?;
                 lacking.push((partition.id(), begins));
             }
+            check_settings(cx, &partition.topic, &settings)?;
             all_begins.push(partition.queues.toml_of(folder).map_or(begins.0, |toml| toml.begins));
-            logs.insert(partition.full_name().into(), begins.0);
         }
-        let mut new_logs = BTreeSet::new();
+        let mut new_logs = BTreeMap::new();
         all_begins.truncate(all_begins.iter().rposition(|offset| *offset > 0).map_or(0, |last| last + 1));
         let topic_begins = marked.or_else(|| (!set.is_of_dead_letters).then(|| all_begins.into()));
         for (id, begins) in lacking {
             let creation = Creation { begins, settings, topic_begins: topic_begins.clone() };
             let partition = self.get_mut(id).expect("it is in the set");
             partition.queues.create(cx, &partition.topic, op, &queue.name, creation, false);
-            new_logs.insert(partition.full_name().into());
+            new_logs.insert(partition.full_name().into(), begins.0);
         }
-        Ok(Outcome::Done(Reply::QueueScope(Box::new(QueueScope { logs, settings, new_logs }))))
+        Ok(Outcome::Done(Reply::QueueScope(Box::new(QueueScope { logs, new_logs }))))
     }
 }

@@ -16,6 +16,7 @@ pub mod line;
 mod messages;
 mod publish;
 mod queries;
+mod queue_creation;
 pub(crate) mod redis;
 mod redrive;
 mod reply;

@@ -5,7 +5,7 @@ use crate::engine::protocol::{Acquired, Messages, TopicStatus};
 use crate::engine::queue_settings::QueueSettings;
 use crate::engine::settings::Origin;
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -26,11 +26,10 @@ pub(crate) struct NewQueue {
 /// Which partitions have a work queue.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct QueueScope {
-    /// The logs that have the queue or are creating it, each with the offset at which a new queue begins there.
+    /// The logs that have the queue, each with the first offset that it has not looked at.
     pub(crate) logs: BTreeMap<String, u64>,
-    pub(crate) settings: QueueSettings,
-    /// Those of the logs that create it for this request.
-    pub(crate) new_logs: BTreeSet<String>,
+    /// The logs that create it for this request, each with the offset at which it begins there.
+    pub(crate) new_logs: BTreeMap<String, u64>,
 }
 
 /// An escaped name, and the index of a partition.

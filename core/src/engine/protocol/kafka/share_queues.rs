@@ -11,6 +11,7 @@ use crate::engine::format::consumer_group::{SubscribedTopic, SubscribedTopics};
 use crate::engine::format::group_record::{GroupRecord, UsedQueue};
 use crate::engine::format::{layout, names};
 use crate::engine::kafka_configs::{GroupConfig, ShareStart};
+use crate::engine::protocol::queue_creation::create_in_topic;
 use crate::engine::protocol::{
     ExpectedLeader, FoundOffset, GroupState, GroupType, Isolation, NewQueue, OffsetQuery, QueueProgress, RecordChange,
     SeekTo, TopicPartition, command,
@@ -167,30 +168,20 @@ async fn create(
     if let ShareStart::AgeMs(age_ms) = start {
         queue.offsets = offsets_at(exchange, topic, exchange.client.wall_ms().saturating_sub(age_ms) as i64).await?;
     }
-    let name = queue.name.clone();
-    let open = async |log: &str, at, settings| {
-        let request = command::Open {
-            topic: Some(log.into()),
-            group: name.clone(),
-            at,
-            makes_topic: false,
-            settings: Some(Box::new(settings)),
-        };
-        // The name of a topic that has just grown no longer stands for one log.
-        let opened = exchange.call(request, of_queue).await;
-        opened.map(drop).map_err(|failure| failure.replacing(INVALID_TOPIC, COORDINATOR_NOT_AVAILABLE))
+    if topic.partitions > 1 {
+        return create_in_topic(&exchange.client, &topic.name, queue).await.map(drop).map_err(of_queue);
+    }
+    let otherwise = if begins_at_end { SeekTo::End } else { SeekTo::Start };
+    let request = command::Open {
+        topic: Some((*topic.name).into()),
+        group: queue.name,
+        at: queue.offsets.into_values().next().map_or(otherwise, SeekTo::Offset),
+        makes_topic: false,
+        settings: Some(Box::new(settings)),
     };
-    if topic.partitions == 1 {
-        let otherwise = if begins_at_end { SeekTo::End } else { SeekTo::Start };
-        return open(&topic.name, queue.offsets.into_values().next().map_or(otherwise, SeekTo::Offset), settings).await;
-    }
-    let request = command::CreateQueue { topic: Some((*topic.name).into()), queue: Box::new(queue) };
-    let scope = exchange.client.call(request).await.map_err(of_queue)?;
-    // This waits until the queue is durable there.
-    for log in &scope.new_logs {
-        open(log, SeekTo::Offset(scope.logs[log]), scope.settings).await?;
-    }
-    Ok(())
+    // The name of a topic that has just grown no longer stands for one log.
+    let opened = exchange.call(request, of_queue).await;
+    opened.map(drop).map_err(|failure| failure.replacing(INVALID_TOPIC, COORDINATOR_NOT_AVAILABLE))
 }
 
 /// The first offset from this time on, by the name of each partition.

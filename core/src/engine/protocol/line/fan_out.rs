@@ -7,6 +7,7 @@
 use super::encode::{self, encode_end, encode_reply};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::protocol::TopicStatus;
+use crate::engine::protocol::queue_creation::create_in_topic;
 use crate::engine::protocol::script::{Client, Order, Script};
 use crate::engine::protocol::{
     FanOut, Features, Level, LogCommand, NewQueue, PartitionList, PartitionName, QueueCommand, Reply, Request, SeekTo,
@@ -111,26 +112,11 @@ impl FanOut {
                 queue.offsets.insert(log.name.clone(), found);
             }
         }
-        let group = queue.name.clone();
-        let scope =
-            client.call(command::CreateQueue { topic: Some(self.topic().into()), queue: Box::new(queue) }).await?;
+        let scope = create_in_topic(client, self.topic(), queue).await?;
         let mut offsets = Vec::new();
         for log in &self.logs {
-            let Some(begins) = scope.logs.get(&log.name) else {
-                offsets.push(None);
-                continue;
-            };
-            // This waits until the queue is durable there.
-            let open = command::Open {
-                topic: Some(log.name.as_str().into()),
-                group: group.clone(),
-                at: SeekTo::Offset(*begins),
-                makes_topic: false,
-                settings: Some(Box::new(scope.settings)),
-            };
-            let next = offset_of(&client.run(open.into()).await?);
             // A new queue may have looked ahead by now.
-            offsets.push(if scope.new_logs.contains(&log.name) { Some(*begins) } else { next });
+            offsets.push(scope.new_logs.get(&log.name).or(scope.logs.get(&log.name)).copied());
         }
         let next = offsets.iter().flatten().next().copied().unwrap_or(0);
         encode_with_offsets(out, &Reply::Opened { next, is_new: !scope.new_logs.is_empty() }, &offsets);
