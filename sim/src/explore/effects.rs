@@ -1,7 +1,8 @@
 //! Carries out one effect on a disk, with the fault that waits for it.
 
 use super::coverage::{EffectFate, Phase};
-use super::state::{Flow, MILLIS, Trigger, World, fail};
+use super::state::{Flow, MILLIS, World, fail};
+use super::trigger::{Aim, Trigger};
 use crate::check::{clean_mark, effects, removal};
 use crate::disk::{EffectKind, FailedForce, Fault};
 use crate::excuse::Excuse;
@@ -20,36 +21,6 @@ struct OnPrimary {
 }
 
 impl World {
-    /// Lets a fault wait for one of the next effects. Each kind is equally likely, so rare ones are hit often.
-    pub(super) fn arm(&mut self, hazard: Hazard, skips_max: usize) {
-        use EffectKind::*;
-        let scope = self.dice.scope.clone();
-        if self.dice.percent_aside("at a tender spot", 30) {
-            let spots = [
-                (Write, "/watermark"),
-                (Write, ".log"),
-                (Force, ".log"),
-                (Remove, ".log"),
-                (ForceDir, "topics"),
-                (ForceDir, "/orders"),
-                (ForceDir, "/log"),
-            ];
-            let ((kind, suffix), skips) = (self.dice.pick("spot", &spots), self.dice.below("after so many", 3));
-            self.trigger = Some(Trigger { hazard, kind, phase: None, suffix, skips, scope });
-            return;
-        }
-        let kind = if self.dice.percent_aside("at a rare effect", 20) {
-            self.dice.pick("at", &[Open, List, MakeDir, Reserve, Truncate, Link, RemoveDir, Close, DropCache])
-        } else {
-            self.dice.pick("at", &[Write, Write, Force, Force, ForceDir, Rename, Remove, Create, Read])
-        };
-        let skips = self.dice.below("after so many", skips_max);
-        let is_aimed = self.is_serving() && self.dice.percent_aside("in a rare phase", 15);
-        let phases = [Phase::Roll, Phase::Retention, Phase::WorkQueue, Phase::Packing];
-        let phase = is_aimed.then(|| self.dice.pick("phase", &phases));
-        self.trigger = Some(Trigger { hazard, kind, phase, suffix: "", skips, scope });
-    }
-
     pub(super) fn execute(&mut self, runnable: (CopyId, EffectId)) -> Flow {
         let (place, kind) = (runnable.0, self.machine.kind_of(runnable));
         self.show(runnable, kind);
@@ -61,15 +32,14 @@ impl World {
         self.stats.forces += u64::from(matches!(kind, EffectKind::Force | EffectKind::ForceDir));
         let on_primary = self.look_at(runnable, kind)?;
         let phase = on_primary.as_ref().map(|it| it.phase);
-        let fired = self.fire(kind, on_primary.as_ref());
+        let fired = self.fire(kind, phase, on_primary.as_ref().map_or("", |it| &it.path));
         let mut fault = None;
         if let Some(trigger) = fired.as_ref().filter(|it| it.hazard == Hazard::IoError && kind != EffectKind::Close) {
             let scope = std::mem::replace(&mut self.dice.scope, trigger.scope.clone());
             fault = Some(self.io_error(kind, on_primary.as_ref().map(|it| &it.effect)));
             if kind == EffectKind::Read && self.dice.percent_aside("the next read fails too", 50) {
                 let scope = format!("{}, again", trigger.scope);
-                self.trigger =
-                    Some(Trigger { hazard: Hazard::IoError, kind, phase: None, suffix: "", skips: 0, scope });
+                self.trigger = Some(Trigger { hazard: Hazard::IoError, aim: Aim::Kind(kind), skips: 0, scope });
             }
             self.dice.scope = scope;
         }
@@ -155,20 +125,6 @@ impl World {
             }
             Some(_) => Ok(()),
         }
-    }
-
-    /// The trigger, if it has waited for this effect.
-    fn fire(&mut self, kind: EffectKind, on_primary: Option<&OnPrimary>) -> Option<Trigger> {
-        let (path, phase) = on_primary.map_or(("", None), |it| (&it.path, Some(it.phase)));
-        let is_meant = |it: &&mut Trigger| {
-            it.kind == kind && path.ends_with(it.suffix) && (it.phase.is_none() || it.phase == phase)
-        };
-        let trigger = self.trigger.as_mut().filter(is_meant)?;
-        if trigger.skips == 0 {
-            return self.trigger.take();
-        }
-        trigger.skips -= 1;
-        None
     }
 
     /// Decides how an effect fails. In a copy it just does.

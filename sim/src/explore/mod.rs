@@ -6,7 +6,7 @@
 //! | which features and faults a seed has | `plan.rs` |
 //! | the phases of a run | `storm.rs`, `calm.rs`, `age.rs` |
 //! | when effects run, and requests travel | `schedule.rs`, `network.rs` |
-//! | how an effect fails, and which has met which fault | `effects.rs`, `coverage.rs` |
+//! | which effect fails, how, and which has met which fault | `trigger.rs`, `effects.rs`, `coverage.rs` |
 //! | how a process starts and ends | `process.rs` |
 //! | what happens to disks and machines | `disks.rs`, `takeover.rs`, `backup.rs`, `damage.rs`, `havoc/` |
 //! | what clients do in several steps | `episodes.rs`, `groups.rs`, `resident.rs`, `transactions.rs` |
@@ -42,6 +42,7 @@ mod state;
 mod storm;
 mod takeover;
 mod transactions;
+mod trigger;
 mod whole_topic;
 
 pub use crate::verdict::{Finished, Stats, Verdict};

@@ -101,14 +101,11 @@ impl World {
         }
         if is_disturbed {
             self.disturb_disks()?;
-            let hazards =
-                [Hazard::PowerLoss, Hazard::Kill, Hazard::IoError].map(|it| (Some(it), self.plan.against(it, 1)));
-            if let Some(hazard) = self.dice.weighted(
-                "interrupted",
-                &[&[(None, if self.plan.has_fragile_starts { 2 } else { 12 })], &hazards[..]].concat(),
-            ) {
+            if let Some(hazard) = self.draw_hazard("interrupted", if self.plan.has_fragile_starts { 2 } else { 12 }) {
                 let skips_max = self.dice.pick("within", &[40, 8]);
                 self.arm(hazard, skips_max);
+            } else {
+                self.may_arm_for_rarest();
             }
         }
         self.note(format_args!("a process starts"));

@@ -3,10 +3,11 @@
 use super::coverage::{Phase, Sequences};
 use super::havoc::Extent;
 use super::plan::{Plan, Preset};
+use super::trigger::Trigger;
 use crate::check::survival::{Dropped, Survival};
 use crate::clients::{self, client::Client};
 use crate::dice::Dice;
-use crate::disk::{EffectKind, Seeded, SimDisk};
+use crate::disk::{Seeded, SimDisk};
 use crate::excuse::Excuse;
 use crate::feature::Hazard;
 use crate::history::History;
@@ -163,19 +164,6 @@ pub(super) enum Expected {
 pub(super) struct Backup {
     pub(super) disk: SimDisk,
     pub(super) begun: Moment,
-}
-
-/// A fault that waits for an effect. It counts only the effects that it aims at, from the action that has set it.
-pub(super) struct Trigger {
-    pub(super) hazard: Hazard,
-    pub(super) kind: EffectKind,
-    /// `None`: any phase, and any disk.
-    pub(super) phase: Option<Phase>,
-    /// How its path ends. Empty: any.
-    pub(super) suffix: &'static str,
-    /// How many such effects pass before it.
-    pub(super) skips: usize,
-    pub(super) scope: String,
 }
 
 impl World {

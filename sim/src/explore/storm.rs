@@ -73,6 +73,7 @@ const INCIDENTS: &[Incident] = &[
     incident("a job stays behind", |it| if it.packing_logs().is_empty() { 0 } else { 50 }, World::one_job_stays_behind),
     incident("a wrong index", |it| it.plan.against(Hazard::Damage, 6), |it| it.quietly(World::change_index)),
     incident("a stranger", |it| it.plan.with(Feature::Users, 10), World::stranger_is_refused),
+    incident("a scrub", |_| 4, World::begin_scrub),
 ];
 
 impl World {
@@ -211,10 +212,17 @@ impl World {
 
     /// A fault may hit one of the next effects.
     pub(super) fn may_interrupt(&mut self, skips_max: usize) {
-        let hazards = [Hazard::PowerLoss, Hazard::IoError, Hazard::Kill].map(|it| (Some(it), self.plan.against(it, 1)));
-        if let Some(hazard) = self.dice.weighted("interrupted", &[&[(None, 6)], &hazards[..]].concat()) {
+        if let Some(hazard) = self.draw_hazard("interrupted", 6) {
             self.arm(hazard, skips_max);
         }
+    }
+
+    /// It runs beside the next actions, and must report no damage where there is none.
+    fn begin_scrub(&mut self) -> Flow {
+        let connection = self.machine.connect();
+        self.command(connection, "SCRUB NOW")?;
+        self.machine.disconnect(connection);
+        Ok(())
     }
 
     fn stop_under_load(&mut self) -> Flow {
