@@ -1,5 +1,6 @@
 //! Runs a handler for each job of a work queue.
 
+mod damage;
 mod delivery;
 mod handler;
 mod lease;
@@ -18,7 +19,7 @@ use crate::error::Error;
 use crate::options::Options;
 use crate::transaction::Transaction;
 use handler::{HandlerPolicy, report_partial_queue};
-use policy::Policy;
+use policy::{DamageWatch, Policy};
 use slot::{Plan, Slot};
 use std::hash::{BuildHasher, RandomState};
 use std::io::Write;
@@ -52,6 +53,7 @@ impl Worker {
             queue: queue.to_owned(),
             lease_ms: None,
             creates_queue: true,
+            damage: DamageWatch::default(),
             // `eprintln!` would panic if nobody reads.
             report: Box::new(|notice| drop(writeln!(io::stderr(), "plimsoll worker: {notice}"))),
             stopper: Stopper::new(),

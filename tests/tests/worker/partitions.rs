@@ -4,6 +4,7 @@ use super::*;
 use plimsoll_client::{AsyncClient, Batch, Delivered, Message, Position, Publisher};
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader, Write};
+use std::os::unix::fs::FileExt;
 use std::os::unix::net::UnixStream;
 
 const ORDERS: Option<&str> = Some("orders");
@@ -266,6 +267,26 @@ fn a_worker_serves_the_healthy_partitions_beside_a_missing_one() {
     working.wait_for(|notice| matches!(notice, Notice::Retrying(_)));
     shop.client().enqueue(Some("orders#2"), Level::Durable, &Job::new(b"order")).unwrap();
     wait_until("a job", || gate.came().len() == 1);
+    working.stop();
+}
+
+#[test]
+fn p7_a_worker_reports_the_jobs_that_wait_for_a_damaged_one() {
+    let (address, data) = (lasting_address(), tempfile::tempdir().unwrap());
+    let broker = Broker::start(&data.path().join("data"), &["--listen", &address, "--recent-bytes", "off"]);
+    let shop = Shop { broker: Some(broker), address, data };
+    let mut client = shop.client();
+    for value in [b"paid", b"sent"] {
+        client.enqueue(None, Level::Durable, &Job::new(value).key(b"anna")).unwrap();
+    }
+    client.create_queue(None, "bill", SeekTo::Start, &[("order", "key")]).unwrap();
+    wait_until("the keys", || shop.client().queues(None).unwrap()[0].blocked == 1);
+    let path = shop.data.path().join("data/topics/default/log/00000000000000000000.log");
+    let at = std::fs::read(&path).unwrap().windows(4).position(|bytes| bytes == b"paid").unwrap();
+    std::fs::File::options().write(true).open(&path).unwrap().write_all_at(b"P", at as u64).unwrap();
+
+    let working = Working::start(Worker::new(&shop.address, None, "bill").concurrency(2), |_| Ok(()));
+    working.wait_for(|notice| matches!(notice, Notice::DamagedJobs { damaged: 1, blocked: 1, .. }));
     working.stop();
 }
 

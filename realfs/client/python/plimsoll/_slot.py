@@ -12,7 +12,7 @@ import traceback
 from collections import Counter
 from collections.abc import Awaitable, Coroutine
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, Callable, Union
 
 from ._asynchronous import AsyncClient
@@ -21,7 +21,7 @@ from ._connector import is_permanent
 from ._errors import CannotConnect, ConnectionLost, PlimsollError, Refused
 from ._levels import log
 from ._protocol import Gap, Group, Message
-from ._requests import REASON_BYTES, configure, create_queue, partitions
+from ._requests import REASON_BYTES, configure, create_queue, partitions, queues
 from ._transaction import Transaction
 
 HandlerResult = Union[BaseException, Transaction, None]
@@ -32,6 +32,9 @@ WAIT_MS = 500
 """A stop lets a reserve end by itself, because cutting it off could use up a delivery of a job."""
 PAUSE = 0.5
 SETTINGS_AGE = 5.0
+FIRST_DAMAGE_CHECK = 2.0
+"""The broker finds damage when it reads a job, so the first reservations come before the first check."""
+DAMAGE_CHECK_INTERVAL = 15.0
 PATIENCE_AT_STOP = 5.0
 """A lease can be long, and a stop must not wait so long for a broker that is away."""
 SILENT_WAIT = 5.0
@@ -63,6 +66,9 @@ class Shared:
     """An outage is logged once, and not by every slot for every attempt."""
     is_partial: bool = False
     """Only some partitions have the queue, and that was logged."""
+    has_damage: bool = False
+    """The queue has damaged jobs, and that was logged."""
+    next_damage_check: float = field(default_factory=lambda: time.monotonic() + FIRST_DAMAGE_CHECK)
 
     def __str__(self) -> str:
         return f"queue {self.queue} of topic {self.topic}"
@@ -116,6 +122,10 @@ class Slot:
             if time.monotonic() - shared.read_at > SETTINGS_AGE:
                 shared.settings, shared.read_at = await self._read_settings(), time.monotonic()
             has_settings = True
+            if time.monotonic() >= shared.next_damage_check:
+                shared.next_damage_check = time.monotonic() + DAMAGE_CHECK_INTERVAL
+                with suppress(Refused):
+                    await self._warn_of_damage()
             # A number and not "default": the slot must know when the lease ends, also if the setting has just changed.
             self._lease_ms = shared.lease_ms or int(shared.settings["lease-ms"])
             found = await self._client.reserve(shared.queue, topic=shared.topic, wait_ms=WAIT_MS, lease_ms=self._lease_ms)
@@ -180,6 +190,22 @@ class Slot:
             own = jobs.pop(shared.queue, "all")
             text = "%s is new, beside %s; jobs to deliver: %s; create_queue=False refuses a misspelt name"
             log.warning(text, shared, list(jobs), own)
+
+    async def _warn_of_damage(self) -> None:
+        """No reservation fails for a damaged job, though it holds back all later ones of its key (P7)."""
+        shared = self._shared
+        damaged = blocked = 0
+        for queue in await self._client._ask(replace(queues(shared.topic), group=Group(shared.topic, shared.queue))):
+            if queue["name"] == shared.queue and int(queue.get("damaged", 0)) > 0:
+                damaged += int(queue["damaged"])
+                blocked += int(queue["blocked"])
+        if damaged > 0 and not shared.has_damage:
+            text = (
+                "%s has damaged jobs that can't be read: %s, and %s more wait for earlier jobs of their keys; "
+                "the broker's CORRUPT_RECORD lines name them, and `plimsoll repair` removes the damage"
+            )
+            log.warning(text, shared, damaged, blocked)
+        shared.has_damage = damaged > 0
 
     async def _work(self, job: Message) -> bool:
         """Whether the job was confirmed or given back."""

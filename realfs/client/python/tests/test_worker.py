@@ -267,6 +267,20 @@ class Threads(WorkerCase):
         wait_until(lambda: client.queues("t#2")[0]["confirmed"] == "1")
         self.assertFalse(running.done())
 
+    def test_p7_jobs_that_wait_for_a_damaged_one_are_logged(self):
+        self.start("--recent-bytes", "off")
+        self.client = self.connect()
+        for value in ("paid", "sent"):
+            self.client.publish(value, key="anna")
+        self.client.create_queue("q", order="key")
+        wait_until(lambda: self.queue("blocked") == 1)
+        with Path(self.broker.directory.name, "data/topics/default/log", f"{0:020}.log").open("r+b") as segment:
+            segment.seek(segment.read().index(b"paid"))
+            segment.write(b"P")
+        self.work(self.started.append)
+        self.wait_for_log("has damaged jobs that can't be read: 1, and 1 more")
+        self.assertEqual(self.started, [])
+
     def test_run_warns_once_that_it_ignores_results(self):
         self.client.publish_batch(["x", "y"])
         self.work(lambda job: Transaction().publish("result"))

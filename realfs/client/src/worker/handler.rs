@@ -56,6 +56,9 @@ impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for Han
     const REPEATS_EXTENSIONS: bool = true;
 
     fn reservation(&mut self, client: &mut Client) -> Result<Option<Reservation>, Error> {
+        if let Some(notice) = self.plan.damage.poll(client, self.plan.topic.as_deref(), &self.plan.queue) {
+            (self.plan.report)(&notice);
+        }
         if self.settings.read.elapsed() >= SETTINGS_LAST {
             self.settings = Settings::read(client, self.plan)?;
         }

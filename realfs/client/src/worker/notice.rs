@@ -57,6 +57,16 @@ pub enum Notice {
         /// [`Notice::Failed`], [`Notice::LeaseLost`] or [`Notice::Gap`].
         notice: Box<Notice>,
     },
+    /// The broker can't read some jobs of the queue. They wait until a copy heals them, or the topic is repaired.
+    #[non_exhaustive]
+    DamagedJobs {
+        /// The name of the queue.
+        queue: String,
+        /// How many jobs are damaged.
+        damaged: u64,
+        /// How many jobs of their partitions wait for earlier ones of their keys.
+        blocked: u64,
+    },
 }
 
 impl fmt::Display for Notice {
@@ -77,6 +87,11 @@ impl fmt::Display for Notice {
             Notice::QueuePartial { queue, missing } => write!(
                 f,
                 "{queue:?} is missing in {missing} of the partitions, so their jobs don't run; extend_queue adds it"
+            ),
+            Notice::DamagedJobs { queue, damaged, blocked } => write!(
+                f,
+                "{queue:?} has damaged jobs that can't be read: {damaged}, and {blocked} more wait for earlier jobs of \
+                 their keys; the broker's CORRUPT_RECORD lines name them, and `plimsoll repair` removes the damage"
             ),
             Notice::Retrying(error) => write!(f, "{error}; trying again"),
             Notice::QueueCreated { queue, jobs, others } => write!(

@@ -2,6 +2,8 @@
 //!
 //! This module is for that command. It can change in any release.
 
+pub use super::damage::DamageWatch;
+
 use crate::client::Client;
 use crate::error::Error;
 use crate::transaction::Transaction;

@@ -2,7 +2,7 @@
 
 use super::lease::{Lease, Origin};
 use super::notice::Notice;
-use super::policy::{GiveBack, NoJob, Policy, Reservation, Settled};
+use super::policy::{DamageWatch, GiveBack, NoJob, Policy, Reservation, Settled};
 use super::stopper::Stopper;
 use crate::backoff::Backoff;
 use crate::client::Client;
@@ -23,6 +23,7 @@ pub(super) struct Plan {
     /// `None`: that of the queue.
     pub(super) lease_ms: Option<u64>,
     pub(super) creates_queue: bool,
+    pub(super) damage: DamageWatch,
     pub(super) report: Box<dyn Fn(&Notice) + Send + Sync>,
     pub(super) stopper: Stopper,
 }

@@ -13,10 +13,8 @@ use super::super::seek::seek_to;
 use super::super::stdout;
 use super::super::values;
 use super::terms::{Settings, Terms};
-use plimsoll_client::worker_policy::{GiveBack, NoJob, Policy, Reservation, Settled};
-use plimsoll_client::{
-    Client, Code, Error, Message, Notice, Options, QueueStatus, SeekTo, Stopper, Transaction, Worker,
-};
+use plimsoll_client::worker_policy::{DamageWatch, GiveBack, NoJob, Policy, Reservation, Settled};
+use plimsoll_client::{Client, Code, Error, Message, Notice, Options, SeekTo, Stopper, Transaction, Worker};
 use plimsoll_core::engine::format::layout;
 use std::io::{self, Write};
 use std::ops::ControlFlow;
@@ -99,8 +97,6 @@ const WAIT_STEP: Duration = Duration::from_secs(1);
 const PAUSE: Duration = Duration::from_secs(1);
 /// After this time the queue's settings are read again, so that `queue alter` reaches a running worker.
 const SETTINGS_LAST: Duration = Duration::from_secs(1);
-/// An idle slot asks so often whether its queue has damaged jobs.
-const ASK_FOR_DAMAGE: Duration = Duration::from_secs(15);
 /// During a pause, the worker checks this often whether it should stop.
 const LOOK: Duration = Duration::from_millis(200);
 
@@ -134,7 +130,7 @@ struct Shared {
     scope_check: Once,
     /// So that only one slot says that the queue is paused.
     pause_notice: Once,
-    damage_notice: Once,
+    damage: DamageWatch,
     held_back: Mutex<HeldBack>,
     /// How many more messages may be processed.
     left: AtomicU64,
@@ -184,7 +180,7 @@ pub(super) fn run(args: Args) -> i32 {
         opening: Mutex::new(()),
         scope_check: Once::new(),
         pause_notice: Once::new(),
-        damage_notice: Once::new(),
+        damage: DamageWatch::default(),
         held_back: Mutex::new(HeldBack::new("queue work", Some(&args.at.topic))),
         left: AtomicU64::new(args.count.unwrap_or(u64::MAX)),
         confirmed: AtomicU64::new(0),
@@ -265,7 +261,6 @@ struct CommandPolicy<'a> {
     shared: &'a Shared,
     run: Option<Run>,
     idle_since: Instant,
-    damage_asked: Instant,
     /// The broker had no room, and that was reported already.
     was_full: bool,
     /// The broker is too old to know the settings of a queue.
@@ -301,6 +296,9 @@ impl Policy for CommandPolicy<'_> {
         }
         drop(opening);
         self.shared.scope_check.call_once(|| first_use::warn_of_partial_queue(client, &at.topic, group));
+        if let Some(notice) = self.shared.damage.poll(client, self.topic(), group) {
+            complain("queue work", notice);
+        }
         let wait = wait.map_or(WAIT_STEP, |wait| wait.min(WAIT_STEP));
         Ok(Some(Reservation { wait_ms: ms(wait), lease_ms: ms(terms.lease(&self.settings)) }))
     }
@@ -410,7 +408,6 @@ impl<'a> CommandPolicy<'a> {
             shared,
             run: None,
             idle_since: Instant::now(),
-            damage_asked: Instant::now(),
             was_full: false,
             is_broker_old: false,
             settings: Settings::default(),
@@ -440,10 +437,6 @@ impl<'a> CommandPolicy<'a> {
         if !self.has_waited_enough() {
             if let Ok(mut held_back) = self.shared.held_back.try_lock() {
                 held_back.tell_if_stuck(client);
-            }
-            if self.damage_asked.elapsed() >= ASK_FOR_DAMAGE {
-                self.damage_asked = Instant::now();
-                self.tell_of_damage(&client.queues(self.topic()).unwrap_or_default());
             }
         } else if self.awaits_lone_job(client) {
             self.shared.pause(LOOK, Shared::is_stopping);
@@ -481,23 +474,8 @@ impl<'a> CommandPolicy<'a> {
             let notice = format!("{} is paused; `plimsoll queue resume` lets it go on", self.args.group);
             self.shared.pause_notice.call_once(|| complain("queue work", notice));
         }
-        self.tell_of_damage(&queues);
-    }
-
-    /// Otherwise the queue would look empty, though such a job holds back all later ones of its key.
-    fn tell_of_damage(&self, queues: &[QueueStatus]) {
-        let (mut damaged, mut blocked) = (0, 0);
-        for queue in queues.iter().filter(|queue| queue.group == self.args.group && queue.damaged > 0) {
-            damaged += queue.damaged;
-            blocked += queue.blocked;
-        }
-        if damaged > 0 {
-            let notice = format!(
-                "{} has damaged jobs that can't be read: {damaged}, and {blocked} more wait for earlier jobs of their \
-                 keys; the broker's CORRUPT_RECORD lines name them, and `plimsoll repair` removes the damage",
-                self.args.group
-            );
-            self.shared.damage_notice.call_once(|| complain("queue work", notice));
+        if let Some(notice) = self.shared.damage.check(&queues, &self.args.group) {
+            complain("queue work", notice);
         }
     }
 
