@@ -22,7 +22,16 @@ pub(crate) fn sent(history: &mut History, client: usize, has_rights: bool, call:
     let moment = history.tick();
     let (at_ns, generation) = (history.now_ns, history.generation.clone());
     let is_contested = history.open.values().any(|other| ends_leases(other, client));
-    let sent = Sent { client, has_rights, call, moment, at_ns, generation, is_contested };
+    let sent = Sent {
+        operations_sent: call.operations.len(),
+        client,
+        has_rights,
+        call,
+        moment,
+        at_ns,
+        generation,
+        is_contested,
+    };
     for other in history.open.values_mut() {
         other.is_contested |= ends_leases(&sent, other.client);
     }

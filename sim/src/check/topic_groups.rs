@@ -40,7 +40,7 @@ pub(super) fn answered(
     if !is_fetch || history.process.is_stopping || !history.is_live(log) {
         return Ok(());
     }
-    if sent.call.operations.len() == 1 && history.plan_of(log).retention != Retention::Unconsumed {
+    if sent.operations_sent == 1 && history.plan_of(log).retention != Retention::Unconsumed {
         return Ok(());
     }
     // A new partition does not get a group that was deleted in another one.

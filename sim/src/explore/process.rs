@@ -2,7 +2,7 @@
 
 use super::coverage::Phase;
 use super::state::{End, Flow, Process, World, fail};
-use crate::check::survival::{self, Survival};
+use crate::check::survival::{self, Dropped, Survival};
 use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
 use crate::history::Circumstances;
@@ -290,7 +290,9 @@ impl World {
             self.clients_go_back(survival);
             if is_handover { self.members_may_rejoin() } else { self.members_must_rejoin() }
         }
-        self.copies.stranded.retain(|(disk, _)| *disk != primary);
+        // A message that is served again is judged as all others are, and compaction may remove it.
+        let is_served = |message: &Dropped| message.is_on(self.machine.disk(primary), &self.history);
+        self.copies.stranded.retain(|(disk, message)| *disk != primary && !is_served(message));
         if let Some(home) = home.filter(|home| *home != primary) {
             let on_home = dropped.into_iter().filter(|message| message.is_on(self.machine.disk(home), &self.history));
             self.copies.stranded.extend(on_home.map(|message| (home, message)));

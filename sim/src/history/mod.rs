@@ -167,6 +167,8 @@ pub(crate) struct Sent {
     pub(crate) generation: Option<Generation>,
     /// Another request may have taken away the leases that it gets.
     pub(crate) is_contested: bool,
+    /// How many operations the client has sent. Each partition that its topic gets meanwhile adds one to `call`.
+    pub(crate) operations_sent: usize,
 }
 
 impl Sent {
