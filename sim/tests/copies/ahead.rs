@@ -139,3 +139,72 @@ fn p18_a_takeover_fetches_a_journal_that_has_begun_anew_in_the_copy_that_is_ahea
         }
     }
 }
+
+fn ask(machine: &mut Machine, client: ConnectionId, request: &str) -> String {
+    let reply = machine.ask(client, &format!("{request}\n"));
+    assert!(!reply.starts_with("ERR"), "{request}: {reply}");
+    machine.run_until(|machine| machine.runnable().is_empty());
+    reply
+}
+
+/// Returns how many dead letters the queue `q` has afterwards.
+fn fail_job(machine: &mut Machine, client: ConnectionId, log: &str, offset: u64) -> u64 {
+    ask(machine, client, &format!("RESERVE @{log} q 1 0 900"));
+    ask(machine, client, &format!("ABORT @{log} q {offset}"));
+    ask(machine, client, &format!("FAILED @{log} q 0 9")).matches("dead-offset").count() as u64
+}
+
+#[test]
+fn p16_a_takeover_fetches_no_dead_letter_whose_journal_it_cannot_fetch() {
+    for (partitions, log) in [(1, "t"), (2, "t#0"), (2, "t#1")] {
+        for (commit_log_bytes, earlier_letters) in [(0, 0), (0, 1), (1 << 20, 0), (1 << 20, 1)] {
+            let config = Config { commit_log_bytes, ..config() };
+            let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+            let client = started(&mut machine);
+            ask(&mut machine, client, &format!("CREATE @t partitions={partitions}"));
+            ask(&mut machine, client, &format!("OPEN @{log} q start max-deliveries=1"));
+            for offset in 0..earlier_letters {
+                ask(&mut machine, client, &format!("PUB @{log} REPLICATED early"));
+                fail_job(&mut machine, client, log, offset);
+            }
+            ask(&mut machine, client, &format!("PUB @{log} REPLICATED job"));
+            set(&mut machine, 1, Condition::Hangs);
+            assert_eq!(fail_job(&mut machine, client, log, earlier_letters), earlier_letters + 1);
+            ask(&mut machine, client, &format!("PUB @{log} DURABLE purged"));
+            ask(&mut machine, client, &format!("PURGE @{log} end"));
+            machine.kill(&mut Replay::default());
+            machine.replace_disk(CopyId(0));
+            set(&mut machine, 1, Condition::Works);
+
+            let client = started(&mut machine);
+            assert_eq!(machine.first(), Some(CopyId(1)));
+            assert_eq!(fail_job(&mut machine, client, log, earlier_letters), earlier_letters + 1, "{log}");
+            let kept = machine.content_of(CopyId(2)).tree();
+            assert!(kept.keys().any(|path| layout::is_in(path, layout::DAMAGED) && path.contains(".dead/log/")));
+        }
+    }
+}
+
+#[test]
+fn p16_an_earlier_primary_gives_no_dead_letter_of_a_job_that_is_served_again() {
+    let mut machine = super::machine(3);
+    let client = started(&mut machine);
+    for request in ["CREATE @t", "OPEN @t q start max-deliveries=1", "PUB @t REPLICATED job"] {
+        ask(&mut machine, client, request);
+    }
+    set(&mut machine, 1, Condition::Hangs);
+    set(&mut machine, 2, Condition::Hangs);
+    assert_eq!(fail_job(&mut machine, client, "t", 0), 1);
+    set(&mut machine, 1, Condition::Works);
+    set(&mut machine, 2, Condition::Works);
+    for condition in [Condition::Hangs, Condition::Works] {
+        machine.kill(&mut Replay::default());
+        set(&mut machine, 0, condition);
+        machine.reports.clear();
+        machine.start();
+        assert!(machine.run_until(|machine| machine.is_ready() && machine.runnable().is_empty()));
+    }
+    let client = machine.connect();
+    assert_eq!(fail_job(&mut machine, client, "t", 0), 1);
+    assert!(machine.directories[0].disk.read_file(&layout::segment("topics/t.dead", 0)).is_some());
+}

@@ -139,9 +139,14 @@ impl Comparison<'_> {
             let has_missed_start = self.source.has_missed_start(&self.recorder.get());
             let is_of_lost_growth =
                 !is_there && has_missed_start && small::is_of_lost_growth(&self.primary, &self.copy, &dir).await;
+            // Their jobs were served without them (`Source::limit_dead_letters`).
+            let has_outdated_letters = has_missed_start
+                && dir == topic
+                && layout::is_of_dead_letters(topic)
+                && id.is_some_and(|id| !self.recorder.get().logs.contains_key(&id));
             let is_missed = || {
                 let is_abandoned = self.source.names_reused_offsets(&self.recorder.get(), &dir, of_topic);
-                let is_abandoned = is_abandoned || is_of_lost_growth;
+                let is_abandoned = is_abandoned || is_of_lost_growth || has_outdated_letters;
                 let would_know = self.source.has_known_removals(&self.recorder.get()) && id.is_some();
                 self.expected.contains(&dir) || (would_know && !is_abandoned && (is_same_topic || dir == topic))
             };

@@ -193,6 +193,10 @@ impl Healing {
         for source in &mut self.sources {
             source.limit_if_compacted(&self.history, &whole).await;
             source.limit_if_far_ahead(&self.history, &whole).await;
+            // No other copy can be ahead.
+            if self.is_takeover || source.has_missed_start(&self.history) {
+                source.limit_dead_letters(&self.history, &whole).await;
+            }
         }
         for _ in 0..ROUNDS_MAX {
             let before = self.healed.len();

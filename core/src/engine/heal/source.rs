@@ -6,7 +6,7 @@ use crate::engine::config::Config;
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::history::{Epoch, History};
-use crate::engine::format::layout;
+use crate::engine::format::{layout, names};
 use crate::engine::io::Io;
 use crate::engine::log::history;
 use crate::engine::recovery::inspect::TopicFindings;
@@ -30,6 +30,8 @@ pub(crate) struct Source {
     is_far_ahead: bool,
     /// The directories of the logs that start there after their end here.
     pub(super) unconnected: BTreeSet<String>,
+    /// See [`Source::limit_dead_letters`].
+    letters_without_journal: BTreeSet<String>,
 }
 
 /// One log in the primary and in a copy.
@@ -57,6 +59,7 @@ impl Source {
             is_early_backup: false,
             is_far_ahead: false,
             unconnected: BTreeSet::new(),
+            letters_without_journal: BTreeSet::new(),
         }
     }
 
@@ -144,9 +147,37 @@ impl Source {
         }
     }
 
+    /// It gives no dead letters of those of these whole logs whose journals it can't extend: the log starts there after
+    /// its end here, or was served without the letters.
+    ///
+    /// Crash story: a start fetched a dead letter, but not the journal that had given up its job. The job ran again,
+    /// and got a second letter (P16).
+    pub(super) async fn limit_dead_letters(&mut self, own: &History, logs: &[&TopicFindings]) {
+        let dirs = BTreeSet::from_iter(small::topic_dirs(&self.io).await.unwrap_or_default());
+        let served_dirs = BTreeSet::from_iter(own.logs.values().map(|log| &log.dir));
+        for log in logs.iter().filter(|log| log.group.is_none()) {
+            let (name, id) = (log.toml.name_in(&log.name), &log.toml.log_id);
+            // The first partition has the folder of its topic.
+            for origin in [name, &names::partition(name, 0)] {
+                let letters = layout::topic(&names::folder(&layout::dead_letters(origin)));
+                if !dirs.contains(&letters) {
+                    continue;
+                }
+                let was_served_without =
+                    self.has_missed_start(own) && own.logs.contains_key(id) && !served_dirs.contains(&letters);
+                if was_served_without || small::marks(&self.io, &log.dir(), id).await.0 > log.end {
+                    self.letters_without_journal.insert(letters);
+                }
+            }
+        }
+    }
+
     /// Whether its log in this directory can speak of messages that the primary can't fetch, as a journal does of those
     /// of its topic.
     pub(super) fn is_far_ahead_in(&self, dir: &str) -> bool {
+        if self.letters_without_journal.contains(dir) {
+            return true;
+        }
         let is_topic_unconnected = || self.unconnected.contains(layout::parent(layout::parent(dir)));
         self.is_far_ahead || (layout::is_queue(dir) && is_topic_unconnected())
     }
@@ -189,6 +220,7 @@ impl Source {
         (self.has_missed_start(own) || is_far_ahead)
             && match topic {
                 Some(topic) => is_far_ahead || own.first_offset_after(&topic, epoch.number).is_some(),
+                None if layout::is_of_dead_letters(dir) => is_far_ahead,
                 None => [layout::COMMIT_LOG, layout::KAFKA_COMMITS].iter().any(|name| dir == layout::topic(name)),
             }
     }
