@@ -125,6 +125,20 @@ impl Watermark {
         running.clean && running.sequence > anchored.sequence && values(running) == values(anchored)
     }
 
+    /// The ids in its slots, the likelier one first. `toml`: what is left of the log's settings.
+    ///
+    /// They differ if a power loss has left the sector of a deleted log in place of a slot. That is mostly the running
+    /// one, which stays unforced for long.
+    pub(crate) fn log_ids(&self, toml: &[u8]) -> Vec<LogId> {
+        let is_named = |id: &LogId| {
+            let text = alloc::format!("{:032x}", u128::from_be_bytes(*id));
+            memchr::memmem::find(toml, text.as_bytes()).is_some()
+        };
+        let mut ids = Vec::from_iter([self.anchored, self.running].into_iter().flatten().map(|slot| slot.log_id));
+        ids.sort_by_key(|id| !is_named(id));
+        ids
+    }
+
     /// The current slot: the valid one with the higher sequence, or the running one if the sequences are equal.
     pub fn current(&self) -> Option<Slot> {
         match (self.running, self.anchored) {

@@ -97,9 +97,10 @@ pub(super) async fn committed_max(io: &Io, dir: &str, id: &LogId) -> u64 {
 /// The id of the log in this directory, from any file that still has it.
 pub(crate) async fn log_id(io: &Io, dir: &str) -> Option<LogId> {
     let read = async |path: String| read_with_retry(io, &path).await.unwrap_or_default().unwrap_or_default();
-    match TopicToml::parse(&read(layout::log_toml(dir)).await) {
+    let file = read(layout::log_toml(dir)).await;
+    match TopicToml::parse(&file) {
         Ok(toml) => Some(toml.log_id),
-        Err(_) => Watermark::read(&read(layout::watermark(dir)).await).current().map(|slot| slot.log_id),
+        Err(_) => Watermark::read(&read(layout::watermark(dir)).await).log_ids(&file).first().copied(),
     }
 }
 

@@ -118,9 +118,7 @@ pub(super) async fn identify(
     let (watermark, mut watermark_is_hurt) = originals.read(&layout::watermark(&dir)).await?.unwrap_or_default();
     let raw = Watermark::read(&watermark);
     let producers = originals.producers(&dir).await?.and_then(|(file, _)| producers::log_id(&file));
-    let slots = [raw.running, raw.anchored];
-    let ids =
-        toml.iter().map(|toml| toml.log_id).chain(slots.iter().flatten().map(|slot| slot.log_id)).chain(producers);
+    let ids = toml.iter().map(|toml| toml.log_id).chain(raw.log_ids(&text)).chain(producers);
     let mut ids: Vec<LogId> = ids.collect();
     ids.dedup();
 
