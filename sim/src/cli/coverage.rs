@@ -55,7 +55,7 @@ struct Impossible {
     reason: &'static str,
 }
 
-const LINKED: &str = "only a snapshot links files, and it counts as serving";
+const LINKED: &str = "files are linked only into a snapshot or damaged/, and that counts as serving";
 const DROPPED: &str = "only the scrub and a recovery drop cached pages";
 
 /// Why some combinations can't happen. The first entry that matches gives the reason.

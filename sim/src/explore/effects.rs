@@ -82,10 +82,11 @@ impl World {
 
     /// What the broker was doing when it emitted this effect on its primary. Call it once, before the effect runs.
     fn phase_of(&mut self, effect: &Effect, kind: EffectKind, path: &str) -> Phase {
-        if self.process.ready.is_none() {
+        // On one disk a start links a file in about one of 10,000 seeds, which is too rare for cells of its own.
+        if self.process.ready.is_none() && kind != EffectKind::Link {
             return self.phase_of_start;
         }
-        if paths::is_in_snapshot(path) {
+        if paths::is_in_snapshot(path) || kind == EffectKind::Link {
             return Phase::Serving;
         }
         let disk = self.machine.disk(self.primary());
