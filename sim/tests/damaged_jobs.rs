@@ -80,7 +80,8 @@ fn p7_the_error_names_all_jobs_of_a_damaged_batch() {
     k.expect("PUB @t DURABLE later", "OK 3 DURABLE");
     flip(&mut k, b"paid");
     k.expect("OPEN @t q start order=key\nRESERVE @t q 9 0 9000", "… cancel the jobs 0-2");
-    k.expect("QUEUES @t", "… damaged=3 …");
+    k.expect("QUEUES @t", "… ready=0 … damaged=3 …");
+    k.expect("QUEUES @t", "… blocked=1…");
     k.expect("CANCEL @t q 0\nRESERVE @t q 9 0 9000", "CANCELLED 1 | … cancel the jobs 1-2");
     k.expect("CANCEL @t q 1 2", "CANCELLED 2");
     assert_eq!(reports(&k.h, "CORRUPT_RECORD").len(), 1);

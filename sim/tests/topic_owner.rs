@@ -463,3 +463,39 @@ fn p12_new_partitions_get_a_group_that_has_only_fetched() {
     k.restart();
     k.expect("ENABLE partitions\nGROUPS @t", "…END 3");
 }
+
+/// [`three`] with the queue `q` from the end, which only the first partition has got. Each has one more message then.
+fn with_incomplete_queue() -> Kafka {
+    let mut k = three();
+    k.expect("ENABLE partitions\nOPEN @t q end", "… OPENED 1 new offsets=1,1,1");
+    k.h.stop();
+    let disk = without(&without(&k.h.disk, &layout::queues(DIRS[1])), &layout::queues(DIRS[2]));
+    let mut k = Kafka::on(disk, plain());
+    (0..3).for_each(|index| k.expect(&format!("PUB @t#{index} DURABLE new"), "OK 1 DURABLE"));
+    k
+}
+
+#[test]
+fn p15_an_extension_finishes_a_creation_from_where_the_queue_was_to_begin() {
+    for (from, jobs) in [("start", "MSG 1 new | END 1"), ("end", "END 0")] {
+        let mut k = with_incomplete_queue();
+        k.expect(&format!("ENABLE partitions\nOPEN @t q {from} extend"), "… OPENED …");
+        k.expect("RESERVE @t#2 q 9 0 9000", jobs);
+    }
+}
+
+#[test]
+fn p3_a_paused_queue_is_paused_in_the_partitions_that_it_gets() {
+    for request in ["OPEN @t q start extend", "OPEN @t q start", "RESERVE @t q 9 0 9000"] {
+        let mut k = with_incomplete_queue();
+        k.expect("ENABLE partitions\nPAUSE @t q", "… PAUSED q");
+        for _ in 0..2 {
+            let reply = k.line(&format!("ENABLE partitions\n{request}"));
+            assert!(!reply.contains("MSG") && !reply.contains("ERR"), "{request}: {reply}");
+        }
+        k.restart();
+        k.expect("QUEUES @t#2", "… paused=yes…");
+        k.expect("ENABLE partitions\nRESERVE @t q 9 0 9000\nRESUME @t q", "… | END 0 | RESUMED q");
+        k.expect("RESERVE @t#2 q 9 0 9000", "MSG 1 new | END 1");
+    }
+}

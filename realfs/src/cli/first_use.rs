@@ -1,7 +1,7 @@
 //! The first consumer creates a group or a work queue. With a misspelt name, everything that is done would silently be done again.
 
 use super::failure::{Failure, complain, messages};
-use plimsoll_client::{Client, Code, Error};
+use plimsoll_client::{Client, Code, Error, SeekTo};
 use std::io::{self, IsTerminal};
 
 /// How many names a line lists.
@@ -40,7 +40,9 @@ pub(super) fn warn_of_partial_queue(client: &mut Client, topic: &str, name: &str
     let all = client.partitions(topic).map_or(0, |logs| logs.len());
     let queues = if all > 1 { client.queues(Some(topic)).unwrap_or_default() } else { Vec::new() };
     let own = queues.iter().filter(|queue| queue.group == name).count();
-    if (1..all).contains(&own) {
+    // This finishes a creation for the whole topic that was interrupted, as the first reservation would.
+    if (1..all).contains(&own) && client.open_all(Some(topic), name, SeekTo::Start).map_or(own, |logs| logs.len()) < all
+    {
         let advice = "`plimsoll queue extend` adds it to the others";
         complain(
             "queue work",

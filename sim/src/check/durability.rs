@@ -118,7 +118,7 @@ pub(super) fn journal(log: &Log, queue: Queue, disk: &SimDisk) -> Option<Journal
 }
 
 /// The value of a cell on the platter. `None`: it is not stored as such.
-pub(super) fn stored_value(history: &History, number: usize, cell: Cell, disk: &SimDisk) -> Option<i64> {
+pub(crate) fn stored_value(history: &History, number: usize, cell: Cell, disk: &SimDisk) -> Option<i64> {
     let log = &history.logs[number];
     let of_topic = || image::settings(&log.dir(), disk).filter(|toml| toml.log_id == log.id);
     let of_queue = |queue: Queue| image::settings(&layout::queue(&log.dir(), &queue.escaped()), disk);

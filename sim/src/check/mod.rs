@@ -31,7 +31,7 @@
 
 mod atomicity;
 pub(crate) mod clean_mark;
-mod durability;
+pub(crate) mod durability;
 pub(crate) mod effects;
 mod epochs;
 pub(crate) mod format;

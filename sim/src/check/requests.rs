@@ -50,6 +50,9 @@ pub(crate) fn sent(history: &mut History, client: usize, has_rights: bool, call:
         if let Operation::Log(log, op) = operation {
             topic_groups::sent(history, client, *log, op);
         }
+        if let Operation::Log(log, LogOp::Pause { queue: Some(queue), is_paused: true }) = *operation {
+            topics::may_copy_pause(history, log, queue);
+        }
         if let Operation::Log(log, LogOp::Queue(queue, op)) = *operation {
             match op {
                 QueueOp::Open | QueueOp::Reserve { .. } if sent.call.is_for_topic => {

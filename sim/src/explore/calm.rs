@@ -2,6 +2,7 @@
 //! that it is owed (P6), publishing resumes, and space is freed (P22). The broker is not restarted for that.
 
 use super::state::{Flow, MILLIS, PROGRESS_MS, World, fail};
+use crate::check::durability::stored_value;
 use crate::check::{queues, space};
 use crate::clients::{KAFKA, LINE, REDIS};
 use crate::excuse::Excuse;
@@ -80,9 +81,12 @@ impl World {
 
     fn consumers_resume(&mut self) -> Flow {
         for log in self.history.live_logs() {
+            let is_stored = |world: &World, cell| stored_value(&world.history, log, cell, world.disk()) != Some(NONE);
             for cell in Cell::PAUSED {
                 if let Cell::Paused(queue) = cell
                     && self.may_exist(log, cell)
+                    // RESUME is refused if a partition has got neither the queue nor its pause.
+                    && (is_stored(self, cell) || queue.is_none_or(|queue| is_stored(self, Cell::QueueExists(queue))))
                 {
                     self.insist(LINE, &Call::on_log(log, LogOp::Pause { queue, is_paused: false }))?;
                 }

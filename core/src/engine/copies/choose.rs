@@ -303,8 +303,8 @@ pub(super) async fn look_at_replacement(
 }
 
 fn is_ahead_of_others() -> String {
-    "a broker has served from it, and later ones went on without it; it can have DURABLE messages that are nowhere else; see what is in it \
-     (plimsoll export --data), then remove its files"
+    "a broker has served from it, and later ones went on without it; it can have DURABLE messages that are nowhere \
+     else; stop the broker, see what is in it (plimsoll export --data), then remove its files"
         .into()
 }
 

@@ -256,7 +256,10 @@ impl Partitions {
         let marked = set.topic_begins(self, folder);
         let created_ms = set.served(self).filter_map(|it| Some(it.queues.toml_of(folder)?.created_ms)).min();
         let existing = set.ids().find_map(|id| Some(self.get_mut(id)?.queues.named(folder)?.toml().queue));
-        let creates = existing.is_none() || queue.extends || marked.is_some() || set.is_of_dead_letters;
+        let adds_partitions = queue.extends || queue.is_repeated;
+        // Otherwise an extension that finishes an interrupted creation would run the jobs from before the queue.
+        let has_own_start = queue.extends && (queue.begins_at_end || !queue.offsets.is_empty());
+        let creates = existing.is_none() || adds_partitions || marked.is_some() || set.is_of_dead_letters;
         let settings = existing.filter(|_| creates).unwrap_or(queue.settings);
         let (mut logs, mut lacking) = (BTreeMap::new(), Vec::new());
         let mut all_begins = Vec::new();
@@ -271,7 +274,7 @@ impl Partitions {
             let is_same_log =
                 Offset(stored) <= partition.log().durable() && Some(partition.toml().created_ms) <= created_ms;
             let begins = match queue.offsets.get(partition.full_name()) {
-                _ if marked.is_some() && !queue.extends && is_same_log => Offset(stored),
+                _ if marked.is_some() && !has_own_start && is_same_log => Offset(stored),
                 // A dead-letter log that is younger than the queue has only letters that the queue must deliver.
                 _ if existing.is_some() && !queue.extends => partition.log().start(),
                 Some(offset) => partition.topic.check_durable(Offset(*offset))?,
@@ -293,6 +296,9 @@ impl Partitions {
             check_settings(cx, &partition.topic, &settings)?;
             all_begins.push(partition.queues.toml_of(folder).map_or(begins.0, |toml| toml.begins));
         }
+        if let Some(wait) = self.pause_before_creation(cx, set, folder, &lacking)? {
+            return Ok(wait);
+        }
         let mut new_logs = BTreeMap::new();
         all_begins.truncate(all_begins.iter().rposition(|offset| *offset > 0).map_or(0, |last| last + 1));
         let topic_begins = marked.or_else(|| (!set.is_of_dead_letters).then(|| all_begins.into()));
@@ -303,5 +309,29 @@ impl Partitions {
             new_logs.insert(partition.full_name().into(), begins.0);
         }
         Ok(Outcome::Done(Reply::QueueScope(Box::new(QueueScope { logs, new_logs }))))
+    }
+
+    /// If a work queue is paused wherever it exists, stores that in the logs that are about to get it, and returns the
+    /// wait for that. A crash in between leaves a pause without a queue, which RESUME ends too.
+    fn pause_before_creation(
+        &mut self,
+        cx: &mut Context,
+        set: &LogSet,
+        group: &str,
+        lacking: &[(PartitionId, Offset)],
+    ) -> Result<Option<Outcome>, RequestError> {
+        let is_running = |partition: &Partition| partition.queues.has(group) && !partition.will_be_paused(group);
+        if !set.has_queue(self, group) || set.served(self).any(is_running) {
+            return Ok(None);
+        }
+        let mut causes = Vec::new();
+        for (id, _) in lacking {
+            let partition = self.get_mut(*id).expect("it is in the set");
+            if !partition.topic.is_paused(group) && causes.len() < FILES_AT_ONCE {
+                partition.store_pause(cx, group)?;
+                causes.push(Cause::Queue(*id, group.into()));
+            }
+        }
+        Ok(causes.pop().map(|cause| Outcome::wait([cause])))
     }
 }

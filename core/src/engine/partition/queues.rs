@@ -278,14 +278,18 @@ impl Queues {
                 self.creating.remove(&name);
                 let place = LogName::queue(&topic.name, &name);
                 let Some(error) = not_created(cx, &place, trouble) else { return };
-                let refusal =
-                    |what| RequestError::new(Code::DiskFull, format!("{what} {place} could not be made: {error}"));
-                opener.into_iter().for_each(|open| cx.outbox.refuse(open, refusal("work queue")));
+                let message = format!(
+                    "work queue {} of {} could not be made: {error}; make room, and try again",
+                    names::unescape(&name),
+                    names::unescape(topic.full_name())
+                );
+                let refusal = RequestError::new(Code::DiskFull, message);
+                opener.into_iter().for_each(|open| cx.outbox.refuse(open, refusal.clone()));
                 // A first RESERVE may use the space of the ballast (P11).
                 if topic.log.storage().disk.helps_retry(&error, releases) {
                     return topic.wake(cx, &Cause::Queue(topic.id(), name));
                 }
-                topic.refuse(cx, &Cause::Queue(topic.id(), name), &refusal("topic"));
+                topic.refuse(cx, &Cause::Queue(topic.id(), name), &refusal);
             }
             Some(Ended::Search { op, name, settings, found: Ok(Offset(offset)) }) => {
                 let (topic, at) = (Some(topic.full_name().into()), SeekTo::Offset(offset));

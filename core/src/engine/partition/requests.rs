@@ -330,16 +330,26 @@ impl Partition {
 
     fn pause(&mut self, cx: &mut Context, op: &Operation, name: &str, pauses: bool) -> HandlerResult {
         let topic = &self.topic;
-        if !self.has_group(name) && !topic.is_paused(name) {
+        if self.queues.is_changing(name) && !self.queues.is_being_deleted(name) {
+            return Ok(Outcome::wait([Cause::Queue(self.id(), name.into())]));
+        }
+        if !self.has_group(name) && !topic.is_paused(name) && !self.will_be_paused(name) {
             let message = format!("topic {} has no group or work queue {name}", topic.name);
             return Err(RequestError::new(Code::NoGroup, message));
         }
-        if pauses && topic.toml.paused.len() >= PAUSED_MAX {
-            let message =
-                format!("topic {} has {PAUSED_MAX} paused groups already, the most that there may be", topic.name);
-            return Err(RequestError::new(Code::BadRequest, message));
+        if pauses {
+            self.check_room_for_pause()?;
         }
         Ok(self.alterations.push(cx, topic, op.id, Alteration::Pause { group: name.into(), pauses }))
+    }
+
+    pub(super) fn check_room_for_pause(&self) -> Result<(), RequestError> {
+        if self.topic.toml.paused.len() >= PAUSED_MAX {
+            let message =
+                format!("topic {} has {PAUSED_MAX} paused groups already, the most that there may be", self.topic.name);
+            return Err(RequestError::new(Code::BadRequest, message));
+        }
+        Ok(())
     }
 
     pub(crate) fn purge(&mut self, cx: &mut Context, op: &Operation, before: Offset) -> HandlerResult {

@@ -13,7 +13,7 @@ use crate::engine::format::topic_file::{PartitionOf, TopicToml};
 use crate::engine::io::{Home, Io, TaskId};
 use crate::engine::kafka_configs::{ConfigChange, KafkaConfigs, TopicConfig};
 use crate::engine::log::{LogHandle, Trouble, clean, defaults, files};
-use crate::engine::operation::Outcome;
+use crate::engine::operation::{Cause, Outcome};
 use crate::engine::protocol::{Level, Reply, SettingValue, Ticket};
 use crate::engine::settings::{Change, Setting, Settings, all_effective};
 use alloc::boxed::Box;
@@ -43,7 +43,7 @@ pub(super) enum Alteration {
 
 /// The changes that are not stored yet.
 pub(super) struct Alterations {
-    /// The first one is being stored. One without an operation is for the catalogue.
+    /// The first one is being stored. One without an operation is for the catalogue, or for a new work queue.
     queue: VecDeque<(Alteration, Option<Ticket>)>,
     tasks: Tasks<Result<TopicToml, Trouble>>,
     /// What Kafka's configs take. Partition 0 counts them for all.
@@ -69,6 +69,28 @@ impl Partition {
     pub(crate) fn store_pending_settings(&mut self, cx: &mut Context, change: Change, configs: Option<KafkaConfigs>) {
         self.alterations.queue.push_back((Alteration::PendingSettings(Box::new(change), configs), None));
         self.alterations.store_next(cx, &self.topic);
+    }
+
+    /// Whether a group is paused when all changes are stored that were asked for.
+    pub(super) fn will_be_paused(&self, name: &str) -> bool {
+        for (alteration, _) in self.alterations.queue.iter().rev() {
+            if let Alteration::Pause { group, pauses } = alteration
+                && group == name
+            {
+                return *pauses;
+            }
+        }
+        self.topic.is_paused(name)
+    }
+
+    /// Pauses a work queue that it is about to get. [`Cause::Queue`] follows.
+    pub(super) fn store_pause(&mut self, cx: &mut Context, name: &str) -> Result<(), RequestError> {
+        if !self.will_be_paused(name) {
+            self.check_room_for_pause()?;
+            self.alterations.queue.push_back((Alteration::Pause { group: name.into(), pauses: true }, None));
+            self.alterations.store_next(cx, &self.topic);
+        }
+        Ok(())
     }
 
     /// [`Notice::SettingsCopied`] follows.
@@ -137,7 +159,15 @@ impl Alterations {
             }
             Err(trouble) => Err(refusal(cx, &format!("topic {name}"), trouble)?),
         };
+        if let Alteration::Pause { group, pauses: true } = &alteration {
+            let cause = Cause::Queue(topic.id(), group.clone());
+            match &result {
+                Err(error) if operation.is_none() => topic.refuse(cx, &cause, error),
+                _ => topic.wake(cx, &cause),
+            }
+        }
         match (operation, result, &alteration) {
+            (None, _, Alteration::Pause { .. }) => {}
             (_, _, Alteration::CopyOfSettings) => cx.notify(Notice::SettingsCopied),
             (None, result, _) => cx.notify(Notice::SettingsStored(topic.id(), result)),
             (Some(operation), Err(error), _) => cx.outbox.refuse(operation, error),

@@ -12,7 +12,7 @@ use alloc::collections::BTreeMap;
 /// must not do that. Its queue would not say that it is for the whole topic, so if the disk then had no room for the
 /// other partitions, nobody would add them later, and their jobs would never run (P15).
 pub(super) async fn create_in_topic(client: &Client, topic: &str, queue: NewQueue) -> Result<QueueScope, RequestError> {
-    let request = command::CreateQueue { topic: Some(topic.into()), queue: Box::new(queue) };
+    let mut request = command::CreateQueue { topic: Some(topic.into()), queue: Box::new(queue) };
     let mut created = BTreeMap::new();
     loop {
         let scope = client.call(request.clone()).await?;
@@ -20,5 +20,6 @@ pub(super) async fn create_in_topic(client: &Client, topic: &str, queue: NewQueu
             return Ok(QueueScope { new_logs: created, ..scope });
         }
         created.extend(scope.new_logs);
+        request.queue.is_repeated = true;
     }
 }

@@ -19,7 +19,7 @@ pub(super) struct Directory {
 
 impl Directory {
     pub(super) fn open(data: &Path) -> Result<Directory, String> {
-        let advice = "leave out --data to export from this broker, or stop it first";
+        let advice = "stop it first; or, unless this is a copy, leave out --data to export from this broker";
         let (_, lock) = open_unused(data, Access::Read, advice)?;
         Ok(Directory { root: data.to_owned(), records: records_in(data), _lock: lock })
     }

@@ -358,16 +358,23 @@ impl Queue {
     pub(super) fn status(&self, cx: &Context, topic: &PartitionState) -> QueueStatus {
         let (journal, backlog) = (self.log().status(), self.share.backlog.counts(&cx.io, topic.log.start()));
         let status = self.share.status(cx.now(), topic.log.start());
+        let (mut ready, mut blocked, mut damaged) = (status.ready + backlog.ready, backlog.blocked, status.damaged);
+        if let Some(damage) = self.blocking_damage(topic) {
+            damaged += damage.end.0 - damage.start.0;
+            blocked += topic.log.message_counts().between(damage.end..topic.log.stable().max(damage.end));
+        } else {
+            ready = self.with_unseen(topic, ready);
+        }
         QueueStatus {
             group: self.full_name.clone(),
             waiting: topic.waiters.count(&Cause::Message(self.key())) as u64,
             journal_bytes: journal.bytes,
             journal_forces: journal.forces,
             paused: topic.is_paused(&self.name),
-            ready: self.with_unseen(topic, status.ready + backlog.ready),
+            ready,
             scheduled: backlog.scheduled,
-            blocked: backlog.blocked,
-            damaged: status.damaged + self.blocking_damage(topic).map_or(0, |it| it.end.0 - it.start.0),
+            blocked,
+            damaged,
             ..status
         }
     }

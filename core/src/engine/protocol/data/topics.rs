@@ -21,6 +21,8 @@ pub(crate) struct NewQueue {
     pub(crate) begins_at_end: bool,
     /// It exists in some partitions, and the others get it too.
     pub(crate) extends: bool,
+    /// This request has begun to create it. So all partitions get it, also if another client's was first in one.
+    pub(crate) is_repeated: bool,
 }
 
 /// Which partitions have a work queue.
