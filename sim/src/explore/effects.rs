@@ -1,8 +1,7 @@
 //! Carries out one effect on a disk, with the fault that waits for it.
 
 use super::coverage::{EffectFate, Phase};
-use super::state::{Flow, MILLIS, World, fail};
-use super::trigger::{Aim, Trigger};
+use super::state::{Aim, Flow, MILLIS, Trigger, World, fail};
 use crate::check::{clean_mark, effects, removal};
 use crate::disk::{EffectKind, FailedForce, Fault};
 use crate::excuse::Excuse;

@@ -3,11 +3,10 @@
 use super::coverage::{Phase, Sequences};
 use super::havoc::Extent;
 use super::plan::{Plan, Preset};
-use super::trigger::Trigger;
 use crate::check::survival::{Dropped, Survival};
 use crate::clients::{self, client::Client};
 use crate::dice::Dice;
-use crate::disk::{Seeded, SimDisk};
+use crate::disk::{EffectKind, Seeded, SimDisk};
 use crate::excuse::Excuse;
 use crate::feature::Hazard;
 use crate::history::History;
@@ -164,6 +163,26 @@ pub(super) enum Expected {
 pub(super) struct Backup {
     pub(super) disk: SimDisk,
     pub(super) begun: Moment,
+}
+
+/// A fault that waits for an effect. It counts only the effects that it aims at, from the action that has set it.
+pub(super) struct Trigger {
+    pub(super) hazard: Hazard,
+    pub(super) aim: Aim,
+    /// How many such effects pass before it.
+    pub(super) skips: usize,
+    pub(super) scope: String,
+}
+
+/// The effects that a trigger counts. All but `Kind` are those of the primary.
+#[derive(Clone, Copy)]
+pub(super) enum Aim {
+    Kind(EffectKind),
+    InPhase(EffectKind, Phase),
+    /// Their paths end with this text.
+    AtPath(EffectKind, &'static str),
+    /// Any of those that `trigger.rs` lists.
+    Rarest,
 }
 
 impl World {

@@ -1,7 +1,7 @@
 //! Chooses the effect at which the next fault strikes.
 
 use super::coverage::Phase;
-use super::state::World;
+use super::state::{Aim, Trigger, World};
 use crate::disk::EffectKind::{self, *};
 use crate::feature::Hazard;
 
@@ -14,26 +14,6 @@ const RAREST: &[(EffectKind, &[Phase])] = &[
     (RemoveDir, &[Phase::FirstStart, Phase::RecoveryOfRecovery, Phase::WorkQueue]),
     (Close, &[Phase::Roll, Phase::Packing]),
 ];
-
-/// A fault that waits for an effect. It counts only the effects that it aims at, from the action that has set it.
-pub(super) struct Trigger {
-    pub(super) hazard: Hazard,
-    pub(super) aim: Aim,
-    /// How many such effects pass before it.
-    pub(super) skips: usize,
-    pub(super) scope: String,
-}
-
-/// The effects that a trigger counts. All but `Kind` are those of the primary.
-#[derive(Clone, Copy)]
-pub(super) enum Aim {
-    Kind(EffectKind),
-    InPhase(EffectKind, Phase),
-    /// Their paths end with this text.
-    AtPath(EffectKind, &'static str),
-    /// Any of [`RAREST`].
-    Rarest,
-}
 
 impl World {
     /// Lets a fault wait for one of the next effects. Each kind is equally likely, so rare ones are hit often.
