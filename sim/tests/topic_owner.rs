@@ -499,3 +499,14 @@ fn p3_a_paused_queue_is_paused_in_the_partitions_that_it_gets() {
         k.expect("RESERVE @t#2 q 9 0 9000", "MSG 1 new | END 1");
     }
 }
+
+#[test]
+fn p15_a_pause_that_a_crash_has_left_without_its_queue_is_no_ordered_group() {
+    let mut k = three();
+    k.expect("ENABLE partitions\nOPEN @t q start\nPAUSE @t q", "… PAUSED q");
+    k.h.stop();
+    let mut k = Kafka::on(without(&k.h.disk, &layout::queues(DIRS[2])), plain());
+    k.expect("GROUPS @t#2", "END 0");
+    k.expect("ENABLE partitions\nOPEN @t q start\nRESUME @t q", "… offsets=0,0,0 | RESUMED q");
+    k.expect("RESERVE @t#2 q 9 0 9000", "MSG 0 m2 | END 1");
+}

@@ -155,6 +155,7 @@ impl Broker {
         }
         partitions.find_missing_queues(cx);
         partitions.all_mut().for_each(|partition| partition.started(cx));
+        partitions.forget_groups_of_paused_queues(cx);
         self.commit_log.open(cx, partitions, started.kept);
         self.coordinator.started(cx, partitions, &origin);
         cx.notify(Notice::TopicsChanged);

@@ -311,6 +311,26 @@ impl Partitions {
         Ok(Outcome::Done(Reply::QueueScope(Box::new(QueueScope { logs, new_logs }))))
     }
 
+    /// A start takes a pause without a queue for that of an ordered group. But if another log of the set has such a
+    /// queue, it is from [`Partitions::pause_before_creation`], and the group would keep the queue out.
+    pub(crate) fn forget_groups_of_paused_queues(&mut self, cx: &mut Context) {
+        let mut mistaken = Vec::new();
+        for partition in self.all() {
+            for name in &partition.topic.toml.paused {
+                if partition.groups.by_name().get(name).is_some_and(|group| group.is_empty())
+                    && let Some(place) = self.set_of(partition.full_name())
+                    && self.log_set(&place.name).is_some_and(|set| set.has_queue(self, name))
+                {
+                    mistaken.push((partition.id(), name.clone()));
+                }
+            }
+        }
+        for (id, name) in mistaken {
+            let partition = self.get_mut(id).expect("just found");
+            partition.groups.forget_empty(cx, &partition.topic, &name);
+        }
+    }
+
     /// If a work queue is paused wherever it exists, stores that in the logs that are about to get it, and returns the
     /// wait for that. A crash in between leaves a pause without a queue, which RESUME ends too.
     fn pause_before_creation(
