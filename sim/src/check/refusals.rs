@@ -134,6 +134,10 @@ fn has_cause_in_log(
         (Refusal::NoTopic, LogOp::Queue(queue, _)) if sent.call.share.is_some() => {
             history.attached.get(&(*queue, log)).is_none_or(|since| *since > sent.moment)
         }
+        // Kafka has no other code for a queue that a rival has deleted.
+        (Refusal::NoTopic, LogOp::Queue(queue, QueueOp::Reset { .. })) => {
+            known.cells.was_written_since(Cell::QueueExists(*queue), NONE, sent.moment)
+        }
         // The first letter creates their topic.
         (Refusal::NoTopic, LogOp::ReadLetters { from }) => {
             *from == 0
