@@ -34,6 +34,14 @@ pub(crate) async fn create(io: Io, parts: Parts, toml: String) -> Result<LogHand
 pub(crate) async fn create_with(io: Io, parts: Parts, toml: String, has_queues: bool) -> Result<LogHandle, Trouble> {
     let dir = parts.dir.clone();
     let tmp = layout::tmp(&dir);
+    // Crash story: a full disk had no room to record a deletion, and the topic was created again. That removed the
+    // leftover which told of the deletion, so the next start missed the old work queues, and was refused (P8).
+    if let Some(recorder) = parts.storage.recorder().filter(|recorder| !recorder.is_saved()) {
+        let replaces_listed = recorder.get().logs.values().any(|log| log.dir == dir);
+        if replaces_listed {
+            recorder.save(&io).await?;
+        }
+    }
     forget_name(&io, &tmp).await?;
     remove_tree(&io, &tmp).await.map_err(Trouble::Halt)?;
     if let Err(trouble) = fill(&io, &tmp, parts.id, toml, has_queues).await {
