@@ -6,6 +6,8 @@ use crate::kafka_client::{Kafka, record};
 use crate::kafka_txn_client::{ABORT, COMMIT, Producer};
 use crate::streams::{resp, told};
 use plimsoll_core::config::Config;
+use plimsoll_core::format::layout;
+use plimsoll_sim::harness::NaiveDisk;
 use plimsoll_sim::kafka::compression::LZ4;
 use plimsoll_sim::kafka::records::Record;
 use serde_json::json;
@@ -292,5 +294,55 @@ fn p24_an_open_transaction_holds_back_only_its_partitions() {
     k.append(("t", 2), &records("a"));
     for request in ["FETCH @t g 9 0", "RESERVE @t q 9 0 1000"] {
         k.expect(&format!("ENABLE partitions\n{request}\n{request}"), "…partition=2 | MSG 0 a | END 1 | END 0");
+    }
+}
+
+/// Crash story: *the segment that was closed twice*.
+#[test]
+fn p24_outcomes_survive_a_backup_during_which_their_segment_is_closed() {
+    const PRODUCERS: &str = "topics/default/producers";
+    let fills_a_segment = format!("PUB DURABLE {}", ".".repeat(2048));
+    // A start closes a large segment by itself.
+    for (is_by_earlier_release, copy_whole_bytes_max) in [(false, 0), (false, 4096), (true, 0), (true, 4096)] {
+        let config = Config { segment_bytes: 2048, check_before_ready_bytes: 1, copy_whole_bytes_max, ..cold() };
+        let (mut k, mut p) = with_producer(config.clone());
+        k.expect(&fills_a_segment, "OK 0 DURABLE");
+        k.txn(&mut p, T, &records("aborted"), ABORT);
+        k.txn(&mut p, T, &records("committed"), COMMIT);
+        k.expect("PURGE 1", "PURGED 1");
+        let operator = k.h.connect();
+        k.h.hold(|_, path| layout::is_in(path, layout::SNAPSHOT));
+        k.h.send(operator, b"SNAPSHOT\n");
+        k.expect(&fills_a_segment, "OK 5 DURABLE");
+        let purger = k.h.connect();
+        k.h.send(purger, b"PURGE 5\n");
+        k.h.release();
+        k.h.run();
+        assert!(k.h.replies(operator).starts_with("SNAPSHOT "));
+
+        let mut backup = NaiveDisk::default();
+        for (path, bytes) in k.h.disk.files() {
+            if let Some(path) = path.strip_prefix("snapshot/") {
+                backup.put(path, &bytes);
+            }
+        }
+        // The file ends with the entry of its last closed segment, and a checksum.
+        let [newer, mut file] = [&k.h.disk, &backup].map(|disk| disk.files()[PRODUCERS].clone());
+        let entry = &newer[newer.len() - 36..newer.len() - 4];
+        assert_eq!(entry[..16], [1u64.to_be_bytes(), 5u64.to_be_bytes()].concat());
+        file.truncate(file.len() - 4);
+        assert!(!file.ends_with(entry));
+        if is_by_earlier_release {
+            file.extend(entry);
+            file.extend(crc32c::crc32c(&file).to_be_bytes());
+            backup.put(PRODUCERS, &file);
+        }
+
+        let mut k = Kafka::on(backup, config.clone());
+        k.expect(&fills_a_segment, "OK 5 DURABLE");
+        let mut p = k.txn_init("p");
+        k.txn(&mut p, T, &records("later"), COMMIT);
+        k.restart();
+        k.expect("READ 1 1", "MSG 3 committed | END 1");
     }
 }

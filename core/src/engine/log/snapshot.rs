@@ -157,8 +157,8 @@ pub(crate) async fn fill(io: &Io, snapshot: &LogSnapshot, given_up: &Cell<bool>)
     Ok(io.remove(&growing).await?)
 }
 
-/// Writes the `producers` file without the publishes that came after the snapshot (crash story: *the answer for a
-/// missing message*).
+/// Writes the `producers` file for only the closed segments of the snapshot (crash stories: *the answer for a missing
+/// message* and *the segment that was closed twice*).
 async fn fill_producers(io: &Io, snapshot: &LogSnapshot) -> Result<(), SnapshotError> {
     let path = layout::producers(&snapshot.dir);
     let newer = layout::tmp(&layout::in_snapshot(&path));
@@ -166,7 +166,7 @@ async fn fill_producers(io: &Io, snapshot: &LogSnapshot) -> Result<(), SnapshotE
     let Some(mut producers) = producers::parse(&file, &snapshot.slot.log_id) else {
         return Err(damaged(format!("{path} is damaged")));
     };
-    producers.keep_below(snapshot.slot.durable);
+    producers.keep_below(snapshot.active);
     put(io, &path, producers::encode_with_transactions(&producers, &snapshot.transactions, &snapshot.slot.log_id))
         .await?;
     Ok(io.remove(&newer).await?)

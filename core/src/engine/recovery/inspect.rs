@@ -232,6 +232,8 @@ pub struct TopicFindings {
     pub(crate) transactions: TransactionIndex,
     /// The `producers` file knows of frames of transactions above the persisted watermark.
     pub(crate) is_producers_ahead: bool,
+    /// It calls the last segment closed, as it can in a backup by 0.6.5 or earlier.
+    pub(crate) is_last_segment_described: bool,
     /// The `producers` file has all remembered publishes below this offset.
     pub(crate) stored_below: u64,
     /// The length of that file.
@@ -277,6 +279,7 @@ impl TopicFindings {
             dedup: Dedup::default(),
             transactions: TransactionIndex::default(),
             is_producers_ahead: false,
+            is_last_segment_described: false,
             stored_below: 0,
             producers_bytes: 0,
             index_below_line: Index::new(stride),
@@ -778,6 +781,7 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
         let expected = topic.start;
         return ended(topic.damaged("missing-segment", path, 0, expected));
     }
+    topic.is_last_segment_described = producers.closed.last().map(|closed| &closed.base) == bases.last();
     let mut listed = Vec::new();
     for (at, base) in bases.iter().enumerate() {
         let (file, length) = io.open(layout::segment(&dir, *base)).await?;

@@ -69,6 +69,9 @@ pub(crate) async fn restore(
             anchor::write_slot(io, watermark(found), first_to_write(found), &slot).await?;
             io.force(watermark(found)).await.map_err(Trouble::Halt)?;
         }
+        if found.is_last_segment_described {
+            forget_last_segment(io, found, &dir).await?;
+        }
         if in_place::is_needed(io, config, found, is_tight) {
             in_place::keep_tail(io, config, found).await?;
         } else {
@@ -143,6 +146,18 @@ fn without_transactions_if_ahead(found: &TopicFindings, file: &[u8]) -> Option<V
     known.keep_below(found.end);
     known.closed.clear();
     Some(producers::encode(&known, &found.toml.log_id))
+}
+
+/// Takes the last segment out of the `producers` file, before [`copy_tail`] or a roll can close it (crash story: *the
+/// segment that was closed twice*).
+async fn forget_last_segment(io: &Io, found: &mut TopicFindings, dir: &str) -> Result<(), Trouble> {
+    let (path, id) = (layout::producers(dir), &found.toml.log_id);
+    let file = read_whole(io, &path).await.map_err(Trouble::Halt)?.unwrap_or_default();
+    let Some((mut known, transactions)) = producers::parse_with_transactions(&file, id) else { return Ok(()) };
+    known.keep_below(found.segments.last().expect("a log has a segment").base);
+    replace(io, dir, &path, producers::encode_with_transactions(&known, &transactions, id).into()).await?;
+    (found.stored_below, found.is_last_segment_described) = (known.below, false);
+    Ok(())
 }
 
 /// The directories that a log has, or must get.
@@ -271,6 +286,7 @@ pub(crate) fn is_clean(config: &Config, found: &TopicFindings) -> bool {
         && !lacks_directory(found)
         && !found.is_toml_outdated
         && !found.is_producers_ahead
+        && !found.is_last_segment_described
 }
 
 /// The slot that a power loss may have torn or made old: the invalid one, otherwise the newer one.
