@@ -256,3 +256,32 @@ fn p20_a_new_topic_that_was_repaired_without_its_copy_is_fetched_back() {
         }
     }
 }
+
+/// The first copy has the run, but can't show that it still has the value before it.
+#[test]
+fn p20_the_run_of_a_tombstone_comes_from_another_copy_if_the_first_is_damaged_before_it() {
+    for is_serving in [false, true] {
+        let mut machine = machine(3);
+        let client = started(&mut machine);
+        assert_eq!(machine.ask(client, "CREATE @c\n"), "CREATED c\n");
+        fill(&mut machine, client, &format!("{VALUES}{TOMBSTONE}"));
+        fill(&mut machine, client, "");
+        compact(&mut machine, client);
+        let whole = machine.ask(client, "READ @c 0 2\n");
+        assert!(whole.starts_with("GAP 0 1\nMSG 1 live\nGAP 2 3\n"), "{whole}");
+
+        let segment = machine.content_of(CopyId(0)).read_file(FIRST).unwrap();
+        let value = segment.windows(4).position(|word| word == b"live").unwrap() as u64;
+        machine.tamper(CopyId(1), &|disk| Vandal::new(disk).flip(FIRST, value, 1));
+        machine.tamper(CopyId(0), &|disk| Vandal::new(disk).flip(FIRST, value + 24, 1));
+        if !is_serving {
+            machine.kill(&mut Replay::default());
+            started(&mut machine);
+        }
+        let client = machine.connect();
+        machine.ask(client, "SCRUB NOW\n");
+        wait_ms(&mut machine, 200_000);
+        assert!(told(&machine, &format!("HEALED file={FIRST}")), "{:?}", machine.reports);
+        assert_eq!(machine.ask(client, "READ @c 0 2\n"), whole);
+    }
+}

@@ -11,7 +11,7 @@ use crate::engine::effect::CopyId;
 use crate::engine::format::frame::Salt;
 use crate::engine::format::{layout, topic_file};
 use crate::engine::heal::aside::{Aside, HealedFile, joined, report};
-use crate::engine::heal::merge::{Leaders, Merger, Writer};
+use crate::engine::heal::merge::{Leaders, MERGES_WITH_LEADERS, Merger, Writer};
 use crate::engine::heal::records::Records;
 use crate::engine::heal::small::SmallFile;
 use crate::engine::heal::source::Source;
@@ -76,14 +76,19 @@ impl Mend {
         // First without writing: damage that can't be healed is met again and again.
         let mut trial = open_merger(None).await;
         let mut hole = trial.merge(offsets.clone(), None).await?.hole;
-        if hole.is_none() && !trial.needed_leaders.is_empty() {
-            trial = open_merger(Some(trial.needed_leaders)).await;
+        let merges = if hole.is_none() && !trial.needed_leaders.is_empty() { MERGES_WITH_LEADERS } else { 0 };
+        for _ in 0..merges {
+            let leaders = core::mem::take(&mut trial.needed_leaders);
+            trial = open_merger(Some(leaders.clone())).await;
             let first = log.first_base().0;
             trial.merge(first..offsets.start, None).await?;
             if trial.has_dropped_own {
                 return Ok(Mended::Failed(COMPACTED_FURTHER.into()));
             }
             hole = trial.merge(offsets.clone(), None).await?.hole;
+            if hole.is_none() || trial.needed_leaders == leaders {
+                break;
+            }
         }
         if let Some(hole) = hole {
             return Ok(no_copy(hole, &trial));

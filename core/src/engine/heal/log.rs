@@ -12,7 +12,7 @@
 //! start can do the rest. A deferred [`Stage`] makes the same renames in the same order, but later.
 
 use super::aside::{Aside, HealedFile, joined};
-use super::merge::{Leaders, Merger, Writer};
+use super::merge::{Leaders, MERGES_WITH_LEADERS, Merger, Writer};
 use super::records::Records;
 use super::small::{self, SmallFile};
 use super::source::Source;
@@ -174,8 +174,7 @@ impl<'a> Suspect<'a> {
         plan.lacks_small = plan.slot.is_none();
         let leaders = self.plan_segments(&mut plan, self.check_from).await?;
         if !leaders.is_empty() {
-            (plan.leaders, plan.segments, plan.hole) = (Some(leaders), Vec::new(), None);
-            self.plan_segments(&mut plan, 0).await?;
+            self.plan_with_leaders(&mut plan, leaders).await?;
         }
         self.plan_small(&mut plan, current.into_iter().map(|(_, source)| source).collect()).await?;
         Ok(plan)
@@ -184,6 +183,18 @@ impl<'a> Suspect<'a> {
     /// Whether the log is whole, and lacks records below this offset.
     fn ends_before(&self, offset: u64) -> bool {
         self.end.is_some_and(|end| end < offset)
+    }
+
+    async fn plan_with_leaders(&self, plan: &mut Plan<'a>, mut leaders: Leaders) -> Result<(), Trouble> {
+        for _ in 0..MERGES_WITH_LEADERS {
+            (plan.leaders, plan.segments, plan.hole) = (Some(leaders.clone()), Vec::new(), None);
+            let needed = self.plan_segments(plan, 0).await?;
+            if plan.hole.is_none() || needed == leaders {
+                break;
+            }
+            leaders = needed;
+        }
+        Ok(())
     }
 
     /// Returns the leaders that the plan needs.

@@ -4,6 +4,7 @@
 //! tombstone is the opposite hazard: the primary may be behind, and still have the value. So the copy that gives such a
 //! run becomes a *leader*, and the log is merged again from its start: what the leader has removed before that run goes
 //! in the primary too. If the leader is damaged where the primary has a key, its later runs of this kind are not used.
+//! Then the other copies that have those runs become leaders too, and the log is merged once more.
 //!
 //! The gaps in a batch count as runs. Where they can't be used, its messages are fetched row by row.
 //!
@@ -38,11 +39,14 @@ use core::ops::Range;
 
 const WRITE_BYTES: u64 = 256 << 10;
 
+/// A merge with the first leaders asks every copy at each hole, so a second one has all that can help.
+pub(crate) const MERGES_WITH_LEADERS: usize = 2;
+
 /// The leaders, by their names.
 pub(crate) type Leaders = BTreeMap<String, Lead>;
 
 /// How far a copy leads.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 pub(crate) struct Lead {
     /// Below this offset the log follows it, so all its runs can be used.
     end: u64,
@@ -70,6 +74,7 @@ pub(crate) struct Merger<'a> {
     pub(crate) runs_end: u64,
     /// `None`: this merge only finds out which are needed, and must not be written.
     pub(crate) leaders: Option<Leaders>,
+    /// The copies whose runs this merge has used, or could have used if they had led so far.
     pub(crate) needed_leaders: Leaders,
     /// A leader has removed a message that the primary has.
     pub(crate) has_dropped_own: bool,
@@ -353,9 +358,11 @@ impl<'a> Merger<'a> {
         }
         let leads = |lead: &Lead| start < if hides_tombstone { lead.end } else { lead.markers_end };
         let is_leader = self.leaders.as_ref().is_none_or(|leaders| leaders.get(name).is_some_and(leads));
-        if is_leader && self.may_lead(at).await {
+        if self.may_lead(at).await {
             self.needed_leaders.insert(self.donors[at].name.clone(), Lead { end, markers_end: end });
-            return true;
+            if is_leader {
+                return true;
+            }
         }
         self.has_refused = true;
         false
