@@ -208,3 +208,30 @@ fn p16_an_earlier_primary_gives_no_dead_letter_of_a_job_that_is_served_again() {
     assert_eq!(fail_job(&mut machine, client, "t", 0), 1);
     assert!(machine.directories[0].disk.read_file(&layout::segment("topics/t.dead", 0)).is_some());
 }
+
+#[test]
+fn p6_a_takeover_fetches_no_journal_whose_dead_letters_it_cannot_fetch() {
+    for commit_log_bytes in [0, 1 << 20] {
+        let config = Config { commit_log_bytes, ..config() };
+        let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+        let client = started(&mut machine);
+        for request in ["CREATE @t", "OPEN @t q start max-deliveries=1", "PUB @t REPLICATED early"] {
+            ask(&mut machine, client, request);
+        }
+        fail_job(&mut machine, client, "t", 0);
+        ask(&mut machine, client, "PUB @t REPLICATED purged");
+        ask(&mut machine, client, "PUB @t REPLICATED kept");
+        set(&mut machine, 1, Condition::Hangs);
+        fail_job(&mut machine, client, "t", 1);
+        ask(&mut machine, client, "PURGE @t.dead end");
+        assert_eq!(fail_job(&mut machine, client, "t", 2), 1);
+        machine.kill(&mut Replay::default());
+        machine.replace_disk(CopyId(0));
+        set(&mut machine, 1, Condition::Works);
+
+        let client = started(&mut machine);
+        assert_eq!(machine.first(), Some(CopyId(1)));
+        assert_eq!(fail_job(&mut machine, client, "t", 1), 2);
+        assert_eq!(fail_job(&mut machine, client, "t", 2), 3);
+    }
+}

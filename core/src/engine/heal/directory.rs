@@ -193,7 +193,7 @@ impl Healing {
         for source in &mut self.sources {
             source.limit_if_compacted(&self.history, &whole).await;
             source.limit_if_far_ahead(&self.history, &whole).await;
-            // No other copy can be ahead.
+            // A copy that has only followed this directory has no letters that are missing here.
             if self.is_takeover || source.has_missed_start(&self.history) {
                 source.limit_dead_letters(&self.history, &whole).await;
             }

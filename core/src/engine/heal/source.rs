@@ -32,6 +32,8 @@ pub(crate) struct Source {
     pub(super) unconnected: BTreeSet<String>,
     /// See [`Source::limit_dead_letters`].
     letters_without_journal: BTreeSet<String>,
+    /// The directories of the logs whose dead letters start there after their end here.
+    topics_without_letters: BTreeSet<String>,
 }
 
 /// One log in the primary and in a copy.
@@ -60,6 +62,7 @@ impl Source {
             is_far_ahead: false,
             unconnected: BTreeSet::new(),
             letters_without_journal: BTreeSet::new(),
+            topics_without_letters: BTreeSet::new(),
         }
     }
 
@@ -147,14 +150,16 @@ impl Source {
         }
     }
 
-    /// It gives no dead letters of those of these whole logs whose journals it can't extend: the log starts there after
-    /// its end here, or was served without the letters.
+    /// Dead letters are fetched only together with the journal that has given up their jobs. So this leaves out the
+    /// letters of each whole log that starts in the copy after its end here, or that was served without them.
+    /// And it leaves out the journals whose letters start in the copy after their end here: those jobs run again (P6).
     ///
     /// Crash story: a start fetched a dead letter, but not the journal that had given up its job. The job ran again,
     /// and got a second letter (P16).
     pub(super) async fn limit_dead_letters(&mut self, own: &History, logs: &[&TopicFindings]) {
         let dirs = BTreeSet::from_iter(small::topic_dirs(&self.io).await.unwrap_or_default());
         let served_dirs = BTreeSet::from_iter(own.logs.values().map(|log| &log.dir));
+        let whole = BTreeMap::from_iter(logs.iter().map(|log| (log.dir(), *log)));
         for log in logs.iter().filter(|log| log.group.is_none()) {
             let (name, id) = (log.toml.name_in(&log.name), &log.toml.log_id);
             // The first partition has the folder of its topic.
@@ -162,6 +167,11 @@ impl Source {
                 let letters = layout::topic(&names::folder(&layout::dead_letters(origin)));
                 if !dirs.contains(&letters) {
                     continue;
+                }
+                if let Some(own_letters) = whole.get(&letters)
+                    && small::marks(&self.io, &letters, &own_letters.toml.log_id).await.0 > own_letters.end
+                {
+                    self.topics_without_letters.insert(log.dir());
                 }
                 let was_served_without =
                     self.has_missed_start(own) && own.logs.contains_key(id) && !served_dirs.contains(&letters);
@@ -178,8 +188,9 @@ impl Source {
         if self.letters_without_journal.contains(dir) {
             return true;
         }
-        let is_topic_unconnected = || self.unconnected.contains(layout::parent(layout::parent(dir)));
-        self.is_far_ahead || (layout::is_queue(dir) && is_topic_unconnected())
+        let lacks_messages =
+            |topic: &str| self.unconnected.contains(topic) || self.topics_without_letters.contains(topic);
+        self.is_far_ahead || (layout::is_queue(dir) && lacks_messages(layout::parent(layout::parent(dir))))
     }
 
     /// Whether a run or a batch with gaps stands for any of these offsets.
