@@ -349,6 +349,8 @@ async fn look(io: Io, log: LogHandle, offsets: Range<u64>, queue: String, is_ord
             delivered.next
         }
         Some(_) => read::next_readable(&io, &log, &delivered, end).await,
+        // Its marker has become invisible since this began. An entry without its key would break the order.
+        None if delivered.is_undecided => delivered.next,
         None => delivered.next.clamp(start + 1, end),
     };
     let mut entries: Vec<Entry> = (start..seen).map(|offset| Entry { offset, due_ms: 0, key: 0 }).collect();
