@@ -510,3 +510,67 @@ fn p15_a_pause_that_a_crash_has_left_without_its_queue_is_no_ordered_group() {
     k.expect("ENABLE partitions\nOPEN @t q start\nRESUME @t q", "… offsets=0,0,0 | RESUMED q");
     k.expect("RESERVE @t#2 q 9 0 9000", "MSG 0 m2 | END 1");
 }
+
+/// Sends one request, and another from a second client after so many steps. Returns whether the first was under way.
+fn overlap(h: &mut Harness, requests: [&str; 2], steps: usize) -> bool {
+    let clients = [h.connect(), h.connect()];
+    h.post(clients[0], format!("ENABLE partitions\n{}\n", requests[0]).as_bytes());
+    let was_under_way = (0..steps).all(|_| h.step());
+    h.send(clients[1], format!("ENABLE partitions\n{}\n", requests[1]).as_bytes());
+    for client in clients {
+        let replies = h.replies(client);
+        assert!(replies.lines().count() == 2 && !replies.contains("ERR"), "{requests:?}, {steps}: {replies}");
+    }
+    was_under_way
+}
+
+#[test]
+fn p3_a_change_to_a_queue_reaches_the_partitions_that_it_gets_meanwhile() {
+    let extend = "OPEN @t q start extend";
+    for (before, change, question, answer) in [
+        ("PAUSE @t q", "RESUME @t q", "QUEUES @LOG", "consumers=0 | END"),
+        ("RESUME @t q", "PAUSE @t q", "QUEUES @LOG", "paused=yes"),
+        ("RESUME @t q", "CONFIGURE @t q lease-ms=4321", "CONFIGURE @LOG q", "lease-ms=4321"),
+    ] {
+        for (owners, requests) in
+            [[1, 2], [2, 2]].into_iter().flat_map(|it| [(it, [change, extend]), (it, [extend, change])])
+        {
+            for steps in 0.. {
+                let mut k = three();
+                owners.iter().for_each(|index| k.expect(&format!("OPEN @t#{index} q start"), "OPENED …"));
+                k.expect(&format!("ENABLE partitions\n{before}"), "…D q");
+                let was_under_way = overlap(&mut k.h, requests, steps);
+                for log in ["t#0", "t#1", "t#2"] {
+                    let reply = k.line(&question.replace("LOG", log));
+                    assert!(reply.contains(answer), "{requests:?}, {steps} steps apart, in {log}: {reply}");
+                }
+                if !was_under_way {
+                    break;
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn p6_a_queue_that_runs_in_one_partition_also_runs_in_those_that_it_gets() {
+    let mut k = three();
+    k.expect("OPEN @t#0 q start\nOPEN @t#1 q start\nPAUSE @t#0 q", "… PAUSED q");
+    k.expect("ENABLE partitions\nOPEN @t q start extend", "… OPENED …");
+    k.expect("RESERVE @t#2 q 9 0 9000", "MSG 0 m2 | END 1");
+}
+
+#[test]
+fn p3_a_paused_queue_on_dead_letters_is_paused_in_the_logs_that_come_later() {
+    let mut k = three();
+    let fail_job = |k: &mut Kafka, log: &str| k.line(&format!("RESERVE @{log} q 1 0 9000\nABORT @{log} q 0"));
+    fail_job(&mut k, "t#2");
+    k.expect("ENABLE partitions\nOPEN @t.dead letters start\nPAUSE @t.dead letters", "… PAUSED letters");
+    fail_job(&mut k, "t#1");
+    for _ in 0..2 {
+        k.expect("ENABLE partitions\nRESERVE @t.dead letters 9 0 9000", "… | END 0");
+        k.restart();
+    }
+    k.expect("ENABLE partitions\nRESUME @t.dead letters", "… RESUMED letters");
+    k.expect("RESERVE @t#1.dead letters 9 0 9000", "MSG 0 m1 | END 1");
+}

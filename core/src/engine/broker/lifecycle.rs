@@ -154,8 +154,8 @@ impl Broker {
             partitions.named_mut(&topic).expect("a journal has a topic").add_queue(cx, group, journal, stored);
         }
         partitions.find_missing_queues(cx);
+        partitions.add_paused_groups(cx);
         partitions.all_mut().for_each(|partition| partition.started(cx));
-        partitions.forget_groups_of_paused_queues(cx);
         self.commit_log.open(cx, partitions, started.kept);
         self.coordinator.started(cx, partitions, &origin);
         cx.notify(Notice::TopicsChanged);

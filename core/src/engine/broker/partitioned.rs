@@ -29,7 +29,7 @@ pub(super) fn run_in_all(
     // A partition that had nothing to deliver after all continues the request under its own name.
     let resumed = if op.is_in_rotation { partitions.set_of(named) } else { None };
     let name = resumed.as_ref().map_or(named, |set| &set.name);
-    let Some(set) = partitions.log_set(name).filter(|set| !set.is_empty()) else {
+    let Some(mut set) = partitions.log_set(name).filter(|set| !set.is_empty()) else {
         let index = partitions.set_of(name)?.index;
         if delivers {
             cx.outbox.push(op.id, Output::Label(Label::Source(PartitionName { name: name.into(), index })));
@@ -57,6 +57,12 @@ pub(super) fn run_in_all(
         && let Err(error) = set.check_not_queue(partitions, &names::folder(group))
     {
         return Some(Err(error));
+    }
+    // A log that gets the queue meanwhile can copy its old pause or settings, so its turn has to come later.
+    if let Request::Group { group, command: GroupCommand::Pause { .. }, .. }
+    | Request::Queue { group, command: QueueCommand::Configure { .. }, .. } = request
+    {
+        set.put_logs_with_queue_first(partitions, &names::folder(group));
     }
     let logs = set.names(partitions);
     cx.io.spend(logs.len() as u64 * meter::TOPIC);

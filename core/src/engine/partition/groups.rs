@@ -135,14 +135,9 @@ impl Groups {
     /// Forgets a group that has neither a file nor a holder.
     pub(super) fn forget_if_empty(&mut self, cx: &mut Context, topic: &PartitionState, name: &str) {
         if !topic.is_paused(name) && self.by_name.get(name).is_some_and(Group::is_empty) {
-            self.forget_empty(cx, topic, name);
+            self.by_name.remove(name);
+            cx.recount_soon(topic.id());
         }
-    }
-
-    /// The group must be empty.
-    pub(super) fn forget_empty(&mut self, cx: &mut Context, topic: &PartitionState, name: &str) {
-        self.by_name.remove(name);
-        cx.recount_soon(topic.id());
     }
 
     pub(super) fn status(&self, topic: &PartitionState) -> Vec<GroupStatus> {

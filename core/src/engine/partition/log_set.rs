@@ -24,7 +24,7 @@ pub(super) const FILES_AT_ONCE: usize = 32;
 
 /// See the module. It is valid until the next operation.
 pub(crate) struct LogSet {
-    /// In the order of their indexes.
+    /// At first in the order of their indexes.
     pub(super) members: Vec<Member>,
     /// Dead-letter logs are created on demand, so there may be none, and more can follow at any time.
     pub(super) is_of_dead_letters: bool,
@@ -60,6 +60,11 @@ impl LogSet {
 
     pub(crate) fn has_queue(&self, partitions: &Partitions, group: &str) -> bool {
         self.served(partitions).any(|partition| partition.queues.has(group) || partition.queues.is_changing(group))
+    }
+
+    pub(crate) fn put_logs_with_queue_first(&mut self, partitions: &Partitions, group: &str) {
+        let has_queue = |id: &PartitionId| partitions.get(*id).is_some_and(|partition| partition.queues.has(group));
+        self.members.sort_by_cached_key(|member| !member.id.as_ref().is_ok_and(has_queue));
     }
 
     /// The outcome of a RESERVE whose worker has to finish its jobs first (`queue/throttle.rs`).
@@ -188,7 +193,7 @@ impl Partitions {
             if partition.topic.is_growing {
                 return Ok(Some(partition.end_of_growth()));
             }
-            if partition.queues.is_changing(group) && !partition.queues.is_being_deleted(group) {
+            if partition.queues.is_being_created(group) {
                 return Ok(Some(Outcome::wait([Cause::Queue(partition.id(), group.into())])));
             }
         }
@@ -223,7 +228,7 @@ impl Partitions {
             let queues = &mut self.get_mut(id).expect("it is in the set").queues;
             if let Some(queue) = queues.named(group) {
                 causes.extend(queue.clear_topic_begins(cx));
-            } else if queues.is_changing(group) && !queues.is_being_deleted(group) {
+            } else if queues.is_being_created(group) {
                 causes.push(Cause::Queue(id, group.into()));
             }
             if causes.len() == FILES_AT_ONCE {
@@ -311,23 +316,21 @@ impl Partitions {
         Ok(Outcome::Done(Reply::QueueScope(Box::new(QueueScope { logs, new_logs }))))
     }
 
-    /// A start takes a pause without a queue for that of an ordered group. But if another log of the set has such a
-    /// queue, it is from [`Partitions::pause_before_creation`], and the group would keep the queue out.
-    pub(crate) fn forget_groups_of_paused_queues(&mut self, cx: &mut Context) {
-        let mut mistaken = Vec::new();
+    /// After a start, shows the paused groups that have no file. A pause is not theirs if any log of the set has such a
+    /// work queue: see [`Partitions::pause_before_creation`].
+    pub(crate) fn add_paused_groups(&mut self, cx: &mut Context) {
+        let mut groups = Vec::new();
         for partition in self.all() {
-            for name in &partition.topic.toml.paused {
-                if partition.groups.by_name().get(name).is_some_and(|group| group.is_empty())
-                    && let Some(place) = self.set_of(partition.full_name())
-                    && self.log_set(&place.name).is_some_and(|set| set.has_queue(self, name))
-                {
-                    mistaken.push((partition.id(), name.clone()));
+            for name in partition.topic.toml.paused.iter().filter(|name| !partition.has_group(name)) {
+                let set = self.set_of(partition.full_name()).and_then(|place| self.log_set(&place.name));
+                if !set.is_some_and(|set| set.has_queue(self, name)) {
+                    groups.push((partition.id(), name.clone()));
                 }
             }
         }
-        for (id, name) in mistaken {
+        for (id, name) in groups {
             let partition = self.get_mut(id).expect("just found");
-            partition.groups.forget_empty(cx, &partition.topic, &name);
+            partition.groups.add(cx, &partition.topic, &name, "");
         }
     }
 

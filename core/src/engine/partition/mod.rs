@@ -160,7 +160,6 @@ impl Partition {
 
     /// The start has added all work queues.
     pub(crate) fn started(&mut self, cx: &mut Context) {
-        self.add_paused_groups(cx);
         self.logs().for_each(|log| cx.pump_soon(log.key()));
     }
 

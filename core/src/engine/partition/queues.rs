@@ -137,6 +137,10 @@ impl Queues {
         !self.deleting.is_empty()
     }
 
+    pub(super) fn is_being_created(&self, name: &str) -> bool {
+        self.creating.contains_key(name)
+    }
+
     pub(super) fn is_being_deleted(&self, name: &str) -> bool {
         self.deleting.contains_key(name)
     }

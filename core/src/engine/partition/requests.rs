@@ -108,6 +108,9 @@ impl Partition {
             QueueCommand::Reserve { makes: true, .. } if !self.has_group(group) => {
                 self.create_queue(cx, op, full_name, (Offset(0), QueueSettings::default()), false)
             }
+            QueueCommand::Configure { .. } if self.queues.is_being_created(group) => {
+                Ok(Outcome::wait([Cause::Queue(self.id(), group.into())]))
+            }
             QueueCommand::Configure { ref change } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.configure(cx, topic, op, change)
@@ -330,7 +333,7 @@ impl Partition {
 
     fn pause(&mut self, cx: &mut Context, op: &Operation, name: &str, pauses: bool) -> HandlerResult {
         let topic = &self.topic;
-        if self.queues.is_changing(name) && !self.queues.is_being_deleted(name) {
+        if self.queues.is_being_created(name) {
             return Ok(Outcome::wait([Cause::Queue(self.id(), name.into())]));
         }
         if !self.has_group(name) && !topic.is_paused(name) && !self.will_be_paused(name) {

@@ -14,6 +14,7 @@ use crate::engine::protocol::{
     TopicCommand, command,
 };
 use alloc::boxed::Box;
+use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::ToString;
 use alloc::vec::Vec;
@@ -61,19 +62,21 @@ impl FanOut {
         let mut logs = self.logs.clone();
         while let Some(log) = logs.get(offsets.len()) {
             let result = client.run(self.request.in_log(&log.name)).await;
-            offsets.push(result.as_ref().ok().and_then(offset_of));
+            offsets.push((log.index, result.as_ref().ok().and_then(offset_of)));
             match result {
                 Ok(reply) => first = first.or(Some(reply)),
                 Err(error) if error.is(Code::NoGroup) => no_group = no_group.or(Some(error)),
                 Err(error) => failure = failure.or(Some((log.index, error))),
             }
-            // If the topic has grown meanwhile, the new partitions may have copied the state from before the request.
+            // Partitions and dead-letter logs that were added meanwhile may have copied the state from before the request.
             if offsets.len() == logs.len()
                 && let Ok(PartitionList { logs: all, .. }) =
                     client.call(command::Partitions { topic: Some(self.topic().into()) }).await
-                && all.starts_with(&logs)
+                && all.len() > logs.len()
             {
-                logs = all;
+                let visited = BTreeSet::from_iter(logs.iter().map(|log| &log.name));
+                let added = Vec::from_iter(all.into_iter().filter(|log| !visited.contains(&log.name)));
+                logs.extend(added);
             }
         }
         // A worker asks for its settings, and must go on beside a partition that is set aside.
@@ -94,7 +97,8 @@ impl FanOut {
         if let Reply::Deleted { topic, .. } = &mut reply {
             *topic = self.topic().into();
         }
-        encode_with_offsets(out, &reply, &offsets);
+        offsets.sort_by_key(|(index, _)| *index);
+        encode_with_offsets(out, &reply, &Vec::from_iter(offsets.into_iter().map(|(_, offset)| offset)));
         Ok(())
     }
 
