@@ -6,7 +6,7 @@ use super::{durability, offsets};
 use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::feature::Feature;
-use crate::history::call::{Delivery, LogOp, Moment, Operation, Outcome, Queue, QueueOp};
+use crate::history::call::{Delivery, LogOp, Moment, Operation, Outcome, Queue, QueueOp, ShareOp};
 use crate::history::log::{Deliveries, Lease, Retention};
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, Sent};
@@ -54,10 +54,17 @@ pub(super) fn sent(history: &mut History, operation: &Operation) {
     }
 }
 
-/// A reservation creates its queue, so one that meets a deletion can undo it.
+/// A reservation or a heartbeat creates its queue, so one that meets a deletion can undo it.
 pub(super) fn may_be_created_again(history: &mut History, log: usize, queue: Queue, op: QueueOp) {
     let reserves = |(other, op): (usize, &LogOp)| other == log && op.queue() == Some(queue) && op.consumes();
+    let mut under_way = history.open.values().flat_map(|sent| &sent.call.operations);
+    let is_heartbeat =
+        |it: &Operation| matches!(it, Operation::Share(ShareOp::Heartbeat { queue: of, .. }) if *of == queue);
     let meets = match op {
+        QueueOp::Delete if under_way.any(is_heartbeat) => {
+            history.logs[log].deleted_under_heartbeat.insert(queue);
+            true
+        }
         QueueOp::Delete => {
             history.process.has_lost_replies || history.open.values().flat_map(Sent::on_logs).any(reserves)
         }
@@ -249,7 +256,8 @@ pub(super) fn needs_no_worker(history: &History, log: usize, queue: Queue, offse
         return true;
     }
     // Without its config a share group begins at the end.
-    if queue == Queue::Shared && durability::journal(known, queue, disk).is_some_and(|it| offset < it.begins) {
+    let is_of_share_group = queue == Queue::Shared || known.deleted_under_heartbeat.contains(&queue);
+    if is_of_share_group && durability::journal(known, queue, disk).is_some_and(|it| offset < it.begins) {
         return true;
     }
     let is_its_letter = |letter| origin(history, log, &letter) == Some((queue, offset));

@@ -207,6 +207,9 @@ impl World {
         }
         for report in std::mem::take(&mut self.machine.reports) {
             self.trace.note(self.now_ns(), Lane::Broker, format_args!("{report}"));
+            if report.name == "COPY_LOST" {
+                self.process.is_hindered |= self.process.slow_copies.remove(field(&report, "directory"));
+            }
             match report.name {
                 "READY" if self.havoc.is_some() => self.process.ready = Some(self.history.tick()),
                 "READY" => self.became_ready()?,

@@ -144,9 +144,21 @@ impl World {
         self.execute_one_of(|_, (place, _)| only.is_none_or(|only| only == place))
     }
 
+    /// Several pauses in a row can hold back an effect for so long that its copy is slow indeed.
+    fn note_withheld(&mut self, effects: &[(CopyId, EffectId)]) {
+        let (now_ns, primary) = (self.now_ns(), self.primary());
+        for effect in effects.iter().filter(|(place, _)| *place != primary) {
+            let since_ns = *self.process.withheld_since_ns.entry(*effect).or_insert(now_ns);
+            if now_ns - since_ns > self.machine.config.copy_timeout_ms * MILLIS / 2 {
+                self.process.slow_copies.insert(self.machine.name_of(effect.0));
+            }
+        }
+    }
+
     fn execute_one_of(&mut self, may_run: impl Fn(&World, (CopyId, EffectId)) -> bool) -> Flow<bool> {
         let mut runnable = self.machine.runnable();
-        runnable.retain(|effect| may_run(self, *effect));
+        let withheld = Vec::from_iter(runnable.extract_if(.., |effect| !may_run(self, *effect)));
+        self.note_withheld(&withheld);
         if runnable.is_empty() || !self.machine.is_running() {
             return Ok(false);
         }

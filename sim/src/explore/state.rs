@@ -17,11 +17,12 @@ use crate::promise::Broken;
 use crate::tape::Decider;
 use crate::trace::{Kind, Lane, Trace};
 use crate::verdict::Stats;
+use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::effect::CopyId;
 use plimsoll_core::engine::protocol::Level;
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::rc::Rc;
 
@@ -100,6 +101,10 @@ pub(super) struct Process {
     pub(super) left_out: Vec<CopyId>,
     /// A disk or the store was away, or another broker used the store.
     pub(super) is_hindered: bool,
+    /// When a pause has first held back each effect of a copy.
+    pub(super) withheld_since_ns: BTreeMap<(CopyId, EffectId), u64>,
+    /// The names of the copies in which that has lasted for over half of their timeout.
+    pub(super) slow_copies: BTreeSet<String>,
     /// It has said that clients use too much memory (P13).
     pub(super) evicts_clients: bool,
     /// Until then it may take the disk for full.
