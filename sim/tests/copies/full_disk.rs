@@ -1,10 +1,13 @@
-//! A start finds what looks like a torn tail, and has no room to fetch the message from a copy (P7, P11, P20).
+//! A start has no room to fetch a message from a copy, or to finish a deletion (P7, P11, P20).
 
-use super::{machine, started};
+use super::compressed::step;
+use super::{config, machine, started};
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::CopyId;
 use plimsoll_core::format::layout;
 use plimsoll_sim::copies::{Ended, Machine};
-use plimsoll_sim::disk::{Replay, Vandal};
+use plimsoll_sim::disk::{Options, POSIX, Replay, Vandal};
 
 const SEGMENT: &str = "topics/t/log/00000000000000000000.log";
 const WATERMARK: &str = "topics/t/watermark";
@@ -58,4 +61,45 @@ fn p11_a_message_that_nobody_knows_as_durable_does_not_block_the_start_and_is_ke
     assert!(machine.run_until(|machine| machine.reports.iter().any(|report| report.name == "COPY_DIFFERED")));
     let kept = machine.directories[1].disk.read_file(&format!("{}/1/{SEGMENT}", layout::DAMAGED)).unwrap();
     assert!(kept.windows(5).any(|bytes| bytes == b"order"));
+}
+
+#[test]
+fn p11_a_start_on_a_full_disk_frees_the_space_of_an_interrupted_deletion() {
+    for (request, leftover) in [("DELETE @t\n", "topics/t.tmp"), ("DELETE @t q\n", "topics/t/queues/q.tmp")] {
+        let config = Config { ballast_bytes: 32 << 10, ..config() };
+        let mut machine = Machine::new(config, Needed::Majority, 2, &Options::new(&POSIX));
+        let client = started(&mut machine);
+        for request in ["CREATE @t\n", "OPEN @t q start\n", "PUB @t REPLICATED order\n"] {
+            assert!(!machine.ask(client, request).starts_with("ERR"));
+        }
+        machine.kill(&mut Replay::default());
+        let client = started(&mut machine);
+        let has_leftover = |machine: &Machine| machine.directories[0].disk.cached_names(leftover).is_some();
+        machine.directories[0].disk.set_capacity(Some(0));
+        machine.send(client, request);
+        assert!(machine.run_until(has_leftover));
+        machine.kill(&mut Replay::default());
+        let disk = &mut machine.directories[0].disk;
+        disk.set_capacity(Some(disk.used_bytes()));
+
+        let disks = Vec::from_iter(machine.directories.iter().map(|directory| directory.disk.clone()));
+        // A kill can interrupt the first attempt.
+        for effects in (0..).step_by(3) {
+            machine.directories.iter_mut().zip(&disks).for_each(|(directory, disk)| directory.disk = disk.clone());
+            machine.reports.clear();
+            machine.start();
+            (0..effects).for_each(|_| step(&mut machine));
+            let is_over = machine.is_ready();
+            machine.kill(&mut Replay::default());
+
+            machine.reports.clear();
+            machine.start();
+            assert!(machine.run_until(Machine::is_ready), "after {effects} effects: {:?}", machine.ended);
+            assert!(!has_leftover(&machine), "{leftover} after {effects} effects");
+            machine.kill(&mut Replay::default());
+            if is_over {
+                break;
+            }
+        }
+    }
 }

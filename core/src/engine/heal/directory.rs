@@ -75,6 +75,8 @@ pub(crate) struct Healing {
     pub(crate) healed: Vec<HealedFile>,
     /// A watermark may have been replaced, though nothing counts as healed. The findings still have the old file open.
     has_stale_findings: bool,
+    /// See [`DirectoryFindings::unsaved_history`].
+    is_history_unsaved: bool,
     /// The directories of the logs that were taken whole from a copy, and so may lack the markers of transactions.
     pub(super) outdated: BTreeSet<String>,
     /// The logs that the last round has left damaged or missing, by their directories.
@@ -140,6 +142,7 @@ impl Healing {
             aside: Aside::new(io),
             healed: Vec::new(),
             has_stale_findings: false,
+            is_history_unsaved: false,
             outdated: BTreeSet::new(),
             unhealed: BTreeMap::new(),
         };
@@ -214,6 +217,7 @@ impl Healing {
             }
         }
         let Ok(mut findings) = findings else { return Ok(findings) };
+        findings.unsaved_history = self.is_history_unsaved.then(|| self.history.render());
         for (dir, unhealed) in &self.unhealed {
             match unhealed {
                 Unhealed::Corrupt => {}
@@ -423,7 +427,9 @@ impl Healing {
             self.history.add_removal(Removal::of_log(id));
             // Recovery removes the leftover, so after another crash only the history can tell of the deletion.
             if was_listed && self.mode == Mode::Start {
-                history::write(&self.io, self.history.render()).await.or_else(Trouble::unless_full)?;
+                let written = history::write(&self.io, self.history.render()).await;
+                self.is_history_unsaved = written.is_err();
+                written.or_else(Trouble::unless_full)?;
             }
             return Ok(false);
         }

@@ -495,6 +495,8 @@ pub struct DirectoryFindings {
     pub(crate) abandoned: Vec<TopicFindings>,
     /// What the commit log has for logs that were not found.
     pub(crate) redo: Redo,
+    /// A history that records deletions of which only leftovers tell, and for which the disk had no room.
+    pub(crate) unsaved_history: Option<String>,
 }
 
 impl DirectoryFindings {

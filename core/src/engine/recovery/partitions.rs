@@ -159,7 +159,7 @@ pub(super) async fn remove_abandoned(
     // gone.
     if !abandoned.is_empty() || leftovers.iter().any(|path| layout::may_be_of_partition(path)) {
         for path in leftovers {
-            room.retry(io, async || create::forget_name(io, path).await).await.or_else(Trouble::unless_full)?;
+            room.retry(io, async || create::forget_name(io, path).await).await?;
         }
     }
     if abandoned.is_empty() {

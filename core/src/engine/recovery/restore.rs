@@ -219,14 +219,8 @@ pub(crate) async fn settle(io: &Io, log: &LogHandle, found: &TopicFindings) -> R
             Err(Trouble::Full(_)) => continue,
             finished => finished?,
         }
-        match create::forget_name(io, path).await {
-            // The disk is full. A queue that was deleted or not finished stays until the next start.
-            Err(Trouble::Full(_)) => {}
-            forgotten => {
-                forgotten?;
-                remove_leftover(io, path).await?;
-            }
-        }
+        create::forget_name(io, path).await?;
+        remove_leftover(io, path).await?;
     }
     if !found.below_start.is_empty() || !found.leftovers.is_empty() {
         for path in inner_dirs(found).into_iter().chain([dir]) {

@@ -14,7 +14,7 @@ use crate::engine::format::{layout, names};
 use crate::engine::heal::stage;
 use crate::engine::io::{Io, IoResult, Owner};
 use crate::engine::log::create::{self, new_log_id};
-use crate::engine::log::{LogHandle, LogStorage, Parts, Trouble, abort_room, files};
+use crate::engine::log::{LogHandle, LogStorage, Parts, Trouble, abort_room, files, history};
 use crate::engine::recovery::data_format::{Refusal, adopt_features, check_format, write_format};
 use crate::engine::recovery::inspect::{Conclusion, Damage, DirectoryFindings, TopicFindings};
 use crate::engine::recovery::partitions;
@@ -234,6 +234,13 @@ async fn restore_all(
         // After an unclean stop its name may be only in the page cache (crash story: *the soft directory force*).
         room.retry(io, async || write_format(io, format.text.clone()).await).await?;
     }
+    if let Some(text) = findings.unsaved_history {
+        // Before any leftover goes, or a start after another crash would miss the deleted log (P8).
+        match room.retry(io, async || history::write(io, text.clone()).await).await {
+            Err(Trouble::Full(_)) => history::write_without_spare(io, text).await?,
+            written => written?,
+        }
+    }
     // A topic comes before its queues, because it forces the directory that contains them.
     let mut topics: Vec<(Vec<TopicFindings>, Vec<LogHandle>)> = Vec::new();
     for log in found {
@@ -266,7 +273,7 @@ async fn restore_all(
         room.retry(io, async || write_format(io, text.clone()).await).await?;
     }
     partitions::remove_abandoned(io, room, &findings.leftovers, findings.abandoned).await?;
-    remove_leftovers(io, &findings.leftovers, unfinished).await?;
+    remove_leftovers(io, room, &findings.leftovers, unfinished).await?;
     if io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
         let reserved = room.retry_each(io, &mut found, async |io, (found, log)| {
             let is_coordinator = found.name == layout::KAFKA_COMMITS && found.group.is_none();
@@ -296,19 +303,19 @@ fn room_for_outcomes(config: &Config, findings: &DirectoryFindings) -> u64 {
 }
 
 /// Removes what was never finished: `leftovers` with a temporary name, and `unfinished` logs.
-async fn remove_leftovers(io: &Io, leftovers: &[String], unfinished: Vec<TopicFindings>) -> Result<(), Trouble> {
+async fn remove_leftovers(
+    io: &Io,
+    room: &Room,
+    leftovers: &[String],
+    unfinished: Vec<TopicFindings>,
+) -> Result<(), Trouble> {
     if leftovers.is_empty() && unfinished.is_empty() {
         return Ok(());
     }
     for path in leftovers {
-        match create::forget_name(io, path).await {
-            // The disk is full. The leftover stays until the next start.
-            Err(Trouble::Full(_)) => {}
-            forgotten => {
-                forgotten?;
-                remove_leftover(io, path).await?;
-            }
-        }
+        // It may be a topic that was deleted because the disk is full (P11).
+        room.retry(io, async || create::forget_name(io, path).await).await?;
+        remove_leftover(io, path).await?;
     }
     for topic in unfinished {
         let nameless = create::unname(io, &topic.dir()).await?;
