@@ -48,6 +48,24 @@ fn started(machine: &mut Machine) -> ConnectionId {
     machine.connect()
 }
 
+/// Starts on the present disks again and again, and runs `stride` more effects each time, until a start gets ready.
+/// `interrupt` gets the number of effects. It ends the process, and checks the next one.
+fn for_each_interrupted_start(machine: &mut Machine, stride: usize, interrupt: impl Fn(&mut Machine, u64)) {
+    let disks = Vec::from_iter(machine.directories.iter().map(|directory| directory.disk.clone()));
+    for effects in (0..).step_by(stride) {
+        machine.directories.iter_mut().zip(&disks).for_each(|(directory, disk)| directory.disk = disk.clone());
+        machine.reports.clear();
+        machine.start();
+        (0..effects).for_each(|_| compressed::step(machine));
+        let is_over = machine.is_ready();
+        interrupt(machine, effects);
+        machine.kill(&mut Replay::default());
+        if is_over {
+            break;
+        }
+    }
+}
+
 fn set(machine: &mut Machine, copy: usize, condition: Condition) {
     machine.directories[copy].condition = condition;
 }

@@ -1,7 +1,6 @@
 //! The primary is lost, and the copy that takes over is behind another one, which has seen a later start (P18, P20).
 
-use super::compressed::step;
-use super::{config, numbered, set, started};
+use super::{config, for_each_interrupted_start, numbered, set, started};
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::{ConnectionId, CopyId};
@@ -79,24 +78,13 @@ fn p18_a_takeover_fetches_a_topic_that_only_a_copy_has_which_did_not_count_yet()
     machine.kill(&mut Replay::default());
     machine.replace_disk(CopyId(0));
     set(&mut machine, 1, Condition::Works);
-    let disks = Vec::from_iter(machine.directories.iter().map(|directory| directory.disk.clone()));
-    // A kill can interrupt the first attempt.
-    for effects in (0..).step_by(7) {
-        machine.directories.iter_mut().zip(&disks).for_each(|(directory, disk)| directory.disk = disk.clone());
-        machine.reports.clear();
-        machine.start();
-        (0..effects).for_each(|_| step(&mut machine));
-        let is_over = machine.is_ready();
+    for_each_interrupted_start(&mut machine, 7, |machine, effects| {
         machine.kill(&mut Seeded::new(effects, 0));
 
-        let client = started(&mut machine);
+        let client = started(machine);
         assert_eq!(machine.first(), Some(CopyId(1)));
         assert_eq!(machine.ask(client, "READ @new 0 9\n"), "MSG 0 b\nEND 1\n", "after {effects} effects");
-        machine.kill(&mut Replay::default());
-        if is_over {
-            break;
-        }
-    }
+    });
 }
 
 #[test]
@@ -119,25 +107,14 @@ fn p18_a_takeover_fetches_a_journal_that_has_begun_anew_in_the_copy_that_is_ahea
     machine.kill(&mut Replay::default());
     machine.replace_disk(CopyId(0));
     set(&mut machine, 1, Condition::Works);
-    let disks = Vec::from_iter(machine.directories.iter().map(|directory| directory.disk.clone()));
-    // A power loss can interrupt the first attempt.
-    for effects in (0..).step_by(5) {
-        machine.directories.iter_mut().zip(&disks).for_each(|(directory, disk)| directory.disk = disk.clone());
-        machine.reports.clear();
-        machine.start();
-        (0..effects).for_each(|_| step(&mut machine));
-        let is_over = machine.is_ready();
+    for_each_interrupted_start(&mut machine, 5, |machine, effects| {
         machine.lose_power(&mut Seeded::new(effects, 0));
 
-        let client = started(&mut machine);
+        let client = started(machine);
         assert_eq!(machine.first(), Some(CopyId(1)));
         let reserved = machine.ask(client, "RESERVE @t q 1 0 900\n");
         assert!(reserved.contains(" 30 "), "after {effects} effects: {reserved}");
-        machine.kill(&mut Replay::default());
-        if is_over {
-            break;
-        }
-    }
+    });
 }
 
 fn ask(machine: &mut Machine, client: ConnectionId, request: &str) -> String {

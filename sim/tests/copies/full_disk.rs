@@ -1,7 +1,6 @@
 //! A start has no room to fetch a message from a copy, or to finish a deletion (P7, P11, P20).
 
-use super::compressed::step;
-use super::{config, machine, started};
+use super::{config, for_each_interrupted_start, machine, started};
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::CopyId;
@@ -82,24 +81,13 @@ fn p11_a_start_on_a_full_disk_frees_the_space_of_an_interrupted_deletion() {
         let disk = &mut machine.directories[0].disk;
         disk.set_capacity(Some(disk.used_bytes()));
 
-        let disks = Vec::from_iter(machine.directories.iter().map(|directory| directory.disk.clone()));
-        // A kill can interrupt the first attempt.
-        for effects in (0..).step_by(3) {
-            machine.directories.iter_mut().zip(&disks).for_each(|(directory, disk)| directory.disk = disk.clone());
-            machine.reports.clear();
-            machine.start();
-            (0..effects).for_each(|_| step(&mut machine));
-            let is_over = machine.is_ready();
+        for_each_interrupted_start(&mut machine, 3, |machine, effects| {
             machine.kill(&mut Replay::default());
 
             machine.reports.clear();
             machine.start();
             assert!(machine.run_until(Machine::is_ready), "after {effects} effects: {:?}", machine.ended);
-            assert!(!has_leftover(&machine), "{leftover} after {effects} effects");
-            machine.kill(&mut Replay::default());
-            if is_over {
-                break;
-            }
-        }
+            assert!(!has_leftover(machine), "{leftover} after {effects} effects");
+        });
     }
 }

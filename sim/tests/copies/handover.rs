@@ -2,7 +2,7 @@
 
 use super::compressed::step;
 use super::kafka_txn::call;
-use super::{complete, machine, started};
+use super::{complete, for_each_interrupted_start, machine, started};
 use plimsoll_core::effect::CopyId;
 use plimsoll_sim::copies::Machine;
 use plimsoll_sim::disk::{Replay, Seeded};
@@ -94,22 +94,12 @@ fn p23_a_former_primary_that_takes_over_ends_its_own_members_though_the_power_fa
     assert!(machine.run_until(|machine| machine.is_ready()));
     machine.kill(&mut Replay::default());
     machine.replace_disk(CopyId(0));
-    let disks = Vec::from_iter(machine.directories.iter().map(|directory| directory.disk.clone()));
-    for effects in (0..).step_by(3) {
-        machine.directories.iter_mut().zip(&disks).for_each(|(directory, disk)| directory.disk = disk.clone());
-        machine.reports.clear();
-        machine.start();
-        (0..effects).for_each(|_| step(&mut machine));
-        let is_over = machine.is_ready();
+    for_each_interrupted_start(&mut machine, 3, |machine, effects| {
         machine.lose_power(&mut Seeded::new(effects, 0));
 
-        started(&mut machine);
-        assert_eq!(call(&mut machine, "Heartbeat", &member).int("error"), UNKNOWN_MEMBER_ID, "after {effects} effects");
-        machine.kill(&mut Replay::default());
-        if is_over {
-            break;
-        }
-    }
+        started(machine);
+        assert_eq!(call(machine, "Heartbeat", &member).int("error"), UNKNOWN_MEMBER_ID, "after {effects} effects");
+    });
 }
 
 #[test]

@@ -68,7 +68,7 @@ impl FanOut {
                 Err(error) if error.is(Code::NoGroup) => no_group = no_group.or(Some(error)),
                 Err(error) => failure = failure.or(Some((log.index, error))),
             }
-            // Partitions and dead-letter logs that were added meanwhile may have copied the state from before the request.
+            // Logs that were added meanwhile may have copied the state from before the request.
             if offsets.len() == logs.len()
                 && let Ok(PartitionList { logs: all, .. }) =
                     client.call(command::Partitions { topic: Some(self.topic().into()) }).await
