@@ -1,11 +1,11 @@
 //! A start has no room to fetch a message from a copy, or to finish a deletion (P7, P11, P20).
 
-use super::{config, for_each_interrupted_start, machine, started};
+use super::{config, for_each_interrupted_start, machine, set, started};
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::CopyId;
 use plimsoll_core::format::layout;
-use plimsoll_sim::copies::{Ended, Machine};
+use plimsoll_sim::copies::{Condition, Ended, Machine};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Vandal};
 
 const SEGMENT: &str = "topics/t/log/00000000000000000000.log";
@@ -89,5 +89,35 @@ fn p11_a_start_on_a_full_disk_frees_the_space_of_an_interrupted_deletion() {
             assert!(machine.run_until(Machine::is_ready), "after {effects} effects: {:?}", machine.ended);
             assert!(!has_leftover(machine), "{leftover} after {effects} effects");
         });
+    }
+}
+
+#[test]
+fn p8_a_new_log_stays_deleted_though_the_disk_was_full_and_a_copy_was_away() {
+    for (request, dir) in [("DELETE @t\n", "topics/t"), ("DELETE @t q\n", "topics/t/queues/q")] {
+        for at_first_start in [Condition::Works, Condition::Hangs] {
+            let mut machine = machine(3);
+            let client = started(&mut machine);
+            for request in ["CREATE @t\n", "OPEN @t q start\n", "PUB @t REPLICATED order\n"] {
+                assert!(!machine.ask(client, request).starts_with("ERR"));
+            }
+            machine.run_until(|machine| machine.runnable().is_empty());
+            set(&mut machine, 2, Condition::Fails);
+            machine.ask(client, "PUB @t REPLICATED order\n");
+            machine.run_until(|machine| machine.runnable().is_empty());
+            machine.directories[0].disk.set_capacity(Some(0));
+            assert!(machine.ask(client, request).starts_with("DELETED "));
+            machine.kill(&mut Replay::default());
+            machine.directories[0].disk.set_capacity(None);
+
+            set(&mut machine, 2, at_first_start);
+            machine.reports.clear();
+            machine.start();
+            assert!(machine.run_until(Machine::is_ready), "{request}: {:?}", machine.ended);
+            machine.kill(&mut Replay::default());
+            set(&mut machine, 2, Condition::Works);
+            started(&mut machine);
+            assert_eq!(machine.directories[0].disk.cached_names(dir), None, "{at_first_start:?}");
+        }
     }
 }

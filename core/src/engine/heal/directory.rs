@@ -16,7 +16,7 @@ use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::{HEADER_BYTES, LogId};
 use crate::engine::format::history::{Epoch, History, Removal};
 use crate::engine::format::topic_file::{self, FileError, TopicToml};
-use crate::engine::format::watermark::{self, SEQUENCE_UNFINISHED, Slot, Watermark};
+use crate::engine::format::watermark::{self, Slot, Watermark};
 use crate::engine::format::{layout, names};
 use crate::engine::io::opened::Opened;
 use crate::engine::io::{Io, IoResult, side_by_side};
@@ -217,6 +217,9 @@ impl Healing {
             }
         }
         let Ok(mut findings) = findings else { return Ok(findings) };
+        if self.mode == Mode::Start {
+            self.record_unlisted_deletions(&findings).await;
+        }
         findings.unsaved_history = self.is_history_unsaved.then(|| self.history.render());
         for (dir, unhealed) in &self.unhealed {
             match unhealed {
@@ -227,6 +230,26 @@ impl Healing {
             }
         }
         Ok(Ok(findings))
+    }
+
+    /// A log that was created after the last start is not in the history. If a full disk had no room to record its
+    /// deletion, only its leftover shows that, and a copy that is away can still have it (P8, P20).
+    async fn record_unlisted_deletions(&mut self, findings: &DirectoryFindings) {
+        let logs = || findings.topics.iter().flat_map(TopicFindings::with_queues);
+        for path in logs().flat_map(|log| &log.leftovers).chain(&findings.leftovers) {
+            if layout::left_behind(path).is_none() || path.ends_with(&layout::healing("")) {
+                continue;
+            }
+            let Some(id) = small::log_id(&self.io, path).await else { continue };
+            // After a power loss a new file can show a stale sector of another log.
+            let is_known = self.history.is_removed(&Removal::of_log(id))
+                || self.history.logs.contains_key(&id)
+                || logs().any(|log| log.toml.log_id == id);
+            if !is_known && small::is_finished(&self.io, path, &id).await {
+                self.history.add_removal(Removal::of_log(id));
+                self.is_history_unsaved = true;
+            }
+        }
     }
 
     /// `findings`: `None` if the device could not read something. Then every log is read completely.
@@ -416,21 +439,13 @@ impl Healing {
             return Ok(false);
         };
         // A creation leaves the same name. Then a copy that was ahead has the log, perhaps with parts of transactions (P21).
-        let was_finished = async || {
-            let slot = small::slot(&self.io, &layout::tmp(dir), &id).await;
-            self.history.logs.contains_key(&id) || slot.is_some_and(|slot| slot.sequence > SEQUENCE_UNFINISHED)
-        };
+        let was_finished =
+            async || small::is_finished(&self.io, &layout::tmp(dir), &id).await || self.history.logs.contains_key(&id);
         if !is_there && is_leaving && was_finished().await {
             // A deletion on a full disk has not got to its record.
-            let was_listed = self.history.logs.contains_key(&id);
             self.history.forget(dir);
             self.history.add_removal(Removal::of_log(id));
-            // Recovery removes the leftover, so after another crash only the history can tell of the deletion.
-            if was_listed && self.mode == Mode::Start {
-                let written = history::write(&self.io, self.history.render()).await;
-                self.is_history_unsaved = written.is_err();
-                written.or_else(Trouble::unless_full)?;
-            }
+            self.is_history_unsaved = true;
             return Ok(false);
         }
         let end = log.filter(|log| log.conclusion != Conclusion::Corrupt).map(|log| log.end);

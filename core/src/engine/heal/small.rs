@@ -144,6 +144,11 @@ pub(crate) async fn is_unfinished(io: &Io, dir: &str, id: &LogId) -> bool {
     slots_of(&file, id).anchored.is_some_and(|slot| slot.sequence == SEQUENCE_UNFINISHED)
 }
 
+/// Whether the watermark shows that the creation of a log was finished. Then its leftover is that of a deletion.
+pub(crate) async fn is_finished(io: &Io, dir: &str, id: &LogId) -> bool {
+    slot(io, dir, id).await.is_some_and(|slot| slot.sequence > SEQUENCE_UNFINISHED)
+}
+
 /// The directories of all topics, and that of the commit log.
 pub(crate) async fn topic_dirs(io: &Io) -> IoResult<Vec<String>> {
     dirs_in(io, layout::TOPICS, layout::is_log_name).await

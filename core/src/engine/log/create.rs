@@ -10,7 +10,7 @@
 //!   So a topic is finished only when the parent directory was forced, and then both slots of the watermark file were
 //!   written a second time and forced. No client was told of an unfinished topic, so the next start removes it.
 
-use super::files::{make, remove_tree};
+use super::files::{empty_dir, make, remove_tree};
 use super::watermark_file::WatermarkFile;
 use super::{Log, LogHandle, Parts, Trouble};
 use crate::engine::config::Config;
@@ -36,11 +36,10 @@ pub(crate) async fn create_with(io: Io, parts: Parts, toml: String, has_queues: 
     let tmp = layout::tmp(&dir);
     // Crash story: a full disk had no room to record a deletion, and the topic was created again. That removed the
     // leftover which told of the deletion, so the next start missed the old work queues, and was refused (P8).
-    if let Some(recorder) = parts.storage.recorder().filter(|recorder| !recorder.is_saved()) {
-        let replaces_listed = recorder.get().logs.values().any(|log| log.dir == dir);
-        if replaces_listed {
-            recorder.save(&io).await?;
-        }
+    if let Some(recorder) = parts.storage.recorder().filter(|recorder| !recorder.is_saved())
+        && io.list(&tmp).await.is_ok()
+    {
+        recorder.save(&io).await?;
     }
     forget_name(&io, &tmp).await?;
     remove_tree(&io, &tmp).await.map_err(Trouble::Halt)?;
@@ -78,6 +77,14 @@ pub(crate) async fn unname(io: &Io, dir: &str) -> Result<String, Trouble> {
     io.rename(dir, &tmp).await.map_err(Trouble::Halt)?;
     io.force_dir(layout::parent(dir)).await.map_err(Trouble::Halt)?;
     Ok(tmp)
+}
+
+/// Frees the space of a log that has lost its name, and whose deletion the history lacks.
+///
+/// Crash story: the directory was emptied, so the next start took it for an interrupted creation. A stale copy still
+/// had the log, and the start was refused (P8). So the watermark stays: it shows which log was deleted.
+pub(crate) async fn free_space(io: &Io, tmp: &str) -> Result<(), Trouble> {
+    empty_dir(io, tmp, Some(&layout::watermark(tmp))).await.map(drop).map_err(Trouble::Halt)
 }
 
 /// Makes sure that `<name>.tmp` never gets its name back. Must be called before the directory is emptied.

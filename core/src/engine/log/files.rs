@@ -52,7 +52,7 @@ pub(crate) async fn remove(io: &Io, dir: &str, path: &str) -> Result<(), Trouble
 /// Removes a directory and everything in it. It is no error if there is none.
 pub(crate) fn remove_tree<'a>(io: &'a Io, dir: &'a str) -> Pin<Box<dyn Future<Output = Result<(), IoError>> + 'a>> {
     Box::pin(async move {
-        if !empty_dir(io, dir).await? {
+        if !empty_dir(io, dir, None).await? {
             return Ok(());
         }
         match io.call(Effect::RemoveDir { path: dir.into() }).await {
@@ -62,8 +62,8 @@ pub(crate) fn remove_tree<'a>(io: &'a Io, dir: &'a str) -> Pin<Box<dyn Future<Ou
     })
 }
 
-/// Removes everything in a directory. Returns whether that exists.
-pub(crate) async fn empty_dir(io: &Io, dir: &str) -> Result<bool, IoError> {
+/// Removes everything in a directory, but for the file at the path `kept`. Returns whether the directory exists.
+pub(super) async fn empty_dir(io: &Io, dir: &str, kept: Option<&str>) -> Result<bool, IoError> {
     let entries = match io.list(dir).await {
         Err(error) if error.kind == IoErrorKind::NotFound => return Ok(false),
         entries => entries?,
@@ -72,7 +72,7 @@ pub(crate) async fn empty_dir(io: &Io, dir: &str) -> Result<bool, IoError> {
         let path = format!("{dir}/{}", entry.name);
         if entry.is_dir {
             remove_tree(io, &path).await?;
-        } else {
+        } else if kept != Some(&path) {
             io.remove(&path).await?;
         }
     }

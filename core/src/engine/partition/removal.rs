@@ -4,7 +4,7 @@
 //! 2. What was accepted before is finished and answered.
 //! 3. When nothing works on it any more, it is removed from memory, and its directory is renamed to a name that no start
 //!    serves ([`create::unname`]).
-//! 4. The files in that directory are removed. The directory itself goes when the history has recorded that.
+//! 4. The files in that directory are removed. It and its watermark go when the history has recorded that.
 //!
 //! So a crash leaves either all of it, or a leftover that the next start removes. A new one of the same name is created
 //! only after the last step, and gets another log id.
@@ -77,7 +77,7 @@ impl Closed {
                 // Until the history has the removal, only this name tells a start that the log was not lost (P8).
                 if let Some(recorder) = recorder.as_deref().filter(|recorder| !recorder.is_saved()) {
                     for dir in &nameless {
-                        files::empty_dir(&io, dir).await.map_err(Trouble::Halt)?;
+                        create::free_space(&io, dir).await?;
                     }
                     if let Err(trouble) = recorder.save(&io).await {
                         return trouble.unless_full();

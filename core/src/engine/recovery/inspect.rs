@@ -495,7 +495,7 @@ pub struct DirectoryFindings {
     pub(crate) abandoned: Vec<TopicFindings>,
     /// What the commit log has for logs that were not found.
     pub(crate) redo: Redo,
-    /// A history that records deletions of which only leftovers tell, and for which the disk had no room.
+    /// A history that records deletions of which only leftovers tell so far.
     pub(crate) unsaved_history: Option<String>,
 }
 

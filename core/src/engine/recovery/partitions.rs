@@ -5,7 +5,6 @@ use crate::engine::effect::{FieldValue, Report};
 use crate::engine::format::frame::LogId;
 use crate::engine::format::history::Removal;
 use crate::engine::format::topic_file::TopicToml;
-use crate::engine::format::watermark::SEQUENCE_UNFINISHED;
 use crate::engine::format::{layout, names};
 use crate::engine::heal::small;
 use crate::engine::io::Io;
@@ -100,7 +99,7 @@ pub(crate) async fn was_deleted(io: &Io, folder: &str, topic_id: LogId) -> bool 
     let leftover = layout::tmp(&layout::topic(folder));
     // A creation uses the same name, but does not finish the watermark there.
     if let Some(toml) = read_toml(io, &leftover).await.filter(|toml| toml.topic_id() == topic_id)
-        && small::slot(io, &leftover, &toml.log_id).await.is_some_and(|slot| slot.sequence > SEQUENCE_UNFINISHED)
+        && small::is_finished(io, &leftover, &toml.log_id).await
     {
         return true;
     }
@@ -175,7 +174,7 @@ pub(super) async fn remove_abandoned(
         let fields = Vec::from([("topic", FieldValue::Text(partition.name.clone()))]);
         io.report(Report { name: "PARTITION_REMOVED", fields });
         partition.close(io);
-        files::empty_dir(io, &nameless).await.map_err(Trouble::Halt)?;
+        create::free_space(io, &nameless).await?;
         emptied.push(nameless);
     }
     // Until the history has the removals, only these names tell a start that the logs were not lost (P8).
