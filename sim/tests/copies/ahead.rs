@@ -212,3 +212,30 @@ fn p6_a_takeover_fetches_no_journal_whose_dead_letters_it_cannot_fetch() {
         assert_eq!(fail_job(&mut machine, client, "t", 2), 3);
     }
 }
+
+#[test]
+fn p21_a_copy_that_is_a_checkpoint_ahead_gives_no_new_topic_with_a_part_of_a_transaction() {
+    let config = Config { copy_timeout_ms: 1 << 30, ..config() };
+    let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+    let client = started(&mut machine);
+    for request in ["CREATE @old", "TX REPLICATED 19\nPUB @old DURABLE a\n"] {
+        ask(&mut machine, client, request);
+    }
+    set(&mut machine, 1, Condition::Hangs);
+    ask(&mut machine, client, "CREATE @new");
+    ask(&mut machine, client, "TX DURABLE 38\nPUB @new DURABLE b\nPUB @old DURABLE c\n");
+    super::compressed::wait_ms(&mut machine, 40_000);
+    machine.kill(&mut Replay::default());
+    machine.replace_disk(CopyId(0));
+    set(&mut machine, 1, Condition::Works);
+
+    for_each_interrupted_start(&mut machine, 7, |machine, effects| {
+        machine.kill(&mut Replay::default());
+        let client = started(machine);
+        assert_eq!(machine.first(), Some(CopyId(1)));
+        assert_eq!(machine.ask(client, "READ @old 0 9\n"), "MSG 0 a\nEND 1\n", "after {effects} effects");
+        assert!(machine.ask(client, "READ @new 0 9\n").starts_with("ERR NO_TOPIC"), "after {effects} effects");
+        let kept = machine.content_of(CopyId(2)).tree();
+        assert!(kept.keys().any(|path| layout::is_in(path, layout::DAMAGED) && path.contains("/new/log/")));
+    });
+}

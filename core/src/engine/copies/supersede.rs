@@ -139,14 +139,10 @@ impl Comparison<'_> {
             let has_missed_start = self.source.has_missed_start(&self.recorder.get());
             let is_of_lost_growth =
                 !is_there && has_missed_start && small::is_of_lost_growth(&self.primary, &self.copy, &dir).await;
-            // Their jobs were served without them (`Source::limit_dead_letters`).
-            let has_outdated_letters = has_missed_start
-                && dir == topic
-                && layout::is_of_dead_letters(topic)
-                && id.is_some_and(|id| !self.recorder.get().logs.contains_key(&id));
+            let is_outdated = !is_there && has_missed_start && dir == topic && self.is_outdated(topic, id).await;
             let is_missed = || {
                 let is_abandoned = self.source.names_reused_offsets(&self.recorder.get(), &dir, of_topic);
-                let is_abandoned = is_abandoned || is_of_lost_growth || has_outdated_letters;
+                let is_abandoned = is_abandoned || is_of_lost_growth || is_outdated;
                 let would_know = self.source.has_known_removals(&self.recorder.get()) && id.is_some();
                 self.expected.contains(&dir) || (would_know && !is_abandoned && (is_same_topic || dir == topic))
             };
@@ -164,6 +160,21 @@ impl Comparison<'_> {
             }
         }
         Ok(objections)
+    }
+
+    /// Whether a start has left out this topic of the copy, because it depends on logs that were served without it.
+    async fn is_outdated(&self, topic: &str, id: Option<LogId>) -> bool {
+        let is_known = |id: LogId| {
+            let history = self.recorder.get();
+            history.logs.contains_key(&id) || history.is_removed(&Removal::of_log(id))
+        };
+        if id.is_none_or(is_known) {
+            return false;
+        }
+        let (mut source, history) = (self.source.clone(), self.recorder.get().clone());
+        source.io = self.copy.clone();
+        // For dead letters see `Source::limit_dead_letters`.
+        layout::is_of_dead_letters(topic) || source.may_tear_transactions(&history, topic).await
     }
 
     async fn everything(&self, dir: &str) -> IoResult<Vec<Objection>> {

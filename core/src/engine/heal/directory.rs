@@ -576,6 +576,7 @@ impl Healing {
                 && !is_of_lost_growth
                 && !small::is_unfinished(&source.io, dir, &id).await
                 && !self.is_being_deleted(source, dir).await
+                && (self.mode != Mode::Start || !source.may_tear_transactions(history, dir).await)
                 // A work queue may belong to another topic of the same name.
                 && small::topic_of_queue(&self.io, &own_dir).await.zip(topic).is_none_or(|(own, other)| own == other)
             {

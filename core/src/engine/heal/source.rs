@@ -232,8 +232,25 @@ impl Source {
             && match topic {
                 Some(topic) => is_far_ahead || own.first_offset_after(&topic, epoch.number).is_some(),
                 None if layout::is_of_dead_letters(dir) => is_far_ahead,
-                None => [layout::COMMIT_LOG, layout::KAFKA_COMMITS].iter().any(|name| dir == layout::topic(name)),
+                None => is_internal(dir),
             }
+    }
+
+    /// Whether a topic that the primary lacks can hold parts of transactions whose other parts it will never get,
+    /// because it can't fetch them from this copy's commit log (P21). Other logs: [`Source::names_reused_offsets`].
+    pub(crate) async fn may_tear_transactions(&self, own: &History, topic: &str) -> bool {
+        if layout::is_queue(topic) || is_internal(topic) {
+            return false;
+        }
+        if self.is_far_ahead || !self.has_missed_start(own) {
+            return self.is_far_ahead;
+        }
+        let dir = layout::topic(layout::COMMIT_LOG);
+        let Some(id) = small::log_id(&self.io, &dir).await else { return false };
+        let shared_end = if own.logs.contains_key(&id) { self.shared_end(own, &id) } else { 0 };
+        // The watermark can lag behind the records, and a checkpoint can have freed them.
+        small::marks(&self.io, &dir, &id).await.1 > shared_end
+            || Records::open(&self.io, &dir, id).await.seek(shared_end).await.is_some()
     }
 
     /// Whether the primary was served in a later epoch than this copy's.
@@ -258,4 +275,8 @@ impl Source {
     pub(crate) fn has_known_removals(&self, own: &History) -> bool {
         self.ancestor(own).is_some_and(|epoch| epoch.number >= own.removals_since)
     }
+}
+
+fn is_internal(dir: &str) -> bool {
+    [layout::COMMIT_LOG, layout::KAFKA_COMMITS].iter().any(|name| dir == layout::topic(name))
 }
