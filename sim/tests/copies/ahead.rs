@@ -239,3 +239,34 @@ fn p21_a_copy_that_is_a_checkpoint_ahead_gives_no_new_topic_with_a_part_of_a_tra
         assert!(kept.keys().any(|path| layout::is_in(path, layout::DAMAGED) && path.contains("/new/log/")));
     });
 }
+
+#[test]
+fn p21_a_copy_that_is_a_checkpoint_ahead_does_not_extend_a_new_topic_that_another_copy_gives() {
+    let config = Config { copy_timeout_ms: 1 << 30, ..config() };
+    let mut machine = Machine::new(config, Needed::Majority, 4, &Options::new(&POSIX));
+    let client = started(&mut machine);
+    for request in ["CREATE @old", "TX REPLICATED 19\nPUB @old DURABLE a\n"] {
+        ask(&mut machine, client, request);
+    }
+    set(&mut machine, 1, Condition::Hangs);
+    for request in ["CREATE @new", "PUB @new DURABLE b"] {
+        ask(&mut machine, client, request);
+    }
+    set(&mut machine, 2, Condition::Hangs);
+    ask(&mut machine, client, "TX DURABLE 38\nPUB @new DURABLE c\nPUB @old DURABLE d\n");
+    super::compressed::wait_ms(&mut machine, 40_000);
+    machine.kill(&mut Replay::default());
+    machine.replace_disk(CopyId(0));
+    set(&mut machine, 1, Condition::Works);
+    set(&mut machine, 2, Condition::Works);
+
+    for_each_interrupted_start(&mut machine, 7, |machine, effects| {
+        machine.kill(&mut Replay::default());
+        let client = started(machine);
+        assert_eq!(machine.first(), Some(CopyId(1)));
+        assert_eq!(machine.ask(client, "READ @old 0 9\n"), "MSG 0 a\nEND 1\n", "after {effects} effects");
+        assert_eq!(machine.ask(client, "READ @new 0 9\n"), "MSG 0 b\nEND 1\n", "after {effects} effects");
+        let kept = machine.content_of(CopyId(3)).tree();
+        assert!(kept.keys().any(|path| layout::is_in(path, layout::DAMAGED) && path.contains("/new/log/")));
+    });
+}

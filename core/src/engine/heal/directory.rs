@@ -483,6 +483,7 @@ impl Healing {
             consumed_end,
             check_from,
             takes_stale,
+            is_new: takes_stale && self.mode == Mode::Start,
             is_takeover,
         };
         let plan = suspect.plan(&self.sources).await?;

@@ -51,6 +51,8 @@ pub(super) struct Suspect<'a> {
     pub(super) check_from: u64,
     /// The whole log is missing, and any copy of it is better than none: in a repair, or if it has never arrived here.
     pub(super) takes_stale: bool,
+    /// A start fetches it after a takeover, and it has never arrived here.
+    pub(super) is_new: bool,
     /// The directory was a copy until this start, so others can be ahead of it.
     pub(super) is_takeover: bool,
 }
@@ -147,7 +149,7 @@ impl<'a> Suspect<'a> {
             // A journal starts with a checkpoint, which stands for all that was purged.
             let can_skip = layout::is_queue(dir) && source.is_current(history, &id);
             let has_gap = other.is_some_and(|other| self.ends_before(other.start)) && !can_skip;
-            if has_gap || (other.is_some() && self.end.is_some() && source.is_far_ahead_in(dir)) {
+            if has_gap || (other.is_some() && self.lacks_context_of(source).await) {
                 // It was ahead, and has purged what would connect its messages with those of the primary.
                 plan.unconnected.push(index);
                 continue;
@@ -178,6 +180,14 @@ impl<'a> Suspect<'a> {
         }
         self.plan_small(&mut plan, current.into_iter().map(|(_, source)| source).collect()).await?;
         Ok(plan)
+    }
+
+    /// Whether what a copy could add to this log depends on other logs that the primary can't fetch from it (P21).
+    async fn lacks_context_of(&self, source: &Source) -> bool {
+        if self.is_new && source.may_tear_transactions(self.history, self.dir).await {
+            return true;
+        }
+        (self.is_new || self.end.is_some()) && source.is_far_ahead_in(self.dir)
     }
 
     /// Whether the log is whole, and lacks records below this offset.
