@@ -58,11 +58,16 @@ pub(super) fn sent(history: &mut History, operation: &Operation) {
 pub(super) fn may_be_created_again(history: &mut History, log: usize, queue: Queue, op: QueueOp) {
     let reserves = |(other, op): (usize, &LogOp)| other == log && op.queue() == Some(queue) && op.consumes();
     let mut under_way = history.open.values().flat_map(|sent| &sent.call.operations);
-    let is_heartbeat =
-        |it: &Operation| matches!(it, Operation::Share(ShareOp::Heartbeat { queue: of, .. }) if *of == queue);
+    let is_heartbeat = |operation: &Operation| match *operation {
+        Operation::Share(ShareOp::Heartbeat { queue: of, log: subscribed, .. }) => {
+            of == queue && subscribed.is_none_or(|other| history.logs[other].topic == history.logs[log].topic)
+        }
+        _ => false,
+    };
     let meets = match op {
         QueueOp::Delete if under_way.any(is_heartbeat) => {
-            history.logs[log].deleted_under_heartbeat.insert(queue);
+            let now = history.tick();
+            history.logs[log].deleted_under_heartbeat.insert(queue, now);
             true
         }
         QueueOp::Delete => {
@@ -256,7 +261,7 @@ pub(super) fn needs_no_worker(history: &History, log: usize, queue: Queue, offse
         return true;
     }
     // Without its config a share group begins at the end.
-    let is_of_share_group = queue == Queue::Shared || known.deleted_under_heartbeat.contains(&queue);
+    let is_of_share_group = queue == Queue::Shared || known.deleted_under_heartbeat.contains_key(&queue);
     if is_of_share_group && durability::journal(known, queue, disk).is_some_and(|it| offset < it.begins) {
         return true;
     }

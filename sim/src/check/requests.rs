@@ -50,7 +50,9 @@ pub(crate) fn sent(history: &mut History, client: usize, has_rights: bool, call:
         if let Operation::Log(log, op) = operation {
             topic_groups::sent(history, client, *log, op);
         }
-        if let Operation::Log(log, LogOp::Pause { queue: Some(queue), is_paused: true }) = *operation {
+        if let Operation::Log(log, LogOp::Pause { queue: Some(queue), is_paused: true })
+        | Operation::Log(log, LogOp::Queue(queue, QueueOp::Delete)) = *operation
+        {
             topics::may_copy_pause(history, log, queue);
         }
         if let Operation::Log(log, LogOp::Queue(queue, op)) = *operation {
@@ -349,6 +351,9 @@ fn answered_on_log(
         }
         (LogOp::Queue(_, QueueOp::Retry), Outcome::Done { value: Some(1..), .. }) => {
             queues::retried(history, log, disks.primary)?;
+        }
+        (LogOp::Queue(queue, QueueOp::Delete), Outcome::Done { .. }) => {
+            history.logs[log].deleted_under_heartbeat.retain(|other, met| other != queue || *met > sent.moment);
         }
         // A copy can be between storing the group and deleting it.
         (LogOp::DeleteGroup, Outcome::Done { .. }) => {

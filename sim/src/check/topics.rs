@@ -95,19 +95,22 @@ pub(super) fn may_get_queue(history: &mut History, log: usize, queue: Queue) {
         history.logs[log].cells.begin(Cell::QueueExists(queue), YES, now);
         for source in history.topic_of(log).logs.clone() {
             may_copy_settings(history, source, queue);
-            may_copy_pause(history, source, queue);
         }
+        may_copy_pause(history, log, queue);
     }
 }
 
-/// The partitions that may be getting a queue can take its pause from this one.
-pub(super) fn may_copy_pause(history: &mut History, source: usize, queue: Queue) {
+/// The partitions of this log's topic that may be getting a queue get it paused, if it is paused in all that have it.
+pub(super) fn may_copy_pause(history: &mut History, log: usize, queue: Queue) {
     let (exists, paused) = (Cell::QueueExists(queue), Cell::Paused(Some(queue)));
-    if !history.logs[source].cells.may_be(paused, YES, Moment::MAX) {
+    let logs = history.topic_of(log).logs.clone();
+    let may_be_paused = |log: &usize| history.logs[*log].cells.may_be(paused, YES, Moment::MAX);
+    let surely_runs = |log: &usize| history.is_set(*log, exists) && !may_be_paused(log);
+    if !logs.iter().any(may_be_paused) || logs.iter().any(surely_runs) {
         return;
     }
     let now = history.tick();
-    for log in history.topic_of(source).logs.clone() {
+    for log in logs {
         if !history.is_set(log, exists) && history.logs[log].cells.under_way(exists).contains(&YES) {
             history.logs[log].cells.begin(paused, YES, now);
         }

@@ -208,7 +208,8 @@ impl World {
         for report in std::mem::take(&mut self.machine.reports) {
             self.trace.note(self.now_ns(), Lane::Broker, format_args!("{report}"));
             if report.name == "COPY_LOST" {
-                self.process.is_hindered |= self.process.slow_copies.remove(field(&report, "directory"));
+                let slow_until_ns = self.process.slow_until_ns.remove(field(&report, "directory"));
+                self.process.is_hindered |= slow_until_ns.is_some_and(|until_ns| self.now_ns() <= until_ns);
             }
             match report.name {
                 "READY" if self.havoc.is_some() => self.process.ready = Some(self.history.tick()),

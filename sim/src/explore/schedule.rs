@@ -147,10 +147,11 @@ impl World {
     /// Several pauses in a row can hold back an effect for so long that its copy is slow indeed.
     fn note_withheld(&mut self, effects: &[(CopyId, EffectId)]) {
         let (now_ns, primary) = (self.now_ns(), self.primary());
+        let timeout_ns = self.machine.config.copy_timeout_ms * MILLIS;
         for effect in effects.iter().filter(|(place, _)| *place != primary) {
             let since_ns = *self.process.withheld_since_ns.entry(*effect).or_insert(now_ns);
-            if now_ns - since_ns > self.machine.config.copy_timeout_ms * MILLIS / 2 {
-                self.process.slow_copies.insert(self.machine.name_of(effect.0));
+            if now_ns - since_ns > timeout_ns / 2 {
+                self.process.slow_until_ns.insert(self.machine.name_of(effect.0), now_ns + timeout_ns);
             }
         }
     }

@@ -103,8 +103,9 @@ pub(super) struct Process {
     pub(super) is_hindered: bool,
     /// When a pause has first held back each effect of a copy.
     pub(super) withheld_since_ns: BTreeMap<(CopyId, EffectId), u64>,
-    /// The names of the copies in which that has lasted for over half of their timeout.
-    pub(super) slow_copies: BTreeSet<String>,
+    /// The names of the copies in which that has lasted for over half of their timeout, each with the time until
+    /// which the broker can rightly give it up for that.
+    pub(super) slow_until_ns: BTreeMap<String, u64>,
     /// It has said that clients use too much memory (P13).
     pub(super) evicts_clients: bool,
     /// Until then it may take the disk for full.

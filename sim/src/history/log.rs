@@ -177,8 +177,8 @@ pub(crate) struct Log {
     pub(crate) expiring: BTreeSet<Queue>,
     /// The queues that other workers have tried to create.
     pub(crate) opened: BTreeSet<Queue>,
-    /// The queues that a share group may have created again, after their deletion.
-    pub(crate) deleted_under_heartbeat: BTreeSet<Queue>,
+    /// The queues that a share group may have created again, after their last deletion, each with its moment.
+    pub(crate) deleted_under_heartbeat: BTreeMap<Queue, Moment>,
     /// The resets that were not refused, by the moment at which they were sent.
     pub(crate) resets: BTreeMap<Moment, Queue>,
     /// When a request to move or delete the ordered group was last sent or answered.
