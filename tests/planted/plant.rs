@@ -55,14 +55,20 @@ fn plant(sources: &Path, copy: &Path) -> Result<(), String> {
     // This file is in the copy alone.
     let switch = PathBuf::from("core/src/planted.rs");
     let mut changed = vec![(switch.clone(), module(&bugs))];
+    let mut misfits = Vec::new();
     for edit in bugs.iter().flat_map(|bug| &bug.edits) {
         let path = PathBuf::from(&edit.file);
         let at = changed.iter().position(|(other, _)| *other == path);
         let text = match at {
             Some(at) => changed.swap_remove(at).1,
-            None => read(&sources.join(&path))?,
+            None if sources.join(&path).exists() => read(&sources.join(&path))?,
+            None => String::new(),
         };
-        changed.push((path, edit.apply(&text)?));
+        let edited = edit.apply(&text).map_err(|misfit| misfits.push(misfit));
+        changed.push((path, edited.unwrap_or(text)));
+    }
+    if !misfits.is_empty() {
+        return Err(misfits.join("\n"));
     }
     for name in ["Cargo.toml", "Cargo.lock"] {
         changed.push((name.into(), renumbered(&read(&sources.join(name))?)));
