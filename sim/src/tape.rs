@@ -334,7 +334,7 @@ impl Decider {
     fn number(&mut self, question: fmt::Arguments<'_>) -> String {
         let mut words = String::new();
         write!(words, "{question}").expect("a string takes everything");
-        debug_assert!(!words.contains(": "), "the tape could not be read back: {words}");
+        assert!(!words.contains(": "), "the tape could not be read back: {words}");
         let count = self.asked.entry(words.clone()).or_insert(0);
         *count += 1;
         if *count > 1 {

@@ -250,12 +250,16 @@ impl<'a> Search<'a> {
                 }
             }
         }
+        // Neighbouring states break the same promises, so a coarse pass over all of them comes before each finer one.
+        let mut order = Vec::from_iter(0..items.len());
+        order.sort_by_key(|index| std::cmp::Reverse(index.trailing_zeros()));
         let (next, done) = (AtomicUsize::new(0), AtomicUsize::new(0));
         std::thread::scope(|scope| {
             for _ in 0..self.settings.threads {
                 scope.spawn(|| {
                     while !self.stop.load(Relaxed) {
-                        let Some(item) = items.get(next.fetch_add(1, Relaxed)) else { break };
+                        let Some(index) = order.get(next.fetch_add(1, Relaxed)) else { break };
+                        let item = &items[*index];
                         let crash = Crash {
                             before: None,
                             run: item.run,
@@ -414,7 +418,7 @@ impl<'a> Search<'a> {
                 // The same recovery again, now with crashes: each must end with the same contents.
                 let mut explorer = Explorer::of_recovery(self, depth + 1, (&contents, crash.end), crash);
                 let again = self.recover(left, clients, expected, depth, &mut explorer);
-                debug_assert!(again.is_ok());
+                assert!(again.is_ok());
             }
         }
     }
