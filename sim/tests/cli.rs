@@ -161,3 +161,31 @@ fn a_tape_of_the_older_world_opens_and_says_so() {
     fs::write(dir.path().join("old.tape"), "# plimsoll-sim tape 1\nforce-dir 1 of topics: fails\n").unwrap();
     assert!(expect(dir.path(), "replay --tape old.tape", 0).contains("this tape is of an older world"));
 }
+
+#[test]
+fn each_command_names_the_lines_of_a_tape_that_it_ignores() {
+    let dir = dir();
+    let lines = "action 1, request: transact\naction 1, request: publish\naction 2, reqest: transact\n";
+    fs::write(dir.path().join("a.tape"), format!("# plimsoll-sim tape 2\n{lines}")).unwrap();
+    for (command, code) in [("replay", 0), ("report --html a.html", 0), ("shrink", 2)] {
+        let said = expect(dir.path(), &format!("{command} --tape a.tape"), code);
+        assert!(said.contains("the same question: action 1, request: transact"), "{said}");
+        assert!(said.contains("no such answer: action 2, reqest: transact"), "{said}");
+    }
+}
+
+#[test]
+fn a_report_does_not_replace_its_tape() {
+    let dir = dir();
+    fs::write(dir.path().join("a.tape"), "").unwrap();
+    expect(dir.path(), "report --tape a.tape --html ./a.tape", 2);
+    assert!(expect(dir.path(), "replay --tape a.tape", 0).contains("this tape is empty"));
+}
+
+#[test]
+fn p17_the_printed_command_shows_two_results_again() {
+    let dir = dir();
+    let said = expect(dir.path(), "run --mutant outside-entropy --twice", 13);
+    let command = said.lines().find_map(|line| line.strip_prefix("  reproduce: plimsoll-sim ")).unwrap();
+    expect(dir.path(), command, 13);
+}

@@ -4,6 +4,7 @@ use super::Exit;
 use super::run::parse_mutant;
 use plimsoll_sim::batch;
 use plimsoll_sim::tape::Tape;
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -30,12 +31,16 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     for line in finished.trace.lines.iter().flatten() {
         println!("{:>6} {:>12.6} {:<9} {}", line.step, line.at_ns as f64 / 1e9, format!("{:?}", line.lane), line.text);
     }
-    for line in &finished.unmet {
-        eprintln!("ignored, because the run didn't ask this or has no such answer: {line}");
-    }
+    warn_of_ignored(&finished.unmet);
     let verdict = &finished.verdict;
     println!("{} after step {}: {} hash={:032x}", verdict.promise(), finished.steps, verdict.words(), finished.hash);
     Ok(super::exit_of(verdict))
+}
+
+pub(crate) fn warn_of_ignored(unmet: &[String]) {
+    for line in unmet {
+        eprintln!("ignored, because the run didn't ask this or has no such answer: {line}");
+    }
 }
 
 pub(crate) fn read_tape(path: &Path) -> Result<Tape, String> {
@@ -49,10 +54,17 @@ fn check_tape(tape: &Tape) -> Result<(), String> {
     let has_actions = tape.lines.iter().any(|line| line.question.starts_with("action "));
     match tape.comments.iter().find_map(|comment| comment.strip_prefix("plimsoll-sim tape ")) {
         Some("2") => {}
+        None if tape.lines.is_empty() => eprintln!("this tape is empty, so each question gets its harmless answer"),
         None | Some("1") if !has_actions => {
             eprintln!("this tape is of an older world, so its decisions are ignored; version 0.6.0 can replay it");
         }
         _ => return Err("its first line must be `# plimsoll-sim tape 2`".into()),
+    }
+    let mut answered = BTreeMap::new();
+    for line in &tape.lines {
+        if let Some(earlier) = answered.insert(&line.question, line) {
+            eprintln!("ignored, because a later line answers the same question: {earlier}");
+        }
     }
     if let Some(comment) = tape.comments.iter().find(|comment| comment.starts_with("mutant"))
         && batch::mutant_of(tape).is_none()

@@ -1,7 +1,7 @@
 //! `report`: writes a run as an HTML page.
 
 use super::Exit;
-use super::replay::read_tape;
+use super::replay::{read_tape, warn_of_ignored};
 use super::run::{parse_mutant, tape_of};
 use plimsoll_sim::{batch, report};
 use std::fs;
@@ -31,6 +31,9 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     let (finished, title) = match (&args.tape, args.seed) {
         (Some(path), _) => {
             let tape = read_tape(path)?;
+            if fs::canonicalize(&args.html).is_ok_and(|html| fs::canonicalize(path).ok() == Some(html)) {
+                return Err(format!("{}: the page would replace the tape; give --html another file", path.display()));
+            }
             let mutant = named.or_else(|| batch::mutant_of(&tape));
             let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
             (batch::replay(&tape, mutant, true), name)
@@ -40,6 +43,7 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
             (batch::replay(&tape_of(seed, false, named), named, true), format!("Seed {seed}"))
         }
     };
+    warn_of_ignored(&finished.unmet);
     let page = report::render(&finished, &title);
     fs::write(&args.html, page).map_err(|error| format!("{}: {error}", args.html.display()))?;
     println!("{} after step {}: {}", finished.verdict.promise(), finished.steps, finished.verdict.words());

@@ -191,15 +191,15 @@ fn one_line(result: &SeedResult) -> String {
 
 fn report_failure(result: &SeedResult, args: &Args, mutant: Option<Mutant>) -> Result<(), String> {
     let (seed, world) = (result.seed, if args.one_disk { " --one-disk" } else { "" });
+    let flag = mutant.map_or(String::new(), |mutant| format!(" --mutant {}", mutant.name()));
     if let Some(other) = result.differs {
         println!(
             "FAILED seed={seed} P17: two runs of the same seed have the hashes {:032x} and {other:032x}",
             result.hash
         );
-        println!("  reproduce: plimsoll-sim run --seed {seed}{world} --twice");
+        println!("  reproduce: plimsoll-sim run --seed {seed}{world}{flag} --twice");
         return Ok(());
     }
-    let flag = mutant.map_or(String::new(), |mutant| format!(" --mutant {}", mutant.name()));
     println!("FAILED seed={seed} {} at step {}: {}", result.verdict.promise(), result.steps, result.verdict.words());
     println!("  reproduce: plimsoll-sim run --seed {seed}{world}{flag}");
     write_tape(&args.tapes, seed, &tape_of(seed, args.one_disk, mutant))
@@ -207,8 +207,8 @@ fn report_failure(result: &SeedResult, args: &Args, mutant: Option<Mutant>) -> R
 
 pub(crate) fn write_tape(dir: &Path, seed: u64, tape: &Tape) -> Result<(), String> {
     let path = dir.join(format!("seed-{seed}.tape"));
-    let written = fs::create_dir_all(dir).and_then(|()| fs::write(&path, tape.to_string()));
-    written.map_err(|error| format!("{}: {error}", path.display()))?;
+    fs::create_dir_all(dir).map_err(|error| format!("{}: {error}; give --tapes a directory", dir.display()))?;
+    fs::write(&path, tape.to_string()).map_err(|error| format!("{}: {error}", path.display()))?;
     println!(
         "  the tape has {} decisions; leave out what the failure doesn't need: plimsoll-sim shrink --tape {}",
         tape.lines.len(),

@@ -1,7 +1,7 @@
 //! `shrink`: makes the tape of a failing run shorter.
 
 use super::Exit;
-use super::replay::read_tape;
+use super::replay::{read_tape, warn_of_ignored};
 use super::run::{parse_mutant, tape_of};
 use plimsoll_sim::batch;
 use plimsoll_sim::shrink;
@@ -42,6 +42,7 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
         (None, seed) => (tape_of(seed.unwrap_or_default(), false, named), named),
     };
     let whole = batch::replay(&tape, mutant, false);
+    warn_of_ignored(&whole.unmet);
     let promise = whole.verdict.promise();
     if super::exit_of(&whole.verdict) == Exit::Clean {
         return Err("this run doesn't fail, so there is nothing to shrink".into());
