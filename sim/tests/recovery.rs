@@ -1118,6 +1118,10 @@ fn directories() -> Vec<(&'static str, Config, NaiveDisk, String)> {
         disk.file_mut(WATERMARK)[at + 20] ^= 1;
         disk
     };
+    let mut damaged_padding = directory(&padded, 12, 1);
+    *damaged_padding.file_mut(&segment(0)).last_mut().expect("padding") ^= 1;
+    let mut interrupted_merge = directory(&Config { segment_bytes: 700, ..plain() }, 7, 0);
+    *interrupted_merge.file_mut(&segment(0)) = directory(&plain(), 7, 0).file_mut(&segment(0)).clone();
     vec![
         ("an empty directory", plain(), NaiveDisk::default(), messages(0)),
         ("a clean stop", plain(), clean_directory(&plain(), 5), messages(5)),
@@ -1132,7 +1136,35 @@ fn directories() -> Vec<(&'static str, Config, NaiveDisk, String)> {
         ("good, bad, good", plain(), good_bad_good, messages(5)),
         ("the running slot torn", plain(), slot_torn(0), messages(4)),
         ("the anchored slot torn", plain(), slot_torn(4096), messages(4)),
+        ("damaged padding", padded.clone(), damaged_padding, messages(13)),
+        ("an interrupted merge, with padding", padded.clone(), interrupted_merge, messages(7)),
+        ("padding is turned on", Config { copy_whole_bytes_max: 0, ..padded }, directory(&tail, 6, 1), messages(7)),
     ]
+}
+
+#[test]
+fn p1_with_padding_a_recovery_cuts_no_segment_inside_a_sector() {
+    for (name, config, disk, content) in directories().into_iter().filter(|(_, config, ..)| config.pad_forces > 0) {
+        let mut h = Harness::with_disk(config, disk);
+        h.fail_next(
+            |effect, _| matches!(effect, Effect::Truncate { length, .. } if length % 512 != 0),
+            IoErrorKind::Other,
+        );
+        h.start();
+        assert_sound(&mut h, name, &content, "undisturbed");
+        assert_eq!(h.unfired_failures(), 1, "{name}");
+    }
+}
+
+#[test]
+fn p11_a_segment_whose_shorter_copy_has_no_room_is_cut() {
+    let (name, config, disk, content) = directories().into_iter().find(|it| it.0 == "damaged padding").unwrap();
+    let mut h = Harness::with_disk(config, disk);
+    let copy = segment(0) + ".tmp";
+    h.fail_next(move |effect, path| matches!(effect, Effect::Write { .. }) && path == copy, IoErrorKind::NoSpace);
+    h.start();
+    assert_sound(&mut h, name, &content, "without room");
+    assert_eq!(h.unfired_failures(), 0);
 }
 
 /// Stops the broker before its nth effect on the disk.

@@ -3,6 +3,7 @@
 //! `start.rs` runs the steps in order. `inspect.rs` reads, decides whether something is damaged, and changes
 //! nothing. Only then does `restore.rs` change files. `repair/` is for a directory that is damaged.
 
+mod cut;
 pub(crate) mod data_format;
 mod in_place;
 pub mod inspect;

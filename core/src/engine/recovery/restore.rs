@@ -20,7 +20,7 @@
 //! done, because the files of a copied data directory may never have been forced.
 
 use crate::engine::config::Config;
-use crate::engine::effect::{Effect, FieldValue, FileId, Report};
+use crate::engine::effect::{FieldValue, FileId, Report};
 use crate::engine::format::frame::{self, Salt};
 use crate::engine::format::layout;
 use crate::engine::format::scan::{Scan, Step};
@@ -34,6 +34,7 @@ use crate::engine::log::pack::{merge, name};
 use crate::engine::log::recovered::Recovered;
 use crate::engine::log::{Checked, LogHandle, Parts, Segment, SlotRole, Trouble, clean};
 use crate::engine::log::{LogStorage, create};
+use crate::engine::recovery::cut::cut_segments;
 use crate::engine::recovery::in_place;
 use crate::engine::recovery::inspect::{FoundSegment, TopicFindings};
 use crate::engine::recovery::reading::read_whole;
@@ -77,7 +78,7 @@ pub(crate) async fn restore(
         } else {
             copy_tail(io, config, storage, found, &dir, is_tight).await?;
         }
-        cut_segments(io, found).await?;
+        cut_segments(io, config, found, is_tight).await?;
         let groups = layout::groups(&dir);
         for (group, offset) in &found.groups {
             let text = Bytes::from(offset_file::encode_offset(*offset));
@@ -338,19 +339,6 @@ async fn copy_tail(
     }
     found.segments.push(new);
     found.own_end = found.end;
-    Ok(())
-}
-
-/// Cuts every segment after its last frame. This recovery, an interrupted one or a merge may have left frames there
-/// that are also in the next segment.
-async fn cut_segments(io: &Io, found: &mut TopicFindings) -> Result<(), Trouble> {
-    for segment in &mut found.segments {
-        if segment.length > segment.end {
-            io.call(Effect::Truncate { file: segment.file, length: segment.end }).await.map_err(Trouble::Halt)?;
-            io.force(segment.file).await.map_err(Trouble::Halt)?;
-            segment.length = segment.end;
-        }
-    }
     Ok(())
 }
 
