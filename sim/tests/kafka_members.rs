@@ -4,7 +4,7 @@ use crate::common::{HUNDRED, in_place, is_log_io, plain, publish, reports, run_t
 use crate::kafka_client::{Kafka, at, only_partition, request};
 use crate::kafka_commits::damaged;
 use plimsoll_core::config::Config;
-use plimsoll_core::effect::Effect;
+use plimsoll_core::effect::{Effect, IoErrorKind};
 use plimsoll_core::format::layout::{self, KAFKA_COMMITS};
 use plimsoll_core::format::restored_history;
 use plimsoll_core::format::topic_file::render_format_with_history;
@@ -395,6 +395,19 @@ fn p23_members_join_again_after_each_repair() {
         assert_eq!(error(&mut k, "Heartbeat", &member), UNKNOWN_MEMBER_ID);
         member = join(&mut k, newcomer("a"));
     }
+}
+
+#[test]
+fn p23_members_survive_a_start_that_fails_once_to_list_the_repairs() {
+    let mut k = Kafka::new(plain());
+    k.h.disk.put("damaged/1/file", b"");
+    k.restart();
+    let member = join(&mut k, newcomer("a"));
+    k.h.kill(plain());
+    k.h.fail_next(|effect, path| matches!(effect, Effect::List { .. }) && path == "damaged", IoErrorKind::Other);
+    k.h.start();
+    k.client = k.h.connect();
+    assert_eq!((error(&mut k, "Heartbeat", &member), k.h.unfired_failures()), (0, 0));
 }
 
 #[test]

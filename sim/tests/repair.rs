@@ -445,3 +445,14 @@ fn a_repaired_directory_stands_behind_its_copies() {
     let repaired = Membership::parse(disk.file(layout::COPIES).expect("a copy")).expect("a whole file");
     assert_eq!(repaired, Membership { run: 4, ..first });
 }
+
+#[test]
+fn a_search_for_missing_partitions_fails_if_it_cannot_list_the_topics() {
+    let mut h = started(plain());
+    let (mut tool, mut effects) = (plimsoll_core::recovery::missing_partitions(), Vec::new());
+    assert_eq!(tool.handle(h.now(), Event::Start, &mut effects), None);
+    let (id, list) = effects.pop().expect("it lists the topics");
+    let result = h.disk.fail(&list, IoErrorKind::Other);
+    let ended = tool.handle(h.now(), Event::Completed { id, result }, &mut effects);
+    assert!(matches!(&ended, Some(Err(sentence)) if sentence.contains("topics")), "{ended:?}");
+}

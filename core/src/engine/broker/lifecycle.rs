@@ -94,8 +94,7 @@ impl Broker {
             if membership.run > 0 {
                 (origin.set, origin.primary) = (membership.set, handover.primary);
             } else if started.has_damaged {
-                // A repair by another user can leave a folder that the broker may not read.
-                origin.next_repair = next_folder(&io).await.unwrap_or_else(|error| error.detail);
+                origin.next_repair = next_repair(&io).await;
             }
             Ok((started, recorder, origin))
         };
@@ -288,4 +287,16 @@ impl Broker {
         self.waits = Default::default();
         self.sessions.halted(&self.cx);
     }
+}
+
+/// For [`Origin::next_repair`]. A repair by another user can leave a folder that the broker may never read, so a lasting
+/// error stands for the name. A passing one must not, because another name ends all memberships (P23).
+async fn next_repair(io: &Io) -> String {
+    const RETRIES: usize = 3;
+    for _ in 0..RETRIES {
+        if let Ok(folder) = next_folder(io).await {
+            return folder;
+        }
+    }
+    next_folder(io).await.unwrap_or_else(|error| error.detail)
 }

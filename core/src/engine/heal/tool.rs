@@ -109,7 +109,8 @@ async fn heal(
     }
     healed.unrelated.extend(healing.strangers().cloned());
     if let Some(topic) = topic {
-        healing.only = Some(folders_of(io, &topic).await.iter().chain([&topic]).map(|it| layout::topic(it)).collect());
+        let folders = folders_of(io, &topic).await.map_err(Trouble::Halt)?;
+        healing.only = Some(folders.iter().chain([&topic]).map(|it| layout::topic(it)).collect());
     }
     let mut config = Config { entropy, check_before_ready_bytes: 0, ..Config::default() };
     config.topic_defaults.set(Setting::Compact, compacts.map(u64::from));

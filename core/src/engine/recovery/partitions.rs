@@ -7,7 +7,7 @@ use crate::engine::format::history::Removal;
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::{layout, names};
 use crate::engine::heal::small;
-use crate::engine::io::Io;
+use crate::engine::io::{Io, IoResult};
 use crate::engine::log::history;
 use crate::engine::log::{Trouble, create, files};
 use crate::engine::recovery::inspect::{Conclusion, DirectoryFindings, MISSING_LOG, TopicFindings};
@@ -108,27 +108,27 @@ pub(crate) async fn was_deleted(io: &Io, folder: &str, topic_id: LogId) -> bool 
 }
 
 /// The folders that `--topic` stands for: those of all partitions of a topic, or that of one.
-pub(crate) async fn folders_of(io: &Io, given: &str) -> BTreeSet<String> {
-    let tomls = read_tomls(io, |_| true).await;
+pub(crate) async fn folders_of(io: &Io, given: &str) -> IoResult<BTreeSet<String>> {
+    let tomls = read_tomls(io, |_| true).await?;
     let folders = tomls.iter().map(|(name, toml)| (&name[..], Folder::unread(toml.as_ref()))).collect();
     for FoundTopic { description, .. } in assemble(io, &folders).await.topics {
         if description.folder(0) == given {
-            return (0..description.count()).map(|index| description.folder(index)).collect();
+            return Ok((0..description.count()).map(|index| description.folder(index)).collect());
         }
         if names::folder(&names::partition(&description.name, 0)) == given {
-            return BTreeSet::from([description.folder(0)]);
+            return Ok(BTreeSet::from([description.folder(0)]));
         }
         if (1..description.count()).any(|index| description.folder(index) == given) {
-            return BTreeSet::from([given.into()]);
+            return Ok(BTreeSet::from([given.into()]));
         }
     }
-    tomls.into_keys().filter(|name| name == given).collect()
+    Ok(tomls.into_keys().filter(|name| name == given).collect())
 }
 
 /// A tool that finds the folders in which a topic lacks its partition. It reads no segment, and changes nothing.
 pub fn missing_partitions() -> Tool<Vec<String>> {
     Tool::running(|io| async move {
-        let mut tomls = read_tomls(&io, |_| true).await;
+        let mut tomls = read_tomls(&io, |_| true).await.map_err(|error| error.detail)?;
         tomls.retain(|_, toml| toml.is_some());
         let folders = tomls.iter().map(|(name, toml)| (&name[..], Folder::unread(toml.as_ref()))).collect();
         let mut lacking = Vec::new();

@@ -2,8 +2,8 @@
 
 use crate::engine::format::layout;
 use crate::engine::format::topic_file::TopicToml;
-use crate::engine::io::Io;
-use crate::engine::recovery::reading::read_whole;
+use crate::engine::io::{Io, IoResult};
+use crate::engine::recovery::reading::{list_or_nothing, read_whole};
 use crate::engine::settings::Settings;
 use crate::engine::topic::assembly;
 use alloc::collections::BTreeMap;
@@ -24,13 +24,16 @@ pub(crate) async fn settings_in_force(io: &Io, folder: &str, own: &TopicToml) ->
 }
 
 /// The files of the wanted folders, by folder.
-pub(super) async fn read_tomls(io: &Io, is_wanted: impl Fn(&str) -> bool) -> BTreeMap<String, Option<TopicToml>> {
+pub(super) async fn read_tomls(
+    io: &Io,
+    is_wanted: impl Fn(&str) -> bool,
+) -> IoResult<BTreeMap<String, Option<TopicToml>>> {
     let mut tomls = BTreeMap::new();
-    for entry in io.list(layout::TOPICS).await.unwrap_or_default() {
+    for entry in list_or_nothing(io, layout::TOPICS).await? {
         if entry.is_dir && layout::is_log_name(&entry.name) && is_wanted(&entry.name) {
             let toml = read_toml(io, &layout::topic(&entry.name)).await;
             tomls.insert(entry.name, toml);
         }
     }
-    tomls
+    Ok(tomls)
 }

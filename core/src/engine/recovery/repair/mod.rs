@@ -127,7 +127,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
         return Err("there are no topics in it, so this is no data directory, or only a backup can help".into());
     }
     let scope = match &options.topic {
-        Some(topic) => folders_of(&io, topic).await,
+        Some(topic) => folders_of(&io, topic).await.map_err(told)?,
         None => BTreeSet::new(),
     };
     if let Some(topic) = &options.topic

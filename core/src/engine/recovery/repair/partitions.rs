@@ -30,7 +30,7 @@ impl Survey<'_> {
         is_partial: bool,
     ) -> Result<(), Obstacle> {
         let io = &self.originals.io;
-        let others = if is_partial { read_tomls(io, |folder| !is_in_scope(folder)).await } else { BTreeMap::new() };
+        let others = if is_partial { read_tomls(io, |folder| !is_in_scope(folder)).await? } else { BTreeMap::new() };
         let mut folders: Folders<'_> =
             others.iter().map(|(name, toml)| (&name[..], Folder::unread(toml.as_ref()))).collect();
         for (name, Surveyed { toml, is_toml_whole, is_used, .. }) in &self.surveyed {
