@@ -36,7 +36,7 @@ const CONTROLS: [(Planted, &str, usize, &str); 61] = [
     (Planted::ForceCoversLater, "levels", 1, "P3"),
     (Planted::EvidenceOffByOne, "levels", 1, "P8"),
     (Planted::NoDirectoryForceAtAck, "acks", 1, "P5"),
-    (Planted::TailInPlace, "levels", 2, "P1"),
+    (Planted::TailInPlace, "levels", 2, "P9"),
     (Planted::RunningSlotFirst, "anchors", 2, "P8"),
     (Planted::NoGroupRewrite, "failed-force", 2, "P6"),
     (Planted::BatchInTwoFrames, "atomic-batch", 1, "P12"),
