@@ -2,6 +2,7 @@
 //! next segment, and the padding there may be damaged.
 
 use super::inspect::{FoundSegment, TopicFindings};
+use super::new_segment::write_segment;
 use crate::engine::config::Config;
 use crate::engine::effect::{Effect, FileId, IoError, IoErrorKind};
 use crate::engine::format::{frame, layout};
@@ -39,18 +40,7 @@ pub(super) async fn cut_segments(
 /// A crash leaves the old file or the new one, which have the same messages, and perhaps a temporary file.
 async fn replace_by_copy(io: &Io, dir: &str, segment: &mut FoundSegment) -> Result<(), Trouble> {
     let path = layout::segment(dir, segment.base);
-    let tmp = layout::tmp(&path);
-    io.remove(&tmp).await.map_err(Trouble::Halt)?;
-    let file = io.create(tmp.clone()).await.map_err(Trouble::full_or_halt)?;
-    if let Err(trouble) = copy_frames(io, &path, segment, file).await {
-        io.close(file);
-        if let Trouble::Full(_) = trouble {
-            io.remove(&tmp).await.map_err(Trouble::Halt)?;
-        }
-        return Err(trouble);
-    }
-    io.rename(&tmp, &path).await.map_err(Trouble::Halt)?;
-    io.force_dir(&layout::log(dir)).await.map_err(Trouble::Halt)?;
+    let (file, ()) = write_segment(io, &path, async |file| copy_frames(io, &path, segment, file).await).await?;
     io.close(segment.file);
     (segment.file, segment.length) = (file, segment.end);
     Ok(())

@@ -8,6 +8,7 @@ pub(crate) mod data_format;
 mod in_place;
 pub mod inspect;
 mod inspector;
+mod new_segment;
 pub(crate) mod partitions;
 mod read_topics;
 pub(crate) mod reading;

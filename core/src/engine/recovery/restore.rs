@@ -37,6 +37,7 @@ use crate::engine::log::{LogStorage, create};
 use crate::engine::recovery::cut::cut_segments;
 use crate::engine::recovery::in_place;
 use crate::engine::recovery::inspect::{FoundSegment, TopicFindings};
+use crate::engine::recovery::new_segment::write_segment;
 use crate::engine::recovery::reading::read_whole;
 use crate::engine::units::Offset;
 use alloc::collections::VecDeque;
@@ -310,24 +311,8 @@ async fn copy_tail(
     if !whole && found.line <= found.start {
         store_publishes(io, found, dir).await?;
     }
-    let path = layout::segment(dir, base);
-    let tmp = layout::tmp(&path);
-    io.remove(&tmp).await.map_err(Trouble::Halt)?;
-    let file = io.create(tmp.clone()).await.map_err(Trouble::full_or_halt)?;
-    let copied = copy_frames(io, config, storage, found, base, from, file).await;
-    let new = match copied {
-        Ok(new) => new,
-        Err(trouble) => {
-            // A file that is open keeps its space.
-            io.close(file);
-            if let Trouble::Full(_) = trouble {
-                io.remove(&tmp).await.map_err(Trouble::Halt)?;
-            }
-            return Err(trouble);
-        }
-    };
-    io.rename(&tmp, &path).await.map_err(Trouble::Halt)?;
-    io.force_dir(&layout::log(dir)).await.map_err(Trouble::Halt)?;
+    let fill = async |file| copy_frames(io, config, storage, found, base, from, file).await;
+    let (_, new) = write_segment(io, &layout::segment(dir, base), fill).await?;
     let old = found.segments.pop().expect("a log has a segment");
     if whole {
         io.close(old.file);

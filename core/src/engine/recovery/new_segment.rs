@@ -1,0 +1,31 @@
+//! Gives a segment that recovery writes its name, once it is complete.
+
+use crate::engine::effect::FileId;
+use crate::engine::format::layout;
+use crate::engine::io::Io;
+use crate::engine::log::Trouble;
+
+/// `fill` writes and forces the file under a temporary name. It stays open. On `Full` nothing of it is left.
+pub(super) async fn write_segment<T>(
+    io: &Io,
+    path: &str,
+    fill: impl AsyncFnOnce(FileId) -> Result<T, Trouble>,
+) -> Result<(FileId, T), Trouble> {
+    let tmp = layout::tmp(path);
+    io.remove(&tmp).await.map_err(Trouble::Halt)?;
+    let file = io.create(tmp.clone()).await.map_err(Trouble::full_or_halt)?;
+    let filled = match fill(file).await {
+        Ok(filled) => filled,
+        Err(trouble) => {
+            // A file that is open keeps its space.
+            io.close(file);
+            if let Trouble::Full(_) = trouble {
+                io.remove(&tmp).await.map_err(Trouble::Halt)?;
+            }
+            return Err(trouble);
+        }
+    };
+    io.rename(&tmp, path).await.map_err(Trouble::Halt)?;
+    io.force_dir(layout::parent(path)).await.map_err(Trouble::Halt)?;
+    Ok((file, filled))
+}
