@@ -213,15 +213,21 @@ fn p6_a_takeover_fetches_no_journal_whose_dead_letters_it_cannot_fetch() {
     }
 }
 
-#[test]
-fn p21_a_copy_that_is_a_checkpoint_ahead_gives_no_new_topic_with_a_part_of_a_transaction() {
+/// The second directory hangs, and is never given up.
+fn hung_after_a_transaction(directories: usize) -> (Machine, ConnectionId) {
     let config = Config { copy_timeout_ms: 1 << 30, ..config() };
-    let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+    let mut machine = Machine::new(config, Needed::Majority, directories, &Options::new(&POSIX));
     let client = started(&mut machine);
     for request in ["CREATE @old", "TX REPLICATED 19\nPUB @old DURABLE a\n"] {
         ask(&mut machine, client, request);
     }
     set(&mut machine, 1, Condition::Hangs);
+    (machine, client)
+}
+
+#[test]
+fn p21_a_copy_that_is_a_checkpoint_ahead_gives_no_new_topic_with_a_part_of_a_transaction() {
+    let (mut machine, client) = hung_after_a_transaction(3);
     ask(&mut machine, client, "CREATE @new");
     ask(&mut machine, client, "TX DURABLE 38\nPUB @new DURABLE b\nPUB @old DURABLE c\n");
     super::compressed::wait_ms(&mut machine, 40_000);
@@ -242,13 +248,7 @@ fn p21_a_copy_that_is_a_checkpoint_ahead_gives_no_new_topic_with_a_part_of_a_tra
 
 #[test]
 fn p21_a_copy_that_is_a_checkpoint_ahead_does_not_extend_a_new_topic_that_another_copy_gives() {
-    let config = Config { copy_timeout_ms: 1 << 30, ..config() };
-    let mut machine = Machine::new(config, Needed::Majority, 4, &Options::new(&POSIX));
-    let client = started(&mut machine);
-    for request in ["CREATE @old", "TX REPLICATED 19\nPUB @old DURABLE a\n"] {
-        ask(&mut machine, client, request);
-    }
-    set(&mut machine, 1, Condition::Hangs);
+    let (mut machine, client) = hung_after_a_transaction(4);
     for request in ["CREATE @new", "PUB @new DURABLE b"] {
         ask(&mut machine, client, request);
     }
@@ -269,4 +269,49 @@ fn p21_a_copy_that_is_a_checkpoint_ahead_does_not_extend_a_new_topic_that_anothe
         let kept = machine.content_of(CopyId(3)).tree();
         assert!(kept.keys().any(|path| layout::is_in(path, layout::DAMAGED) && path.contains("/new/log/")));
     });
+}
+
+/// Only the first and the third directory get `missed`. The first is lost, and the second gets `meanwhile` while the third
+/// is away. `behind`: how the second one has missed it.
+fn back_after_a_takeover(behind: Condition, missed: &[&str], meanwhile: &[&str]) -> (Machine, ConnectionId) {
+    let mut machine = Machine::new(config(), Needed::All, 3, &Options::new(&POSIX));
+    let client = started(&mut machine);
+    ask(&mut machine, client, "CREATE @t partitions=2");
+    set(&mut machine, 1, behind);
+    for request in missed {
+        ask(&mut machine, client, request);
+    }
+    machine.kill(&mut Replay::default());
+    machine.replace_disk(CopyId(0));
+    set(&mut machine, 1, Condition::Works);
+    set(&mut machine, 2, Condition::Fails);
+    machine.reports.clear();
+    machine.start();
+    assert!(machine.run_until(|machine| machine.is_ready() && super::complete(machine) == 2));
+    let client = machine.connect();
+    for request in meanwhile {
+        ask(&mut machine, client, request);
+    }
+    machine.kill(&mut Replay::default());
+    set(&mut machine, 2, Condition::Works);
+    let client = started(&mut machine);
+    (machine, client)
+}
+
+#[test]
+fn p20_a_new_topic_is_fetched_from_a_copy_that_was_away_at_the_takeover() {
+    for behind in [Condition::Hangs, Condition::Fails] {
+        let (mut machine, client) = back_after_a_takeover(behind, &["CREATE @new", "PUB @new DURABLE a"], &[]);
+        assert_eq!(machine.ask(client, "READ @new 0 9\n"), "MSG 0 a\nEND 1\n");
+    }
+}
+
+#[test]
+fn p20_a_partition_that_only_a_copy_has_does_not_outlive_its_topic() {
+    for behind in [Condition::Hangs, Condition::Fails] {
+        let missed = ["ALTER @t partitions=3", "PUB @t#2 DURABLE a"];
+        let (mut machine, client) = back_after_a_takeover(behind, &missed, &["DELETE @t"]);
+        assert!(machine.ask(client, "READ @t#2 0 9\n").starts_with("ERR NO_TOPIC"));
+        assert_eq!(machine.ask(client, "CREATE @t partitions=3\n"), "CREATED t\n");
+    }
 }

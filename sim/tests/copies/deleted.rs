@@ -285,3 +285,26 @@ fn p20_the_run_of_a_tombstone_comes_from_another_copy_if_the_first_is_damaged_be
         assert_eq!(machine.ask(client, "READ @c 0 2\n"), whole);
     }
 }
+
+#[test]
+fn p20_a_start_heals_a_compacted_log_whose_copy_lacks_another_segment() {
+    let second = "topics/c/log/00000000000000000003.log";
+    let last = "topics/c/log/00000000000000000005.log";
+    for (in_primary, in_copy) in [(second, FIRST), ("topics/c/log", last)] {
+        let mut machine = machine(2);
+        let client = started(&mut machine);
+        assert_eq!(machine.ask(client, "CREATE @c compact-max-lag-ms=500\n"), "CREATED c\n");
+        fill(&mut machine, client, VALUES);
+        assert_eq!(machine.ask(client, TOMBSTONE), "OK 4 DURABLE\n");
+        compact(&mut machine, client);
+        let whole = machine.ask(client, "READ @c 0 9\n");
+        assert!(whole.contains("GAP 4 5\n"), "{whole}");
+        machine.kill(&mut Replay::default());
+        assert!(machine.content_of(CopyId(1)).read_file(in_copy).is_some());
+        machine.remove_tree(CopyId(0), in_primary);
+        machine.remove_tree(CopyId(1), in_copy);
+
+        let client = started(&mut machine);
+        assert_eq!(machine.ask(client, "READ @c 0 9\n"), whole);
+    }
+}

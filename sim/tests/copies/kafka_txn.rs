@@ -434,3 +434,33 @@ fn repair_with_earlier_primary(segment: &str, base: u64) {
     start_without_one_directory(&mut machine);
     assert_eq!(committed(&mut machine), "");
 }
+
+#[test]
+fn p24_records_from_the_commit_log_of_a_copy_keep_their_outcome_if_all_have_removed_the_marker() {
+    for (outcome, expected) in [(ABORT, ""), (COMMIT, "0a 1b")] {
+        let (mut machine, client) = with_topic(machine(2));
+        assert_eq!(machine.ask(client, "CREATE @d\n"), "CREATED d\n");
+        let producer = init(&mut machine, "app");
+        call(&mut machine, "AddPartitionsToTxn", &producer.add_partitions(&[C]));
+        // Only what is forced together with other logs goes through the commit log.
+        machine.send(client, "TX DURABLE 31\nPUB DURABLE a\nPUB @d DURABLE b\n\n");
+        call(&mut machine, "Produce", &producer.produce(C, LZ4, &letters("ab")));
+        assert!(machine.ask(client, "").starts_with("COMMITTED"));
+        close_segment(&mut machine, client);
+        end(&mut machine, &producer, outcome);
+        close_segment(&mut machine, client);
+        assert_eq!(machine.ask(client, "ALTER @c compact=yes tombstone-ms=0\n"), "ALTERED c\n");
+        wait_ms(&mut machine, 10_000);
+        leave_copy_behind(&mut machine, client, Condition::Fails);
+        wait_ms(&mut machine, 40_000);
+        machine.kill(&mut Replay::default());
+        set(&mut machine, 1, Condition::Works);
+        for place in machine.places() {
+            machine.tamper(place, &|disk| (20..22).for_each(|at| Vandal::new(disk).flip(FIRST, at, 1)));
+        }
+        machine.repair(PRIMARY, &[CopyId(1)], u64::MAX).unwrap().unwrap();
+        machine.kill(&mut Replay::default());
+        started(&mut machine);
+        assert_eq!(committed(&mut machine), expected);
+    }
+}

@@ -28,6 +28,7 @@ use crate::engine::io::{Io, IoResult, side_by_side};
 use crate::engine::log::history::Recorder;
 use crate::engine::recovery::reading::list_or_nothing;
 use crate::engine::recovery::redo::Pending;
+use crate::engine::recovery::tomls::read_toml;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -98,8 +99,16 @@ impl Comparison<'_> {
                 if let Some(pending) = redo.get(&id) {
                     let (primary, copy, config) = (&lane, &self.copy.beside(&lane), self.config);
                     let is_current = self.source.is_current(&self.recorder.get(), &id);
-                    let pair =
-                        LogPair { primary, copy, config, dir: &dir, id, shared_end: shared_end(&id), is_current };
+                    let pair = LogPair {
+                        primary,
+                        copy,
+                        config,
+                        dir: &dir,
+                        id,
+                        shared_end: shared_end(&id),
+                        is_current,
+                        is_from_commit_log: true,
+                    };
                     compared.push((id, compare_frames(&pair, pending).await));
                 }
             }
@@ -162,7 +171,8 @@ impl Comparison<'_> {
         Ok(objections)
     }
 
-    /// Whether a start has left out this topic of the copy, because it depends on logs that were served without it.
+    /// Whether a start has left out this topic of the copy, because it depends on logs that were served or deleted
+    /// without it.
     async fn is_outdated(&self, topic: &str, id: Option<LogId>) -> bool {
         let is_known = |id: LogId| {
             let history = self.recorder.get();
@@ -174,7 +184,10 @@ impl Comparison<'_> {
         let (mut source, history) = (self.source.clone(), self.recorder.get().clone());
         source.io = self.copy.clone();
         // For dead letters see `Source::limit_dead_letters`.
-        layout::is_of_dead_letters(topic) || source.may_tear_transactions(&history, topic).await
+        if layout::is_of_dead_letters(topic) || source.may_tear_transactions(&history, topic).await {
+            return true;
+        }
+        read_toml(&self.copy, topic).await.is_some_and(|toml| history.is_removed(&Removal::of_log(toml.topic_id())))
     }
 
     async fn everything(&self, dir: &str) -> IoResult<Vec<Objection>> {
@@ -231,8 +244,16 @@ impl Comparison<'_> {
             None => marks(&self.copy).await.1,
         };
         let is_current = self.source.is_current(&self.recorder.get(), &id);
-        let pair =
-            LogPair { primary: &self.primary, copy: &self.copy, config: self.config, dir, id, shared_end, is_current };
+        let pair = LogPair {
+            primary: &self.primary,
+            copy: &self.copy,
+            config: self.config,
+            dir,
+            id,
+            shared_end,
+            is_current,
+            is_from_commit_log: false,
+        };
         let (mut own, mut checks) = (Records::open(&self.primary, dir, id).await, HealChecks::default());
         let mut old = Records::of_segment(&self.copy, dir, id, base, next);
         let (mut offset, mut is_damaged, mut differs, mut is_torn) = (base.max(start), false, false, false);

@@ -59,6 +59,10 @@ impl Epoch {
         Epoch::marked_id(random, b"takeover")
     }
 
+    pub(crate) fn is_takeover(&self) -> bool {
+        self.id == Epoch::takeover_id(self.id)
+    }
+
     /// Whether this is the same epoch in another history. Copies of one run that each began a history share what came before.
     pub(crate) fn is(&self, other: &Epoch) -> bool {
         let are_first = self.number == 0 && other.number == 0;
@@ -193,7 +197,7 @@ impl History {
 
     /// Where a log ended at the last takeover. `None`: no takeover is known.
     pub(crate) fn end_at_takeover(&self, log: &LogId) -> Option<u64> {
-        let takeover = self.epochs.iter().rfind(|epoch| epoch.id == Epoch::takeover_id(epoch.id))?;
+        let takeover = self.epochs.iter().rfind(|epoch| epoch.is_takeover())?;
         self.first_offset_after(log, takeover.number.saturating_sub(1))
     }
 

@@ -194,6 +194,9 @@ impl Healing {
         let logs = findings.iter().flat_map(|found| &found.topics).flat_map(TopicFindings::with_queues);
         let whole: Vec<_> = logs.filter(|log| log.conclusion != Conclusion::Corrupt && !log.is_unfinished()).collect();
         for source in &mut self.sources {
+            source.has_only_followed = self.mode == Mode::Start
+                && !self.is_takeover
+                && source.ancestor(&self.history) == Some(self.history.epoch());
             source.limit_if_compacted(&self.history, &whole).await;
             source.limit_if_far_ahead(&self.history, &whole).await;
             // A copy that has only followed this directory has no letters that are missing here.
@@ -462,7 +465,11 @@ impl Healing {
         let is_takeover = self.is_takeover;
         let takes_stale = match self.mode {
             // A copy that has a log which has not arrived here was ahead, even if it did not count yet.
-            Mode::Start => is_takeover && !is_there && !self.history.logs.contains_key(&id),
+            Mode::Start => {
+                !is_there
+                    && !self.history.logs.contains_key(&id)
+                    && (is_takeover || self.is_from_before_takeover(dir, id).await)
+            }
             Mode::Repair | Mode::Preview => !is_there || is_gone().await,
         };
         let forced_end = log.map_or(0, |log| log.pending.forced_end());
@@ -500,7 +507,7 @@ impl Healing {
                 false
             }
         };
-        if is_wanted && takes_stale && !is_takeover && io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
+        if is_wanted && takes_stale && !suspect.is_new && io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
             // A stale copy can lack records of an open transaction, which must not commit then (P24). The epoch comes
             // first, because afterwards the log looks whole.
             let mut repaired = history.clone();
@@ -554,6 +561,16 @@ impl Healing {
         Ok(has_all)
     }
 
+    /// Whether a copy has this log that was away when this directory took over.
+    async fn is_from_before_takeover(&self, dir: &str, id: LogId) -> bool {
+        for source in self.sources.iter().filter(|source| source.has_missed_takeover(&self.history)) {
+            if small::log_id(&source.io, dir).await == Some(id) {
+                return true;
+            }
+        }
+        false
+    }
+
     /// The log that should be in this directory. `None`: there was none, or its removal was recorded (crash story: *the
     /// topic that was healed after its deletion*).
     async fn expected_id(&self, stage: &Stage, dir: &str) -> Option<LogId> {
@@ -587,8 +604,7 @@ impl Healing {
         None
     }
 
-    /// Whether a copy has this partition only because it has not finished the deletion of a topic that is not here
-    /// either.
+    /// Whether a copy has this partition only because it has missed or not finished the deletion of its topic.
     async fn is_being_deleted(&self, source: &Source, dir: &str) -> bool {
         if layout::is_queue(dir) || !layout::may_be_of_partition(&layout::tmp(dir)) {
             return false;
@@ -596,13 +612,14 @@ impl Healing {
         let Some(toml) = read_toml(&source.io, dir).await.filter(|toml| toml.index() > 0) else { return false };
         let Some((topic, _)) = address(dir.rsplit('/').next().unwrap_or_default(), &toml) else { return false };
         let first = names::folder(topic);
-        for io in [&self.io, &source.io] {
-            if read_toml(io, &layout::topic(&first)).await.is_some_and(|first| first.topic_id() == toml.topic_id()) {
-                return false;
-            }
+        let has_topic = async |io: &Io| {
+            read_toml(io, &layout::topic(&first)).await.is_some_and(|first| first.topic_id() == toml.topic_id())
+        };
+        if has_topic(&self.io).await {
+            return false;
         }
         self.history.is_removed(&Removal::of_log(toml.topic_id()))
-            || was_deleted(&source.io, &first, toml.topic_id()).await
+            || (!has_topic(&source.io).await && was_deleted(&source.io, &first, toml.topic_id()).await)
     }
 }
 

@@ -64,6 +64,8 @@ pub(super) struct Plan<'a> {
     pub(super) unconnected: Vec<usize>,
     slot: Option<Slot>,
     segments: Vec<NewSegment>,
+    /// The base offset of the last segment, if no directory has that file.
+    missing_base: Option<u64>,
     /// As [`Merger::leaders`].
     leaders: Option<Leaders>,
     /// As [`Merger::has_dropped_own`].
@@ -131,6 +133,7 @@ impl<'a> Suspect<'a> {
             unconnected: Vec::new(),
             slot,
             segments: Vec::new(),
+            missing_base: None,
             leaders: None,
             drops_own: false,
             small: Vec::new(),
@@ -174,12 +177,28 @@ impl<'a> Suspect<'a> {
             }
         }
         plan.lacks_small = plan.slot.is_none();
-        let leaders = self.plan_segments(&mut plan, self.check_from).await?;
+        let mut leaders = self.plan_segments(&mut plan, self.check_from).await?;
+        if plan.hole.is_some()
+            && let Some(base) = self.missing_base(&plan).await
+        {
+            (plan.missing_base, plan.segments, plan.hole) = (Some(base), Vec::new(), None);
+            leaders = self.plan_segments(&mut plan, self.check_from).await?;
+        }
         if !leaders.is_empty() {
             self.plan_with_leaders(&mut plan, leaders).await?;
         }
         self.plan_small(&mut plan, current.into_iter().map(|(_, source)| source).collect()).await?;
         Ok(plan)
+    }
+
+    /// The runs of a copy are used only in a closed segment, so an empty last one must be made anew.
+    async fn missing_base(&self, plan: &Plan<'a>) -> Option<u64> {
+        for source in plan.sources.iter().filter(|source| source.is_current(self.history, &self.id)) {
+            if source.base_of_missing_segment(self.dir, self.id).await == Some(plan.evidence) {
+                return Some(plan.evidence);
+            }
+        }
+        None
     }
 
     /// Whether what a copy could add to this log depends on other logs that the primary can't fetch from it (P21).
@@ -216,6 +235,7 @@ impl<'a> Suspect<'a> {
         let oldest = in_copies.into_iter().chain(own.first().copied()).min();
         let Some(start) = plan.slot.map(|slot| slot.start).or(oldest) else { return Ok(Leaders::new()) };
         let mut bases = self.undivided(merger.bases(start), &own).await;
+        bases.extend(plan.missing_base.filter(|base| bases.last() < Some(base)));
         if let [base] = &mut bases[..]
             && *base < start
             && !own.contains(base)

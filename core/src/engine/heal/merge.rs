@@ -3,8 +3,9 @@
 //! No deleted value may come back (P20). `deleted.rs` judges the values that are fetched. A run that may stand for a
 //! tombstone is the opposite hazard: the primary may be behind, and still have the value. So the copy that gives such a
 //! run becomes a *leader*, and the log is merged again from its start: what the leader has removed before that run goes
-//! in the primary too. If the leader is damaged where the primary has a key, its later runs of this kind are not used.
-//! Then the other copies that have those runs become leaders too, and the log is merged once more.
+//! in the primary too. If the leader is damaged where the primary has a key, its later runs of this kind are not used,
+//! unless it has only followed this primary. Then the other copies that have those runs become leaders too, and the log
+//! is merged once more.
 //!
 //! The gaps in a batch count as runs. Where they can't be used, its messages are fetched row by row.
 //!
@@ -106,6 +107,8 @@ struct Donor<'a> {
     shared_end: u64,
     /// It has not gone its own way, so what it has packed or given up is gone for the primary too.
     is_ancestor: bool,
+    /// As [`LogPair::is_from_commit_log`].
+    is_commit_log: bool,
 }
 
 impl<'a> Donor<'a> {
@@ -118,19 +121,12 @@ impl<'a> Donor<'a> {
             records,
             shared_end: u64::MAX,
             is_ancestor: true,
+            is_commit_log: false,
         }
     }
 
     fn of_copy(source: &'a Source, records: Records, shared_end: u64, is_ancestor: bool) -> Self {
-        Donor {
-            name: source.name.clone(),
-            copy: Some(source),
-            missed: None,
-            outcomes: Outcomes::default(),
-            records,
-            shared_end,
-            is_ancestor,
-        }
+        Donor { copy: Some(source), shared_end, is_ancestor, ..Donor::own(&source.name, records) }
     }
 }
 
@@ -206,7 +202,8 @@ impl<'a> Merger<'a> {
             let shared_end = |log: &LogId| source.shared_end(self.history, log);
             let Freed { redo, has_failed } = Freed::read(self.io, &source.io, shared_end).await;
             let records = Records::of_freed(&source.io, self.id, &redo, has_failed);
-            self.donors.push(Donor::of_copy(source, records, shared_end(&self.id), false));
+            let donor = Donor::of_copy(source, records, shared_end(&self.id), false);
+            self.donors.push(Donor { is_commit_log: true, ..donor });
         }
     }
 
@@ -378,7 +375,7 @@ impl<'a> Merger<'a> {
 
     /// Judges the record that a donor has just found, from this offset on.
     async fn judge(&mut self, at: usize, offset: u64) -> (Verdict, u64) {
-        let Donor { records, copy, shared_end, missed, outcomes, .. } = &mut self.donors[at];
+        let Donor { records, copy, shared_end, missed, outcomes, is_commit_log, .. } = &mut self.donors[at];
         let record = records.current().expect("it was just found");
         let end = record.offsets.end;
         let Some(copy) = copy.filter(|_| has_key(record) || outcomes::concerns(&record.frame())) else {
@@ -386,7 +383,8 @@ impl<'a> Merger<'a> {
         };
         let (primary, config, dir, id) = (self.io, self.config, &self.dir[..], self.id);
         let (copy, shared_end, is_current) = (&copy.io, *shared_end, copy.is_current(self.history, &id));
-        let pair = LogPair { primary, copy, config, dir, id, shared_end, is_current };
+        let pair =
+            LogPair { primary, copy, config, dir, id, shared_end, is_current, is_from_commit_log: *is_commit_log };
         let fetch = outcomes.judge(&pair, self.transactions.as_ref(), &record.frame()).await;
         match fetch {
             Fetch::Unchanged => {}
@@ -435,6 +433,7 @@ impl<'a> Merger<'a> {
                 }
                 _ => match small::slot(&copy.io, &self.dir, &self.id).await.filter(|slot| offsets.start < slot.start) {
                     Some(purged) => (Found::Removed(at), purged.start),
+                    None if chosen == 0 && copy.has_only_followed => continue,
                     None => {
                         lead.end_at(offsets.start, needs_marker);
                         continue;

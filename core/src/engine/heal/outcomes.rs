@@ -200,7 +200,7 @@ impl Search {
         }
         self.next = self.next.max(from);
         while self.next < u64::MAX {
-            let Some((transaction, ending)) = self.step(pair.shared_end).await else { continue };
+            let Some((transaction, ending)) = self.step(pair).await else { continue };
             if transaction == wanted {
                 return ending;
             }
@@ -215,7 +215,7 @@ impl Search {
     }
 
     /// Passes one frame, or offsets that neither has. Returns what that says, if it is a marker.
-    async fn step(&mut self, shared_end: u64) -> Option<(TransactionKey, Ending)> {
+    async fn step(&mut self, pair: &LogPair<'_>) -> Option<(TransactionKey, Ending)> {
         let offset = self.next;
         let ending = |frame: Frame<'_>, is_removed: bool| {
             frame.marker().map(|marker| (marker.transaction, Ending::Marker { commits: marker.commits, is_removed }))
@@ -230,14 +230,14 @@ impl Search {
                 return ending(record.frame(), false);
             }
         };
-        let record = if offset < shared_end { self.copy.seek(offset).await } else { None };
+        let record = if offset < pair.shared_end { self.copy.seek(offset).await } else { None };
         self.next = end.min(match record {
             Some(later) if later.offsets.start > offset => later.offsets.start,
             Some(record) => record.offsets.end,
             None => u64::MAX,
         });
         let record = record.filter(|record| record.offsets.start <= offset && record.kind != Kind::LostRun);
-        if is_removed && record.is_none() {
+        if is_removed && record.is_none_or(|record| pair.is_from_commit_log && record.may_hide_marker()) {
             self.unknown_end = self.next;
         }
         ending(record?.frame(), is_removed)

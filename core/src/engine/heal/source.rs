@@ -26,6 +26,8 @@ pub(crate) struct Source {
     limits: BTreeMap<LogId, u64>,
     /// See [`Source::relate_if_early_backup`].
     is_early_backup: bool,
+    /// It has only repeated what this directory did, so it has not compacted or packed more.
+    pub(super) has_only_followed: bool,
     /// See [`Source::limit_if_far_ahead`].
     is_far_ahead: bool,
     /// The directories of the logs that start there after their end here.
@@ -47,6 +49,9 @@ pub(crate) struct LogPair<'a> {
     pub(crate) shared_end: u64,
     /// As [`Source::is_current`].
     pub(crate) is_current: bool,
+    /// The frames to judge come from the copy's commit log. Nothing compacts that, so it can have a value or an aborted
+    /// record whose tombstone or marker the copy's own segments have removed.
+    pub(crate) is_from_commit_log: bool,
 }
 
 impl Source {
@@ -59,6 +64,7 @@ impl Source {
             history,
             limits: BTreeMap::new(),
             is_early_backup: false,
+            has_only_followed: false,
             is_far_ahead: false,
             unconnected: BTreeSet::new(),
             letters_without_journal: BTreeSet::new(),
@@ -193,6 +199,17 @@ impl Source {
         self.is_far_ahead || (layout::is_queue(dir) && lacks_messages(layout::parent(layout::parent(dir))))
     }
 
+    /// Where its last segment ends, if that has a run. Only a closed segment can, so the next one is missing.
+    pub(super) async fn base_of_missing_segment(&self, dir: &str, id: LogId) -> Option<u64> {
+        let mut records = Records::open(&self.io, dir, id).await;
+        let (mut end, mut is_closed) = (*records.bases.last()?, false);
+        while let Some(record) = records.seek(end).await {
+            is_closed |= record.is_run() || record.has_gaps();
+            end = record.offsets.end;
+        }
+        is_closed.then_some(end)
+    }
+
     /// Whether a run or a batch with gaps stands for any of these offsets.
     async fn has_run(&self, dir: &str, id: LogId, mut offsets: Range<u64>) -> bool {
         if offsets.is_empty() {
@@ -255,8 +272,17 @@ impl Source {
 
     /// Whether the primary was served in a later epoch than this copy's.
     pub(crate) fn has_missed_start(&self, own: &History) -> bool {
-        let Some(epoch) = self.ancestor(own) else { return false };
-        own.epochs.iter().any(|later| later.number > epoch.number && !later.is_repair)
+        self.first_missed_start(own).is_some()
+    }
+
+    /// Whether the first start that it has missed was a takeover. Then it can have logs that the primary never got.
+    pub(super) fn has_missed_takeover(&self, own: &History) -> bool {
+        self.first_missed_start(own).is_some_and(Epoch::is_takeover)
+    }
+
+    fn first_missed_start<'a>(&self, own: &'a History) -> Option<&'a Epoch> {
+        let epoch = self.ancestor(own)?;
+        own.epochs.iter().find(|later| later.number > epoch.number && !later.is_repair)
     }
 
     /// Whether the primary was repaired since they had the same epoch.

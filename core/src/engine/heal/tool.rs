@@ -158,7 +158,16 @@ async fn ask_about_compaction(primary: &Io, config: &Config, healing: &Healing, 
         let (start, _) = small::marks(primary, dir, &id).await;
         for source in sources {
             let (shared_end, is_current) = (source.shared_end(history, &id), source.is_current(history, &id));
-            let pair = LogPair { primary, copy: &source.io, config, dir, id, shared_end, is_current };
+            let pair = LogPair {
+                primary,
+                copy: &source.io,
+                config,
+                dir,
+                id,
+                shared_end,
+                is_current,
+                is_from_commit_log: false,
+            };
             if deleted::depends_on_default(&pair, start).await {
                 return Some(format!(
                     "Say whether the broker runs with --compact. Then {} may have values of {dir} that were deleted \
