@@ -35,19 +35,27 @@ pub(crate) struct Args {
     /// Give every seed Kafka's transactional producers (P24)
     #[arg(long)]
     transactions: bool,
+    /// Short runs that end with several faults in a row
+    #[arg(long)]
+    dense: bool,
 }
 
 pub(crate) fn run(args: Args) -> Result<Exit, String> {
-    let (command, preset, with_transactions, figures) = if args.damage {
+    let (command, mut preset, with_transactions, figures) = if args.damage {
         ("copies --damage", Preset::DAMAGE, Preset::KAFKA_TRANSACTIONS_WITH_DAMAGE, OF_DAMAGE)
     } else if args.store {
         ("copies --store", Preset::STORE, Preset::KAFKA_TRANSACTIONS_WITH_STORE, FIGURES)
     } else {
         ("copies", Preset::COPIES, Preset::KAFKA_TRANSACTIONS_WITH_COPIES, FIGURES)
     };
+    let mut command = command.to_owned();
     if args.transactions {
-        args.seeds.run(&format!("{command} --transactions"), with_transactions, figures)
-    } else {
-        args.seeds.run(command, preset, figures)
+        command += " --transactions";
+        preset = with_transactions;
     }
+    if args.dense {
+        command += " --dense";
+        preset = preset.dense();
+    }
+    args.seeds.run(&command, preset, figures)
 }

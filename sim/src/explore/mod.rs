@@ -145,7 +145,7 @@ impl World {
         let is_small = self.machine.config.memory_bytes > 0;
         let on_one_disk = u32::from(!self.plan.has_copies());
         let endings = [
-            ("nothing", 130),
+            ("nothing", if self.plan.is_dense { 5000 } else { 130 }),
             ("weeks", 1),
             ("a rush", 12 * u32::from(is_small)),
             ("a review", 30),

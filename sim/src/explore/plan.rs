@@ -20,11 +20,12 @@ pub struct Preset {
     with: &'static [Feature],
     without: &'static [Feature],
     hazards: &'static [Hazard],
+    is_dense: bool,
 }
 
 impl Preset {
     /// The seed decides everything.
-    pub const ANY: Preset = Preset { with: &[], without: &[], hazards: &[] };
+    pub const ANY: Preset = Preset { with: &[], without: &[], hazards: &[], is_dense: false };
     /// One disk, with all that can happen to its effects.
     pub const ONE_DISK: Preset = Preset {
         hazards: &[Hazard::PowerLoss, Hazard::Kill, Hazard::IoError],
@@ -37,7 +38,7 @@ impl Preset {
     pub const STORE: Preset = Preset::losing_disks(&[Feature::Line, Feature::Store, Feature::Takeover]);
     /// Copies whose files are damaged.
     pub const DAMAGE: Preset =
-        Preset { with: &[Feature::Line, Feature::Copies, Feature::Repair], without: &[], hazards: &[Hazard::Damage] };
+        Preset { with: &[Feature::Line, Feature::Copies, Feature::Repair], hazards: &[Hazard::Damage], ..Preset::ANY };
     /// Redis clients on one disk.
     pub const STREAMS: Preset = Preset::on_one_disk(&[Feature::Redis, Feature::Queues, Feature::Purge]);
     /// Jobs on one disk.
@@ -87,12 +88,17 @@ impl Preset {
         Feature::Takeover,
     ]);
 
+    /// The same in short runs that end with several faults in a row, so a minute tries more of their combinations.
+    pub const fn dense(self) -> Preset {
+        Preset { is_dense: true, ..self }
+    }
+
     const fn on_one_disk(with: &'static [Feature]) -> Preset {
-        Preset { with, without: &[Feature::Copies, Feature::Store], hazards: &[Hazard::PowerLoss] }
+        Preset { with, without: &[Feature::Copies, Feature::Store], hazards: &[Hazard::PowerLoss], ..Preset::ANY }
     }
 
     const fn losing_disks(with: &'static [Feature]) -> Preset {
-        Preset { with, without: &[], hazards: &[Hazard::PowerLoss, Hazard::BrokenCopy, Hazard::LostDisk] }
+        Preset { with, hazards: &[Hazard::PowerLoss, Hazard::BrokenCopy, Hazard::LostDisk], ..Preset::ANY }
     }
 
     const fn without_store(self) -> Preset {
@@ -113,6 +119,8 @@ pub(super) struct Plan {
     /// The name of an action that is much more frequent than usual.
     pub(super) favourite: &'static str,
     pub(super) actions: usize,
+    /// See [`Preset::dense`].
+    pub(super) is_dense: bool,
     pub(super) disk: Options,
     pub(super) directories: usize,
     pub(super) needed: Needed,
@@ -161,13 +169,15 @@ impl Plan {
         let profile = profiles.into_iter().find(|it| it.name == profile).expect("it is one of them");
         // Those from Kafka's transactions on are frequent anyway.
         let favourites = ACTIONS.iter().take_while(|action| action.feature != Some(Feature::KafkaTransactions)).count();
+        let long = u32::from(!preset.is_dense);
         Plan {
+            is_dense: preset.is_dense,
             severity: dice.pick("severity", &[1, 1, 2, 4]),
             has_slow_forces: dice.percent("slow forces", 20),
             has_slow_copies: dice.percent("slow copies", 20),
             has_fragile_starts: dice.percent_aside("fragile starts", if directories == 1 { 40 } else { 10 }),
             favourite: ACTIONS[dice.below("favourite action", favourites)].name,
-            actions: dice.weighted("actions", &[(600, 1), (200, 6), (80, 5), (30, 3)]),
+            actions: dice.weighted("actions", &[(600, long), (200, 6 * long), (80, 5), (30, 3)]),
             disk: Options {
                 root_is_new: true,
                 sector_bytes: dice.weighted("sector bytes", &[(512, 6), (4096, profile.power_safe_overwrite.into())]),

@@ -9,6 +9,9 @@ use crate::history::call::{Call, Operation, TopicOp};
 /// A client with so many requests without a reply waits.
 const OPEN_MAX: usize = 5;
 
+/// So many actions at the end of a dense run have more faults.
+const DENSE_ACTIONS: usize = 15;
+
 /// Something that the operator or bad luck does.
 struct Incident {
     name: &'static str,
@@ -90,9 +93,7 @@ impl World {
                 break;
             }
             self.dice.scope = format!("action {number}");
-            let mut names = vec![("none", if self.plan.actions < 50 { 200 } else { 2000 })];
-            names.extend(INCIDENTS.iter().map(|incident| (incident.name, (incident.weight)(self))));
-            let name = self.dice.weighted("incident", &names);
+            let name = self.draw_incident(number);
             if let Some(incident) = INCIDENTS.iter().find(|incident| incident.name == name) {
                 self.note(format_args!("action {number}: {name}"));
                 (incident.happen)(self)?;
@@ -104,6 +105,23 @@ impl World {
             self.tend_topics()?;
         }
         Ok(())
+    }
+
+    fn draw_incident(&mut self, number: usize) -> &'static str {
+        let is_short = self.plan.actions < 50 && !self.plan.is_dense;
+        let mut names = vec![("none", if is_short { 200 } else { 2000 })];
+        names.extend(INCIDENTS.iter().map(|incident| (incident.name, (incident.weight)(self))));
+        if self.plan.is_dense && self.plan.actions - number < DENSE_ACTIONS {
+            let is_last = number == self.plan.actions;
+            for (name, weight) in &mut names {
+                *weight *= match *name {
+                    "damage" if is_last => 10_000,
+                    "power loss" | "kill" | "io error" | "stop" | "broken copy" | "copy ahead" => 6,
+                    _ => 1,
+                };
+            }
+        }
+        self.dice.weighted("incident", &names)
     }
 
     /// Clients act in the middle of an incident, as often as one of these numbers says.
