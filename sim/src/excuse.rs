@@ -116,7 +116,7 @@ excuses! {
 
     /// The progress that `--total-capacity` prevents. The operator then raises it.
     UsedUpCapacity, "used-up-capacity", "What exceeds a limit gets a reply that names the limit";
-    /// The open requests of a client that is disconnected after `CLIENT_OVER_MEMORY`.
+    /// The open requests of a client that is disconnected after `CLIENT_OVER_MEMORY`, or not admitted then.
     EvictedClient, "evicted-client",
         "A client that uses the most memory while clients have used up their share is disconnected.";
     /// The open requests of a share consumer, whose protocol has no code for a broker that loads or halts.

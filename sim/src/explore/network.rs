@@ -66,6 +66,18 @@ impl World {
         Ok(reply)
     }
 
+    /// A broker closes a new connection only while its clients have used up their memory, and says so (P13).
+    fn judge_failed_sign_in(&mut self, number: usize, connection: ConnectionId) -> Flow {
+        let is_closed = self.machine.received(connection).is_none();
+        self.observe()?;
+        let has_refused = self.machine.config.memory_bytes > 0 && self.history.process.has_named_limit;
+        let excuse = Excuse::EvictedClient.when(is_closed && (has_refused || self.process.evicts_clients));
+        if self.history.excuses.must_check("P14", excuse) {
+            return fail("P14", format!("{} can't sign in with SCRAM", self.clients[number].name));
+        }
+        Ok(())
+    }
+
     fn connect(&mut self, number: usize) -> Flow {
         let client = &mut self.clients[number];
         let user = self.machine.config.users.as_ref().map(|_| if client.has_rights { "worker" } else { "guest" });
@@ -74,7 +86,7 @@ impl World {
         let has_scram = |user: &&str| self.machine.config.users.as_ref().is_some_and(|users| users.has_scram(user));
         if let Some(user) = user.filter(has_scram).filter(|_| client.codec.protocol() == Feature::Kafka) {
             if sign_in_with_scram(&mut self.machine, connection, user).is_none() {
-                return fail("P14", format!("{} can't sign in with SCRAM", client.name));
+                return self.judge_failed_sign_in(number, connection);
             }
             self.history.count("sign-ins with SCRAM");
         } else if !greeting.is_empty() {

@@ -186,7 +186,7 @@ impl World {
     }
 
     pub(super) fn read_reports(&mut self) -> Flow {
-        if let Some((choice, disk)) = self.machine.chosen.take() {
+        if let Some((choice, mut disk)) = self.machine.chosen.take() {
             self.process.takes_over = !choice.membership.first;
             // Another directory was chosen in between and is gone, so the broker can't know that it has not served.
             if self.process.takes_over
@@ -202,6 +202,10 @@ impl World {
                 && self.copies.served_from != Some(choice.first)
                 && self.history.excuses.must_check("P18", self.history.unhealed_damage())
             {
+                // Without a ballast there is no reserve, so the operator has to make room for a start.
+                if self.machine.config.ballast_bytes == 0 {
+                    disk.set_capacity(None);
+                }
                 self.serves_alone("the chosen directory", disk, self.survival_in_a_copy())?;
             }
         }

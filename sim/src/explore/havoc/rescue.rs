@@ -9,6 +9,8 @@ use crate::machine::Ended;
 use crate::stored::Layer;
 use crate::stored::image::LogImage;
 use plimsoll_core::engine::effect::CopyId;
+use plimsoll_core::engine::format::copies_file::Membership;
+use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::format::names::escape;
 
 impl World {
@@ -26,6 +28,12 @@ impl World {
     pub(super) fn the_operator_repairs(&mut self) -> Flow {
         self.clear_away_process();
         self.markers_may_be_lost();
+        // The operator repairs the directory that a start names. An interrupted one has chosen it, and not said so.
+        if self.is_primary_passed_over() {
+            self.restart_as_it_is()?;
+            self.run_until(5000, |world| world.machine.first().is_some())?;
+            self.clear_away_process();
+        }
         let whole = self.whole_records(false);
         let copies = if self.dice.percent("repairs without copies", 25) { Vec::new() } else { self.other_places() };
         self.repair_with(&copies);
@@ -67,6 +75,13 @@ impl World {
             }
         }
         Ok(())
+    }
+
+    fn is_primary_passed_over(&self) -> bool {
+        let file = self.disk().read_file(layout::COPIES).unwrap_or_default();
+        let Some(own) = Membership::parse(&file).ok().filter(|own| own.clean) else { return false };
+        let files = self.machine.directories.iter().filter_map(|directory| directory.disk.read_file(layout::COPIES));
+        files.filter_map(|file| Membership::parse(&file).ok()).any(|other| other.run > own.run)
     }
 
     pub(super) fn markers_may_be_lost(&mut self) {

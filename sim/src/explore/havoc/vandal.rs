@@ -112,6 +112,11 @@ impl World {
             for transaction in &mut self.history.kafka.all {
                 transaction.may_seem_cut |= transaction.ended.is_none();
             }
+            // A store gets a new file up to a second later, and can't give it before.
+            let store = self.machine.store_id();
+            if self.plan.has_store && name == file && self.machine.content_of(store).read_file(file).is_none() {
+                self.extent().hits.entry(name.clone()).or_default().insert(store);
+            }
         }
         let is_compacted =
             name.ends_with(layout::LOG_SUFFIX) && self.is_compacted(layout::parent(layout::parent(&name)));
