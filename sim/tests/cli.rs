@@ -189,3 +189,13 @@ fn p17_the_printed_command_shows_two_results_again() {
     let command = said.lines().find_map(|line| line.strip_prefix("  reproduce: plimsoll-sim ")).unwrap();
     expect(dir.path(), command, 13);
 }
+
+#[test]
+fn p17_the_printed_command_repeats_a_dense_run() {
+    let dir = dir();
+    let said = expect(dir.path(), "copies --transactions --dense --mutant drop-parts --count 20 --max-failures 1", 10);
+    let command = said.lines().find_map(|line| line.strip_prefix("  reproduce: plimsoll-sim ")).unwrap();
+    assert!(command.starts_with("copies --transactions --dense "), "{command}");
+    let failure = said.lines().find(|line| line.starts_with("FAILED ")).unwrap();
+    assert!(expect(dir.path(), command, 10).contains(failure));
+}

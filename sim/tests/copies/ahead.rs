@@ -271,8 +271,8 @@ fn p21_a_copy_that_is_a_checkpoint_ahead_does_not_extend_a_new_topic_that_anothe
     });
 }
 
-/// Only the first and the third directory get `missed`. The first is lost, and the second gets `meanwhile` while the third
-/// is away. `behind`: how the second one has missed it.
+/// Only the first and the third directory get `missed`. The first is lost, and the second gets `meanwhile` while the
+/// third is away. `behind`: how the second one has missed it.
 fn back_after_a_takeover(behind: Condition, missed: &[&str], meanwhile: &[&str]) -> (Machine, ConnectionId) {
     let mut machine = Machine::new(config(), Needed::All, 3, &Options::new(&POSIX));
     let client = started(&mut machine);
