@@ -31,7 +31,7 @@ impl Census {
         for (path, content) in tree {
             let toml =
                 content.as_ref().filter(|_| path.ends_with(".toml")).and_then(|file| TopicToml::parse(file).ok());
-            if let (Some(toml), Some(log)) = (toml, layout::parent(path).strip_prefix("topics/")) {
+            if let (Some(toml), Some((_, log))) = (toml, layout::parent(path).split_once("topics/")) {
                 self.0.entry(log.into()).or_default().insert(toml.log_id);
             }
         }
@@ -109,10 +109,12 @@ pub(super) fn frames(bytes: &[u8], salt: Salt) -> impl Iterator<Item = Frame<'_>
     })
 }
 
-/// Whether a file that was put aside on this disk has a message.
+/// Whether a file that was put aside on this disk has a message. That can be a segment of the commit log.
 pub(crate) fn is_kept_aside(disk: &SimDisk, log: &Log, offset: u64, value: &str) -> bool {
-    let census = Census([(log.folder(), [log.id].into())].into());
+    let (mut census, tree) = (Census([(log.folder(), [log.id].into())].into()), disk.tree());
+    census.learn(&tree);
     let record = Record { log: log.folder(), offset, content: value.into() };
-    let mut kept = disk.tree().into_iter().filter(|(path, _)| layout::is_in(path, layout::DAMAGED));
-    kept.any(|(path, content)| census.in_file(&path, &content.unwrap_or_default()).contains(&record))
+    let kept = tree.into_iter().filter(|(path, _)| layout::is_in(path, layout::DAMAGED));
+    let records = kept.flat_map(|(path, content)| census.in_file(&path, &content.unwrap_or_default()));
+    census.with_carried(records.collect()).contains(&record)
 }
