@@ -315,3 +315,12 @@ fn p20_a_partition_that_only_a_copy_has_does_not_outlive_its_topic() {
         assert_eq!(machine.ask(client, "CREATE @t partitions=3\n"), "CREATED t\n");
     }
 }
+
+#[test]
+fn p18_a_message_that_only_a_copy_has_is_kept_although_another_one_at_its_offset_was_purged() {
+    let meanwhile = ["PUB @t#1 DURABLE other", "PURGE @t#1 end"];
+    let (machine, _) = back_after_a_takeover(Condition::Fails, &["PUB @t#1 DURABLE stranded"], &meanwhile);
+    let tree = machine.content_of(CopyId(2)).tree();
+    let mut kept = tree.into_iter().filter(|(path, _)| layout::is_in(path, layout::DAMAGED));
+    assert!(kept.any(|(_, file)| file.unwrap_or_default().windows(8).any(|word| word == b"stranded")));
+}

@@ -257,8 +257,8 @@ impl Comparison<'_> {
         let (mut own, mut checks) = (Records::open(&self.primary, dir, id).await, HealChecks::default());
         let mut old = Records::of_segment(&self.copy, dir, id, base, next);
         let (mut offset, mut is_damaged, mut differs, mut is_torn) = (base.max(start), false, false, false);
-        if dir == layout::topic(layout::COMMIT_LOG) && shared_end < start {
-            // The primary has freed other records at these offsets. The old ones may be all there is of some messages (P18).
+        if !layout::is_queue(dir) && shared_end < start {
+            // The primary has removed other records at these offsets. The old ones may be nowhere else (P18).
             let mut unshared = Records::of_segment(&self.copy, dir, id, base, next);
             differs = unshared.seek(shared_end.max(base).max(marks(&self.copy).await.0)).await.is_some();
         }

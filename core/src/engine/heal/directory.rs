@@ -561,7 +561,7 @@ impl Healing {
         Ok(has_all)
     }
 
-    /// Whether a copy has this log that was away when this directory took over.
+    /// Whether this log is in a copy that was away when this directory took over.
     async fn is_from_before_takeover(&self, dir: &str, id: LogId) -> bool {
         for source in self.sources.iter().filter(|source| source.has_missed_takeover(&self.history)) {
             if small::log_id(&source.io, dir).await == Some(id) {

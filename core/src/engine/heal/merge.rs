@@ -3,9 +3,9 @@
 //! No deleted value may come back (P20). `deleted.rs` judges the values that are fetched. A run that may stand for a
 //! tombstone is the opposite hazard: the primary may be behind, and still have the value. So the copy that gives such a
 //! run becomes a *leader*, and the log is merged again from its start: what the leader has removed before that run goes
-//! in the primary too. If the leader is damaged where the primary has a key, its later runs of this kind are not used,
-//! unless it has only followed this primary. Then the other copies that have those runs become leaders too, and the log
-//! is merged once more.
+//! in the primary too. If the leader is damaged where the primary has a key, its later runs of this kind are not used.
+//! Then the other copies that have those runs become leaders too, and the log is merged once more. But such damage does
+//! not matter in a leader that has only followed this primary.
 //!
 //! The gaps in a batch count as runs. Where they can't be used, its messages are fetched row by row.
 //!
