@@ -101,7 +101,7 @@ impl Queue {
     fn reject(&mut self, offsets: &[Offset]) {
         for offsets in offsets.chunks(NOTES_MAX) {
             let errors = offsets.iter().map(|offset| (offset.0, REJECTED)).collect();
-            self.journal.push(Extension::Notes { page: 0..0, entries: Vec::new(), errors }.encode(), None);
+            self.journal.push_errors(Extension::Notes { page: 0..0, entries: Vec::new(), errors }.encode());
             for &offset in offsets {
                 self.share.note_error(offset, REJECTED);
                 let dying = self.share.give_up(offset, Reason::Aborted);

@@ -40,12 +40,15 @@ pub(super) struct Journal {
     confirmed: Offset,
 }
 
+#[derive(Default)]
 struct Record {
     bytes: Vec<u8>,
     /// The held reply of this operation is sent when the record is written.
     awaited_by: Option<Ticket>,
     /// With this record all messages below this offset are confirmed.
     floor: Option<Offset>,
+    /// A checkpoint can't take its place: only the pages behind that have errors, and no reply waits for them.
+    has_errors: bool,
 }
 
 /// The state of the newest checkpoint.
@@ -85,12 +88,17 @@ impl Journal {
 
     /// Adds a record. The held reply of `awaited_by` is sent when it is written.
     pub(super) fn push(&mut self, bytes: Vec<u8>, awaited_by: Option<Ticket>) {
-        self.records.push_back(Record { bytes, awaited_by, floor: None });
+        self.records.push_back(Record { bytes, awaited_by, ..Record::default() });
+    }
+
+    /// Adds a record with the errors of jobs.
+    pub(super) fn push_errors(&mut self, bytes: Vec<u8>) {
+        self.records.push_back(Record { bytes, has_errors: true, ..Record::default() });
     }
 
     /// Adds a confirmation for which nobody waits. With it all messages below `floor` are confirmed.
     pub(super) fn push_confirm(&mut self, runs: &[Run], floor: Offset) {
-        self.records.push_back(Record { bytes: encode_confirm(runs), awaited_by: None, floor: Some(floor) });
+        self.records.push_back(Record { bytes: encode_confirm(runs), floor: Some(floor), ..Record::default() });
     }
 
     /// The operations whose held replies wait for a record that is not in the log yet.
@@ -241,7 +249,11 @@ impl Journal {
         self.checkpoint =
             if pages_bytes > 0 { Checkpoint::Paging { base, from: Some(0) } } else { Checkpoint::At { offset, base } };
         for record in mem::take(&mut self.records) {
-            self.release_when_written(offset, record.awaited_by);
+            if record.has_errors {
+                self.records.push_back(record);
+            } else {
+                self.release_when_written(offset, record.awaited_by);
+            }
         }
     }
 
