@@ -455,6 +455,10 @@ impl<'a> Keys<'a> {
                 keys.check_sum(file)?;
                 return Err(FileError::UnknownFormat(FORMAT_WITH_FEATURES));
             }
+            // Damage can have hit the number and another place.
+            format if keys.get(FEATURES).is_ok() && keys.check_sum(file).is_err() => {
+                return Err(damaged(format!("format is {format}, and {CHECKSUM} does not fit")));
+            }
             format => return Err(FileError::UnknownFormat(format)),
         }
         keys.only(known)
@@ -633,6 +637,17 @@ mod tests {
                 assert!(!is_newer, "{}", String::from_utf8_lossy(&file));
             }
         }
+    }
+
+    #[test]
+    fn p20_a_garbled_number_beside_other_damage_is_no_newer_format() {
+        for number in ["format = 0", "format = 3"] {
+            let garbled = render_format_with_history().replace("format = 2", number).replace("history", "histora");
+            assert!(matches!(check_data_format(garbled.as_bytes()), Err(FileError::Damaged(_))), "{garbled}");
+        }
+        let rest = "features = [\"history\"]\nformat = 3\n";
+        let newer = format!("crc32c = \"{:08x}\"\n{rest}", crc32c::crc32c(rest.as_bytes()));
+        assert_eq!(check_data_format(newer.as_bytes()), Err(FileError::UnknownFormat(3)));
     }
 
     #[test]
