@@ -75,12 +75,14 @@ impl World {
             return fail("P22", "a commit has outlived its topic by weeks");
         }
         // Merges and compactions come in steps. The slack is less than what 28 days would leak at one item a day.
-        let (early, late) = (weeks[1], weeks[WEEKS - 1]);
-        // The steps on the disk can be as large as its slack. A leak has taken three quarters of that a week before.
-        let has_grown = |week: Usage, slack_bytes: u64| week.disk_bytes > early.disk_bytes + slack_bytes;
-        if late.memory_bytes > early.memory_bytes + 4096
-            || late.files > early.files + 20
-            || (has_grown(late, 12_000) && has_grown(weeks[WEEKS - 2], 9_000))
+        // A step can be as large as the slack, but a leak has taken three quarters of that a week before.
+        let leaks = |amount: fn(&Usage) -> u64, slack: u64| {
+            let early = amount(&weeks[1]);
+            amount(&weeks[WEEKS - 1]) > early + slack && amount(&weeks[WEEKS - 2]) > early + slack * 3 / 4
+        };
+        if leaks(|week| week.memory_bytes, 4096)
+            || leaks(|week| week.files, 20)
+            || leaks(|week| week.disk_bytes, 12_000)
         {
             return fail("P22", format!("the same things are alive, and the broker grows: {weeks:?}"));
         }
