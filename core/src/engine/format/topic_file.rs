@@ -456,7 +456,7 @@ impl<'a> Keys<'a> {
                 return Err(FileError::UnknownFormat(FORMAT_WITH_FEATURES));
             }
             // Damage can have hit the number and another place.
-            format if keys.get(FEATURES).is_ok() && keys.check_sum(file).is_err() => {
+            format if keys.check_sum(file).is_err() => {
                 return Err(damaged(format!("format is {format}, and {CHECKSUM} does not fit")));
             }
             format => return Err(FileError::UnknownFormat(format)),
@@ -641,8 +641,8 @@ mod tests {
 
     #[test]
     fn p20_a_garbled_number_beside_other_damage_is_no_newer_format() {
-        for number in ["format = 0", "format = 3"] {
-            let garbled = render_format_with_history().replace("format = 2", number).replace("history", "histora");
+        for (number, word) in [("format = 0", "history"), ("format = 3", "features")] {
+            let garbled = render_format_with_history().replace("format = 2", number).replace(word, "garbled");
             assert!(matches!(check_data_format(garbled.as_bytes()), Err(FileError::Damaged(_))), "{garbled}");
         }
         let rest = "features = [\"history\"]\nformat = 3\n";
