@@ -324,3 +324,12 @@ fn p18_a_message_that_only_a_copy_has_is_kept_although_another_one_at_its_offset
     let mut kept = tree.into_iter().filter(|(path, _)| layout::is_in(path, layout::DAMAGED));
     assert!(kept.any(|(_, file)| file.unwrap_or_default().windows(8).any(|word| word == b"stranded")));
 }
+
+#[test]
+fn p3_a_deleted_topic_does_not_come_back_from_a_copy_that_has_another_one_of_its_name() {
+    let missed = ["CREATE @new", "PUB @new DURABLE a"];
+    let (mut machine, client) = back_after_a_takeover(Condition::Hangs, &missed, &["CREATE @new", "DELETE @new"]);
+    assert!(machine.ask(client, "READ @new 0 9\n").starts_with("ERR NO_TOPIC"));
+    let kept = machine.content_of(CopyId(2)).tree();
+    assert!(kept.keys().any(|path| layout::is_in(path, layout::DAMAGED) && path.contains("/new/log/")));
+}

@@ -184,7 +184,10 @@ impl Comparison<'_> {
         let (mut source, history) = (self.source.clone(), self.recorder.get().clone());
         source.io = self.copy.clone();
         // For dead letters see `Source::limit_dead_letters`.
-        if layout::is_of_dead_letters(topic) || source.may_tear_transactions(&history, topic).await {
+        if layout::is_of_dead_letters(topic)
+            || source.has_missed_deletion(&history, &[])
+            || source.may_tear_transactions(&history, topic).await
+        {
             return true;
         }
         read_toml(&self.copy, topic).await.is_some_and(|toml| history.is_removed(&Removal::of_log(toml.topic_id())))

@@ -216,6 +216,12 @@ impl History {
         self.removals.iter().any(|(other, _)| other == removal)
     }
 
+    /// The logs whose removal was recorded in this epoch or a later one.
+    pub(crate) fn logs_removed_since(&self, epoch: u64) -> impl Iterator<Item = LogId> {
+        let removals = self.removals.iter().filter(move |(removal, at)| removal.group.is_none() && *at >= epoch);
+        removals.map(|(removal, _)| removal.log)
+    }
+
     pub(crate) fn add_removal(&mut self, removal: Removal) {
         self.drop_removal(&removal);
         if let (Some(log), Some(group)) = (self.logs.get_mut(&removal.log), &removal.group) {

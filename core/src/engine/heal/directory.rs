@@ -197,6 +197,7 @@ impl Healing {
             source.has_only_followed = self.mode == Mode::Start
                 && !self.is_takeover
                 && source.ancestor(&self.history) == Some(self.history.epoch());
+            source.may_undo_deletion = source.has_missed_deletion(&self.history, &whole);
             source.limit_if_compacted(&self.history, &whole).await;
             source.limit_if_far_ahead(&self.history, &whole).await;
             // A copy that has only followed this directory has no letters that are missing here.
@@ -590,6 +591,7 @@ impl Healing {
             let is_of_lost_growth =
                 source.has_missed_start(history) && small::is_of_lost_growth(&self.io, &source.io, dir).await;
             if knows_removals
+                && !source.may_undo_deletion
                 && !source.names_reused_offsets(history, dir, topic)
                 && !is_of_lost_growth
                 && !small::is_unfinished(&source.io, dir, &id).await

@@ -28,6 +28,8 @@ pub(crate) struct Source {
     is_early_backup: bool,
     /// It has only repeated what this directory did, so it has not compacted or packed more.
     pub(super) has_only_followed: bool,
+    /// See [`Source::has_missed_deletion`].
+    pub(super) may_undo_deletion: bool,
     /// See [`Source::limit_if_far_ahead`].
     is_far_ahead: bool,
     /// The directories of the logs that start there after their end here.
@@ -65,6 +67,7 @@ impl Source {
             limits: BTreeMap::new(),
             is_early_backup: false,
             has_only_followed: false,
+            may_undo_deletion: false,
             is_far_ahead: false,
             unconnected: BTreeSet::new(),
             letters_without_journal: BTreeSet::new(),
@@ -278,6 +281,13 @@ impl Source {
     /// Whether the first start that it has missed was a takeover. Then it can have logs that the primary never got.
     pub(super) fn has_missed_takeover(&self, own: &History) -> bool {
         self.first_missed_start(own).is_some_and(Epoch::is_takeover)
+    }
+
+    /// Whether the primary has deleted a log since such a takeover. The history does not keep its name, so any topic
+    /// that only this copy has could bring that name back. `left`: a crash can leave a log whose removal is recorded.
+    pub(crate) fn has_missed_deletion(&self, own: &History, left: &[&TopicFindings]) -> bool {
+        let Some(takeover) = self.first_missed_start(own).filter(|start| start.is_takeover()) else { return false };
+        own.logs_removed_since(takeover.number).any(|id| left.iter().all(|log| log.toml.log_id != id))
     }
 
     fn first_missed_start<'a>(&self, own: &'a History) -> Option<&'a Epoch> {
