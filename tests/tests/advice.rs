@@ -2,7 +2,7 @@
 
 use crate::consuming::Shell;
 use plimsoll_tests::web::broker_with_page;
-use std::io::{Read, Write};
+use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
 
 #[test]
@@ -66,17 +66,27 @@ fn missing_rights_are_named() {
     guarded.ends(&format!("echo a > f; {publish} && {publish} --once"), 1, "--once reads the topic");
 }
 
-/// A server that sends one of these replies on each connection. Returns its address.
-fn scripted(replies: &'static [&str]) -> String {
+/// A server that follows one of these scripts on each connection. Returns its address.
+///
+/// Each reply waits for its request, and so does the hang-up: after a short pause the client replaces a connection on
+/// which anything has arrived unasked.
+fn scripted(scripts: &'static [&str]) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();
     std::thread::spawn(move || {
-        for reply in replies {
-            let mut stream = listener.accept().unwrap().0;
-            stream.read_exact(&mut [0]).unwrap();
-            stream.write_all(reply.as_bytes()).unwrap();
+        for script in scripts {
+            let stream = listener.accept().unwrap().0;
+            let mut requests = BufReader::new(&stream).lines().map_while(Result::ok);
+            requests.next();
+            for line in script.split_inclusive('\n') {
+                (&stream).write_all(line.as_bytes()).unwrap();
+                let ends_reply = ["ENABLED", "END", "ERR", "OK"].iter().any(|word| line.starts_with(word));
+                if ends_reply {
+                    requests.next();
+                }
+            }
             let _ = stream.shutdown(std::net::Shutdown::Write);
-            let _ = stream.read_to_end(&mut Vec::new());
+            requests.for_each(drop);
         }
     });
     address
