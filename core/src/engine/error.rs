@@ -218,6 +218,8 @@ pub(crate) enum KafkaError {
     /// The client has met a broker that has taken over from this one.
     LaterLeaderEpoch,
     OtherTopicId,
+    /// Acknowledgements have taken effect, but a crash may undo them.
+    NotForced,
     /// The commits are still being read.
     Loading,
     UnknownMember,

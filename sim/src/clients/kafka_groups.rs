@@ -123,10 +123,10 @@ pub(super) fn outcomes_in_session(sent: &Sent, history: &History, reply: &Value)
 
 /// The outcome of an acknowledgement or a reset.
 pub(super) fn changed(sent: &Sent, error: i64, reply: &Value) -> Option<Outcome> {
-    use Refusal::{AnyOf, DiskFull, OverMemory, TooFewCopies};
+    use Refusal::{AnyOf, DiskFull, NoTopic, OverMemory, TooFewCopies};
     match error {
         0 => Some(Outcome::Done { level: sent.call.level, value: None }),
-        KAFKA_STORAGE_ERROR => Some(Outcome::Unknown(AnyOf(&[DiskFull, OverMemory, TooFewCopies]))),
+        KAFKA_STORAGE_ERROR => Some(Outcome::Unknown(AnyOf(&[DiskFull, OverMemory, TooFewCopies, NoTopic]))),
         _ => failure(error, reply),
     }
 }

@@ -312,8 +312,11 @@ impl SessionCall<'_> {
         partition: TopicIdPartition,
         acknowledgements: &[Acknowledgement],
     ) -> HandlerResult {
+        // The operation has waited, and only its force is left. A refusal would say that nothing has happened.
+        let has_taken_effect = acknowledgements.is_empty();
         let found = match self.find(cx, partitions, partition) {
             Ok(found) => found,
+            Err(_) if has_taken_effect => return Err(KafkaError::NotForced.into()),
             Err(Some(error)) => return Err(error),
             Err(None) => return Err(KafkaError::OtherTopicId.into()),
         };
@@ -322,9 +325,7 @@ impl SessionCall<'_> {
             return Err(RequestError::new(Code::NotReserved, message));
         }
         let queue = self.queue();
-        if !acknowledgements.is_empty()
-            && let Some(outcome) = found.acknowledge(cx, self.op, &queue, acknowledgements)?
-        {
+        if !has_taken_effect && let Some(outcome) = found.acknowledge(cx, self.op, &queue, acknowledgements)? {
             return Ok(outcome);
         }
         let mut outcome = found.await_force(cx, self.op, &queue)?;

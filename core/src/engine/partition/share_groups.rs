@@ -3,7 +3,7 @@
 use super::Partition;
 use super::queue::{Holding, Reserve};
 use crate::engine::context::Context;
-use crate::engine::error::RequestError;
+use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::io::LogKey;
 use crate::engine::operation::{Caller, Cause, Consumer, HandlerResult, Operation, Outcome, Output};
 use crate::engine::protocol::{Acknowledgement, AcquireLimits, Acquired, Label, QueueProgress, TopicIdPartition};
@@ -81,7 +81,8 @@ impl Partition {
     }
 
     pub(crate) fn await_force(&mut self, cx: &mut Context, op: &Operation, queue: &str) -> HandlerResult {
-        self.queue(queue)?.0.await_force(cx, op)
+        let (queue, _) = self.queue(queue).map_err(|_| KafkaError::NotForced)?;
+        queue.await_force(cx, op)
     }
 
     pub(crate) fn release_all(&mut self, cx: &mut Context, journal: LogKey, consumer: &Consumer) {

@@ -167,6 +167,9 @@ impl Failure {
             KafkaError::OldLeaderEpoch => (FENCED_LEADER_EPOCH, ""),
             KafkaError::LaterLeaderEpoch => (UNKNOWN_LEADER_EPOCH, ""),
             KafkaError::OtherTopicId => (UNKNOWN_TOPIC_ID, ""),
+            KafkaError::NotForced => {
+                (KAFKA_STORAGE_ERROR, "the queue or the right to it was removed meanwhile; the jobs may come again")
+            }
             KafkaError::Loading => (COORDINATOR_LOAD_IN_PROGRESS, ""),
             KafkaError::UnknownMember => (UNKNOWN_MEMBER_ID, "the group has no such member; join again"),
             KafkaError::FencedInstance => (FENCED_INSTANCE_ID, "another consumer has this group.instance.id now"),
