@@ -8,7 +8,7 @@ use crate::engine::format::watermark::{SEQUENCE_UNFINISHED, Slot, Watermark};
 use crate::engine::format::{layout, names, offset_file, producers};
 use crate::engine::io::{Io, IoResult};
 use crate::engine::recovery::inspect::slots_of;
-use crate::engine::recovery::reading::{list_or_nothing, read_whole, read_with_retry};
+use crate::engine::recovery::reading::{list_or_nothing, read_whole};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -53,7 +53,7 @@ impl SmallFile {
 
     /// Its content. `None`: it is missing or damaged, or belongs to another log.
     pub(crate) async fn read(&self, io: &Io, dir: &str, id: &LogId) -> IoResult<Option<Vec<u8>>> {
-        Ok(read_with_retry(io, &self.path(dir)).await?.filter(|file| match self {
+        Ok(read_whole(io, &self.path(dir)).await?.filter(|file| match self {
             SmallFile::Producers => producers::parse(file, id).is_some(),
             SmallFile::Group(_) => offset_file::parse_offset(file).is_some(),
             SmallFile::Toml => TopicToml::parse(file).is_ok_and(|toml| toml.log_id == *id),
@@ -96,7 +96,7 @@ pub(super) async fn committed_max(io: &Io, dir: &str, id: &LogId) -> u64 {
 
 /// The id of the log in this directory, from any file that still has it.
 pub(crate) async fn log_id(io: &Io, dir: &str) -> Option<LogId> {
-    let read = async |path: String| read_with_retry(io, &path).await.unwrap_or_default().unwrap_or_default();
+    let read = async |path: String| read_whole(io, &path).await.unwrap_or_default().unwrap_or_default();
     let file = read(layout::log_toml(dir)).await;
     match TopicToml::parse(&file) {
         Ok(toml) => Some(toml.log_id),

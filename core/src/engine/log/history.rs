@@ -8,7 +8,7 @@ use crate::engine::format::history::{History, Removal};
 use crate::engine::format::layout;
 use crate::engine::io::{Io, IoResult};
 use crate::engine::log::{Trouble, files};
-use crate::engine::recovery::reading::read_with_retry;
+use crate::engine::recovery::reading::read_whole;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -54,7 +54,7 @@ pub(crate) fn unreadable(error: IoError) -> Trouble {
 
 /// Reads one of the two files. `None`: it is missing or damaged.
 pub(crate) async fn read_file(io: &Io, path: &str) -> IoResult<Option<History>> {
-    Ok(read_with_retry(io, path).await?.and_then(|file| History::parse(&file)))
+    Ok(read_whole(io, path).await?.and_then(|file| History::parse(&file)))
 }
 
 /// Replaces both files.

@@ -51,8 +51,7 @@ impl<'a> ReadAhead<'a> {
     }
 }
 
-/// Reads a whole file. `None` if there is none.
-pub(crate) async fn read_whole(io: &Io, path: &str) -> Result<Option<Vec<u8>>, IoError> {
+async fn read_once(io: &Io, path: &str) -> Result<Option<Vec<u8>>, IoError> {
     let (file, length) = match io.open(path.into()).await {
         Err(error) if error.kind == IoErrorKind::NotFound => return Ok(None),
         opened => opened?,
@@ -66,13 +65,13 @@ pub(crate) async fn read_whole(io: &Io, path: &str) -> Result<Option<Vec<u8>>, I
     Ok(Some(bytes))
 }
 
-/// As [`read_whole`], but tries twice. For callers to whom an unreadable file is a damaged one.
+/// Reads a whole file. `None` if there is none. It tries twice, because callers take an unreadable file for damaged.
 ///
 /// Crash story: a deletion was durable, and had not reached the copy. At the next start one read of the history failed.
 /// The copy's older file replaced it, and the deleted group was fetched as a missing one (P5, P20).
-pub(crate) async fn read_with_retry(io: &Io, path: &str) -> Result<Option<Vec<u8>>, IoError> {
-    match read_whole(io, path).await {
-        Err(_) if !io.has_timed_out() => read_whole(io, path).await,
+pub(crate) async fn read_whole(io: &Io, path: &str) -> Result<Option<Vec<u8>>, IoError> {
+    match read_once(io, path).await {
+        Err(_) if !io.has_timed_out() => read_once(io, path).await,
         read => read,
     }
 }
