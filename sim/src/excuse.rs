@@ -82,7 +82,7 @@ excuses! {
         "after a repair, which gives up what is damaged, and keeps the other parts";
     /// The Kafka transactions whose marker or stored outcome may be destroyed.
     LostOutcome, "lost-outcome", "If nothing shows an outcome, the operator decides it.";
-    /// The Kafka transactions that were open when that file was damaged.
+    /// The Kafka transactions that were open when that file was damaged or healed.
     HealedProducers, "healed-producers",
         "When a partition's file `producers` is healed, the broker aborts an open transaction unless it can show that \
          none of its records was removed.";

@@ -70,7 +70,7 @@ impl World {
     fn judge_failed_sign_in(&mut self, number: usize, connection: ConnectionId) -> Flow {
         let is_closed = self.machine.received(connection).is_none();
         self.observe()?;
-        let has_refused = self.machine.config.memory_bytes > 0 && self.history.process.has_named_limit;
+        let has_refused = self.machine.config.memory_bytes > 0 && self.process.lacked_memory;
         let excuse = Excuse::EvictedClient.when(is_closed && (has_refused || self.process.evicts_clients));
         if self.history.excuses.must_check("P14", excuse) {
             return fail("P14", format!("{} can't sign in with SCRAM", self.clients[number].name));

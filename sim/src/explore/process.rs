@@ -51,6 +51,9 @@ impl World {
     }
 
     pub(super) fn clear_away_process(&mut self) {
+        if let Some(extent) = &mut self.havoc {
+            extent.note_end_of_process(self.machine.store_id());
+        }
         let scope = self.dice.scope.clone();
         self.machine.kill(&mut self.dice.loss(&scope));
         self.disconnect_all();
@@ -222,7 +225,10 @@ impl World {
                     self.process.counted = field(&report, "copies").split_whitespace().map(From::from).collect()
                 }
                 "CLIENT_OVER_MEMORY" => self.process.evicts_clients = self.machine.config.memory_bytes > 0,
-                "LIMIT_REACHED" => self.history.process.has_named_limit = true,
+                "LIMIT_REACHED" => {
+                    self.history.process.has_named_limit = true;
+                    self.process.lacked_memory |= field(&report, "limit") == "memory";
+                }
                 "COPY_LOST" if self.process.counted.contains(field(&report, "directory")) && self.is_healthy() => {
                     return fail("P18", format!("nothing has failed, and the broker prints {report}"));
                 }
@@ -237,7 +243,14 @@ impl World {
                     self.history.excuses.waive("P23", Excuse::UnstoredMembers, self.history.members.by_id.len());
                     self.history.members.not_restored();
                 }
-                "HEALED" | "COPY_HEALED" => self.history.count("files healed"),
+                "HEALED" => {
+                    self.history.count("files healed");
+                    // After a takeover it can be healed without damage, from a copy that was ahead.
+                    if self.history.is_producers_file(field(&report, "file")) {
+                        self.history.note_healed_producers();
+                    }
+                }
+                "COPY_HEALED" => self.history.count("files healed"),
                 "CORRUPT_RECORD" | "DAMAGED" if !self.history.is_damaged && !self.history.process.had_io_error => {
                     return fail("P1", format!("nothing is damaged, and the broker prints {report}"));
                 }

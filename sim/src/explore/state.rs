@@ -108,6 +108,8 @@ pub(super) struct Process {
     pub(super) slow_until_ns: BTreeMap<String, u64>,
     /// It has said that clients use too much memory (P13).
     pub(super) evicts_clients: bool,
+    /// It has said that it refuses requests for lack of memory.
+    pub(super) lacked_memory: bool,
     /// Until then it may take the disk for full.
     pub(super) full_until_ns: u64,
     /// It knows that another directory may have served before it.

@@ -7,6 +7,7 @@ use super::transactions::{Fate, Fence, Transaction};
 use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::stored::image::LogImage;
+use plimsoll_core::engine::format::layout;
 
 impl History {
     pub(crate) fn begin_transaction(&mut self, producer: usize) -> usize {
@@ -77,6 +78,17 @@ impl History {
             || granted < self.kafka.last_break
             || self.may_lack_records(number)
             || !self.excuses.must_check("P24", Excuse::HealedProducers.when(transaction.may_seem_cut))
+    }
+
+    pub(crate) fn is_producers_file(&self, path: &str) -> bool {
+        self.logs.iter().any(|log| path == layout::producers(&log.dir()))
+    }
+
+    /// It concerns all open transactions: the history does not know which partitions one has added without a record.
+    pub(crate) fn note_healed_producers(&mut self) {
+        for transaction in &mut self.kafka.all {
+            transaction.may_seem_cut |= transaction.ended.is_none();
+        }
     }
 
     /// Whether records of a transaction may have been removed while it was open.

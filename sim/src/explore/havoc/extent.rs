@@ -13,6 +13,8 @@ pub(crate) struct Extent {
     /// Some copy was behind when a process ended or a file was damaged.
     pub(crate) has_stale_copy: bool,
     pub(super) census: Census,
+    /// Files that were hit before the store had them. Only the running broker can write them again.
+    pub(super) not_in_store: BTreeSet<String>,
     /// The durable messages before the round, each with its log.
     pub(super) owed: Vec<(usize, Record)>,
     /// The number of the first message that was sent in the round.
@@ -40,6 +42,12 @@ impl Extent {
             }
         }
         Extent { has_stale_copy, owed, first_new_message: history.messages.len(), ..Extent::default() }
+    }
+
+    pub(crate) fn note_end_of_process(&mut self, store: CopyId) {
+        for file in std::mem::take(&mut self.not_in_store) {
+            self.hits.entry(file).or_default().insert(store);
+        }
     }
 
     pub(super) fn places_hit(&self, path: &str) -> BTreeSet<CopyId> {

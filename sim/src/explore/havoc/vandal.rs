@@ -107,15 +107,15 @@ impl World {
         for other in [layout::TOPICS_NEW, layout::TOPICS_OLD] {
             name = name.replace(other, layout::TOPICS);
         }
-        if self.history.logs.iter().any(|log| name == layout::producers(&log.dir())) {
-            // The history does not know which partitions a transaction has added before its first record.
-            for transaction in &mut self.history.kafka.all {
-                transaction.may_seem_cut |= transaction.ended.is_none();
-            }
+        if self.history.is_producers_file(&name) {
+            self.history.note_healed_producers();
             // A store gets a new file up to a second later, and can't give it before.
             let store = self.machine.store_id();
             if self.plan.has_store && name == file && self.machine.content_of(store).read_file(file).is_none() {
-                self.extent().hits.entry(name.clone()).or_default().insert(store);
+                self.extent().not_in_store.insert(name.clone());
+                if !self.machine.is_running() {
+                    self.extent().note_end_of_process(store);
+                }
             }
         }
         let is_compacted =
