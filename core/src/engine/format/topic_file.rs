@@ -447,27 +447,18 @@ impl<'a> Keys<'a> {
         // Check the format first: another version may have other keys.
         match keys.integer("format")? {
             FORMAT => {}
-            format if keys.has_garbled_format(file) => {
-                return Err(damaged(format!("format is {format}, but {CHECKSUM} fits format {FORMAT_WITH_FEATURES}")));
-            }
             // Damage can have hit the key of its features.
             FORMAT_WITH_FEATURES => {
                 keys.check_sum(file)?;
                 return Err(FileError::UnknownFormat(FORMAT_WITH_FEATURES));
             }
-            // Damage can have hit the number and another place.
+            // Damage can have hit the number. Later formats keep the rule of the checksum.
             format if keys.check_sum(file).is_err() => {
                 return Err(damaged(format!("format is {format}, and {CHECKSUM} does not fit")));
             }
             format => return Err(FileError::UnknownFormat(format)),
         }
         keys.only(known)
-    }
-
-    /// Whether the checksum shows that the file had format 2. Such a file ends with that digit.
-    fn has_garbled_format(&self, file: &[u8]) -> bool {
-        let [before @ .., _, b'\n'] = file else { return false };
-        self.check_sum(file).is_err() && self.check_sum(&[before, b"2\n"].concat()).is_ok()
     }
 
     fn only(self, known: &[&str]) -> Result<Keys<'a>, FileError> {

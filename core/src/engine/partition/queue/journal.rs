@@ -47,7 +47,7 @@ struct Record {
     awaited_by: Option<Ticket>,
     /// With this record all messages below this offset are confirmed.
     floor: Option<Offset>,
-    /// A checkpoint can't take its place: only the pages behind that have errors, and no reply waits for them.
+    /// It is written even after a checkpoint. That stores errors only in later pages, for which no reply waits.
     has_errors: bool,
 }
 
