@@ -97,18 +97,8 @@ impl Comparison<'_> {
             for dir in small::queue_dirs(&lane, &topic).await?.into_iter().chain([topic]) {
                 let Some(id) = small::log_id(&lane, &dir).await else { continue };
                 if let Some(pending) = redo.get(&id) {
-                    let (primary, copy, config) = (&lane, &self.copy.beside(&lane), self.config);
-                    let is_current = self.source.is_current(&self.recorder.get(), &id);
-                    let pair = LogPair {
-                        primary,
-                        copy,
-                        config,
-                        dir: &dir,
-                        id,
-                        shared_end: shared_end(&id),
-                        is_current,
-                        is_from_commit_log: true,
-                    };
+                    let pair = self.source.pair(&self.recorder.get(), &lane, self.config, &dir, id);
+                    let pair = LogPair { copy: &self.copy.beside(&lane), is_from_commit_log: true, ..pair };
                     compared.push((id, compare_frames(&pair, pending).await));
                 }
             }
@@ -246,17 +236,8 @@ impl Comparison<'_> {
             Some(next) => next,
             None => marks(&self.copy).await.1,
         };
-        let is_current = self.source.is_current(&self.recorder.get(), &id);
-        let pair = LogPair {
-            primary: &self.primary,
-            copy: &self.copy,
-            config: self.config,
-            dir,
-            id,
-            shared_end,
-            is_current,
-            is_from_commit_log: false,
-        };
+        let pair = self.source.pair(&self.recorder.get(), &self.primary, self.config, dir, id);
+        let pair = LogPair { copy: &self.copy, ..pair };
         let (mut own, mut checks) = (Records::open(&self.primary, dir, id).await, HealChecks::default());
         let mut old = Records::of_segment(&self.copy, dir, id, base, next);
         let (mut offset, mut is_damaged, mut differs, mut is_torn) = (base.max(start), false, false, false);

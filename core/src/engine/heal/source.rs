@@ -290,6 +290,19 @@ impl Source {
         own.logs_removed_since(takeover.number).any(|id| left.iter().all(|log| log.toml.log_id != id))
     }
 
+    /// Pairs the segments of a log in the primary with those in this copy.
+    pub(crate) fn pair<'a>(
+        &'a self,
+        own: &History,
+        primary: &'a Io,
+        config: &'a Config,
+        dir: &'a str,
+        id: LogId,
+    ) -> LogPair<'a> {
+        let (shared_end, is_current) = (self.shared_end(own, &id), self.is_current(own, &id));
+        LogPair { primary, copy: &self.io, config, dir, id, shared_end, is_current, is_from_commit_log: false }
+    }
+
     fn first_missed_start<'a>(&self, own: &'a History) -> Option<&'a Epoch> {
         let epoch = self.ancestor(own)?;
         own.epochs.iter().find(|later| later.number > epoch.number && !later.is_repair)

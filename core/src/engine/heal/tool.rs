@@ -2,7 +2,7 @@
 
 use super::aside::HealedFile;
 use super::directory::{Healing, Mode, Unhealed};
-use super::source::{LogPair, Source};
+use super::source::Source;
 use super::{deleted, small, stage};
 use crate::engine::config::Config;
 use crate::engine::copies::membership;
@@ -157,17 +157,7 @@ async fn ask_about_compaction(primary: &Io, config: &Config, healing: &Healing, 
         let Some(id) = small::log_id(primary, dir).await else { continue };
         let (start, _) = small::marks(primary, dir, &id).await;
         for source in sources {
-            let (shared_end, is_current) = (source.shared_end(history, &id), source.is_current(history, &id));
-            let pair = LogPair {
-                primary,
-                copy: &source.io,
-                config,
-                dir,
-                id,
-                shared_end,
-                is_current,
-                is_from_commit_log: false,
-            };
+            let pair = source.pair(history, primary, config, dir, id);
             if deleted::depends_on_default(&pair, start).await {
                 return Some(format!(
                     "Say whether the broker runs with --compact. Then {} may have values of {dir} that were deleted \
