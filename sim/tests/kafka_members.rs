@@ -427,6 +427,24 @@ fn a_group_without_commits_is_known_for_a_time_after_its_last_member() {
 }
 
 #[test]
+fn p22_a_few_consumers_join_and_commit_when_the_memory_is_full() {
+    let mut k = Kafka::new(Config { memory_bytes: 1 << 20, ..plain() });
+    k.expect("CREATE @t\nPUB @t DURABLE a", "CREATED t | OK 0 DURABLE");
+    assert_eq!(k.commit(("t", 0), json!({"offset": 0})), 0);
+    for number in 0..100 {
+        k.expect(&format!("CREATE @t{number}"), "…");
+    }
+    k.expect("CREATE @more", "ERR OVER_MEMORY …");
+    let member = join(&mut k, newcomer("a"));
+    assert_eq!(commit(&mut k, &member, "t"), 0);
+
+    let heartbeat = |number: u32| json!({"group": "new", "member": number.to_string(), "rebalance": 9000, "names": ["t"], "topics": []});
+    let errors = (0..20).map(|number| k.call("ConsumerGroupHeartbeat", heartbeat(number)).int("error"));
+    let joined = errors.take_while(|error| *error == 0).count();
+    assert!((1..10).contains(&joined), "{joined}");
+}
+
+#[test]
 fn p13_empty_groups_leave_the_memory_to_others() {
     let mut k = Kafka::new(Config { memory_bytes: 1 << 20, ..plain() });
     for number in 0..100 {

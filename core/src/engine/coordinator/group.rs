@@ -123,11 +123,20 @@ impl Group {
         }
     }
 
-    /// Fails if there is no memory for a join. A full memory does not break up a group (P13).
-    pub(super) fn admit_join(&self, cx: &Context, name: &str, join: &JoinGroup) -> Result<(), RequestError> {
+    /// Fails if there is no memory for a join above `allowance` bytes. A full memory does not break up a group (P13).
+    pub(super) fn admit_join(
+        &self,
+        cx: &Context,
+        name: &str,
+        join: &JoinGroup,
+        allowance: u64,
+    ) -> Result<(), RequestError> {
         let before = self.members.get(&join.who.member).map(|member| bytes_of(&member.join));
         let group_bytes = if self.len() == 0 { GROUP_BYTES + join.kind.len() as u64 } else { 0 };
         let added_bytes = group_bytes + bytes_of(join).saturating_sub(before.unwrap_or(0)) as u64;
+        if added_bytes < allowance {
+            return Ok(());
+        }
         let addition = Addition { object: format_args!("group {name}"), bytes: self.memory(), added_bytes };
         if before.is_some() { cx.memory.admit_ongoing(addition) } else { cx.memory.admit(addition) }.map(drop)
     }

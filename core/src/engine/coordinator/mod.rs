@@ -284,7 +284,8 @@ impl Coordinator {
                 Err(KafkaError::OtherProtocol)
             }
             KafkaGroupCommand::Join { join } => {
-                self.classic(name).unwrap_or(&Group::default()).admit_join(cx, name, join)?;
+                let allowance = self.consumer_allowance(cx);
+                self.classic(name).unwrap_or(&Group::default()).admit_join(cx, name, join, allowance)?;
                 let is_restarted = join.who.member.is_empty() && join.who.instance.is_some();
                 let newest_ms = if is_restarted { self.store.newest_partition_ms(cx, partitions, name) } else { None };
                 self.change(cx, partitions, name, |group, cx| group.classic()?.join(cx, op, join, newest_ms))

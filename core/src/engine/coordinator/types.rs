@@ -76,7 +76,11 @@ impl Coordinator {
                 Some(Members::Modern(group)) => (group.memory(), group.bytes_to_subscribe(heartbeat)),
                 _ => (0, ModernGroup::new(heartbeat.group_type, 0).bytes_to_subscribe(heartbeat)),
             };
-            if heartbeat.group_type != GroupType::Share || self.share_members_bytes >= allowance(cx) {
+            let is_allowed = match heartbeat.group_type {
+                GroupType::Share => self.share_members_bytes < allowance(cx),
+                _ => added_bytes < self.consumer_allowance(cx),
+            };
+            if !is_allowed {
                 cx.memory.admit(Addition { object: format_args!("group {name}"), bytes, added_bytes })?;
             }
         }
@@ -95,6 +99,13 @@ impl Coordinator {
             result
         });
         Ok(Outcome::Done(Reply::Heartbeat(Box::new(result?))))
+    }
+
+    /// How large a new member of a consumer group may be although the memory is full. That may be full of segments
+    /// which are kept until they are consumed (P22).
+    pub(super) fn consumer_allowance(&self, cx: &Context) -> u64 {
+        let consumers_bytes = self.memory.bytes() - self.share_members_bytes;
+        if consumers_bytes < allowance(cx) { allowance(cx) } else { 0 }
     }
 
     /// Drops the queues of deleted topics from a group's record. No deletion may be under way, because a crash can undo
