@@ -133,7 +133,9 @@ fn fail_job(machine: &mut Machine, client: ConnectionId, log: &str, offset: u64)
 
 #[test]
 fn p16_a_takeover_fetches_no_dead_letter_whose_journal_it_cannot_fetch() {
-    for (partitions, log) in [(1, "t"), (2, "t#0"), (2, "t#1")] {
+    for (partitions, log, removal) in
+        [(1, "t", "PURGE @t end"), (2, "t#0", "PURGE @t#0 end"), (2, "t#1", "PURGE @t#1 end"), (1, "t", "DELETE @t")]
+    {
         for (commit_log_bytes, earlier_letters) in [(0, 0), (0, 1), (1 << 20, 0), (1 << 20, 1)] {
             let config = Config { commit_log_bytes, ..config() };
             let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
@@ -148,7 +150,7 @@ fn p16_a_takeover_fetches_no_dead_letter_whose_journal_it_cannot_fetch() {
             set(&mut machine, 1, Condition::Hangs);
             assert_eq!(fail_job(&mut machine, client, log, earlier_letters), earlier_letters + 1);
             ask(&mut machine, client, &format!("PUB @{log} DURABLE purged"));
-            ask(&mut machine, client, &format!("PURGE @{log} end"));
+            ask(&mut machine, client, removal);
             machine.kill(&mut Replay::default());
             machine.replace_disk(CopyId(0));
             set(&mut machine, 1, Condition::Works);
@@ -223,6 +225,30 @@ fn hung_after_a_transaction(directories: usize) -> (Machine, ConnectionId) {
     }
     set(&mut machine, 1, Condition::Hangs);
     (machine, client)
+}
+
+#[test]
+fn p8_a_takeover_starts_although_the_copy_that_is_ahead_has_removed_what_its_commit_log_builds_on() {
+    for removal in ["PURGE @t end", "DELETE @t"] {
+        for seed in 0..8 {
+            let config = Config { copy_timeout_ms: 1 << 30, ..config() };
+            let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+            let client = started(&mut machine);
+            ask(&mut machine, client, "CREATE @t");
+            ask(&mut machine, client, "PUB @t REPLICATED a");
+            set(&mut machine, 1, Condition::Hangs);
+            for request in ["PUB @t DURABLE b", "TX DURABLE 34\nPUB @t DURABLE c\nPUB @t DURABLE d\n", removal] {
+                ask(&mut machine, client, request);
+            }
+            machine.lose_power(&mut Seeded::new(seed, 0));
+            machine.replace_disk(CopyId(0));
+            set(&mut machine, 1, Condition::Works);
+
+            let client = started(&mut machine);
+            assert_eq!(machine.first(), Some(CopyId(1)));
+            assert_eq!(ask(&mut machine, client, "READ @t 0 9"), "MSG 0 a\nEND 1\n", "{removal}, seed {seed}");
+        }
+    }
 }
 
 #[test]

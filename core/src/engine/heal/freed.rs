@@ -9,6 +9,7 @@ use crate::engine::format::frame::{self, LogId};
 use crate::engine::format::layout;
 use crate::engine::io::Io;
 use crate::engine::recovery::redo::Redo;
+use core::ops::Range;
 
 /// What these records have for each log. The primary has had all of it, and so all parts of each transaction (P21).
 #[derive(Default)]
@@ -21,10 +22,16 @@ pub(crate) struct Freed {
 impl Freed {
     /// `shared_end`: as [`Source::shared_end`](super::source::Source::shared_end).
     pub(crate) async fn read(primary: &Io, copy: &Io, shared_end: impl FnOnce(&LogId) -> u64) -> Freed {
-        let (dir, mut freed) = (layout::topic(layout::COMMIT_LOG), Freed::default());
-        let Some(id) = small::log_id(primary, &dir).await else { return freed };
+        let dir = layout::topic(layout::COMMIT_LOG);
+        let Some(id) = small::log_id(primary, &dir).await else { return Freed::default() };
         let start = async |io| small::marks(io, &dir, &id).await.0;
-        let (mut offset, end) = (start(copy).await, start(primary).await.min(shared_end(&id)));
+        Freed::read_range(copy, id, start(copy).await..start(primary).await.min(shared_end(&id))).await
+    }
+
+    /// The same for any records of the copy's commit log `id`.
+    pub(super) async fn read_range(copy: &Io, id: LogId, offsets: Range<u64>) -> Freed {
+        let (dir, mut freed) = (layout::topic(layout::COMMIT_LOG), Freed::default());
+        let Range { start: mut offset, end } = offsets;
         if offset >= end {
             return freed;
         }

@@ -1,11 +1,12 @@
 //! A copy as a source for healing, and how its history relates to that of the primary.
 
+use super::freed::Freed;
 use super::records::Records;
 use super::{early_backup, small};
 use crate::engine::config::Config;
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::frame::LogId;
-use crate::engine::format::history::{Epoch, History};
+use crate::engine::format::history::{Epoch, History, Removal};
 use crate::engine::format::{layout, names};
 use crate::engine::io::Io;
 use crate::engine::log::history;
@@ -142,6 +143,7 @@ impl Source {
     }
 
     /// It extends none of these whole logs if its commit log is ahead, and one of them starts there after its end here.
+    /// Nor does it if those records are for one that it has deleted, with the messages that they build on.
     ///
     /// Crash story: the primary was lost, and a copy took over that was a checkpoint behind another one. It could not
     /// fetch that one's commit log, but fetched a journal which spoke of messages in it. The start was refused.
@@ -151,16 +153,40 @@ impl Source {
         let own_end = logs.iter().find(|log| log.toml.log_id == id).map(|log| log.end);
         // One that the primary has had and that is not whole is damaged, and not behind.
         let Some(own_end) = own_end.or((!own.logs.contains_key(&id)).then_some(0)) else { return };
-        if small::marks(&self.io, &dir, &id).await.1.min(self.shared_end(own, &id)) <= own_end {
+        let shared_end = self.shared_end(own, &id);
+        let is_marked_ahead = small::marks(&self.io, &dir, &id).await.1.min(shared_end) > own_end;
+        if !is_marked_ahead && self.has_only_followed {
+            return;
+        }
+        // After a power loss the watermark can lag behind the records.
+        let ahead = Freed::read_range(&self.io, id, own_end..shared_end).await.redo;
+        if !is_marked_ahead && ahead.logs().next().is_none() {
             return;
         }
         for log in logs {
-            self.is_far_ahead |= small::marks(&self.io, &log.dir(), &log.toml.log_id).await.0 > log.end;
+            self.is_far_ahead |= small::marks(&self.io, &log.dir(), &log.toml.log_id).await.0 > log.end
+                || (ahead.get(&log.toml.log_id).is_some() && self.has_deleted(log).await);
         }
     }
 
+    /// Whether it has got the deletion of a log that the primary still has.
+    async fn has_deleted(&self, log: &TopicFindings) -> bool {
+        let (dir, id) = (log.dir(), log.toml.log_id);
+        if self.history.as_ref().is_some_and(|history| history.is_removed(&Removal::of_log(id))) {
+            return small::log_id(&self.io, &dir).await != Some(id);
+        }
+        // On a full disk only a leftover shows it.
+        let topic = layout::topic(&log.name);
+        for leftover in BTreeSet::from([layout::tmp(&dir), dir.replacen(&topic, &layout::tmp(&topic), 1)]) {
+            if small::is_finished(&self.io, &leftover, &id).await {
+                return true;
+            }
+        }
+        false
+    }
+
     /// Dead letters are fetched only together with the journal that has given up their jobs. So this leaves out the
-    /// letters of each whole log that starts in the copy after its end here, or that was served without them.
+    /// letters of each whole log that the copy has deleted or starts after its end here, or that was served without them.
     /// And it leaves out the journals whose letters start in the copy after their end here: those jobs run again (P6).
     ///
     /// Crash story: a start fetched a dead letter, but not the journal that had given up its job. The job ran again,
@@ -184,7 +210,10 @@ impl Source {
                 }
                 let was_served_without =
                     self.has_missed_start(own) && own.logs.contains_key(id) && !served_dirs.contains(&letters);
-                if was_served_without || small::marks(&self.io, &log.dir(), id).await.0 > log.end {
+                if was_served_without
+                    || small::marks(&self.io, &log.dir(), id).await.0 > log.end
+                    || self.has_deleted(log).await
+                {
                     self.letters_without_journal.insert(letters);
                 }
             }
