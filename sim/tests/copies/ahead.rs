@@ -133,9 +133,13 @@ fn fail_job(machine: &mut Machine, client: ConnectionId, log: &str, offset: u64)
 
 #[test]
 fn p16_a_takeover_fetches_no_dead_letter_whose_journal_it_cannot_fetch() {
-    for (partitions, log, removal) in
-        [(1, "t", "PURGE @t end"), (2, "t#0", "PURGE @t#0 end"), (2, "t#1", "PURGE @t#1 end"), (1, "t", "DELETE @t")]
-    {
+    for (partitions, log, removal) in [
+        (1, "t", "PURGE @t end"),
+        (2, "t#0", "PURGE @t#0 end"),
+        (2, "t#1", "PURGE @t#1 end"),
+        (1, "t", "DELETE @t"),
+        (1, "t", "DELETE @t q"),
+    ] {
         for (commit_log_bytes, earlier_letters) in [(0, 0), (0, 1), (1 << 20, 0), (1 << 20, 1)] {
             let config = Config { commit_log_bytes, ..config() };
             let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
@@ -358,4 +362,33 @@ fn p3_a_deleted_topic_does_not_come_back_from_a_copy_that_has_another_one_of_its
     assert!(machine.ask(client, "READ @new 0 9\n").starts_with("ERR NO_TOPIC"));
     let kept = machine.content_of(CopyId(2)).tree();
     assert!(kept.keys().any(|path| layout::is_in(path, layout::DAMAGED) && path.contains("/new/log/")));
+}
+
+#[test]
+fn p16_a_takeover_fetches_no_dead_letter_if_only_its_own_commit_log_has_what_the_copy_has_purged() {
+    const TRANSACTION: &str = "TX DURABLE 34\nPUB @t DURABLE c\nPUB @u DURABLE d\n";
+    for seed in 0..12 {
+        let config = Config { copy_timeout_ms: 1 << 30, commit_log_bytes: 1 << 20, ..config() };
+        let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+        let client = started(&mut machine);
+        for request in
+            ["CREATE @t", "CREATE @u", "OPEN @t q start max-deliveries=1", "PUB @t REPLICATED a", TRANSACTION]
+        {
+            ask(&mut machine, client, request);
+        }
+        set(&mut machine, 1, Condition::Hangs);
+        assert_eq!(fail_job(&mut machine, client, "t", 0), 1);
+        ask(&mut machine, client, "PURGE @t end");
+        ask(&mut machine, client, TRANSACTION);
+        machine.lose_power(&mut Seeded::new(seed, 0));
+        machine.replace_disk(CopyId(0));
+        set(&mut machine, 1, Condition::Works);
+
+        let client = started(&mut machine);
+        // The job is there only if the journal was not fetched.
+        ask(&mut machine, client, "RESERVE @t q 1 0 900");
+        machine.ask(client, "ABORT @t q 0\n");
+        machine.run_until(|machine| machine.runnable().is_empty());
+        assert_eq!(ask(&mut machine, client, "FAILED @t q 0 9").matches("dead-offset=0").count(), 1, "seed {seed}");
+    }
 }

@@ -33,6 +33,7 @@ pub(crate) struct Source {
     pub(super) may_undo_deletion: bool,
     /// See [`Source::limit_if_far_ahead`].
     is_far_ahead: bool,
+    is_commit_log_ahead: bool,
     /// The directories of the logs that start there after their end here.
     pub(super) unconnected: BTreeSet<String>,
     /// See [`Source::limit_dead_letters`].
@@ -70,6 +71,7 @@ impl Source {
             has_only_followed: false,
             may_undo_deletion: false,
             is_far_ahead: false,
+            is_commit_log_ahead: false,
             unconnected: BTreeSet::new(),
             letters_without_journal: BTreeSet::new(),
             topics_without_letters: BTreeSet::new(),
@@ -163,6 +165,7 @@ impl Source {
         if !is_marked_ahead && ahead.logs().next().is_none() {
             return;
         }
+        self.is_commit_log_ahead = true;
         for log in logs {
             self.is_far_ahead |= small::marks(&self.io, &log.dir(), &log.toml.log_id).await.0 > log.end
                 || (ahead.get(&log.toml.log_id).is_some() && self.has_deleted(log).await);
@@ -186,7 +189,8 @@ impl Source {
     }
 
     /// Dead letters are fetched only together with the journal that has given up their jobs. So this leaves out the
-    /// letters of each whole log that the copy has deleted or starts after its end here, or that was served without them.
+    /// letters of each whole log that starts in the copy after its end here, that was served without them, or of which
+    /// the copy has deleted a queue.
     /// And it leaves out the journals whose letters start in the copy after their end here: those jobs run again (P6).
     ///
     /// Crash story: a start fetched a dead letter, but not the journal that had given up its job. The job ran again,
@@ -210,14 +214,30 @@ impl Source {
                 }
                 let was_served_without =
                     self.has_missed_start(own) && own.logs.contains_key(id) && !served_dirs.contains(&letters);
-                if was_served_without
-                    || small::marks(&self.io, &log.dir(), id).await.0 > log.end
-                    || self.has_deleted(log).await
-                {
+                let start = small::marks(&self.io, &log.dir(), id).await.0;
+                if was_served_without || start > log.end {
                     self.letters_without_journal.insert(letters);
+                    continue;
+                }
+                // Healing joins segments, so it does not help that the primary's commit log has what was purged.
+                let mut may_lack_journal = start > log.own_end;
+                for log in log.with_queues() {
+                    may_lack_journal |= self.has_deleted(log).await;
+                }
+                if may_lack_journal && self.may_extend(whole.get(&letters).copied()).await {
+                    // The other journals must not come without their letters, also not through the commit log.
+                    self.letters_without_journal.insert(letters);
+                    self.topics_without_letters.insert(log.dir());
+                    self.is_far_ahead |= self.is_commit_log_ahead;
                 }
             }
         }
+    }
+
+    /// Whether it may have records after the end of a log. `None`: the primary lacks that.
+    async fn may_extend(&self, log: Option<&TopicFindings>) -> bool {
+        let Some(log) = log.filter(|_| !self.is_commit_log_ahead) else { return true };
+        Records::open(&self.io, &log.dir(), log.toml.log_id).await.seek(log.end).await.is_some()
     }
 
     /// Whether its log in this directory can speak of messages that the primary can't fetch, as a journal does of those
