@@ -39,16 +39,25 @@ pub(super) struct Creation {
     tasks: Tasks<(Option<Created>, Result<(), Trouble>)>,
     /// The disk was too full for step 2.
     unnamed: Option<Created>,
+    /// It was still full at the last look.
+    waits_for_room: bool,
 }
 
 impl Creation {
     pub(super) fn new(storage: Rc<LogStorage>) -> Creation {
-        Creation { storage, tasks: Tasks::new(Home::CommitLog), unnamed: None }
+        Creation { storage, tasks: Tasks::new(Home::CommitLog), unnamed: None, waits_for_room: false }
     }
 
     /// Returns whether it has begun.
     #[inline]
     pub(super) fn begin_if_worthwhile(&mut self, cx: &mut Context) -> bool {
+        // No scrub sees the log before step 2, and damage to it would refuse the next start (P20).
+        if self.unnamed.is_some() {
+            let has_waited = core::mem::replace(&mut self.waits_for_room, self.storage.disk.is_full());
+            if has_waited && self.begin(cx) {
+                return true;
+            }
+        }
         let missed = self.storage.sharing.missed_forces();
         let is_worthwhile = missed > 0 && missed >= cx.io.scaled(MISSED_MIN);
         is_worthwhile && cx.config.shares_forces() && self.begin(cx)
