@@ -10,6 +10,7 @@ use crate::history::call::Moment;
 use crate::machine::{Condition, Ended};
 use crate::trace::Lane;
 use plimsoll_core::engine::copies::Needed;
+use plimsoll_core::engine::effect::CopyId;
 use plimsoll_core::engine::effect::{FieldValue, HaltKind, Report};
 use plimsoll_core::engine::protocol::Level;
 
@@ -114,6 +115,7 @@ impl World {
         self.note(format_args!("a process starts"));
         self.stats.starts += 1;
         self.history.count("starts");
+        self.copies.starts_since_choice += 1;
         self.machine.start();
         self.observe()
     }
@@ -191,11 +193,11 @@ impl World {
     pub(super) fn read_reports(&mut self) -> Flow {
         if let Some((choice, mut disk)) = self.machine.chosen.take() {
             self.process.takes_over = !choice.membership.first;
+            // A start that was interrupted in its choice may have preferred an earlier directory.
+            let was_interrupted = std::mem::take(&mut self.copies.starts_since_choice) > 1;
+            let may_be_passed_over = self.primary() != choice.first || (was_interrupted && choice.first != CopyId(0));
             // Another directory was chosen in between and is gone, so the broker can't know that it has not served.
-            if self.process.takes_over
-                && self.primary() != choice.first
-                && self.copies.served_from == Some(choice.first)
-            {
+            if self.process.takes_over && may_be_passed_over && self.copies.served_from == Some(choice.first) {
                 self.members_may_rejoin();
             }
             (self.copies.primary, self.copies.needed) = (choice.first.0, choice.membership.needed);

@@ -122,6 +122,8 @@ pub(super) struct Process {
 pub(super) struct Copies {
     /// The directory that the last start has chosen.
     pub(super) primary: u32,
+    /// How many starts have begun after that one.
+    pub(super) starts_since_choice: u32,
     /// The one from which a broker was last ready, unless its disk is lost.
     pub(super) served_from: Option<CopyId>,
     /// How many directories `REPLICATED` needs.

@@ -187,6 +187,7 @@ impl World {
         self.look_for_stale_copies();
         self.clear_away_process();
         self.forget_process();
+        self.copies.starts_since_choice += 1;
         self.machine.start();
         self.observe()
     }
