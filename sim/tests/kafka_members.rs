@@ -438,7 +438,10 @@ fn p22_a_few_consumers_join_and_commit_when_the_memory_is_full() {
     let member = join(&mut k, newcomer("a"));
     assert_eq!(commit(&mut k, &member, "t"), 0);
 
-    let heartbeat = |number: u32| json!({"group": "new", "member": number.to_string(), "rebalance": 9000, "names": ["t"], "topics": []});
+    let heartbeat = |number: u32| {
+        json!({"group": "new", "member": number.to_string(), "rebalance": 9000,
+            "names": ["t"], "topics": []})
+    };
     let errors = (0..20).map(|number| k.call("ConsumerGroupHeartbeat", heartbeat(number)).int("error"));
     let joined = errors.take_while(|error| *error == 0).count();
     assert!((1..10).contains(&joined), "{joined}");
