@@ -330,6 +330,7 @@ async fn write(
     let (salt, index) = (Salt::new(&log.id(), offsets.start), log.storage().indexes.new_index());
     let mut out = Output::new(salt, index, io.now().wall_ms);
     let (mut base, mut written, mut forced) = (offsets.start, 0, 0);
+    let mut first_length = None;
     while base < offsets.end {
         let (old, length, salt, end) = {
             let log = log.borrow();
@@ -402,7 +403,14 @@ async fn write(
             }
             return Ok(Err(Packed::Skipped { live: keep.live() }));
         }
+        if end < offsets.end {
+            first_length.get_or_insert(length);
+        }
         base = end;
+    }
+    // Only its length tells a start that the first file of an interrupted merge is not what `producers` describes.
+    if first_length == Some(out.position) {
+        out.pad(offsets.end);
     }
     flush(io, file, &mut out, written).await?;
     let Output { position, mut index, removed, .. } = out;

@@ -65,6 +65,12 @@ impl Output {
         }
     }
 
+    /// Makes the file longer. `end`: the offset after its last frame.
+    pub(super) fn pad(&mut self, end: u64) {
+        frame::encode_padding(&mut self.bytes, self.salt, end, end, self.wall_ms, frame::PADDING_BYTES_MIN);
+        self.position += frame::PADDING_BYTES_MIN;
+    }
+
     /// Takes the next frame of the segment with these offsets. `None`: it does not unpack.
     pub(super) async fn take(
         &mut self,
