@@ -10,8 +10,7 @@ use crate::history::call::Moment;
 use crate::machine::{Condition, Ended};
 use crate::trace::Lane;
 use plimsoll_core::engine::copies::Needed;
-use plimsoll_core::engine::effect::CopyId;
-use plimsoll_core::engine::effect::{FieldValue, HaltKind, Report};
+use plimsoll_core::engine::effect::{CopyId, FieldValue, HaltKind, Report};
 use plimsoll_core::engine::protocol::Level;
 
 /// Starts after so many in a row meet no faults.

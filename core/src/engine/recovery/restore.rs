@@ -156,7 +156,13 @@ async fn forget_last_segment(io: &Io, found: &mut TopicFindings, dir: &str) -> R
     let (path, id) = (layout::producers(dir), &found.toml.log_id);
     let file = read_whole(io, &path).await.map_err(Trouble::Halt)?.unwrap_or_default();
     let Some((mut known, transactions)) = producers::parse_with_transactions(&file, id) else { return Ok(()) };
-    known.keep_below(found.segments.last().expect("a log has a segment").base);
+    let last = found.segments.last().expect("a log has a segment");
+    if last.removed > 0 && known.below <= found.own_end {
+        // It was compacted or packed, and the empty one after it is lost. Only this file has its publishes (P16).
+        known.closed.pop();
+    } else {
+        known.keep_below(last.base);
+    }
     replace(io, dir, &path, producers::encode_with_transactions(&known, &transactions, id).into()).await?;
     (found.stored_below, found.is_last_segment_described) = (known.below, false);
     Ok(())
