@@ -72,7 +72,7 @@ pub(crate) async fn restore(
             io.force(watermark(found)).await.map_err(Trouble::Halt)?;
         }
         if found.is_last_segment_described {
-            forget_last_segment(io, found, &dir).await?;
+            reopen_log(io, storage, found, &dir).await?;
         }
         if in_place::is_needed(io, config, found, is_tight) {
             in_place::keep_tail(io, config, found).await?;
@@ -150,19 +150,25 @@ fn without_transactions_if_ahead(found: &TopicFindings, file: &[u8]) -> Option<V
     Some(producers::encode(&known, &found.toml.log_id))
 }
 
-/// Takes the last segment out of the `producers` file, before [`copy_tail`] or a roll can close it (crash story: *the
-/// segment that was closed twice*).
-async fn forget_last_segment(io: &Io, found: &mut TopicFindings, dir: &str) -> Result<(), Trouble> {
+/// For a log whose `producers` file describes the last segment as closed: the empty one after it is lost.
+///
+/// If that segment was compacted or packed, only the file has its publishes (P16), so the empty one is made again.
+/// Otherwise it is taken out of the file, before [`copy_tail`] or a roll can close it (crash story: *the segment that
+/// was closed twice*).
+async fn reopen_log(io: &Io, storage: &Rc<LogStorage>, found: &mut TopicFindings, dir: &str) -> Result<(), Trouble> {
     let (path, id) = (layout::producers(dir), &found.toml.log_id);
     let file = read_whole(io, &path).await.map_err(Trouble::Halt)?.unwrap_or_default();
     let Some((mut known, transactions)) = producers::parse_with_transactions(&file, id) else { return Ok(()) };
     let last = found.segments.last().expect("a log has a segment");
-    if last.removed > 0 && known.below <= found.own_end {
-        // It was compacted or packed, and the empty one after it is lost. Only this file has its publishes (P16).
-        known.closed.pop();
-    } else {
-        known.keep_below(last.base);
+    if last.removed > 0 && known.below == found.own_end {
+        let (base, index) = (found.own_end, storage.new_index());
+        let force = async |file| io.force(file).await.map_err(Trouble::Halt);
+        let (file, ()) = write_segment(io, &layout::segment(dir, base), force).await?;
+        found.segments.push(FoundSegment { base, file, length: 0, end: 0, index, removed: 0, is_checked: true });
+        (found.line_position, found.is_last_segment_described) = (0, false);
+        return Ok(());
     }
+    known.keep_below(last.base);
     replace(io, dir, &path, producers::encode_with_transactions(&known, &transactions, id).into()).await?;
     (found.stored_below, found.is_last_segment_described) = (known.below, false);
     Ok(())
