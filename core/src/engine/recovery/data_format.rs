@@ -8,7 +8,7 @@ use crate::engine::io::Io;
 use crate::engine::log::ballast;
 use crate::engine::log::history;
 use crate::engine::log::{Trouble, files};
-use crate::engine::recovery::reading::{read_small, read_whole};
+use crate::engine::recovery::reading::read_small;
 use crate::engine::recovery::repair::Marker;
 use alloc::format;
 use alloc::string::String;
@@ -116,7 +116,7 @@ pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, Refus
 
 /// Whether a directory may take part in healing: no repair is unfinished in it, and no newer version has written it.
 pub(crate) async fn may_heal(io: &Io) -> bool {
-    let format = read_whole(io, layout::FORMAT).await.unwrap_or_default().unwrap_or_default();
+    let format = read_small(io, layout::FORMAT).await.unwrap_or_default().unwrap_or_default();
     io.add_features(FrameFeatures::listed_in(&format));
     let is_newer = matches!(topic_file::check_data_format(&format), Err(FileError::UnknownFormat(_)));
     !is_newer && Marker::read(io).await == Ok(None)
@@ -160,9 +160,9 @@ pub(crate) async fn write_format(io: &Io, text: String) -> Result<(), Trouble> {
 /// copy's it returns false, because every version refuses that.
 pub(crate) async fn list_features(io: &Io) -> Result<bool, Trouble> {
     let _lock = io.lock(layout::FORMAT).await;
-    let read = read_whole(io, layout::FORMAT).await;
+    let read = read_small(io, layout::FORMAT).await;
     let file = match (read, io.known_format()) {
-        (Ok(Some(file)), _) if topic_file::check_data_format(&file).is_ok() => Bytes::from(file),
+        (Ok(Some(file)), _) if topic_file::check_data_format(&file).is_ok() => file,
         (_, Some(known)) => known,
         (Ok(_), None) => return Ok(false),
         // A failed read has changed nothing, so it is no reason to halt.

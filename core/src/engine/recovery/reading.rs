@@ -70,14 +70,22 @@ async fn read_once(io: &Io, path: &str) -> Result<Option<Vec<u8>>, IoError> {
 /// Crash story: a deletion was durable, and had not reached the copy. At the next start one read of the history failed.
 /// The copy's older file replaced it, and the deleted group was fetched as a missing one (P5, P20).
 pub(crate) async fn read_whole(io: &Io, path: &str) -> Result<Option<Vec<u8>>, IoError> {
-    match read_once(io, path).await {
-        Err(_) if !io.has_timed_out() => read_once(io, path).await,
-        read => read,
+    try_twice(io, async || read_once(io, path).await).await
+}
+
+/// As [`read_whole`], but only up to 1 MiB.
+pub(super) async fn read_small(io: &Io, path: &str) -> Result<Option<Bytes>, IoError> {
+    try_twice(io, async || read_small_once(io, path).await).await
+}
+
+async fn try_twice<T>(io: &Io, read: impl AsyncFn() -> Result<T, IoError>) -> Result<T, IoError> {
+    match read().await {
+        Err(_) if !io.has_timed_out() => read().await,
+        result => result,
     }
 }
 
-/// Reads a small file, up to 1 MiB. `None` if there is none.
-pub(super) async fn read_small(io: &Io, path: &str) -> Result<Option<Bytes>, IoError> {
+async fn read_small_once(io: &Io, path: &str) -> Result<Option<Bytes>, IoError> {
     let (file, length) = match io.open(path.into()).await {
         Err(error) if error.kind == IoErrorKind::NotFound => return Ok(None),
         opened => opened?,
