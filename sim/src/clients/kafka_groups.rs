@@ -126,7 +126,10 @@ pub(super) fn changed(sent: &Sent, error: i64, reply: &Value) -> Option<Outcome>
     use Refusal::{AnyOf, DiskFull, NoTopic, OverMemory, TooFewCopies};
     match error {
         0 => Some(Outcome::Done { level: sent.call.level, value: None }),
-        KAFKA_STORAGE_ERROR => Some(Outcome::Unknown(AnyOf(&[DiskFull, OverMemory, TooFewCopies, NoTopic]))),
+        KAFKA_STORAGE_ERROR if sent.on_logs().any(|(_, op)| acknowledgement(op).is_some()) => {
+            Some(Outcome::Unknown(AnyOf(&[DiskFull, OverMemory, TooFewCopies, NoTopic])))
+        }
+        KAFKA_STORAGE_ERROR => Some(Outcome::Unknown(AnyOf(&[DiskFull, OverMemory, TooFewCopies]))),
         _ => failure(error, reply),
     }
 }
