@@ -78,6 +78,8 @@ pub(crate) const PRINTED_LINES: &[(&[&str], Urgency, &str)] = &[
         "A copy had data that the primary never had, or has lost for good."),
     (&["HEAL_FAILED file=… [kept=…] reason=…"], Error,
         "The file [stays damaged](healing.md#when-nothing-heals)."),
+    (&["DELETION_FETCHED log=…"], Info,
+        "The directory that takes over had missed this deletion, and another copy had got it."),
     (&["MESSAGES_LEFT_OUT log=… from=… next=… reason=…"], Error,
         "A start had [no room to fetch](healing.md#when-nothing-heals) these offsets from a copy."),
     (&["SCRUBBED bytes=… damaged=… elapsedMs=…"], Info,

@@ -11,6 +11,7 @@ use std::rc::Rc;
 mod ahead;
 mod compressed;
 mod deleted;
+mod deletions;
 mod failed_reads;
 mod full_disk;
 mod handover;

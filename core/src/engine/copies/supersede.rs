@@ -18,8 +18,8 @@ use crate::engine::config::Config;
 use crate::engine::format::frame::{Frame, Kind, LogId};
 use crate::engine::format::history::Removal;
 use crate::engine::format::{layout, packed};
+use crate::engine::heal::commit_records::CommitRecords;
 use crate::engine::heal::deleted::{Missed, Verdict};
-use crate::engine::heal::freed::Freed;
 use crate::engine::heal::outcomes::{Fetch, Outcomes};
 use crate::engine::heal::records::{self, Record, Records};
 use crate::engine::heal::small::{self, SmallFile, Target, marks};
@@ -87,7 +87,8 @@ impl Comparison<'_> {
     /// Compares the records that the primary has freed with the logs that they were for.
     async fn freed_records(&self) -> IoResult<Vec<Objection>> {
         let shared_end = |log: &LogId| self.source.shared_end(&self.recorder.get(), log);
-        let Freed { redo, has_failed } = &Freed::read(&self.primary, &self.copy, shared_end).await;
+        let CommitRecords { redo, has_failed } =
+            &CommitRecords::read_freed(&self.primary, &self.copy, shared_end).await;
         if redo.logs().next().is_none() && !has_failed {
             return Ok(Vec::new());
         }

@@ -5,10 +5,10 @@
 
 use super::aside::{Aside, HealedFile, report};
 use super::log::Suspect;
-use super::records;
 use super::small::{self, SmallFile};
 use super::source::Source;
 use super::stage::Stage;
+use super::{deletions, records};
 use crate::engine::config::Config;
 use crate::engine::effect::IoError;
 use crate::engine::format::copies_file::Membership;
@@ -190,6 +190,9 @@ impl Healing {
     /// Heals what can be healed, and returns what recovery finds then, with the damage that only the copies show. The
     /// inner error is that of a file that still can't be read.
     pub(crate) async fn inspect(&mut self, config: &Config) -> Result<IoResult<DirectoryFindings>, Trouble> {
+        if self.is_takeover {
+            self.fetch_deletions().await?;
+        }
         let mut findings = inspect(&self.io, config).await;
         let logs = findings.iter().flat_map(|found| &found.topics).flat_map(TopicFindings::with_queues);
         let whole: Vec<_> = logs.filter(|log| log.conclusion != Conclusion::Corrupt && !log.is_unfinished()).collect();
@@ -234,6 +237,23 @@ impl Healing {
             }
         }
         Ok(Ok(findings))
+    }
+
+    /// See [`deletions`].
+    async fn fetch_deletions(&mut self) -> Result<(), Trouble> {
+        let deleted = deletions::find(&self.io, &self.history, &self.sources).await;
+        if deleted.is_empty() {
+            return Ok(());
+        }
+        // A full history forgets its oldest removals, and that of partition 0 is the evidence.
+        for log in deleted.iter().rev() {
+            self.history.add_removal(Removal::of_log(log.id));
+        }
+        match history::write(&self.io, self.history.render()).await {
+            Err(Trouble::Full(_)) => self.is_history_unsaved = true,
+            written => written?,
+        }
+        deletions::unname(&self.io, deleted).await
     }
 
     /// A log that was created after the last start is not in the history. If a full disk had no room to record its

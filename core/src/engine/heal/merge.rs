@@ -12,8 +12,8 @@
 //! A run that may stand for a transaction's marker makes a leader too, because the primary may still have records that
 //! depend on it. They are settled as the leader has them. `outcomes.rs` judges such records when they are fetched.
 
+use super::commit_records::CommitRecords;
 use super::deleted::{Missed, Verdict};
-use super::freed::Freed;
 use super::outcomes::{self, Fetch, Outcomes};
 use super::records::{Record, Records};
 use super::small;
@@ -200,7 +200,7 @@ impl<'a> Merger<'a> {
     async fn add_commit_logs(&mut self) {
         for source in core::mem::take(&mut self.unread) {
             let shared_end = |log: &LogId| source.shared_end(self.history, log);
-            let Freed { redo, has_failed } = Freed::read(self.io, &source.io, shared_end).await;
+            let CommitRecords { redo, has_failed } = CommitRecords::read_freed(self.io, &source.io, shared_end).await;
             let records = Records::of_freed(&source.io, self.id, &redo, has_failed);
             let donor = Donor::of_copy(source, records, shared_end(&self.id), false);
             self.donors.push(Donor { is_commit_log: true, ..donor });
@@ -381,10 +381,8 @@ impl<'a> Merger<'a> {
         let Some(copy) = copy.filter(|_| has_key(record) || outcomes::concerns(&record.frame())) else {
             return (Verdict::Safe, end);
         };
-        let (primary, config, dir, id) = (self.io, self.config, &self.dir[..], self.id);
-        let (copy, shared_end, is_current) = (&copy.io, *shared_end, copy.is_current(self.history, &id));
-        let pair =
-            LogPair { primary, copy, config, dir, id, shared_end, is_current, is_from_commit_log: *is_commit_log };
+        let pair = copy.pair(self.history, self.io, self.config, &self.dir, self.id);
+        let pair = LogPair { shared_end: *shared_end, is_from_commit_log: *is_commit_log, ..pair };
         let fetch = outcomes.judge(&pair, self.transactions.as_ref(), &record.frame()).await;
         match fetch {
             Fetch::Unchanged => {}

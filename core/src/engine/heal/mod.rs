@@ -4,7 +4,8 @@
 //! - `records.rs` reads the whole records of a log, and `merge.rs` builds a segment from those of several directories.
 //! - `deleted.rs` finds the values of a copy that compaction may have deleted since.
 //! - `outcomes.rs` finds out how the transactions of fetched records have ended.
-//! - `freed.rs` reads the frames that a copy has only in its commit log.
+//! - `deletions.rs` lets a takeover delete the topics and queues that only a copy has deleted.
+//! - `commit_records.rs` reads the frames that a copy has only in its commit log.
 //! - `log.rs` heals one log that is not being served, `directory.rs` all of them: for a start, and for `tool.rs`.
 //! - `stage.rs` lets a start change the commit log and the topics in one step.
 //! - `aside.rs` keeps the files that are replaced.
@@ -12,10 +13,11 @@
 //! `copies/mend.rs` heals while the broker serves. `copies/supersede.rs` keeps damage from spreading to a copy.
 
 pub(crate) mod aside;
+pub(crate) mod commit_records;
 pub(crate) mod deleted;
+mod deletions;
 pub(crate) mod directory;
 mod early_backup;
-pub(crate) mod freed;
 mod log;
 pub(crate) mod merge;
 pub(crate) mod outcomes;

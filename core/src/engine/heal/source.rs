@@ -1,6 +1,6 @@
 //! A copy as a source for healing, and how its history relates to that of the primary.
 
-use super::freed::Freed;
+use super::commit_records::CommitRecords;
 use super::records::Records;
 use super::{early_backup, small};
 use crate::engine::config::Config;
@@ -161,7 +161,7 @@ impl Source {
             return;
         }
         // After a power loss the watermark can lag behind the records.
-        let ahead = Freed::read_range(&self.io, id, own_end..shared_end).await.redo;
+        let ahead = CommitRecords::read(&self.io, id, own_end..shared_end).await.redo;
         if !is_marked_ahead && ahead.logs().next().is_none() {
             return;
         }
@@ -172,7 +172,7 @@ impl Source {
         }
     }
 
-    /// Whether it has got the deletion of a log that the primary still has.
+    /// Whether it has got the deletion of a log that the primary still has after [`super::deletions`].
     async fn has_deleted(&self, log: &TopicFindings) -> bool {
         let (dir, id) = (log.dir(), log.toml.log_id);
         if self.history.as_ref().is_some_and(|history| history.is_removed(&Removal::of_log(id))) {

@@ -1,0 +1,48 @@
+//! Reads the frames that the commit log of a copy has for other logs.
+
+use super::records::Records;
+use super::small;
+use crate::engine::format::frame::{self, LogId};
+use crate::engine::format::layout;
+use crate::engine::io::Io;
+use crate::engine::recovery::redo::Redo;
+use core::ops::Range;
+
+/// What some records have for each log.
+#[derive(Default)]
+pub(crate) struct CommitRecords {
+    pub(crate) redo: Redo,
+    /// As [`Records::has_failed`].
+    pub(crate) has_failed: bool,
+}
+
+impl CommitRecords {
+    /// Reads those that the primary has freed. It has had them all, and so all parts of each transaction (P21).
+    ///
+    /// A copy that was left behind has missed that checkpoint, so its segments need not have these frames. If the
+    /// primary loses them, they are nowhere else. Records that are not freed are healed as those of any log.
+    ///
+    /// `shared_end`: as [`Source::shared_end`](super::source::Source::shared_end).
+    pub(crate) async fn read_freed(primary: &Io, copy: &Io, shared_end: impl FnOnce(&LogId) -> u64) -> CommitRecords {
+        let dir = layout::topic(layout::COMMIT_LOG);
+        let Some(id) = small::log_id(primary, &dir).await else { return CommitRecords::default() };
+        let start = async |io| small::marks(io, &dir, &id).await.0;
+        CommitRecords::read(copy, id, start(copy).await..start(primary).await.min(shared_end(&id))).await
+    }
+
+    /// Reads these offsets of the copy's commit log `id`.
+    pub(super) async fn read(copy: &Io, id: LogId, offsets: Range<u64>) -> CommitRecords {
+        let (dir, mut found) = (layout::topic(layout::COMMIT_LOG), CommitRecords::default());
+        let Range { start: mut offset, end } = offsets;
+        if offset >= end {
+            return found;
+        }
+        let mut records = Records::open(copy, &dir, id).await;
+        while let Some(record) = records.seek(offset).await.filter(|record| record.offsets.start < end) {
+            // One that can't be read is passed over like a damaged one.
+            frame::interpret(record.offsets.start, &record.payload).and_then(|frame| found.redo.add(&frame));
+            offset = record.offsets.end;
+        }
+        CommitRecords { has_failed: records.has_failed, ..found }
+    }
+}

@@ -1,0 +1,78 @@
+//! Lets a directory that takes over catch up with the deletions that only a copy has got (P18).
+//!
+//! That copy's commit log and dead letters can build on the deleted logs. While the new primary still has an older
+//! state of those, it can fetch neither, and so nothing that transactions tie to them.
+//!
+//! The steps are those of any deletion. What is on disk if the power fails:
+//!
+//! 1. The history has the removals, and the logs are still there. The next start comes here again. If the copy is gone
+//!    by then, it serves the logs and drops the records.
+//! 2. The logs lose their names, partition 0 first. Its leftover tells a start to remove the other partitions.
+
+use super::small;
+use super::source::Source;
+use crate::engine::effect::{FieldValue, Report};
+use crate::engine::format::frame::LogId;
+use crate::engine::format::history::{History, Removal};
+use crate::engine::io::Io;
+use crate::engine::log::{Trouble, create};
+use crate::engine::recovery::tomls::read_toml;
+use alloc::collections::BTreeSet;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// A log that a copy has deleted, and that another directory still has. They sort in the order of step 2.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct DeletedLog {
+    partition: u32,
+    dir: String,
+    pub(super) id: LogId,
+}
+
+/// Looks through the other copies too, or a log would be fetched from one that lags.
+pub(super) async fn find(primary: &Io, own: &History, sources: &[Source]) -> BTreeSet<DeletedLog> {
+    let mut deleted = BTreeSet::new();
+    for source in sources.iter().filter(|source| source.ancestor(own) == Some(own.epoch())) {
+        let Some(history) = &source.history else { continue };
+        if history.logs_removed_since(own.epoch().number).next().is_none() {
+            continue;
+        }
+        let others = sources.iter().filter(|other| other.name != source.name).map(|other| &other.io);
+        for holder in [primary].into_iter().chain(others) {
+            for topic in small::topic_dirs(holder).await.unwrap_or_default() {
+                deleted.extend(find_in_partition(holder, topic, &source.io, history).await);
+            }
+        }
+    }
+    deleted
+}
+
+/// Those logs in a partition of `holder` that `copy` has deleted. `history` is that of the copy.
+async fn find_in_partition(holder: &Io, dir: String, copy: &Io, history: &History) -> Vec<DeletedLog> {
+    let is_recorded = |id: LogId| history.is_removed(&Removal::of_log(id));
+    let mut deleted = Vec::new();
+    let Some(toml) = read_toml(holder, &dir).await else { return deleted };
+    if is_recorded(toml.log_id) && !is_recorded(toml.topic_id()) {
+        // No client has asked for that: the copy has undone a growth, which may be finished here.
+        return deleted;
+    }
+    for dir in small::queue_dirs(holder, &dir).await.unwrap_or_default().into_iter().chain([dir]) {
+        let Some(id) = small::log_id(holder, &dir).await else { continue };
+        // A crash after the record alone undoes a deletion.
+        if is_recorded(id) && small::log_id(copy, &dir).await != Some(id) {
+            deleted.push(DeletedLog { partition: toml.index(), dir, id });
+        }
+    }
+    deleted
+}
+
+/// Step 2. Recovery removes the leftovers.
+pub(super) async fn unname(primary: &Io, deleted: BTreeSet<DeletedLog>) -> Result<(), Trouble> {
+    for DeletedLog { dir, id, .. } in deleted {
+        if small::log_id(primary, &dir).await == Some(id) {
+            create::unname(primary, &dir).await?;
+            primary.report(Report { name: "DELETION_FETCHED", fields: Vec::from([("log", FieldValue::Text(dir))]) });
+        }
+    }
+    Ok(())
+}

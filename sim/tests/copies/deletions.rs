@@ -1,0 +1,134 @@
+//! The primary is lost after deletions that the copy which takes over has missed, and another one has got (P18).
+
+use super::{config, for_each_interrupted_start, set, started};
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::{ConnectionId, CopyId};
+use plimsoll_sim::copies::{Condition, Machine};
+use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded};
+use rand::prelude::*;
+use rand_pcg::Pcg64;
+
+const TRANSACTION: &str = "TX DURABLE 36\nPUB @t#1 DURABLE c\nPUB @u DURABLE d\n";
+const DEAD_LETTER: &str = "RESERVE @t#1 q 1 0 900\nABORT @t#1 q 0";
+
+const WRITES: [&str; 9] = [
+    TRANSACTION,
+    DEAD_LETTER,
+    "PUB @t#1 DURABLE b",
+    "PUB @t#0 DURABLE b\nPUB @u DURABLE b",
+    "RESERVE @t#1 r 1 0 900\nABORT @t#1 r 0",
+    "RESERVE @t#1 q 1 0 900\nTX DURABLE 34\nPUB @u DURABLE c\nCONFIRM @t#1 q 0\n",
+    "CREATE @new\nPUB @new DURABLE b",
+    "TX DURABLE 36\nPUB @new DURABLE c\nPUB @u DURABLE d\n",
+    "ALTER @t partitions=3\nPUB @t#2 DURABLE b",
+];
+
+const DELETIONS: [&str; 8] = [
+    "DELETE @t",
+    "DELETE @t\nCREATE @t partitions=2",
+    "DELETE @t#1 q",
+    "DELETE @t#1 q\nOPEN @t#1 q start max-deliveries=1",
+    "DELETE @t#1.dead",
+    "DELETE @u",
+    "DELETE @u\nCREATE @u",
+    "DELETE @new",
+];
+
+/// All replies, also refusals.
+fn ask(machine: &mut Machine, client: ConnectionId, requests: &str) -> String {
+    let first = machine.ask(client, &format!("{requests}\n"));
+    machine.run_until(|machine| machine.runnable().is_empty());
+    first + &machine.take_replies(client).unwrap_or_default()
+}
+
+/// The messages of all topics, and the dead letters of both queues.
+fn content(machine: &mut Machine, client: ConnectionId) -> Vec<String> {
+    let mut replies = Vec::new();
+    for log in ["t#0", "t#1", "t#2", "u", "new", "t#1.dead"] {
+        replies.push(ask(machine, client, &format!("READ @{log} 0 99")));
+    }
+    for queue in ["q", "r"] {
+        replies.push(ask(machine, client, &format!("FAILED @t#1 {queue} 0 9")));
+    }
+    replies
+}
+
+/// One more copy hangs before each list of requests, and the last copy gets them all. Then the primary is lost.
+/// Also returns what it had.
+fn lost_after(requests: &[&[&str]], commit_log_bytes: u64) -> (Machine, Vec<String>) {
+    let config = Config { copy_timeout_ms: 1 << 30, commit_log_bytes, ..config() };
+    let mut machine = Machine::new(config, Needed::Majority, requests.len() + 2, &Options::new(&POSIX));
+    let client = started(&mut machine);
+    for request in [
+        "CREATE @t partitions=2",
+        "CREATE @u",
+        "OPEN @t#1 q start max-deliveries=1",
+        "OPEN @t#1 r start max-deliveries=1",
+        "PUB @t#1 REPLICATED a",
+    ] {
+        assert!(!ask(&mut machine, client, request).contains("ERR"), "{request}");
+    }
+    for (copy, missed) in (1..).zip(requests) {
+        set(&mut machine, copy, Condition::Hangs);
+        for request in *missed {
+            ask(&mut machine, client, request);
+        }
+    }
+    let before = content(&mut machine, client);
+    machine.kill(&mut Replay::default());
+    machine.replace_disk(CopyId(0));
+    for copy in 1..=requests.len() {
+        set(&mut machine, copy, Condition::Works);
+    }
+    (machine, before)
+}
+
+#[test]
+fn p18_a_takeover_has_all_that_a_copy_has_got_around_deletions() {
+    for seed in 0..60 {
+        let mut random = Pcg64::seed_from_u64(seed);
+        let mut requests = Vec::new();
+        for step in 0..8 {
+            let choices: &[&str] = if step >= 3 && random.random() { &DELETIONS } else { &WRITES };
+            requests.push(*choices.choose(&mut random).unwrap());
+        }
+        let lists = Vec::from_iter(requests.chunks(*[4, 8].choose(&mut random).unwrap()));
+        let (mut machine, before) = lost_after(&lists, (seed % 2) << 20);
+
+        let client = started(&mut machine);
+        assert_eq!(content(&mut machine, client), before, "seed {seed}: {lists:?}");
+    }
+}
+
+#[test]
+fn p9_a_takeover_that_fetches_a_deletion_can_be_interrupted() {
+    let missed = ["PUB @t#1 DURABLE b", DEAD_LETTER, TRANSACTION, "DELETE @t", "CREATE @t partitions=2", TRANSACTION];
+    let (mut machine, before) = lost_after(&[&missed], 1 << 20);
+    assert_eq!(before[1], "MSG 0 c\nEND 1\n");
+    for_each_interrupted_start(&mut machine, 7, |machine, effects| {
+        machine.lose_power(&mut Seeded::new(effects, 0));
+
+        let client = started(machine);
+        assert_eq!(machine.first(), Some(CopyId(1)));
+        assert_eq!(content(machine, client), before, "after {effects} effects");
+    });
+}
+
+#[test]
+fn p11_a_takeover_fetches_a_deletion_on_a_full_disk() {
+    for free_bytes in [0, 500, 3000, 20_000] {
+        let (mut machine, before) = lost_after(&[&["PUB @t#1 DURABLE b", "DELETE @t"]], 0);
+        let disk = &mut machine.directories[1].disk;
+        disk.set_capacity(Some(disk.used_bytes() + free_bytes));
+        machine.reports.clear();
+        machine.start();
+        machine.run_until(|machine| machine.is_ready() || !machine.is_running());
+        assert!(machine.reports.iter().any(|report| report.name == "DELETION_FETCHED"), "{free_bytes}");
+        machine.lose_power(&mut Seeded::new(free_bytes, 0));
+        machine.directories[1].disk.set_capacity(None);
+
+        let client = started(&mut machine);
+        assert_eq!(content(&mut machine, client), before, "{free_bytes}");
+    }
+}
