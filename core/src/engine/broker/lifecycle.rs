@@ -222,7 +222,7 @@ impl Broker {
         self.sessions.check_next_password(&mut self.cx);
         self.sessions.serve_all();
         self.partitions.logs().for_each(|log| log.wind_down(&mut self.cx));
-        self.maintenance.stop();
+        self.maintenance.stop(&mut self.cx, &self.partitions);
         self.coordinator.stop(&mut self.cx, &self.partitions);
         self.replication.iter_mut().for_each(|replication| replication.stop(&self.cx));
     }

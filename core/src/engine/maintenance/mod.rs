@@ -120,8 +120,8 @@ impl Maintenance {
     }
 
     /// The broker stops, and waits for nothing that can be done later.
-    pub(crate) fn stop(&mut self) {
-        self.packing.stop();
+    pub(crate) fn stop(&mut self, cx: &mut Context, partitions: &Partitions) {
+        self.packing.stop(cx, partitions);
         self.omitted_copies.stop();
         self.snapshot.give_up();
         self.healing.stop_scrubbing_files();

@@ -200,8 +200,13 @@ impl Packing {
     }
 
     /// A stop does not wait for a pack. The logs cancel the one that runs.
-    pub(super) fn stop(&mut self) {
-        self.chosen = None;
+    pub(super) fn stop(&mut self, cx: &mut Context, partitions: &Partitions) {
+        // The log keeps a chosen segment, and the stop waits for a purge that has to remove it.
+        if let Some((id, candidate)) = self.chosen.take()
+            && let Some(partition) = partitions.get(id)
+        {
+            self.ended(cx, partition, candidate.base, Packed::GivenUp);
+        }
     }
 }
 
