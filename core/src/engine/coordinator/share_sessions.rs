@@ -19,7 +19,7 @@ use crate::engine::format::names;
 use crate::engine::io::LogKey;
 use crate::engine::kafka_configs::GroupConfig;
 use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome};
-use crate::engine::partition::{Partition, Partitions};
+use crate::engine::partition::{Holding, Partition, Partitions};
 use crate::engine::protocol::{
     Acknowledgement, AcquireLimits, Reply, SessionView, ShareCommand, Ticket, TopicIdPartition, TopicPartition,
     Verdict, command,
@@ -57,6 +57,8 @@ struct Session {
     partitions: BTreeSet<TopicIdPartition>,
     /// The search for jobs begins here, so that no partition starves.
     next_partition: TopicIdPartition,
+    /// What it has acquired last.
+    acquired: Holding,
     /// The journals of the queues from which it has got jobs.
     queues: BTreeSet<LogKey>,
     /// Its last operation that has waited for jobs.
@@ -186,6 +188,7 @@ impl ShareSessions {
             next_epoch: ShareCommand::FIRST_EPOCH,
             partitions: BTreeSet::new(),
             next_partition: TopicIdPartition { topic_id: 0, index: 0 },
+            acquired: Holding::Nothing,
             queues: self.remove(cx, key).map(|before| before.queues).unwrap_or_default(),
             waiting: None,
             memory: cx.memory.part(Use::State),
@@ -254,11 +257,14 @@ impl Session {
         }
         let (queue, mut causes) = (call.queue(), Vec::new());
         let in_queue = |journal: &LogKey| partitions.get(journal.partition)?.holding(cx, *journal, &call.op.caller);
-        let holding = self.queues.iter().filter_map(in_queue).max().unwrap_or_default();
+        // The reply still has the jobs of the excluded partitions if they were claimed or have expired meanwhile (P15).
+        let in_reply = if excluded.is_empty() { Holding::Nothing } else { self.acquired };
+        let holding = self.queues.iter().filter_map(in_queue).fold(in_reply, Holding::max);
         let in_turn = self.partitions.range(self.next_partition..).chain(self.partitions.range(..self.next_partition));
         for &partition in in_turn.filter(|partition| !excluded.contains(partition)) {
             let Ok(found) = call.find(cx, partitions, partition) else { continue };
-            if let Some(pause) = holding.pause(cx, call.op, found.is_lone_job_due(cx, &queue), limits.wait_ms) {
+            let is_lone = found.is_lone_job_due(cx, &queue);
+            if let Some(pause) = holding.pause(cx, call.op, is_lone, limits.wait_ms) {
                 return pause;
             }
             match found.acquire(cx, call.op, &queue, partition, limits) {
@@ -266,6 +272,7 @@ impl Session {
                 Some((_, Outcome::Wait(wait))) => causes.extend(wait.causes),
                 Some((journal, delivery)) => {
                     self.next_partition = TopicIdPartition { index: partition.index + 1, ..partition };
+                    self.acquired = if is_lone { Holding::LoneJob } else { Holding::Jobs };
                     self.queues.insert(journal);
                     self.recount();
                     return delivery;
