@@ -157,9 +157,10 @@ enum Refused {
 }
 
 async fn choose(io: Io, mut given: Given, requires_data: bool) -> Result<Choice, String> {
+    let mut unmarked = Vec::new();
     // Each round leaves out a directory that has failed.
     loop {
-        match try_to_choose(&io, &given, requires_data).await {
+        match try_to_choose(&io, &given, requires_data, &mut unmarked).await {
             Ok(choice) => return Ok(choice),
             Err(Refused::Failed(copy, reason)) if given.directories.len() > 1 => {
                 given.directories[copy.0 as usize].unusable = Some(reason);
@@ -224,8 +225,27 @@ async fn ask_store(io: &Io, given: &Given, found: &mut Vec<Found>) -> Result<Opt
     }
 }
 
-async fn try_to_choose(io: &Io, given: &Given, requires_data: bool) -> Result<Choice, Refused> {
+/// Nobody has served from the directory that an earlier round of this start has preferred. So the marks of that round
+/// must not make this one a takeover (P23). `unmarked`: the directories that earlier rounds have found without a mark.
+fn ignore_own_marks(found: &mut [Found], unmarked: &mut Vec<CopyId>) {
+    for directory in found {
+        let Some(membership) = &mut directory.membership else { continue };
+        if membership.begun == 0 {
+            unmarked.push(directory.copy);
+        } else if membership.is_passed_over() && unmarked.contains(&directory.copy) {
+            membership.begun = 0;
+        }
+    }
+}
+
+async fn try_to_choose(
+    io: &Io,
+    given: &Given,
+    requires_data: bool,
+    unmarked: &mut Vec<CopyId>,
+) -> Result<Choice, Refused> {
     let mut found = look_at_all(io, given).await?;
+    ignore_own_marks(&mut found, unmarked);
     let in_store = ask_store(io, given, &mut found).await?;
     let chosen = pick(&found, given).map_err(Refused::Unclear)?;
     if requires_data && chosen.data().is_none() {

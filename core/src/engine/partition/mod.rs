@@ -50,8 +50,7 @@ mod upkeep;
 
 pub(crate) use log_set::LogSet;
 pub(crate) use publish::{NotPublished, Publisher};
-pub(crate) use queue::Confirmation;
-pub(crate) use queue::Holding;
+pub(crate) use queue::{Confirmation, Holding};
 pub(crate) use queues::not_created;
 pub(crate) use reading::{Read, Source};
 pub(crate) use removal::{Closed, Removed};
