@@ -677,8 +677,12 @@ fn p10_a_file_or_directory_of_a_topic_that_cannot_be_read_halts() {
     {
         let path = format!("topics/default{path}");
         let halts = |matches: fn(&Effect) -> bool| {
-            let (mut h, path) = (Harness::with_disk(plain(), disk.clone()), path.clone());
-            h.fail_next(move |effect, at| matches(effect) && at == path, IoErrorKind::Other);
+            let mut h = Harness::with_disk(plain(), disk.clone());
+            let attempts = if path.ends_with(".toml") || path.ends_with(".offset") { 2 } else { 1 };
+            for _ in 0..attempts {
+                let path = path.clone();
+                h.fail_next(move |effect, at| matches(effect) && at == path, IoErrorKind::Other);
+            }
             h.start();
             let halted = h.halted.as_ref().map(|halt| halt.kind);
             assert_eq!((halted, h.unfired_failures()), (Some(HaltKind::IoFailure), 0));
