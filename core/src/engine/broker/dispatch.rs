@@ -168,7 +168,7 @@ impl Broker {
             (Owner::Log(key, work), Some(result)) => {
                 self.in_partition(key.partition, |partition, cx| partition.completed(cx, key, work, id, result));
             }
-            (Owner::BallastRemoved, Some(_)) => maintenance.ballast_removed(cx, partitions),
+            (Owner::BallastRemoved, Some(result)) => maintenance.ballast_removed(cx, partitions, result),
             (Owner::Follower(copy), Some(result)) => {
                 replication.as_mut().expect("it has a follower").followed(cx, partitions, copy, id, result);
             }

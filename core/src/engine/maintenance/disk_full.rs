@@ -7,7 +7,7 @@ use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{Effect, FieldValue, IoError, IoErrorKind};
 use crate::engine::format::layout;
-use crate::engine::io::{Home, Owner, TaskId};
+use crate::engine::io::{Home, IoResult, Owner, TaskId};
 use crate::engine::log::ballast::{self, Sizes};
 use crate::engine::log::{LogStorage, Progress, Trouble};
 use crate::engine::partition::Partitions;
@@ -162,7 +162,13 @@ impl DiskFull {
     }
 }
 
-pub(super) fn ballast_removed(cx: &mut Context, partitions: &mut Partitions) {
+/// A failure of the device halts the broker, as at any other removal of the ballast (P10).
+pub(super) fn ballast_removed(cx: &mut Context, partitions: &mut Partitions, result: IoResult<()>) {
+    if let Err(Trouble::Halt(error)) = result.map_err(Trouble::full_or_halt)
+        && error.kind != IoErrorKind::NotFound
+    {
+        return cx.halt("removing the ballast", &error);
+    }
     partitions.storage().disk.end_ballast_removal();
     space_released(cx, partitions);
 }

@@ -18,7 +18,7 @@ use crate::engine::copies::{CopyStatus, SharedCopies};
 use crate::engine::effect::{ConnectionId, IoError, IoErrorKind};
 use crate::engine::error::RequestError;
 use crate::engine::format::features::FrameFeatures;
-use crate::engine::io::{PartitionId, TaskId};
+use crate::engine::io::{IoResult, PartitionId, TaskId};
 use crate::engine::log::LogStorage;
 use crate::engine::operation::{HandlerResult, Operation};
 use crate::engine::partition::Partitions;
@@ -155,8 +155,8 @@ impl Maintenance {
         self.disk.probe(cx);
     }
 
-    pub(crate) fn ballast_removed(&mut self, cx: &mut Context, partitions: &mut Partitions) {
-        disk_full::ballast_removed(cx, partitions);
+    pub(crate) fn ballast_removed(&mut self, cx: &mut Context, partitions: &mut Partitions, result: IoResult<()>) {
+        disk_full::ballast_removed(cx, partitions, result);
     }
 
     #[inline]
