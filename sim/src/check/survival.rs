@@ -71,6 +71,16 @@ pub(crate) fn started(history: &mut History, disk: &SimDisk, survival: Survival)
     Ok(start.dropped)
 }
 
+/// The starts among damage are not judged. This forgets the unforced messages that they have lost.
+pub(crate) fn forget_unforced(history: &mut History, disk: &SimDisk) -> Check {
+    let mut start = Start { history, disk, survival: Survival::DURABLE, dropped: Vec::new() };
+    for log in start.history.live_logs() {
+        let image = LogImage::read(&start.history.logs[log].folder(), disk);
+        start.keep_survivors(log, &image)?;
+    }
+    Ok(())
+}
+
 /// A log with damage that can't be healed may lack something. But what it has must not be outdated (P20). A lost offset
 /// can go to a message from `first_new` on.
 pub(crate) fn nothing_is_stale(history: &History, log: usize, disk: &SimDisk, first_new: usize) -> Check {

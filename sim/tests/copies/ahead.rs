@@ -124,6 +124,17 @@ fn ask(machine: &mut Machine, client: ConnectionId, request: &str) -> String {
     reply
 }
 
+/// A start chooses the second directory, because it does not see that the last one is ahead, and is interrupted.
+fn choose_second_directory(machine: &mut Machine) {
+    let last = machine.directories.len() - 1;
+    let ahead = machine.directories[last].disk.clone();
+    machine.remove_tree(CopyId(last as u32), layout::TOPICS);
+    machine.start();
+    assert!(machine.run_until(|machine| machine.first() == Some(CopyId(1))));
+    machine.kill(&mut Replay::default());
+    machine.directories[last].disk = ahead;
+}
+
 /// Returns how many dead letters the queue `q` has afterwards.
 fn fail_job(machine: &mut Machine, client: ConnectionId, log: &str, offset: u64) -> u64 {
     ask(machine, client, &format!("RESERVE @{log} q 1 0 900"));
@@ -154,6 +165,7 @@ fn p16_a_takeover_fetches_no_dead_letter_whose_journal_it_cannot_fetch() {
             machine.kill(&mut Replay::default());
             machine.replace_disk(CopyId(0));
             set(&mut machine, 1, Condition::Works);
+            choose_second_directory(&mut machine);
 
             let client = started(&mut machine);
             assert_eq!(machine.first(), Some(CopyId(1)));
@@ -207,6 +219,7 @@ fn p6_a_takeover_fetches_no_journal_whose_dead_letters_it_cannot_fetch() {
         machine.kill(&mut Replay::default());
         machine.replace_disk(CopyId(0));
         set(&mut machine, 1, Condition::Works);
+        choose_second_directory(&mut machine);
 
         let client = started(&mut machine);
         assert_eq!(machine.first(), Some(CopyId(1)));
@@ -243,6 +256,7 @@ fn p8_a_takeover_starts_although_the_copy_that_is_ahead_has_removed_what_its_com
             machine.lose_power(&mut Seeded::new(seed, 0));
             machine.replace_disk(CopyId(0));
             set(&mut machine, 1, Condition::Works);
+            choose_second_directory(&mut machine);
 
             let client = started(&mut machine);
             assert_eq!(machine.first(), Some(CopyId(1)));
@@ -260,6 +274,7 @@ fn p21_a_copy_that_is_a_checkpoint_ahead_gives_no_new_topic_with_a_part_of_a_tra
     machine.kill(&mut Replay::default());
     machine.replace_disk(CopyId(0));
     set(&mut machine, 1, Condition::Works);
+    choose_second_directory(&mut machine);
 
     for_each_interrupted_start(&mut machine, 7, |machine, effects| {
         machine.kill(&mut Replay::default());
@@ -285,6 +300,7 @@ fn p21_a_copy_that_is_a_checkpoint_ahead_does_not_extend_a_new_topic_that_anothe
     machine.replace_disk(CopyId(0));
     set(&mut machine, 1, Condition::Works);
     set(&mut machine, 2, Condition::Works);
+    choose_second_directory(&mut machine);
 
     for_each_interrupted_start(&mut machine, 7, |machine, effects| {
         machine.kill(&mut Replay::default());
@@ -379,6 +395,7 @@ fn p16_a_takeover_fetches_no_dead_letter_if_only_its_own_commit_log_has_what_the
         machine.lose_power(&mut Seeded::new(seed, 0));
         machine.replace_disk(CopyId(0));
         set(&mut machine, 1, Condition::Works);
+        choose_second_directory(&mut machine);
 
         let client = started(&mut machine);
         // The job is there only if the journal was not fetched.
@@ -387,4 +404,29 @@ fn p16_a_takeover_fetches_no_dead_letter_if_only_its_own_commit_log_has_what_the
         machine.run_until(|machine| machine.runnable().is_empty());
         assert_eq!(ask(&mut machine, client, "FAILED @t q 0 9").matches("dead-offset=0").count(), 1, "seed {seed}");
     }
+}
+
+#[test]
+fn p21_a_takeover_fetches_the_new_group_of_a_transaction_from_a_copy_of_a_later_run() {
+    let mut machine = Machine::new(config(), Needed::All, 3, &Options::new(&POSIX));
+    let client = started(&mut machine);
+    set(&mut machine, 1, Condition::Fails);
+    for request in ["PUB DURABLE a", "FETCH g 1 0", "TX DURABLE 22\nPUB DURABLE b\nACK g 0\n"] {
+        ask(&mut machine, client, request);
+    }
+    machine.kill(&mut Replay::default());
+    machine.replace_disk(CopyId(0));
+    set(&mut machine, 1, Condition::Works);
+    set(&mut machine, 2, Condition::Fails);
+    // The second of these starts gets a higher run than the third directory has.
+    choose_second_directory(&mut machine);
+    choose_second_directory(&mut machine);
+    set(&mut machine, 2, Condition::Works);
+
+    for_each_interrupted_start(&mut machine, 7, |machine, effects| {
+        machine.lose_power(&mut Seeded::new(effects, 0));
+        let client = started(machine);
+        assert_eq!(machine.first(), Some(CopyId(1)));
+        assert_eq!(machine.ask(client, "FETCH g 9 0\n"), "MSG 1 b\nEND 1\n", "after {effects} effects");
+    });
 }

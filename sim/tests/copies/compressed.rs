@@ -13,7 +13,7 @@ use plimsoll_core::format::{layout, restored_format};
 use plimsoll_core::recovery::repair;
 use plimsoll_sim::copies::{Condition, Ended, Machine, Store};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, SimDisk, Vandal};
-use plimsoll_sim::kafka::compression::{GZIP, LZ4, ZSTD};
+use plimsoll_sim::kafka::compression::{GZIP, LZ4, NONE, ZSTD};
 use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
 use plimsoll_sim::kafka::wire::{self, Parts};
 use serde_json::{Value, json};
@@ -550,4 +550,42 @@ fn p20_a_directory_that_was_behind_loses_the_value_before_it_fetches_the_gap_of_
     started(&mut machine);
     assert_eq!((machine.first(), &left(&mut machine)[..]), (Some(CopyId(1)), "1a 3c 7e 9f 11g"));
     assert_eq!(machine.content_of(CopyId(1)).read_file(FIRST), before);
+}
+
+#[test]
+fn p20_a_repair_takes_the_usable_parts_of_a_batch_from_the_commit_log() {
+    // After the removal of a tombstone only the messages without a key are known to be live.
+    for (later, kept) in [("b", "a-c-e"), ("B", "--")] {
+        for codec in [NONE, LZ4] {
+            let (mut machine, client) = with_topic(machine(1));
+            // This fills the first segment, and the topic uses the commit log from here on.
+            let parts = format!("PUB DURABLE a\nPUB @c DURABLE {}\n", HUNDRED.repeat(5));
+            let reply = machine.ask(client, &format!("TX DURABLE {}\n{parts}\n", parts.len()));
+            assert!(!reply.contains("ERR"), "{reply}");
+            let mut mixed = letters("axbcxe");
+            for record in mixed.iter_mut().filter(|record| record.key.as_deref() == Some(b"x")) {
+                (record.key, record.value) = (None, Some(b"-".to_vec()));
+            }
+            for batch in [records::compressed(ANYBODY, codec, &mixed), batch(later)] {
+                append(&mut machine, &batch);
+                close_segment(&mut machine, client);
+            }
+            assert_eq!(machine.ask(client, "ALTER @c compact=yes tombstone-ms=0\n"), "ALTERED c\n");
+            wait_ms(&mut machine, 3000);
+            assert!(!left(&mut machine).contains("3b"));
+            machine.kill(&mut Replay::default());
+            for position in [60, 61] {
+                flip(&mut machine, &layout::segment("topics/c", 1), position);
+            }
+
+            let repair = machine.repair(PRIMARY, &[], u64::MAX).unwrap().unwrap();
+            let client = restarted(&mut machine);
+            let reply = machine.ask(client, "READ @c 1 6\n");
+            for (offset, letter) in (1..).zip("a-bc-e".chars()) {
+                let is_there = reply.contains(&format!("MSG {offset} {letter}"));
+                assert!(is_there || !kept.contains(letter), "{later}, {codec}, {offset}: {repair:?}");
+            }
+            assert!(later == "b" || !reply.contains("MSG 3 "), "the deleted value is back");
+        }
+    }
 }

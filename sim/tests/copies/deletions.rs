@@ -1,11 +1,11 @@
-//! The primary is lost after deletions that the copy which takes over has missed, and another one has got (P18).
+//! The primary is lost after deletions, purges and checkpoints that one copy has missed, and another one has got (P18).
 
 use super::{config, for_each_interrupted_start, set, started};
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::{ConnectionId, CopyId};
 use plimsoll_sim::copies::{Condition, Machine};
-use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded};
+use plimsoll_sim::disk::{Options, POSIX, Seeded};
 use rand::prelude::*;
 use rand_pcg::Pcg64;
 
@@ -24,7 +24,16 @@ const WRITES: [&str; 9] = [
     "ALTER @t partitions=3\nPUB @t#2 DURABLE b",
 ];
 
-const DELETIONS: [&str; 8] = [
+/// No request: the time for a checkpoint of the commit log.
+const PAUSE: &str = "pause";
+
+const REMOVALS: [&str; 14] = [
+    PAUSE,
+    PAUSE,
+    "PURGE @t#1 end",
+    "PURGE @t#1.dead end",
+    "PURGE @u end",
+    "PURGE @new end",
     "DELETE @t",
     "DELETE @t\nCREATE @t partitions=2",
     "DELETE @t#1 q",
@@ -72,11 +81,14 @@ fn lost_after(requests: &[&[&str]], commit_log_bytes: u64) -> (Machine, Vec<Stri
     for (copy, missed) in (1..).zip(requests) {
         set(&mut machine, copy, Condition::Hangs);
         for request in *missed {
-            ask(&mut machine, client, request);
+            match *request {
+                PAUSE => super::compressed::wait_ms(&mut machine, 40_000),
+                _ => drop(ask(&mut machine, client, request)),
+            }
         }
     }
     let before = content(&mut machine, client);
-    machine.kill(&mut Replay::default());
+    machine.lose_power(&mut Seeded::new(machine.now().monotonic_ns, 0));
     machine.replace_disk(CopyId(0));
     for copy in 1..=requests.len() {
         set(&mut machine, copy, Condition::Works);
@@ -85,12 +97,12 @@ fn lost_after(requests: &[&[&str]], commit_log_bytes: u64) -> (Machine, Vec<Stri
 }
 
 #[test]
-fn p18_a_takeover_has_all_that_a_copy_has_got_around_deletions() {
-    for seed in 0..60 {
+fn p18_a_takeover_has_all_that_a_copy_has_got_around_removals() {
+    for seed in 0..100 {
         let mut random = Pcg64::seed_from_u64(seed);
         let mut requests = Vec::new();
         for step in 0..8 {
-            let choices: &[&str] = if step >= 3 && random.random() { &DELETIONS } else { &WRITES };
+            let choices: &[&str] = if step >= 3 && random.random() { &REMOVALS } else { &WRITES };
             requests.push(*choices.choose(&mut random).unwrap());
         }
         let lists = Vec::from_iter(requests.chunks(*[4, 8].choose(&mut random).unwrap()));
@@ -125,10 +137,35 @@ fn p11_a_takeover_fetches_a_deletion_on_a_full_disk() {
         machine.start();
         machine.run_until(|machine| machine.is_ready() || !machine.is_running());
         assert!(machine.reports.iter().any(|report| report.name == "DELETION_FETCHED"), "{free_bytes}");
+        assert!(machine.is_ready() || free_bytes < 3000, "{free_bytes}: {:?}", machine.ended);
         machine.lose_power(&mut Seeded::new(free_bytes, 0));
         machine.directories[1].disk.set_capacity(None);
 
         let client = started(&mut machine);
         assert_eq!(content(&mut machine, client), before, "{free_bytes}");
+    }
+}
+
+#[test]
+fn p16_a_deleted_dead_letter_is_not_published_again_after_a_power_loss() {
+    for (partitions, log) in [(1, "t"), (2, "t#0"), (2, "t#1")] {
+        for seed in 0..8 {
+            let mut machine = super::machine(2);
+            let client = started(&mut machine);
+            for request in [
+                format!("CREATE @t partitions={partitions}"),
+                format!("OPEN @{log} q start max-deliveries=1"),
+                format!("PUB @{log} DURABLE a"),
+                DEAD_LETTER.replace("t#1", log),
+            ] {
+                assert!(!ask(&mut machine, client, &request).contains("ERR"), "{request}");
+            }
+            assert!(machine.ask(client, &format!("DELETE @{log}.dead\n")).starts_with("DELETED"));
+            machine.lose_power(&mut Seeded::new(seed, 0));
+
+            let client = started(&mut machine);
+            let reply = ask(&mut machine, client, &format!("READ @{log}.dead 0 9"));
+            assert!(!reply.contains("MSG"), "{log}, seed {seed}: {reply}");
+        }
     }
 }

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 type Story = fn(Option<Planted>) -> bool;
 
-pub(super) const STORIES: [(Planted, Story); 11] = [
+pub(super) const STORIES: [(Planted, Story); 14] = [
     (Planted::KafkaConfigsNotStored, an_answered_config_survives_a_power_loss),
     (Planted::CleanWithoutCopies, a_stop_waits_for_a_copy_that_is_behind),
     (Planted::RunTooOld, an_old_image_is_refused),
@@ -27,6 +27,9 @@ pub(super) const STORIES: [(Planted, Story); 11] = [
     (Planted::JobRetryNotForced, queues::a_retry_is_durable_when_it_is_answered),
     (Planted::PastLetterReusesSequence, queues::a_journal_that_was_set_back_loses_no_dead_letter),
     (Planted::PastPageKeepsFinished, queues::a_purged_job_stays_finished),
+    (Planted::PastLaggingCopyTakesOver, |planted| a_takeover_keeps_a_transaction(planted, "PURGE @t end\n")),
+    (Planted::PastTakeoverUndoesDeletion, |planted| a_takeover_keeps_a_transaction(planted, "DELETE @t\n")),
+    (Planted::PastDeletedLetterComesBack, a_deleted_dead_letter_stays_away),
 ];
 
 #[test]
@@ -168,4 +171,40 @@ fn a_start_without_room_to_heal_forces_no_replaced_file(planted: Option<Planted>
     let trace = format!("{:?}", batch::replay(&tape, planted.map(Mutant::Planted), true).trace.lines);
     assert!(trace.contains("HEAL_FAILED"));
     !trace.contains("HALTED")
+}
+
+/// Only the third directory gets the transaction and the removal.
+fn a_takeover_keeps_a_transaction(planted: Option<Planted>, removal: &str) -> bool {
+    let config = Config { planted, ballast_bytes: 0, copy_timeout_ms: 1 << 30, ..Config::default() };
+    let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+    assert!(starts(&mut machine));
+    let client = machine.connect();
+    machine.ask(client, "CREATE @t\n");
+    wait(&mut machine, 1);
+    machine.directories[1].condition = Condition::Hangs;
+    for request in ["PUB @t DURABLE a\n", "TX DURABLE 31\nPUB @t DURABLE b\nPUB DURABLE c\n\n", removal] {
+        machine.ask(client, request);
+        machine.run_until(|machine| machine.runnable().is_empty());
+    }
+    machine.kill(&mut Replay::default());
+    machine.replace_disk(CopyId(0));
+    machine.directories[1].condition = Condition::Works;
+    assert!(starts(&mut machine));
+    let client = machine.connect();
+    machine.ask(client, "READ 0 9\n") == "MSG 0 c\nEND 1\n"
+}
+
+fn a_deleted_dead_letter_stays_away(planted: Option<Planted>) -> bool {
+    (0..8).all(|seed| {
+        let (mut machine, client) = serving(planted, 2);
+        for request in ["OPEN q start max-deliveries=1", "RESERVE q 1 0 900", "ABORT q 0", "DELETE @default.dead"] {
+            assert!(!machine.ask(client, &format!("{request}\n")).contains("ERR"), "{request}");
+            machine.run_until(|machine| machine.runnable().is_empty());
+        }
+        machine.lose_power(&mut Seeded::new(seed, 0));
+        assert!(starts(&mut machine));
+        wait(&mut machine, 1);
+        let client = machine.connect();
+        !machine.ask(client, "READ @default.dead 0 9\n").contains("MSG")
+    })
 }

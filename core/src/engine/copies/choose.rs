@@ -11,6 +11,7 @@
 //!   story: *the disk that came back*). Only after a clean stop it is certain that the others have everything.
 //! - A start from nothing needs every directory, and all of them must be empty (crash story: *the new disk and the slow one*).
 
+use super::ahead::has_removed_more;
 use super::membership::{self, MembershipError};
 use super::store;
 use super::take_over::take_over;
@@ -247,7 +248,7 @@ async fn try_to_choose(
     let mut found = look_at_all(io, given).await?;
     ignore_own_marks(&mut found, unmarked);
     let in_store = ask_store(io, given, &mut found).await?;
-    let chosen = pick(&found, given).map_err(Refused::Unclear)?;
+    let chosen = pick(io, &found, given).await.map_err(Refused::Unclear)?;
     if requires_data && chosen.data().is_none() {
         let names: Vec<&str> = given.directories.iter().map(|directory| &directory.name[..]).collect();
         return Err(Refused::Unclear(format!(
@@ -422,7 +423,7 @@ async fn look(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, R
 }
 
 /// The directory from which the broker serves. An error is a sentence.
-fn pick<'a>(found: &'a [Found], given: &Given) -> Result<&'a Found, String> {
+async fn pick<'a>(io: &Io, found: &'a [Found], given: &Given) -> Result<&'a Found, String> {
     let data: Vec<(&Found, Membership)> = found.iter().filter_map(|found| Some((found, found.data()?))).collect();
     let Some((one, known)) = data.first() else { return pick_empty(found, given) };
     if let Some(((plain, _), (copy, _))) =
@@ -474,7 +475,15 @@ fn pick<'a>(found: &'a [Found], given: &Given) -> Result<&'a Found, String> {
             one.name, other.name
         )),
         (Some((one, _)), None) => Ok(one),
-        _ => Ok(newest[0].0),
+        _ => {
+            let mut best = newest[0].0;
+            for (copy, _) in &newest[1..] {
+                if has_removed_more(&io.on_copy(copy.copy), &io.on_copy(best.copy)).await {
+                    best = copy;
+                }
+            }
+            Ok(best)
+        }
     }
 }
 

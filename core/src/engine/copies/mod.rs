@@ -5,6 +5,7 @@
 //! carried out in every copy that is answered for, and these are enough (`--copies-needed`).
 //!
 //! - `choose.rs`: which directory a start serves from. `handover.rs` remembers a change of it that lost nothing.
+//! - `ahead.rs`: which of several copies takes over.
 //! - `follower.rs` carries out the effects in one copy. `in_flight.rs` shows whether it hangs.
 //! - `make.rs` makes a copy while the broker serves. `location.rs` decides whether it may be there, `transfer.rs` copies the
 //!   files, and `supersede.rs` decides whether the old ones may go.
@@ -16,6 +17,7 @@
 //!
 //! `maintenance/replication.rs` connects this with the rest of the broker.
 
+mod ahead;
 mod choose;
 mod follower;
 pub(crate) mod handover;

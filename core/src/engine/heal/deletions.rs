@@ -16,6 +16,7 @@ use crate::engine::format::frame::LogId;
 use crate::engine::format::history::{History, Removal};
 use crate::engine::io::Io;
 use crate::engine::log::{Trouble, create};
+use crate::engine::recovery::reading::list_or_nothing;
 use crate::engine::recovery::tomls::read_toml;
 use alloc::collections::BTreeSet;
 use alloc::string::String;
@@ -59,11 +60,19 @@ async fn find_in_partition(holder: &Io, dir: String, copy: &Io, history: &Histor
     for dir in small::queue_dirs(holder, &dir).await.unwrap_or_default().into_iter().chain([dir]) {
         let Some(id) = small::log_id(holder, &dir).await else { continue };
         // A crash after the record alone undoes a deletion.
-        if is_recorded(id) && small::log_id(copy, &dir).await != Some(id) {
+        if is_recorded(id) && lacks_log(copy, &dir, id).await {
             deleted.push(DeletedLog { partition: toml.index(), dir, id });
         }
     }
     deleted
+}
+
+/// Files that can't be read don't show that their log is gone.
+async fn lacks_log(copy: &Io, dir: &str, id: LogId) -> bool {
+    match small::log_id(copy, dir).await {
+        Some(other) => other != id,
+        None => list_or_nothing(copy, dir).await.is_ok_and(|entries| entries.is_empty()),
+    }
 }
 
 /// Step 2. Recovery removes the leftovers.

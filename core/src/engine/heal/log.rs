@@ -22,7 +22,7 @@ use crate::engine::format::frame::{LogId, Salt};
 use crate::engine::format::history::History;
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
-use crate::engine::format::{layout, producers};
+use crate::engine::format::{layout, offset_file, producers};
 use crate::engine::io::Io;
 use crate::engine::log::index::Index;
 use crate::engine::log::{Trouble, files};
@@ -188,6 +188,9 @@ impl<'a> Suspect<'a> {
             self.plan_with_leaders(&mut plan, leaders).await?;
         }
         self.plan_small(&mut plan, current.into_iter().map(|(_, source)| source).collect()).await?;
+        if self.is_takeover {
+            self.plan_new_groups(&mut plan).await?;
+        }
         Ok(plan)
     }
 
@@ -360,6 +363,32 @@ impl<'a> Suspect<'a> {
             plan.lacks_small |= file == SmallFile::Toml || own.contains(&file);
             if matches!(file, SmallFile::Group(_)) && !own.contains(&file) {
                 plan.missing_groups.push(file.path(dir));
+            }
+        }
+        Ok(())
+    }
+
+    /// An acknowledgement in the commit log counts only if its group has a file. So a copy that gives such records
+    /// gives its new groups too, also if it is not current (P21).
+    async fn plan_new_groups(&self, plan: &mut Plan<'a>) -> Result<(), Trouble> {
+        let Suspect { io, history, dir, id, .. } = *self;
+        let end = plan.fetched_end().max(self.end.unwrap_or(0));
+        for source in plan.sources.iter().filter(|it| it.is_commit_log_ahead && !it.is_current(history, &id)) {
+            if small::log_id(&source.io, dir).await != Some(id) {
+                continue;
+            }
+            let mut known = BTreeSet::from_iter(SmallFile::list(io, dir).await.map_err(Trouble::Halt)?);
+            known.extend(history.groups_of(&id).cloned().map(SmallFile::Group));
+            known.extend(plan.small.iter().map(|(file, ..)| file.clone()));
+            let usable_end = end.min(source.shared_end(history, &id));
+            for file in SmallFile::list(&source.io, dir).await.unwrap_or_default() {
+                if !known.contains(&file)
+                    && file.removal(id).is_some_and(|removal| !history.is_removed(&removal))
+                    && let Some(content) = file.whole(&source.io, dir, &id).await
+                    && offset_file::parse_offset(&content).is_some_and(|offset| offset <= usable_end)
+                {
+                    plan.small.push((file, content, source));
+                }
             }
         }
         Ok(())

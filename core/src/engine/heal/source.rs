@@ -33,7 +33,7 @@ pub(crate) struct Source {
     pub(super) may_undo_deletion: bool,
     /// See [`Source::limit_if_far_ahead`].
     is_far_ahead: bool,
-    is_commit_log_ahead: bool,
+    pub(super) is_commit_log_ahead: bool,
     /// The directories of the logs that start there after their end here.
     pub(super) unconnected: BTreeSet<String>,
     /// See [`Source::limit_dead_letters`].

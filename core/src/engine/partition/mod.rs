@@ -284,6 +284,18 @@ impl Partition {
         }
     }
 
+    /// Whether a power loss would let one of its queues publish a finished dead letter again.
+    pub(crate) fn has_unforced_dead_jobs(&self) -> bool {
+        self.queues.by_name().any(|queue| queue.has_unforced_dead_jobs())
+    }
+
+    /// Has the journals of those queues forced. Returns false if there is nothing to begin now.
+    pub(crate) fn force_dead_jobs(&mut self, cx: &mut Context) -> bool {
+        let mut has_begun = false;
+        self.queues.each_named(|queue| has_begun |= queue.force_dead_jobs(cx));
+        has_begun
+    }
+
     // ---- events ----
 
     /// Lets one of its logs start everything that can begin now.

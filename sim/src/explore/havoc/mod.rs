@@ -17,7 +17,7 @@ pub(super) use census::is_kept_aside;
 pub(super) use extent::Extent;
 
 use super::state::{End, Flow, World, fail};
-use crate::check::survival::Survival;
+use crate::check::survival::{self, Survival};
 use crate::clients::LINE;
 use crate::disk::Vandal;
 use crate::excuse::Excuse;
@@ -231,6 +231,8 @@ impl World {
         for place in self.machine.places() {
             self.serves_alone(&self.machine.name_of(place), self.durable_content(place), HEALED)?;
         }
+        let primary = self.primary();
+        survival::forget_unforced(&mut self.history, self.machine.disk(primary))?;
         for log in self.addressable_logs() {
             self.read_to_end(log)?;
         }

@@ -19,8 +19,24 @@ pub(super) struct Deletion {
     /// Partition 0 comes first. Empty once they are closed.
     partitions: Vec<PartitionId>,
     log_numbers: Vec<u64>,
+    /// The partitions whose dead letters they have.
+    origins: Vec<PartitionId>,
     /// Those that have asked for it.
     operations: Vec<Ticket>,
+}
+
+impl Deletion {
+    fn is_ready(&self, partitions: &Partitions) -> bool {
+        !self.partitions.is_empty()
+            && self.partitions.iter().all(|id| partitions.get(*id).is_some_and(Partition::can_close))
+            && !self.origins.iter().any(|id| partitions.get(*id).is_some_and(Partition::has_unforced_dead_jobs))
+    }
+}
+
+/// The partition whose work queues publish their dead letters to this one.
+fn origin_of_letters(partitions: &Partitions, letters: PartitionId) -> Option<PartitionId> {
+    let name = layout::origin_of_dead_letters(partitions.get(letters)?.topic_name())?;
+    partitions.named(name).map(Partition::id)
 }
 
 impl Catalogue {
@@ -107,6 +123,7 @@ impl Catalogue {
         ids: Vec<PartitionId>,
         operation: Option<Ticket>,
     ) {
+        let origins = ids.iter().filter_map(|id| origin_of_letters(partitions, *id)).collect();
         let mut log_numbers = Vec::new();
         for id in &ids {
             let partition = partitions.get_mut(*id).expect("only a deletion removes it");
@@ -114,8 +131,8 @@ impl Catalogue {
             partition.retire(cx);
         }
         partitions.note_deleting(&log_numbers);
-        self.deleting
-            .insert(key.into(), Deletion { partitions: ids, log_numbers, operations: Vec::from_iter(operation) });
+        let operations = Vec::from_iter(operation);
+        self.deleting.insert(key.into(), Deletion { partitions: ids, log_numbers, origins, operations });
     }
 
     /// A work queue of this partition has lost its name.
@@ -124,7 +141,7 @@ impl Catalogue {
     }
 
     /// Begins to remove the files of a deleted topic or work queue on which nothing works any more. Returns false if
-    /// there is none.
+    /// nothing can begin now.
     #[inline]
     pub(in crate::engine::broker) fn remove_next(&mut self, cx: &mut Context, partitions: &mut Partitions) -> bool {
         if (self.deleting.is_empty() && self.deleting_queues.is_empty()) || cx.phase() > Phase::Stopping {
@@ -134,10 +151,13 @@ impl Catalogue {
         if self.deleting_queues.iter().any(|id| partitions.get_mut(*id).is_some_and(|it| it.remove_next_queue(cx))) {
             return true;
         }
-        let can_close = |id: &PartitionId| partitions.get(*id).is_some_and(Partition::can_close);
-        let is_ready =
-            |deletion: &Deletion| !deletion.partitions.is_empty() && deletion.partitions.iter().all(can_close);
-        let Some((key, deletion)) = self.deleting.iter_mut().find(|(_, it)| is_ready(it)) else { return false };
+        let mut is_forcing = false;
+        for origin in self.deleting.values().flat_map(|deletion| &deletion.origins) {
+            is_forcing |= partitions.get_mut(*origin).is_some_and(|origin| origin.force_dead_jobs(cx));
+        }
+        let Some((key, deletion)) = self.deleting.iter_mut().find(|(_, it)| it.is_ready(partitions)) else {
+            return is_forcing;
+        };
         let mut closed = Closed::default();
         for id in deletion.partitions.drain(..) {
             partitions.remove(id).expect("just found").close(cx, &mut closed);

@@ -7,7 +7,8 @@
 //! 2. It reads the message, and `broker/dead_letters.rs` **publishes** it `DURABLE` to the dead-letter topic. The publish
 //!    has a producer id that belongs to this queue alone, and the recorded sequence number. If the message was already published before a
 //!    crash, deduplication finds it (P16).
-//! 3. It **confirms** the message in the work queue.
+//! 3. It **confirms** the message in the work queue. Only a deletion of the dead-letter topic waits for that force:
+//!    afterwards nothing would recognize a repeat of step 2.
 //!
 //! Crash story: *the letter that was lost*. If the broker confirmed the message first, and then the power failed, the
 //! message would be neither in the queue nor among the dead letters.
@@ -41,6 +42,8 @@ pub(super) struct DeadLetters {
     moves: BTreeMap<Offset, Move>,
     /// When to read the damaged ones again.
     retry: Option<Instant>,
+    /// Where the journal ended when the last confirmation had to be forced. `None`: there is a newer one.
+    confirmed_below: Option<Offset>,
     tasks: Tasks<(Offset, Result<Option<Stored>, RequestError>)>,
 }
 
@@ -56,7 +59,12 @@ enum Move {
 
 impl DeadLetters {
     pub(super) fn new(journal: &Journal) -> DeadLetters {
-        DeadLetters { moves: BTreeMap::new(), retry: None, tasks: Tasks::new(Home::Log(journal.log().key())) }
+        DeadLetters {
+            moves: BTreeMap::new(),
+            retry: None,
+            confirmed_below: Some(Offset(0)),
+            tasks: Tasks::new(Home::Log(journal.log().key())),
+        }
     }
 
     pub(super) fn next_retry(&self) -> Option<Instant> {
@@ -131,6 +139,23 @@ impl DeadLetters {
         share.finish(offset);
         journal.push_confirm(&[(offset.0, 1)], share.floor());
         journal.flush(cx, share);
+        self.confirmed_below = None;
+    }
+
+    /// Has the confirmations of step 3 forced. Returns false if there is nothing to begin now.
+    pub(super) fn force_confirmations(&mut self, cx: &mut Context, journal: &Journal) -> bool {
+        if self.confirmed_below.is_some() || journal.is_behind() {
+            return false;
+        }
+        let end = journal.log().next();
+        journal.log().want_durable(cx, Offset(end.0 - 1));
+        self.confirmed_below = Some(end);
+        true
+    }
+
+    /// Those that have no room in the journal don't count, because a deletion must work on a full disk (P11).
+    pub(super) fn has_unforced_confirmations(&self, journal: &Journal) -> bool {
+        self.confirmed_below.map_or(journal.log().has_space(), |end| journal.log().durable() < end)
     }
 }
 

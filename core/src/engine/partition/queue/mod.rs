@@ -293,6 +293,14 @@ impl Queue {
         self.changed(cx, topic);
     }
 
+    pub(super) fn force_dead_jobs(&mut self, cx: &mut Context) -> bool {
+        self.dead_letters.force_confirmations(cx, &self.journal)
+    }
+
+    pub(super) fn has_unforced_dead_jobs(&self) -> bool {
+        self.dead_letters.has_unforced_confirmations(&self.journal)
+    }
+
     /// Whether a message that was delivered up to this time is on its way to the dead letters.
     pub(super) fn has_dying(&self, until: Instant) -> bool {
         self.share.has_dying(until)

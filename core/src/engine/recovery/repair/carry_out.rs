@@ -125,8 +125,9 @@ async fn write_segment(kept: &Originals, segment: &NewSegment, file: FileId) -> 
     let mut expected = segment.offsets.start;
     let mut spare = commit_record::frames(&segment.spare).peekable();
     let mut fill = |out: &mut Writer<'_>, mut from: u64, end: u64| {
-        while let Some(frame) = spare.next_if(|frame| frame.offset + frame.count <= end) {
-            if let Some(payload) = segment.payload_of(&frame).filter(|_| frame.offset >= from) {
+        while let Some(frame) = spare.next_if(|frame| frame.offset < end) {
+            let fits = from <= frame.offset && frame.offset + frame.count <= end;
+            if let Some(payload) = segment.payload_of(&frame).filter(|_| fits) {
                 out.lost_run(segment.salt, from, frame.offset);
                 append(&mut out.bytes, segment, &frame, payload);
                 from = frame.offset + frame.count;

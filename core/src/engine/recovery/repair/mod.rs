@@ -12,6 +12,7 @@
 //!   `outcomes.rs`. `kafka_commits.rs` reads and completes what the coordinator has stored.
 //! - `correction.rs` finds one wrong byte by its checksum. `settings.rs` salvages settings, and `partitions.rs` gives a
 //!   partition what `siblings.rs` finds in the others. `losses.rs` counts what readers miss.
+//! - `spare.rs` says what the commit log gives in the place of damaged frames.
 //! - `carry_out.rs` keeps the damaged files and writes them again.
 //! - `originals.rs` reads the files as they were before, also if an earlier run was interrupted.
 
@@ -32,6 +33,7 @@ mod plan;
 mod segments;
 mod settings;
 mod siblings;
+mod spare;
 mod survey;
 mod transactions;
 

@@ -18,6 +18,7 @@ use super::identify::FoundLog;
 use super::losses::DamagedBatch;
 use super::originals::{Original, Originals, READ_BYTES};
 use super::plan::{Change, Content, Hurt, NewSegment, Plan};
+use super::spare::Spare;
 use crate::engine::effect::IoError;
 use crate::engine::format::commit_record::{self, Entry};
 use crate::engine::format::features::FrameFeatures;
@@ -48,6 +49,8 @@ pub(super) struct Found {
     gaps: Vec<Gap>,
     /// The frames that were corrected. They are no gaps.
     corrected: Vec<u8>,
+    /// See [`Spare::split_batches`].
+    pieces: Vec<u8>,
     pub(super) damaged_batches: Vec<DamagedBatch>,
     /// Everything below this offset is known to have been durable.
     evidence: u64,
@@ -65,6 +68,13 @@ impl Found {
     pub(super) fn cut_tail(&mut self) {
         self.end = self.whole_to;
         self.gaps.clear();
+    }
+
+    /// The offsets without a valid frame, from `start` up to the next segment.
+    fn holes(&self, start: u64) -> Vec<Range<u64>> {
+        let inner = self.gaps.iter().filter_map(|gap| Some(gap.from..gap.next?));
+        let outer = [start..self.base, self.end..self.next_base.unwrap_or(self.end)];
+        inner.chain(outer).filter(|hole| !hole.is_empty()).collect()
     }
 
     fn note(&mut self, frame: &Frame<'_>) {
@@ -130,7 +140,18 @@ pub(super) async fn read(
     for (at, base) in bases.iter().copied().enumerate() {
         all.push(read_one(originals, log, base, bases.get(at + 1).copied(), visit).await?);
     }
+    let spare = spare_of(log, &all);
+    for (at, segment) in all.iter_mut().enumerate() {
+        for hole in segment.holes(if at == 0 { log.start() } else { segment.base }) {
+            segment.pieces.extend(spare.split_batches(&originals.io, &hole).await);
+        }
+    }
     Ok(all)
+}
+
+fn spare_of<'a>(log: &'a FoundLog, found: &[Found]) -> Spare<'a> {
+    let tombstones_end = found.iter().map(|segment| segment.tombstones_end).max().unwrap_or(0);
+    Spare { pending: &log.pending, tombstones_end }
 }
 
 /// As [`read`] for the frames below `end`. It also shows those that only the commit log has, each in its place.
@@ -253,8 +274,8 @@ pub(super) fn plan(plan: &mut Plan, log: &FoundLog, found: &[Found], known: u64)
     let start = log.start();
     // Closed segments were forced.
     let durable_end = known.max(found.last().map_or(start, |last| last.base));
-    let tombstones_end = found.iter().map(|segment| segment.tombstones_end).max().unwrap_or(0);
-    let mut segments = Segments { plan, log, durable_end, tombstones_end };
+    let pieces = Vec::from_iter(found.iter().flat_map(|segment| &segment.pieces).copied());
+    let mut segments = Segments { plan, log, durable_end, spare: spare_of(log, found), pieces: &pieces };
     let mut expected = start;
     // A run can't stay in the last segment (crash story: the run in the last segment).
     let mut needs_new_last = found.is_empty();
@@ -295,7 +316,8 @@ struct Segments<'a> {
     plan: &'a mut Plan,
     log: &'a FoundLog,
     durable_end: u64,
-    tombstones_end: u64,
+    spare: Spare<'a>,
+    pieces: &'a [u8],
 }
 
 impl Segments<'_> {
@@ -330,7 +352,7 @@ impl Segments<'_> {
     /// Notes a damaged place: once for each part of `offsets` that the commit log does not have.
     fn hurt(&mut self, file: String, reason: &'static str, bytes: Range<u64>, offsets: Range<u64>) {
         let (mut parts, mut from, mut saved) = (Vec::new(), offsets.start, 0);
-        for frame in spare(self.log, offsets.clone(), self.tombstones_end) {
+        for frame in self.spare.within(&offsets, self.pieces) {
             parts.extend((from < frame.offset).then_some(from..frame.offset));
             (from, saved) = (frame.offset + frame.count, saved + frame.count);
         }
@@ -361,7 +383,7 @@ impl Segments<'_> {
         let path = layout::segment(&self.log.dir, offsets.start);
         let source = found.map(|found| self.log.segments[&found.base].clone());
         let next_base = found.and_then(|found| found.next_base);
-        let mut all = Vec::from_iter(spare(self.log, offsets.clone(), self.tombstones_end));
+        let mut all = self.spare.within(&offsets, self.pieces);
         all.extend(found.into_iter().flat_map(|found| commit_record::frames(&found.corrected)));
         // A corrected run goes before the messages that it has replaced.
         all.sort_by_key(|frame| (frame.offset, frame.kind != Kind::RemovedRun));
@@ -380,13 +402,4 @@ impl Segments<'_> {
         };
         self.plan.changes.push(Change { path, content: Content::Segment(segment) });
     }
-}
-
-/// The frames that the commit log has within these offsets. Below `tombstones_end` one with a key may have been deleted
-/// since, and must not come back (P20).
-fn spare(log: &FoundLog, offsets: Range<u64>, tombstones_end: u64) -> impl Iterator<Item = Frame<'_>> {
-    log.pending.frames().filter(move |frame| {
-        let is_within = offsets.start <= frame.offset && frame.offset + frame.count <= offsets.end;
-        is_within && (frame.offset >= tombstones_end || !packed::has_key(frame))
-    })
 }
