@@ -71,7 +71,7 @@ pub(crate) fn started(history: &mut History, disk: &SimDisk, survival: Survival)
     Ok(start.dropped)
 }
 
-/// The starts among damage are not judged. This forgets the unforced messages that they have lost.
+/// The starts among damage are not judged. This forgets the unforced messages that a power loss has taken there.
 pub(crate) fn forget_unforced(history: &mut History, disk: &SimDisk) -> Check {
     let mut start = Start { history, disk, survival: Survival::DURABLE, dropped: Vec::new() };
     for log in start.history.live_logs() {

@@ -430,3 +430,32 @@ fn p21_a_takeover_fetches_the_new_group_of_a_transaction_from_a_copy_of_a_later_
         assert_eq!(machine.ask(client, "FETCH g 9 0\n"), "MSG 1 b\nEND 1\n", "after {effects} effects");
     });
 }
+
+#[test]
+fn p18_a_takeover_has_all_of_a_current_copy_that_has_compacted_or_packed() {
+    for settings in ["compact=yes", "retain-consumed=yes"] {
+        let (mut machine, client) = hung_after_a_transaction(3);
+        set(&mut machine, 1, Condition::Works);
+        ask(&mut machine, client, &format!("CREATE @t {settings}"));
+        // This job keeps the log's start in its place.
+        ask(&mut machine, client, "PUB @t REPLICATED a");
+        ask(&mut machine, client, "RESERVE @t q 1 0 60000");
+        set(&mut machine, 1, Condition::Hangs);
+        for offset in 1..=40 {
+            ask(&mut machine, client, &format!("PUBN @t DURABLE 200 key=k\n{}", "b".repeat(200)));
+            ask(&mut machine, client, "RESERVE @t q 1 0 60000");
+            let parts = format!("PUB @old DURABLE c\nCONFIRM @t q {offset}\n");
+            ask(&mut machine, client, &format!("TX DURABLE {}\n{parts}", parts.len()));
+        }
+        super::compressed::wait_ms(&mut machine, 5000);
+        assert!(ask(&mut machine, client, "READ @t 0 99").contains("GAP"), "{settings}");
+        machine.kill(&mut Replay::default());
+        machine.replace_disk(CopyId(0));
+        set(&mut machine, 1, Condition::Works);
+
+        let client = started(&mut machine);
+        for topic in ["t", "old"] {
+            assert_eq!(ask(&mut machine, client, &format!("PUB @{topic} DURABLE d")), "OK 41 DURABLE\n", "{settings}");
+        }
+    }
+}

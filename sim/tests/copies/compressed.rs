@@ -557,35 +557,40 @@ fn p20_a_repair_takes_the_usable_parts_of_a_batch_from_the_commit_log() {
     // After the removal of a tombstone only the messages without a key are known to be live.
     for (later, kept) in [("b", "a-c-e"), ("B", "--")] {
         for codec in [NONE, LZ4] {
-            let (mut machine, client) = with_topic(machine(1));
-            // This fills the first segment, and the topic uses the commit log from here on.
-            let parts = format!("PUB DURABLE a\nPUB @c DURABLE {}\n", HUNDRED.repeat(5));
-            let reply = machine.ask(client, &format!("TX DURABLE {}\n{parts}\n", parts.len()));
-            assert!(!reply.contains("ERR"), "{reply}");
+            let config = Config { segment_bytes: 4096, ..config() };
+            let (mut machine, client) = with_topic(Machine::new(config, Needed::Majority, 1, &Options::new(&POSIX)));
+            let transaction = "TX DURABLE 28\nPUB DURABLE a\nPUB DURABLE b\n\n";
+            // The first compressed batch waits for its feature.
+            let body = at(("default", 0), json!({"records": wire::from_bytes(&batch("a"))}));
+            send(&mut machine, &request("Produce", &body));
+            wait_ms(&mut machine, 10);
+            machine.ask(client, transaction);
             let mut mixed = letters("axbcxe");
             for record in mixed.iter_mut().filter(|record| record.key.as_deref() == Some(b"x")) {
                 (record.key, record.value) = (None, Some(b"-".to_vec()));
             }
             for batch in [records::compressed(ANYBODY, codec, &mixed), batch(later)] {
+                // The batch shares this force, so the commit log gets it.
+                send(&mut machine, transaction.as_bytes());
                 append(&mut machine, &batch);
-                close_segment(&mut machine, client);
+                (0..4).for_each(|_| close_segment(&mut machine, client));
             }
             assert_eq!(machine.ask(client, "ALTER @c compact=yes tombstone-ms=0\n"), "ALTERED c\n");
             wait_ms(&mut machine, 3000);
-            assert!(!left(&mut machine).contains("3b"));
+            assert!(!left(&mut machine).contains("2b"));
             machine.kill(&mut Replay::default());
             for position in [60, 61] {
-                flip(&mut machine, &layout::segment("topics/c", 1), position);
+                flip(&mut machine, FIRST, position);
             }
 
             let repair = machine.repair(PRIMARY, &[], u64::MAX).unwrap().unwrap();
             let client = restarted(&mut machine);
-            let reply = machine.ask(client, "READ @c 1 6\n");
-            for (offset, letter) in (1..).zip("a-bc-e".chars()) {
+            let reply = machine.ask(client, "READ @c 0 6\n");
+            for (offset, letter) in "a-bc-e".chars().enumerate() {
                 let is_there = reply.contains(&format!("MSG {offset} {letter}"));
                 assert!(is_there || !kept.contains(letter), "{later}, {codec}, {offset}: {repair:?}");
             }
-            assert!(later == "b" || !reply.contains("MSG 3 "), "the deleted value is back");
+            assert!(later == "b" || !reply.contains("MSG 2 "), "the deleted value is back");
         }
     }
 }

@@ -231,8 +231,10 @@ impl World {
         for place in self.machine.places() {
             self.serves_alone(&self.machine.name_of(place), self.durable_content(place), HEALED)?;
         }
-        let primary = self.primary();
-        survival::forget_unforced(&mut self.history, self.machine.disk(primary))?;
+        if !self.has_page_cache {
+            let primary = self.primary();
+            survival::forget_unforced(&mut self.history, self.machine.disk(primary))?;
+        }
         for log in self.addressable_logs() {
             self.read_to_end(log)?;
         }
