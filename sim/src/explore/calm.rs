@@ -7,7 +7,7 @@ use crate::check::{queues, space};
 use crate::clients::{KAFKA, LINE, REDIS};
 use crate::excuse::Excuse;
 use crate::feature::Feature;
-use crate::history::call::{Call, Group, LogOp, Operation, Outcome, Queue, QueueOp, Reader};
+use crate::history::call::{Call, Group, LogOp, Operation, Outcome, Queue, QueueOp, Reader, Refusal};
 use crate::history::log::Retention;
 use crate::history::register::{Cell, NONE};
 use crate::kafka::wire;
@@ -231,7 +231,7 @@ impl World {
         let shares = self.history.logs[log].shared.contains(&queue) && self.dice.percent("a share consumer works", 70);
         self.eventually(|world| {
             if queue != Queue::Stream {
-                world.ask(LINE, call(QueueOp::Retry))?;
+                world.retry_dead_letters(call(QueueOp::Retry))?;
             }
             if shares {
                 world.accept_all(log, queue)?;
@@ -258,6 +258,20 @@ impl World {
                 (queues::unfinished(&world.history, log, queue, world.disk()), world.history.address(log));
             Ok(offset.map(|offset| format!("the queue {} of {name} still owes offset {offset}", queue.name())))
         })
+    }
+
+    /// A retry is a publish with an id, so it is refused while the memory is used up (P13). The operator does what the
+    /// error says, but only for this request: the consumers must go on without that help.
+    fn retry_dead_letters(&mut self, retry: Call) -> Flow {
+        if self.ask(LINE, retry.clone())?.refusal() == Some(&Refusal::OverMemory) {
+            self.note(format_args!("the operator raises the memory for a retry"));
+            self.machine.config.memory_bytes *= 2;
+            self.machine.reconfigure();
+            self.ask(LINE, retry)?;
+            self.machine.config.memory_bytes /= 2;
+            self.machine.reconfigure();
+        }
+        Ok(())
     }
 
     /// Each group reads the log to its end, and commits that.
