@@ -1,8 +1,9 @@
 # plimsoll-sim tape 2
 # mutant planted-past-far-copy-heals-in-part
-# P8 after step 57
+# P8 after step 75
 # nothing is damaged, and a start fails: Halted("topic orders: below-group")
 plan, directories: 3
+plan, copies needed: All
 plan, segment bytes: 2048
 plan, commit log bytes: 6000
 plan, space ahead: 512
@@ -70,3 +71,7 @@ action 68, request: work on jobs
 action 70, request: publish
 action 73, incident: power loss
 action 73, start 1, disk0: is lost
+action 73, start 1, interrupted: Some(PowerLoss)
+action 73, start 2, disk2: hangs
+action 73, start 2, interrupted: Some(IoError)
+action 73, start 2, at a tender spot: yes
