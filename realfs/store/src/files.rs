@@ -16,7 +16,8 @@ use ring::digest::{Context, SHA256};
 use slatedb::WriteBatch;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// So many pages that were written in part stay in memory, because the next write needs them.
 const PAGES_KEPT: usize = 4096;
@@ -310,15 +311,15 @@ impl Files {
             }
             Effect::Reserve { file, position, length } => {
                 let number = self.opened(file)?;
-                let Some(of) = self.files.get_mut(&number) else { return Ok(()) };
+                let Some(of) = self.files.get(&number) else { return Ok(()) };
                 let (written, end) = (of.written, position + length);
-                if end > of.length {
-                    of.length = end;
-                    self.changes.put(key(b'f', number, &[]), end.to_be_bytes().to_vec());
-                }
                 if position < written {
                     let zeros = vec![0; (written.min(end) - position) as usize];
                     self.put(number, position, &zeros.into()).await?;
+                }
+                if let Some(of) = self.files.get_mut(&number).filter(|of| end > of.length) {
+                    of.length = end;
+                    self.changes.put(key(b'f', number, &[]), end.to_be_bytes().to_vec());
                 }
             }
             Effect::Truncate { file, length } => {
@@ -504,6 +505,9 @@ impl Files {
         let written = file.written;
         let mut left = bytes.clone();
         let mut at = position;
+        // A read gives the changes so far to the database. So all reads come first, or the store could keep half of
+        // this write, with the hash of the old content.
+        let mut pages = Vec::new();
         while !left.is_empty() {
             let (page, offset) = (at / PAGE, (at % PAGE) as usize);
             let now = left.split_to(left.len().min(PAGE as usize - offset));
@@ -521,8 +525,11 @@ impl Files {
             };
             // The space ahead in a segment is zeros, which need no key. A takeover would fetch them for each topic.
             if page * PAGE < written || content != [0; PAGE as usize][..] {
-                self.changes.put_page(number, page, content);
+                pages.push((page, content));
             }
+        }
+        for (page, content) in pages {
+            self.changes.put_page(number, page, content);
         }
         let end = position + bytes.len() as u64;
         let file = self.files.get_mut(&number).expect("seen above");

@@ -52,7 +52,7 @@ fn entries(dir: &Path) -> Vec<PathBuf> {
 fn with_database(dir: &tempfile::TempDir, ahead_ms: i64, work: impl AsyncFnOnce(&Db)) {
     let place = place::parse(&address(dir)).unwrap();
     tokio::runtime::Runtime::new().unwrap().block_on(async {
-        let clock = Arc::new(WriterClock::default());
+        let clock = Arc::new(WriterClock::new(Arc::new(slatedb_common::DefaultSystemClock::new())));
         clock.advance_to(chrono::Utc::now().timestamp_millis() + ahead_ms, Duration::ZERO);
         let db = Db::builder(place.prefix, place.objects).with_system_clock(clock).build().await.unwrap();
         work(&db).await;
@@ -259,4 +259,17 @@ fn a_scrub_replaces_a_damaged_log_and_gives_up_a_store_with_a_damaged_table() {
     assert!(process.names("").is_empty() && table.exists());
     fill(&mut process);
     assert_eq!(danger(), None);
+}
+
+#[test]
+fn a_write_that_has_to_read_two_pages_is_not_stored_in_part() {
+    let (dir, _, mut old) = filled();
+    old.done(write(LOG, PAGE - 1, [0xff; 2]));
+    // Long enough for the database to store what it has got.
+    std::thread::sleep(Duration::from_secs(1));
+    let mut new = Process::new(&address(&dir));
+    new.claim();
+    let written = PAGE as usize - 1..=PAGE as usize;
+    let found = &new.content("long")[written.clone()];
+    assert!(*found == [0xff; 2] || *found == long_content()[written], "{found:?}");
 }
