@@ -8,7 +8,7 @@ use crate::content::Ledger;
 use crate::errors::{RequestError, emptied, fenced, from_database, from_store, other};
 use crate::inventory::{CLAIMS, Inventory, admin, clear_debris, mark_incomplete};
 use crate::objects::{Backend, Gate};
-use crate::place::{Place, random_name};
+use crate::place::Place;
 use crate::probe::require_conditional_puts;
 use crate::verify::find_damage;
 use object_store::ObjectStoreExt;
@@ -25,7 +25,6 @@ use std::time::Duration;
 use tokio::sync::{Mutex, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
-const AUDIT_INTERVAL: Duration = Duration::from_millis(if cfg!(test) { 200 } else { 8_000 });
 /// A force succeeds only for so long after a good audit has begun.
 const LEASE: Duration = Duration::from_secs(19);
 /// What nobody waits for is stored after this time.
@@ -45,7 +44,6 @@ const WAL_OBJECTS_MAX: u64 = 64;
 const CLOCK_MARGIN: Duration = Duration::from_secs(30);
 /// How often garbage is collected, and how old it is at least. The log makes far more objects than the rest.
 const GARBAGE_WAL: Duration = Duration::from_secs(60);
-const GARBAGE_MANIFESTS: Duration = Duration::from_secs(if cfg!(test) { 1 } else { 300 });
 
 pub(crate) struct Claim {
     pub(crate) db: Db,
@@ -66,7 +64,7 @@ impl Claim {
         cache: Arc<dyn DbCache>,
         ledger: Ledger,
     ) -> Result<Arc<Claim>, IoError> {
-        let clock = Arc::new(WriterClock::default());
+        let clock = Arc::new(WriterClock::new(place.host.clock()));
         if known.is_some() {
             let inventory = Inventory::take(place).await?.ok_or_else(emptied)?;
             clock.advance_to(newest_timestamp(place, &inventory).await?, CLOCK_MARGIN);
@@ -77,8 +75,9 @@ impl Claim {
         }
         let place = place.with_new_gate();
         let building = Db::builder(place.prefix.clone(), place.objects.clone())
-            .with_settings(settings(place.objects.backend, clock.lead()))
+            .with_settings(settings(&place, clock.lead()))
             .with_system_clock(clock.clone())
+            .with_seed(place.host.random())
             // One request fetches the small files of many topics.
             .with_sst_block_size(SstBlockSize::Block64Kib)
             .with_db_cache(cache, 0)
@@ -161,7 +160,7 @@ impl Claim {
     }
 
     async fn begin(&self, clock: &WriterClock) -> Result<(), IoError> {
-        let marker = self.place.path(CLAIMS).join(format!("{}.claim", random_name()));
+        let marker = self.place.path(CLAIMS).join(format!("{}.claim", self.place.host.random_name()));
         let put = self.place.objects.put(&marker, format!("{}\n", self.epoch).into()).await;
         put.map_err(|error| from_store(&error))?;
         self.gate().marker.get_or_init(|| marker);
@@ -174,6 +173,7 @@ impl Claim {
     /// Runs as long as the claim lasts, and then closes the database. Its tasks and its memory would stay otherwise.
     async fn maintain(self: Arc<Claim>, clock: Arc<WriterClock>) {
         tokio::select! {
+            biased;
             _ = self.gate().lost.wait() => {}
             _ = async { tokio::join!(self.keep_auditing(), self.poll_while_busy(&clock), self.keep_wal_short()) } => {}
         }
@@ -181,10 +181,10 @@ impl Claim {
     }
 
     async fn keep_auditing(&self) {
-        let mut next = Instant::now() + AUDIT_INTERVAL;
+        let mut next = Instant::now() + self.place.host.intervals().audit;
         loop {
             sleep_until(next).await;
-            next = Instant::now() + AUDIT_INTERVAL;
+            next = Instant::now() + self.place.host.intervals().audit;
             match timeout(LEASE, self.audit()).await {
                 Ok(Ok(_)) => {}
                 Ok(Err(failure)) if failure.is_permanent => drop(self.lose(failure.error)),
@@ -242,7 +242,7 @@ impl Claim {
 
     async fn keep_wal_short(&self) {
         loop {
-            sleep(AUDIT_INTERVAL / 2).await;
+            sleep(self.place.host.intervals().audit / 2).await;
             let limit = self.db.manifest().replay_after_wal_id() + WAL_OBJECTS_MAX;
             if self.gate().last_wal.load(Ordering::Acquire) >= limit
                 && let Err(error) = self.db.flush_with_options(FlushOptions { flush_type: FlushType::MemTable }).await
@@ -254,7 +254,7 @@ impl Claim {
 }
 
 /// `clock_lead`: by so much objects look older to the database than they are.
-fn settings(backend: Backend, clock_lead: Duration) -> Settings {
+fn settings(place: &Place, clock_lead: Duration) -> Settings {
     let collect = |time: Duration| {
         Some(GarbageCollectorDirectoryOptions { interval: Some(time), min_age: time + clock_lead, dry_run: false })
     };
@@ -275,12 +275,12 @@ fn settings(backend: Backend, clock_lead: Duration) -> Settings {
         l0_max_ssts_per_key: UNMERGED_MAX,
         garbage_collector_options: Some(GarbageCollectorOptions {
             wal_options: collect(GARBAGE_WAL),
-            manifest_options: collect(GARBAGE_MANIFESTS),
-            compactions_options: collect(GARBAGE_MANIFESTS),
+            manifest_options: collect(place.host.intervals().manifests_kept),
+            compactions_options: collect(place.host.intervals().manifests_kept),
             wal_fence_options: None,
             detach_options: None,
             // A boundary needs If-Match, which a directory lacks. It would stop a process that has slept through a collection; the audit does that too.
-            boundary_files_enabled: backend != Backend::Directory,
+            boundary_files_enabled: place.objects.backend != Backend::Directory,
             ..GarbageCollectorOptions::default()
         }),
         ..Settings::default()

@@ -3,9 +3,10 @@
 use chrono::{DateTime, Utc};
 use futures::future::BoxFuture;
 use slatedb_common::{DefaultSystemClock, SystemClock, SystemClockTicker};
-use std::sync::Mutex;
-use std::time::{Duration, Instant};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
 /// How often the database looks for tables to merge, unless it is woken. Each time costs six requests. No other timer has this interval.
 pub(crate) const MERGE_INTERVAL: Duration = Duration::from_secs(20);
@@ -14,15 +15,19 @@ pub(crate) const MERGE_INTERVAL: Duration = Duration::from_secs(20);
 ///
 /// Crash story: the clock of the old machine was two minutes ahead. The new broker fenced the old one, and then the database refused its first write,
 /// because time had gone back. No broker was left.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct WriterClock {
-    wall: DefaultSystemClock,
+    wall: Arc<dyn SystemClock>,
     merges: WakeableTimers,
     /// The time to which it was set forward, and when.
     floor: Mutex<Option<(DateTime<Utc>, Instant)>>,
 }
 
 impl WriterClock {
+    pub(crate) fn new(wall: Arc<dyn SystemClock>) -> WriterClock {
+        WriterClock { wall, merges: WakeableTimers::default(), floor: Mutex::default() }
+    }
+
     /// If the clock is behind this time, sets it to `margin` after that.
     pub(crate) fn advance_to(&self, time_ms: i64, margin: Duration) {
         if let Some(time) = DateTime::from_timestamp_millis(time_ms).filter(|time| *time > self.now()) {
@@ -88,11 +93,11 @@ impl SystemClock for WakeableTimers {
 /// A clock whose timers never fire, so that a reader does not poll, and stays a snapshot. Otherwise a file that is replaced while it is open would read as
 /// zeros. The snapshots that SlateDB offers write to the store.
 #[derive(Debug)]
-pub(crate) struct NoTimers;
+pub(crate) struct NoTimers(pub(crate) Arc<dyn SystemClock>);
 
 impl SystemClock for NoTimers {
     fn now(&self) -> DateTime<Utc> {
-        Utc::now()
+        self.0.now()
     }
 
     fn sleep(&self, _: Duration) -> BoxFuture<'_, ()> {

@@ -21,7 +21,6 @@ use slatedb::object_store::path::Path;
 use slatedb::object_store::{ObjectStore, ObjectStoreExt};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
-use std::time::Duration;
 use tokio::task::JoinSet;
 
 pub(crate) const PAGE: u64 = 4 << 10;
@@ -29,8 +28,6 @@ pub(crate) const PAGE: u64 = 4 << 10;
 const PAGES_MIN: usize = 32;
 /// A long object takes long to put, and several are put at the same time.
 const PAGES_MAX: usize = 256;
-/// Objects of a removed file stay for so long, for another machine that is reading it.
-const KEPT: Duration = if cfg!(test) { Duration::from_millis(300) } else { Duration::from_secs(60) };
 /// One audit lists the objects of so many files. They take turns.
 const FILES_AUDITED: usize = 2;
 
@@ -98,7 +95,7 @@ impl Content {
     pub(crate) fn begin(&mut self, place: Place, claim: u64, files: BTreeSet<u64>, next_file: u64) {
         (self.place, self.claim) = (place.clone(), claim);
         tokio::spawn(async move {
-            tokio::time::sleep(KEPT).await;
+            tokio::time::sleep(place.host.intervals().content_kept).await;
             let Ok(found) = place.objects.list_with_delimiter(Some(&dir(&place))).await else { return };
             for of in found.common_prefixes {
                 let file = of.filename().and_then(|name| name.parse().ok());
@@ -143,7 +140,7 @@ impl Content {
         let (place, claim) = (self.place.clone(), self.claim);
         tokio::spawn(async move {
             if stored.await_durable().await.is_ok() {
-                tokio::time::sleep(KEPT).await;
+                tokio::time::sleep(place.host.intervals().content_kept).await;
                 for file in files {
                     remove(&place, claim, file).await;
                 }

@@ -14,7 +14,7 @@ pub(crate) const CLAIMS: &str = "claims";
 pub(crate) const CONTENT: &str = "content";
 const TABLES: &str = "compacted";
 /// A broker puts this when it misses objects whose absence nobody else can see, such as the end of the log.
-const INCOMPLETE: &str = "incomplete";
+pub(crate) const INCOMPLETE: &str = "incomplete";
 /// Everything that a store has, in the order in which it is cleared.
 const DIRS: [&str; 7] = [CLAIMS, MANIFESTS, WAL, TABLES, "compactions", "gc", CONTENT];
 /// How often an inventory is repeated because the database has changed meanwhile.
@@ -93,7 +93,8 @@ impl Inventory {
 }
 
 pub(crate) fn admin(place: &Place) -> Admin {
-    Admin::builder(place.prefix.clone(), place.objects.clone()).build()
+    let builder = Admin::builder(place.prefix.clone(), place.objects.clone());
+    builder.with_system_clock(place.host.clock()).with_seed(place.host.random()).build()
 }
 
 /// The objects of the write-ahead log with a higher number than this.

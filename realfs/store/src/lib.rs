@@ -14,6 +14,7 @@ mod content;
 mod database;
 mod errors;
 mod files;
+mod host;
 mod inventory;
 mod keys;
 mod monitor;
@@ -22,6 +23,8 @@ mod place;
 mod probe;
 mod reading;
 mod released;
+#[cfg(test)]
+mod simulation;
 mod verify;
 
 pub use database::FirstRead;
@@ -36,8 +39,9 @@ use plimsoll_core::engine::effect::{self, Effect, IoError, Outcome};
 use slatedb::object_store::{ObjectStore, ObjectStoreExt};
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+use tokio::time::Instant;
 
 type Done = Arc<dyn Fn(Vec<effect::Completion>) + Send + Sync>;
 

@@ -173,7 +173,7 @@ pub(crate) fn number_of(location: &Path) -> Option<u64> {
     location.filename()?.split_once('.')?.0.parse().ok()
 }
 
-fn is_in(location: &Path, dir: &str) -> bool {
+pub(crate) fn is_in(location: &Path, dir: &str) -> bool {
     location.as_ref().rsplit('/').nth(1) == Some(dir)
 }
 

@@ -1,5 +1,6 @@
 //! Where a store is: `s3://bucket/prefix`, or `file:///mnt/shared/prefix`.
 
+use crate::host::{Host, RealHost};
 use crate::objects::{Backend, Objects};
 use slatedb::object_store::ClientConfigKey;
 use slatedb::object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
@@ -14,6 +15,7 @@ pub(crate) struct Place {
     pub(crate) address: String,
     pub(crate) objects: Arc<Objects>,
     pub(crate) prefix: Path,
+    pub(crate) host: Arc<dyn Host>,
 }
 
 impl Place {
@@ -61,13 +63,7 @@ pub(crate) fn parse(address: &str) -> Result<Place, String> {
         _ => return Err(wrong("this kind is not known")),
     };
     let prefix = Path::parse(prefix.trim_end_matches('/')).map_err(|error| wrong(&error.to_string()))?;
-    Ok(Place { address: address.to_owned(), objects: Arc::new(objects), prefix })
-}
-
-/// A name that no other process chooses.
-pub(crate) fn random_name() -> String {
-    let random = ring::rand::generate(&ring::rand::SystemRandom::new()).expect("the system has random bytes");
-    format!("{:032x}", u128::from_be_bytes(random.expose()))
+    Ok(Place { address: address.to_owned(), objects: Arc::new(objects), prefix, host: Arc::new(RealHost) })
 }
 
 fn bucket(builder: AmazonS3Builder) -> Result<Objects, String> {

@@ -3,7 +3,7 @@
 use crate::errors::{from_store, other};
 use crate::inventory::{Inventory, list_all, refuse_foreign};
 use crate::objects::Backend;
-use crate::place::{Place, random_name};
+use crate::place::Place;
 use object_store::path::Path;
 use object_store::{ObjectStore, ObjectStoreExt, PutMode};
 use plimsoll_core::engine::effect::IoError;
@@ -101,5 +101,5 @@ async fn race(place: &Place, path: &Path) -> object_store::Result<Option<String>
 }
 
 fn probe_path(place: &Place) -> Path {
-    place.path(&format!(".probe-{}", random_name()))
+    place.path(&format!(".probe-{}", place.host.random_name()))
 }

@@ -17,7 +17,8 @@ pub(crate) const READ_AHEAD_BYTES: usize = 1 << 20;
 pub(crate) fn snapshot_reader(place: &Place) -> DbReaderBuilder<Path> {
     DbReader::builder(place.prefix.clone(), place.objects.clone())
         .with_reader_mode(DbReaderMode::FollowLatest)
-        .with_system_clock(Arc::new(NoTimers))
+        .with_system_clock(Arc::new(NoTimers(place.host.clock())))
+        .with_seed(place.host.random())
         // A retry would wait for a timer. The client for S3 has retries of its own.
         .with_options(DbReaderOptions { object_store_max_retries: Some(0), ..DbReaderOptions::default() })
 }
