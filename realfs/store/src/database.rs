@@ -2,8 +2,8 @@
 
 use crate::claim::Claim;
 use crate::content::Ledger;
-use crate::errors::{fenced, from_database, not_claimed};
-use crate::inventory::{Inventory, refuse_foreign};
+use crate::errors::{changes_too_fast, fenced, from_database, not_claimed};
+use crate::inventory::{ATTEMPTS, Inventory, refuse_foreign};
 use crate::place::Place;
 use crate::verify::{READ_AHEAD_BYTES, snapshot_reader};
 use bytes::Bytes;
@@ -89,23 +89,38 @@ impl Database {
 
     /// Reads what the store has now, and writes nothing. Returns false if that is what it had before.
     pub(crate) async fn refresh(&mut self) -> Result<bool, IoError> {
+        for _ in 0..ATTEMPTS {
+            if let Some(has_changed) = self.try_refresh().await? {
+                return Ok(has_changed);
+            }
+        }
+        Err(changes_too_fast())
+    }
+
+    /// `None`: a part of the write-ahead log was collected while it was read. SlateDB's reader takes that for its end,
+    /// and shows an old state. In that a superseded broker could find its own id, and claim the store again (P19).
+    async fn try_refresh(&mut self) -> Result<Option<bool>, IoError> {
         let inventory = Inventory::take(&self.place).await?;
         if matches!((&self.state, &inventory), (State::Reading(_, before), Some(now)) if before.is_same(now)) {
-            return Ok(false);
+            return Ok(Some(false));
         }
         self.close();
         let Some(inventory) = inventory else {
             refuse_foreign(&self.place).await?;
             self.state = State::Empty;
-            return Ok(true);
+            return Ok(Some(true));
         };
         let building = snapshot_reader(&self.place).with_db_cache(self.cache.clone(), 0);
         let reader = building.build().await.map_err(|error| from_database(&error))?;
-        if let Some(first) = &self.first_read {
-            first.epoch.get_or_init(|| reader.manifest().writer_epoch());
+        let (manifest, reader) = (reader.manifest(), Reader(Arc::new(reader)));
+        if !inventory.is_wal_kept(&self.place, manifest.replay_after_wal_id()).await? {
+            return Ok(None);
         }
-        self.state = State::Reading(Arc::new(Reader(Arc::new(reader))), Box::new(inventory));
-        Ok(true)
+        if let Some(first) = &self.first_read {
+            first.epoch.get_or_init(|| manifest.writer_epoch());
+        }
+        self.state = State::Reading(Arc::new(reader), Box::new(inventory));
+        Ok(Some(true))
     }
 
     pub(crate) fn close(&mut self) {

@@ -28,6 +28,10 @@ pub(crate) fn emptied() -> IoError {
     other("the store was emptied, unmounted or replaced: objects that this broker has put there are gone")
 }
 
+pub(crate) fn changes_too_fast() -> IoError {
+    other("the store changes faster than it can be read")
+}
+
 /// An error that the database must not retry. It would do so for ever, and the store would look silent.
 pub(crate) fn permanent(message: String) -> object_store::Error {
     object_store::Error::Generic { store: "store", source: Box::new(NonRetryable(message.into())) }

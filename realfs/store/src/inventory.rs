@@ -1,6 +1,6 @@
 //! Whether a store has all objects of its database. SlateDB assumes that none is ever lost: it would serve an older state, and go on writing.
 
-use crate::errors::{RequestError, other};
+use crate::errors::{RequestError, changes_too_fast, other};
 use crate::objects::{MANIFESTS, WAL, number_of};
 use crate::place::Place;
 use futures::{StreamExt, TryStreamExt, stream};
@@ -18,7 +18,7 @@ pub(crate) const INCOMPLETE: &str = "incomplete";
 /// Everything that a store has, in the order in which it is cleared.
 const DIRS: [&str; 7] = [CLAIMS, MANIFESTS, WAL, TABLES, "compactions", "gc", CONTENT];
 /// How often an inventory is repeated because the database has changed meanwhile.
-const ATTEMPTS: usize = 5;
+pub(crate) const ATTEMPTS: usize = 5;
 
 /// A database that has all its objects.
 pub(crate) struct Inventory {
@@ -58,7 +58,7 @@ impl Inventory {
                 return Ok(None);
             }
         }
-        Err(RequestError { error: other("the store changes faster than it can be read"), is_permanent: false })
+        Err(RequestError { error: changes_too_fast(), is_permanent: false })
     }
 
     /// Whether the store has this manifest and this object of the log, or later ones. A list that lags behind is no proof of a loss.
@@ -66,6 +66,12 @@ impl Inventory {
         let manifest_path = place.path(MANIFESTS).join(format!("{manifest:020}.manifest"));
         Ok((self.manifest.id() >= manifest || place.objects.exists(&manifest_path).await?)
             && (self.last_wal() >= wal || place.objects.exists(&wal_path(place, wal)).await?))
+    }
+
+    /// Whether the store still has its objects of the write-ahead log with a higher number than this.
+    pub(crate) async fn is_wal_kept(&self, place: &Place, after: u64) -> Result<bool, RequestError> {
+        let listed = list_wal(place, after).await?;
+        Ok(self.wal.range(after + 1..).all(|(number, _)| listed.contains_key(number)))
     }
 
     fn last_wal(&self) -> u64 {

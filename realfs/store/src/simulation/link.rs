@@ -1,7 +1,7 @@
 //! The way from one process to the bucket. The bucket is consistent and loses nothing, but requests fail, hang, or take
 //! effect after their sender has given up.
 
-use super::world::{Defect, World};
+use super::world::{Defect, Dice, World};
 use crate::inventory::{CLAIMS, INCOMPLETE};
 use crate::objects::{WAL, is_in};
 use async_trait::async_trait;
@@ -42,6 +42,8 @@ pub(super) struct LinkState {
     pub(super) cut_until: Option<Instant>,
     /// Requests fail until then.
     pub(super) down_until: Option<Instant>,
+    /// The next request whose name begins like this hangs for so long.
+    pub(super) hang: Option<(String, Duration)>,
     /// That of the last claim for which it has sent a marker.
     pub(super) epoch: u64,
 }
@@ -65,14 +67,14 @@ impl Link {
         }
     }
 
-    fn draw_fault(&self) -> Option<Fault> {
+    fn draw_fault(&self, dice: &Dice) -> Option<Fault> {
         use Fault::{LateEffect, ReplyDelayed, ReplyLost, RequestDelayed, RequestLost};
         if self.state().down_until > Some(Instant::now()) {
             return Some(RequestLost);
         }
         let rate = self.world.state().fault_rate;
         let faults = [RequestLost, ReplyLost, RequestDelayed, ReplyDelayed, LateEffect];
-        (self.world.below(1000) < rate).then(|| self.world.pick(&faults))
+        (dice.below(1000) < rate).then(|| dice.pick(&faults))
     }
 
     async fn request<T: Send + 'static>(
@@ -80,9 +82,14 @@ impl Link {
         name: String,
         effect: impl Future<Output = Result<T>> + Send + 'static,
     ) -> Result<T> {
+        let hang = self.state().hang.take_if(|(start, _)| name.starts_with(start.as_str()));
+        if let Some((_, time)) = hang {
+            sleep(time).await;
+        }
         self.until_connected().await;
-        let (fault, world, process) = (self.draw_fault(), self.world.clone(), self.process);
-        let latency = |is_delayed: bool| if is_delayed { world.delay() } else { world.duration(&[5, 40]) };
+        let dice = self.world.dice_for(format!("{} {name}", self.process));
+        let (fault, world, process) = (self.draw_fault(&dice), self.world.clone(), self.process);
+        let latency = |is_delayed: bool| if is_delayed { world.delay(&dice) } else { dice.duration(&[5, 40]) };
         let way_there = latency(matches!(fault, Some(Fault::RequestDelayed | Fault::LateEffect)));
         let way_back = latency(fault == Some(Fault::ReplyDelayed));
         if let Some(fault) = fault {

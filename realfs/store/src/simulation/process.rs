@@ -40,7 +40,7 @@ impl Process {
             address: "the bucket".into(),
             objects: Arc::new(Objects::new(Arc::new(link.clone()), Backend::S3("no credentials"))),
             prefix: PREFIX.into(),
-            host: Arc::new(Machine { world: world.clone(), skew }),
+            host: Arc::new(Machine { world: world.clone(), dice: Arc::new(world.dice_for("a machine".into())), skew }),
         };
         let ((work, todo), (tell, done)) = (unbounded_channel(), unbounded_channel());
         let complete = move |all: Vec<Completion>| all.into_iter().for_each(|one| drop(tell.send(one)));
@@ -54,7 +54,7 @@ impl Process {
             let mut result = self.claim().await;
             while result.is_ok() {
                 result = self.write().await;
-                sleep(self.world.duration(&[20, 500, 8000])).await;
+                sleep(self.world.dice.duration(&[20, 500, 8000])).await;
             }
             let error = result.unwrap_err();
             self.world.note(self.link.process, &format!("FAILS: {error}"));
@@ -64,7 +64,7 @@ impl Process {
                 }
                 return;
             }
-            sleep(self.world.duration(&[2000])).await;
+            sleep(self.world.dice.duration(&[2000])).await;
         }
     }
 
@@ -79,7 +79,7 @@ impl Process {
     /// Reads without a claim. A read can fail, but it is never stale, and a failure is no absence.
     pub(super) async fn stand_by(mut self) {
         loop {
-            let (name, oldest) = (self.world.pick(&ACTIVE), self.world.state().history.forced);
+            let (name, oldest) = (self.world.dice.pick(&ACTIVE), self.world.state().history.forced);
             let file = match self.read(name).await {
                 Ok(content) => Some(Some(digest(&content))),
                 Err(error) if error.kind == IoErrorKind::NotFound => Some(None),
@@ -88,7 +88,7 @@ impl Process {
             if file.is_some_and(|file| !self.world.state().history.has_had(name, file, oldest)) {
                 self.violation(&format!("P18: a standby reads {file:?} for {name}, after {oldest:?} was forced"));
             }
-            sleep(self.world.duration(&[2000, 60_000])).await;
+            sleep(self.world.dice.duration(&[2000, 60_000])).await;
         }
     }
 
@@ -118,7 +118,7 @@ impl Process {
     /// Submits some changes and forces at once, and waits for all of them.
     pub(super) async fn write(&mut self) -> Result<(), IoError> {
         let (epoch, mut effects, mut forces) = (self.link.state().epoch, Vec::new(), BTreeMap::new());
-        for _ in 0..=self.world.below(3) {
+        for _ in 0..=self.world.dice.below(3) {
             let change = self.draw_change();
             self.note_change(&change);
             effects.extend(change);
@@ -128,7 +128,7 @@ impl Process {
                 images.push(self.image());
                 images.len() - 1
             };
-            if self.world.below(2) == 0 {
+            if self.world.dice.below(2) == 0 {
                 forces.insert(EffectId(effects.len() as u64), Version { epoch, image });
                 effects.push(Effect::ForceDir { dir: String::new() });
             }
@@ -151,22 +151,22 @@ impl Process {
     /// Changes [`Process::files`], and returns the effects that do the same. At most one of them is a change.
     fn draw_change(&mut self) -> Vec<Effect> {
         let (world, close) = (&self.world, Effect::CloseFile { file: FILE });
-        let path = world.pick(&ACTIVE).to_owned();
+        let path = world.dice.pick(&ACTIVE).to_owned();
         let Some(mut content) = self.files.remove(&path) else {
             self.files.insert(path.clone(), Vec::new());
             return vec![Effect::Create { file: FILE, path }, close];
         };
         let end = content.len() as u64;
-        let position = world.pick(&[end, end, end, world.below(end + 1)]);
-        let length = 1 + world.below(world.pick(&[100, 100, 100, 100, 100, 9000, 9000, 300_000]));
+        let position = world.dice.pick(&[end, end, end, world.dice.below(end + 1)]);
+        let length = 1 + world.dice.below(world.dice.pick(&[100, 100, 100, 100, 100, 9000, 9000, 300_000]));
         let mut fill = |bytes: &[u8]| {
             content.resize(end.max(position + length) as usize, 0);
             content[position as usize..][..bytes.len()].copy_from_slice(bytes);
         };
-        let change = match world.below(16) {
+        let change = match world.dice.below(16) {
             0 => return vec![Effect::Remove { path }],
             1 => {
-                let to = world.pick(&CLOSED).to_owned();
+                let to = world.dice.pick(&CLOSED).to_owned();
                 self.files.insert(to.clone(), content);
                 return vec![Effect::Rename { from: path, to }];
             }
@@ -175,7 +175,7 @@ impl Process {
                 Effect::Link { from: CLOSED[0].into(), to: CLOSED[1].into() }
             }
             3 => {
-                content.truncate(world.below(end + 1) as usize);
+                content.truncate(world.dice.below(end + 1) as usize);
                 Effect::Truncate { file: FILE, length: content.len() as u64 }
             }
             4 => {
@@ -186,7 +186,7 @@ impl Process {
             5 => Effect::DropCache { file: FILE },
             _ => {
                 // The length of the pattern does not divide that of a page.
-                let pattern = &world.below(u64::MAX).to_be_bytes()[..7];
+                let pattern = &world.dice.below(u64::MAX).to_be_bytes()[..7];
                 let bytes = Bytes::from(pattern.repeat(length as usize / 7 + 1)).slice(..length as usize);
                 fill(&bytes);
                 Effect::Write { file: FILE, position, bytes }

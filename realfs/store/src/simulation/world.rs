@@ -10,6 +10,7 @@ use rand::{RngExt, SeedableRng};
 use rand_pcg::Pcg64;
 use slatedb_common::{SystemClock, SystemClockTicker};
 use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -31,13 +32,16 @@ pub(super) enum Defect {
 pub(super) struct World {
     pub(super) objects: InMemory,
     pub(super) defect: Option<Defect>,
+    pub(super) dice: Dice,
+    seed: u64,
     began: Instant,
     state: Mutex<State>,
 }
 
 #[derive(Debug)]
 pub(super) struct State {
-    random: Pcg64,
+    /// How often each was sent.
+    requests: BTreeMap<String, u64>,
     delays_end: Instant,
     /// So many of 1,000 requests meet a fault.
     pub(super) fault_rate: u64,
@@ -50,36 +54,40 @@ pub(super) struct State {
 impl World {
     pub(super) fn new(seed: u64, defect: Option<Defect>) -> Arc<World> {
         let state = State {
-            random: Pcg64::seed_from_u64(seed),
+            requests: BTreeMap::new(),
             delays_end: Instant::now(),
             fault_rate: 0,
             modified: BTreeMap::new(),
             history: History::default(),
             trace: Vec::new(),
         };
-        Arc::new(World { objects: InMemory::new(), defect, began: Instant::now(), state: Mutex::new(state) })
+        Arc::new(World {
+            objects: InMemory::new(),
+            defect,
+            dice: Dice::new(seed),
+            seed,
+            began: Instant::now(),
+            state: Mutex::new(state),
+        })
     }
 
     pub(super) fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap()
     }
 
-    pub(super) fn below(&self, end: u64) -> u64 {
-        self.state().random.random_range(0..end)
-    }
-
-    pub(super) fn pick<T: Copy>(&self, choices: &[T]) -> T {
-        choices[self.below(choices.len() as u64) as usize]
-    }
-
-    /// A time up to one of these limits.
-    pub(super) fn duration(&self, limits_ms: &[u64]) -> Duration {
-        Duration::from_millis(1 + self.below(self.pick(limits_ms)))
+    /// Tokio wakes the tasks that wait for one event in a random order. So each request has numbers of its own, which
+    /// don't depend on what others have drawn.
+    pub(super) fn dice_for(&self, request: String) -> Dice {
+        let (mut hasher, mut state) = (DefaultHasher::new(), self.state());
+        let count = state.requests.entry(request.clone()).or_default();
+        *count += 1;
+        (self.seed, request, *count).hash(&mut hasher);
+        Dice::new(hasher.finish())
     }
 
     /// How long a fault lasts.
-    pub(super) fn delay(&self) -> Duration {
-        let (delay, mut state) = (self.duration(&DELAYS_MS), self.state());
+    pub(super) fn delay(&self, dice: &Dice) -> Duration {
+        let (delay, mut state) = (dice.duration(&DELAYS_MS), self.state());
         state.delays_end = state.delays_end.max(Instant::now() + delay);
         delay
     }
@@ -103,10 +111,33 @@ impl World {
     }
 }
 
+#[derive(Debug)]
+pub(super) struct Dice(Mutex<Pcg64>);
+
+impl Dice {
+    fn new(seed: u64) -> Dice {
+        Dice(Mutex::new(Pcg64::seed_from_u64(seed)))
+    }
+
+    pub(super) fn below(&self, end: u64) -> u64 {
+        self.0.lock().unwrap().random_range(0..end)
+    }
+
+    pub(super) fn pick<T: Copy>(&self, choices: &[T]) -> T {
+        choices[self.below(choices.len() as u64) as usize]
+    }
+
+    /// A time up to one of these limits.
+    pub(super) fn duration(&self, limits_ms: &[u64]) -> Duration {
+        Duration::from_millis(1 + self.below(self.pick(limits_ms)))
+    }
+}
+
 /// A machine whose clock can be wrong.
 #[derive(Clone, Debug)]
 pub(super) struct Machine {
     pub(super) world: Arc<World>,
+    pub(super) dice: Arc<Dice>,
     pub(super) skew: TimeDelta,
 }
 
@@ -116,7 +147,7 @@ impl Host for Machine {
     }
 
     fn random(&self) -> u64 {
-        self.world.below(u64::MAX)
+        self.dice.below(u64::MAX)
     }
 }
 
