@@ -207,8 +207,9 @@ impl Process {
         };
         for (position, piece) in (0..).step_by(PIECE as usize).zip(content.chunks(PIECE as usize)) {
             let compare = Effect::Compare { file: FILE, position, bytes: content.slice_ref(piece) };
-            // With faults it can take so long that the objects of the file are collected.
-            if self.run(compare).await? != Outcome::Compared(true) && self.world.state().fault_rate == 0 {
+            if self.run(compare).await? != Outcome::Compared(true) {
+                // This fails if another broker has removed the file, and its objects are collected by now.
+                self.run(Effect::Read { file: FILE, position, length: piece.len() as u32 }).await?;
                 self.violation(&format!("P20: {name} differs from itself at {position}"));
             }
         }
