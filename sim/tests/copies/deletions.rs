@@ -169,3 +169,30 @@ fn p16_a_deleted_dead_letter_is_not_published_again_after_a_power_loss() {
         }
     }
 }
+
+#[test]
+fn p11_dead_letters_can_be_deleted_while_the_disk_has_no_room_for_their_journal() {
+    for space_ahead in [0, 512] {
+        let config = Config { space_ahead, segment_bytes: 1 << 20, ..config() };
+        let mut machine = Machine::new(config, Needed::Majority, 1, &Options::new(&POSIX));
+        machine.start();
+        assert!(machine.run_until(Machine::is_ready));
+        let client = machine.connect();
+        for request in ["CREATE @t partitions=2", "OPEN @t#1 q start max-deliveries=1"] {
+            ask(&mut machine, client, request);
+        }
+        for request in ["PUB @t#1 DURABLE a"; 41].into_iter().chain([DEAD_LETTER]) {
+            ask(&mut machine, client, request);
+        }
+        let disk = &mut machine.directories[0].disk;
+        disk.set_capacity(Some(disk.used_bytes()));
+        for _ in 0..40 {
+            let worker = machine.connect();
+            machine.send(worker, "RESERVE @t#1 q 1 0 900000\n");
+            super::compressed::wait_ms(&mut machine, 1);
+        }
+        machine.send(client, "DELETE @t#1.dead\n");
+        super::compressed::wait_ms(&mut machine, 5000);
+        assert_eq!(machine.take_replies(client).unwrap(), "DELETED t%231.dead\n", "{space_ahead}");
+    }
+}

@@ -153,9 +153,9 @@ impl DeadLetters {
         true
     }
 
-    /// Those that have no room in the journal don't count, because a deletion must work on a full disk (P11).
+    /// They don't count while the journal has no room, because a deletion must work on a full disk (P11).
     pub(super) fn has_unforced_confirmations(&self, journal: &Journal) -> bool {
-        self.confirmed_below.map_or(journal.log().has_space(), |end| journal.log().durable() < end)
+        journal.log().has_space() && self.confirmed_below.is_none_or(|end| journal.log().durable() < end)
     }
 }
 
