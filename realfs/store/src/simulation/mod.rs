@@ -60,6 +60,7 @@ impl Run {
             let successors = if is_alone { 0 } else { world.dice.pick(&[0, 1, 1, 2]) };
             (0..successors).for_each(|_| self.start_broker());
         }
+        assert!(!standby.is_finished(), "the standby has panicked");
         standby.abort();
         world.state().fault_rate = 0;
     }
