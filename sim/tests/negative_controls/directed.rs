@@ -8,6 +8,7 @@ use plimsoll_core::planted::Planted;
 use plimsoll_sim::batch;
 use plimsoll_sim::copies::{Condition, Machine, Reach, Store};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};
+use plimsoll_sim::kafka::codes::FENCED_MEMBER_EPOCH;
 use plimsoll_sim::kafka::wire;
 use plimsoll_sim::mutant::Mutant;
 use plimsoll_sim::tape::Tape;
@@ -15,7 +16,7 @@ use serde_json::{Value, json};
 
 type Story = fn(Option<Planted>) -> bool;
 
-pub(super) const STORIES: [(Planted, Story); 14] = [
+pub(super) const STORIES: [(Planted, Story); 15] = [
     (Planted::KafkaConfigsNotStored, an_answered_config_survives_a_power_loss),
     (Planted::CleanWithoutCopies, a_stop_waits_for_a_copy_that_is_behind),
     (Planted::RunTooOld, an_old_image_is_refused),
@@ -30,6 +31,7 @@ pub(super) const STORIES: [(Planted, Story); 14] = [
     (Planted::PastLaggingCopyTakesOver, |planted| a_takeover_keeps_a_transaction(planted, "PURGE @t end\n")),
     (Planted::PastTakeoverUndoesDeletion, |planted| a_takeover_keeps_a_transaction(planted, "DELETE @t\n")),
     (Planted::PastDeletedLetterComesBack, a_deleted_dead_letter_stays_away),
+    (Planted::PastMemberEpochRepeats, a_former_primary_fences_the_members_of_its_successor),
 ];
 
 #[test]
@@ -41,8 +43,12 @@ fn every_story_ends_well_only_without_its_bug() {
 
 /// A broker with one copy, a message and a group. With one directory the copy is a store.
 fn serving(planted: Option<Planted>, directories: usize) -> (Machine, ConnectionId) {
+    serving_with(planted, Needed::Number(1), directories)
+}
+
+fn serving_with(planted: Option<Planted>, needed: Needed, directories: usize) -> (Machine, ConnectionId) {
     let (config, options) = (Config { planted, ballast_bytes: 0, ..Config::default() }, Options::new(&POSIX));
-    let mut machine = Machine::new(config, Needed::Number(1), directories, &options);
+    let mut machine = Machine::new(config, needed, directories, &options);
     machine.store = (directories == 1).then(|| Reach::new(&Store::new(&options), Seeded::new(0, 0)));
     assert!(starts(&mut machine));
     let client = machine.connect();
@@ -207,4 +213,27 @@ fn a_deleted_dead_letter_stays_away(planted: Option<Planted>) -> bool {
         let client = machine.connect();
         !machine.ask(client, "READ @default.dead 0 9\n").contains("MSG")
     })
+}
+
+/// The first directory is away while the second takes over, and serves again when that one is lost.
+fn a_former_primary_fences_the_members_of_its_successor(planted: Option<Planted>) -> bool {
+    let heartbeat = |machine: &mut Machine, fields: Value| -> Value {
+        let mut body = json!({"group": "kafka", "member": "a", "rebalance": 60_000, "topics": []});
+        body.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+        let client = machine.connect();
+        machine.send_bytes(client, &wire::request(wire::api("ConsumerGroupHeartbeat"), 1, 0, &body));
+        wait(machine, 1);
+        wire::take(machine.received(client).expect("it is connected")).expect("a response").1
+    };
+    let (mut machine, client) = serving_with(planted, Needed::Majority, 2);
+    machine.ask(client, "CREATE @other\n");
+    assert_eq!(heartbeat(&mut machine, json!({"epoch": 0, "names": ["default"]}))["error"], 0);
+    machine.directories[0].condition = Condition::Fails;
+    assert!(starts(&mut machine));
+    let joined = heartbeat(&mut machine, json!({"epoch": 0, "names": ["other"]}));
+    assert_eq!(joined["error"], 0);
+    machine.directories[0].condition = Condition::Works;
+    machine.directories[1].condition = Condition::Fails;
+    assert!(starts(&mut machine));
+    heartbeat(&mut machine, json!({"epoch": joined["epoch"]}))["error"] == FENCED_MEMBER_EPOCH
 }

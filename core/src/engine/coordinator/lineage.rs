@@ -17,6 +17,9 @@
 //! After a clean stop all copies are equal, and `--data` serves again in place of a copy that had taken over. That
 //! loses nothing, so its starts also take the generations of the former primary (`copies/handover.rs`).
 //!
+//! A former primary can also serve again without knowing of the takeover, if its successor is lost or out of reach. It
+//! then restores its old members. Their [epochs](Origin::first_group_epoch) tell them from those that have joined since.
+//!
 //! Transactions survive a takeover, so they go by the [last break](last_break) alone (P24). The repair of a directory
 //! with transactions always records one.
 
@@ -55,6 +58,19 @@ impl Origin {
 
     pub(super) fn former_lineage(&self, storage: &LogStorage) -> Option<u64> {
         self.former_primary.as_ref().map(|primary| self.lineage_in(storage, primary))
+    }
+
+    /// Where the epochs of a new consumer group begin. With copies that is at random, so that two primaries do not give
+    /// a member the same epoch (P25).
+    ///
+    /// Crash story: a write failed on the primary, so a copy took over and could not mark it. A member joined again
+    /// with its id and another subscription, and got epoch 1 again. Then the copy was lost. The first primary restored
+    /// that member and accepted its heartbeats, so nobody consumed the new topic.
+    pub(super) fn first_group_epoch(&self, storage: &LogStorage) -> i32 {
+        /// The upper half of the range is left for the group's changes.
+        const FIRST_EPOCH_END: u64 = 1 << 30;
+        let Some(recorder) = storage.recorder().filter(|_| !self.primary.is_empty()) else { return 0 };
+        (SipHasher24::new().hash(&recorder.get().epoch().id) % FIRST_EPOCH_END) as i32
     }
 
     fn lineage_in(&self, storage: &LogStorage, primary: &str) -> u64 {

@@ -97,6 +97,8 @@ pub(crate) struct Coordinator {
     generations: Generations,
     /// Another lineage whose members the start restores (`lineage.rs`).
     former_lineage: Option<u64>,
+    /// See [`Origin::first_group_epoch`].
+    first_group_epoch: i32,
     store: Store,
     records: Records,
     share_sessions: ShareSessions,
@@ -119,6 +121,7 @@ impl Coordinator {
             emptied: Emptied::new(cx),
             generations: Generations::new(cx),
             former_lineage: None,
+            first_group_epoch: 0,
             store: Store::new(cx),
             records: Records::new(cx),
             share_sessions: ShareSessions::default(),
@@ -134,6 +137,7 @@ impl Coordinator {
     pub(crate) fn started(&mut self, cx: &mut Context, partitions: &mut Partitions, origin: &Origin) {
         self.generations.lineage = origin.lineage(partitions.storage());
         self.former_lineage = origin.former_lineage(partitions.storage());
+        self.first_group_epoch = origin.first_group_epoch(partitions.storage());
         self.load_wait_end = cx.now().after_ms(LOAD_WAIT_MS);
         self.load.begin(cx, partitions);
         self.upkeep.is_loading = partitions.awaits_commits();

@@ -86,7 +86,10 @@ impl Coordinator {
         }
         let conditions = self.conditions(name, heartbeat.group_type);
         // A client keeps its member id, and its delayed commits must not meet their epoch again.
-        let last_epoch = self.emptied.get(name).map_or(0, |group| group.epoch);
+        let mut last_epoch = self.emptied.get(name).map_or(0, |group| group.epoch);
+        if heartbeat.group_type == GroupType::Consumer {
+            last_epoch = last_epoch.max(self.first_group_epoch);
+        }
         let result = self.change(cx, partitions, name, |members, cx| {
             if let Members::Modern(group) = members {
                 return group.heartbeat(cx, op, heartbeat, conditions);
