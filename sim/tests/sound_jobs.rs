@@ -110,9 +110,31 @@ fn p15_a_last_delivery_does_not_go_to_a_worker_that_is_dying_or_still_has_its_ba
     }
 }
 
-fn redis(k: &mut Kafka, command: &str) -> String {
+fn encode_for_redis(command: &str) -> Vec<u8> {
     let words: Vec<String> = command.split(' ').map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
-    k.h.ask(k.client, format!("*{}\r\n{}", words.len(), words.concat()).as_bytes())
+    format!("*{}\r\n{}", words.len(), words.concat()).into_bytes()
+}
+
+fn redis(k: &mut Kafka, command: &str) -> String {
+    k.h.ask(k.client, &encode_for_redis(command))
+}
+
+/// A read of many streams takes several turns, so another client's ABORT can run in the middle of it.
+#[test]
+fn p15_a_last_delivery_that_falls_due_during_a_read_of_many_streams_comes_alone() {
+    for idle_streams in (0..2000).step_by(50) {
+        let mut k = with_jobs("CREATE @u", &["u"], 2);
+        k.expect("CREATE @idle\nOPEN @idle q start", "CREATED idle | OPENED 0 new");
+        k.expect("CREATE @t\nOPEN @t q start max-deliveries=2", "CREATED t | OPENED 0 new");
+        let worker = k.h.connect();
+        ask(&mut k, worker, "PUB @t DURABLE last\nRESERVE @t q 1 900 9000");
+        let (streams, ids) = ("idle ".repeat(idle_streams), "> ".repeat(idle_streams));
+        k.h.post(k.client, &encode_for_redis(&format!("XREADGROUP GROUP q c STREAMS {streams}t u {ids}> >")));
+        assert_eq!(ask(&mut k, worker, "ABORT @t q 0 0"), "ABORTED 0\n");
+        let replies = [k.h.replies(k.client), redis(&mut k, "XREADGROUP GROUP q c STREAMS t u > >")];
+        let with_last = replies.iter().find(|reply| reply.contains("last")).expect("it is delivered");
+        assert!(!with_last.contains("sound"), "after {idle_streams} streams");
+    }
 }
 
 #[test]

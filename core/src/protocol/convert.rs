@@ -98,7 +98,7 @@ fn for_queue(topic: TopicRef, group: String, command: QueueCommand) -> Request {
             Request::OpenWith { topic, group, at, settings: Box::new((*settings).into()) }
         }
         QueueCommand::Configure { change } => Request::Configure { topic, group, change: Box::new((*change).into()) },
-        QueueCommand::Reserve { makes, max, wait_ms, lease_ms, meta } => {
+        QueueCommand::Reserve { makes, max, wait_ms, lease_ms, meta, .. } => {
             Request::Reserve { topic, group, makes, max, wait_ms, lease_ms: lease_ms.unwrap_or(0), meta }
         }
         QueueCommand::Claim { claim, lease_ms, meta } => Request::Claim { topic, group, claim, lease_ms, meta },

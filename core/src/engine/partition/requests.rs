@@ -115,10 +115,11 @@ impl Partition {
                 let (queue, topic) = self.queue(group)?;
                 queue.configure(cx, topic, op, change)
             }
-            QueueCommand::Reserve { max, wait_ms, lease_ms, meta, .. } => {
+            QueueCommand::Reserve { max, wait_ms, lease_ms, meta, shares_reply, .. } => {
                 let (queue, topic) = self.queue(group)?;
                 let lease_ms = queue.lease_ms(cx, lease_ms);
-                queue.reserve(cx, topic, op, Reserve { max, wait_ms, lease_ms, meta, share_bytes_max: None }, reserved)
+                let request = Reserve { max, wait_ms, lease_ms, meta, shares_reply, share_bytes_max: None };
+                queue.reserve(cx, topic, op, request, reserved)
             }
             QueueCommand::Claim { ref claim, lease_ms, meta } => {
                 let (queue, topic) = self.queue(group)?;

@@ -49,7 +49,8 @@ impl Partition {
     ) -> Option<(LogKey, Outcome)> {
         let queue = self.queues.named(queue)?;
         let lease_ms = queue.lease_ms(cx, None);
-        let request = Reserve { max: records, wait_ms, lease_ms, meta: true, share_bytes_max: Some(bytes) };
+        let request =
+            Reserve { max: records, wait_ms, lease_ms, meta: true, shares_reply: false, share_bytes_max: Some(bytes) };
         let outcome = match queue.reserve(cx, &self.topic, op, request, 0) {
             Ok(outcome) => outcome,
             Err(_) if queue.can_deliver(cx, &self.topic) => return None,

@@ -31,8 +31,17 @@ fn caller(connection: u64) -> CallerControl {
 }
 
 fn reserve() -> Request {
-    command::Reserve { topic: None, group: "q".into(), makes: true, max: 9, wait_ms: 9, lease_ms: Some(9), meta: false }
-        .into()
+    command::Reserve {
+        topic: None,
+        group: "q".into(),
+        makes: true,
+        max: 9,
+        wait_ms: 9,
+        lease_ms: Some(9),
+        meta: false,
+        shares_reply: false,
+    }
+    .into()
 }
 
 fn fetch() -> Request {

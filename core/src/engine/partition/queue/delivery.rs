@@ -36,6 +36,8 @@ pub(in crate::engine::partition) struct Reserve {
     pub(in crate::engine::partition) wait_ms: u64,
     pub(in crate::engine::partition) lease_ms: u64,
     pub(in crate::engine::partition) meta: bool,
+    /// The reply may have the jobs of other queues too.
+    pub(in crate::engine::partition) shares_reply: bool,
     /// Set for a share consumer. It gets its messages in the order of their offsets, and asks again by itself if none
     /// of them could be delivered.
     pub(in crate::engine::partition) share_bytes_max: Option<u64>,
@@ -102,6 +104,9 @@ impl Queue {
         let consumer = op.caller.consumer();
         let max = request.max.min(self.reservations_left(cx, op, reserved)?);
         topic.visible(cx)?;
+        if request.shares_reply && self.delivers_alone(cx, topic, None) {
+            return Ok(Outcome::Done(Reply::no_messages()));
+        }
         let is_lone = self.is_lone_job_due(cx, topic, request.share_bytes_max.is_some());
         if is_lone || self.has_lone_jobs() {
             self.lone_jobs.retain(|offset| self.share.is_taken(*offset));
@@ -330,12 +335,13 @@ impl Queue {
             Purpose::Reserve { request, deadline, gap } => {
                 if !self.reserved(cx, topic, &op, (request, gap), &taken, read) {
                     // Nothing could be read. If there are other messages, they are delivered now.
-                    let Reserve { max, wait_ms, lease_ms, meta, .. } = request;
+                    let Reserve { max, wait_ms, lease_ms, meta, shares_reply, .. } = request;
                     let (topic, group) = (Some(topic.full_name().into()), self.full_name.clone());
                     let runs_again = is_screened || (op.is_in_rotation && cx.is_serving());
                     let wait_ms = if runs_again { cx.now().ms_until(deadline) } else { wait_ms };
+                    let lease_ms = Some(lease_ms);
                     let request =
-                        command::Reserve { topic, group, makes: false, max, wait_ms, lease_ms: Some(lease_ms), meta }
+                        command::Reserve { topic, group, makes: false, max, wait_ms, lease_ms, meta, shares_reply }
                             .into();
                     if runs_again {
                         cx.notify(Notice::Continue(Box::new((op, request))));

@@ -76,6 +76,7 @@ static VERBS: [(Verb, Read); 40] = [
                 wait_ms: words.number("the wait in ms")?,
                 lease_ms: words.lease()?,
                 meta: words.meta()?,
+                shares_reply: false,
             }
             .into())
         },

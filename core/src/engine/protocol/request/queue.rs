@@ -36,6 +36,8 @@ commands! {
         lease_ms: Option<u64>,
         /// Each message comes with its time, key, headers and number of deliveries.
         meta: bool,
+        /// Returns nothing if the next job has to be alone in its reply (P15).
+        shares_reply: bool,
     } verb "RESERVE", needs Consume, returns Messages { Reply::Messages { messages, .. } => messages };
 
     Claim { claim: protocol::Claim, lease_ms: u64, meta: bool }

@@ -263,6 +263,19 @@ struct GroupRead {
     streams: Vec<(Group, Option<Place>)>,
 }
 
+/// What an XREADGROUP takes from one of its streams.
+#[derive(Clone, Copy)]
+struct Portion {
+    max: u64,
+    wait_ms: u64,
+    /// The reply may have the jobs of other streams too.
+    shares_reply: bool,
+}
+
+impl Portion {
+    const LONE_JOB: Portion = Portion { max: 1, wait_ms: 0, shares_reply: false };
+}
+
 pub(super) fn xreadgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
     if !words.takes("GROUP") {
         return Err(error_of_redis("Missing GROUP option for XREADGROUP"));
@@ -313,7 +326,8 @@ impl GroupRead {
         // A job that has to come alone is first. Otherwise a busy stream before its own would starve it.
         for (group, place) in &self.streams {
             if self.delivers_alone(run, group, *place).await {
-                let entries = self.read(run, group, *place, 1, 0).await.map_err(|error| group.error(error))?;
+                let entries =
+                    self.read(run, group, *place, Portion::LONE_JOB).await.map_err(|error| group.error(error))?;
                 if entries.count() > 0 {
                     return Ok(Vec::from([(&group.key, entries)]));
                 }
@@ -321,15 +335,13 @@ impl GroupRead {
         }
         let (mut found, mut damage) = (Vec::new(), None);
         for (group, place) in &self.streams {
-            // Other consumers may have taken the jobs before such a one meanwhile.
-            if place.is_none() && !found.is_empty() && self.delivers_alone(run, group, None).await {
-                continue;
-            }
             if run.is_full() && found.len() >= STREAMS_WHEN_FULL {
                 break;
             }
             let max = if run.is_full() { 1 } else { self.max };
-            match self.read(run, group, *place, max, wait_ms).await {
+            // Such a job can fall due between any two commands, so the reservation itself has to leave it out.
+            let portion = Portion { max, wait_ms, shares_reply: self.streams.len() > 1 };
+            match self.read(run, group, *place, portion).await {
                 Ok(entries) if entries.count() > 0 || place.is_some() => found.push((&group.key, entries)),
                 Ok(_) => {}
                 Err(error) if error.is(Code::Corrupt) => _ = damage.get_or_insert(group.error(error)),
@@ -361,19 +373,19 @@ impl GroupRead {
         run: &Run,
         of: &Group,
         place: Option<Place>,
-        max: u64,
-        wait_ms: u64,
+        portion: Portion,
     ) -> Result<Entries, RequestError> {
         match place {
-            None => self.reserve(run, of, max, wait_ms).await,
-            Some(place) => run.history(of, &self.consumer, place, max).await,
+            None => self.reserve(run, of, portion).await,
+            Some(place) => run.history(of, &self.consumer, place, portion.max).await,
         }
     }
 
-    async fn reserve(&self, run: &Run, of: &Group, max: u64, wait_ms: u64) -> Result<Entries, RequestError> {
+    async fn reserve(&self, run: &Run, of: &Group, portion: Portion) -> Result<Entries, RequestError> {
         let ((topic, group), mut entries) = (of.parts(), Entries::default());
-        let reserve =
-            command::Reserve { topic, group, makes: false, max, wait_ms, lease_ms: Some(run.lease_ms), meta: true };
+        let Portion { max, wait_ms, shares_reply } = portion;
+        let lease_ms = Some(run.lease_ms);
+        let reserve = command::Reserve { topic, group, makes: false, max, wait_ms, lease_ms, meta: true, shares_reply };
         run.collect(AsConsumer { consumer: self.consumer.clone(), command: reserve }, &mut entries, u64::MAX).await?;
         if self.confirms {
             // If this fails the messages stay pending, which loses nothing.
