@@ -74,3 +74,44 @@ fn p20_one_failed_read_at_a_start_undoes_no_change() {
         }
     }
 }
+
+#[test]
+fn p20_one_failed_listing_of_a_copy_keeps_back_none_of_its_messages() {
+    for failing in 1.. {
+        let mut machine = machine(3);
+        let client = started(&mut machine);
+        set(&mut machine, 1, Condition::Hangs);
+        assert_eq!(machine.ask(client, "CREATE @t\n"), "CREATED t\n");
+        assert_eq!(machine.ask(client, "PUB @t DURABLE a\n"), "OK 0 DURABLE\n");
+        machine.run_until(|machine| machine.runnable().is_empty());
+        machine.kill(&mut Replay::default());
+        machine.replace_disk(CopyId(0));
+        set(&mut machine, 1, Condition::Works);
+
+        let mut listings = 0;
+        machine.reports.clear();
+        machine.start();
+        while machine.is_running() && !machine.is_ready() {
+            let (copy, id) = machine.runnable()[0];
+            if copy == CopyId(2) && lists_logs(&machine.directories[2].disk, id) {
+                listings += 1;
+                if listings == failing {
+                    set(&mut machine, 2, Condition::Fails);
+                }
+            }
+            machine.execute((copy, id));
+            set(&mut machine, 2, Condition::Works);
+        }
+        let client = machine.connect();
+        assert_eq!(machine.ask(client, "READ @t 0 9\n"), "MSG 0 a\nEND 1\n", "listing {failing}");
+        if listings < failing {
+            assert!(listings > 2);
+            break;
+        }
+    }
+}
+
+fn lists_logs(disk: &SimDisk, id: EffectId) -> bool {
+    let is_listing = |effect: &Effect| matches!(effect, Effect::List { dir } if dir.starts_with(layout::TOPICS));
+    disk.pending().any(|(of, effect)| of == id && is_listing(effect))
+}
