@@ -138,6 +138,20 @@ pub fn tmp(path: &str) -> String {
     format!("{path}{TMP}")
 }
 
+/// An empty file which says that a start is finishing the deletion of this topic.
+pub(crate) fn deletion_note(topic_id: &[u8; 16], number: u64) -> String {
+    format!("{TOPICS}/{}{number}{TMP}", deletion_note_prefix(topic_id))
+}
+
+/// Whether this name in [`TOPICS`] is that of a [`deletion_note`] for this topic.
+pub(crate) fn is_deletion_note(name: &str, topic_id: &[u8; 16]) -> bool {
+    name.starts_with(&deletion_note_prefix(topic_id))
+}
+
+fn deletion_note_prefix(topic_id: &[u8; 16]) -> String {
+    format!(".deleted-{:032x}-", u128::from_be_bytes(*topic_id))
+}
+
 /// The temporary name of something that is being healed. Nothing else uses it.
 pub(crate) fn healing(path: &str) -> String {
     format!("{path}~heal{TMP}")

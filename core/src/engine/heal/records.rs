@@ -10,7 +10,7 @@ use crate::engine::format::packed::{self, RemovedRun};
 use crate::engine::format::{layout, message};
 use crate::engine::io::opened::Opened;
 use crate::engine::io::{Io, IoResult};
-use crate::engine::recovery::reading::list_for_healing;
+use crate::engine::recovery::reading::list_with_retry;
 use crate::engine::recovery::redo::Redo;
 use crate::engine::recovery::salvage::{Piece, Salvage, Unreadable};
 use alloc::borrow::ToOwned;
@@ -138,7 +138,7 @@ pub(crate) struct Records {
 
 /// The base offsets of the segments of a log, in order.
 pub(crate) async fn bases(io: &Io, dir: &str) -> IoResult<Vec<u64>> {
-    let entries = list_for_healing(io, &layout::log(dir)).await?;
+    let entries = list_with_retry(io, &layout::log(dir)).await?;
     Ok(entries.iter().filter_map(|entry| layout::parse_segment(&entry.name)).collect())
 }
 

@@ -8,7 +8,7 @@ use crate::engine::format::watermark::{SEQUENCE_UNFINISHED, Slot, Watermark};
 use crate::engine::format::{layout, names, offset_file, producers};
 use crate::engine::io::{Io, IoResult};
 use crate::engine::recovery::inspect::slots_of;
-use crate::engine::recovery::reading::{list_for_healing, read_whole};
+use crate::engine::recovery::reading::{list_with_retry, read_whole};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -68,12 +68,12 @@ impl SmallFile {
 
     /// Those that exist in the directory of a log.
     pub(crate) async fn list(io: &Io, dir: &str) -> IoResult<Vec<SmallFile>> {
-        let entries = list_for_healing(io, dir).await?;
+        let entries = list_with_retry(io, dir).await?;
         let has = |path: String| entries.iter().any(|entry| path[dir.len() + 1..] == entry.name);
         let mut files = Vec::from(SmallFile::SINGLE);
         files.retain(|file| has(file.path(dir)));
         if has(layout::groups(dir)) {
-            let groups = list_for_healing(io, &layout::groups(dir)).await?;
+            let groups = list_with_retry(io, &layout::groups(dir)).await?;
             let names = groups.iter().filter_map(|entry| layout::parse_group_offset(&entry.name));
             files.extend(names.map(|name| SmallFile::Group(name.into())));
         }
@@ -160,6 +160,6 @@ pub(crate) async fn queue_dirs(io: &Io, topic: &str) -> IoResult<Vec<String>> {
 }
 
 async fn dirs_in(io: &Io, parent: &str, is_name: fn(&str) -> bool) -> IoResult<Vec<String>> {
-    let entries = list_for_healing(io, parent).await?.into_iter();
+    let entries = list_with_retry(io, parent).await?.into_iter();
     Ok(entries.filter(|it| it.is_dir && is_name(&it.name)).map(|it| format!("{parent}/{}", it.name)).collect())
 }

@@ -24,9 +24,9 @@ mod output;
 use crate::engine::effect::{FileId, IoError, IoErrorKind};
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::Salt;
-use crate::engine::format::layout;
 use crate::engine::format::scan::{Scan, Step};
 use crate::engine::format::transaction::Fate;
+use crate::engine::format::{layout, packed};
 use crate::engine::io::Io;
 use crate::engine::log::compact::{DOES_NOT_UNPACK, Keys};
 use crate::engine::log::index::Index;
@@ -432,6 +432,14 @@ async fn flush(io: &Io, file: FileId, out: &mut Output, written: u64) -> Result<
 fn damaged(position: u64, base: u64, what: &str) -> IoError {
     let kind = crate::engine::effect::IoErrorKind::Other;
     IoError { kind, detail: format!("segment {base} has damage at position {position} ({what}); run plimsoll verify") }
+}
+
+/// Whether this leftover is all that tells a start that a segment's name may come back after a power loss.
+///
+/// Crash story: the force after a merge's rename failed. The next start was short of space, and removed all temporary
+/// files first. So it did not take the old segment's name away once more, and that segment stayed on the platter.
+pub(crate) fn tells_of_unsafe_name(leftover: &str) -> bool {
+    leftover.ends_with(name::MARKER) || leftover == packed::merged(layout::parent(layout::parent(leftover)))
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use crate::engine::io::{Io, IoResult};
 use crate::engine::log::history;
 use crate::engine::log::{Trouble, create, files};
 use crate::engine::recovery::inspect::{Conclusion, DirectoryFindings, MISSING_LOG, TopicFindings};
+use crate::engine::recovery::reading::list_with_retry;
 use crate::engine::recovery::room::Room;
 use crate::engine::recovery::tomls::{read_toml, read_tomls};
 use crate::engine::recovery::tool::Tool;
@@ -96,15 +97,23 @@ pub(crate) async fn assemble(io: &Io, folders: &Folders<'_>) -> Assembly {
 
 /// Whether the partition 0 that is not in this folder was deleted. What can't be read is no evidence.
 pub(crate) async fn was_deleted(io: &Io, folder: &str, topic_id: LogId) -> bool {
-    let leftover = layout::tmp(&layout::topic(folder));
-    // A creation uses the same name, but does not finish the watermark there.
-    if let Some(toml) = read_toml(io, &leftover).await.filter(|toml| toml.topic_id() == topic_id)
-        && small::is_finished(io, &leftover, &toml.log_id).await
-    {
+    if deleted_log(io, &layout::tmp(&layout::topic(folder))).await.is_some_and(|toml| toml.topic_id() == topic_id) {
         return true;
     }
     // A copy that was made during the deletion has no leftover.
-    history::read(io).await.unwrap_or_default().is_some_and(|history| history.is_removed(&Removal::of_log(topic_id)))
+    let history = history::read(io).await.unwrap_or_default();
+    if history.is_some_and(|history| history.is_removed(&Removal::of_log(topic_id))) {
+        return true;
+    }
+    let entries = list_with_retry(io, layout::TOPICS).await.unwrap_or_default();
+    entries.iter().any(|entry| layout::is_deletion_note(&entry.name, &topic_id))
+}
+
+/// The settings in a leftover, if a deletion has left it. A creation uses the same name, but does not finish the
+/// watermark there.
+async fn deleted_log(io: &Io, leftover: &str) -> Option<TopicToml> {
+    let toml = read_toml(io, leftover).await?;
+    small::is_finished(io, leftover, &toml.log_id).await.then_some(toml)
 }
 
 /// The folders that `--topic` stands for: those of all partitions of a topic, or that of one.
@@ -154,6 +163,7 @@ pub(super) async fn remove_abandoned(
     leftovers: &[String],
     abandoned: Vec<TopicFindings>,
 ) -> Result<(), Trouble> {
+    let notes = note_deletions(io, room, leftovers, &abandoned).await?;
     // Crash story: *the name that came back*. A partition must not come back when the others, or the evidence, are
     // gone.
     if !abandoned.is_empty() || leftovers.iter().any(|path| layout::may_be_of_partition(path)) {
@@ -177,6 +187,9 @@ pub(super) async fn remove_abandoned(
         create::free_space(io, &nameless).await?;
         emptied.push(nameless);
     }
+    for note in notes {
+        io.remove(&note).await.map_err(Trouble::Halt)?;
+    }
     // Until the history has the removals, only these names tell a start that the logs were not lost (P8).
     if let Some(history) = history
         && let Err(trouble) = history::write(io, history.render()).await
@@ -187,4 +200,33 @@ pub(super) async fn remove_abandoned(
         files::remove_tree(io, &nameless).await.map_err(Trouble::Halt)?;
     }
     io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)
+}
+
+/// Durably notes each deleted topic that has abandoned partitions, and returns the paths of the notes.
+///
+/// Crash story: the force after the rename of partition 0 failed. The next start began to take that name away once
+/// more, and the power failed. The rename was lost, and an empty directory had the name. Nothing showed the deletion, so
+/// the other partitions made the next start refuse the topic (P8).
+async fn note_deletions(
+    io: &Io,
+    room: &Room,
+    leftovers: &[String],
+    abandoned: &[TopicFindings],
+) -> Result<Vec<String>, Trouble> {
+    let topic_ids = BTreeSet::from_iter(abandoned.iter().map(|partition| partition.toml.topic_id()));
+    let mut notes = Vec::new();
+    for leftover in leftovers.iter().filter(|path| !topic_ids.is_empty() && layout::left_behind(path).is_some()) {
+        let Some(toml) = deleted_log(io, leftover).await else { continue };
+        if toml.index() == 0 && topic_ids.contains(&toml.topic_id()) {
+            // The note of an earlier start may have met a failed force, so each start makes its own.
+            let mut paths = (0..).map(|number| layout::deletion_note(&toml.topic_id(), number));
+            let note = paths.find(|path| !leftovers.contains(path)).expect("there are only so many leftovers");
+            io.close(room.retry(io, async || io.create(note.clone()).await.map_err(Trouble::full_or_halt)).await?);
+            notes.push(note);
+        }
+    }
+    if !notes.is_empty() {
+        io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)?;
+    }
+    Ok(notes)
 }

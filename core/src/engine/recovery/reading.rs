@@ -103,6 +103,6 @@ pub(crate) async fn list_or_nothing(io: &Io, dir: &str) -> Result<Vec<DirEntry>,
 }
 
 /// As [`list_or_nothing`], but it tries twice, because healing fetches nothing from a directory that it can't list.
-pub(crate) async fn list_for_healing(io: &Io, dir: &str) -> Result<Vec<DirEntry>, IoError> {
+pub(crate) async fn list_with_retry(io: &Io, dir: &str) -> Result<Vec<DirEntry>, IoError> {
     try_twice(io, async || list_or_nothing(io, dir).await).await
 }

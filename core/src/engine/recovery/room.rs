@@ -7,8 +7,8 @@
 use crate::engine::config::Config;
 use crate::engine::format::layout;
 use crate::engine::io::{Io, side_by_side};
-use crate::engine::log::Trouble;
 use crate::engine::log::ballast::{self, Sizes};
+use crate::engine::log::{Trouble, pack};
 use crate::engine::recovery::inspect::{DirectoryFindings, TopicFindings};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -40,7 +40,8 @@ impl Room {
         // A `producers` file can have more publishes than are remembered now.
         let reserve = sizes(|log| producers_room(log).max(log.producers_bytes)).reserve;
         let leftovers = logs().filter(|log| !log.slots.is_marked_clean()).flat_map(|log| &log.leftovers);
-        let unfinished = leftovers.filter(|path| layout::left_behind(path).is_none()).cloned().collect();
+        let is_unfinished = |path: &&String| layout::left_behind(path).is_none() && !pack::tells_of_unsafe_name(path);
+        let unfinished = leftovers.filter(is_unfinished).cloned().collect();
         Room { sizes: Sizes { ballast, reserve }, unfinished, is_tight: Cell::new(false) }
     }
 

@@ -14,7 +14,7 @@ use crate::engine::log::{LogHandle, Trouble, files};
 use alloc::format;
 use alloc::string::String;
 
-const MARKER: &str = ".replaced.tmp";
+pub(super) const MARKER: &str = ".replaced.tmp";
 const COPY: &str = ".copy.tmp";
 
 /// Call this before [`replace`].
