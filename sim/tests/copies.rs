@@ -1,10 +1,12 @@
 //! A broker with copies on other disks. `plimsoll_sim::copies` does the same with everything that a seed can think of.
 
+use crate::kafka_client::{at, request};
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::{ConnectionId, CopyId, Effect, EffectId, FileId};
 use plimsoll_sim::copies::{Condition, Ended, Machine, Reach, Store};
 use plimsoll_sim::disk::{Choices, Options, POSIX, Replay, Seeded};
+use serde_json::json;
 use std::cell::RefCell;
 use std::rc::Rc;
 
@@ -639,6 +641,35 @@ fn an_old_broker_halts_and_says_what_only_it_has() {
         "{:?}",
         old.ended
     );
+}
+
+#[test]
+fn an_old_broker_does_not_ask_for_the_rescue_of_kafkas_commits() {
+    let commit = |machine: &mut Machine, offset: u64| {
+        let mut body = at(("default", 0), json!({"offset": offset}));
+        (body["group"], body["generation"]) = ("g".into(), (-1).into());
+        compressed::send(machine, &request("OffsetCommit", &body));
+    };
+    let store = Store::new(&Options::new(&POSIX));
+    let (mut old, mut new) = (with_store(&store, 1), with_store(&store, 2));
+    let client = started_with_store(&mut old);
+    commit(&mut old, 0);
+    compressed::wait_ms(&mut old, 1000);
+    new.store.as_mut().unwrap().take_over = true;
+    let successor = started_with_store(&mut new);
+    assert!(new.ask(successor, "STATUS @__kafka_commits\n").starts_with("STATUS "));
+    old.store.as_mut().unwrap().condition = Condition::Hangs;
+    commit(&mut old, 1);
+    assert_eq!(old.ask(client, "PUB DURABLE a\n"), "OK 0 DURABLE\n");
+    compressed::wait_ms(&mut old, 1000);
+    old.store.as_mut().unwrap().condition = Condition::Works;
+    assert!(old.run_until(|machine| !machine.is_running()));
+    let only_here = Vec::from_iter(old.reports.iter().filter(|it| it.name == "ONLY_HERE").map(ToString::to_string));
+    assert_eq!(only_here, ["ONLY_HERE topic=default from=0 next=1"]);
+    old.start();
+    old.run_until(|machine| !machine.is_running());
+    let Some(Ended::Refused(reason)) = &old.ended else { panic!("{:?}", old.ended) };
+    assert!(reason.contains("only here: topic default from offset 0;"), "{reason}");
 }
 
 #[test]

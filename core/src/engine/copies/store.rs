@@ -81,11 +81,12 @@ pub(super) async fn check(
     Ok(Err(format!("another broker has taken over from {name}{only_here}")))
 }
 
-/// What the other broker can't have.
+/// What the other broker can't have. The commits of Kafka's groups name offsets of this directory, so nobody imports them.
 fn only_here(taken: &str) -> String {
     let mut topics: Vec<String> = taken
         .lines()
         .filter_map(|line| line.split_once(' '))
+        .filter(|(_, topic)| *topic != layout::KAFKA_COMMITS)
         .map(|(next, topic)| format!("{topic} from offset {next}"))
         .collect();
     let more = topics.len().saturating_sub(NAMED_MAX);

@@ -336,7 +336,7 @@ impl Replication {
         // Another broker has taken over, or is about to. It has everything that was answered REPLICATED. Before the
         // store has everything, the broker does not know what that is.
         let was_complete = self.copies.borrow_mut().get_mut(id).state == State::Member;
-        for partition in partitions.by_name().filter(|_| was_complete) {
+        for partition in partitions.by_name().filter(|it| was_complete && it.full_name() != layout::KAFKA_COMMITS) {
             let (replicated, durable) = (partition.log().mark(Level::Replicated), partition.log().durable());
             if replicated < durable {
                 let fields = [
