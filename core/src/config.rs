@@ -163,6 +163,8 @@ released_config! {
         kafka_group_expiry_ms: u64 = "kafka-group-expiry",
         transaction_timeout_ms_max: u64 = "max-transaction-timeout",
         transactional_id_expiry_ms: u64 = "transactional-id-expiry",
+        xadd_replicated: bool = "xadd-level",
+        store_interval_ms: u64 = "store-interval",
         #[cfg(test)]
         test_ms: u64 = "test-time",
     }

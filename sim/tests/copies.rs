@@ -26,6 +26,8 @@ mod share_groups;
 mod slow_forces;
 mod staged;
 mod stalls;
+mod store_interval;
+mod streams;
 
 fn config() -> Config {
     Config { segment_bytes: 512, ballast_bytes: 0, space_ahead: 0, idle_anchor_ms: 60_000, ..Config::default() }

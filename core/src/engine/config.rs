@@ -187,6 +187,13 @@ settings! {
         /// Maximum time that a publish waits for REPLICATED while there are too few copies. Then it is answered
         /// DURABLE.
         replicated_wait_ms: u64 = 10_000, "replicated-wait", Milliseconds, 0..=MS_MAX, Applied;
+        /// The level that XADD and EXEC of Redis wait for. Their replies can't name a level, so they fail if it is not
+        /// reached. `replicated` needs copies.
+        xadd_replicated: bool = false, "xadd-level", Words(&["durable", "replicated"]), 0..=1,
+            NeedsRestart("open connections have the old level");
+        /// Minimum time between two uploads to an object store, unless 4 MiB are waiting. It saves requests, and delays
+        /// REPLICATED by about that time.
+        store_interval_ms: u64 = 0, "store-interval", Or("off", &Milliseconds), 0..=1000, Applied;
     }
     "Start and checks" {
         /// How much of the closed segments a start reads before the broker is ready: the newest ones of all topics. The

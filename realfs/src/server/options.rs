@@ -117,6 +117,9 @@ impl ProcessOptions {
     pub(super) fn validate(&self, config: &Config) -> Result<(), String> {
         config.validate()?;
         let has_copies = !self.copies.is_empty() || self.store.is_some() || self.from.is_some();
+        if config.xadd_replicated && !has_copies {
+            return Err("--xadd-level must be durable if there are no copies (--copy)".into());
+        }
         match config.topic_defaults.get(Setting::Visible) {
             Some(1) if !has_copies => Err("--visible must be durable if there are no copies (--copy)".into()),
             _ => Ok(()),

@@ -120,13 +120,17 @@ impl Actor<'_> {
                 operations.push(Operation::Log(log, LogOp::Commit { group: Group::Ordered, next, member: None }));
             }
         }
-        Some(Call { is_transaction: true, level: self.safe_level(), ..Call::of(operations) })
+        Some(Call { is_transaction: true, level: self.publish_level(), ..Call::of(operations) })
     }
 
     fn any_level(&mut self) -> Level {
         let unforced = [(None, 6), (Some(Level::Written), 1), (Some(Level::Accepted), 1)];
         let level = if self.speaks(Feature::Line) { self.dice.weighted("unforced", &unforced) } else { None };
-        level.unwrap_or_else(|| self.safe_level())
+        level.unwrap_or_else(|| self.publish_level())
+    }
+
+    fn publish_level(&mut self) -> Level {
+        if self.speaks(Feature::Redis) { self.history.xadd_level() } else { self.safe_level() }
     }
 
     /// Whether the broker would choose this batch's partition for it. The topic must not grow meanwhile.

@@ -100,6 +100,12 @@ fn outcomes(sent: &Sent, replies: &[Reply]) -> Option<Vec<Outcome>> {
         if error.is("-BUSYGROUP ") {
             return Some(vec![Outcome::DONE]);
         }
+        if error.is("-NOT_REPLICATED ") {
+            return Some(vec![Outcome::Unknown(Refusal::TooFewCopies); sent.call.operations.len()]);
+        }
+        if line.contains("NO_COPIES ") {
+            return Some(vec![Outcome::Refused(Refusal::TooFewCopies); sent.call.operations.len()]);
+        }
         // Redis has no code for this.
         if error.is("-ERR The XGROUP subcommand requires") {
             return codec::refused(sent, "NO_TOPIC");
@@ -118,7 +124,7 @@ fn outcome(operation: &Operation, sent: &Sent, reply: &Reply) -> Option<Outcome>
     let of_stream = || reply.items().first().map_or(Some(Vec::new()), |stream| entries(stream.items().get(1)?));
     let unordered = |messages| Outcome::Delivered(Delivery { messages, ..Delivery::default() });
     Some(match op {
-        LogOp::Publish { .. } => Outcome::value(reply.offset()? as i64),
+        LogOp::Publish { .. } => Outcome::Done { level: sent.call.level, value: Some(reply.offset()? as i64) },
         LogOp::Read { from, .. } => {
             let messages = if sent.call.wait_ms == 0 { entries(reply)? } else { of_stream()? };
             Outcome::Delivered(Delivery::with_silent_gaps(messages, *from, *from))
@@ -127,7 +133,7 @@ fn outcome(operation: &Operation, sent: &Sent, reply: &Reply) -> Option<Outcome>
         LogOp::Queue(_, QueueOp::Claim { ids_from: Some(_), .. }) => unordered(entries(reply)?),
         LogOp::Queue(_, QueueOp::Claim { .. }) => unordered(entries(reply.items().get(1)?)?),
         LogOp::Queue(_, QueueOp::Confirm { .. }) if reply.is(":0") => Outcome::Refused(Refusal::Conflict),
-        _ => Outcome::DONE,
+        _ => Outcome::Done { level: sent.call.level, value: None },
     })
 }
 

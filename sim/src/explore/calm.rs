@@ -169,7 +169,8 @@ impl World {
     }
 
     fn publishing_resumes(&mut self, log: usize) -> Flow {
-        for (client, level) in [(REDIS, Level::Durable), (KAFKA, self.level_max()), (LINE, self.level_max())] {
+        for (client, level) in [(REDIS, self.history.xadd_level()), (KAFKA, self.level_max()), (LINE, self.level_max())]
+        {
             self.eventually(|world| {
                 world.purge_if_bounded(log)?;
                 let call = world.plain_publish(log, level);

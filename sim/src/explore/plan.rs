@@ -249,6 +249,12 @@ impl Plan {
         if dice.percent_aside("odd settings", 30) {
             draw_odd_settings(dice, &mut config);
         }
+        if self.has_copies() {
+            config.xadd_replicated = dice.percent_aside("replicated XADD", self.with(Feature::Redis, 30));
+        }
+        if self.has_store && dice.percent_aside("a store interval", 20) {
+            config.store_interval_ms = dice.pick("store interval ms", &[1000, 30, 300]);
+        }
         if dice.percent("a file of users", self.with(Feature::Users, 100)) {
             let users = config.users.insert(Users::parse(USERS).expect("a valid file"));
             if dice.percent("scram", 50) {

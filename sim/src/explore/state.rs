@@ -213,6 +213,7 @@ impl World {
         let mut history = History::default();
         (history.topics, history.padding_bytes) = (plan.draw_topics(&mut dice), config.pad_forces.into());
         history.has_total_capacity = config.total_capacity_bytes > 0;
+        history.xadd_replicated = config.xadd_replicated;
         let mut machine = Machine::with_config(config, plan.needed, plan.directories, &plan.disk);
         machine.mutant = mutant.and_then(Mutant::of_copies);
         machine.now.wall_ms += if has_right_clock { UNTIL_CLOCK_COUNTS_MS } else { 0 };

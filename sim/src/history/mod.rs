@@ -16,6 +16,7 @@ use call::{
 };
 use log::{Log, Topic, TopicPlan};
 use members::Members;
+use plimsoll_core::engine::protocol::Level;
 use register::{Cell, NONE};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -56,6 +57,8 @@ pub(crate) struct History {
     /// The logs that were assigned to a member of a share group, each since when. Its sessions can read these.
     pub(crate) attached: BTreeMap<(Queue, usize), Moment>,
     pub(crate) process: Circumstances,
+    /// The setting `--xadd-level`.
+    pub(crate) xadd_replicated: bool,
     /// The setting `--pad-forces`.
     pub(crate) padding_bytes: u64,
     /// With `--total-capacity` a topic drops its oldest messages for other topics too.
@@ -185,6 +188,11 @@ impl History {
     pub(crate) fn tick(&mut self) -> Moment {
         self.moment += 1;
         self.moment
+    }
+
+    /// The level that a reply to XADD or EXEC stands for.
+    pub(crate) fn xadd_level(&self) -> Level {
+        if self.xadd_replicated { Level::Replicated } else { Level::Durable }
     }
 
     /// A fault excuses something for the messages and requests that exist now.

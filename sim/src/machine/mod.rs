@@ -14,7 +14,7 @@ use crate::mutant::{Mutation, Tampering};
 use crate::notice::Notice;
 use crate::passwords;
 use bytes::Bytes;
-use plimsoll_core::config::Config as ReleasedConfig;
+use plimsoll_core::config::{Config as ReleasedConfig, ConfigV2};
 use plimsoll_core::effect::EffectId;
 use plimsoll_core::effect::IoErrorKind;
 use plimsoll_core::engine;
@@ -156,6 +156,10 @@ impl Machine {
     }
 
     /// As [`Machine::new`], with every setting.
+    pub fn with_config_v2(config: ConfigV2, needed: Needed, directories: usize, options: &Options) -> Machine {
+        Machine::with_config(config.into(), needed, directories, options)
+    }
+
     pub(crate) fn with_config(config: Config, needed: Needed, directories: usize, options: &Options) -> Machine {
         let empty = |_| Directory { disk: SimDisk::new(options.clone()), condition: Condition::Works };
         Machine {

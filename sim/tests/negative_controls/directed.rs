@@ -1,7 +1,7 @@
 //! Bugs that seeds find too rarely. Each has a story, which returns whether the broker has done right.
 
 use crate::queues;
-use plimsoll_core::config::Config;
+use plimsoll_core::config::{Config, ConfigV2};
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::{ConnectionId, CopyId, Effect, EffectId};
 use plimsoll_core::planted::Planted;
@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 
 type Story = fn(Option<Planted>) -> bool;
 
-pub(super) const STORIES: [(Planted, Story); 15] = [
+pub(super) const STORIES: [(Planted, Story); 16] = [
     (Planted::KafkaConfigsNotStored, an_answered_config_survives_a_power_loss),
     (Planted::CleanWithoutCopies, a_stop_waits_for_a_copy_that_is_behind),
     (Planted::RunTooOld, an_old_image_is_refused),
@@ -32,6 +32,7 @@ pub(super) const STORIES: [(Planted, Story); 15] = [
     (Planted::PastTakeoverUndoesDeletion, |planted| a_takeover_keeps_a_transaction(planted, "DELETE @t\n")),
     (Planted::PastDeletedLetterComesBack, a_deleted_dead_letter_stays_away),
     (Planted::PastMemberEpochRepeats, a_former_primary_fences_the_members_of_its_successor),
+    (Planted::XaddHidesItsLevel, an_entry_that_no_copy_has_gets_no_id),
 ];
 
 #[test]
@@ -236,4 +237,15 @@ fn a_former_primary_fences_the_members_of_its_successor(planted: Option<Planted>
     machine.directories[1].condition = Condition::Fails;
     assert!(starts(&mut machine));
     heartbeat(&mut machine, json!({"epoch": joined["epoch"]}))["error"] == FENCED_MEMBER_EPOCH
+}
+
+fn an_entry_that_no_copy_has_gets_no_id(planted: Option<Planted>) -> bool {
+    let mut config = ConfigV2::from(Config { planted, ballast_bytes: 0, ..Config::default() });
+    config.xadd_replicated = true;
+    let mut machine = Machine::with_config_v2(config, Needed::Majority, 2, &Options::new(&POSIX));
+    assert!(starts(&mut machine));
+    let client = machine.connect();
+    assert_eq!(machine.ask(client, "XADD default * value a\r\n"), "$3\r\n0-1\r\n");
+    machine.directories[1].condition = Condition::Hangs;
+    machine.ask(client, "XADD default * value b\r\n").starts_with("-NOT_REPLICATED ")
 }

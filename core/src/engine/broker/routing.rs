@@ -14,8 +14,8 @@ use crate::engine::log::admit::only_for_commits;
 use crate::engine::operation::{Block, Caller, Cause, Consumer, HandlerResult, Operation, Outcome, Output, Wait};
 use crate::engine::partition::{Publisher, no_topic, several};
 use crate::engine::protocol::{
-    BrokerCommand, GroupCommand, KafkaTopicCommand, Label, LogCommand, PartitionCommand, Publish, QueueCommand, Reply,
-    Request, ShareCommand, Ticket, TopicCommand, TopicPartition, TopicRef, Transaction, command, name_of,
+    BrokerCommand, GroupCommand, KafkaTopicCommand, Label, Level, LogCommand, PartitionCommand, Publish, QueueCommand,
+    Reply, Request, ShareCommand, Ticket, TopicCommand, TopicPartition, TopicRef, Transaction, command, name_of,
 };
 use crate::engine::session::audit_request;
 use crate::engine::settings::{Setting, Settings};
@@ -218,8 +218,12 @@ impl Broker {
 
     #[inline]
     fn publish(&mut self, op: &Operation, publish: &Publish) -> HandlerResult {
+        if publish.level.definition().needs_copies
+            && let Some(wait) = self.admit_replicated(op, publish.level)?
+        {
+            return Ok(wait);
+        }
         let Broker { cx, partitions, .. } = self;
-        cx.can_reach(publish.level)?;
         let name = name_of(&publish.topic);
         let partition =
             if let Some(partition) = partitions.named_mut(name).filter(|it| it.stands_for_several(name).is_none()) {
@@ -240,6 +244,28 @@ impl Broker {
         }
         let (id, published) = (partition.id(), partition.append(cx, op, publish, Publisher::Client));
         published.or_else(|why| not_published(cx, partitions, id, why))
+    }
+
+    /// Returns the wait of an XADD or EXEC that must not be stored while there are too few copies. It would fail, and
+    /// each repetition would store it once more. All of them share one deadline, or a pipeline would wait once for each.
+    #[inline(never)]
+    fn admit_replicated(&mut self, op: &Operation, level: Level) -> Result<Option<Outcome>, RequestError> {
+        let Broker { cx, replication, .. } = self;
+        cx.can_reach(level)?;
+        let since = replication.as_ref().and_then(|replication| replication.lacks_copies_since(cx));
+        let Some(since) = since.filter(|_| op.is_for_streams) else { return Ok(None) };
+        let deadline = since.after_ms(cx.config.replicated_wait_ms);
+        if cx.now() < deadline && !op.caller.has_ended() {
+            return Ok(Some(Outcome::Wait(Wait {
+                causes: [Cause::Copies].into(),
+                deadline: Some(deadline),
+                request: None,
+            })));
+        }
+        let sentence = "there are too few copies for --xadd-level replicated, so nothing is stored; try again later, \
+                        or bring a copy back";
+        cx.limits.refused(&cx.io, Limit::Copies, sentence);
+        Err(RequestError::new(Code::NoCopies, sentence))
     }
 
     fn await_copies(&mut self, op: &Operation, wait_ms: u64) -> HandlerResult {
@@ -282,7 +308,11 @@ impl Broker {
     // ---- operations on several partitions ----
 
     fn transact(&mut self, op: &Operation, transaction: &Transaction) -> HandlerResult {
-        self.cx.can_reach(transaction.level)?;
+        if transaction.level.definition().needs_copies
+            && let Some(wait) = self.admit_replicated(op, transaction.level)?
+        {
+            return Ok(wait);
+        }
         let mut names = transaction.publishes().filter_map(|publish| publish.topic.as_deref());
         let missing = names.find(|name| self.partitions.named(name).is_none());
         if let Some(creation) = missing.and_then(|name| self.auto_create(op, name, initial_settings(&self.cx, op))) {

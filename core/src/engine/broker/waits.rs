@@ -34,7 +34,11 @@ impl Parked {
 
     /// Whether the deadline holds only for this wait. The operation then decides itself what follows.
     pub(super) fn has_own_deadline(&self) -> bool {
-        matches!(self.causes[..], [Cause::Replicated(_)])
+        match self.causes[..] {
+            [Cause::Replicated(_)] => true,
+            [Cause::Copies] => matches!(*self.request, Request::Publish(_) | Request::Transaction(_)),
+            _ => false,
+        }
     }
 
     pub(super) fn is_for_several_logs(&self) -> bool {

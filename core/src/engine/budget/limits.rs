@@ -28,7 +28,7 @@ pub(crate) enum Limit {
     Pending,
     /// The messages that one consumer has reserved.
     Reserved,
-    /// The copies that `acks=all` needs. Other protocols answer `DURABLE` instead of refusing.
+    /// The copies that `acks=all` and `--xadd-level` need. Other requests answer `DURABLE` instead of refusing.
     Copies,
 }
 

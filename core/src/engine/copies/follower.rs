@@ -29,6 +29,17 @@ const TOGETHER_BYTES: u64 = 4 << 20;
 /// What an entry takes beside the bytes of its write.
 const ENTRY_BYTES: u64 = 200;
 
+/// What decides how long the effects for a store are gathered.
+#[derive(Clone, Copy)]
+pub(super) struct Gathering {
+    /// Somebody waits for everything up to this position.
+    pub(super) awaited: u64,
+    /// The setting `--store-interval`.
+    pub(super) interval_ns: u64,
+    /// The copy is given up if what waits takes more memory.
+    pub(super) bytes_max: u64,
+}
+
 /// An effect on the copy that has not ended.
 struct Running {
     position: u64,
@@ -68,6 +79,8 @@ pub(super) struct Follower {
     is_store: bool,
     /// Effects for a store that are emitted as one. Their position is that of the first.
     together: Option<(Running, Vec<Effect>)>,
+    /// When effects were last taken from the queue.
+    carried_out_ns: u64,
     /// Nothing more may begin.
     pub(super) is_paused: bool,
     memory: Part,
@@ -102,6 +115,7 @@ impl Follower {
             seen: position,
             is_store,
             together: None,
+            carried_out_ns: 0,
             is_paused: true,
             memory,
             running_bytes: 0,
@@ -142,13 +156,18 @@ impl Follower {
         self.is_store && !self.queue.is_empty()
     }
 
-    /// Emits the effects that can begin now. Somebody waits for everything up to the position `awaited`. The copy is given up if what waits takes more
-    /// than `bytes_max`.
-    pub(super) fn carry_out(&mut self, awaited: u64, now_ns: u64, bytes_max: u64) {
-        let can_wait = |first: &Entry| first.position > awaited && first.completed_ns + TOGETHER_NS > now_ns;
+    /// Whether the effects for a store are to wait for more.
+    pub(super) fn can_wait(&self, now_ns: u64, Gathering { awaited, interval_ns, bytes_max }: Gathering) -> bool {
+        let Some(first) = self.queue.front() else { return false };
         let has_room = self.waiting_bytes() - self.running_bytes < TOGETHER_BYTES.min(bytes_max / 4);
-        if self.is_store && has_room && self.queue.front().is_some_and(can_wait) {
-            return;
+        let is_early = first.position > awaited && now_ns < first.completed_ns + TOGETHER_NS;
+        has_room && (is_early || now_ns < self.carried_out_ns + interval_ns)
+    }
+
+    /// Emits the effects that can begin now.
+    pub(super) fn carry_out(&mut self, now_ns: u64) {
+        if !self.queue.is_empty() {
+            self.carried_out_ns = now_ns;
         }
         self.begin_queued();
         self.emit_together();

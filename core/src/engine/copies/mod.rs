@@ -62,7 +62,7 @@ use alloc::vec::Vec;
 use core::cell::RefCell;
 use core::future::poll_fn;
 use core::task::Poll;
-use follower::Follower;
+use follower::{Follower, Gathering};
 use in_flight::{InFlight, only_reads};
 use location::Locations;
 use stream::{Stream, changes_names, changes_open_file};
@@ -471,13 +471,18 @@ impl Copies {
 
     /// Emits what the copies can carry out now, and holds the first directory back if they are far behind. Returns a store that is: what it lacks would
     /// take too much memory, so it is made again from the files.
-    pub(crate) fn go_on(&mut self, now_ns: u64) -> Option<CopyId> {
+    pub(crate) fn go_on(&mut self, now_ns: u64, store_interval_ns: u64) -> Option<CopyId> {
         let waiting = |copy: &Copy| copy.follower.as_ref().map_or(0, Follower::waiting_bytes);
         let directories = self.copies.values().filter(|copy| !copy.is_store).map(waiting).max().unwrap_or(0);
         self.held.all = directories > if self.held.all { self.waiting_bytes_max / 2 } else { self.waiting_bytes_max };
         for copy in self.copies.values_mut() {
-            let awaited = if copy.state == State::Member { self.awaited } else { u64::MAX };
-            copy.follower.iter_mut().for_each(|follower| follower.carry_out(awaited, now_ns, self.waiting_bytes_max));
+            let Some(follower) = &mut copy.follower else { continue };
+            let may_gather = copy.is_store && copy.state == State::Member && self.awaited < u64::MAX;
+            let gathering =
+                Gathering { awaited: self.awaited, interval_ns: store_interval_ns, bytes_max: self.waiting_bytes_max };
+            if !(may_gather && follower.can_wait(now_ns, gathering)) {
+                follower.carry_out(now_ns);
+            }
         }
         let mut stores = self.copies.iter().filter(|(_, copy)| copy.is_store);
         stores.find(|(_, copy)| waiting(copy) > self.waiting_bytes_max).map(|(id, _)| *id)

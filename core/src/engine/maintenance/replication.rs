@@ -20,7 +20,7 @@ use crate::engine::operation::{Cause, ReplyAt};
 use crate::engine::partition::Partitions;
 use crate::engine::protocol::Level;
 use crate::engine::recovery::reading::list_or_nothing;
-use crate::engine::units::Offset;
+use crate::engine::units::{Instant, Offset};
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::{String, ToString};
@@ -44,8 +44,8 @@ pub(crate) struct Replication {
     is_writing_heartbeat: bool,
     /// The broker stops, and has begun to end the last run.
     is_ending: bool,
-    /// What [`Replication::has_enough_copies`] said last.
-    had_enough_copies: bool,
+    /// Since when [`Replication::has_enough_copies`] says no.
+    shortage_began: Option<Instant>,
 }
 
 /// The result of a task.
@@ -80,7 +80,7 @@ impl Replication {
             is_watching: false,
             is_writing_heartbeat: false,
             is_ending: false,
-            had_enough_copies: false,
+            shortage_began: None,
         })
     }
 
@@ -192,7 +192,7 @@ impl Replication {
             self.give_up(cx, store);
             self.copies.borrow_mut().retry_now(store);
         }
-        let too_far_behind = self.copies.borrow_mut().go_on(cx.now().0);
+        let too_far_behind = self.copies.borrow_mut().go_on(cx.now().0, cx.config.store_interval_ms * 1_000_000);
         if let Some(store) = too_far_behind {
             self.lose(cx, store, "it is too far behind; it is brought up to date from the files");
         }
@@ -210,9 +210,14 @@ impl Replication {
         self.copies.borrow().is_replicating() && !self.is_detached()
     }
 
+    /// `None`: it has enough.
+    pub(crate) fn lacks_copies_since(&self, cx: &Context) -> Option<Instant> {
+        (!self.has_enough_copies()).then(|| self.shortage_began.unwrap_or(cx.now()))
+    }
+
     fn wake_if_enough_copies(&mut self, cx: &mut Context) {
-        let has_enough = self.has_enough_copies();
-        if !mem::replace(&mut self.had_enough_copies, has_enough) && has_enough {
+        let since = self.lacks_copies_since(cx);
+        if mem::replace(&mut self.shortage_began, since).is_some() && since.is_none() {
             cx.notify(Notice::Wake(Cause::Copies));
         }
     }

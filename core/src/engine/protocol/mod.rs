@@ -137,6 +137,8 @@ pub struct Traits {
     pub(crate) has_copies: bool,
     /// The largest message of a topic without a limit of its own.
     pub(crate) message_bytes_max: u32,
+    /// The setting `--xadd-level`.
+    pub(crate) xadd_replicated: bool,
 }
 
 /// The form of a reply, if the request wants another one than usual.

@@ -170,7 +170,11 @@ impl Session {
             && let Some(first) = self.input.first_piece().first()
         {
             let codec = self.codec.insert(codec_for(*first, self.limits, self.caller.connection()));
-            codec.set_traits(Traits { has_copies: cx.has_copies, message_bytes_max: cx.config.payload_bytes_max });
+            codec.set_traits(Traits {
+                has_copies: cx.has_copies,
+                message_bytes_max: cx.config.payload_bytes_max,
+                xadd_replicated: cx.config.xadd_replicated,
+            });
         }
     }
 

@@ -128,7 +128,7 @@ impl KafkaCodec {
 
     fn script_for(&self, bytes: Bytes) -> Option<Script> {
         let (connection, length, mut request) = (self.connection.clone(), bytes.len(), Reader::new(bytes.clone()));
-        let Traits { has_copies, message_bytes_max } = self.traits;
+        let Traits { has_copies, message_bytes_max, .. } = self.traits;
         let safest = if has_copies { Level::Replicated } else { Level::Durable };
         let mut response = Writer::default();
         // The length comes first.

@@ -155,7 +155,7 @@ pub(super) struct Commands {
 
 impl Commands {
     pub(super) fn new(limits: Limits, connection: u64) -> Commands {
-        let dialect = Dialect { version: 2, connection, greets: false };
+        let dialect = Dialect { version: 2, connection, greets: false, xadd_level: Level::Durable };
         Commands {
             limits,
             dialect,

@@ -108,6 +108,8 @@ pub(super) struct Dialect {
     pub(super) connection: u64,
     /// The client has sent its password with HELLO, and gets the reply to that.
     pub(super) greets: bool,
+    /// The level that a reply to XADD or EXEC stands for.
+    pub(super) xadd_level: Level,
 }
 
 impl Dialect {

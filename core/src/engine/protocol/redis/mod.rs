@@ -22,7 +22,7 @@ mod streams;
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::journal::PENDING_CEILING;
 use crate::engine::protocol::line::{LINE_BYTES_BESIDE_PAYLOAD, SKIPPED_BYTES_MAX, parse_number, quoted};
-use crate::engine::protocol::{Codec, Content, Form, Input, Level, Limits, Next, Publish, Reply, Request};
+use crate::engine::protocol::{Codec, Content, Form, Input, Level, Limits, Next, Publish, Reply, Request, Traits};
 use alloc::format;
 use alloc::vec::Vec;
 use arguments::{Strings, checked_string, short_head};
@@ -73,10 +73,8 @@ impl Codec for RedisCodec {
         {
             let content = Content::encoded(attributes, value);
             input.skip(length);
-            return Next::InForm(
-                Request::Publish(Publish { topic, level: Level::Durable, id: None, content }),
-                Form::Id,
-            );
+            let level = self.commands.dialect.xadd_level;
+            return Next::InForm(Request::Publish(Publish { topic, level, id: None, content }), Form::Id);
         }
         loop {
             match self.step(input) {
@@ -129,6 +127,10 @@ impl Codec for RedisCodec {
 
     fn set_limits(&mut self, limits: Limits) {
         self.commands.limits = limits;
+    }
+
+    fn set_traits(&mut self, traits: Traits) {
+        self.commands.dialect.xadd_level = if traits.xadd_replicated { Level::Replicated } else { Level::Durable };
     }
 }
 

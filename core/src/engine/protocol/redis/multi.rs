@@ -10,7 +10,7 @@ use super::streams::{Setup, Trim, in_form, script_in};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::protocol::line::quoted;
 use crate::engine::protocol::script::Order;
-use crate::engine::protocol::{Level, Limits, Reply, Request, Transaction};
+use crate::engine::protocol::{Limits, Reply, Request, Transaction};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
@@ -161,7 +161,8 @@ pub(super) fn transaction(
         };
         Err(Transaction::unreadable(index, &error))
     });
-    let transaction = match parts.collect::<Result<_, _>>().and_then(|parts| Transaction::new(Level::Durable, parts)) {
+    let level = setup.dialect.xadd_level;
+    let transaction = match parts.collect::<Result<_, _>>().and_then(|parts| Transaction::new(level, parts)) {
         Ok(transaction) => transaction,
         Err(error) => return answer(|out| out.aborted(&error)),
     };

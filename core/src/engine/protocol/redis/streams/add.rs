@@ -73,7 +73,8 @@ impl Add {
 
     #[inline]
     pub(in crate::engine::protocol::redis) fn meaning(self, setup: Setup) -> Meaning {
-        let Add { publish, trim, creates } = self;
+        let Add { mut publish, trim, creates } = self;
+        publish.level = setup.dialect.xadd_level;
         if trim.is_none() && creates {
             return Meaning::InForm(Request::Publish(publish), protocol::Form::Id);
         }
