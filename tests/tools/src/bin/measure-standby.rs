@@ -30,7 +30,8 @@ fn main() {
         Some("idle") => idle(&site, args.get(1).map_or(30, |minutes| minutes.parse().expect("a number of minutes"))),
         Some("busy") => busy(&site),
         Some("restart") => restart(&site),
-        _ => panic!("say idle [MINUTES], busy or restart"),
+        Some("paced") => paced(&site, args.get(1).map_or("off", String::as_str)),
+        _ => panic!("say idle [MINUTES], busy, restart or paced [STORE-INTERVAL]"),
     }
 }
 
@@ -73,6 +74,36 @@ fn busy(site: &Site) {
     }
     println!("{messages} messages");
     assert_eq!(take_over(broker, standby).read_all(None).len(), messages);
+}
+
+/// 20 messages a second at `REPLICATED`. There are so many producers that none has to skip its turn.
+fn paced(site: &Site, store_interval: &str) {
+    const PAUSE: Duration = Duration::from_millis(50);
+    const PRODUCERS: u32 = 40;
+    const MESSAGES: u32 = 1200;
+    let (broker, _standby) = (site.broker_with(&["--store-interval", store_interval]), site.standby());
+    let (address, begun) = (broker.address(), Instant::now());
+    let produce = |first: u32| -> Vec<Duration> {
+        let (mut producer, mut delays) = (Connection::open(address), Vec::new());
+        for number in (first..MESSAGES).step_by(PRODUCERS as usize) {
+            sleep((begun + PAUSE * number).saturating_duration_since(Instant::now()));
+            let sent = Instant::now();
+            assert!(producer.ask(&format!("PUB REPLICATED {number:0100}")).ends_with(" REPLICATED"));
+            delays.push(sent.elapsed());
+        }
+        delays
+    };
+    let mut delays = Vec::new();
+    site.count_requests(&format!("--store-interval {store_interval}"), || {
+        std::thread::scope(|scope| {
+            let producers = Vec::from_iter((0..PRODUCERS).map(|first| scope.spawn(move || produce(first))));
+            for producer in producers {
+                delays.extend(producer.join().expect("every message is replicated"));
+            }
+        });
+    });
+    delays.sort_unstable();
+    println!("delay: median {:.0?}, p99 {:.0?}", delays[delays.len() / 2], delays[delays.len() * 99 / 100]);
 }
 
 /// A short restart of a broker with many topics must not look like its loss.
@@ -126,7 +157,11 @@ impl Site {
     }
 
     fn broker(&self) -> Broker {
-        let mut broker = self.launch("broker", &["--copy", STORE]);
+        self.broker_with(&[])
+    }
+
+    fn broker_with(&self, args: &[&str]) -> Broker {
+        let mut broker = self.launch("broker", &[&["--copy", STORE], args].concat());
         broker.wait_until_ready();
         broker.wait_for_line(COMPLETE);
         broker
