@@ -118,7 +118,7 @@ impl ProcessOptions {
         config.validate()?;
         let has_copies = !self.copies.is_empty() || self.store.is_some() || self.from.is_some();
         if config.xadd_replicated && !has_copies {
-            return Err("--xadd-level must be durable if there are no copies (--copy)".into());
+            return Err("xadd-level replicated needs copies; add one with --copy, or set it to durable".into());
         }
         match config.topic_defaults.get(Setting::Visible) {
             Some(1) if !has_copies => Err("--visible must be durable if there are no copies (--copy)".into()),

@@ -247,7 +247,7 @@ impl Broker {
     }
 
     /// Returns the wait of an XADD or EXEC that must not be stored while there are too few copies. It would fail, and
-    /// each repetition would store it once more. All of them share one deadline, or a pipeline would wait once for each.
+    /// each repetition would store it once more. They share one deadline, or a pipeline would wait once for each.
     #[inline(never)]
     fn admit_replicated(&mut self, op: &Operation, level: Level) -> Result<Option<Outcome>, RequestError> {
         let Broker { cx, replication, .. } = self;

@@ -18,7 +18,7 @@
 //! loses nothing, so its starts also take the generations of the former primary (`copies/handover.rs`).
 //!
 //! A former primary can also serve again without knowing of the takeover, if its successor is lost or out of reach. It
-//! then restores its old members. Their [epochs](Origin::first_group_epoch) tell them from those that have joined since.
+//! then restores its old members. Those that have joined since have other [epochs](Origin::first_group_epoch).
 //!
 //! Transactions survive a takeover, so they go by the [last break](last_break) alone (P24). The repair of a directory
 //! with transactions always records one.

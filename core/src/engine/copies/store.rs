@@ -81,7 +81,7 @@ pub(super) async fn check(
     Ok(Err(format!("another broker has taken over from {name}{only_here}")))
 }
 
-/// What the other broker can't have. The commits of Kafka's groups name offsets of this directory, so nobody imports them.
+/// What the other broker can't have. Kafka's commits name offsets of this directory, so nobody imports them.
 fn only_here(taken: &str) -> String {
     let mut topics: Vec<String> = taken
         .lines()

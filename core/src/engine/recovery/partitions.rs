@@ -205,8 +205,8 @@ pub(super) async fn remove_abandoned(
 /// Durably notes each deleted topic that has abandoned partitions, and returns the paths of the notes.
 ///
 /// Crash story: the force after the rename of partition 0 failed. The next start began to take that name away once
-/// more, and the power failed. The rename was lost, and an empty directory had the name. Nothing showed the deletion, so
-/// the other partitions made the next start refuse the topic (P8).
+/// more, and the power failed. The rename was lost, and an empty directory had the name. Nothing showed the deletion,
+/// so the other partitions made the next start refuse the topic (P8).
 async fn note_deletions(
     io: &Io,
     room: &Room,
