@@ -253,9 +253,7 @@ impl Plan {
             config.xadd_replicated = dice.percent_aside("replicated XADD", self.with(Feature::Redis, 30));
         }
         if self.has_store && dice.percent_aside("a store interval", 20) {
-            // The locks of share consumers last a second, and run while a fetch waits for its acknowledgements.
-            let intervals = [(1000, 1 - self.with(Feature::ShareGroups, 1)), (30, 1), (300, 1)];
-            config.store_interval_ms = dice.weighted("store interval ms", &intervals);
+            config.store_interval_ms = dice.pick("store interval ms", &[1000, 30, 300]);
         }
         if dice.percent("a file of users", self.with(Feature::Users, 100)) {
             let users = config.users.insert(Users::parse(USERS).expect("a valid file"));

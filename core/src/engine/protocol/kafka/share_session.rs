@@ -91,7 +91,7 @@ impl SessionRequest {
         group_command(exchange, command::Advance { group, member, epoch: self.epoch, added, forgotten }).await
     }
 
-    /// Does not wait for the forces. So all partitions share them, and the next jobs are read meanwhile.
+    /// Does not wait for the forces. So all partitions share them, and the next jobs can be read meanwhile.
     pub(super) async fn begin_acknowledging(&mut self, exchange: &Exchange, batches: &Batches, may_renew: bool) {
         for (partition, batches) in batches.iter().filter(|(_, batches)| !batches.is_empty()) {
             exchange.next_entry().await;
@@ -112,9 +112,8 @@ impl SessionRequest {
         }
     }
 
-    /// Waits for the acknowledgements, and ends the session if this is its last request.
-    pub(super) async fn finish(mut self, exchange: &Exchange) -> Vec<(TopicIdPartition, Outcome)> {
-        for _ in 0..self.unanswered {
+    pub(super) async fn await_acknowledgements(&mut self, exchange: &Exchange) {
+        for _ in 0..core::mem::take(&mut self.unanswered) {
             let (index, result) = exchange.client.next().await;
             self.acknowledged[index as usize - 1].1 = match checked(result, of_acknowledgement) {
                 Ok(Reply::Confirmed { level: Some(level), .. }) if level < exchange.safest => {
@@ -123,6 +122,11 @@ impl SessionRequest {
                 result => result.map(drop),
             };
         }
+    }
+
+    /// Waits for the acknowledgements, and ends the session if this is its last request.
+    pub(super) async fn finish(mut self, exchange: &Exchange) -> Vec<(TopicIdPartition, Outcome)> {
+        self.await_acknowledgements(exchange).await;
         if self.epoch == ShareCommand::LAST_EPOCH {
             // If this fails, the session ends with its connection.
             let _ = exchange.client.call(command::Close { group: self.group, member: self.member }).await;

@@ -6,7 +6,7 @@ use crate::engine::protocol::kafka::records;
 use crate::engine::protocol::kafka::share_session::{
     LeaderIdAndEpoch, NodeEndpoint, SessionRequest, ShareTopic, batches_of, can_report, failures_in,
 };
-use crate::engine::protocol::{AcquireLimits, Label, Messages, ShareCommand, TopicIdPartition};
+use crate::engine::protocol::{AcquireLimits, Label, Level, Messages, ShareCommand, TopicIdPartition};
 use alloc::collections::BTreeMap;
 
 pub(super) const API: Api =
@@ -148,9 +148,15 @@ async fn fetch(exchange: &mut Exchange, request: ShareFetchRequest, results: &mu
     for (partition, failure) in failures_in(view) {
         results.entry(partition).read = Err(failure);
     }
+    let begun_ms = exchange.client.now_ms();
     session.begin_acknowledging(exchange, &batches, request.is_renew_ack).await;
+    // The copies can take longer than a lock lasts. The next jobs would use up their deliveries meanwhile (P22).
+    if exchange.safest == Level::Replicated {
+        session.await_acknowledgements(exchange).await;
+    }
     if epoch != ShareCommand::LAST_EPOCH {
         let [records, bytes, wait_ms] = sizes.map(|size| size.max(0) as u64);
+        let wait_ms = wait_ms.saturating_sub(exchange.client.now_ms() - begun_ms);
         acquire(exchange, &session, AcquireLimits { records, bytes, wait_ms }, results).await;
     }
     for (partition, outcome) in session.finish(exchange).await {
