@@ -192,7 +192,7 @@ settings! {
         xadd_replicated: bool = false, "xadd-level", Words(&["durable", "replicated"]), 0..=1,
             NeedsRestart("open connections have the old level");
         /// Minimum time between two uploads to an object store, unless 4 MiB are waiting. It saves requests, and delays
-        /// REPLICATED by up to about twice that time.
+        /// REPLICATED by about that time.
         store_interval_ms: u64 = 0, "store-interval", Or("off", &Milliseconds), 0..=1000, Applied;
     }
     "Start and checks" {

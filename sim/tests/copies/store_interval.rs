@@ -44,11 +44,11 @@ fn groups_and_delay(interval_ms: u64) -> (usize, u64) {
 #[test]
 fn messages_within_the_interval_share_one_upload() {
     assert_eq!(groups_and_delay(0), (80, 0));
-    // A log remembers 16 marks that wait for the copies, and joins later ones. Those can wait for the next upload.
-    for (interval_ms, delay_max_ms) in [(200, 300), (500, 600), (1000, 1400)] {
+    // In the longest interval a log has more marks than it remembers.
+    for interval_ms in [200, 500, 1000] {
         let (groups, delay_ms) = groups_and_delay(interval_ms);
         assert!(groups as u64 <= 4000 / interval_ms + 2, "{interval_ms} ms: {groups} uploads");
-        assert!(delay_ms <= delay_max_ms, "{interval_ms} ms: a delay of {delay_ms} ms");
+        assert!(delay_ms <= interval_ms + 100, "{interval_ms} ms: a delay of {delay_ms} ms");
     }
 }
 

@@ -193,6 +193,8 @@ struct Marks {
     /// By the position of the stream at which the durable watermark of a log has moved.
     by_position: BTreeMap<(u64, LogKey), u64>,
     waiting: BTreeMap<LogKey, Waiting>,
+    /// A store gathers the effects behind this position for its next upload.
+    uploaded_to: Option<u64>,
 }
 
 /// The marks of one log.
@@ -211,9 +213,14 @@ impl Marks {
         *latest = position.max(*latest);
         let position = *latest;
         if *count == MARKS_MAX {
-            // Joins the last two. The earlier one is reached a little later.
-            let last = self.by_position.keys().rfind(|(_, other)| *other == key).copied();
-            last.and_then(|last| self.by_position.remove(&last));
+            // Joins two, of which the earlier one is reached a little later. The last mark of an upload stays, or it
+            // would wait for the next upload.
+            let mut newest_first = self.by_position.keys().rev().filter(|(_, other)| *other == key).copied();
+            let mut joined = newest_first.next();
+            if joined.is_some_and(|(last, _)| self.uploaded_to.is_some_and(|end| last <= end && end < position)) {
+                joined = newest_first.next();
+            }
+            joined.and_then(|joined| self.by_position.remove(&joined));
             *count -= 1;
         }
         if self.by_position.insert((position, key), mark).is_none() {
@@ -482,6 +489,9 @@ impl Copies {
                 Gathering { awaited: self.awaited, interval_ns: store_interval_ns, bytes_max: self.waiting_bytes_max };
             if !(may_gather && follower.can_wait(now_ns, gathering)) {
                 follower.carry_out(now_ns);
+                if copy.is_store {
+                    self.marks.uploaded_to = Some(self.stream.position);
+                }
             }
         }
         let mut stores = self.copies.iter().filter(|(_, copy)| copy.is_store);
