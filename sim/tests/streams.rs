@@ -6,7 +6,7 @@ use crate::common;
 use common::*;
 use plimsoll_core::access::{Identity, Users};
 use plimsoll_core::config::Config;
-use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::effect::{ConnectionId, Effect};
 use plimsoll_core::format::names;
 use plimsoll_core::settings::Setting;
 use plimsoll_sim::harness::Harness;
@@ -148,6 +148,42 @@ fn an_approximate_length_is_kept_in_steps() {
     let (mut h, [a, ..]) = connected(plain());
     ask(&mut h, a, "XADD s MAXLEN ~ 50 * n 1; ".repeat(260).trim_end_matches("; "));
     assert_eq!((ask(&mut h, a, "XLEN s"), reports(&h, "AUDIT")), (":60".into(), Vec::new()));
+}
+
+#[test]
+fn a_stop_finishes_the_trim_of_an_entry_that_it_answers() {
+    for (add, replies) in [("XADD s MAXLEN 1 * n 2", "2-1"), ("MULTI; XADD s MAXLEN 1 * n 2; EXEC", "+OK +QUEUED 2-1")]
+    {
+        let (mut h, [a, b, _]) = connected(plain());
+        ask(&mut h, a, "XADD s * n 0; XADD s * n 1");
+        h.hold(|effect, _| matches!(effect, Effect::Force { .. }));
+        h.send(a, &resp(add));
+        h.stop();
+        h.send(b, &resp("XADD s * n late"));
+        h.release();
+        h.run();
+        assert_eq!(told(&h.replies(a)), replies);
+        assert!(h.replies(b).starts_with('-'), "a request after the stop is refused");
+        assert!(h.stopped);
+        h.kill_and_restart(plain());
+        let a = h.connect();
+        assert_eq!(ask(&mut h, a, "XRANGE s - +"), "2-1 n 2", "{add}");
+    }
+}
+
+#[test]
+fn a_trim_delays_a_stop_for_a_second_at_most() {
+    let (mut h, [a, b, _]) = connected(plain());
+    ask(&mut h, a, "XADD s * n 0");
+    h.hold(|effect, _| matches!(effect, Effect::Force { .. }));
+    h.send(a, &resp("XADD s MAXLEN 1 * n 1"));
+    h.stop();
+    assert_eq!(ask(&mut h, b, "XLEN s"), "");
+    h.advance_ms(1000);
+    assert!(h.replies(b).starts_with('-'));
+    h.release();
+    h.run();
+    assert_eq!((told(&h.replies(a)), h.stopped), ("1-1".into(), true));
 }
 
 #[test]

@@ -27,6 +27,9 @@ use alloc::vec::Vec;
 /// final anchoring may take longer, as long as it makes progress.
 const STOP_MS_MAX: u64 = 5_000;
 
+/// The longest time for which scripts delay a stop.
+const DRAIN_MS_MAX: u64 = 1_000;
+
 /// How often a start says how far it is. Requests that arrive before the first time wait: most starts are shorter, and
 /// then clients don't notice them.
 const START_REPORT_MS: u64 = 1_000;
@@ -207,9 +210,20 @@ impl Broker {
 
     pub(super) fn stop(&mut self) {
         self.lifecycle.wants_stop = true;
-        if !self.cx.is_serving() {
+        let cx = &mut self.cx;
+        if !cx.is_serving() || cx.draining_until.is_some() {
             return;
         }
+        if self.sessions.delay_stop() {
+            let until = cx.now().after_ms(DRAIN_MS_MAX);
+            cx.timers.reset(&mut cx.draining_until, Some(until), Timer::Stop);
+        } else {
+            self.begin_stop();
+        }
+    }
+
+    fn begin_stop(&mut self) {
+        self.cx.timers.reset(&mut self.cx.draining_until, None, Timer::Stop);
         self.cx.enter(Phase::Stopping);
         self.arm_stop();
         for id in self.waits.ids() {
@@ -232,8 +246,12 @@ impl Broker {
         self.cx.timers.set(self.cx.now().after_ms(STOP_MS_MAX), Timer::Stop);
     }
 
-    /// The stop's timer has fired: halts, unless some logs were anchored since the last time, or copies are waited for.
+    /// The stop's timer has fired: it waits for scripts no longer. Later it halts, unless some logs were anchored since
+    /// the last time, or copies are waited for.
     pub(super) fn stop_takes_long(&mut self) {
+        if self.cx.is_serving() {
+            return self.begin_stop();
+        }
         if self.lifecycle.has_sealed || !self.are_copies_up_to_date() {
             return self.arm_stop();
         }
@@ -249,6 +267,7 @@ impl Broker {
     #[inline]
     pub(super) fn continue_stop(&mut self) -> bool {
         match self.cx.phase() {
+            Phase::Serving if self.cx.draining_until.is_some() && !self.sessions.delay_stop() => self.begin_stop(),
             Phase::Stopping if self.is_settled() => {
                 self.cx.enter(Phase::Anchoring);
                 // All at once: a thousand logs one after the other would take too long.
@@ -285,6 +304,7 @@ impl Broker {
     /// Somebody has called [`Context::halt`](crate::engine::context::Context::halt).
     pub(super) fn halted(&mut self) {
         self.waits = Default::default();
+        self.cx.draining_until = None;
         self.sessions.halted(&self.cx);
     }
 }

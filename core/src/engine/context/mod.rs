@@ -53,6 +53,8 @@ pub(crate) struct Context {
     pub(crate) has_copies: bool,
     /// The largest message that any topic takes. Connections read no larger one.
     pub(crate) message_bytes_max: u32,
+    /// A stop waits for scripts, at most until then. New requests wait too, and are refused when it begins.
+    pub(crate) draining_until: Option<Instant>,
     pub(crate) statistics: Statistics,
     pub(crate) limits: Limits,
     pub(crate) timers: Timers,
@@ -86,6 +88,7 @@ impl Context {
             config: Rc::new(config),
             memory,
             has_copies: false,
+            draining_until: None,
             statistics: Statistics::default(),
             limits: Limits::default(),
             timers: Timers::default(),

@@ -69,6 +69,7 @@ struct Exchange {
     now: Cell<Now>,
     label: Cell<Option<Label>>,
     bytes: Cell<u64>,
+    delays_stop: Cell<bool>,
 }
 
 impl Client {
@@ -157,6 +158,11 @@ impl Client {
         self.0.bytes.set(bytes as u64);
     }
 
+    /// A stop waits a moment for this script, because its reply can't tell that its last requests were refused.
+    pub(crate) fn delay_stop(&self) {
+        self.0.delays_stop.set(true);
+    }
+
     /// The monotonic clock.
     pub(crate) fn now_ms(&self) -> u64 {
         self.0.now.get().monotonic_ns / 1_000_000
@@ -184,6 +190,10 @@ impl Script {
 
     pub(crate) fn order(&self) -> Order {
         self.order
+    }
+
+    pub(crate) fn delays_stop(&self) -> bool {
+        self.client.0.delays_stop.get()
     }
 
     /// What it keeps beside its own small state.

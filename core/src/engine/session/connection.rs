@@ -207,6 +207,10 @@ impl Session {
         !self.scripts.is_empty()
     }
 
+    pub(super) fn delays_stop(&self) -> bool {
+        self.scripts.delay_stop()
+    }
+
     pub(super) fn is_of_script(&self, number: u64) -> bool {
         self.scripts.has(number)
     }

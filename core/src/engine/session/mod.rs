@@ -243,6 +243,11 @@ impl Sessions {
         self.by_id.remove(&id).iter_mut().for_each(|session| session.disarm(cx));
     }
 
+    /// Whether a script runs that a stop waits for.
+    pub(crate) fn delay_stop(&self) -> bool {
+        self.by_id.values().any(|session| session.delays_stop())
+    }
+
     // ---- turns ----
 
     pub(crate) fn has_turns(&self) -> bool {

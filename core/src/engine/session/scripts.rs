@@ -81,6 +81,10 @@ impl Scripts {
         self.running.contains_key(&split(operation).0)
     }
 
+    pub(super) fn delay_stop(&self) -> bool {
+        self.running.values().any(|running| running.script.delays_stop())
+    }
+
     pub(super) fn add(&mut self, number: u64, script: Script) {
         let is_ready = script.order() == Order::Pipelined;
         if is_ready {

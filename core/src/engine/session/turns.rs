@@ -114,6 +114,9 @@ impl Turn {
                 refused => refused,
             };
         }
+        if cx.draining_until.is_some() {
+            return Step::End { is_cut_short: false };
+        }
         if !session.may_take(&cx.config) {
             // That can make room for more replies.
             session.send_due(cx);

@@ -151,6 +151,7 @@ impl Trim {
         run: &Run,
         topic: &TopicRef,
     ) -> Result<(), RequestError> {
+        run.client.delay_stop();
         Trim::check_right(run, topic).await?;
         let Keep::From(place) = self.keep else { return Ok(()) };
         // A time in seconds removes nothing in Redis, and here it would remove everything. A transaction can name its own messages.
