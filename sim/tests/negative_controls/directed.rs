@@ -9,14 +9,14 @@ use plimsoll_sim::batch;
 use plimsoll_sim::copies::{Condition, Machine, Reach, Store};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};
 use plimsoll_sim::kafka::codes::FENCED_MEMBER_EPOCH;
-use plimsoll_sim::kafka::wire;
+use plimsoll_sim::kafka::wire::{self, Parts};
 use plimsoll_sim::mutant::Mutant;
 use plimsoll_sim::tape::Tape;
 use serde_json::{Value, json};
 
 type Story = fn(Option<Planted>) -> bool;
 
-pub(super) const STORIES: [(Planted, Story); 16] = [
+pub(super) const STORIES: [(Planted, Story); 17] = [
     (Planted::KafkaConfigsNotStored, an_answered_config_survives_a_power_loss),
     (Planted::CleanWithoutCopies, a_stop_waits_for_a_copy_that_is_behind),
     (Planted::RunTooOld, an_old_image_is_refused),
@@ -33,6 +33,7 @@ pub(super) const STORIES: [(Planted, Story); 16] = [
     (Planted::PastDeletedLetterComesBack, a_deleted_dead_letter_stays_away),
     (Planted::PastMemberEpochRepeats, a_former_primary_fences_the_members_of_its_successor),
     (Planted::XaddHidesItsLevel, an_entry_that_no_copy_has_gets_no_id),
+    (Planted::PastLocksRunWhileReplicating, a_slow_copy_does_not_shorten_a_lock),
 ];
 
 #[test]
@@ -248,4 +249,38 @@ fn an_entry_that_no_copy_has_gets_no_id(planted: Option<Planted>) -> bool {
     assert_eq!(machine.ask(client, "XADD default * value a\r\n"), "$3\r\n0-1\r\n");
     machine.directories[1].condition = Condition::Hangs;
     machine.ask(client, "XADD default * value b\r\n").starts_with("-NOT_REPLICATED ")
+}
+
+fn a_slow_copy_does_not_shorten_a_lock(planted: Option<Planted>) -> bool {
+    let (mut machine, client) = serving_with(planted, Needed::Majority, 2);
+    for line in ["CREATE @t\n", "OPEN @t g start lease-ms=1000\n", "PUB @t REPLICATED a\n", "PUB @t REPLICATED b\n"] {
+        assert!(!machine.ask(client, line).starts_with("ERR"));
+    }
+    let member = machine.connect();
+    let send = |machine: &mut Machine, name: &str, body: Value| {
+        machine.send_bytes(member, &wire::request(wire::api(name), 1, 0, &body));
+    };
+    let response = |machine: &mut Machine| -> Value {
+        machine.run_until(|machine| machine.runnable().is_empty());
+        wire::take(machine.received(member).expect("it is connected")).expect("a response").1
+    };
+    send(&mut machine, "ShareGroupHeartbeat", json!({"group": "g", "member": "a", "names": ["t"]}));
+    wait(&mut machine, 1);
+    let topic_id = response(&mut machine)["assignment"]["topics"][0]["id"].clone();
+    let body = |epoch: i64, accepted: Option<i64>| {
+        let acknowledgements = Vec::from_iter(accepted.map(|job| json!({"first": job, "last": job, "types": [1]})));
+        json!({"group": "g", "member": "a", "epoch": epoch, "max": 9999, "max_records": 1,
+            "topics": [{"id": topic_id, "partitions": [{"index": 0, "acknowledgements": acknowledgements}]}]})
+    };
+    let only_partition = |response: Value| response.partitions().next().expect("a partition").clone();
+    send(&mut machine, "ShareFetch", body(0, None));
+    assert_eq!(only_partition(response(&mut machine)).list("acquired")[0].int("first"), 0);
+
+    machine.directories[1].condition = Condition::Hangs;
+    send(&mut machine, "ShareFetch", body(1, Some(0)));
+    wait(&mut machine, 2);
+    machine.directories[1].condition = Condition::Works;
+    assert_eq!(only_partition(response(&mut machine)).list("acquired")[0].int("first"), 1);
+    send(&mut machine, "ShareAcknowledge", body(2, Some(1)));
+    only_partition(response(&mut machine)).int("error") == 0
 }
