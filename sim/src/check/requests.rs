@@ -278,6 +278,8 @@ fn answered_one(
                 cells.settle(cell, value, sent.moment, now);
                 durability::cell(history, disks, Claim { log, level: *level, sent: sent.moment }, cell)?;
             }
+            // A group is registered before its first commit, which can then wait for room and be refused.
+            Outcome::Refused(_) if matches!(cell, Cell::Subscribed(_)) && value == YES => {}
             Outcome::Refused(_) | Outcome::Delivered(_) => cells.withdraw(cell, sent.moment),
             _ => {}
         }
