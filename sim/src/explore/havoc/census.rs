@@ -5,7 +5,6 @@ use crate::disk::{SimDisk, Tree};
 use crate::history::log::Log;
 use crate::machine::Machine;
 use crate::stored::messages_in;
-use plimsoll_core::engine::effect::CopyId;
 use plimsoll_core::engine::format::commit_record::{self, Entry};
 use plimsoll_core::engine::format::frame::{self, Decoded, Frame, Kind, LogId, Salt};
 use plimsoll_core::engine::format::layout;
@@ -73,13 +72,9 @@ impl Census {
 
     /// The records in finished segments. `with_kept`: also in those that were put aside.
     pub(super) fn everywhere(&mut self, machine: &Machine, with_kept: bool) -> BTreeSet<Record> {
-        self.in_places(machine, &machine.places(), with_kept)
-    }
-
-    pub(super) fn in_places(&mut self, machine: &Machine, places: &[CopyId], with_kept: bool) -> BTreeSet<Record> {
         let mut records = BTreeSet::new();
-        for place in places {
-            let tree = machine.content_of(*place).tree();
+        for place in machine.places() {
+            let tree = machine.content_of(place).tree();
             self.learn(&tree);
             let topics = if tree.contains_key(layout::TOPICS) { layout::TOPICS } else { layout::TOPICS_OLD };
             for (path, content) in tree {

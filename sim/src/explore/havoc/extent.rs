@@ -24,8 +24,6 @@ pub(crate) struct Extent {
     pub(super) last_path: String,
     /// A stale copy can't heal it: a segment was removed under the broker, or has values that may be deleted.
     pub(super) needs_current_copy: bool,
-    /// A record is left only in a store whose history does not cover it (`unshared.rs`).
-    pub(super) has_lost_unshared: bool,
     /// The records whose last whole copy was damaged.
     pub(super) destroyed: BTreeSet<Record>,
     /// The records that were damaged in a file which was about to replace a whole one.
@@ -79,10 +77,7 @@ impl Extent {
             }
         }
         let has_lost_membership = !self.places_hit(layout::COPIES).is_disjoint(&self.places_hit("copies.spare"));
-        has_lost_membership
-            || self.has_lost_unshared
-            || !self.destroyed.is_empty()
-            || (self.needs_current_copy && self.has_stale_copy)
+        has_lost_membership || !self.destroyed.is_empty() || (self.needs_current_copy && self.has_stale_copy)
     }
 
     /// Whether the files are whole that say which copies are current, and what was removed.

@@ -11,7 +11,6 @@ mod census;
 mod extent;
 mod rescue;
 mod torn;
-mod unshared;
 mod vandal;
 
 pub(super) use census::is_kept_aside;

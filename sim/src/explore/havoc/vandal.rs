@@ -23,7 +23,7 @@ impl World {
         let place = if is_in_copy { copies[self.dice.below("copy", copies.len())] } else { self.primary() };
         let tree = self.machine.content_of(place).tree();
         let Some(path) = self.draw_path(place, &tree) else { return Ok(()) };
-        let (before, unshared) = (self.whole_records(false), self.unshared_records());
+        let before = self.whole_records(false);
         if let Some(content) = &tree[&path] {
             self.damage_file(place, &path, content);
         } else {
@@ -40,9 +40,7 @@ impl World {
                 gone.extend(self.note_hit(place, file, content));
             }
         }
-        let has_lost_unshared = !unshared.is_empty() && !unshared.is_subset(&self.records_in_directories());
         let extent = self.extent();
-        extent.has_lost_unshared |= has_lost_unshared;
         extent.destroyed.extend(extent.census.with_carried(gone));
         extent.last_path = path;
         self.give_up_what_looks_torn();
