@@ -28,6 +28,7 @@ mod staged;
 mod stalls;
 mod store_interval;
 mod streams;
+mod unfinished;
 
 fn config() -> Config {
     Config { segment_bytes: 512, ballast_bytes: 0, space_ahead: 0, idle_anchor_ms: 60_000, ..Config::default() }

@@ -1,4 +1,4 @@
-//! One failed read is no damage: a start must not replace that file by the older one of a copy (P3, P5, P12, P20).
+//! A read that fails by chance is no damage: a start must not replace that file by the older one of a copy (P3, P5, P12, P20).
 
 use super::{machine, set, started};
 use plimsoll_core::effect::{CopyId, Effect, EffectId};
@@ -44,6 +44,17 @@ fn reads_small_file(disk: &SimDisk, id: EffectId) -> bool {
 
 #[test]
 fn p20_one_failed_read_at_a_start_undoes_no_change() {
+    reads_fail_at_a_start(1, |report| report.starts_with("HEALED "));
+}
+
+/// The history can come from its spare then.
+#[test]
+fn p20_two_failed_reads_at_a_start_undo_no_change() {
+    reads_fail_at_a_start(2, |report| report.starts_with("HEALED ") && report.ends_with(" from=disk1"));
+}
+
+/// Lets so many reads in a row fail, from each read of a start on.
+fn reads_fail_at_a_start(in_a_row: usize, is_wrong: fn(&str) -> bool) {
     let changed = |machine: &Machine| {
         let mut tree = machine.directories[0].disk.tree();
         tree.retain(|path, _| path.starts_with("topics/") && !path.contains(layout::TMP));
@@ -59,7 +70,7 @@ fn p20_one_failed_read_at_a_start_undoes_no_change() {
             let (copy, id) = machine.runnable()[0];
             if copy == CopyId(0) && reads_small_file(&machine.directories[0].disk, id) {
                 reads += 1;
-                if reads == failing {
+                if (failing..failing + in_a_row).contains(&reads) {
                     set(&mut machine, 0, Condition::Fails);
                 }
             }
@@ -67,7 +78,8 @@ fn p20_one_failed_read_at_a_start_undoes_no_change() {
             set(&mut machine, 0, Condition::Works);
         }
         assert_eq!(changed(&machine), before, "read {failing}");
-        assert!(machine.reports.iter().all(|report| report.name != "HEALED"), "read {failing}: {:?}", machine.reports);
+        let wrong = machine.reports.iter().map(ToString::to_string).find(|report| is_wrong(report));
+        assert_eq!(wrong, None, "read {failing}");
         if reads < failing {
             assert!(machine.is_ready() && reads > 10);
             break;

@@ -99,7 +99,7 @@ impl Comparison<'_> {
                 let Some(id) = small::log_id(&lane, &dir).await else { continue };
                 if let Some(pending) = redo.get(&id) {
                     let pair = self.source.pair(&self.recorder.get(), &lane, self.config, &dir, id);
-                    let pair = LogPair { copy: &self.copy.beside(&lane), is_from_commit_log: true, ..pair };
+                    let pair = LogPair { copy: &self.copy.beside(&lane), may_predate_runs: true, ..pair };
                     compared.push((id, compare_frames(&pair, pending).await));
                 }
             }

@@ -11,7 +11,7 @@
 //! | a tombstone | fetched, except those of this key: a run takes their place |
 //! | nothing | not fetched, so they count as damaged |
 //!
-//! For the values in the copy's commit log, its own run of this kind counts as nothing.
+//! For the values in the copy's commit log or in an unfinished copy, its own run of this kind counts as nothing.
 //!
 //! Damage can hide such a run. So in a compacted topic a copy that was away must also reach past all damage in the
 //! closed segments. What a current copy lacks at its end was not `REPLICATED`, and is lost as with the primary's disk.
@@ -114,7 +114,7 @@ impl Missed {
         let (mut offset, shared_end) = (run.start, pair.shared_end);
         while offset < run.end {
             let record = copy.seek(offset).await.filter(|it| it.offsets.start <= offset && it.kind != Kind::LostRun);
-            let record = record.filter(|it| !(pair.is_from_commit_log && it.may_hide_tombstone()));
+            let record = record.filter(|it| !(pair.may_predate_runs && it.may_hide_tombstone()));
             let Some(record) = record.filter(|_| run.end <= shared_end && self.tombstones.len() < TOMBSTONES_MAX)
             else {
                 self.unknown_end = run.end;

@@ -69,6 +69,8 @@ pub(crate) struct Healing {
     pub(crate) only: Option<BTreeSet<String>>,
     /// The directory was a copy until this start, so others can be ahead of it.
     pub(crate) is_takeover: bool,
+    /// As [`Suspect::was_primary`].
+    was_primary: bool,
     /// The offsets after the end of a log that a copy has, and that there was no room for, by the log's directory.
     pub(crate) unfetched: BTreeMap<String, Range<u64>>,
     aside: Aside,
@@ -134,6 +136,7 @@ impl Healing {
             needs_default: had_copies && found.is_none() && fetched.is_none(),
             only: None,
             is_takeover: false,
+            was_primary: own.first,
             unfetched: BTreeMap::new(),
             io: io.clone(),
             mode,
@@ -506,6 +509,7 @@ impl Healing {
             history,
             dir,
             id,
+            found: log,
             end,
             forced_end,
             consumed_end,
@@ -513,6 +517,7 @@ impl Healing {
             takes_stale,
             is_new: takes_stale && self.mode == Mode::Start,
             is_takeover,
+            was_primary: self.was_primary,
         };
         let plan = suspect.plan(&self.sources).await?;
         let (files, before) = (plan.files(dir), self.healed.len());

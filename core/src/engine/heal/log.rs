@@ -26,6 +26,7 @@ use crate::engine::format::{layout, offset_file, producers};
 use crate::engine::io::Io;
 use crate::engine::log::index::Index;
 use crate::engine::log::{Trouble, files};
+use crate::engine::recovery::inspect::TopicFindings;
 use crate::engine::recovery::reading::list_or_nothing;
 use crate::engine::settings::Settings;
 use alloc::collections::BTreeSet;
@@ -41,6 +42,8 @@ pub(super) struct Suspect<'a> {
     pub(super) history: &'a History,
     pub(super) dir: &'a str,
     pub(super) id: LogId,
+    /// What recovery has just read of it.
+    pub(super) found: Option<&'a TopicFindings>,
     /// Where recovery has found its end. `None`: it is corrupt or missing.
     pub(super) end: Option<u64>,
     /// The commit log shows that everything below this offset was forced in its files.
@@ -55,6 +58,8 @@ pub(super) struct Suspect<'a> {
     pub(super) is_new: bool,
     /// The directory was a copy until this start, so others can be ahead of it.
     pub(super) is_takeover: bool,
+    /// No other directory is ahead of this one, so an unfinished copy has only what this one has had.
+    pub(super) was_primary: bool,
 }
 
 /// What can be healed.
@@ -127,7 +132,8 @@ impl Plan<'_> {
 impl<'a> Suspect<'a> {
     pub(super) async fn plan(&self, sources: &'a [Source]) -> Result<Plan<'a>, Trouble> {
         let Suspect { io, history, dir, id, .. } = *self;
-        let slot = small::slot(io, dir, &id).await;
+        // See `was_just_read`.
+        let slot = small::slot(io, dir, &id).await.or_else(|| self.found?.slots.current());
         let mut plan = Plan {
             sources: Vec::new(),
             unconnected: Vec::new(),
@@ -194,6 +200,30 @@ impl<'a> Suspect<'a> {
         Ok(plan)
     }
 
+    async fn merger(&self, sources: &[&'a Source]) -> Merger<'a> {
+        let mut merger = Merger::open(self.io, self.config, self.history, sources, self.dir, self.id).await;
+        // A whole log lacks nothing that is known to have been durable.
+        if self.was_primary && self.end.is_none() {
+            for source in sources {
+                merger.add_unfinished(source).await;
+            }
+        }
+        merger
+    }
+
+    /// Whether recovery has read this file whole. Then a read that fails now shows no damage.
+    ///
+    /// Crash story: a purge was durable, and had not reached the store. At the next start recovery read the watermark,
+    /// and healing could not. The store's older file replaced it, and the purged messages came back (P12).
+    fn was_just_read(&self, file: &SmallFile) -> bool {
+        self.found.is_some_and(|log| match file {
+            SmallFile::Toml => log.has_toml,
+            SmallFile::Watermark => log.slots.current().is_some(),
+            SmallFile::Group(name) => log.groups.iter().any(|(group, _)| group == name),
+            SmallFile::Producers => log.dedup.is_stored && self.end.is_some(),
+        })
+    }
+
     /// The runs of a copy are used only in a closed segment, so an empty last one must be made anew.
     async fn missing_base(&self, plan: &Plan<'a>) -> Option<u64> {
         for source in plan.sources.iter().filter(|source| source.is_current(self.history, &self.id)) {
@@ -231,7 +261,7 @@ impl<'a> Suspect<'a> {
 
     /// Returns the leaders that the plan needs.
     async fn plan_segments(&self, plan: &mut Plan<'a>, check_from: u64) -> Result<Leaders, Trouble> {
-        let mut merger = Merger::open(self.io, self.config, self.history, &plan.sources, self.dir, self.id).await;
+        let mut merger = self.merger(&plan.sources).await;
         let own = merger.own_bases().to_vec();
         // Without its watermark the primary can't tell a segment that was removed from one that has vanished.
         let in_copies = merger.first_base().map(|first| first.max(plan.start_in_copies));
@@ -248,7 +278,7 @@ impl<'a> Suspect<'a> {
             if merger.merge(*base..u64::MAX, None).await?.hole.is_some_and(|hole| hole < start) {
                 *base = start;
             }
-            merger = Merger::open(self.io, self.config, self.history, &plan.sources, self.dir, self.id).await;
+            merger = self.merger(&plan.sources).await;
         }
         merger.leaders = plan.leaders.take();
         for (at, &base) in bases.iter().enumerate() {
@@ -340,6 +370,9 @@ impl<'a> Suspect<'a> {
                 if file == SmallFile::Producers {
                     self.plan_newer_producers(plan, &current, &own).await;
                 }
+                continue;
+            }
+            if self.was_just_read(&file) {
                 continue;
             }
             for source in &current {
@@ -449,7 +482,7 @@ impl<'a> Suspect<'a> {
         aside: &mut Aside,
         healed: &mut Vec<HealedFile>,
     ) -> Result<bool, Trouble> {
-        let Suspect { io, config, history, dir, id, .. } = *self;
+        let Suspect { io, dir, id, .. } = *self;
         for inner in layout::inner_dirs(into) {
             // One that exists must stay while the log has the clean mark.
             if io.list(&inner).await.is_err() {
@@ -466,7 +499,7 @@ impl<'a> Suspect<'a> {
             stage.replace(io, &layout::watermark(into), watermark::new_file(&slot).into()).await?;
             healed.extend(plan.slot_from.map(|source| HealedFile { file, from: source.name.clone(), kept }));
         }
-        let mut merger = Merger::open(io, config, history, &plan.sources, dir, id).await;
+        let mut merger = self.merger(&plan.sources).await;
         merger.leaders = Some(plan.leaders.clone().unwrap_or_default());
         for NewSegment { offsets, hole, from, is_damaged, removed_below } in &plan.segments {
             merger.removed_below = *removed_below;

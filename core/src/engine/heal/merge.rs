@@ -107,8 +107,10 @@ struct Donor<'a> {
     shared_end: u64,
     /// It has not gone its own way, so what it has packed or given up is gone for the primary too.
     is_ancestor: bool,
-    /// As [`LogPair::is_from_commit_log`].
-    is_commit_log: bool,
+    /// As [`LogPair::may_predate_runs`].
+    may_predate_runs: bool,
+    /// It is from [`Source::unfinished`].
+    is_unfinished: bool,
 }
 
 impl<'a> Donor<'a> {
@@ -121,7 +123,8 @@ impl<'a> Donor<'a> {
             records,
             shared_end: u64::MAX,
             is_ancestor: true,
-            is_commit_log: false,
+            may_predate_runs: false,
+            is_unfinished: false,
         }
     }
 
@@ -159,12 +162,7 @@ impl<'a> Merger<'a> {
         let mut donors = Vec::from([Donor::own("", records)]);
         for source in sources {
             let (shared_end, is_ancestor) = (source.shared_end(history, &id), source.ancestor(history).is_some());
-            // It can have an earlier log of the same name.
-            let has_log = async || match small::log_id(&source.io, dir).await {
-                Some(other) => other == id,
-                None => Records::open(&source.io, dir, id).await.seek(0).await.is_some(),
-            };
-            if shared_end > 0 && has_log().await {
+            if shared_end > 0 && has_log(&source.io, dir, id).await {
                 let records = Records::open(&source.io, dir, id).await;
                 donors.push(Donor::of_copy(source, records, shared_end, is_ancestor));
             }
@@ -197,13 +195,24 @@ impl<'a> Merger<'a> {
         self.donors.push(Donor::own(name, records));
     }
 
+    /// Adds the records of [`Source::unfinished`], without its runs. They are used where no whole copy has any.
+    pub(super) async fn add_unfinished(&mut self, source: &'a Source) {
+        if let Some(unfinished) = source.unfinished(self.history).await
+            && has_log(&unfinished.io, &self.dir, self.id).await
+        {
+            let records = Records::open(&unfinished.io, &self.dir, self.id).await;
+            let donor = Donor::of_copy(unfinished, records, unfinished.shared_end(self.history, &self.id), false);
+            self.donors.push(Donor { may_predate_runs: true, is_unfinished: true, ..donor });
+        }
+    }
+
     async fn add_commit_logs(&mut self) {
         for source in core::mem::take(&mut self.unread) {
             let shared_end = |log: &LogId| source.shared_end(self.history, log);
             let CommitRecords { redo, has_failed } = CommitRecords::read_freed(self.io, &source.io, shared_end).await;
             let records = Records::of_freed(&source.io, self.id, &redo, has_failed);
             let donor = Donor::of_copy(source, records, shared_end(&self.id), false);
-            self.donors.push(Donor { is_commit_log: true, ..donor });
+            self.donors.push(Donor { may_predate_runs: true, ..donor });
         }
     }
 
@@ -223,7 +232,7 @@ impl<'a> Merger<'a> {
 
     /// The base offsets of all segments that the primary should have, from the one that contains `start`.
     pub(crate) fn bases(&self, start: u64) -> Vec<u64> {
-        let ancestors = self.donors.iter().filter(|donor| donor.is_ancestor);
+        let ancestors = self.donors.iter().filter(|donor| donor.is_ancestor || donor.is_unfinished);
         let all = ancestors.flat_map(|donor| donor.records.bases.iter().filter(|base| **base < donor.shared_end));
         let all: BTreeSet<u64> = all.copied().collect();
         let first = all.range(..=start).next_back().copied().unwrap_or(start);
@@ -375,14 +384,14 @@ impl<'a> Merger<'a> {
 
     /// Judges the record that a donor has just found, from this offset on.
     async fn judge(&mut self, at: usize, offset: u64) -> (Verdict, u64) {
-        let Donor { records, copy, shared_end, missed, outcomes, is_commit_log, .. } = &mut self.donors[at];
+        let Donor { records, copy, shared_end, missed, outcomes, may_predate_runs, .. } = &mut self.donors[at];
         let record = records.current().expect("it was just found");
         let end = record.offsets.end;
         let Some(copy) = copy.filter(|_| has_key(record) || outcomes::concerns(&record.frame())) else {
             return (Verdict::Safe, end);
         };
         let pair = copy.pair(self.history, self.io, self.config, &self.dir, self.id);
-        let pair = LogPair { shared_end: *shared_end, is_from_commit_log: *is_commit_log, ..pair };
+        let pair = LogPair { shared_end: *shared_end, may_predate_runs: *may_predate_runs, ..pair };
         let fetch = outcomes.judge(&pair, self.transactions.as_ref(), &record.frame()).await;
         match fetch {
             Fetch::Unchanged => {}
@@ -477,6 +486,14 @@ impl Lead {
         if needs_marker {
             self.markers_end = self.markers_end.min(offset);
         }
+    }
+}
+
+/// A copy can have an earlier log of the same name.
+async fn has_log(copy: &Io, dir: &str, id: LogId) -> bool {
+    match small::log_id(copy, dir).await {
+        Some(other) => other == id,
+        None => Records::open(copy, dir, id).await.seek(0).await.is_some(),
     }
 }
 

@@ -237,7 +237,7 @@ impl Search {
             None => u64::MAX,
         });
         let record = record.filter(|record| record.offsets.start <= offset && record.kind != Kind::LostRun);
-        if is_removed && record.is_none_or(|record| pair.is_from_commit_log && record.may_hide_marker()) {
+        if is_removed && record.is_none_or(|record| pair.may_predate_runs && record.may_hide_marker()) {
             self.unknown_end = self.next;
         }
         ending(record?.frame(), is_removed)

@@ -11,8 +11,11 @@ use crate::engine::format::{layout, names};
 use crate::engine::io::Io;
 use crate::engine::log::history;
 use crate::engine::recovery::inspect::TopicFindings;
+use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
 use alloc::string::String;
+use core::cell::OnceCell;
 use core::ops::Range;
 
 /// A copy that can be read.
@@ -40,6 +43,8 @@ pub(crate) struct Source {
     letters_without_journal: BTreeSet<String>,
     /// The directories of the logs whose dead letters start there after their end here.
     topics_without_letters: BTreeSet<String>,
+    /// See [`Source::unfinished`].
+    unfinished: OnceCell<Box<Source>>,
 }
 
 /// One log in the primary and in a copy.
@@ -53,9 +58,9 @@ pub(crate) struct LogPair<'a> {
     pub(crate) shared_end: u64,
     /// As [`Source::is_current`].
     pub(crate) is_current: bool,
-    /// The frames to judge come from the copy's commit log. Nothing compacts that, so it can have a value or an aborted
-    /// record whose tombstone or marker the copy's own segments have removed.
-    pub(crate) is_from_commit_log: bool,
+    /// The frames to judge can be a value or an aborted record whose tombstone or marker the copy's own segments have
+    /// removed. They come from its commit log, which nothing compacts, or from [`Source::unfinished`].
+    pub(crate) may_predate_runs: bool,
 }
 
 impl Source {
@@ -75,7 +80,23 @@ impl Source {
             unconnected: BTreeSet::new(),
             letters_without_journal: BTreeSet::new(),
             topics_without_letters: BTreeSet::new(),
+            unfinished: OnceCell::new(),
         }
+    }
+
+    /// The new topics of this copy, if it was being made in the primary's last epoch. Only they have the records of
+    /// that epoch. But they may lack any file, and one file can be older than another.
+    ///
+    /// Crash story: the broker was killed soon after a start, and a segment was lost. The next start was refused,
+    /// although every copy had its messages in `topics.new` (P20).
+    pub(super) async fn unfinished(&self, own: &History) -> Option<&Source> {
+        if self.unfinished.get().is_none() {
+            let name = format!("{}/{}", self.name, layout::TOPICS_NEW);
+            let opened = Source::open(name, self.io.reading_new_topics(), Membership::default()).await;
+            self.unfinished.get_or_init(|| Box::new(opened));
+        }
+        let unfinished = self.unfinished.get()?;
+        unfinished.history.as_ref()?.epoch().is(own.epoch()).then_some(unfinished)
     }
 
     /// If it has neither a history nor copies, it counts as of epoch 0 as far as its records agree with the primary's.
@@ -349,7 +370,7 @@ impl Source {
         id: LogId,
     ) -> LogPair<'a> {
         let (shared_end, is_current) = (self.shared_end(own, &id), self.is_current(own, &id));
-        LogPair { primary, copy: &self.io, config, dir, id, shared_end, is_current, is_from_commit_log: false }
+        LogPair { primary, copy: &self.io, config, dir, id, shared_end, is_current, may_predate_runs: false }
     }
 
     fn first_missed_start<'a>(&self, own: &'a History) -> Option<&'a Epoch> {

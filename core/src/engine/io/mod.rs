@@ -14,7 +14,7 @@ use crate::engine::effect::{
 use crate::engine::event::Now;
 use crate::engine::format::compression::Decoders;
 use crate::engine::format::features::FrameFeatures;
-use crate::engine::format::names;
+use crate::engine::format::{layout, names};
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::rc::{Rc, Weak};
@@ -269,6 +269,8 @@ pub(crate) struct Io {
     copy: Option<CopyId>,
     /// How many nanoseconds an effect may take. 0 once one has taken longer.
     timeout: Option<Rc<Timeout>>,
+    /// See [`Io::reading_new_topics`].
+    reads_new_topics: bool,
 }
 
 impl Io {
@@ -290,18 +292,40 @@ impl Io {
     }
 
     pub(crate) fn new() -> Io {
-        Io { shared: Rc::default(), owner: Owner::Nobody, lane: None, results: None, copy: None, timeout: None }
+        Io {
+            shared: Rc::default(),
+            owner: Owner::Nobody,
+            lane: None,
+            results: None,
+            copy: None,
+            timeout: None,
+            reads_new_topics: false,
+        }
     }
 
     /// Returns an `Io` whose completions go to `owner`.
     pub(crate) fn owned_by(&self, owner: Owner) -> Io {
         let results = matches!(owner, Owner::Task(_)).then(Rc::default);
-        Io { shared: self.shared.clone(), owner, lane: None, results, copy: None, timeout: None }
+        Io {
+            shared: self.shared.clone(),
+            owner,
+            lane: None,
+            results,
+            copy: None,
+            timeout: None,
+            reads_new_topics: false,
+        }
     }
 
     /// Returns an `Io` for the same owner whose effects are carried out on a copy of the data directory.
     pub(crate) fn on_copy(&self, copy: CopyId) -> Io {
         Io { copy: Some(copy), ..self.clone() }
+    }
+
+    /// Returns an `Io` for the same copy that lists and opens what is in [`layout::TOPICS_NEW`], as if that had taken the
+    /// place of [`layout::TOPICS`].
+    pub(crate) fn reading_new_topics(&self) -> Io {
+        Io { reads_new_topics: true, ..self.clone() }
     }
 
     /// The same `Io` for a future that [`side_by_side`] runs.
@@ -378,7 +402,13 @@ impl Io {
     }
 
     /// Names the copy on which the effect is carried out.
-    fn addressed(&self, effect: Effect) -> Effect {
+    fn addressed(&self, mut effect: Effect) -> Effect {
+        if self.reads_new_topics
+            && let Effect::List { dir: path } | Effect::Open { path, .. } = &mut effect
+            && layout::is_in(path, layout::TOPICS)
+        {
+            *path = layout::in_copy(layout::TOPICS_NEW, path);
+        }
         match self.copy {
             Some(copy) => Effect::OnCopy { copy, effect: Box::new(effect) },
             None => effect,
