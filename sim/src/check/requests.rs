@@ -279,7 +279,9 @@ fn answered_one(
                 durability::cell(history, disks, Claim { log, level: *level, sent: sent.moment }, cell)?;
             }
             // A group is registered before its first commit, which can then wait for room and be refused.
-            Outcome::Refused(_) if matches!(cell, Cell::Subscribed(_)) && value == YES => {}
+            // But a request that its client may not send changes nothing (P14).
+            Outcome::Refused(why) if matches!(cell, Cell::Subscribed(_)) && value == YES && *why != Refusal::Denied => {
+            }
             Outcome::Refused(_) | Outcome::Delivered(_) => cells.withdraw(cell, sent.moment),
             _ => {}
         }
