@@ -322,8 +322,8 @@ impl Io {
         Io { copy: Some(copy), ..self.clone() }
     }
 
-    /// Returns an `Io` for the same copy that lists and opens what is in [`layout::TOPICS_NEW`], as if that had taken the
-    /// place of [`layout::TOPICS`].
+    /// Returns an `Io` for the same copy that lists and opens what is in [`layout::TOPICS_NEW`], as if that had taken
+    /// the place of [`layout::TOPICS`].
     pub(crate) fn reading_new_topics(&self) -> Io {
         Io { reads_new_topics: true, ..self.clone() }
     }
