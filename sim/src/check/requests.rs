@@ -278,10 +278,10 @@ fn answered_one(
                 cells.settle(cell, value, sent.moment, now);
                 durability::cell(history, disks, Claim { log, level: *level, sent: sent.moment }, cell)?;
             }
+            // A request that its client may not send changes nothing (P14).
+            Outcome::Refused(Refusal::Denied) => cells.withdraw(cell, sent.moment),
             // A group is registered before its first commit, which can then wait for room and be refused.
-            // But a request that its client may not send changes nothing (P14).
-            Outcome::Refused(why) if matches!(cell, Cell::Subscribed(_)) && value == YES && *why != Refusal::Denied => {
-            }
+            Outcome::Refused(_) if matches!(cell, Cell::Subscribed(_)) && value == YES => {}
             Outcome::Refused(_) | Outcome::Delivered(_) => cells.withdraw(cell, sent.moment),
             _ => {}
         }

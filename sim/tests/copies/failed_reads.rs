@@ -1,4 +1,5 @@
-//! A read that fails by chance is no damage: a start must not replace that file by the older one of a copy (P3, P5, P12, P20).
+//! A read that fails by chance is no damage: a start must not replace that file by the older one of a copy
+//! (P3, P5, P12, P20).
 
 use super::{machine, set, started};
 use plimsoll_core::effect::{CopyId, Effect, EffectId};
