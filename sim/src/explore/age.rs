@@ -76,9 +76,10 @@ impl World {
         }
         // Merges and compactions come in steps. The slack is less than what 28 days would leak at one item a day.
         // A step can be as large as the slack, but a leak has taken three quarters of that a week before.
+        // The second week can miss the highest step, but a leak also goes on after the third.
         let leaks = |amount: fn(&Usage) -> u64, slack: u64| {
-            let early = amount(&weeks[1]);
-            amount(&weeks[WEEKS - 1]) > early + slack && amount(&weeks[WEEKS - 2]) > early + slack * 3 / 4
+            let [_, second, third, _, fifth, sixth] = weeks.each_ref().map(amount);
+            sixth > second + slack && fifth > second + slack * 3 / 4 && sixth > third + slack / 4
         };
         if leaks(|week| week.memory_bytes, 4096)
             || leaks(|week| week.files, 20)
