@@ -1,6 +1,6 @@
 # plimsoll-sim tape 2
 # mutant planted-past-repair-trusts-cached-watermark
-# P20 after step 75
+# P20 after step 76
 # after a repair the copies do not become complete: Some(Halted("topic orders: missing-segment"))
 plan, directories: 2
 plan, thresholds divided by: 4096
@@ -31,7 +31,9 @@ action 67, hit 1, hundreds of µs #7: 63
 action 67, hit 1, hundreds of µs #8: 19
 action 67, hit 3, the broker: is killed
 action 67, hit 3, file: topics/orders/log/00000000000000000000.log
+action 67, hit 4, in a copy: yes
+action 67, hit 4, file: topics.new/orders/log/00000000000000000000.log
 action 67, afterwards, the repair loses power: yes
-action 67, afterwards, after tens of effects: 41
+action 67, afterwards, after tens of effects: 38
 action 67, afterwards, disk0, dirty sectors of topics/orders/watermark: each by itself
 action 67, afterwards, disk0, sector 0 of topics/orders/watermark: unforced version 0
