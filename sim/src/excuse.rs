@@ -91,7 +91,7 @@ excuses! {
     /// One round of damage, if it has hit the files that say which copies are current.
     LostHistory, "lost-history",
         "If no current copy has the history either, stale copies heal nothing, and Kafka's leader epochs are lost";
-    /// The time limit of the jobs whose read has failed. They are read again after a minute.
+    /// Nothing: a job whose read has failed is read again in time. Released programs can name this row.
     UnreadableJob, "unreadable-job", "sets a damaged message aside, counts it, and hands out all others";
 
     // ---- one disk ----

@@ -291,7 +291,7 @@ fn p7_an_unreadable_message_does_not_block_the_others() {
     let others: String = (0..40).filter(|offset| *offset != hurt).map(|n| format!("MSG {n} {n}\n")).collect();
     assert_eq!(h.ask(a, b"RESERVE q 40 0 1000000\n"), format!("{others}END 39\n"));
     assert!(h.ask(a, b"QUEUES\n").contains(" ready=0 reserved=39 delayed=0 "));
-    h.advance_ms(59_999);
+    h.advance_ms(29_999);
     assert_eq!(h.ask(a, b"RESERVE q 1 0 1000000\n"), "END 0\n");
     h.advance_ms(1);
     fails(&mut h);
@@ -301,7 +301,7 @@ fn p7_an_unreadable_message_does_not_block_the_others() {
     // A consumer that waits gets it as soon as it can be read.
     h.advance_ms(1000);
     assert_eq!(h.ask(a, b"RESERVE q 1 60000 1000000\n"), "");
-    h.advance_ms(59_000);
+    h.advance_ms(29_000);
     assert_eq!(h.replies(a), format!("MSG {hurt} {hurt}\nEND 1\n"));
     assert!(h.ask(a, b"QUEUES\n").contains(" damaged=0 "));
 }

@@ -40,11 +40,6 @@ impl World {
         self.consumers_resume()?;
         self.transactions_end()?;
         self.all_partitions_get_owners()?;
-        // A work queue sets a message aside for a whole minute if it can't be read. If compaction has removed it by
-        // then, the queue reports a gap. Only the idle timer forces that record, at its second check at the latest.
-        if !self.history.excuses.must_check("P22", self.history.excuses.covering(Excuse::UnreadableJob, 0)) {
-            self.wait((3 * self.machine.config.idle_anchor_ms).max(10_000))?;
-        }
         if self.dice.percent("a client names whole topics", self.plan.with(Feature::Partitions, 50)) {
             self.consume_whole_topics()?;
         }

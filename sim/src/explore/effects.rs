@@ -4,7 +4,6 @@ use super::coverage::{EffectFate, Phase};
 use super::state::{Aim, Flow, MILLIS, Trigger, World, fail};
 use crate::check::{clean_mark, effects, removal};
 use crate::disk::{EffectKind, FailedForce, Fault};
-use crate::excuse::Excuse;
 use crate::feature::Hazard;
 use crate::paths;
 use crate::trace::{Kind, Lane};
@@ -146,9 +145,6 @@ impl World {
         }
         if error != IoErrorKind::NoSpace {
             (self.history.process.had_io_error, self.has_page_cache) = (true, false);
-        }
-        if kind == EffectKind::Read {
-            self.history.grant(Excuse::UnreadableJob);
         }
         fault
     }

@@ -120,9 +120,6 @@ impl World {
         (self.history.now_ns, self.history.wall_ms) = (now.monotonic_ns, now.wall_ms);
         self.history.wall_max_ms = self.history.wall_max_ms.max(now.wall_ms);
         self.note_full_disk();
-        if self.history.is_damaged {
-            self.history.grant(Excuse::UnreadableJob);
-        }
         self.read_reports()?;
         for number in 0..self.clients.len() {
             while self.receive(number)? {}

@@ -73,9 +73,10 @@ const WAITING_BYTES_MAX: u64 = 64 << 20;
 /// How many marks of one log are remembered that the copies have not reached yet. Later ones are joined.
 const MARKS_MAX: u32 = 16;
 
-/// The pause before a lost copy is made again: the first one, and the longest.
+/// The pause before a lost copy is made again: the first one, and the longest. A copy that comes back just after an
+/// attempt must count again within 60 s (P22).
 const RETRY_NS: u64 = 1_000_000_000;
-const RETRY_NS_MAX: u64 = 60_000_000_000;
+const RETRY_NS_MAX: u64 = 30_000_000_000;
 /// A copy that waits for the operator is looked at this often.
 const HELD_NS: u64 = 2_000_000_000;
 /// Healing waits so many times `--copy-timeout` for a read from a copy, because the answer may save a message.

@@ -24,8 +24,9 @@ use alloc::format;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-/// How long a damaged message is set aside before it is read again. The device may have had a passing failure.
-pub(super) const DAMAGED_MS: u64 = 60_000;
+/// How long a damaged message is set aside before it is read again. The device may have had a passing failure, and
+/// then the job is owed within 60 s (P22).
+pub(super) const DAMAGED_MS: u64 = 30_000;
 /// The same for one whose marker is no longer visible, as after a change to `visible=replicated`.
 const UNDECIDED_MS: u64 = 100;
 
