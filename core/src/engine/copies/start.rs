@@ -155,7 +155,8 @@ async fn update_addresses(
 /// A power loss leaves the same of messages that were only written, so they must not block the start (P8, P11).
 fn report_unfetched(io: &Io, dir: String, offsets: Range<u64>) {
     let reason = "the disk is too full to fetch these offsets from a copy, and nothing shows that they were durable; \
-                  the broker serves without them, and a line COPY_DIFFERED will say where they are kept";
+                  the broker serves without them, and if that copy is complete, a line COPY_DIFFERED will say where \
+                  they are kept";
     let fields = Vec::from([
         ("log", FieldValue::Text(dir)),
         ("from", FieldValue::Number(offsets.start)),

@@ -69,7 +69,7 @@ pub(crate) struct Healing {
     pub(crate) only: Option<BTreeSet<String>>,
     /// The directory was a copy until this start, so others can be ahead of it.
     pub(crate) is_takeover: bool,
-    /// As [`Suspect::was_primary`].
+    /// No other directory is ahead of this one, so an unfinished copy has only what this one has written.
     was_primary: bool,
     /// The offsets after the end of a log that a copy has, and that there was no room for, by the log's directory.
     pub(crate) unfetched: BTreeMap<String, Range<u64>>,
@@ -203,6 +203,9 @@ impl Healing {
             source.has_only_followed = self.mode == Mode::Start
                 && !self.is_takeover
                 && source.ancestor(&self.history) == Some(self.history.epoch());
+            if self.was_primary {
+                source.open_unfinished(&self.history).await;
+            }
             source.may_undo_deletion = source.has_missed_deletion(&self.history, &whole);
             source.limit_if_compacted(&self.history, &whole).await;
             source.limit_if_far_ahead(&self.history, &whole).await;
@@ -432,8 +435,9 @@ impl Healing {
         let groups: BTreeSet<&String> = log.groups.iter().map(|(group, _)| group).collect();
         let mut is_suspect = self.given_up_from(log).is_some()
             || self.history.groups_of(&log.toml.log_id).any(|it| !groups.contains(it));
-        for source in self.sources.iter().filter(|source| source.shared_end(&self.history, &log.toml.log_id) > log.end)
-        {
+        let unfinished = self.sources.iter().filter_map(|source| source.unfinished.as_deref());
+        let sources = self.sources.iter().chain(unfinished);
+        for source in sources.filter(|source| source.shared_end(&self.history, &log.toml.log_id) > log.end) {
             is_suspect =
                 is_suspect || has_more(&source.io.beside(lane), source.membership.clean, log).await == Ok(true);
         }
@@ -517,7 +521,6 @@ impl Healing {
             takes_stale,
             is_new: takes_stale && self.mode == Mode::Start,
             is_takeover,
-            was_primary: self.was_primary,
         };
         let plan = suspect.plan(&self.sources).await?;
         let (files, before) = (plan.files(dir), self.healed.len());

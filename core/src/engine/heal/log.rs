@@ -58,8 +58,6 @@ pub(super) struct Suspect<'a> {
     pub(super) is_new: bool,
     /// The directory was a copy until this start, so others can be ahead of it.
     pub(super) is_takeover: bool,
-    /// No other directory is ahead of this one, so an unfinished copy has only what this one has had.
-    pub(super) was_primary: bool,
 }
 
 /// What can be healed.
@@ -132,7 +130,8 @@ impl Plan<'_> {
 impl<'a> Suspect<'a> {
     pub(super) async fn plan(&self, sources: &'a [Source]) -> Result<Plan<'a>, Trouble> {
         let Suspect { io, history, dir, id, .. } = *self;
-        // See `was_just_read`.
+        // Crash story: a purge was durable, and had not reached the store. At the next start recovery read the
+        // watermark, and healing could not. The store's older file replaced it, and the messages came back (P12).
         let slot = small::slot(io, dir, &id).await.or_else(|| self.found?.slots.current());
         let mut plan = Plan {
             sources: Vec::new(),
@@ -202,23 +201,17 @@ impl<'a> Suspect<'a> {
 
     async fn merger(&self, sources: &[&'a Source]) -> Merger<'a> {
         let mut merger = Merger::open(self.io, self.config, self.history, sources, self.dir, self.id).await;
-        // A whole log lacks nothing that is known to have been durable.
-        if self.was_primary && self.end.is_none() {
-            for source in sources {
-                merger.add_unfinished(source).await;
-            }
+        for source in sources {
+            merger.add_unfinished(source).await;
         }
         merger
     }
 
     /// Whether recovery has read this file whole. Then a read that fails now shows no damage.
-    ///
-    /// Crash story: a purge was durable, and had not reached the store. At the next start recovery read the watermark,
-    /// and healing could not. The store's older file replaced it, and the purged messages came back (P12).
     fn was_just_read(&self, file: &SmallFile) -> bool {
         self.found.is_some_and(|log| match file {
             SmallFile::Toml => log.has_toml,
-            SmallFile::Watermark => log.slots.current().is_some(),
+            SmallFile::Watermark => unreachable!("the watermark is planned before the segments"),
             SmallFile::Group(name) => log.groups.iter().any(|(group, _)| group == name),
             SmallFile::Producers => log.dedup.is_stored && self.end.is_some(),
         })

@@ -197,7 +197,7 @@ impl<'a> Merger<'a> {
 
     /// Adds the records of [`Source::unfinished`], without its runs. They are used where no whole copy has any.
     pub(super) async fn add_unfinished(&mut self, source: &'a Source) {
-        if let Some(unfinished) = source.unfinished(self.history).await
+        if let Some(unfinished) = &source.unfinished
             && has_log(&unfinished.io, &self.dir, self.id).await
         {
             let records = Records::open(&unfinished.io, &self.dir, self.id).await;

@@ -15,7 +15,6 @@ use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
-use core::cell::OnceCell;
 use core::ops::Range;
 
 /// A copy that can be read.
@@ -43,8 +42,8 @@ pub(crate) struct Source {
     letters_without_journal: BTreeSet<String>,
     /// The directories of the logs whose dead letters start there after their end here.
     topics_without_letters: BTreeSet<String>,
-    /// See [`Source::unfinished`].
-    unfinished: OnceCell<Box<Source>>,
+    /// See [`Source::open_unfinished`].
+    pub(super) unfinished: Option<Box<Source>>,
 }
 
 /// One log in the primary and in a copy.
@@ -80,23 +79,29 @@ impl Source {
             unconnected: BTreeSet::new(),
             letters_without_journal: BTreeSet::new(),
             topics_without_letters: BTreeSet::new(),
-            unfinished: OnceCell::new(),
+            unfinished: None,
         }
     }
 
-    /// The new topics of this copy, if it was being made in the primary's last epoch. Only they have the records of
-    /// that epoch. But they may lack any file, and one file can be older than another.
+    /// Opens the new topics of this copy, if it was being made in the primary's last epoch. Only they have the records
+    /// of that epoch. But they may lack any file, and one file can be older than another.
     ///
     /// Crash story: the broker was killed soon after a start, and a segment was lost. The next start was refused,
     /// although every copy had its messages in `topics.new` (P20).
-    pub(super) async fn unfinished(&self, own: &History) -> Option<&Source> {
-        if self.unfinished.get().is_none() {
-            let name = format!("{}/{}", self.name, layout::TOPICS_NEW);
-            let opened = Source::open(name, self.io.reading_new_topics(), Membership::default()).await;
-            self.unfinished.get_or_init(|| Box::new(opened));
+    pub(super) async fn open_unfinished(&mut self, own: &History) {
+        if self.ancestor(own).is_some_and(|epoch| epoch.is(own.epoch()) && self.has_followed(epoch)) {
+            return;
         }
-        let unfinished = self.unfinished.get()?;
-        unfinished.history.as_ref()?.epoch().is(own.epoch()).then_some(unfinished)
+        let name = format!("{}/{}", self.name, layout::TOPICS_NEW);
+        let opened = Source::open(name, self.io.reading_new_topics(), Membership::default()).await;
+        if opened.history.as_ref().is_some_and(|history| history.epoch().is(own.epoch())) {
+            self.unfinished = Some(Box::new(opened));
+        }
+    }
+
+    /// Whether it followed the primary until this epoch ended.
+    fn has_followed(&self, epoch: &Epoch) -> bool {
+        self.is_of(epoch.last_run) && epoch.broken_run != epoch.last_run.1
     }
 
     /// If it has neither a history nor copies, it counts as of epoch 0 as far as its records agree with the primary's.
@@ -303,10 +308,8 @@ impl Source {
     /// Whether it followed the primary for as long as this log was served. Only then are its small files the right ones
     /// (crash story: *the group that went back*).
     pub(crate) fn is_current(&self, own: &History, log: &LogId) -> bool {
-        self.ancestor(own).is_some_and(|epoch| {
-            let has_followed = self.is_of(epoch.last_run) && epoch.broken_run != epoch.last_run.1;
-            has_followed && own.first_offset_after(log, epoch.number).is_none()
-        })
+        self.ancestor(own)
+            .is_some_and(|epoch| self.has_followed(epoch) && own.first_offset_after(log, epoch.number).is_none())
     }
 
     /// Whether a log that the primary lacks speaks of offsets of other logs, which are served without it.
