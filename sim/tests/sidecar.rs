@@ -101,6 +101,22 @@ fn a_sidecar_contains_the_positions_of_frames() {
     }
 }
 
+#[test]
+fn p13_a_search_by_time_does_not_read_the_purged_part_of_a_segment() {
+    // Message 60 is in the active segment or, after more messages, in a closed one.
+    for count in [70, 200] {
+        let mut h = started(Config { segment_bytes: 8192, ..config() });
+        publish(&mut h, "default", count);
+        assert_eq!(segments(&h.disk).len() > 1, count > 70);
+        let c = h.connect();
+        assert_eq!(h.ask(c, b"PURGE 60\n"), "PURGED 60\n");
+        // Whoever reads this gets an error.
+        h.disk.file_mut(&segment(0))[..2000].fill(0xff);
+        assert_eq!(h.ask(c, b"FIND time=0\n"), "FOUND 60\n");
+        assert_eq!(h.ask(c, b"SEEK g time=0\n"), "SOUGHT 60\n");
+    }
+}
+
 /// Changes every sidecar in this way.
 fn change_each(disk: &mut NaiveDisk, how: &mut dyn FnMut(&mut NaiveDisk, &str)) {
     for path in indexes(disk) {

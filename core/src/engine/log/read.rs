@@ -430,11 +430,15 @@ pub(crate) async fn find_time(io: Io, log: LogHandle, time_ms: i64, limit: u64) 
         let Some((base, file)) = base.filter(|(base, _)| *base < limit) else {
             return Ok(limit.max(log.borrow().start()));
         };
-        let Entry { offset, position, .. } =
-            sidecar::begin(&io, &log, base, |places| places.locate_time(time_ms)).await;
+        // Most of the segment can be below the log start, and a walk through that would delay other clients (P13).
+        let start = log.borrow().start();
+        let Entry { offset, position, .. } = sidecar::begin(&io, &log, base, |places| {
+            [places.locate_time(time_ms), places.locate(start)].into_iter().flatten().max_by_key(|entry| entry.offset)
+        })
+        .await;
         // Frames above the limit may not be written yet.
         if offset >= limit {
-            return Ok(limit);
+            return Ok(limit.max(log.borrow().start()));
         }
         let (start, place) = {
             let log = log.borrow();
