@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 
 type Story = fn(Option<Planted>) -> bool;
 
-pub(super) const STORIES: [(Planted, Story); 17] = [
+pub(super) const STORIES: [(Planted, Story); 18] = [
     (Planted::KafkaConfigsNotStored, an_answered_config_survives_a_power_loss),
     (Planted::CleanWithoutCopies, a_stop_waits_for_a_copy_that_is_behind),
     (Planted::RunTooOld, an_old_image_is_refused),
@@ -34,6 +34,7 @@ pub(super) const STORIES: [(Planted, Story); 17] = [
     (Planted::PastMemberEpochRepeats, a_former_primary_fences_the_members_of_its_successor),
     (Planted::XaddHidesItsLevel, an_entry_that_no_copy_has_gets_no_id),
     (Planted::PastLocksRunWhileReplicating, a_slow_copy_does_not_shorten_a_lock),
+    (Planted::PastLostCopyWaitsMinute, a_copy_that_comes_back_just_after_an_attempt_counts_in_time),
 ];
 
 #[test]
@@ -132,6 +133,23 @@ fn a_copy_that_was_lost_is_not_current(planted: Option<Planted>) -> bool {
     machine.directories[1].condition = Condition::Works;
     Vandal::new(&mut machine.directories[0].disk).flip("topics/default/groups/g.offset", 0, 1);
     !starts(&mut machine)
+}
+
+fn a_copy_that_comes_back_just_after_an_attempt_counts_in_time(planted: Option<Planted>) -> bool {
+    let (mut machine, client) = serving_with(planted, Needed::All, 2);
+    machine.directories[1].condition = Condition::Fails;
+    machine.ask(client, "PUB DURABLE b\n");
+    // By then the pause between two attempts has stopped growing.
+    wait(&mut machine, 150);
+    assert!(machine.run_until(|machine| machine.runnable().iter().any(|(copy, _)| *copy == CopyId(1))));
+    assert!(machine.run_until(|machine| machine.runnable().is_empty()));
+    machine.directories[1].condition = Condition::Works;
+    let back_ns = machine.now().monotonic_ns;
+    machine.reports.clear();
+    assert!(machine.run_until(|machine| has_reported(machine, "COPIES")));
+    let client = machine.connect();
+    assert_eq!(machine.ask(client, "PUB REPLICATED c\n"), "OK 2 REPLICATED\n");
+    machine.now().monotonic_ns - back_ns < 60_000_000_000
 }
 
 const CLOSED_SEGMENT: &str = "topics/t/log/00000000000000000000.log";
