@@ -81,6 +81,28 @@ fn p24_a_reader_that_keeps_up_loses_nothing_to_drop_oldest() {
 }
 
 #[test]
+fn p22_a_publisher_does_not_wait_for_one_reprieve_after_another() {
+    const SEGMENTS: usize = 5;
+    let mut k = Kafka::new(Config { segment_bytes: 1000, total_capacity_bytes: 6000, block_bytes: 0, ..plain() });
+    k.expect("CREATE @t on-full=drop-oldest", "CREATED t");
+    let publish = format!("PUB @t DURABLE {}", "x".repeat(800));
+    // Each segment has an open transaction, which holds a message back.
+    for number in 0..SEGMENTS {
+        let mut producer = k.txn_init(&format!("shop-{number}"));
+        k.txn_append(&mut producer, ("t", 0), &[record("k", Some("open"))]);
+        k.expect(&publish, "OK …");
+    }
+    let publishers: Vec<_> = (0..=SEGMENTS).map(|_| k.h.connect()).collect();
+    let mut replies: String = publishers.iter().map(|it| k.h.ask(*it, format!("{publish}\n").as_bytes())).collect();
+    assert!(replies.matches("OK ").count() < SEGMENTS - 2, "most have to wait: {replies}");
+    for _ in 0..41 {
+        k.h.advance_ms(100);
+    }
+    replies.extend(publishers.iter().map(|it| k.h.replies(*it)));
+    assert_eq!(replies.matches("OK ").count(), publishers.len(), "{replies}");
+}
+
+#[test]
 fn the_lag_includes_what_waits_for_a_transaction() {
     let (mut k, producer) = with_open_transaction(plain(), "retain-consumed=yes");
     assert_eq!(k.commit(("t", 0), json!({"offset": 0})), 0);
