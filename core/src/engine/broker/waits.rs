@@ -5,7 +5,7 @@ use crate::engine::context::Context;
 use crate::engine::context::timers::Timer;
 use crate::engine::log::retention::REPRIEVE_MS;
 use crate::engine::operation::{Cause, Operation, Waiters};
-use crate::engine::partition::Partitions;
+use crate::engine::partition::{Partition, Partitions};
 use crate::engine::protocol::{Request, Ticket};
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
@@ -101,12 +101,15 @@ impl Waits {
 
 /// Takes the reprieve from the messages whose room an operation with these causes may need (P22).
 fn hurry_removals(cx: &mut Context, partitions: &Partitions, causes: &[Cause]) {
+    let mut hurry = |partition: &Partition| {
+        if partition.log().hurry_removal() {
+            cx.pump_soon(partition.log().key());
+        }
+    };
     for cause in causes {
         match cause {
-            Cause::Room(log) if log.is_of_topic() => {
-                partitions.get(log.partition).expect("it was just asked").log().hurry_removal(cx);
-            }
-            Cause::Capacity => partitions.iter().for_each(|partition| partition.log().hurry_removal(cx)),
+            Cause::Room(log) if log.is_of_topic() => hurry(partitions.get(log.partition).expect("it was just asked")),
+            Cause::Capacity => partitions.iter().for_each(&mut hurry),
             _ => {}
         }
     }

@@ -21,7 +21,6 @@
 //! after its first record, so `drop-oldest` gives these a short *reprieve*. One can follow another, so a request that
 //! has waited as long as one takes gets its room at once (P22).
 
-use crate::engine::context::Context;
 use crate::engine::event::Now;
 use crate::engine::format::layout;
 use crate::engine::format::producers::{self, Closed};
@@ -204,17 +203,15 @@ impl LogHandle {
         self.borrow_mut().want_roll();
     }
 
-    /// The messages that are certain to be removed get no reprieve, or no more of it.
-    pub(crate) fn hurry_removal(&self, cx: &mut Context) {
+    /// The messages that are certain to be removed get no reprieve, or no more of it. Returns whether that is news.
+    pub(crate) fn hurry_removal(&self) -> bool {
         let log = &mut *self.borrow_mut();
-        if !log.has_transactions() {
-            return;
-        }
         let end = if log.retention.drops_active { log.next() } else { log.retention.wanted };
-        if end > log.retention.overdue {
+        let is_news = log.has_transactions() && end > log.retention.overdue;
+        if is_news {
             log.retention.overdue = end;
-            cx.pump_soon(log.key());
         }
+        is_news
     }
 
     /// Whether segments can be removed. A backup can delay that.
