@@ -275,11 +275,13 @@ impl World {
     fn groups_finish(&mut self, log: usize) -> Flow {
         // The last retries become visible.
         self.until_quiet(None)?;
+        // Only now is the start on the disk that of the readers. During the read, a timer can begin to move it.
+        let start = LogImage::read(&self.history.logs[log].folder(), self.disk()).start;
         let next = self.read_to_end(log)?;
         if self.history.plan_of(log).packs {
             return self.kafka_groups_finish(log, next);
         }
-        self.lag_is_at_most(log, next - LogImage::read(&self.history.logs[log].folder(), self.disk()).start)?;
+        self.lag_is_at_most(log, next - start)?;
         let mut last = None;
         while let Outcome::Delivered(delivery) = self.insist(LINE, &Call::on_log(log, LogOp::Fetch { max: 1000 }))?
             && delivery.span().is_some()
