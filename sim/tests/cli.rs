@@ -175,6 +175,29 @@ fn each_command_names_the_lines_of_a_tape_that_it_ignores() {
 }
 
 #[test]
+fn a_mistake_does_not_make_a_broken_broker_pass() {
+    let dir = dir();
+    for command in ["run", "streams"] {
+        let said = expect(dir.path(), &format!("{command} --mutant drop-parts --count 12 --max-failures 0"), 10);
+        assert!(said.contains("seeds=12 "), "{said}");
+    }
+    for (tape, advice) in [("# plimsoll-sim", "whole tape"), ("# plimsoll-sim tape 2\n# mutant drop-prts\n", "--list")]
+    {
+        fs::write(dir.path().join("a.tape"), tape).unwrap();
+        assert!(expect(dir.path(), "replay --tape a.tape", 2).contains(advice));
+    }
+}
+
+#[test]
+fn a_report_names_the_bug_that_the_broker_was_given() {
+    let dir = dir();
+    let tape = "# plimsoll-sim tape 2\n# mutant drop-parts\naction 1, request: transact\n";
+    fs::write(dir.path().join("a.tape"), tape).unwrap();
+    expect(dir.path(), "report --tape a.tape --html a.html", 10);
+    assert!(fs::read_to_string(dir.path().join("a.html")).unwrap().contains("a, with the bug drop-parts"));
+}
+
+#[test]
 fn a_report_does_not_replace_its_tape() {
     let dir = dir();
     fs::write(dir.path().join("a.tape"), "").unwrap();

@@ -28,8 +28,8 @@ pub(crate) struct Seeds {
     /// Print everything that happened
     #[arg(short, long)]
     verbose: bool,
-    /// Stop after this many failing seeds
-    #[arg(long, default_value_t = 10)]
+    /// Stop after this many failing seeds; 0: never
+    #[arg(long, default_value_t = 10, value_parser = super::run::parse_max_failures)]
     max_failures: u64,
     /// Run a broker with a bug (see `plimsoll-sim mutants --list`)
     #[arg(long, value_name = "NAME")]

@@ -52,8 +52,11 @@ pub(crate) fn read_tape(path: &Path) -> Result<Tape, String> {
 /// With one of these mistakes a failing tape would seem to pass.
 fn check_tape(tape: &Tape) -> Result<(), String> {
     let has_actions = tape.lines.iter().any(|line| line.question.starts_with("action "));
-    match tape.comments.iter().find_map(|comment| comment.strip_prefix("plimsoll-sim tape ")) {
+    let version = tape.comments.iter().find_map(|comment| comment.strip_prefix("plimsoll-sim tape "));
+    let is_cut = matches!(&tape.comments[..], [only] if tape.lines.is_empty() && "plimsoll-sim tape".starts_with(only));
+    match version {
         Some("2") => {}
+        None if is_cut => return Err("it ends within its first line; copy the whole tape".into()),
         None if tape.lines.is_empty() => eprintln!("this tape is empty, so each question gets its harmless answer"),
         None | Some("1") if !has_actions => {
             eprintln!("this tape is of an older world, so its decisions are ignored; version 0.6.0 can replay it");
@@ -69,6 +72,10 @@ fn check_tape(tape: &Tape) -> Result<(), String> {
     if let Some(comment) = tape.comments.iter().find(|comment| comment.starts_with("mutant"))
         && batch::mutant_of(tape).is_none()
     {
+        // A witness is meant to run without its planted bug too, and an older world had other mutants.
+        if version == Some("2") && !comment.starts_with("mutant planted-") {
+            return Err(format!("`# {comment}` names no bug; correct it (see mutants --list), or delete that line"));
+        }
         eprintln!("ignored, because this build has no such bug: # {comment}");
     }
     Ok(())

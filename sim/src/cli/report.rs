@@ -28,7 +28,7 @@ pub(crate) struct Args {
 pub(crate) fn run(args: Args) -> Result<Exit, String> {
     batch::silence_panics();
     let named = parse_mutant(args.mutant.as_deref())?;
-    let (finished, title) = match (&args.tape, args.seed) {
+    let (finished, mut title, mutant) = match (&args.tape, args.seed) {
         (Some(path), _) => {
             let tape = read_tape(path)?;
             if fs::canonicalize(&args.html).is_ok_and(|html| fs::canonicalize(path).ok() == Some(html)) {
@@ -36,16 +36,20 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
             }
             let mutant = named.or_else(|| batch::mutant_of(&tape));
             let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-            (batch::replay(&tape, mutant, true), name)
+            (batch::replay(&tape, mutant, true), name, mutant)
         }
         (None, seed) => {
             let seed = seed.unwrap_or_default();
-            (batch::replay(&tape_of(seed, false, named), named, true), format!("Seed {seed}"))
+            (batch::replay(&tape_of(seed, false, named), named, true), format!("Seed {seed}"), named)
         }
     };
     warn_of_ignored(&finished.unmet);
+    if let Some(mutant) = mutant {
+        title = format!("{title}, with the bug {}", mutant.name());
+    }
     let page = report::render(&finished, &title);
-    fs::write(&args.html, page).map_err(|error| format!("{}: {error}", args.html.display()))?;
+    let advice = "give --html a file in a directory that exists and that you may write";
+    fs::write(&args.html, page).map_err(|error| format!("{}: {error}; {advice}", args.html.display()))?;
     println!("{} after step {}: {}", finished.verdict.promise(), finished.steps, finished.verdict.words());
     Ok(super::exit_of(&finished.verdict))
 }

@@ -8,6 +8,7 @@ use plimsoll_sim::mutant::Mutant;
 use plimsoll_sim::tape::Tape;
 use plimsoll_sim::world::Stats;
 use std::io::IsTerminal;
+use std::num::ParseIntError;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 use std::{fs, thread};
@@ -53,8 +54,8 @@ pub(crate) struct Args {
     /// Directory for the tapes of failing seeds
     #[arg(long, value_name = "DIR", default_value = ".")]
     tapes: PathBuf,
-    /// Stop after this many failing seeds
-    #[arg(long, default_value_t = 10)]
+    /// Stop after this many failing seeds; 0: never
+    #[arg(long, default_value_t = 10, value_parser = parse_max_failures)]
     max_failures: u64,
     /// Give every seed one disk, with kills, power losses and failing effects
     #[arg(long)]
@@ -96,9 +97,14 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     Ok(sum.exit)
 }
 
+pub(crate) fn parse_max_failures(text: &str) -> Result<u64, ParseIntError> {
+    let count = text.parse()?;
+    Ok(if count == 0 { u64::MAX } else { count })
+}
+
 pub(crate) fn parse_mutant(name: Option<&str>) -> Result<Option<Mutant>, String> {
     name.map(|name| {
-        let hint = "plimsoll-sim mutants --list shows all names; a planted bug needs the build of tests/planted/run";
+        let hint = "plimsoll-sim mutants --list shows the names; a planted bug needs the build of tests/planted/run";
         let found = Mutant::named(name).or_else(|| Mutant::named(&format!("planted-{name}")));
         found.ok_or_else(|| format!("unknown mutant {name}; {hint}"))
     })
