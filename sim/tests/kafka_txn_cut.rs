@@ -81,7 +81,7 @@ fn p24_a_reader_that_keeps_up_loses_nothing_to_drop_oldest() {
 }
 
 #[test]
-fn p22_a_publisher_does_not_wait_for_one_reprieve_after_another() {
+fn p24_a_reader_loses_nothing_to_several_cut_transactions() {
     const SEGMENTS: usize = 5;
     let mut k = Kafka::new(Config { segment_bytes: 1000, total_capacity_bytes: 6000, block_bytes: 0, ..plain() });
     k.expect("CREATE @t on-full=drop-oldest", "CREATED t");
@@ -92,14 +92,16 @@ fn p22_a_publisher_does_not_wait_for_one_reprieve_after_another() {
         k.txn_append(&mut producer, ("t", 0), &[record("k", Some("open"))]);
         k.expect(&publish, "OK …");
     }
-    let publishers: Vec<_> = (0..=SEGMENTS).map(|_| k.h.connect()).collect();
-    let mut replies: String = publishers.iter().map(|it| k.h.ask(*it, format!("{publish}\n").as_bytes())).collect();
-    assert!(replies.matches("OK ").count() < SEGMENTS - 2, "most have to wait: {replies}");
-    for _ in 0..41 {
-        k.h.advance_ms(100);
+    for _ in 0..SEGMENTS {
+        let publisher = k.h.connect();
+        k.h.ask(publisher, format!("{publish}\n").as_bytes());
     }
-    replies.extend(publishers.iter().map(|it| k.h.replies(*it)));
-    assert_eq!(replies.matches("OK ").count(), publishers.len(), "{replies}");
+    let (reader, mut received) = (k.h.connect(), 0);
+    for _ in 0..1500 {
+        k.h.advance_ms(10);
+        received += k.h.ask(reader, b"FETCH @t g 999 0\n").matches("MSG ").count();
+    }
+    assert_eq!(received, 2 * SEGMENTS);
 }
 
 #[test]

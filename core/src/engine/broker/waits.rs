@@ -3,9 +3,8 @@
 
 use crate::engine::context::Context;
 use crate::engine::context::timers::Timer;
-use crate::engine::log::retention::REPRIEVE_MS;
 use crate::engine::operation::{Cause, Operation, Waiters};
-use crate::engine::partition::{Partition, Partitions};
+use crate::engine::partition::Partitions;
 use crate::engine::protocol::{Request, Ticket};
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
@@ -56,9 +55,6 @@ impl Parked {
 impl Waits {
     pub(super) fn park(&mut self, cx: &mut Context, partitions: &mut Partitions, parked: Parked) {
         let id = parked.op.id;
-        if cx.now().ms_since(parked.op.received) >= REPRIEVE_MS {
-            hurry_removals(cx, partitions, &parked.causes);
-        }
         for cause in parked.causes.iter().cloned() {
             match cause.partition() {
                 Some(of) => partitions.get_mut(of).expect("it was just asked").wait(cause, id),
@@ -96,21 +92,5 @@ impl Waits {
 
     pub(super) fn ids(&self) -> Vec<Ticket> {
         self.parked.keys().copied().collect()
-    }
-}
-
-/// Takes the reprieve from the messages whose room an operation with these causes may need (P22).
-fn hurry_removals(cx: &mut Context, partitions: &Partitions, causes: &[Cause]) {
-    let mut hurry = |partition: &Partition| {
-        if partition.log().hurry_removal() {
-            cx.pump_soon(partition.log().key());
-        }
-    };
-    for cause in causes {
-        match cause {
-            Cause::Room(log) if log.is_of_topic() => hurry(partitions.get(log.partition).expect("it was just asked")),
-            Cause::Capacity => partitions.iter().for_each(&mut hurry),
-            _ => {}
-        }
     }
 }

@@ -18,8 +18,7 @@
 //!
 //! The policies wait at the first record of an open transaction. `PURGE` and `drop-oldest` can't wait that long, so
 //! a transaction that loses records to them is aborted (P24). No reader could get the messages of other producers
-//! after its first record, so `drop-oldest` gives these a short *reprieve*. One can follow another, so a request that
-//! has waited as long as one takes gets its room at once (P22).
+//! after its first record, so `drop-oldest` gives these a short *reprieve*.
 
 use crate::engine::event::Now;
 use crate::engine::format::layout;
@@ -31,8 +30,8 @@ use crate::engine::units::Instant;
 use alloc::vec::Vec;
 use core::mem;
 
-/// The time for the abort, and for the readers. A publish can have to wait almost twice as long, so P22 bounds it.
-pub(crate) const REPRIEVE_MS: u64 = 2_000;
+/// The time for the abort, and for the readers. A publish can have to wait so long, so P22 bounds it.
+const REPRIEVE_MS: u64 = 2_000;
 
 /// How far the removal of the oldest messages is.
 #[derive(Debug, Default)]
@@ -68,8 +67,6 @@ pub(super) struct Retention {
     /// The clients that wait for a `PURGE`, each with the offset that the log start must reach.
     pub(super) purges: Vec<(u64, Ticket)>,
     reprieve: Option<Reprieve>,
-    /// The messages below this offset get no reprieve, because a request has waited long for their room.
-    overdue: u64,
 }
 
 /// See the module.
@@ -108,8 +105,7 @@ impl Retention {
     }
 
     fn goal(&self) -> u64 {
-        let kept_from = self.reprieve.map_or(u64::MAX, |reprieve| reprieve.first.max(self.overdue));
-        self.wanted.min(kept_from).max(self.allowed)
+        self.reprieve.map_or(self.wanted, |reprieve| self.wanted.min(reprieve.first)).max(self.allowed)
     }
 
     /// Returns its end. A running one is not extended, and what a client purges gets none.
@@ -201,17 +197,6 @@ impl LogHandle {
     #[inline]
     pub(crate) fn want_roll(&self) {
         self.borrow_mut().want_roll();
-    }
-
-    /// The messages that are certain to be removed get no reprieve, or no more of it. Returns whether that is news.
-    pub(crate) fn hurry_removal(&self) -> bool {
-        let log = &mut *self.borrow_mut();
-        let end = if log.retention.drops_active { log.next() } else { log.retention.wanted };
-        let is_news = log.has_transactions() && end > log.retention.overdue;
-        if is_news {
-            log.retention.overdue = end;
-        }
-        is_news
     }
 
     /// Whether segments can be removed. A backup can delay that.
