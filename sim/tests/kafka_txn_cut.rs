@@ -1,10 +1,11 @@
 //! A transaction that loses a record is aborted at once, in all its partitions (P24).
 
 use crate::common::{HUNDRED, plain, reports};
-use crate::kafka_client::{Kafka, at, record};
+use crate::kafka_client::{Kafka, at, record, request};
 use crate::kafka_txn_client::{ABORT, COMMIT, Producer};
 use plimsoll_core::config::Config;
 use plimsoll_sim::kafka::codes::PRODUCER_FENCED;
+use plimsoll_sim::kafka::compression::NONE;
 use serde_json::json;
 
 /// A transaction has offset 0 of the topics `t` and `other`.
@@ -80,28 +81,100 @@ fn p24_a_reader_that_keeps_up_loses_nothing_to_drop_oldest() {
     }
 }
 
-#[test]
-fn p24_a_reader_loses_nothing_to_several_cut_transactions() {
-    const SEGMENTS: usize = 5;
-    let mut k = Kafka::new(Config { segment_bytes: 1000, total_capacity_bytes: 6000, block_bytes: 0, ..plain() });
-    k.expect("CREATE @t on-full=drop-oldest", "CREATED t");
-    let publish = format!("PUB @t DURABLE {}", "x".repeat(800));
-    // Each segment has an open transaction, which holds a message back.
-    for number in 0..SEGMENTS {
+/// The topic `t` is full, with its own capacity or with that of all topics. Each of its five segments has an open
+/// transaction, which holds a message back.
+fn full_of_transactions(is_total: bool) -> Kafka {
+    let (total_capacity_bytes, capacity) = if is_total { (6000, "") } else { (0, " capacity-bytes=6000") };
+    let mut k = Kafka::new(Config { segment_bytes: 1000, total_capacity_bytes, block_bytes: 0, ..plain() });
+    k.expect(&format!("CREATE @t on-full=drop-oldest{capacity}"), "CREATED t");
+    for number in 0..5 {
         let mut producer = k.txn_init(&format!("shop-{number}"));
         k.txn_append(&mut producer, ("t", 0), &[record("k", Some("open"))]);
-        k.expect(&publish, "OK …");
+        k.expect(large_publish().trim(), "OK …");
     }
-    for _ in 0..SEGMENTS {
-        let publisher = k.h.connect();
-        k.h.ask(publisher, format!("{publish}\n").as_bytes());
-    }
+    k
+}
+
+/// One of them fills a segment.
+fn large_publish() -> String {
+    format!("PUB @t DURABLE {}\n", "x".repeat(800))
+}
+
+#[test]
+fn p22_reprieves_overlap_and_the_reader_loses_nothing() {
+    let mut k = full_of_transactions(true);
+    let publishers: Vec<_> = (0..5).map(|_| k.h.connect()).collect();
+    let mut replies: String = publishers.iter().map(|it| k.h.ask(*it, large_publish().as_bytes())).collect();
+    assert!(replies.matches("OK ").count() <= 1, "most have to wait: {replies}");
     let (reader, mut received) = (k.h.connect(), 0);
-    for _ in 0..1500 {
+    for _ in 0..225 {
         k.h.advance_ms(10);
         received += k.h.ask(reader, b"FETCH @t g 999 0\n").matches("MSG ").count();
     }
-    assert_eq!(received, 2 * SEGMENTS);
+    replies.extend(publishers.iter().map(|it| k.h.replies(*it)));
+    assert_eq!((replies.matches("OK ").count(), received), (5, 10), "{replies}");
+}
+
+#[test]
+fn p22_more_publishers_than_fit_wait_for_one_reprieve() {
+    for is_total in [false, true] {
+        let mut k = full_of_transactions(is_total);
+        let publishers: Vec<_> = (0..50).map(|_| k.h.connect()).collect();
+        let mut replies: String = publishers.iter().map(|it| k.h.ask(*it, large_publish().as_bytes())).collect();
+        assert!(replies.matches("OK ").count() < 10, "most have to wait: {replies}");
+        (0..250).for_each(|_| k.h.advance_ms(10));
+        replies.extend(publishers.iter().map(|it| k.h.replies(*it)));
+        assert_eq!(replies.matches("OK ").count(), 50, "total: {is_total}: {replies}");
+    }
+}
+
+#[test]
+fn p24_each_cut_transaction_gives_readers_the_whole_time() {
+    let mut k = full_of_transactions(false);
+    let publish_until_aborted = |k: &mut Kafka, count: usize| {
+        while reports(&k.h, "TRANSACTION_ABORTED").len() < count {
+            k.expect(large_publish().trim(), "OK …");
+            k.h.advance_ms(1);
+        }
+    };
+    publish_until_aborted(&mut k, 1);
+    k.h.advance_ms(1900);
+    publish_until_aborted(&mut k, 2);
+    // The transactions are at 0 and 2.
+    k.h.advance_ms(1900);
+    k.expect("READ @t 1 1", "GAP 1 …");
+    k.expect("READ @t 3 1", "MSG 3 …");
+    k.h.advance_ms(200);
+    k.expect("READ @t 3 1", "GAP 3 …");
+}
+
+#[test]
+fn p22_a_publisher_behind_ever_new_transactions_is_told_to_try_again() {
+    let mut k = full_of_transactions(false);
+    // They need the capacity several times, and each part that gets in has transactions of its own.
+    let (mut producers, mut publishers, mut replies) = (Vec::new(), Vec::new(), String::new());
+    for number in 0..20 {
+        let producer = k.txn_init(&format!("late-{number}"));
+        assert_eq!(k.txn_add(&producer, &[("t", 0)]), [0]);
+        producers.push(producer);
+    }
+    for producer in &mut producers {
+        let (transactional, publisher) = (k.h.connect(), k.h.connect());
+        let batch = producer.produce(("t", 0), NONE, &[record("k", Some(&"y".repeat(600)))]);
+        k.h.ask(transactional, &request("Produce", &batch));
+        replies += &k.h.ask(publisher, large_publish().as_bytes());
+        publishers.push(publisher);
+    }
+    (0..490).for_each(|_| k.h.advance_ms(10));
+    replies.extend(publishers.iter().map(|it| k.h.replies(*it)));
+    let (stored, refused) = (replies.matches("OK ").count(), replies.matches("ERR QUEUE_FULL no room yet").count());
+    assert!(stored > 0 && refused > 0 && stored + refused == publishers.len(), "{replies}");
+    assert_eq!(reports(&k.h, "LIMIT_REACHED").len(), 1);
+
+    let mut reply = k.h.ask(publishers[19], large_publish().as_bytes());
+    (0..250).for_each(|_| k.h.advance_ms(10));
+    reply += &k.h.replies(publishers[19]);
+    assert!(reply.starts_with("OK "), "{reply}");
 }
 
 #[test]

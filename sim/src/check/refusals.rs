@@ -7,7 +7,7 @@ use crate::excuse::Excuse;
 use crate::history::call::{Group, LATE_COMMIT, LogOp, Moment, Operation, Outcome, Queue, QueueOp, Refusal, TopicOp};
 use crate::history::log::{Log, Retention};
 use crate::history::register::{Cell, NONE};
-use crate::history::{History, Sent};
+use crate::history::{Batch, History, Sent};
 use crate::promise::{Check, broken};
 
 pub(super) fn judge(
@@ -73,6 +73,7 @@ fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &O
         }
         Refusal::DiskFull => process.was_full && !only_reads(operation),
         Refusal::OverMemory => config.memory_bytes > 0,
+        Refusal::QueueFull if has_waited_for_reprieves(history, sent, operation) => true,
         Refusal::TooFewCopies => disks.machine.is_some(),
         Refusal::Corrupt => history.is_damaged || process.had_io_error,
         _ => match operation {
@@ -96,6 +97,19 @@ fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &O
             }
         },
     }
+}
+
+/// Whether it needs room, and may have waited too long for the readers of aborted transactions (retention.md).
+fn has_waited_for_reprieves(history: &History, sent: &Sent, operation: &Operation) -> bool {
+    const WAIT_NS: u64 = 4_500_000_000;
+    let needs_room = matches!(
+        operation,
+        Operation::Topic(..) | Operation::Log(_, LogOp::Publish { .. } | LogOp::Queue(_, QueueOp::Retry))
+    );
+    let may_be_cut = |batch: &Batch| {
+        batch.transaction.is_some() && matches!(history.plan_of(batch.log).retention, Retention::DropOldest)
+    };
+    needs_room && history.now_ns >= sent.at_ns + WAIT_NS && history.batches.iter().any(may_be_cut)
 }
 
 fn may_mean_disk_full(refusal: &Refusal) -> bool {

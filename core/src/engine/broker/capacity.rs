@@ -74,6 +74,11 @@ pub(super) fn make_room(cx: &mut Context, partitions: &Partitions, over: &OverTo
     Ok(())
 }
 
+/// Whether [`make_room`] would succeed.
+pub(super) fn can_make_room(partitions: &Partitions, over: &OverTotal) -> bool {
+    choose_oldest(partitions, over).is_ok()
+}
+
 /// The segments that have to go, each as its log and its index there.
 fn choose_oldest(partitions: &Partitions, over: &OverTotal) -> Result<Vec<(LogHandle, usize)>, RequestError> {
     let bytes = over.bytes_too_many().ok_or_else(|| over.refusal())?;

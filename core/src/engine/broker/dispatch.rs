@@ -206,6 +206,7 @@ impl Broker {
             Timer::Queue(key) => self.in_partition(key.partition, |partition, cx| partition.queue_timer(cx, key)),
             Timer::Holds(id) => self.in_partition(id, Partition::holds_timer),
             Timer::Wait(operation) => self.give_up(operation),
+            Timer::Reprieves => super::reprieves::timer_fired(cx, partitions, &self.waits),
             Timer::DeadLetters => {
                 dead_letters.timer_fired();
                 dead_letters.advance(cx, catalogue, partitions);

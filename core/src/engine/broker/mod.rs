@@ -17,6 +17,7 @@ mod lifecycle;
 mod listing;
 pub mod metrics;
 mod partitioned;
+mod reprieves;
 mod routing;
 mod waits;
 

@@ -90,6 +90,10 @@ impl Waits {
         self.parked.get(&id)
     }
 
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Parked> {
+        self.parked.values()
+    }
+
     pub(super) fn ids(&self) -> Vec<Ticket> {
         self.parked.keys().copied().collect()
     }

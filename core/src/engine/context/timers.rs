@@ -19,6 +19,8 @@ pub(crate) enum Timer {
     Idle(LogKey),
     /// End the wait of an operation.
     Wait(Ticket),
+    /// Look at the operations that wait for reprieves.
+    Reprieves,
     /// Handle the end of a lease or a delay in a work queue, or read a damaged dead letter again.
     Queue(LogKey),
     /// Try again to publish dead letters.

@@ -236,13 +236,14 @@ impl Driver {
     #[inline(never)]
     fn watch_transactions(&self, cx: &mut Context) {
         let mut log = self.log.borrow_mut();
-        log.retention.end_reprieve_if_over(cx.now());
+        log.retention.end_reprieves_that_are_over(cx.now());
         let Some(first) = log.take_cut_transaction() else { return };
         cx.notify(Notice::RecordsLost(self.log.key()));
         if log.holds_others_back(first)
             && let Some(end) = log.retention.begin_reprieve(first, cx.now())
         {
             cx.timers.set(end, Timer::Pump(self.log.key()));
+            cx.timers.set(cx.now(), Timer::Reprieves);
         }
     }
 

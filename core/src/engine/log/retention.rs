@@ -18,7 +18,8 @@
 //!
 //! The policies wait at the first record of an open transaction. `PURGE` and `drop-oldest` can't wait that long, so
 //! a transaction that loses records to them is aborted (P24). No reader could get the messages of other producers
-//! after its first record, so `drop-oldest` gives these a short *reprieve*.
+//! after its first record, so `drop-oldest` gives these a short *reprieve*. `broker/reprieves.rs` bounds how long
+//! publishers wait for that.
 
 use crate::engine::event::Now;
 use crate::engine::format::layout;
@@ -27,6 +28,7 @@ use crate::engine::io::Io;
 use crate::engine::log::{Log, LogHandle, Roll, Segment, Trouble, dedup};
 use crate::engine::protocol::Ticket;
 use crate::engine::units::Instant;
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use core::mem;
 
@@ -66,7 +68,8 @@ pub(super) struct Retention {
     pub(super) consumed: Option<u64>,
     /// The clients that wait for a `PURGE`, each with the offset that the log start must reach.
     pub(super) purges: Vec<(u64, Ticket)>,
-    reprieve: Option<Reprieve>,
+    /// Those that run, sorted by offset and by end. Each is of another transaction.
+    reprieves: VecDeque<Reprieve>,
 }
 
 /// See the module.
@@ -105,23 +108,25 @@ impl Retention {
     }
 
     fn goal(&self) -> u64 {
-        self.reprieve.map_or(self.wanted, |reprieve| self.wanted.min(reprieve.first)).max(self.allowed)
+        self.reprieves.front().map_or(self.wanted, |reprieve| self.wanted.min(reprieve.first)).max(self.allowed)
     }
 
-    /// Returns its end. A running one is not extended, and what a client purges gets none.
+    /// Returns its end. What a client purges gets none.
     pub(super) fn begin_reprieve(&mut self, first: u64, now: Instant) -> Option<Instant> {
-        if self.has_reprieve() || !self.purges.is_empty() || first < self.recorded {
+        if !self.purges.is_empty() || first < self.recorded {
             return None;
         }
-        Some(self.reprieve.insert(Reprieve { first, end: now.after_ms(REPRIEVE_MS) }).end)
+        let end = now.after_ms(REPRIEVE_MS);
+        self.reprieves.push_back(Reprieve { first, end });
+        Some(end)
     }
 
-    pub(super) fn end_reprieve_if_over(&mut self, now: Instant) {
-        self.reprieve.take_if(|reprieve| reprieve.end <= now || !self.purges.is_empty());
+    pub(super) fn end_reprieves_that_are_over(&mut self, now: Instant) {
+        while self.reprieves.pop_front_if(|reprieve| reprieve.end <= now || !self.purges.is_empty()).is_some() {}
     }
 
     pub(super) fn has_reprieve(&self) -> bool {
-        self.reprieve.is_some()
+        !self.reprieves.is_empty()
     }
 
     /// [`Step::Prepare`] has ended. If `is_stored` is false, the disk was full.
@@ -186,6 +191,18 @@ impl LogHandle {
     pub(crate) fn age_interval_ms(&self) -> Option<u64> {
         let log = self.borrow();
         [log.rules.retain_ms, log.rules.roll_ms, log.rules.compact_max_lag_ms].into_iter().flatten().min()
+    }
+
+    /// Whether messages that `drop-oldest` has to remove are still kept for their readers.
+    pub(crate) fn has_reprieve(&self) -> bool {
+        self.borrow().retention.has_reprieve()
+    }
+
+    /// Asks for the removals after which frames of this size fit into its own capacity, or as many of them as can.
+    pub(crate) fn drop_oldest_for(&self, size: u64) {
+        let log = &mut *self.borrow_mut();
+        let Some(capacity) = log.rules.capacity_bytes.filter(|_| log.drops_oldest()) else { return };
+        log.drop_oldest((log.size.counted() + size).saturating_sub(capacity));
     }
 
     /// Whether publishes are being stored before their messages are removed.

@@ -1,0 +1,126 @@
+//! Bounds the time that requests wait for reprieves (P22), without taking any of it from the readers.
+//!
+//! A request asks only for its own room. If the one before it takes that, it asks for the next segment, and the
+//! transaction there gets a reprieve of its own (`log/retention.rs`). So while a reprieve runs, the room of all
+//! waiting requests is asked for at once: their reprieves then overlap.
+//!
+//! That is not enough if the requests need more than the whole capacity, or if later ones keep overtaking one. Such a
+//! request is refused in time, with a code that tells clients to repeat it.
+
+use super::capacity;
+use super::waits::{Parked, Waits};
+use crate::engine::context::Context;
+use crate::engine::context::notice::Notice;
+use crate::engine::context::timers::Timer;
+use crate::engine::error::{Code, RequestError};
+use crate::engine::io::LogKey;
+use crate::engine::log::LogHandle;
+use crate::engine::log::admit::frame_bytes;
+use crate::engine::operation::Cause;
+use crate::engine::partition::Partitions;
+use crate::engine::protocol::{JobsCommand, PartitionCommand, Publish, Request, name_of};
+use crate::engine::units::Instant;
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+
+/// Time for two reprieves, and less than P22 allows.
+const WAIT_MS_MAX: u64 = 4_500;
+const INTERVAL_NS: u64 = 100_000_000;
+
+/// What a waiting request will store in a log.
+struct Need<'a> {
+    log: &'a LogHandle,
+    bytes: u64,
+    /// It waits for the capacity of all topics, not only for that of its own.
+    is_over_total: bool,
+}
+
+/// Looks at the waiting requests, and sets the timer again until the last reprieve has ended.
+pub(super) fn timer_fired(cx: &mut Context, partitions: &Partitions, waits: &Waits) {
+    if !partitions.iter().any(|partition| partition.log().has_reprieve()) {
+        return;
+    }
+    // Timers for the same moment are one, however many reprieves have begun.
+    cx.timers.set(Instant((cx.now().0 + 1).next_multiple_of(INTERVAL_NS)), Timer::Reprieves);
+
+    let mut needs = Vec::new();
+    for parked in waits.iter().filter(|parked| is_delayed(partitions, parked)) {
+        if cx.now().ms_since(parked.op.received) >= WAIT_MS_MAX {
+            cx.notify(Notice::Refuse(parked.op.id, refusal()));
+        } else if let Some(log) = awaited_log(partitions, parked) {
+            let bytes = bytes_for(partitions, log, &parked.request);
+            needs.push(Need { log, bytes, is_over_total: parked.causes.contains(&Cause::Capacity) });
+        }
+    }
+    ask_for_own_room(cx, &needs);
+    ask_for_total_room(cx, partitions, &needs);
+}
+
+/// The log in which it waits for room.
+fn awaited_log<'a>(partitions: &'a Partitions, parked: &Parked) -> Option<&'a LogHandle> {
+    match parked.causes.first() {
+        Some(Cause::Room(key)) => partitions.log(*key),
+        _ => None,
+    }
+}
+
+/// Whether a running reprieve may be what it waits for.
+fn is_delayed(partitions: &Partitions, parked: &Parked) -> bool {
+    // Markers are exempt from the capacities.
+    let writes_markers = matches!(*parked.request, Request::KafkaTransaction { .. });
+    parked.causes.contains(&Cause::Capacity)
+        || (!writes_markers && awaited_log(partitions, parked).is_some_and(LogHandle::has_reprieve))
+}
+
+/// What a request stores in the log that it waits for. Never too much, because messages are removed for it.
+fn bytes_for(partitions: &Partitions, log: &LogHandle, request: &Request) -> u64 {
+    let is_for_log = |publish: &&Publish| {
+        partitions.named(name_of(&publish.topic)).is_some_and(|partition| partition.log().key() == log.key())
+    };
+    match request {
+        Request::Publish(publish) => frame_bytes(publish),
+        Request::Transaction(transaction) => transaction.publishes().filter(is_for_log).map(frame_bytes).sum(),
+        Request::Partition { command, .. } if let PartitionCommand::Append { publish, .. } = &**command => {
+            frame_bytes(publish)
+        }
+        Request::Jobs { command, .. } if let JobsCommand::Republish { publish } = &**command => frame_bytes(publish),
+        _ => 0,
+    }
+}
+
+/// Begins the removals after which these needs fit into the capacities of their topics.
+fn ask_for_own_room(cx: &mut Context, needs: &[Need<'_>]) {
+    let mut sums: BTreeMap<LogKey, (&LogHandle, u64)> = BTreeMap::new();
+    for need in needs.iter().filter(|need| !need.is_over_total) {
+        sums.entry(need.log.key()).or_insert((need.log, 0)).1 += need.bytes;
+    }
+    for (log, bytes) in sums.into_values() {
+        log.drop_oldest_for(bytes);
+        cx.pump_soon(log.key());
+    }
+}
+
+/// Does the same for the capacity of all topics. Nothing is removed for needs that would not fit anyway.
+fn ask_for_total_room(cx: &mut Context, partitions: &Partitions, needs: &[Need<'_>]) {
+    let mut sums: BTreeMap<LogKey, u64> = BTreeMap::new();
+    let mut growth = 0;
+    // Each entry is for one more need.
+    let mut shortages = Vec::new();
+    for need in needs.iter().filter(|need| need.is_over_total && need.bytes > 0) {
+        let sum = sums.entry(need.log.key()).or_default();
+        growth -= if *sum > 0 { need.log.growth(*sum) } else { 0 };
+        *sum += need.bytes;
+        growth += need.log.growth(*sum);
+        shortages.extend(need.log.over_total_by(growth));
+    }
+    let possible = shortages.partition_point(|over| capacity::can_make_room(partitions, over));
+    if let Some(over) = shortages[..possible].last() {
+        capacity::make_room(cx, partitions, over).expect("it was just checked");
+    }
+}
+
+fn refusal() -> RequestError {
+    let sentence = "no room yet: drop-oldest keeps messages for the readers of aborted Kafka transactions; \
+                    nothing was stored; try again, or raise the capacity";
+    RequestError::new(Code::QueueFull, sentence)
+}
