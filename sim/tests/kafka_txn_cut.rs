@@ -178,6 +178,42 @@ fn p22_a_publisher_behind_ever_new_transactions_is_told_to_try_again() {
 }
 
 #[test]
+fn p24_readers_get_their_time_in_the_other_partitions_too() {
+    let mut k = Kafka::new(Config { segment_bytes: 1000, block_bytes: 0, ..plain() });
+    let mut producer = k.txn_init("shop");
+    for topic in ["t", "other"] {
+        k.expect(&format!("CREATE @{topic} on-full=drop-oldest capacity-bytes=4000"), "CREATED …");
+        k.txn_append(&mut producer, (topic, 0), &[record("k", Some("open"))]);
+        k.expect(&format!("PUB @{topic} DURABLE held"), "OK 1 DURABLE");
+    }
+    for topic in ["t", "other"] {
+        for _ in 0..5 {
+            k.expect(large_publish().replace("@t", &format!("@{topic}")).trim(), "OK …");
+            k.h.advance_ms(1);
+        }
+        assert_eq!(reports(&k.h, "TRANSACTION_ABORTED").len(), 1);
+    }
+    k.h.advance_ms(1900);
+    k.expect("READ @other 1 1", "MSG 1 held …");
+    k.h.advance_ms(200);
+    k.expect("READ @other 1 1", "GAP 1 …");
+}
+
+#[test]
+fn p12_no_room_is_made_for_waiting_publishes_that_will_be_refused() {
+    let mut k = full_of_transactions(true);
+    k.expect("CREATE @small capacity-bytes=1000", "CREATED small");
+    let publish = large_publish().replace("@t", "@small");
+    let publishers: Vec<_> = (0..5).map(|_| k.h.connect()).collect();
+    let mut replies: String = publishers.iter().map(|it| k.h.ask(*it, publish.as_bytes())).collect();
+    assert_eq!(replies, "", "all wait");
+    (0..450).for_each(|_| k.h.advance_ms(10));
+    replies.extend(publishers.iter().map(|it| k.h.replies(*it)));
+    assert_eq!((replies.matches("OK ").count(), replies.matches("ERR OVER_CAPACITY").count()), (1, 4), "{replies}");
+    assert_eq!(reports(&k.h, "TRANSACTION_ABORTED").len(), 1, "one segment was enough");
+}
+
+#[test]
 fn the_lag_includes_what_waits_for_a_transaction() {
     let (mut k, producer) = with_open_transaction(plain(), "retain-consumed=yes");
     assert_eq!(k.commit(("t", 0), json!({"offset": 0})), 0);

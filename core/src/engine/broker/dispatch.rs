@@ -1,6 +1,6 @@
 //! Dispatch: passes each completion, timer and notice to the owner that it concerns.
 
-use super::{Broker, Ended};
+use super::{Broker, Ended, reprieves};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
@@ -61,7 +61,10 @@ impl Broker {
                 }
             }
             Notice::Aborted => maintenance.transaction_aborted(cx, partitions),
-            Notice::RecordsLost(key) => self.coordinator.records_lost(cx, partitions, key),
+            Notice::RecordsLost(key) => {
+                reprieves::records_lost(cx, partitions, key);
+                self.coordinator.records_lost(cx, partitions, key);
+            }
             Notice::Rolled => maintenance.rolled(cx, partitions),
             Notice::Confirmed(partition) => maintenance.confirmed(cx, partitions, partition),
             Notice::DeadLetter(letter) => dead_letters.add(cx, catalogue, partitions, *letter),
@@ -206,7 +209,7 @@ impl Broker {
             Timer::Queue(key) => self.in_partition(key.partition, |partition, cx| partition.queue_timer(cx, key)),
             Timer::Holds(id) => self.in_partition(id, Partition::holds_timer),
             Timer::Wait(operation) => self.give_up(operation),
-            Timer::Reprieves => super::reprieves::timer_fired(cx, partitions, &self.waits),
+            Timer::Reprieves => reprieves::timer_fired(cx, partitions, &mut self.waits),
             Timer::DeadLetters => {
                 dead_letters.timer_fired();
                 dead_letters.advance(cx, catalogue, partitions);

@@ -1,11 +1,12 @@
-//! Bounds the time that requests wait for reprieves (P22), without taking any of it from the readers.
+//! The reprieves of all logs together (`log/retention.rs`). Bounds the time that requests wait for them (P22), without
+//! taking any of it from the readers.
 //!
-//! A request asks only for its own room. If the one before it takes that, it asks for the next segment, and the
-//! transaction there gets a reprieve of its own (`log/retention.rs`). So while a reprieve runs, the room of all
-//! waiting requests is asked for at once: their reprieves then overlap.
+//! A publish asks only for its own room. If the one before it takes that, it asks for the next segment, and the
+//! transaction there gets a reprieve of its own. So while a reprieve runs, the room of all waiting publishes is asked
+//! for at once: their reprieves then overlap.
 //!
-//! That is not enough if the requests need more than the whole capacity, or if later ones keep overtaking one. Such a
-//! request is refused in time, with a code that tells clients to repeat it.
+//! That is not enough if they need more than the whole capacity, or if later ones keep overtaking one. Such a request
+//! is refused in time, with a code that tells clients to repeat it.
 
 use super::capacity;
 use super::waits::{Parked, Waits};
@@ -17,7 +18,7 @@ use crate::engine::io::LogKey;
 use crate::engine::log::LogHandle;
 use crate::engine::log::admit::frame_bytes;
 use crate::engine::operation::Cause;
-use crate::engine::partition::Partitions;
+use crate::engine::partition::{Partition, Partitions};
 use crate::engine::protocol::{JobsCommand, PartitionCommand, Publish, Request, name_of};
 use crate::engine::units::Instant;
 use alloc::collections::BTreeMap;
@@ -35,20 +36,38 @@ struct Need<'a> {
     is_over_total: bool,
 }
 
+/// Transactions lose records in this log. Their abort also frees the messages that they hold back in other logs, which
+/// can be the next to lose their oldest ones.
+pub(super) fn records_lost(cx: &mut Context, partitions: &Partitions, key: LogKey) {
+    let Some(losing) = partitions.log(key) else { return };
+    let mut cut = losing.open_transactions();
+    cut.retain(|open| losing.is_removing_records(open.transaction));
+    for log in partitions.iter().map(Partition::log) {
+        if log.key() == key || !log.has_transactions() || !log.drops_oldest() {
+            continue;
+        }
+        for open in cut.iter().filter_map(|open| log.open_transaction(open.transaction)) {
+            log.begin_reprieve(cx, open.first_offset);
+        }
+    }
+}
+
 /// Looks at the waiting requests, and sets the timer again until the last reprieve has ended.
-pub(super) fn timer_fired(cx: &mut Context, partitions: &Partitions, waits: &Waits) {
-    if !partitions.iter().any(|partition| partition.log().has_reprieve()) {
+pub(super) fn timer_fired(cx: &mut Context, partitions: &Partitions, waits: &mut Waits) {
+    let (now, logs) = (cx.now(), || partitions.iter().map(Partition::log));
+    if logs().any(LogHandle::has_reprieve) {
+        // Timers for the same moment are one, however many reprieves have begun.
+        cx.timers.set(Instant((now.0 + 1).next_multiple_of(INTERVAL_NS)), Timer::Reprieves);
+    }
+    if !logs().any(LogHandle::delays_removal) {
         return;
     }
-    // Timers for the same moment are one, however many reprieves have begun.
-    cx.timers.set(Instant((cx.now().0 + 1).next_multiple_of(INTERVAL_NS)), Timer::Reprieves);
-
     let mut needs = Vec::new();
-    for parked in waits.iter().filter(|parked| is_delayed(partitions, parked)) {
-        if cx.now().ms_since(parked.op.received) >= WAIT_MS_MAX {
+    for parked in waits.iter_mut().filter(|parked| is_delayed(partitions, parked)) {
+        if now.ms_since(*parked.op.delayed_since.get_or_insert(now)) >= WAIT_MS_MAX {
             cx.notify(Notice::Refuse(parked.op.id, refusal()));
         } else if let Some(log) = awaited_log(partitions, parked) {
-            let bytes = bytes_for(partitions, log, &parked.request);
+            let bytes = bytes_for(partitions, log, parked);
             needs.push(Need { log, bytes, is_over_total: parked.causes.contains(&Cause::Capacity) });
         }
     }
@@ -69,15 +88,18 @@ fn is_delayed(partitions: &Partitions, parked: &Parked) -> bool {
     // Markers are exempt from the capacities.
     let writes_markers = matches!(*parked.request, Request::KafkaTransaction { .. });
     parked.causes.contains(&Cause::Capacity)
-        || (!writes_markers && awaited_log(partitions, parked).is_some_and(LogHandle::has_reprieve))
+        || (!writes_markers && awaited_log(partitions, parked).is_some_and(LogHandle::delays_removal))
 }
 
-/// What a request stores in the log that it waits for. Never too much, because messages are removed for it.
-fn bytes_for(partitions: &Partitions, log: &LogHandle, request: &Request) -> u64 {
+/// What a request stores in the log that it waits for. What is uncertain is left out, because messages are removed
+/// for it.
+fn bytes_for(partitions: &Partitions, log: &LogHandle, parked: &Parked) -> u64 {
     let is_for_log = |publish: &&Publish| {
-        partitions.named(name_of(&publish.topic)).is_some_and(|partition| partition.log().key() == log.key())
+        let name = name_of(&publish.topic);
+        let is_spread = parked.op.knows_partitions && partitions.count_if_several(name).is_some();
+        !is_spread && partitions.named(name).is_some_and(|partition| partition.log().key() == log.key())
     };
-    match request {
+    match &*parked.request {
         Request::Publish(publish) => frame_bytes(publish),
         Request::Transaction(transaction) => transaction.publishes().filter(is_for_log).map(frame_bytes).sum(),
         Request::Partition { command, .. } if let PartitionCommand::Append { publish, .. } = &**command => {
@@ -92,7 +114,10 @@ fn bytes_for(partitions: &Partitions, log: &LogHandle, request: &Request) -> u64
 fn ask_for_own_room(cx: &mut Context, needs: &[Need<'_>]) {
     let mut sums: BTreeMap<LogKey, (&LogHandle, u64)> = BTreeMap::new();
     for need in needs.iter().filter(|need| !need.is_over_total) {
-        sums.entry(need.log.key()).or_insert((need.log, 0)).1 += need.bytes;
+        // A larger one will be refused.
+        if need.log.capacity_bytes().is_some_and(|capacity| need.bytes <= capacity) {
+            sums.entry(need.log.key()).or_insert((need.log, 0)).1 += need.bytes;
+        }
     }
     for (log, bytes) in sums.into_values() {
         log.drop_oldest_for(bytes);
@@ -108,6 +133,10 @@ fn ask_for_total_room(cx: &mut Context, partitions: &Partitions, needs: &[Need<'
     let mut shortages = Vec::new();
     for need in needs.iter().filter(|need| need.is_over_total && need.bytes > 0) {
         let sum = sums.entry(need.log.key()).or_default();
+        // It will be refused, or take the place of messages in its own topic.
+        if need.log.over_capacity_by(*sum + need.bytes) > 0 {
+            continue;
+        }
         growth -= if *sum > 0 { need.log.growth(*sum) } else { 0 };
         *sum += need.bytes;
         growth += need.log.growth(*sum);

@@ -90,8 +90,8 @@ impl Waits {
         self.parked.get(&id)
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = &Parked> {
-        self.parked.values()
+    pub(super) fn iter_mut(&mut self) -> impl Iterator<Item = &mut Parked> {
+        self.parked.values_mut()
     }
 
     pub(super) fn ids(&self) -> Vec<Ticket> {

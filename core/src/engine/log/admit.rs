@@ -344,7 +344,7 @@ impl Log {
         if self.drops_oldest() && size <= capacity {
             self.drop_oldest(over);
             // The client that has to wait could be the reader itself.
-            if self.retention.has_reprieve() && over <= capacity / 2 {
+            if self.delays_removal() && over <= capacity / 2 {
                 return None;
             }
             // On a full disk it is unknown how long this would take, so don't let the client wait (P11).

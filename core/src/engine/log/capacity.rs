@@ -185,6 +185,16 @@ impl LogHandle {
         self.borrow().growth(size)
     }
 
+    /// The capacity of this log alone.
+    pub(crate) fn capacity_bytes(&self) -> Option<u64> {
+        self.borrow().rules.capacity_bytes
+    }
+
+    /// By how many bytes frames of this size would exceed it.
+    pub(crate) fn over_capacity_by(&self, size: u64) -> u64 {
+        self.capacity_bytes().map_or(0, |capacity| (self.borrow().size.counted + size).saturating_sub(capacity))
+    }
+
     /// `Some` if files that grow by `size` bytes would exceed the capacity of all topics together.
     #[inline]
     pub(crate) fn over_total_by(&self, size: u64) -> Option<OverTotal> {

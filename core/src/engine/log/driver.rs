@@ -58,6 +58,19 @@ impl Progress {
     pub(crate) const ROOM: Progress = Progress { has_rolled: false, has_room: true, has_anchored: false, moved: None };
 }
 
+impl LogHandle {
+    /// Keeps the messages that the transaction at this offset has held back, for a short time (`retention.rs`).
+    pub(crate) fn begin_reprieve(&self, cx: &mut Context, first: u64) {
+        let log = &mut *self.borrow_mut();
+        if log.holds_others_back(first)
+            && let Some(end) = log.retention.begin_reprieve(first, cx.now())
+        {
+            cx.timers.set(end, Timer::Pump(log.key()));
+            cx.timers.set(cx.now(), Timer::Reprieves);
+        }
+    }
+}
+
 impl Driver {
     pub(crate) fn new(cx: &Context, key: LogKey, log: LogHandle) -> Driver {
         log.register(cx, key);
@@ -239,12 +252,8 @@ impl Driver {
         log.retention.end_reprieves_that_are_over(cx.now());
         let Some(first) = log.take_cut_transaction() else { return };
         cx.notify(Notice::RecordsLost(self.log.key()));
-        if log.holds_others_back(first)
-            && let Some(end) = log.retention.begin_reprieve(first, cx.now())
-        {
-            cx.timers.set(end, Timer::Pump(self.log.key()));
-            cx.timers.set(cx.now(), Timer::Reprieves);
-        }
+        drop(log);
+        self.log.begin_reprieve(cx, first);
     }
 
     /// Starts the steps that are possible now to move the log start, and answers the PURGEs that are done.

@@ -18,8 +18,8 @@
 //!
 //! The policies wait at the first record of an open transaction. `PURGE` and `drop-oldest` can't wait that long, so
 //! a transaction that loses records to them is aborted (P24). No reader could get the messages of other producers
-//! after its first record, so `drop-oldest` gives these a short *reprieve*. `broker/reprieves.rs` bounds how long
-//! publishers wait for that.
+//! after its first record, so `drop-oldest` gives these a short *reprieve*, in all partitions of that transaction.
+//! `broker/reprieves.rs` bounds how long publishers wait for it.
 
 use crate::engine::event::Now;
 use crate::engine::format::layout;
@@ -68,7 +68,7 @@ pub(super) struct Retention {
     pub(super) consumed: Option<u64>,
     /// The clients that wait for a `PURGE`, each with the offset that the log start must reach.
     pub(super) purges: Vec<(u64, Ticket)>,
-    /// Those that run, sorted by offset and by end. Each is of another transaction.
+    /// Those that run, sorted by their ends. A transaction has at most one.
     reprieves: VecDeque<Reprieve>,
 }
 
@@ -108,7 +108,7 @@ impl Retention {
     }
 
     fn goal(&self) -> u64 {
-        self.reprieves.front().map_or(self.wanted, |reprieve| self.wanted.min(reprieve.first)).max(self.allowed)
+        self.reprieves.iter().map(|reprieve| reprieve.first).fold(self.wanted, u64::min).max(self.allowed)
     }
 
     /// Returns its end. What a client purges gets none.
@@ -117,16 +117,13 @@ impl Retention {
             return None;
         }
         let end = now.after_ms(REPRIEVE_MS);
+        self.reprieves.retain(|reprieve| reprieve.first != first);
         self.reprieves.push_back(Reprieve { first, end });
         Some(end)
     }
 
     pub(super) fn end_reprieves_that_are_over(&mut self, now: Instant) {
         while self.reprieves.pop_front_if(|reprieve| reprieve.end <= now || !self.purges.is_empty()).is_some() {}
-    }
-
-    pub(super) fn has_reprieve(&self) -> bool {
-        !self.reprieves.is_empty()
     }
 
     /// [`Step::Prepare`] has ended. If `is_stored` is false, the disk was full.
@@ -193,16 +190,21 @@ impl LogHandle {
         [log.rules.retain_ms, log.rules.roll_ms, log.rules.compact_max_lag_ms].into_iter().flatten().min()
     }
 
-    /// Whether messages that `drop-oldest` has to remove are still kept for their readers.
     pub(crate) fn has_reprieve(&self) -> bool {
-        self.borrow().retention.has_reprieve()
+        !self.borrow().retention.reprieves.is_empty()
+    }
+
+    /// See [`Log::delays_removal`].
+    pub(crate) fn delays_removal(&self) -> bool {
+        self.borrow().delays_removal()
     }
 
     /// Asks for the removals after which frames of this size fit into its own capacity, or as many of them as can.
     pub(crate) fn drop_oldest_for(&self, size: u64) {
-        let log = &mut *self.borrow_mut();
-        let Some(capacity) = log.rules.capacity_bytes.filter(|_| log.drops_oldest()) else { return };
-        log.drop_oldest((log.size.counted() + size).saturating_sub(capacity));
+        if self.drops_oldest() {
+            let over = self.over_capacity_by(size);
+            self.borrow_mut().drop_oldest(over);
+        }
     }
 
     /// Whether publishes are being stored before their messages are removed.
@@ -238,6 +240,11 @@ impl Log {
     /// Whether the record at this offset is removed, or certain to be.
     pub(super) fn is_removing(&self, offset: u64) -> bool {
         offset < self.retention.wanted.max(self.retention.recorded) || self.retention.drops_active
+    }
+
+    /// Whether a reprieve keeps messages that have to be removed.
+    pub(super) fn delays_removal(&self) -> bool {
+        self.retention.reprieves.iter().any(|reprieve| self.is_removing(reprieve.first))
     }
 
     /// The log start that the policies allow: the oldest segments are removed as long as any policy wants that. The

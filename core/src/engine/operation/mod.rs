@@ -31,6 +31,8 @@ pub(crate) struct Operation {
     pub(crate) received: Instant,
     /// Until when it may wait for messages. The first wait sets this, so a retry does not prolong it.
     pub(crate) deadline: Option<Instant>,
+    /// When it began to wait for a reprieve (`broker/reprieves.rs`).
+    pub(crate) delayed_since: Option<Instant>,
     /// It belongs to a command for streams. Its client expects that a publish creates its topic, that a consumer may have any number of
     /// messages, and that one without messages is listed.
     pub(crate) is_for_streams: bool,

@@ -80,6 +80,7 @@ impl Rig {
             is_for_streams: false,
             knows_partitions: false,
             is_in_rotation: false,
+            delayed_since: None,
         }
     }
 

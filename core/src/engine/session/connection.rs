@@ -194,6 +194,7 @@ impl Session {
             is_for_streams,
             knows_partitions: self.knows_partitions,
             is_in_rotation: false,
+            delayed_since: None,
         }
     }
 
