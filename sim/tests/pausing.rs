@@ -94,3 +94,31 @@ fn what_is_wrong_is_said() {
     assert!(h.ask(c, b"RESUME @t read\n").starts_with("ERR DISK_FULL "));
     assert_eq!(h.ask(c, b"FETCH @t read 9 0\n"), "END 0\n");
 }
+
+/// Otherwise the next group of this name would be paused from its start.
+#[test]
+fn a_pause_does_not_outlive_a_deletion_that_runs_beside_it() {
+    for name in ["read", "work"] {
+        let (mut h, c) = with_messages();
+        let operator = h.connect();
+        h.hold(|effect, path| matches!(effect, Effect::ForceDir { .. }) && path == "topics/t");
+        h.send(operator, format!("PAUSE @t {name}\n").as_bytes());
+        let reply = h.ask(c, format!("DELETE @t {name}\n").as_bytes());
+        assert_eq!(reply, format!("ERR GROUP_BUSY group {name} is paused; RESUME it first\n"));
+        h.release();
+        h.run();
+        assert_eq!(h.replies(operator), format!("PAUSED {name}\n"));
+
+        let (mut h, c) = with_messages();
+        let operator = h.connect();
+        h.hold(|effect, _| matches!(effect, Effect::ForceDir { .. }));
+        h.send(c, format!("DELETE @t {name}\n").as_bytes());
+        h.send(operator, format!("PAUSE @t {name}\n").as_bytes());
+        assert_eq!(h.replies(c), "");
+        h.release();
+        h.run();
+        assert!(h.replies(c).starts_with("DELETED "));
+        assert!(h.replies(operator).starts_with("ERR NO_GROUP "));
+        assert_eq!(h.ask(c, format!("FETCH @t {name} 1 0\n").as_bytes()), "MSG 0 x\nEND 1\n");
+    }
+}

@@ -79,12 +79,18 @@ impl World {
         for log in self.history.live_logs() {
             let is_stored = |world: &World, cell| stored_value(&world.history, log, cell, world.disk()) != Some(NONE);
             for cell in Cell::PAUSED {
-                if let Cell::Paused(queue) = cell
-                    && self.may_exist(log, cell)
-                    // RESUME is refused if a partition has got neither the queue nor its pause.
-                    && (is_stored(self, cell) || queue.is_none_or(|queue| is_stored(self, Cell::QueueExists(queue))))
-                {
-                    self.insist(LINE, &Call::on_log(log, LogOp::Pause { queue, is_paused: false }))?;
+                let Cell::Paused(queue) = cell else { continue };
+                if !self.may_exist(log, cell) {
+                    continue;
+                }
+                // RESUME is refused if a partition has neither the consumer nor its pause.
+                let consumer = queue.map_or(Cell::Committed(Group::Ordered), Cell::QueueExists);
+                let resume = Call::on_log(log, LogOp::Pause { queue, is_paused: false });
+                if is_stored(self, cell) || is_stored(self, consumer) {
+                    self.insist(LINE, &resume)?;
+                } else if queue.is_none() {
+                    // An ordered group can exist without a file.
+                    self.ask(LINE, resume)?;
                 }
             }
         }

@@ -162,6 +162,10 @@ impl Group {
         self.running.iter().chain(&self.wished).any(|replacement| replacement.purpose.moves_back())
     }
 
+    pub(super) fn is_being_deleted(&self) -> bool {
+        self.running.iter().chain(&self.wished).any(|replacement| replacement.purpose == Purpose::Delete)
+    }
+
     /// Everything below this offset is acknowledged, or is about to be.
     pub(super) fn acknowledged(&self) -> Offset {
         let acks = self.running.iter().chain(&self.wished).filter(|replacement| replacement.purpose == Purpose::Ack);

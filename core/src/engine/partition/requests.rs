@@ -326,7 +326,7 @@ impl Partition {
 
     /// For a deletion. Otherwise a new group of this name would be paused, and nobody would know why.
     pub(super) fn check_not_paused(&self, name: &str) -> Result<(), RequestError> {
-        if self.topic.is_paused(name) {
+        if self.topic.is_paused(name) || self.is_being_paused(name) {
             return Err(RequestError::new(Code::GroupBusy, format!("group {name} is paused; RESUME it first")));
         }
         Ok(())
@@ -336,6 +336,10 @@ impl Partition {
         let topic = &self.topic;
         if self.queues.is_being_created(name) {
             return Ok(Outcome::wait([Cause::Queue(self.id(), name.into())]));
+        }
+        // The pause would outlive the group. A work queue loses its name when its deletion begins.
+        if pauses && self.groups.by_name().get(name).is_some_and(|group| group.is_being_deleted()) {
+            return Ok(Outcome::wait([Cause::Group(self.id())]));
         }
         if !self.has_group(name) && !topic.is_paused(name) && !self.will_be_paused(name) {
             let message = format!("topic {} has no group or work queue {name}", topic.name);

@@ -83,6 +83,12 @@ impl Partition {
         self.topic.is_paused(name)
     }
 
+    /// Whether a pause of this group waits to be stored.
+    pub(super) fn is_being_paused(&self, name: &str) -> bool {
+        let mut alterations = self.alterations.queue.iter().map(|(alteration, _)| alteration);
+        alterations.any(|alteration| matches!(alteration, Alteration::Pause { group, pauses: true } if group == name))
+    }
+
     /// Pauses a work queue that it is about to get. [`Cause::Queue`] follows.
     pub(super) fn store_pause(&mut self, cx: &mut Context, name: &str) -> Result<(), RequestError> {
         if !self.will_be_paused(name) {
