@@ -24,6 +24,24 @@ struct Usage {
     disk_bytes: u64,
 }
 
+impl Usage {
+    fn peak(all: &[Usage]) -> Usage {
+        let highest = |amount: fn(&Usage) -> u64| all.iter().map(amount).max().unwrap_or(0);
+        Usage {
+            memory_bytes: highest(|usage| usage.memory_bytes),
+            files: highest(|usage| usage.files),
+            disk_bytes: highest(|usage| usage.disk_bytes),
+        }
+    }
+
+    /// The slack is less than what 28 days would leak at one item a day.
+    fn exceeds(self, earlier: Usage) -> bool {
+        self.memory_bytes > earlier.memory_bytes + 4096
+            || self.files > earlier.files + 20
+            || self.disk_bytes > earlier.disk_bytes + 12_000
+    }
+}
+
 /// Both files of the history grow until they have 1,024 deletions, which takes longer than these weeks.
 fn bytes_of_deletions(disk: &SimDisk) -> u64 {
     let files = [layout::HISTORY, layout::HISTORY_SPARE].map(|path| disk.read_file(path).unwrap_or_default());
@@ -49,8 +67,33 @@ impl World {
         self.copies.stranded.clear();
         self.recover_fully()?;
         self.must_succeed(&["CREATE @table compact=yes tombstone-ms=1000 compact-max-lag-ms=1000".into()])?;
-        let mut weeks = [Usage::default(); WEEKS];
-        for day in 0..7 * WEEKS {
+        let mut weeks = Vec::new();
+        for week in 0..WEEKS {
+            weeks.push(self.live_a_week(week, has_transactions, has_members)?);
+        }
+        self.history.count("runs of weeks");
+        let commits = LogImage::read(layout::KAFKA_COMMITS, self.disk()).messages;
+        let of_first_day = commits.values().rfind(|commit| commit.key.as_deref() == Some("lasting day-0 0"));
+        if of_first_day.is_some_and(|commit| !commit.value.is_empty()) {
+            return fail("P22", "a commit has outlived its topic by weeks");
+        }
+        // Merges and compactions come in steps, which can look like growth. Only a leak goes on for as long again.
+        if weeks[WEEKS - 1].exceeds(weeks[1]) {
+            for week in WEEKS..2 * WEEKS {
+                weeks.push(self.live_a_week(week, has_transactions, has_members)?);
+            }
+            if Usage::peak(&weeks[WEEKS..]).exceeds(Usage::peak(&weeks[1..WEEKS])) {
+                return fail("P22", format!("the same things are alive, and the broker grows: {weeks:?}"));
+            }
+        }
+        self.note(format_args!("the peaks of the weeks: {weeks:?}"));
+        Ok(())
+    }
+
+    /// Returns the peak of its days.
+    fn live_a_week(&mut self, week: usize, has_transactions: bool, has_members: bool) -> Flow<Usage> {
+        let mut days = Vec::new();
+        for day in 7 * week..7 * (week + 1) {
             if has_transactions {
                 self.abandon_a_transaction(&format!("day-{day}"))?;
             }
@@ -58,36 +101,16 @@ impl World {
                 self.abandon_groups(day)?;
             }
             self.live_a_day(day)?;
-            let (peak, disk) = (&mut weeks[day / 7], self.disk());
-            peak.memory_bytes = peak.memory_bytes.max(self.machine.broker().map_or(0, |broker| broker.memory_bytes()));
-            peak.files = peak.files.max(disk.tree().len() as u64);
-            peak.disk_bytes = peak.disk_bytes.max(disk.used_bytes() - bytes_of_deletions(disk));
-            if day % 7 == 6 {
-                let files = disk.tree().into_iter().filter_map(|(path, file)| Some((path, file?.len())));
-                self.note(format_args!("the files after a week: {:?}", Vec::from_iter(files)));
-            }
+            let disk = self.disk();
+            days.push(Usage {
+                memory_bytes: self.machine.broker().map_or(0, |broker| broker.memory_bytes()),
+                files: disk.tree().len() as u64,
+                disk_bytes: disk.used_bytes() - bytes_of_deletions(disk),
+            });
         }
-        self.note(format_args!("the peaks of the weeks: {weeks:?}"));
-        self.history.count("runs of weeks");
-        let commits = LogImage::read(layout::KAFKA_COMMITS, self.disk()).messages;
-        let of_first_day = commits.values().rfind(|commit| commit.key.as_deref() == Some("lasting day-0 0"));
-        if of_first_day.is_some_and(|commit| !commit.value.is_empty()) {
-            return fail("P22", "a commit has outlived its topic by weeks");
-        }
-        // Merges and compactions come in steps. The slack is less than what 28 days would leak at one item a day.
-        // A step can be as large as the slack, but a leak has taken three quarters of that a week before.
-        // The second week can miss the highest step, but a leak also goes on after the third.
-        let leaks = |amount: fn(&Usage) -> u64, slack: u64| {
-            let [_, second, third, _, fifth, sixth] = weeks.each_ref().map(amount);
-            sixth > second + slack && fifth > second + slack * 3 / 4 && sixth > third + slack / 4
-        };
-        if leaks(|week| week.memory_bytes, 4096)
-            || leaks(|week| week.files, 20)
-            || leaks(|week| week.disk_bytes, 12_000)
-        {
-            return fail("P22", format!("the same things are alive, and the broker grows: {weeks:?}"));
-        }
-        Ok(())
+        let files = self.disk().tree().into_iter().filter_map(|(path, file)| Some((path, file?.len())));
+        self.note(format_args!("the files after a week: {:?}", Vec::from_iter(files)));
+        Ok(Usage::peak(&days))
     }
 
     fn live_a_day(&mut self, day: usize) -> Flow {
