@@ -104,7 +104,8 @@ fn has_waited_for_reprieves(history: &History, sent: &Sent, operation: &Operatio
     const WAIT_NS: u64 = 4_500_000_000;
     let needs_room = matches!(
         operation,
-        Operation::Topic(..) | Operation::Log(_, LogOp::Publish { .. } | LogOp::Queue(_, QueueOp::Retry))
+        Operation::Topic(_, TopicOp::Create | TopicOp::Grow { .. })
+            | Operation::Log(_, LogOp::Publish { .. } | LogOp::Queue(_, QueueOp::Retry))
     );
     let may_be_cut = |batch: &Batch| {
         batch.transaction.is_some() && matches!(history.plan_of(batch.log).retention, Retention::DropOldest)

@@ -338,8 +338,10 @@ impl Log {
     #[inline(always)]
     fn keep_own_capacity(&mut self, size: u64) -> Option<Admission> {
         let capacity = self.rules.capacity_bytes?;
-        let bytes = self.size.counted();
-        let over = (bytes + size).checked_sub(capacity).filter(|over| *over > 0)?;
+        let (bytes, over) = (self.size.counted(), self.over_capacity_by(size));
+        if over == 0 {
+            return None;
+        }
         // A message that is larger than the whole capacity never fits.
         if self.drops_oldest() && size <= capacity {
             self.drop_oldest(over);

@@ -190,9 +190,9 @@ impl LogHandle {
         self.borrow().rules.capacity_bytes
     }
 
-    /// By how many bytes frames of this size would exceed it.
+    /// See [`Log::over_capacity_by`].
     pub(crate) fn over_capacity_by(&self, size: u64) -> u64 {
-        self.capacity_bytes().map_or(0, |capacity| (self.borrow().size.counted + size).saturating_sub(capacity))
+        self.borrow().over_capacity_by(size)
     }
 
     /// `Some` if files that grow by `size` bytes would exceed the capacity of all topics together.
@@ -267,6 +267,12 @@ impl Log {
             _ => 0,
         };
         file_on_disk(&self.config, end) + index
+    }
+
+    /// By how many bytes frames of this size would exceed the capacity of this log alone.
+    #[inline]
+    pub(super) fn over_capacity_by(&self, size: u64) -> u64 {
+        self.rules.capacity_bytes.map_or(0, |capacity| (self.size.counted + size).saturating_sub(capacity))
     }
 
     /// `Some` if a frame of this size would exceed the capacity of all topics together. A capacity of 0 means that there
