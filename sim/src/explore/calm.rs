@@ -158,10 +158,43 @@ impl World {
     pub(super) fn insist(&mut self, client: usize, call: &Call) -> Flow<Outcome> {
         let mut outcome = Outcome::DONE;
         self.eventually(|world| {
-            outcome = world.ask(client, call.clone())?;
+            outcome = world.ask_with_memory(client, call)?;
             Ok(outcome.refusal().map(|refusal| format!("{:?} is refused: {refusal:?}", call.operations)))
         })?;
         Ok(outcome)
+    }
+
+    /// An addition is refused while the memory is used up (P13). The operator does what the error says, but only for
+    /// this request: the consumers that exist must go on without that help.
+    fn ask_with_memory(&mut self, client: usize, call: &Call) -> Flow<Outcome> {
+        let outcome = self.ask(client, call.clone())?;
+        let lacks_memory = match outcome.refusal() {
+            Some(Refusal::AnyOf(all)) => all.contains(&Refusal::OverMemory) && self.process.lacked_memory,
+            refusal => refusal == Some(&Refusal::OverMemory),
+        };
+        if !lacks_memory || !call.operations.iter().any(|operation| self.is_addition(operation)) {
+            return Ok(outcome);
+        }
+        self.note(format_args!("the operator raises the memory for an addition"));
+        self.machine.config.memory_bytes *= 2;
+        self.machine.reconfigure();
+        let outcome = self.ask(client, call.clone())?;
+        self.machine.config.memory_bytes /= 2;
+        self.machine.reconfigure();
+        Ok(outcome)
+    }
+
+    /// Whether it adds a consumer to a log, or a publish that must be remembered (memory.md).
+    fn is_addition(&self, operation: &Operation) -> bool {
+        let Operation::Log(log, op) = operation else { return false };
+        let is_missing = |cell| stored_value(&self.history, *log, cell, self.disk()) == Some(NONE);
+        match *op {
+            LogOp::Queue(_, QueueOp::Retry) => true,
+            LogOp::Queue(queue, QueueOp::Open) => is_missing(Cell::QueueExists(queue)),
+            LogOp::Fetch { .. } => is_missing(Cell::Committed(Group::Ordered)),
+            LogOp::Commit { group, .. } => group != Group::Ordered && is_missing(Cell::Committed(group)),
+            _ => false,
+        }
     }
 
     pub(super) fn plain_publish(&mut self, log: usize, level: Level) -> Call {
@@ -234,7 +267,7 @@ impl World {
         let shares = self.history.logs[log].shared.contains(&queue) && self.dice.percent("a share consumer works", 70);
         self.eventually(|world| {
             if queue != Queue::Stream {
-                world.retry_dead_letters(call(QueueOp::Retry))?;
+                world.ask_with_memory(LINE, &call(QueueOp::Retry))?;
             }
             if shares {
                 world.accept_all(log, queue)?;
@@ -261,20 +294,6 @@ impl World {
                 (queues::unfinished(&world.history, log, queue, world.disk()), world.history.address(log));
             Ok(offset.map(|offset| format!("the queue {} of {name} still owes offset {offset}", queue.name())))
         })
-    }
-
-    /// A retry is a publish with an id, so it is refused while the memory is used up (P13). The operator does what the
-    /// error says, but only for this request: the consumers must go on without that help.
-    fn retry_dead_letters(&mut self, retry: Call) -> Flow {
-        if self.ask(LINE, retry.clone())?.refusal() == Some(&Refusal::OverMemory) {
-            self.note(format_args!("the operator raises the memory for a retry"));
-            self.machine.config.memory_bytes *= 2;
-            self.machine.reconfigure();
-            self.ask(LINE, retry)?;
-            self.machine.config.memory_bytes /= 2;
-            self.machine.reconfigure();
-        }
-        Ok(())
     }
 
     /// Each group reads the log to its end, and commits that.

@@ -142,6 +142,7 @@ impl World {
         if self.dice.percent_aside("the tools are audited", 10) {
             self.audit_tools()?;
         }
+        self.make_room_for_ending();
         let is_small = self.machine.config.memory_bytes > 0;
         let on_one_disk = u32::from(!self.plan.has_copies());
         let endings = [
@@ -164,6 +165,16 @@ impl World {
                 self.members_rebalance()
             }
             _ => Ok(()),
+        }
+    }
+
+    /// The endings add topics and groups, which are rightly refused if the run has used up the half for state (P13).
+    fn make_room_for_ending(&mut self) {
+        let budget = self.machine.config.memory_bytes;
+        if budget > 0 && self.machine.broker().is_some_and(|broker| broker.memory_bytes() > budget / 8 * 3) {
+            self.note(format_args!("the operator raises the memory"));
+            self.machine.config.memory_bytes *= 2;
+            self.machine.reconfigure();
         }
     }
 }

@@ -11,10 +11,10 @@ const BALLAST_BYTES: u64 = 24 << 10;
 impl World {
     /// What waits for all clients together is within their share, however many of them don't read.
     pub(super) fn readers_stall(&mut self) -> Flow {
-        self.machine.config.memory_bytes = MEMORY_BYTES;
-        self.machine.reconfigure();
         let operator = self.machine.connect();
         self.create_own_topic(operator)?;
+        self.machine.config.memory_bytes = MEMORY_BYTES;
+        self.machine.reconfigure();
         self.must_answer("P13", operator, &format!("PUB @own DURABLE {}", "-".repeat(10_000)), "OK")?;
         let mut readers = Vec::new();
         for _ in 0..8 {
