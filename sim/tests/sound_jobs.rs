@@ -110,6 +110,19 @@ fn p15_a_last_delivery_does_not_go_to_a_worker_that_is_dying_or_still_has_its_ba
     }
 }
 
+#[test]
+fn p15_a_last_delivery_runs_alone_also_behind_a_job_that_is_over_a_lowered_limit() {
+    let mut k = with_jobs("CREATE @t", &["t"], 5);
+    let [dying, busy] = [k.h.connect(), k.h.connect()];
+    ask(&mut k, dying, "RESERVE @t q 1 0 9000\nABORT @t q 0 0");
+    assert_eq!(ask(&mut k, dying, "RESERVE @t q 2 0 9000"), "MSG 0 sound\nMSG 1 sound\nEND 2\n");
+    assert_eq!(ask(&mut k, busy, "RESERVE @t q 1 0 9000"), "MSG 2 poison\nEND 1\n");
+    k.h.disconnect(dying);
+    k.expect("CONFIGURE @t q max-deliveries=2", "CONFIGURED …");
+    assert_eq!(ask(&mut k, busy, "RESERVE @t q 9 0 9000"), "END 0\n");
+    k.expect("RESERVE @t q 9 0 9000", "MSG 1 sound | END 1");
+}
+
 fn encode_for_redis(command: &str) -> Vec<u8> {
     let words: Vec<String> = command.split(' ').map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
     format!("*{}\r\n{}", words.len(), words.concat()).into_bytes()
@@ -165,6 +178,63 @@ fn p15_every_command_of_redis_makes_the_last_delivery_alone() {
         }
         assert_eq!(done + 1, if again.contains("STREAMS") { JOBS } else { JOBS / 2 }, "{again}");
     }
+}
+
+/// The consumer `c` has the jobs `first` and `second` of `t`, and `other` of `u`, whose queue has no limit. Returns the
+/// ids of the first two.
+fn with_history(limit: u32) -> (Kafka, Vec<String>) {
+    let mut k = Kafka::new(plain());
+    k.expect(&format!("CREATE @t\nOPEN @t q start max-deliveries={limit}"), "CREATED t | OPENED 0 new");
+    k.expect("CREATE @u\nOPEN @u q start", "CREATED u | OPENED 0 new");
+    k.expect("PUB @t DURABLE first\nPUB @t DURABLE second\nPUB @u DURABLE other", "OK …");
+    let reply = redis(&mut k, "XREADGROUP GROUP q c STREAMS t u > >");
+    (k, reply.lines().filter(|line| line.contains('-')).take(2).map(String::from).collect())
+}
+
+fn jobs_in(reply: &str) -> Vec<&str> {
+    reply.lines().filter(|line| ["first", "second", "other"].contains(line)).collect()
+}
+
+#[test]
+fn p15_a_history_goes_on_behind_a_job_that_becomes_a_dead_letter() {
+    for again in ["STREAMS t u 0 0", "COUNT 1 STREAMS t u 0 0", "COUNT 1 STREAMS t 0"] {
+        let (mut k, _) = with_history(2);
+        for job in ["first", "second"] {
+            assert_eq!(jobs_in(&redis(&mut k, &format!("XREADGROUP GROUP q c {again}"))), [job], "{again}");
+        }
+    }
+}
+
+#[test]
+fn p15_a_last_delivery_in_a_history_comes_alone_behind_a_removed_job() {
+    let (mut k, ids) = with_history(3);
+    assert_eq!(jobs_in(&redis(&mut k, &format!("XCLAIM t q c 0 {}", ids[1]))), ["second"]);
+    k.expect("PURGE @t 1", "PURGED 1");
+    let reply = redis(&mut k, "XREADGROUP GROUP q c STREAMS t u 0 0");
+    assert_eq!(jobs_in(&reply), ["second"]);
+    assert!(reply.contains(&ids[0]), "the removed one is named, so that the consumer can confirm it");
+}
+
+/// A read of many streams takes several turns, so a claim under the same name can run in the middle of it.
+#[test]
+fn p15_a_delivery_that_becomes_the_last_during_a_read_of_many_histories_comes_alone() {
+    let mut claims = 0;
+    for idle_streams in (0..2000).step_by(100) {
+        let (mut k, ids) = with_history(3);
+        k.expect("CREATE @idle\nOPEN @idle q start", "CREATED idle | OPENED 0 new");
+        assert_eq!(redis(&mut k, &format!("XACK t q {}", ids[0])), ":1\r\n");
+        k.h.advance_ms(1000);
+        let (streams, places) = ("idle ".repeat(idle_streams), "0 ".repeat(idle_streams));
+        k.h.post(k.client, &encode_for_redis(&format!("XREADGROUP GROUP q c STREAMS u {streams}t {places}0 0")));
+        // It takes the job only if the read has not delivered it yet.
+        let claimer = k.h.connect();
+        let claimed = k.h.ask(claimer, &encode_for_redis(&format!("XCLAIM t q c 500 {}", ids[1])));
+        if jobs_in(&claimed) == ["second"] {
+            claims += 1;
+            assert_eq!(jobs_in(&k.h.replies(k.client)).len(), 1, "after {idle_streams} streams");
+        }
+    }
+    assert!(claims > 0);
 }
 
 #[test]

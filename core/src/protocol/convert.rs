@@ -101,7 +101,7 @@ fn for_queue(topic: TopicRef, group: String, command: QueueCommand) -> Request {
         QueueCommand::Reserve { makes, max, wait_ms, lease_ms, meta, .. } => {
             Request::Reserve { topic, group, makes, max, wait_ms, lease_ms: lease_ms.unwrap_or(0), meta }
         }
-        QueueCommand::Claim { claim, lease_ms, meta } => Request::Claim { topic, group, claim, lease_ms, meta },
+        QueueCommand::Claim { claim, lease_ms, meta, .. } => Request::Claim { topic, group, claim, lease_ms, meta },
         QueueCommand::Confirm { offsets, any, level } => Request::Confirm { topic, group, offsets, any, level },
         QueueCommand::Abort { offset, delay_ms, error: None } => {
             Request::Abort { topic, group, offset, delay_ms: delay_ms.unwrap_or(0) }

@@ -2,7 +2,7 @@
 
 use super::Partition;
 use super::groups::Fetch;
-use super::queue::{self, Queue, Reserve};
+use super::queue::{self, Claiming, Queue, Reserve};
 use super::queues::{Creation, no_queue};
 use super::settings::{self, Alteration};
 use super::topic::PartitionState;
@@ -121,9 +121,10 @@ impl Partition {
                 let request = Reserve { max, wait_ms, lease_ms, meta, shares_reply, share_bytes_max: None };
                 queue.reserve(cx, topic, op, request, reserved)
             }
-            QueueCommand::Claim { ref claim, lease_ms, meta } => {
+            QueueCommand::Claim { ref claim, lease_ms, meta, shares_reply } => {
                 let (queue, topic) = self.queue(group)?;
-                queue.claim(cx, topic, op, (claim, lease_ms, meta), reserved)
+                let request = Claiming { claim: claim.clone(), until: cx.now().after_ms(lease_ms), meta, shares_reply };
+                queue.claim(cx, topic, op, request, reserved)
             }
             QueueCommand::Reassign { ref claim, lease_ms } => {
                 let (queue, topic) = self.queue(group)?;

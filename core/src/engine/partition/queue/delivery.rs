@@ -57,11 +57,13 @@ enum Purpose {
 }
 
 /// What a CLAIM asks for.
-struct Claiming {
-    claim: Claim,
+pub(in crate::engine::partition) struct Claiming {
+    pub(in crate::engine::partition) claim: Claim,
     /// When its leases end.
-    until: Instant,
-    meta: bool,
+    pub(in crate::engine::partition) until: Instant,
+    pub(in crate::engine::partition) meta: bool,
+    /// The reply may have the jobs of other queues too.
+    pub(in crate::engine::partition) shares_reply: bool,
 }
 
 /// The result of reading messages.
@@ -215,7 +217,7 @@ impl Queue {
         cx: &mut Context,
         topic: &PartitionState,
         op: &Operation,
-        (claim, lease_ms, meta): (&Claim, u64, bool),
+        mut claiming: Claiming,
         reserved: u64,
     ) -> HandlerResult {
         if topic.is_paused(&self.name) {
@@ -224,9 +226,9 @@ impl Queue {
         if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
             return Ok(wait);
         }
-        let left = if claim.own { u64::MAX } else { self.reservations_left(cx, op, reserved)? };
-        let claim = Claim { max: claim.max.min(left), ..claim.clone() };
-        let claiming = Claiming { claim, until: cx.now().after_ms(lease_ms), meta };
+        if !claiming.claim.own {
+            claiming.claim.max = claiming.claim.max.min(self.reservations_left(cx, op, reserved)?);
+        }
         Ok(self.claim_next(cx, topic, op, claiming).unwrap_or_else(|| Outcome::Done(Reply::no_messages())))
     }
 
@@ -257,7 +259,8 @@ impl Queue {
     ) -> Option<Outcome> {
         cx.io.spend(self.share.pending() * meter::PENDING);
         let reader = Reader { consumer: &op.caller.consumer(), by: op.id };
-        let taken = self.share.claim(&claiming.claim, self.deliveries_max(topic), reader, cx.now()..claiming.until);
+        let (deliveries_max, lease) = (self.deliveries_max(topic), cx.now()..claiming.until);
+        let taken = self.share.claim(&claiming.claim, deliveries_max, claiming.shares_reply, reader, lease);
         let outcome = (!taken.is_empty()).then(|| self.begin_reading(cx, topic, op, taken, Purpose::Claim(claiming)));
         self.changed(cx, topic);
         outcome

@@ -288,11 +288,18 @@ impl LeaseTable {
 
     // ---- the sizes of batches; see `throttle.rs` ----
 
+    /// The messages that a RESERVE would deliver again, in that order. If the limit was lowered, some of those that
+    /// are due become dead letters instead.
+    #[inline]
+    fn redeliveries(&self, deliveries_max: Option<u64>, now: Instant) -> impl Iterator<Item = &Pending> {
+        let due = self.ready.iter().take_while(move |(due, _)| *due <= now).map(|(_, offset)| &self.pending[offset]);
+        due.filter(move |pending| !pending.is_exhausted(deliveries_max))
+    }
+
     /// Lowers the `max` of a RESERVE to what the messages allow that it would deliver again.
     #[inline]
     pub(super) fn throttle(&self, mut max: u64, deliveries_max: Option<u64>, now: Instant) -> u64 {
-        let due = self.ready.iter().take_while(|(due, _)| *due <= now).map(|(_, offset)| &self.pending[offset]);
-        for (count, pending) in (0..).zip(due.filter(|pending| !pending.is_exhausted(deliveries_max))) {
+        for (count, pending) in (0..).zip(self.redeliveries(deliveries_max, now)) {
             max = max.min(pending.reserve_max(deliveries_max));
             if max <= count {
                 return count;
@@ -301,10 +308,10 @@ impl LeaseTable {
         max
     }
 
-    /// If the first message that was given back comes alone: how its last delivery has ended.
-    pub(super) fn reason_of_next_if_alone(&self, deliveries_max: Option<u64>) -> Option<Reason> {
-        let next = &self.pending[&self.ready.first()?.1];
-        (!next.is_exhausted(deliveries_max) && next.reserve_max(deliveries_max) == 1).then_some(next.reason)
+    /// If the next redelivery comes alone: how its last delivery has ended.
+    pub(super) fn reason_of_next_if_alone(&self, deliveries_max: Option<u64>, now: Instant) -> Option<Reason> {
+        let next = self.redeliveries(deliveries_max, now).next()?;
+        (next.reserve_max(deliveries_max) == 1).then_some(next.reason)
     }
 
     /// Whether a consumer that claims its own messages from this offset on gets the first one alone.
@@ -405,11 +412,12 @@ impl LeaseTable {
     }
 
     /// CLAIM: takes messages again that were delivered and are not confirmed, with a lease that ends at `until`. A message
-    /// that was delivered often enough becomes a dead letter instead.
+    /// that was delivered often enough becomes a dead letter instead. `shares_reply`: it takes no last delivery.
     pub(super) fn claim(
         &mut self,
         claim: &Claim,
         deliveries_max: Option<u64>,
+        shares_reply: bool,
         reader: Reader<'_>,
         Range { start: now, end: until }: Range<Instant>,
     ) -> Vec<Taken> {
@@ -427,7 +435,8 @@ impl LeaseTable {
         for (offset, pending) in named.chain(all).filter(|(_, pending)| is_wanted(pending)) {
             let is_delivered = !pending.is_exhausted(deliveries_max);
             if is_delivered {
-                max = max.min(pending.batch_max(deliveries_max));
+                let batch_max = pending.batch_max(deliveries_max);
+                max = if shares_reply && batch_max == 1 { 0 } else { max.min(batch_max) };
             }
             if count >= max {
                 break;
@@ -914,7 +923,7 @@ mod tests {
     fn claim(share: &mut LeaseTable, connection: u64, only: &[u64]) -> Vec<Taken> {
         let claim = Claim { own: false, idle_ms: 0, from: 0, max: 9, only: only.to_vec() };
         let reader = Reader { consumer: &consumer(connection), by: ticket(connection) };
-        share.claim(&claim, None, reader, Instant(5)..Instant(99))
+        share.claim(&claim, None, false, reader, Instant(5)..Instant(99))
     }
 
     /// Even with the longest possible lease, the message belongs to the consumer and counts as delivered.

@@ -34,7 +34,7 @@ mod steering;
 mod throttle;
 mod waiting;
 
-pub(super) use delivery::Reserve;
+pub(super) use delivery::{Claiming, Reserve};
 pub(super) use settings::check_settings;
 
 use super::topic::PartitionState;

@@ -62,7 +62,7 @@ impl Queue {
         if !self.share.has_due(cx.now()) || topic.is_paused(&self.name) {
             return false;
         }
-        let reason = self.share.reason_of_next_if_alone(self.deliveries_max(topic));
+        let reason = self.share.reason_of_next_if_alone(self.deliveries_max(topic), cx.now());
         reason.is_some_and(|reason| reason != Reason::Aborted || is_for_share_group)
     }
 
@@ -95,7 +95,9 @@ impl Queue {
         own: Option<(Consumer, Offset)>,
     ) -> bool {
         match own {
-            Some((consumer, from)) => self.share.is_claimed_alone(&consumer, from, self.deliveries_max(topic)),
+            Some((consumer, from)) => {
+                self.share.is_claimed_alone(&consumer, from.max(topic.log.start()), self.deliveries_max(topic))
+            }
             None => self.is_lone_job_due(cx, topic, true),
         }
     }

@@ -94,7 +94,7 @@ static VERBS: [(Verb, Read); 40] = [
             let lease_ms = words.positive("the lease in ms")?;
             let from = words.number_if_any("the offset")?;
             let claim = Claim { own, idle_ms, from, max, only: Vec::new() };
-            Ok(command::Claim { topic, group, claim, lease_ms, meta: words.meta()? }.into())
+            Ok(command::Claim { topic, group, claim, lease_ms, meta: words.meta()?, shares_reply: false }.into())
         },
     ),
     (Verb { name: "CONFIRM", usage: "CONFIRM [@topic] <group> <offset>… [any] [<level>]" }, |words| {

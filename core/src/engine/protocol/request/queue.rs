@@ -40,7 +40,8 @@ commands! {
         shares_reply: bool,
     } verb "RESERVE", needs Consume, returns Messages { Reply::Messages { messages, .. } => messages };
 
-    Claim { claim: protocol::Claim, lease_ms: u64, meta: bool }
+    /// `shares_reply`: it ends before a job that has to be alone in its reply (P15).
+    Claim { claim: protocol::Claim, lease_ms: u64, meta: bool, shares_reply: bool }
         verb "CLAIM", needs Consume, returns Messages { Reply::Messages { messages, .. } => messages };
 
     /// `JUSTID` of Redis: a claim that returns only offsets, and counts no delivery.

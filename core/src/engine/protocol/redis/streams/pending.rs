@@ -53,32 +53,51 @@ impl Run {
         self.extent(&of.key).await?.map(|extent| extent.start).ok_or_else(|| of.missing())
     }
 
-    /// Delivers again what a consumer has.
+    /// Delivers again what a consumer has. `shares_reply`: it ends before a job that has to come alone (P15).
     pub(super) async fn history(
         &self,
         of: &Group,
         consumer: &str,
         place: Place,
         max: u64,
+        shares_reply: bool,
     ) -> Result<Entries, RequestError> {
         let (start, from) = (self.start(of).await?, self.offset(&of.key, place).await?);
-        let (mut entries, mut only) = (Entries::default(), Vec::new());
-        for PendingStatus { offset, .. } in self.pending(of, (from, max), (0, Some(consumer))).await? {
-            if offset < start { entries.add_removed(self.dialect, offset) } else { only.push(offset) }
+        let (mut entries, mut tried) = (Entries::default(), Vec::new());
+        loop {
+            let mut only = Vec::new();
+            for PendingStatus { offset, .. } in self.pending(of, (from, max), (0, Some(consumer))).await? {
+                if offset < start { entries.add_removed(self.dialect, offset) } else { only.push(offset) }
+            }
+            if only.is_empty() {
+                let ((topic, group), consumer) = (of.parts(), consumer.into());
+                self.client.call(command::Member { topic, group, consumer, is_listed: true }).await?;
+            }
+            if only == tried {
+                return Ok(entries);
+            }
+            let claim = Claim { own: true, idle_ms: 0, from: 0, max, only: only.clone() };
+            self.claim_all(of, consumer, claim, shares_reply, &mut entries).await?;
+            if entries.count() > 0 {
+                return Ok(entries);
+            }
+            // They may have become dead letters. An empty reply would say that the consumer has no others.
+            tried = only;
         }
-        if only.is_empty() {
-            let ((topic, group), consumer) = (of.parts(), consumer.into());
-            self.client.call(command::Member { topic, group, consumer, is_listed: true }).await?;
-        }
-        self.claim_all(of, consumer, Claim { own: true, idle_ms: 0, from: 0, max, only }, &mut entries).await?;
-        Ok(entries)
     }
 
     /// Delivers about `--max-fetch-bytes` of these messages.
-    async fn claim(&self, of: &Group, consumer: &str, claim: Claim, entries: &mut Entries) -> Result<(), RequestError> {
+    async fn claim(
+        &self,
+        of: &Group,
+        consumer: &str,
+        claim: Claim,
+        shares_reply: bool,
+        entries: &mut Entries,
+    ) -> Result<(), RequestError> {
         if !claim.only.is_empty() {
             let (topic, group) = of.parts();
-            let command = command::Claim { topic, group, claim, lease_ms: self.lease_ms, meta: true };
+            let command = command::Claim { topic, group, claim, lease_ms: self.lease_ms, meta: true, shares_reply };
             let request = AsConsumer { consumer: consumer.into(), command };
             self.collect(request, entries, u64::MAX).await.map_err(|error| of.error(error))?;
         }
@@ -91,12 +110,13 @@ impl Run {
         of: &Group,
         consumer: &str,
         mut claim: Claim,
+        shares_reply: bool,
         entries: &mut Entries,
     ) -> Result<(), RequestError> {
         let before = entries.count();
         loop {
             let count = entries.count();
-            match self.claim(of, consumer, claim.clone(), entries).await {
+            match self.claim(of, consumer, claim.clone(), shares_reply, entries).await {
                 Err(error) if count == before => return Err(error),
                 // What was delivered must reach the client, also after an error.
                 _ if entries.count() == count || self.is_full() => return Ok(()),
@@ -212,8 +232,8 @@ impl Claimer {
         if !self.delivers_nothing || claim.only.is_empty() {
             let mut entries = Entries::default();
             match self.has_cursor {
-                true => run.claim(&self.group, &self.consumer, claim, &mut entries).await?,
-                false => run.claim_all(&self.group, &self.consumer, claim, &mut entries).await?,
+                true => run.claim(&self.group, &self.consumer, claim, false, &mut entries).await?,
+                false => run.claim_all(&self.group, &self.consumer, claim, false, &mut entries).await?,
             }
             entries.write(out);
             return Ok(entries.offsets().next_back());

@@ -272,10 +272,6 @@ struct Portion {
     shares_reply: bool,
 }
 
-impl Portion {
-    const LONE_JOB: Portion = Portion { max: 1, wait_ms: 0, shares_reply: false };
-}
-
 pub(super) fn xreadgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
     if !words.takes("GROUP") {
         return Err(error_of_redis("Missing GROUP option for XREADGROUP"));
@@ -324,14 +320,8 @@ impl Run {
 impl GroupRead {
     async fn once(&self, run: &Run, wait_ms: u64) -> Result<Vec<(&Key, Entries)>, RequestError> {
         // A job that has to come alone is first. Otherwise a busy stream before its own would starve it.
-        for (group, place) in &self.streams {
-            if self.delivers_alone(run, group, *place).await {
-                let entries =
-                    self.read(run, group, *place, Portion::LONE_JOB).await.map_err(|error| group.error(error))?;
-                if entries.count() > 0 {
-                    return Ok(Vec::from([(&group.key, entries)]));
-                }
-            }
+        if let Some(lone_job) = self.lone_job(run).await? {
+            return Ok(Vec::from([lone_job]));
         }
         let (mut found, mut damage) = (Vec::new(), None);
         for (group, place) in &self.streams {
@@ -339,7 +329,7 @@ impl GroupRead {
                 break;
             }
             let max = if run.is_full() { 1 } else { self.max };
-            // Such a job can fall due between any two commands, so the reservation itself has to leave it out.
+            // Such a job can fall due between any two commands, so the read itself has to leave it out.
             let portion = Portion { max, wait_ms, shares_reply: self.streams.len() > 1 };
             match self.read(run, group, *place, portion).await {
                 Ok(entries) if entries.count() > 0 || place.is_some() => found.push((&group.key, entries)),
@@ -351,7 +341,26 @@ impl GroupRead {
             }
         }
         report_if_alone(damage, &found)?;
+        // If one was left out, empty histories would say that the consumer has nothing.
+        let has_only_empty_histories = !found.is_empty() && found.iter().all(|(_, entries)| entries.count() == 0);
+        if has_only_empty_histories && let Some(lone_job) = self.lone_job(run).await? {
+            return Ok(Vec::from([lone_job]));
+        }
         Ok(found)
+    }
+
+    /// Reads the first stream whose next job has to come alone. Its queue keeps other jobs out of the reply.
+    async fn lone_job(&self, run: &Run) -> Result<Option<(&Key, Entries)>, RequestError> {
+        for (group, place) in &self.streams {
+            if self.delivers_alone(run, group, *place).await {
+                let portion = Portion { max: self.max, wait_ms: 0, shares_reply: false };
+                let entries = self.read(run, group, *place, portion).await.map_err(|error| group.error(error))?;
+                if entries.count() > 0 {
+                    return Ok(Some((&group.key, entries)));
+                }
+            }
+        }
+        Ok(None)
     }
 
     /// Whether the next job of this stream must not come with those of other streams (P15). The read reports errors.
@@ -377,7 +386,7 @@ impl GroupRead {
     ) -> Result<Entries, RequestError> {
         match place {
             None => self.reserve(run, of, portion).await,
-            Some(place) => run.history(of, &self.consumer, place, portion.max).await,
+            Some(place) => run.history(of, &self.consumer, place, portion.max, portion.shares_reply).await,
         }
     }
 
