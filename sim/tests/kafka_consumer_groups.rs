@@ -100,6 +100,27 @@ fn p25_a_member_that_does_not_revoke_is_evicted_and_commits_nothing() {
 }
 
 #[test]
+fn p25_an_assignment_that_is_acknowledged_in_parts_is_not_released() {
+    let ((mut k, mut a), mut b) = (with_owner(Member::new("a")), Member::new("b"));
+    assert_eq!((b.beat(&mut k), a.with("topics", json!([])).beat(&mut k)), (Ok(0), Ok(2)));
+    assert_eq!(b.beat(&mut k), Ok(0));
+    // It reports all four, and then the two that it keeps.
+    assert_eq!((a.beat(&mut k), b.beat(&mut k)), (Ok(2), Ok(0)));
+    assert_eq!((a.beat(&mut k), b.beat(&mut k)), (Ok(2), Ok(2)));
+}
+
+#[test]
+fn p25_a_partition_that_was_never_taken_up_moves_without_a_report() {
+    let ((mut k, a), mut b) = (with_owner(Member::new("a")), Member::new("b"));
+    assert_eq!((b.beat(&mut k), a.with("topics", json!([])).beat(&mut k)), (Ok(0), Ok(2)));
+    for partitions in [0, 0, 2] {
+        assert!(a.with("topics", Value::Null).beat(&mut k).is_ok());
+        assert_eq!(b.beat(&mut k), Ok(partitions));
+        k.h.advance_ms(REBALANCE_MS / 4 + 1);
+    }
+}
+
+#[test]
 fn p25_a_delayed_heartbeat_releases_nothing() {
     let ((mut k, mut a), mut b) = (with_owner(Member::new("a")), Member::new("b"));
     let old = std::mem::replace(&mut k.client, k.h.connect());

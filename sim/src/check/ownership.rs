@@ -25,7 +25,8 @@ pub(super) fn sent(history: &mut History, heartbeat: &Heartbeat) {
     }
     if let Some(owner) = members.by_id.get_mut(&member.id) {
         owner.attempts += 1;
-        owner.owns.retain(|partition, _| owned.as_ref().is_none_or(|owned| owned.contains(partition)));
+        let owned = owned.as_ref().filter(|_| !heartbeat.is_partial);
+        owner.owns.retain(|partition, _| owned.is_none_or(|owned| owned.contains(partition)));
     }
 }
 
@@ -113,7 +114,7 @@ fn heard(history: &mut History, sent: &Sent, heartbeat: &Heartbeat, assignment: 
     let was_in_step = std::mem::take(&mut owner.attempts) <= 1;
     let is_within = |all: &Partitions| heartbeat.owned.as_ref().is_some_and(|owned| owned.is_subset(all));
     // Otherwise it may have had to revoke something since an earlier heartbeat.
-    if member.epoch() == JOINS || (was_in_step && is_within(&owner.assignment)) {
+    if member.epoch() == JOINS || (was_in_step && !heartbeat.is_partial && is_within(&owner.assignment)) {
         owner.heard_ns = sent.at_ns;
     }
     if let Some(assignment) = assignment {

@@ -59,6 +59,9 @@ impl Actor<'_> {
                 member.membership.id.clear();
                 heartbeat
             }
+            _ if !member.gained.is_empty() && member.is_in_step && self.dice.percent_aside("in parts", 30) => {
+                member.partial_heartbeat()
+            }
             _ => {
                 member.revoke();
                 member.heartbeat(true)

@@ -13,6 +13,8 @@ pub(crate) struct Member {
     assignment: Partitions,
     /// Its assignment, and what it has not revoked yet.
     pub(crate) owned: Partitions,
+    /// Those of them that the last response has added.
+    pub(super) gained: Partitions,
     /// Its last heartbeat has succeeded, so the next need not repeat everything.
     pub(super) is_in_step: bool,
     /// What it was before it last lost a partition.
@@ -30,6 +32,7 @@ impl Member {
             Outcome::Heard { epoch, assignment } => {
                 (self.membership.generation.number, self.is_in_step) = (*epoch, true);
                 if let Some(assignment) = assignment {
+                    self.gained = assignment.difference(&self.owned).copied().collect();
                     self.owned.extend(assignment);
                     self.assignment.clone_from(assignment);
                 }
@@ -54,11 +57,18 @@ impl Member {
 
     pub(super) fn heartbeat(&mut self, lists_partitions: bool) -> Heartbeat {
         let is_full = !std::mem::take(&mut self.is_in_step);
+        self.gained.clear();
         Heartbeat {
             subscription: is_full.then(|| self.subscription.clone()),
             owned: (is_full || lists_partitions).then(|| self.owned.clone()),
             ..self.bare_heartbeat(self.membership.epoch())
         }
+    }
+
+    /// As Java's client does while it does not know the names of the new topics.
+    pub(super) fn partial_heartbeat(&mut self) -> Heartbeat {
+        let known = self.owned.difference(&self.gained).copied().collect();
+        Heartbeat { owned: Some(known), is_partial: true, ..self.heartbeat(true) }
     }
 
     pub(super) fn bare_heartbeat(&self, epoch: i64) -> Heartbeat {

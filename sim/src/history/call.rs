@@ -582,4 +582,6 @@ pub(crate) struct Heartbeat {
     pub(crate) owned: Option<Partitions>,
     /// Its id or its epoch was never given out.
     pub(crate) is_wrong: bool,
+    /// `owned` lacks the partitions of the last assignment, which the member takes up all the same.
+    pub(crate) is_partial: bool,
 }

@@ -215,8 +215,8 @@ impl ModernGroup {
         let member = self.members.get_mut(&id).expect("it has sent the heartbeat");
         cx.io.spend(member.target.len() as u64 * meter::PENDING);
         let next_epoch = self.epoch.max(member.state.epoch.saturating_add(1));
-        let reconciled = member.reconcile(cx.now(), heartbeat.owned.as_ref(), &mut self.taken, next_epoch);
         let is_share = self.group_type == GroupType::Share;
+        let reconciled = member.reconcile(cx.now(), heartbeat.owned.as_ref(), &mut self.taken, next_epoch, is_share);
         let is_behind = is_share && member.state.epoch < self.epoch;
         if reconciled.needs_new_epoch || is_behind || heartbeat.epoch == MemberHeartbeat::JOIN {
             member.state.previous_epoch = heartbeat.epoch;

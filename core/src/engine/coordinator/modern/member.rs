@@ -12,6 +12,8 @@ use alloc::sync::Arc;
 /// The memory for a member with the longest id, and for each name, topic and partition that it has (P13).
 pub(super) const MEMBER_BYTES: usize = 2560;
 pub(super) const ENTRY_BYTES: usize = 96;
+/// How long a client has to report that it has taken up a partition which it is told to revoke.
+const LATE_REPORT_MS: u64 = 30_000;
 
 /// See the module.
 #[derive(Default)]
@@ -23,6 +25,8 @@ pub(super) struct Member {
     pub(super) expires: Instant,
     /// Until when it may keep the partitions that it has to revoke.
     revoke_by: Option<Instant>,
+    /// Its last report had none of these partitions. From this time on that counts, if no other has come.
+    report_counts_from: Option<Instant>,
     /// That of its last heartbeat. `None`: only the disk tells of it.
     pub(super) connection: Option<ConnectionId>,
     pub(super) user: String,
@@ -112,23 +116,33 @@ impl Member {
 
     /// Moves it towards its target. It gets new partitions only when it has nothing to revoke, and only those that are
     /// not in `taken`, which has the partitions of all members. `owned`: what the client says that it uses.
+    /// `is_shared`: it is in a share group, where a partition can have several consumers.
     pub(super) fn reconcile(
         &mut self,
         now: Instant,
         owned: Option<&BTreeSet<TopicIdPartition>>,
         taken: &mut BTreeSet<TopicIdPartition>,
         next_epoch: i32,
+        is_shared: bool,
     ) -> Reconciled {
-        let mut done = Reconciled { needs_new_epoch: self.release_if_revoked(owned, taken), ..Reconciled::default() };
+        // A client that never took them up sees no change, and so may never report one.
+        let last_report = self.report_counts_from.take_if(|at| owned.is_some() || *at <= now).map(|_| BTreeSet::new());
+        let has_released = self.release_if_revoked(owned.or(last_report.as_ref()), taken);
+        let mut done = Reconciled { needs_new_epoch: has_released, ..Reconciled::default() };
         if !self.state.revoking.is_empty() {
             return done;
         }
         self.begin_revoking();
         done.has_new_assignment = !self.state.revoking.is_empty();
-        // A client that never took them up would see no change, and so would never report one.
-        done.needs_new_epoch |= self.release_if_revoked(owned, taken);
+        // Java's client acknowledges the topics whose names it knows, and takes up the others just afterwards. So a
+        // report from before it was told to revoke releases nothing yet (P25).
+        if is_shared {
+            done.needs_new_epoch |= self.release_if_revoked(owned, taken);
+        }
         if !self.state.revoking.is_empty() {
             self.revoke_by = Some(now.after_ms(self.state.rebalance_ms));
+            let wait_ms = LATE_REPORT_MS.min(self.state.rebalance_ms / 2);
+            self.report_counts_from = self.has_revoked(owned).then(|| now.after_ms(wait_ms));
             return done;
         }
         for partition in &self.target {
@@ -156,15 +170,18 @@ impl Member {
         owned: Option<&BTreeSet<TopicIdPartition>>,
         taken: &mut BTreeSet<TopicIdPartition>,
     ) -> bool {
-        let revoking = &mut self.state.revoking;
-        if revoking.is_empty() || owned.is_none_or(|owned| revoking.keys().any(|it| owned.contains(it))) {
+        if self.state.revoking.is_empty() || !self.has_revoked(owned) {
             return false;
         }
-        for partition in core::mem::take(revoking).keys() {
+        for partition in core::mem::take(&mut self.state.revoking).keys() {
             taken.remove(partition);
         }
-        self.revoke_by = None;
+        (self.revoke_by, self.report_counts_from) = (None, None);
         true
+    }
+
+    fn has_revoked(&self, owned: Option<&BTreeSet<TopicIdPartition>>) -> bool {
+        owned.is_some_and(|owned| !self.state.revoking.keys().any(|it| owned.contains(it)))
     }
 
     fn count_texts(&mut self) {
