@@ -48,6 +48,9 @@ impl From<engine::Effect> for Effect {
             engine::Effect::CloseFile { file } => Self::CloseFile { file },
             engine::Effect::Read { file, position, length } => Self::Read { file, position, length },
             engine::Effect::Claim => Self::Claim,
+            engine::Effect::ClaimUnused | engine::Effect::LastWrite | engine::Effect::Version { .. } => {
+                unreachable!("only a pair emits {effect:?}")
+            }
             engine::Effect::Compare { file, position, bytes } => Self::Compare { file, position, bytes },
             engine::Effect::Together { effects } => {
                 Self::Together { effects: effects.into_iter().map(Self::from).collect() }
@@ -119,6 +122,7 @@ impl From<engine::Outcome> for Outcome {
             engine::Outcome::Read(bytes) => Self::Read(bytes),
             engine::Outcome::Compared(is_same) => Self::Compared(is_same),
             engine::Outcome::Checked(is_right) => Self::Checked(is_right),
+            engine::Outcome::LastWrite(_) | engine::Outcome::Version(_) => unreachable!("only a pair gets {outcome:?}"),
         }
     }
 }

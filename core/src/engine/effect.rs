@@ -83,7 +83,8 @@ impl Effects for Vec<(EffectId, Effect)> {
 /// One action for the backend. Paths are relative to the data directory and use `/`. `""` is the data directory itself.
 /// `".."` is its parent, which is only ever forced. All positions and lengths are in bytes.
 ///
-/// A released backend knows no new variant (decision 21), so the broker only [offers](Effects::try_emit) one.
+/// A released backend knows no new variant (decision 21), so the broker only [offers](Effects::try_emit) one, or emits
+/// it only in a pair, which such a backend can't start.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Effect {
     /// List a directory. Completes with [`Outcome::Listed`], sorted by name.
@@ -127,6 +128,16 @@ pub enum Effect {
     /// Claim an object store, so that only this process can change it. Fails with [`IoErrorKind::Superseded`] if
     /// another one has claimed it since this process has read from it.
     Claim,
+    /// As [`Effect::Claim`], but fails with [`IoErrorKind::Exists`] if the store has the remains of lost data.
+    ClaimUnused,
+    /// Find out cheaply whether anybody writes to an object store. It has no order with other effects. Completes with
+    /// [`Outcome::LastWrite`].
+    LastWrite,
+    /// Ask an object store for the version of a file. Completes with [`Outcome::Version`].
+    Version {
+        /// The file.
+        file: FileId,
+    },
     /// Compare the bytes at this place of a file with these. Only for a copy in an object store, whose content takes
     /// long to fetch. If it has lost content with the hash of these bytes, it may store them again. Completes with
     /// [`Outcome::Compared`].
@@ -347,6 +358,21 @@ pub enum Outcome {
     Compared(bool),
     /// A password was checked. `true`: it belongs to the hash.
     Checked(bool),
+    /// A text that changes with each write to the store, and with each claim. `None`: there was none.
+    LastWrite(Option<String>),
+    /// `None`: the store can't vouch for the file, so its bytes must be compared.
+    Version(Option<Box<Version>>),
+}
+
+/// The content of a file in an object store at one moment. Equal versions have equal content.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Version {
+    /// While this stays the same, bytes below an earlier `filled` stay the same too.
+    pub generation: u64,
+    /// Differs after each change.
+    pub change: u64,
+    /// From this position on, the file has only zeros.
+    pub filled: u64,
 }
 
 /// One entry of a listed directory.

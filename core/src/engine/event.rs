@@ -47,6 +47,8 @@ pub enum Event {
         /// Its result.
         result: Result<Outcome, IoError>,
     },
+    /// Something has happened on the link to the other broker of a pair.
+    Link(LinkEvent),
     /// A client has connected.
     Connected {
         /// The id of the new connection.
@@ -96,4 +98,18 @@ pub enum Event {
         /// The client.
         connection: ConnectionId,
     },
+}
+
+/// See [`Event::Link`].
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum LinkEvent {
+    /// The other broker has proved that it has the key.
+    Connected {
+        /// Where its clients can reach this one: `host:port`.
+        own_address: String,
+    },
+    /// A whole message has come.
+    Received(Vec<u8>),
+    /// Nobody listens any more where the other broker was reached last.
+    Refused,
 }

@@ -24,6 +24,7 @@ mod log;
 mod maintenance;
 pub mod metric;
 mod operation;
+pub mod pair;
 mod partition;
 pub mod protocol;
 pub mod queue_settings;

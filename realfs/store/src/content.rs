@@ -177,6 +177,11 @@ impl Ledger {
         self.lock().suspects.contains(&file)
     }
 
+    /// As [`Ledger::adopt`], but leaves it to the audit to list the objects.
+    pub(crate) fn expect(&self, file: u64, bytes: u64) {
+        self.lock().bytes.insert(file, bytes);
+    }
+
     /// Takes in a file of an earlier claim, for which so many bytes were put.
     pub(crate) async fn adopt(&self, place: &Place, file: u64, expected: u64) -> Result<(), IoError> {
         let found = stored_bytes(place, file).await.map_err(|error| from_store(&error))?;

@@ -80,6 +80,16 @@ impl Database {
         Ok(claim)
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        matches!(self.state, State::Empty)
+    }
+
+    /// How many claims there had been when it was read. `None`: it is not being read.
+    pub(crate) fn last_claim(&self) -> Option<u64> {
+        let State::Reading(reader, _) = &self.state else { return None };
+        Some(reader.0.manifest().writer_epoch())
+    }
+
     pub(crate) fn claimed(&self) -> Result<Arc<Claim>, IoError> {
         match &self.state {
             State::Claimed(claim) => claim.lost().map_or_else(|| Ok(claim.clone()), Err),

@@ -7,11 +7,13 @@ use crate::claim::Claim;
 use crate::content::{Content, PAGE, Page};
 use crate::database::Database;
 use crate::errors::failed;
+use crate::inventory::has_debris;
 use crate::keys::{PIECE, hash_key, is_hash_of, key, number, page_key};
 use crate::place::Place;
 use crate::reading::{ReadError, Reading};
+use crate::versions::{SERIES_KEY, Series};
 use bytes::{Bytes, BytesMut};
-use plimsoll_core::engine::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::engine::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome, Version};
 use ring::digest::{Context, SHA256};
 use slatedb::WriteBatch;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
@@ -48,6 +50,8 @@ struct File {
     is_listed: bool,
     /// The hash of the piece that is being written, as long as each write begins where the last one has ended.
     hashing: Option<Hashing>,
+    /// `None`: there is no series.
+    version: Option<Version>,
 }
 
 /// What the database has not got yet.
@@ -107,6 +111,8 @@ pub(crate) struct Files {
     unhashed: BTreeSet<u64>,
     /// Files that the scrub has come to in its current round.
     scrubbed: BTreeSet<u64>,
+    /// `None`: the store is not claimed, and its last claim has kept no versions.
+    series: Option<Series>,
 }
 
 impl Files {
@@ -126,6 +132,7 @@ impl Files {
             unstored: 0,
             unhashed: BTreeSet::new(),
             scrubbed: BTreeSet::new(),
+            series: None,
         }
     }
 
@@ -137,6 +144,14 @@ impl Files {
         self.load().await.map_err(|error| claim.lose(error))?;
         self.content.begin(claim.place.clone(), claim.epoch, self.files.keys().copied().collect(), self.next);
         Ok(claim)
+    }
+
+    /// As [`Files::claim`], unless the store has the remains of a database.
+    pub(crate) async fn claim_unused(&mut self) -> Result<Arc<Claim>, IoError> {
+        if self.database.is_empty() && has_debris(&self.place).await? {
+            return Err(failed(IoErrorKind::Exists, "the store has the remains of a database".to_owned()));
+        }
+        self.claim().await
     }
 
     /// Reads what the store has now.
@@ -177,7 +192,53 @@ impl Files {
         for (key, value) in self.range(vec![b'o'], vec![b'o' + 1]).await? {
             self.files.entry(number(&key[1..])).and_modify(|file| file.object_bytes = number(&value));
         }
+        self.load_versions().await
+    }
+
+    async fn load_versions(&mut self) -> Result<(), IoError> {
+        let mut stored = self.range(vec![b'v'], vec![SERIES_KEY[0] + 1]).await?;
+        let series = stored.pop_if(|(key, _)| key[..] == SERIES_KEY);
+        let (own_claim, random) = (self.claimed().ok().map(|claim| claim.epoch), self.place.host.random());
+        let last_claim = own_claim.map(|own| own - 1).or(self.database.last_claim());
+        self.series = series.zip(last_claim).and_then(|((_, value), claim)| Series::kept_by(&value, claim, random));
+        if let Some(own) = own_claim {
+            let series = self.series.get_or_insert(Series::new(random));
+            self.changes.put(SERIES_KEY.to_vec(), series.render(own));
+        }
+        let Some(series) = self.series else { return Ok(()) };
+        for (number, file) in &mut self.files {
+            file.version = Some(series.first_version(*number, file.length));
+        }
+        for (key, value) in stored {
+            if let (Some(file), Some(version)) = (self.files.get_mut(&number(&key[1..])), series.parse_version(&value))
+            {
+                file.version = Some(version);
+            }
+        }
         Ok(())
+    }
+
+    /// Notes a change from this position on. `filled` makes the new [`Version::filled`] of the old one.
+    ///
+    /// Call it before any `await` that follows the change, or the store could keep one without the other.
+    fn note_change(&mut self, number: u64, position: u64, filled: impl FnOnce(u64) -> u64) {
+        let (Some(series), Some(file)) = (&mut self.series, self.files.get_mut(&number)) else { return };
+        let filled = filled(file.version.map_or(0, |version| version.filled));
+        let version = series.next_version(file.version, position, filled);
+        file.version = Some(version);
+        self.changes.put(key(b'v', number, &[]), series.render_version(version));
+    }
+
+    /// Nobody compares a file whose version is known, so from now on the audit looks after its objects.
+    fn version(&self, number: u64) -> Option<Version> {
+        let (file, ledger) = (&self.files[&number], &self.content.ledger);
+        if ledger.is_suspect(number) {
+            return None;
+        }
+        if !file.is_listed && file.object_bytes > 0 {
+            ledger.expect(number, file.object_bytes);
+        }
+        file.version
     }
 
     async fn range(&mut self, from: Vec<u8>, to: Vec<u8>) -> Result<Vec<(Bytes, Bytes)>, IoError> {
@@ -258,6 +319,7 @@ impl Files {
                 let number = self.number_of(file)?;
                 self.compare(number, position, &bytes).await.map(Outcome::Compared)
             }
+            Effect::Version { file } => Ok(Outcome::Version(self.version(self.number_of(file)?).map(Box::new))),
             change => {
                 let claim = self.claimed()?;
                 match self.change(change).await {
@@ -281,6 +343,7 @@ impl Files {
                 self.files.insert(number, File { names: 1, hashing: Some(Hashing::begin(0)), ..File::default() });
                 self.open.insert(file, number);
                 self.changes.put(key(b'f', number, &[]), 0u64.to_be_bytes().to_vec());
+                self.note_change(number, 0, |_| 0);
             }
             Effect::Link { from, to } => {
                 let entry = self.find(&from)?.filter(|entry| !entry.is_dir).ok_or_else(|| missing(&from))?;
@@ -308,6 +371,7 @@ impl Files {
             Effect::Write { file, position, bytes } => {
                 let number = self.opened(file)?;
                 self.put(number, position, &bytes).await?;
+                self.note_change(number, position, |filled| filled.max(position + bytes.len() as u64));
             }
             Effect::Reserve { file, position, length } => {
                 let number = self.opened(file)?;
@@ -321,10 +385,12 @@ impl Files {
                     of.length = end;
                     self.changes.put(key(b'f', number, &[]), end.to_be_bytes().to_vec());
                 }
+                self.note_change(number, position, |filled| filled);
             }
             Effect::Truncate { file, length } => {
                 let number = self.opened(file)?;
                 self.truncate(number, length).await?;
+                self.note_change(number, length, |filled| filled.min(length));
             }
             Effect::DropCache { .. } => {}
             other => return Err(failed(IoErrorKind::Other, format!("a store can't do this: {other:?}"))),
@@ -421,6 +487,7 @@ impl Files {
                 self.files.remove(&entry.number);
                 self.changes.removed.push(entry.number);
                 self.changes.delete(key(b'f', entry.number, &[]));
+                self.changes.delete(key(b'v', entry.number, &[]));
                 delete_behind(entry.number, 0, length, &mut self.changes);
             }
         }
@@ -539,12 +606,18 @@ impl Files {
             self.changes.put(key(b'f', number, &[]), end.to_be_bytes().to_vec());
         }
         self.unhashed.insert(number);
-        match &mut file.hashing {
-            Some(hashing) if hashing.position == position => hashing.take_in(number, bytes, &mut self.changes),
-            _ => {
-                file.hashing = None;
-                (position / PIECE..=(end - 1) / PIECE).for_each(|piece| self.changes.delete(hash_key(number, piece)));
-            }
+        file.hashing.take_if(|hashing| hashing.position != position);
+        if file.hashing.is_none() || position < written {
+            (position / PIECE..=(end - 1) / PIECE).for_each(|piece| self.changes.delete(hash_key(number, piece)));
+        }
+        // Hashing begins again with the next piece. Otherwise a segment would lack hashes after each restart, and
+        // would have to be fetched to be compared.
+        let next_piece = position.next_multiple_of(PIECE);
+        if file.hashing.is_none() && next_piece < end {
+            file.hashing = Some(Hashing::begin(next_piece));
+        }
+        if let Some(hashing) = &mut file.hashing {
+            hashing.take_in(number, &bytes[(hashing.position - position) as usize..], &mut self.changes);
         }
         Ok(())
     }

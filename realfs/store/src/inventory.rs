@@ -127,6 +127,11 @@ pub(crate) async fn refuse_foreign(place: &Place) -> Result<(), RequestError> {
     Err(RequestError { error, is_permanent: true })
 }
 
+/// Whether a place without a whole database has had one.
+pub(crate) async fn has_debris(place: &Place) -> Result<bool, RequestError> {
+    Ok(!list_all(place).await?.is_empty() || place.objects.exists(&place.path(INCOMPLETE)).await?)
+}
+
 /// Removes the debris of a database. Returns false, and removes nothing, if there is a whole one.
 ///
 /// What is in the store if this is interrupted: the mark that it is incomplete, which goes last. Without it an older manifest could look whole.

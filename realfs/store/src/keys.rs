@@ -7,6 +7,8 @@
 //! | `o` file | how many bytes were put into objects for it |
 //! | `p` file page | the bytes of a page, or where they are (`content.rs`). What is missing are zeros |
 //! | `h` file piece | how many bytes of the piece were hashed, and their SHA-256 |
+//! | `v` file | its version (`versions.rs`) |
+//! | `w` | the series of the versions |
 //!
 //! Numbers are in big-endian order, so that a range of keys is a range of a file.
 

@@ -26,6 +26,7 @@ mod released;
 #[cfg(test)]
 mod simulation;
 mod verify;
+mod versions;
 
 pub use database::FirstRead;
 pub use monitor::Monitor;
@@ -58,6 +59,8 @@ const CHECK_TIME: Duration = Duration::from_secs(30);
 #[doc(hidden)]
 pub struct EngineStore {
     work: UnboundedSender<Vec<(EffectId, Effect)>>,
+    /// For [`Effect::LastWrite`], which must not wait behind a slow read.
+    polls: UnboundedSender<EffectId>,
 }
 
 impl EngineStore {
@@ -87,18 +90,33 @@ impl EngineStore {
             .build()
             .map_err(|error| format!("cannot start threads for {address}: {error}"))?;
         let (work, todo) = unbounded_channel();
-        let serve = move || runtime.block_on(carry_out(Files::new(place, first_read), todo, Arc::new(done)));
+        let (polls, to_poll) = unbounded_channel();
+        let done: Done = Arc::new(done);
+        runtime.spawn(poll(place.clone(), to_poll, done.clone()));
+        let serve = move || runtime.block_on(carry_out(Files::new(place, first_read), todo, done));
         std::thread::Builder::new()
             .name("store".into())
             .spawn(serve)
             .map_err(|error| format!("cannot start a thread for {address}: {error}"))?;
-        Ok(EngineStore { work })
+        Ok(EngineStore { work, polls })
     }
 
     /// Begins to carry out effects.
-    pub fn submit(&self, effects: Vec<(EffectId, Effect)>) {
+    pub fn submit(&self, mut effects: Vec<(EffectId, Effect)>) {
         // The thread ends only after this was dropped.
-        let _ = self.work.send(effects);
+        for (id, _) in effects.extract_if(.., |(_, effect)| *effect == Effect::LastWrite) {
+            let _ = self.polls.send(id);
+        }
+        if !effects.is_empty() {
+            let _ = self.work.send(effects);
+        }
+    }
+}
+
+async fn poll(place: place::Place, mut todo: UnboundedReceiver<EffectId>, done: Done) {
+    let mut last = 0;
+    while let Some(id) = todo.recv().await {
+        done(vec![(id, monitor::last_write(&place, &mut last).await.map(Outcome::LastWrite))]);
     }
 }
 
@@ -122,19 +140,19 @@ async fn carry_out(mut files: Files, mut todo: UnboundedReceiver<Vec<(EffectId, 
         {
             let result = match effect {
                 // A force belongs to the claim under which it came.
-                Effect::Claim if !to_force.is_empty() => {
-                    queue.push_front((id, Effect::Claim));
+                Effect::Claim | Effect::ClaimUnused if !to_force.is_empty() => {
+                    queue.push_front((id, effect));
                     break;
                 }
-                Effect::Claim => match files.claim().await {
-                    Ok(claim) => {
+                Effect::Claim | Effect::ClaimUnused => {
+                    let claim = if effect == Effect::Claim { files.claim().await } else { files.claim_unused().await };
+                    claim.map(|claim| {
                         let (sender, waiting) = unbounded_channel();
                         forces = Some(sender);
                         tokio::spawn(force(claim, waiting, done.clone()));
-                        Ok(Outcome::Done)
-                    }
-                    Err(error) => Err(error),
-                },
+                        Outcome::Done
+                    })
+                }
                 Effect::Force { .. } | Effect::ForceDir { .. } => {
                     to_force.push(id);
                     continue;

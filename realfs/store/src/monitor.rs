@@ -1,8 +1,11 @@
 //! Sees whether anybody writes to a store, with one request and without opening its database.
 
-use crate::errors::from_store;
+use crate::errors::{from_store, other};
 use crate::inventory::list_wal;
 use crate::place::{self, Place};
+use object_store::ObjectMeta;
+use plimsoll_core::engine::effect::IoError;
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use tokio::runtime::Runtime;
 
@@ -36,13 +39,7 @@ impl Monitor {
     /// # Errors
     /// One sentence: the store refuses, does not answer, or the caller `is_cancelled`.
     pub fn last_write(&mut self, is_cancelled: &dyn Fn() -> bool) -> Result<Option<String>, String> {
-        let list = async {
-            match list_wal(&self.place, self.last.saturating_sub(1)).await? {
-                // The numbers of a store that was rebuilt begin at 1 again.
-                found if found.is_empty() && self.last > 1 => list_wal(&self.place, 0).await,
-                found => Ok(found),
-            }
-        };
+        let list = list_from(&self.place, self.last);
         let give_up = async {
             let begun = Instant::now();
             while begun.elapsed() < PATIENCE && !is_cancelled() {
@@ -57,13 +54,34 @@ impl Monitor {
         })?;
         self.logged_bytes += found.range(self.last + 1..).map(|(_, object)| object.size).sum::<u64>();
         self.last = found.keys().next_back().copied().unwrap_or(0);
-        Ok(found.get(&self.last).map(|object| format!("{} {}", self.last, object.last_modified)))
+        Ok(describe_last(&found))
     }
 
     /// The size of all objects of the log that [`Monitor::last_write`] has seen.
     pub fn logged_bytes(&self) -> u64 {
         self.logged_bytes
     }
+}
+
+/// Carries out [`Effect::LastWrite`](plimsoll_core::engine::effect::Effect::LastWrite). `last`: the number of the last
+/// object that was seen.
+pub(crate) async fn last_write(place: &Place, last: &mut u64) -> Result<Option<String>, IoError> {
+    let found = tokio::time::timeout(PATIENCE, list_from(place, *last)).await;
+    let found = found.map_err(|_| other("it does not answer"))?.map_err(|error| from_store(&error))?;
+    *last = found.keys().next_back().copied().unwrap_or(0);
+    Ok(describe_last(&found))
+}
+
+async fn list_from(place: &Place, first: u64) -> object_store::Result<BTreeMap<u64, ObjectMeta>> {
+    match list_wal(place, first.saturating_sub(1)).await? {
+        // The numbers of a store that was rebuilt begin at 1 again.
+        found if found.is_empty() && first > 1 => list_wal(place, 0).await,
+        found => Ok(found),
+    }
+}
+
+fn describe_last(found: &BTreeMap<u64, ObjectMeta>) -> Option<String> {
+    found.last_key_value().map(|(number, object)| format!("{number} {}", object.last_modified))
 }
 
 impl Drop for Monitor {

@@ -86,6 +86,9 @@ impl EffectKind {
             Effect::Link { .. } => EffectKind::Link,
             Effect::OnCopy { .. }
             | Effect::Claim
+            | Effect::ClaimUnused
+            | Effect::LastWrite
+            | Effect::Version { .. }
             | Effect::Compare { .. }
             | Effect::Together { .. }
             | Effect::Reply { .. }
@@ -138,6 +141,9 @@ impl Target<'_> {
             | Effect::DropCache { file } => Some(Target::File(*file)),
             Effect::OnCopy { .. }
             | Effect::Claim
+            | Effect::ClaimUnused
+            | Effect::LastWrite
+            | Effect::Version { .. }
             | Effect::Compare { .. }
             | Effect::Together { .. }
             | Effect::Reply { .. }

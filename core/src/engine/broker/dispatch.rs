@@ -1,6 +1,6 @@
 //! Dispatch: passes each completion, timer and notice to the owner that it concerns.
 
-use super::{Broker, Ended, reprieves};
+use super::{Broker, Ended, paired, reprieves};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
@@ -9,6 +9,7 @@ use crate::engine::effect::EffectId;
 use crate::engine::io::{Home, IoResult, LogKey, Owner, PartitionId, TaskId};
 use crate::engine::log::Progress;
 use crate::engine::operation::Cause;
+use crate::engine::pair::Pair;
 use crate::engine::partition::Partition;
 use crate::engine::protocol::Reply;
 
@@ -32,6 +33,7 @@ impl Broker {
         match cx.next_notice().expect("there is one") {
             Notice::Resume(task) => self.resume(task),
             Notice::Halted => self.halted(),
+            Notice::Stop => self.stop(),
 
             Notice::Retry(operation) => self.retry(operation),
             Notice::GiveUp(operation) => self.give_up(operation),
@@ -115,6 +117,7 @@ impl Broker {
     }
 
     pub(super) fn topics_changed(&mut self) {
+        paired::primary(&mut self.pair).into_iter().for_each(|primary| primary.topics_changed());
         self.coordinator.topics_changed(&mut self.cx, &mut self.partitions);
         self.coordinator.retention_changed(&mut self.cx, &mut self.partitions);
         self.maintenance.topics_changed(&mut self.cx, &self.partitions);
@@ -131,6 +134,7 @@ impl Broker {
     /// Does the same without a look at all other topics. Otherwise the time to create many would grow with the square
     /// of their number.
     fn topic_created(&mut self, folder: &str) {
+        paired::primary(&mut self.pair).into_iter().for_each(|primary| primary.topics_changed());
         let Broker { cx, partitions, .. } = self;
         self.coordinator.topics_changed(cx, partitions);
         if partitions.of_topic(folder).any(|partition| partition.compaction().is_some()) {
@@ -191,6 +195,10 @@ impl Broker {
             Home::Catalogue => catalogue.resume(cx, partitions, task),
             Home::Maintenance => maintenance.resume(cx, partitions, task, &|since| sessions.was_active_since(since)),
             Home::Replication => replication.iter_mut().for_each(|it| it.resume(cx, partitions, task)),
+            Home::Pair => match self.pair.as_mut().expect("it has a task") {
+                Pair::Primary(primary) => primary.resume(task),
+                Pair::Standby(standby) => standby.resume(cx, task),
+            },
             Home::Broker => match self.tasks.resume(task) {
                 Some(Ended::Start(result)) => self.started(*result),
                 Some(Ended::Pause(listing)) => drop(self.list(*listing)),
@@ -241,8 +249,14 @@ impl Broker {
                 replication.iter_mut().for_each(|it| it.look(cx, partitions, maintenance.reserve_bytes(cx)))
             }
             Timer::Heartbeat => {
-                replication.iter_mut().for_each(|replication| replication.heartbeat_timer(cx));
-                maintenance.heal_for_readers(cx, partitions);
+                self.paired().prepare_heartbeat();
+                self.replication.iter_mut().for_each(|replication| replication.heartbeat_timer(&mut self.cx));
+                self.maintenance.heal_for_readers(&self.cx, &self.partitions);
+            }
+            Timer::Pair => {
+                if let Some(Pair::Standby(standby)) = &mut self.pair {
+                    standby.tick(cx);
+                }
             }
 
             Timer::Start => self.start_takes_long(),

@@ -2,7 +2,7 @@
 
 use super::listing::{Content, Listing};
 use super::metrics::{List, OfBroker};
-use super::{Broker, Ended, kafka};
+use super::{Broker, Ended, kafka, paired};
 use crate::engine::budget::meter;
 use crate::engine::coordinator::NotDone;
 use crate::engine::error::Code;
@@ -17,6 +17,9 @@ use alloc::vec::Vec;
 impl Broker {
     #[inline(never)]
     pub(super) fn run_global(&mut self, op: &Operation, command: &BrokerCommand) -> HandlerResult {
+        if let Some(result) = self.paired().answer_as_standby(op, command) {
+            return result;
+        }
         let Broker { cx, partitions, catalogue, coordinator, maintenance, .. } = self;
         match command {
             BrokerCommand::Hello => Ok(Outcome::Done(self.hello())),
@@ -44,8 +47,13 @@ impl Broker {
                 Ok(Outcome::no_messages(&cx.config, cx.now(), [Cause::Watched(op.id.connection)], *wait_ms))
             }
             BrokerCommand::DescribeCluster { topics } => {
-                Ok(Outcome::Done(Reply::Cluster(Box::new(kafka::cluster(cx, partitions, op, topics.as_deref())))))
+                let mut cluster = kafka::cluster(cx, partitions, op, topics.as_deref());
+                if let Some(primary) = paired::primary(&mut self.pair) {
+                    primary.describe(cx, op.id.connection, &mut cluster);
+                }
+                Ok(Outcome::Done(Reply::Cluster(Box::new(cluster))))
             }
+            BrokerCommand::SwitchOver => self.paired().switch_over(),
             BrokerCommand::CompleteDeadLetters { topic } => {
                 Ok(catalogue.complete_dead_letters(cx, partitions, op, topic.as_deref()))
             }
@@ -109,6 +117,7 @@ impl Broker {
                 .flat_map(|replication| replication.status(&self.cx))
                 .chain(self.maintenance.omitted_copies())
                 .collect(),
+            pair: self.pair_status(),
         };
         Content::Metrics(List::new(&broker), self.maintenance.scrub_status(&self.cx, &self.partitions))
     }

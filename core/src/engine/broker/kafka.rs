@@ -14,7 +14,7 @@ use crate::engine::log::defaults;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
 use crate::engine::partition::{NotPublished, Partition, Partitions, Publisher};
 use crate::engine::protocol::{
-    Cluster, ExpectedLeader, GrantedRights, KafkaGroupCommand, KafkaTopicCommand, PartitionCommand, Reply,
+    Cluster, ExpectedLeader, GrantedRights, KafkaGroupCommand, KafkaTopicCommand, Node, PartitionCommand, Reply,
     TopicPartition, TopicView, TransactionCommand, command,
 };
 use crate::engine::session::{audit_kafka_group, audit_request, audit_transaction_abort};
@@ -195,22 +195,26 @@ pub(super) fn cluster(cx: &Context, partitions: &Partitions, op: &Operation, nam
     };
     let all: Vec<Arc<str>> = match names {
         Some(names) => names.to_vec(),
-        None => {
-            let served = partitions.by_name().filter(|it| it.index() == 0).map(Partition::topic_name);
-            let damaged = partitions
-                .quarantined()
-                .keys()
-                .map(|name| &name[..])
-                .filter(|name| partitions.topics().topic_of(name) == *name);
-            served.chain(damaged).filter(|name| may(Right::Observe, name)).map(Arc::from).collect()
-        }
+        None => topic_names(partitions).filter(|name| may(Right::Observe, name)).map(Arc::from).collect(),
     };
     cx.io.spend(all.len() as u64 * meter::TOPIC);
     Cluster {
-        // The default topic can't be deleted, and every copy has it.
-        id: partitions.named(layout::DEFAULT_TOPIC).map_or(0, |default| default.kafka_topic_id() ^ 1),
-        address: op.caller.reached(),
+        id: cluster_id(partitions),
+        leader: Node { id: Node::ONLY, address: op.caller.reached() },
+        standby: None,
         leader_epoch: partitions.storage().leader_epoch(),
         topics: all.into_iter().map(|name| (name.clone(), view(&name))).collect(),
     }
+}
+
+/// The default topic can't be deleted, and every copy has it.
+pub(super) fn cluster_id(partitions: &Partitions) -> u128 {
+    partitions.named(layout::DEFAULT_TOPIC).map_or(0, |default| default.kafka_topic_id() ^ 1)
+}
+
+/// The escaped names of all topics, also of those that are damaged.
+pub(super) fn topic_names(partitions: &Partitions) -> impl Iterator<Item = &str> {
+    let served = partitions.by_name().filter(|it| it.index() == 0).map(Partition::topic_name);
+    let damaged = partitions.quarantined().keys().map(|name| &name[..]);
+    served.chain(damaged.filter(|name| partitions.topics().topic_of(name) == *name))
 }

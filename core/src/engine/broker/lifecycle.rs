@@ -1,7 +1,7 @@
 //! Start, new settings, clean stop and halt of the broker. Recovery is in `recovery/`.
 
 use super::metrics::StartResult;
-use super::{Broker, Ended};
+use super::{Broker, Ended, paired};
 use crate::engine::config::{Config, Reload};
 use crate::engine::context::Phase;
 use crate::engine::context::notice::Notice;
@@ -15,6 +15,7 @@ use crate::engine::heal::aside::next_folder;
 use crate::engine::io::{Io, Progress};
 use crate::engine::log::history::Recorder;
 use crate::engine::maintenance::replication::Replication;
+use crate::engine::pair::Pair;
 use crate::engine::partition::Partition;
 use crate::engine::recovery::start::{Role, Started, StartedLog};
 use crate::engine::units::Instant;
@@ -80,8 +81,13 @@ impl Broker {
         if cx.phase() != Phase::New {
             return;
         }
-        cx.enter(Phase::Starting);
         cx.io.set_threshold_divisor(cx.config.threshold_divisor);
+        if let Some(Pair::Standby(standby)) = &mut self.pair {
+            cx.enter(Phase::StandingBy);
+            standby.start(cx);
+            return self.sessions.serve_all();
+        }
+        cx.enter(Phase::Starting);
         lifecycle.begun = cx.now();
         cx.timers.reset(&mut lifecycle.start_timer, Some(cx.now().after_ms(START_REPORT_MS)), Timer::Start);
         let (config, storage, membership) =
@@ -164,10 +170,12 @@ impl Broker {
         let copies = replication.as_ref().map(Replication::copies);
         maintenance.started(cx, partitions, copies, (started.ballast, started.reserve_bytes));
         maintenance.watch_omitted_copies(cx, started.omitted_copies);
-        if let Some(replication) = replication {
-            replication.started(cx, partitions, maintenance.reserve_bytes(cx));
+        self.paired().prepare_heartbeat();
+        if let Some(replication) = &mut self.replication {
+            let reserve_bytes = self.maintenance.reserve_bytes(&self.cx);
+            replication.started(&mut self.cx, &self.partitions, reserve_bytes);
         }
-        if let Some(wanted) = lifecycle.wanted_config.take() {
+        if let Some(wanted) = self.lifecycle.wanted_config.take() {
             self.reconfigure(wanted);
         }
         self.sessions.serve_all();
@@ -180,11 +188,11 @@ impl Broker {
     /// finished with the old one. A broker that stops ignores it.
     pub(super) fn reconfigure(&mut self, wanted: Wanted) {
         let Broker { cx, sessions, partitions, maintenance, .. } = self;
-        if cx.phase() < Phase::Serving {
+        if matches!(cx.phase(), Phase::New | Phase::Starting) {
             self.lifecycle.wanted_config = Some(wanted);
             return;
         }
-        if !cx.is_serving() {
+        if cx.phase() > Phase::Serving {
             return;
         }
         let Reload { config, changed, kept } = cx.config.reload(&wanted.config);
@@ -192,11 +200,13 @@ impl Broker {
         cx.memory.set_budget(cx.config.memory_bytes);
         cx.io.set_memory(cx.config.memory_bytes);
         sessions.reconfigure(cx, before.users.as_ref());
-        partitions.all_mut().for_each(|partition| partition.reconfigure(cx));
-        maintenance.reconfigure(cx, partitions);
-        self.coordinator.reconfigure(cx);
-        cx.notify(Notice::TopicsChanged);
-        cx.notify(Notice::SpaceFreed);
+        if cx.is_serving() {
+            partitions.all_mut().for_each(|partition| partition.reconfigure(cx));
+            maintenance.reconfigure(cx, partitions);
+            self.coordinator.reconfigure(cx);
+            cx.notify(Notice::TopicsChanged);
+            cx.notify(Notice::SpaceFreed);
+        }
         let names = |names: &[&str]| FieldValue::Text(names.join(","));
         let (changed, kept) = ([changed, wanted.changed_elsewhere].concat(), [kept, wanted.kept_elsewhere].concat());
         match changed[..] {
@@ -210,6 +220,10 @@ impl Broker {
 
     pub(super) fn stop(&mut self) {
         self.lifecycle.wants_stop = true;
+        if let Some(Pair::Standby(standby)) = self.pair.as_mut().filter(|_| !self.cx.has_ended()) {
+            standby.stop();
+            return self.stopped();
+        }
         let cx = &mut self.cx;
         if !cx.is_serving() || cx.draining_until.is_some() {
             return;
@@ -274,7 +288,8 @@ impl Broker {
                 self.partitions.all_mut().for_each(|partition| partition.seal(&mut self.cx));
             }
             Phase::Anchoring if !self.cx.has_tasks() && self.are_copies_up_to_date() => {
-                if !self.replication.as_mut().is_some_and(|replication| replication.end_run(&mut self.cx)) {
+                let ends_run = self.replication.as_mut().is_some_and(|replication| replication.end_run(&mut self.cx));
+                if !ends_run && !self.paired().hand_over() {
                     self.stopped();
                 }
             }
@@ -306,6 +321,9 @@ impl Broker {
         self.waits = Default::default();
         self.cx.draining_until = None;
         self.sessions.halted(&self.cx);
+        if let Some(primary) = paired::primary(&mut self.pair).filter(|_| !self.cx.is_fenced()) {
+            primary.halted();
+        }
     }
 }
 

@@ -12,6 +12,7 @@ use crate::engine::format::names::unescape;
 use crate::engine::log::storage::Disk;
 use crate::engine::metric::Kind::{Counter, Gauge, Histogram as Buckets};
 use crate::engine::metric::{Decimal, Histogram, Kind, Measured, Metric, Value};
+use crate::engine::pair::PairStatus;
 use crate::engine::partition::Partition;
 use crate::engine::protocol::{GroupStatus, LEVELS, Level, QueueStatus, ScrubStatus, TopicStatus};
 use crate::engine::units::Offset;
@@ -53,6 +54,7 @@ pub(super) struct OfBroker<'a> {
     pub(super) healed: u64,
     pub(super) start: StartResult,
     pub(super) copies: Vec<(String, CopyStatus)>,
+    pub(super) pair: Option<PairStatus>,
 }
 
 /// A kind of thing that is measured.
@@ -78,6 +80,7 @@ pub const SCOPES: &[Scope] = &[
     QUEUE_SCOPE,
     LIMIT_SCOPE,
     TRANSACTION_SCOPE,
+    PAIR_SCOPE,
 ];
 
 const BROKER_SCOPE: Scope = Scope { name: "broker", labels: &[], metrics: || metrics_of(&broker_rows()) };
@@ -92,6 +95,8 @@ const QUEUE_SCOPE: Scope = Scope { name: "queue", labels: &["topic", "queue"], m
 const LIMIT_SCOPE: Scope = Scope { name: "limit", labels: &["limit"], metrics: || metrics_of(&LIMIT) };
 const TRANSACTION_SCOPE: Scope =
     Scope { name: "oldest_kafka_transaction", labels: &["id"], metrics: || metrics_of(&TRANSACTION) };
+
+const PAIR_SCOPE: Scope = Scope { name: "pair", labels: &["partner", "obstacle"], metrics: || metrics_of(&PAIR) };
 
 /// A metric, and how its value is found.
 type Row<T> = (Metric, fn(&T) -> Value);
@@ -243,15 +248,40 @@ static COPY: [Row<CopyStatus>; 4] = [
     }),
 ];
 
+static PAIR: [Row<PairStatus>; 5] = [
+    row("primary", Gauge, "1 on the machine of a pair that serves, 0 on its standby", |of| number(of.is_primary)),
+    row("linked", Gauge, "1 if the two machines hear each other, else 0", |of| number(of.is_linked)),
+    row("ready", Gauge, "1 if the standby could take over now, else 0, and `obstacle` says why", |of| {
+        number(of.obstacle.is_empty())
+    }),
+    row(
+        "set_aside_messages",
+        Gauge,
+        "Messages that only this machine has, until they are imported or discarded",
+        |of| number(of.set_aside),
+    ),
+    row("partner_set_aside_messages", Gauge, "The same on the other machine, as it said last", |of| {
+        number(of.partner_set_aside)
+    }),
+];
+
+/// The metrics of a pair, for a gateway that has no broker to ask.
+pub fn of_pair(status: &PairStatus) -> Measured {
+    let mut list = List::default();
+    list.add(&PAIR_SCOPE, &[&status.partner, &status.obstacle], &PAIR, status);
+    list.measured.remove(0)
+}
+
 /// A topic, and what its log does not know.
 struct OfTopic {
     status: TopicStatus,
     created_ms: u64,
     delivered: u64,
     queues: u64,
+    below_replicated: u64,
 }
 
-static TOPIC: [Row<OfTopic>; 20] = [
+static TOPIC: [Row<OfTopic>; 21] = [
     row("start_offset", Gauge, "Offset of the first message that is still there", |of| number(of.status.start)),
     row("durable_offset", Gauge, "All messages below this offset are durable", |of| {
         number(of.status.marks[Level::Durable])
@@ -308,6 +338,12 @@ static TOPIC: [Row<OfTopic>; 20] = [
     row("damaged_segments", Gauge, "Segments in which damage was found since the start", |of| {
         number(of.status.damaged_segments)
     }),
+    row(
+        "publishes_below_replicated_total",
+        Counter,
+        "Publishes since the start that asked for less than REPLICATED, and so can be missing after a takeover",
+        |of| number(of.below_replicated),
+    ),
 ];
 
 const HOLDS_RETENTION: &str = "1 if retain-consumed waits for it, because no other consumer is further behind, else 0";
@@ -400,6 +436,9 @@ impl List {
         for (directory, status) in &broker.copies {
             list.add(&COPY_SCOPE, &[directory], &COPY, status);
         }
+        if let Some(pair) = &broker.pair {
+            list.add(&PAIR_SCOPE, &[&pair.partner, &pair.obstacle], &PAIR, pair);
+        }
         list
     }
 
@@ -407,7 +446,13 @@ impl List {
     pub(super) fn add_topic(&mut self, cx: &Context, partition: &Partition, status: TopicStatus) {
         let (name, queues): (_, Vec<_>) = (&*unescape(partition.full_name()), partition.queue_status(cx).collect());
         let created_ms = u64::try_from(partition.toml().created_ms).unwrap_or(0);
-        let whole = OfTopic { status, created_ms, delivered: partition.delivered(), queues: queues.len() as u64 };
+        let whole = OfTopic {
+            status,
+            created_ms,
+            delivered: partition.delivered(),
+            queues: queues.len() as u64,
+            below_replicated: partition.publishes_below_replicated(),
+        };
         self.add(&TOPIC_SCOPE, &[name], &TOPIC, &whole);
         let (log, (groups, left_out)) = (partition.log(), partition.measured_groups(cx));
         self.left_out += left_out;

@@ -16,6 +16,7 @@ mod kafka;
 mod lifecycle;
 mod listing;
 pub mod metrics;
+mod paired;
 mod partitioned;
 mod reprieves;
 mod routing;
@@ -27,13 +28,14 @@ use crate::engine::context::Context;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::coordinator::Coordinator;
 use crate::engine::copies::handover::Handover;
-use crate::engine::copies::{Choice, Location};
+use crate::engine::copies::{Choice, Given, Location, Succession};
 use crate::engine::effect::{ConnectionId, CopyId, Effect, Effects, Outcome};
 use crate::engine::event::{Event, Now};
 use crate::engine::format::compression::Decoders;
 use crate::engine::io::Home;
 use crate::engine::maintenance::Maintenance;
 use crate::engine::maintenance::replication::Replication;
+use crate::engine::pair::{Decision, LinkTarget, Pair, PairStatus, Primary, Standby, StandbySettings};
 use crate::engine::partition::Partitions;
 use crate::engine::session::Sessions;
 use alloc::boxed::Box;
@@ -44,6 +46,7 @@ use catalogue::Catalogue;
 use dead_letters::DeadLetters;
 use lifecycle::{Lifecycle, Recovery, Wanted};
 use listing::Listing;
+use paired::Paired;
 use waits::Waits;
 
 /// The broker.
@@ -69,6 +72,8 @@ pub struct Broker {
     maintenance: Maintenance,
     /// `None`: the broker has only one directory.
     replication: Option<Replication>,
+    /// `None`: the broker is in no pair.
+    pair: Option<Pair>,
     catalogue: Catalogue,
     lifecycle: Lifecycle,
     budget: Budget,
@@ -101,6 +106,7 @@ impl Broker {
             maintenance: Maintenance::new(partitions.storage()),
             partitions,
             replication: None,
+            pair: None,
             catalogue: Catalogue::new(),
             lifecycle: Lifecycle::default(),
             budget: Budget::default(),
@@ -135,6 +141,55 @@ impl Broker {
         if let Some(replication) = self.replication.as_mut().filter(|_| !self.cx.has_ended()) {
             replication.replace(&mut self.cx, copy, found);
         }
+    }
+
+    /// Makes this the broker with which a process of a pair begins. All its effects are on copies. It stops by itself
+    /// when it has a [`Broker::decision`]. Call this before the first event.
+    pub fn stand_by(&mut self, given: Given, succession: Succession, takeover_after_ms: u64, requires_data: bool) {
+        let settings = StandbySettings { given, takeover_after_ms, requires_data };
+        self.pair = Some(Pair::Standby(Box::new(Standby::new(settings, succession))));
+    }
+
+    /// Makes this the primary of a pair. Call this after [`Broker::serve_from`].
+    pub fn serve_in_pair(&mut self, choice: &Choice, succession: &Succession) {
+        let known = succession.known();
+        self.replication.as_mut().expect("a pair has a store").join_pair(known.is_same_as_store);
+        let home = Some(CopyId(0)).filter(|home| *home != choice.first);
+        let primary = Primary::new(choice.membership.set, known.link_addresses.clone(), home, known.takeovers);
+        self.pair = Some(Pair::Primary(Box::new(primary)));
+    }
+
+    /// With whom the backend is to keep a link, and the message for it if there is a new one. Ask after events.
+    pub fn link(&mut self) -> (Option<&LinkTarget>, Option<Vec<u8>>) {
+        let Some(link) = self.pair.as_mut().map(Pair::link) else { return (None, None) };
+        (link.target.as_ref(), link.outbox.take())
+    }
+
+    /// `None`: the broker is in no pair.
+    pub fn pair_status(&self) -> Option<PairStatus> {
+        self.pair.as_ref().map(|pair| pair.status(&self.cx))
+    }
+
+    /// For how long a standby has seen no write of the primary. `None`: it has no store from which to take over.
+    pub fn silent_ms(&self) -> Option<u64> {
+        if let Some(Pair::Standby(standby)) = &self.pair { standby.silent_ms() } else { None }
+    }
+
+    /// Orders a standby to take over. Returns false if this is none. Pass an [`Event::Wake`] next.
+    pub fn order_takeover(&mut self) -> bool {
+        let Some(Pair::Standby(standby)) = &mut self.pair else { return false };
+        standby.order();
+        true
+    }
+
+    /// Why a standby has stopped. `None`: it was told to.
+    pub fn decision(&self) -> Option<&Decision> {
+        if let Some(Pair::Standby(standby)) = &self.pair { standby.decision() } else { None }
+    }
+
+    /// Whether the process is to begin anew, as a standby, when this broker has ended.
+    pub fn returns_as_standby(&self) -> bool {
+        matches!(&self.pair, Some(Pair::Primary(primary)) if primary.is_switching() || self.cx.is_fenced())
     }
 
     /// Unpacks compressed batches with these decoders, which only changes how long that takes.
@@ -208,6 +263,7 @@ impl Broker {
             }
             Event::Wake => {}
             Event::Completed { id, result } => self.completed(id, result),
+            Event::Link(event) => self.paired().link_event(event),
             Event::Connected { connection, peer, identity } => sessions.connected(cx, connection, peer, identity),
             Event::Reached { connection, address } => sessions.reached(connection, address),
             Event::Identified { connection, name } => sessions.identified(cx, connection, &name),
@@ -216,6 +272,11 @@ impl Broker {
             Event::Sent { connection, bytes } => sessions.sent(cx, connection, bytes),
             Event::Disconnected { connection } => self.disconnected(connection),
         }
+    }
+
+    fn paired(&mut self) -> Paired<'_> {
+        let Broker { cx, pair, replication, sessions, partitions, coordinator, .. } = self;
+        Paired { cx, pair, replication, sessions, partitions, coordinator }
     }
 
     /// Whether a client or a task waits for its turn.
@@ -232,6 +293,7 @@ impl Broker {
         self.partitions.disconnect(&mut self.cx, &caller);
         self.coordinator.disconnected(&mut self.cx, &mut self.partitions, connection);
         self.maintenance.disconnected(&mut self.cx, connection);
+        paired::primary(&mut self.pair).into_iter().for_each(|primary| primary.disconnected(connection));
     }
 
     /// Does what has become possible for the copies. Any event can have changed that.

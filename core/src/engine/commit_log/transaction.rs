@@ -109,7 +109,10 @@ impl CommitLog {
         let (mut results, mut acks) = (Vec::with_capacity(plan.parts.len()), Vec::new());
         for part in plan.parts {
             results.push(match part {
-                Part::Publish(log, publish) => log.put_publish(op.id.connection, publish),
+                Part::Publish(log, publish) => {
+                    partitions.get(log.key().partition).expect("just checked").count_publish(level);
+                    log.put_publish(op.id.connection, publish)
+                }
                 Part::Confirm(confirmation) => {
                     let partition = partitions.get_mut(confirmation.journal.key().partition).expect("just checked");
                     partition.confirm_in_transaction(cx, &confirmation)

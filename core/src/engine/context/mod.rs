@@ -34,6 +34,8 @@ use alloc::vec::Vec;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Phase {
     New,
+    /// It is the standby of a pair, and has no topics. Only [`Phase::Stopped`] follows.
+    StandingBy,
     Starting,
     Serving,
     /// Accepted requests are finished. New ones are refused.
@@ -283,6 +285,11 @@ impl Context {
         self.notices = Vec::from([Notice::Halted]);
     }
 
+    /// Whether it has halted because another broker takes over.
+    pub(crate) fn is_fenced(&self) -> bool {
+        self.is_fenced
+    }
+
     /// The halt of which the backend was not told yet.
     pub(crate) fn take_halt(&mut self) -> Option<Halt> {
         self.halt.take()
@@ -300,6 +307,10 @@ impl Context {
             Phase::Halted => RequestError::new(
                 Code::Halted,
                 "the broker has halted on an I/O failure; what was not answered before may or may not be stored",
+            ),
+            Phase::StandingBy => RequestError::new(
+                Code::Starting,
+                "this is a standby; nothing of this request was done; ask the primary",
             ),
             Phase::Starting => {
                 let Progress { topics, topics_read, bytes_read } = self.io.progress();

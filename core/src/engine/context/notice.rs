@@ -78,6 +78,8 @@ pub(crate) enum Notice {
     TopicDeleted(Arc<str>, Vec<Arc<str>>),
     /// A log was anchored for the last time.
     Sealed,
+    /// The broker is to stop, as at [`Event::Stop`](crate::engine::event::Event::Stop).
+    Stop,
 
     /// Somebody waits until the copies have everything that is there now.
     AwaitCopies,

@@ -57,6 +57,8 @@ pub(crate) enum Timer {
     Refusals,
     /// Look after the copies of the data directory.
     Copies,
+    /// A standby asks its primary.
+    Pair,
 }
 
 /// All timers, sorted by their time.

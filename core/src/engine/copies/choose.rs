@@ -13,6 +13,7 @@
 
 use super::ahead::has_removed_more;
 use super::membership::{self, MembershipError};
+use super::mirror::Succession;
 use super::store;
 use super::take_over::take_over;
 use super::transfer::{Unmade, finish_exchange};
@@ -123,12 +124,22 @@ pub type Chooser = Tool<Choice>;
 impl Chooser {
     /// Creates a chooser. It begins with the event `Start`.
     pub fn new(given: Given) -> Chooser {
-        Tool::running(|io| choose(io, given, false))
+        Tool::running(|io| choose(io, given, false, None))
     }
 
     /// As [`Chooser::new`], but it refuses to begin without any data, as it would if no disk is mounted.
     pub fn requiring_data(given: Given) -> Chooser {
-        Tool::running(|io| choose(io, given, true))
+        Tool::running(|io| choose(io, given, true, None))
+    }
+
+    /// For a process of a pair that has stood by. It takes over if its standby has decided that.
+    pub fn in_pair(mut given: Given, succession: Succession) -> Chooser {
+        given.store.iter_mut().for_each(|store| store.take_over = succession.known().from.is_some());
+        // The last bit says which of the two nodes this is for Kafka's clients.
+        let is_second = succession.known().from.is_some_and(|set| set[15] & 1 == 0);
+        given.entropy[15] = given.entropy[15] & !1 | u8::from(is_second);
+        succession.known().is_same_as_store = false;
+        Tool::running(|io| choose(io, given, false, Some(succession)))
     }
 }
 
@@ -157,11 +168,11 @@ enum Refused {
     Unclear(String),
 }
 
-async fn choose(io: Io, mut given: Given, requires_data: bool) -> Result<Choice, String> {
+async fn choose(io: Io, mut given: Given, requires_data: bool, pair: Option<Succession>) -> Result<Choice, String> {
     let mut unmarked = Vec::new();
     // Each round leaves out a directory that has failed.
     loop {
-        match try_to_choose(&io, &given, requires_data, &mut unmarked).await {
+        match try_to_choose(&io, &given, requires_data, pair.as_ref(), &mut unmarked).await {
             Ok(choice) => return Ok(choice),
             Err(Refused::Failed(copy, reason)) if given.directories.len() > 1 => {
                 given.directories[copy.0 as usize].unusable = Some(reason);
@@ -186,7 +197,12 @@ async fn look_at_all(io: &Io, given: &Given) -> Result<Vec<Found>, Refused> {
 
 /// If there is a store: takes over from it if that is wanted, and checks whether the directories can go on with it. Returns what it says. `None`: it can't
 /// be reached, and there are messages here. So the broker serves, and asks again while it does.
-async fn ask_store(io: &Io, given: &Given, found: &mut Vec<Found>) -> Result<Option<Membership>, Refused> {
+async fn ask_store(
+    io: &Io,
+    given: &Given,
+    pair: Option<&Succession>,
+    found: &mut Vec<Found>,
+) -> Result<Option<Membership>, Refused> {
     let Some(store) = &given.store else { return Ok(None) };
     let id = CopyId(given.directories.len() as u32);
     let there = store::look(&io.on_copy(id)).await;
@@ -212,7 +228,7 @@ async fn ask_store(io: &Io, given: &Given, found: &mut Vec<Found>) -> Result<Opt
             reasons(given)
         ))),
         (Some(before), true) => {
-            let taken = take_over(io, id, before, given.entropy, store.last_sign.as_deref()).await;
+            let taken = take_over(io, id, before, given.entropy, store.last_sign.as_deref(), pair).await;
             taken.map_err(|unmade| match unmade {
                 Unmade::First(error) => Refused::Unclear(format!("{name} can't be taken over: {error}")),
                 Unmade::Copy(error) => {
@@ -243,11 +259,12 @@ async fn try_to_choose(
     io: &Io,
     given: &Given,
     requires_data: bool,
+    pair: Option<&Succession>,
     unmarked: &mut Vec<CopyId>,
 ) -> Result<Choice, Refused> {
     let mut found = look_at_all(io, given).await?;
     ignore_own_marks(&mut found, unmarked);
-    let in_store = ask_store(io, given, &mut found).await?;
+    let in_store = ask_store(io, given, pair, &mut found).await?;
     let chosen = pick(io, &found, given).await.map_err(Refused::Unclear)?;
     if requires_data && chosen.data().is_none() {
         let names: Vec<&str> = given.directories.iter().map(|directory| &directory.name[..]).collect();
@@ -313,14 +330,16 @@ pub(super) async fn look_at_replacement(
     name: &str,
     own: Membership,
 ) -> Result<Membership, String> {
-    let there = match look(io, copy, name).await {
-        Ok(there) => there.unwrap_or_default(),
-        Err(Refused::Failed(_, sentence) | Refused::Unclear(sentence)) => return Err(sentence),
-    };
+    let there = look_at_directory(io, copy, name).await?.unwrap_or_default();
     if there.has_messages() && (there.set != own.set || there.run > own.run) {
         return Err("it holds other or newer data than the primary; mount the right disk, or remove its files".into());
     }
     if there.first && !there.clean { Err(is_ahead_of_others()) } else { Ok(there) }
+}
+
+/// What a directory says. `None`: there is nothing in it. An error is a sentence.
+pub(crate) async fn look_at_directory(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, String> {
+    look(io, copy, name).await.map_err(|(Refused::Failed(_, sentence) | Refused::Unclear(sentence))| sentence)
 }
 
 fn is_ahead_of_others() -> String {

@@ -404,7 +404,7 @@ impl Follower {
     }
 }
 
-fn memory_of(effect: &Effect) -> u64 {
+pub(super) fn memory_of(effect: &Effect) -> u64 {
     match effect {
         Effect::Write { bytes, .. } => ENTRY_BYTES + bytes.len() as u64,
         _ => ENTRY_BYTES,

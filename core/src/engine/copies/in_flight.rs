@@ -60,6 +60,7 @@ pub(super) fn only_reads(effect: &Effect) -> bool {
             | Effect::Open { .. }
             | Effect::Read { .. }
             | Effect::Compare { .. }
+            | Effect::Version { .. }
             | Effect::DropCache { .. }
             | Effect::CloseFile { .. }
     )

@@ -12,7 +12,7 @@ use super::choose::look_at_replacement;
 use super::membership::{self, MembershipError};
 use super::supersede::{Comparison, Objection};
 use super::transfer::{
-    Unmade, closed_segments, copy, copy_failed, copy_unforced, finish_exchange, force_names, link, list,
+    Unmade, closed_segments, copy, copy_failed, copy_unforced, finish_exchange, force_names, link, link_by_index, list,
 };
 use super::{Copies, HELD_NS, SharedCopies, store, until};
 use crate::engine::config::Config;
@@ -43,6 +43,9 @@ pub(crate) async fn make_copy(
     reserve_bytes: u64,
 ) -> Result<(), Unmade> {
     let to = first.on_copy(id);
+    if copies.borrow_mut().follow_backlog(id, &follows) {
+        return catch_up(&to, &copies, id).await.map_err(copy_failed);
+    }
     admit(&first, &copies, id).await.map_err(Unmade::Copy)?;
     prepare(&to, &copies, id).await.map_err(copy_failed)?;
     if !copies.borrow_mut().get_mut(id).is_store {
@@ -61,6 +64,17 @@ pub(crate) async fn make_copy(
     healed
         .iter()
         .for_each(|(path, kept)| report(&first, "COPY_HEALED", path, kept.as_deref(), ("directory", &copy.name)));
+    Ok(())
+}
+
+/// For a store that only lacks the effects of this process (`backlog.rs`).
+async fn catch_up(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), Trouble> {
+    prepare(to, copies, id).await?;
+    write_format(to, topic_file::render_format_with_history()).await?;
+    files::remove_tree(to, layout::TOPICS_OLD).await.map_err(Trouble::Halt)?;
+    copies.borrow_mut().making(id).is_paused = false;
+    let position = copies.borrow().stream.position;
+    until(|| copies.borrow_mut().making(id).applied() >= position).await;
     Ok(())
 }
 
@@ -198,7 +212,10 @@ async fn copy_files(
             let may_link = (closed.contains(path) || (is_store && may_be_shared(copies, path)))
                 && !copies.borrow_mut().get_mut(id).damaged.contains(path);
             let transferred = async {
-                let is_linked = may_link && link(&io, &to, is_store, path).await?;
+                let trusts_index = is_store && closed.contains(path) && copies.borrow().is_in_pair();
+                let is_linked = may_link
+                    && ((trusts_index && link_by_index(&io, &to, path).await?)
+                        || link(&io, &to, is_store, path).await?);
                 if is_linked && path.ends_with(layout::LOG_SUFFIX) && !closed.contains(path) {
                     copies.borrow_mut().get_mut(id).shares_segments = true;
                 }

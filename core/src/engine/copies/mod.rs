@@ -11,13 +11,14 @@
 //!   files, and `supersede.rs` decides whether the old ones may go.
 //! - `start.rs` heals before the broker serves. `scrub.rs` finds damage later, and `mend.rs` heals it (P20).
 //! - `store.rs`: a copy in an object store. `take_over.rs`: another machine takes over from it.
-//! - `standby.rs` decides when to take over.
+//! - `standby.rs` decides when to take over. For a pair that is in `pair/`, with `mirror.rs`, `backlog.rs` and `stall.rs`.
 //! - `omitted.rs` remembers the copies that a start was not given.
 //! - `run.rs` begins a new run when the copies that are answered for change.
 //!
 //! `maintenance/replication.rs` connects this with the rest of the broker.
 
 mod ahead;
+mod backlog;
 mod choose;
 mod follower;
 pub(crate) mod handover;
@@ -26,30 +27,35 @@ mod location;
 mod make;
 pub(crate) mod membership;
 pub(crate) mod mend;
+mod mirror;
 mod names;
 pub(crate) mod omitted;
 mod run;
 pub(crate) mod scrub;
+mod stall;
 mod standby;
 pub(crate) mod start;
-mod store;
+pub(crate) mod store;
 mod stream;
 mod supersede;
 mod take_over;
 mod transfer;
 
+pub(crate) use choose::look_at_directory;
 pub use choose::{Choice, Chooser, Given, GivenDirectory, GivenStore, Needed, StartOfCopy};
 pub use location::Location;
 pub(crate) use make::make_copy;
+pub use mirror::Succession;
 pub(crate) use run::{NotBegun, begin_run, end_run};
 pub use standby::Standby;
 pub(crate) use take_over::show_life;
-pub(crate) use transfer::Unmade;
+pub(crate) use transfer::{Unmade, copy_unforced, force_names, list};
 
 use crate::engine::budget::memory::{Memory, Use};
 use crate::engine::config::Config;
 use crate::engine::effect::{CopyId, Effect, EffectId, Effects, FileId, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
+use crate::engine::format::layout;
 use crate::engine::heal::small::Target;
 use crate::engine::heal::source::Source;
 use crate::engine::io::{Io, IoResult, LogKey, TaskId};
@@ -59,12 +65,14 @@ use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
+use backlog::Backlog;
 use core::cell::RefCell;
 use core::future::poll_fn;
 use core::task::Poll;
 use follower::{Follower, Gathering};
 use in_flight::{InFlight, only_reads};
 use location::Locations;
+use stall::Stall;
 use stream::{Stream, changes_names, changes_open_file};
 
 /// If the effects that wait for a slow copy take more memory than this, the first directory waits too. So the slowest copy sets the pace, until
@@ -77,6 +85,8 @@ const MARKS_MAX: u32 = 16;
 /// attempt must count again within 60 s (P22).
 const RETRY_NS: u64 = 1_000_000_000;
 const RETRY_NS_MAX: u64 = 30_000_000_000;
+/// The longest one for the store of a pair. After an outage the primary must be back before its standby gives up on it.
+const PAIR_RETRY_NS_MAX: u64 = 5_000_000_000;
 /// A copy that waits for the operator is looked at this often.
 const HELD_NS: u64 = 2_000_000_000;
 /// Healing waits so many times `--copy-timeout` for a read from a copy, because the answer may save a message.
@@ -170,6 +180,17 @@ pub(crate) struct CopyStatus {
     pub(crate) is_complete: bool,
     pub(crate) behind_bytes: u64,
     pub(crate) behind_ns: u64,
+}
+
+/// What the primary of a pair tells its standby.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Health {
+    /// For how long its disk has hung. 0: for less than a second.
+    pub(crate) stalled_ms: u64,
+    /// The store is answered for, and answers.
+    pub(crate) is_store_complete: bool,
+    /// How many bytes of writes it has passed on to the store.
+    pub(crate) uploaded_bytes: u64,
 }
 
 /// Effects on the first directory that are held back.
@@ -290,6 +311,11 @@ pub(crate) struct Copies {
     damage: Vec<(String, Target, Option<CopyId>)>,
     /// A file that is being healed, until something else replaces or removes it.
     watched: Option<String>,
+    /// `None`: the broker is in no pair.
+    stall: Option<Stall>,
+    uploaded_bytes: u64,
+    /// `None`: the store has to be made as any copy.
+    backlog: Option<Backlog>,
 }
 
 impl Copies {
@@ -327,6 +353,9 @@ impl Copies {
             is_run_due: false,
             damage: Vec::new(),
             watched: None,
+            stall: None,
+            uploaded_bytes: 0,
+            backlog: None,
             membership: choice.membership,
             copies: copies.collect(),
             stream: Stream::default(),
@@ -346,6 +375,25 @@ impl Copies {
             } else {
                 WAITING_BYTES_MAX.min(memory_bytes / 16)
             },
+        }
+    }
+
+    /// The broker is the primary of a pair. `is_same_as_store`: it has just taken over, and still has the claim.
+    pub(crate) fn join_pair(&mut self, is_same_as_store: bool) {
+        self.stall = Some(Stall::default());
+        self.backlog = is_same_as_store.then(Backlog::default);
+    }
+
+    fn is_in_pair(&self) -> bool {
+        self.stall.is_some()
+    }
+
+    pub(crate) fn health(&self, now_ns: u64) -> Health {
+        let stalled_ms = self.stall.as_ref().map_or(0, |stall| stall.duration_ns(now_ns) / 1_000_000);
+        Health {
+            stalled_ms: if stalled_ms < 1_000 { 0 } else { stalled_ms },
+            is_store_complete: !self.is_detached(),
+            uploaded_bytes: self.uploaded_bytes,
         }
     }
 
@@ -431,7 +479,16 @@ impl Copies {
             // Healing and the scrub have timeouts of their own for their reads. The task that makes a copy has none.
             on.in_flight.begin(now_ns, id, on.state == State::Making || !only_reads(effect));
             self.on_copy.insert(id, *copy);
+            if let Effect::Together { effects } = &**effect {
+                self.uploaded_bytes += effects.iter().map(follower::memory_of).sum::<u64>();
+            }
         } else {
+            if let Some(stall) = &mut self.stall {
+                stall.begin(now_ns, id, &effect);
+                // No copy repeats a link.
+                self.backlog
+                    .take_if(|_| matches!(&effect, Effect::Link { to, .. } if layout::is_in(to, layout::TOPICS)));
+            }
             self.stream.emitted(now_ns, id, &effect);
             self.pass_on();
         }
@@ -457,6 +514,7 @@ impl Copies {
         if let Some(copy) = self.on_copy.remove(&id) {
             self.get_mut(copy).in_flight.end(now_ns, id);
         } else {
+            self.stall.iter_mut().for_each(|stall| stall.end(now_ns, id));
             self.stream.completed(now_ns, id, error);
             self.pass_on();
         }
@@ -469,6 +527,7 @@ impl Copies {
                 .values_mut()
                 .filter_map(|copy| copy.follower.as_mut())
                 .for_each(|follower| follower.push(entry.clone()));
+            self.backlog.take_if(|backlog| backlog.push(entry) > self.waiting_bytes_max / 2);
         }
     }
 
@@ -638,7 +697,11 @@ impl Copies {
         let copy = self.copies.get_mut(&id).expect("a copy that was configured");
         self.is_unsettled |= copy.state == State::Member || (copy.state == State::Whole && self.run_task.is_some());
         copy.state = State::Lost { again_ns: now_ns + copy.pause_ns };
-        copy.pause_ns = (copy.pause_ns * 2).min(RETRY_NS_MAX);
+        copy.pause_ns = (copy.pause_ns * 2).min(if copy.is_store && self.stall.is_some() {
+            PAIR_RETRY_NS_MAX
+        } else {
+            RETRY_NS_MAX
+        });
         if let Some(mut follower) = copy.follower.take() {
             follower.close();
         }
@@ -717,7 +780,9 @@ impl Copies {
         let is_due = |copy: &Copy| {
             matches!(copy.state, State::Lost { again_ns } if again_ns <= now_ns) && copy.in_flight.is_empty()
         };
-        self.iter().filter(|(_, copy)| is_due(copy)).map(|(id, _)| id).collect()
+        // A new claim would keep the standby from taking over.
+        let is_stalled = self.health(now_ns).stalled_ms > 0;
+        self.iter().filter(|(_, copy)| is_due(copy) && !is_stalled).map(|(id, _)| id).collect()
     }
 
     /// How far each copy is, by its path.
@@ -737,6 +802,19 @@ impl Copies {
         let is_store = self.get_mut(id).is_store;
         let follower = Follower::new(io, self.stream.names.clone(), missing, self.stream.position, memory, is_store);
         self.get_mut(id).follower = Some(follower);
+    }
+
+    /// Lets a store follow from the beginning of the process, if it was the same as the directory then. Returns whether
+    /// it does.
+    fn follow_backlog(&mut self, id: CopyId, io: &Io) -> bool {
+        let is_store = self.get_mut(id).is_store;
+        let Some(backlog) = self.backlog.take_if(|_| is_store) else { return false };
+        let mut follower =
+            Follower::new(io.clone(), Default::default(), Vec::new(), 0, self.memory.part(Use::Messages), true);
+        follower.root = layout::TOPICS;
+        backlog.entries.into_iter().for_each(|entry| follower.push(entry));
+        self.get_mut(id).follower = Some(follower);
+        true
     }
 }
 

@@ -2,7 +2,6 @@
 
 use super::store::read_text;
 use super::take_over::copy_ahead;
-use super::transfer::Unmade;
 use crate::engine::effect::CopyId;
 use crate::engine::event::Now;
 use crate::engine::format::copies_file::Membership;
@@ -43,11 +42,9 @@ impl Standby {
 
     /// Copies what does not change any more from the store into this directory, so that a takeover has less to do. Returns how many files it has copied.
     pub fn copy_ahead(store: CopyId) -> Tool<u64> {
-        Tool::running(move |io| async move {
-            copy_ahead(&io, store).await.map_err(|unmade| match unmade {
-                Unmade::First(error) | Unmade::Copy(error) => error.to_string(),
-            })
-        })
+        Tool::running(
+            move |io| async move { copy_ahead(&io, store).await.map_err(|unmade| unmade.into_error().detail) },
+        )
     }
 
     /// Takes what [`Standby::look`] has returned, or any text that changes with each write to the store. Returns whether to take over now.

@@ -70,6 +70,9 @@ pub(crate) async fn start(
     let mut started = recovery::start(io.clone(), config.clone(), storage, inspecting).await?;
     let mut history = match healing {
         Some(healing) => {
+            if let Some(copies) = copies.as_ref().filter(|_| !healing.healed.is_empty()) {
+                copies.borrow_mut().backlog = None;
+            }
             for (dir, offsets) in healing.unfetched {
                 report_unfetched(&io, dir, offsets);
             }

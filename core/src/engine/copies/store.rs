@@ -28,7 +28,7 @@ use alloc::vec::Vec;
 const NAMED_MAX: usize = 5;
 
 /// Reads what a store says about itself. `None`: it is empty.
-pub(super) async fn look(store: &Io) -> IoResult<Option<Membership>> {
+pub(crate) async fn look(store: &Io) -> IoResult<Option<Membership>> {
     membership::read_file(store, layout::COPIES).await.map_err(explain)
 }
 
@@ -42,7 +42,7 @@ pub(super) fn explain(error: MembershipError) -> IoError {
 }
 
 /// Reads a small text. `None`: there is none.
-pub(super) async fn read_text(io: &Io, path: &str) -> IoResult<Option<String>> {
+pub(crate) async fn read_text(io: &Io, path: &str) -> IoResult<Option<String>> {
     Ok(read_whole(io, path).await?.map(|file| String::from_utf8_lossy(&file).into_owned()))
 }
 

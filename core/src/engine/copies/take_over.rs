@@ -1,24 +1,29 @@
 //! Takes over from another broker, which has a copy in an object store. `store.rs` says what that broker does then.
 
 use super::membership::{self, MembershipError};
+use super::mirror::Succession;
 use super::store::read_text;
-use super::transfer::{Unmade, bring, closed_segments, copy, copy_failed, finish_exchange, force_names, list};
+use super::transfer::{
+    Unmade, bring, closed_segments, copy, copy_failed, finish_exchange, force_names, keep_only, list, make_dirs,
+};
 use crate::engine::config::Config;
 use crate::engine::effect::{CopyId, Effect, IoError, IoErrorKind};
+use crate::engine::format::alive::Alive;
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::frame::LogId;
-use crate::engine::format::{layout, names, topic_file};
+use crate::engine::format::{layout, taken, topic_file};
+use crate::engine::io::opened::Opened;
 use crate::engine::io::{Io, IoResult, side_by_side};
 use crate::engine::log::{Trouble, files};
 use crate::engine::recovery::data_format::write_format;
 use crate::engine::recovery::inspect::inspect;
 use alloc::boxed::Box;
-use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use core::future::poll_fn;
+use core::mem;
 use core::pin::pin;
 use core::task::{Poll, ready};
 
@@ -43,55 +48,19 @@ pub(super) async fn copy_ahead(io: &Io, id: CopyId) -> Result<u64, Unmade> {
     Ok(copied)
 }
 
-/// Removes what was copied ahead and is not among these files and directories any more. Returns the files that are left, as the store calls them.
-///
-/// Crash story: *the topic that had been deleted*. A standby had copied a topic. Then the topic was deleted, and the machine was lost. The takeover kept the
-/// files, and the topic was there again.
-async fn keep_only(to: &Io, dirs: &[String], files: &[String]) -> IoResult<BTreeSet<String>> {
-    let in_store = |path: &str| format!("{}{}", layout::TOPICS, &path[layout::TOPICS_NEW.len()..]);
-    let (own_dirs, own_files) = match list(to, layout::TOPICS_NEW).await {
-        Err(error) if error.kind == IoErrorKind::NotFound => return Ok(BTreeSet::new()),
-        listed => listed?,
-    };
-    let mut left = BTreeSet::new();
-    for path in own_files {
-        let name = in_store(&path);
-        if files.binary_search(&name).is_ok() {
-            left.insert(name);
-        } else {
-            to.remove(&path).await?;
-        }
-    }
-    let dirs: BTreeSet<&String> = dirs.iter().collect();
-    // Each comes after the one that contains it.
-    for dir in own_dirs.iter().rev().filter(|dir| !dirs.contains(&in_store(dir))) {
-        to.call(Effect::RemoveDir { path: dir.clone() }).await?;
-    }
-    Ok(left)
-}
-
-async fn make_dirs(to: &Io, dirs: &[String]) -> IoResult<()> {
-    for dir in dirs {
-        match to.make_dir(&layout::in_copy(layout::TOPICS_NEW, dir)).await {
-            Err(error) if error.kind == IoErrorKind::Exists => {}
-            made => made?,
-        }
-    }
-    Ok(())
-}
-
 /// Copies everything from the store into the first directory, which is empty, and makes the store its own.
 ///
 /// What is on disk if this is interrupted: up to the new id in the store, the old broker can go on, and this directory counts as empty. After that,
 /// the store belongs to a directory that counts as empty, and the next attempt takes over from it.
 ///
-/// `last_sign`: fails if there was another sign of life since this one.
+/// `last_sign`: fails if there was another sign of life since this one. `pair`: what the standby of a pair knows.
 pub(super) async fn take_over(
     io: &Io,
     id: CopyId,
     before: Membership,
     set: LogId,
     last_sign: Option<&str>,
+    pair: Option<&Succession>,
 ) -> Result<(), Unmade> {
     let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
     let unfinished = Membership { set, ..Membership::default() };
@@ -101,17 +70,19 @@ pub(super) async fn take_over(
 
     // Crash story: two standbys took over at the same time. One read the last sign of life before the other had written its own, and then forced its own
     // disk for seconds. Its claim shut out the other one, which was serving by then. So the sign is read in the last moment.
-    if last_sign.is_some() && last_sign != read_text(&store, layout::ALIVE).await.map_err(Unmade::First)?.as_deref() {
+    if is_used_again(&store, before, last_sign, pair).await.map_err(Unmade::First)? {
         let detail = "a broker uses it again, so the standby does not take over".into();
         return Err(Unmade::First(IoError { kind: IoErrorKind::Other, detail }));
     }
     store.call(Effect::Claim).await.map_err(Unmade::First)?;
     // Other standbys see that somebody was faster.
-    show_life(store.clone()).await.map_err(Unmade::First)?;
-    with_heartbeats(&store, bring_topics(io, id, unfinished)).await?;
+    let alive = pair.map(Succession::taking_over);
+    show_life(store.clone(), alive.clone()).await.map_err(Unmade::First)?;
+    with_heartbeats(&store, &alive, bring_topics(io, id, unfinished, pair)).await?;
 
     write_format(&to, topic_file::render_format_with_history()).await.map_err(copy_failed)?;
-    let taken = with_heartbeats(&store, async { ends(&to).await.map_err(Unmade::Copy) }).await?;
+    let salvaged = pair.map(|pair| mem::take(&mut pair.known().salvaged)).unwrap_or_default();
+    let taken = with_heartbeats(&store, &alive, async { ends(&to, &salvaged).await.map_err(Unmade::Copy) }).await?;
 
     let run = before.run.max(before.tried) + 1;
     store.make_dir(layout::TAKEN).await.map_err(Unmade::First)?;
@@ -124,15 +95,36 @@ pub(super) async fn take_over(
     membership::write(&to, complete).await.map_err(copy_failed)
 }
 
+async fn is_used_again(
+    store: &Io,
+    before: Membership,
+    last_sign: Option<&str>,
+    pair: Option<&Succession>,
+) -> IoResult<bool> {
+    let Some(pair) = pair else {
+        return Ok(last_sign.is_some() && last_sign != read_text(store, layout::ALIVE).await?.as_deref());
+    };
+    let from = pair.known().from;
+    let last_write = pair.known().last_write.clone();
+    Ok(from != Some(before.set) || (last_write.is_some() && last_write != store.last_write().await?))
+}
+
 /// Makes `topics.new` in the first directory the same as the topics in the store, renames it, and forces it.
-async fn bring_topics(io: &Io, id: CopyId, unfinished: Membership) -> Result<(), Unmade> {
+async fn bring_topics(io: &Io, id: CopyId, unfinished: Membership, pair: Option<&Succession>) -> Result<(), Unmade> {
     let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
     finish_exchange(&store).await.map_err(Unmade::First)?;
     let (dirs, mut paths) = list(&store, layout::TOPICS).await.map_err(Unmade::First)?;
     paths.sort_unstable();
     keep_only(&to, &dirs, &paths).await.map_err(Unmade::Copy)?;
     make_dirs(&to, &dirs).await.map_err(Unmade::Copy)?;
-    let one = |io: Io, path: String| async move { bring(&io.on_copy(id), &io.on_copy(CopyId(0)), &path).await };
+    pair.into_iter().for_each(|pair| pair.known().is_same_as_store = true);
+    let one = |io: Io, path: String| async move {
+        let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
+        match pair {
+            Some(pair) => pair.bring(&store, &to, &path).await,
+            None => bring(&store, &to, &path).await,
+        }
+    };
     side_by_side(io, COPIED_AT_ONCE, paths, one).await?;
     adopt_late_features(&store, &to, unfinished).await?;
     // A force of a directory that has failed can't be repeated (P10). The next attempt removes what has this name.
@@ -155,7 +147,11 @@ async fn adopt_late_features(store: &Io, to: &Io, unfinished: Membership) -> Res
 }
 
 /// Writes heartbeats while the work makes progress. Otherwise two standbys would interrupt each other's long takeovers for ever.
-async fn with_heartbeats<T>(store: &Io, work: impl Future<Output = Result<T, Unmade>>) -> Result<T, Unmade> {
+async fn with_heartbeats<T>(
+    store: &Io,
+    alive: &Option<Alive>,
+    work: impl Future<Output = Result<T, Unmade>>,
+) -> Result<T, Unmade> {
     let mut work = pin!(work);
     let (mut result, mut heartbeat, mut last_ns) = (None, None, store.now().monotonic_ns);
     poll_fn(|context| {
@@ -165,7 +161,7 @@ async fn with_heartbeats<T>(store: &Io, work: impl Future<Output = Result<T, Unm
             result = Some(ended);
         }
         if heartbeat.is_none() && store.now().monotonic_ns - last_ns >= HEARTBEAT_NS {
-            heartbeat = Some(Box::pin(show_life(store.clone())));
+            heartbeat = Some(Box::pin(show_life(store.clone(), alive.clone())));
         }
         if let Some(writing) = &mut heartbeat {
             // After a failure the claim is lost, so the next change of the store fails too.
@@ -177,26 +173,38 @@ async fn with_heartbeats<T>(store: &Io, work: impl Future<Output = Result<T, Unm
     .await
 }
 
-/// Where each topic ends: a line `<offset> <topic>` each. Damage is left to the start, which refuses it: then the operator
+/// Where each topic ends (`format/taken.rs`). Damage is left to the start, which refuses it: then the operator
 /// has a directory that can be repaired.
-async fn ends(io: &Io) -> IoResult<String> {
+///
+/// A log counts only up to its first file among `salvaged`. So the old primary keeps the rest, which it may have whole.
+async fn ends(io: &Io, salvaged: &[String]) -> IoResult<String> {
     let found = inspect(io, &Config { check_before_ready_bytes: 1, ..Config::default() }).await?;
     let mut lines = String::new();
     for log in &found.topics {
-        // The folder of partition 0 would name the whole topic.
-        let is_first = log.toml.index() == 0 && log.toml.settings.partitions() > 1;
-        let name = if is_first { names::partition(log.toml.name_in(&log.name), 0) } else { log.name.clone() };
-        lines += &format!("{} {name}\n", log.end);
+        let (dir, mut end) = (log.dir(), log.end);
+        for path in salvaged {
+            let base = path.rsplit('/').next().and_then(layout::parse_segment);
+            end = base.filter(|base| *path == layout::segment(&dir, *base)).map_or(end, |base| end.min(base));
+        }
+        lines += &taken::render(&log.address(), log.toml.log_id, end);
     }
     found.topics.into_iter().for_each(|topic| topic.close(io));
     Ok(lines)
 }
 
 /// Writes a new sign of life into the store, for standbys. If another broker has taken over, this fails.
-pub(crate) async fn show_life(store: Io) -> IoResult<()> {
+/// `alive`: what it says in a pair.
+pub(crate) async fn show_life(store: Io, alive: Option<Alive>) -> IoResult<()> {
     // The number alone could be that of another process.
     let sign = format!("{} {}\n", store.now().wall_ms, store.unique());
-    replace(&store, layout::ALIVE, Bytes::from(sign)).await
+    let Some(alive) = alive else { return replace(&store, layout::ALIVE, Bytes::from(sign)).await };
+    // A pair has more heartbeats. A store keeps everything in order, so one force, and so one request, is enough.
+    let tmp = layout::tmp(layout::ALIVE);
+    store.remove(&tmp).await?;
+    let file = Opened::create(&store, tmp.clone()).await?;
+    store.write(file.file, 0, Bytes::from(sign + &alive.render())).await?;
+    store.rename(&tmp, layout::ALIVE).await?;
+    store.force_dir(layout::DATA).await
 }
 
 async fn replace(io: &Io, path: &str, bytes: Bytes) -> IoResult<()> {

@@ -2,7 +2,7 @@
 
 use crate::engine::effect::{DirEntry, Effect, IoError, IoErrorKind};
 use crate::engine::format::layout;
-use crate::engine::format::sidecar::FILE_BYTES_MAX;
+use crate::engine::format::sidecar::{self, FILE_BYTES_MAX};
 use crate::engine::io::opened::Opened;
 use crate::engine::io::{Io, IoResult, side_by_side};
 use crate::engine::log::Trouble;
@@ -11,6 +11,7 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
+use core::ops::Range;
 
 const READ_BYTES: u64 = 256 << 10;
 /// So many reads of a file run at the same time, because a store takes long to answer.
@@ -26,12 +27,28 @@ pub(crate) enum Unmade {
     Copy(IoError),
 }
 
+impl Unmade {
+    pub(crate) fn into_error(self) -> IoError {
+        let (Unmade::First(error) | Unmade::Copy(error)) = self;
+        error
+    }
+}
+
+/// How a file is read to be copied.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Reading {
+    /// What a store has lost comes as zeros.
+    Salvaging,
+    /// That is an error. Each read is as long as an object of the store, which saves requests.
+    Exact,
+}
+
 pub(super) fn copy_failed(trouble: Trouble) -> Unmade {
     Unmade::Copy(trouble.into_error())
 }
 
 /// This directory and all below it, each after the one that contains it, and all files.
-pub(super) async fn list(first: &Io, root: &str) -> IoResult<(Vec<String>, Vec<String>)> {
+pub(crate) async fn list(first: &Io, root: &str) -> IoResult<(Vec<String>, Vec<String>)> {
     let (mut dirs, mut paths) = (Vec::new(), Vec::new());
     let mut level = Vec::from([String::from(root)]);
     while !level.is_empty() {
@@ -62,6 +79,43 @@ pub(super) fn closed_segments(paths: &[String]) -> BTreeSet<String> {
     closed
 }
 
+/// Removes what was copied ahead and is not among these files and directories any more. Returns the files that are left, as the store calls them.
+///
+/// Crash story: *the topic that had been deleted*. A standby had copied a topic. Then the topic was deleted, and the machine was lost. The takeover kept the
+/// files, and the topic was there again.
+pub(super) async fn keep_only(to: &Io, dirs: &[String], files: &[String]) -> IoResult<BTreeSet<String>> {
+    let in_store = |path: &str| format!("{}{}", layout::TOPICS, &path[layout::TOPICS_NEW.len()..]);
+    let (own_dirs, own_files) = match list(to, layout::TOPICS_NEW).await {
+        Err(error) if error.kind == IoErrorKind::NotFound => return Ok(BTreeSet::new()),
+        listed => listed?,
+    };
+    let mut left = BTreeSet::new();
+    for path in own_files {
+        let name = in_store(&path);
+        if files.binary_search(&name).is_ok() {
+            left.insert(name);
+        } else {
+            to.remove(&path).await?;
+        }
+    }
+    let dirs: BTreeSet<&String> = dirs.iter().collect();
+    // Each comes after the one that contains it.
+    for dir in own_dirs.iter().rev().filter(|dir| !dirs.contains(&in_store(dir))) {
+        to.call(Effect::RemoveDir { path: dir.clone() }).await?;
+    }
+    Ok(left)
+}
+
+pub(super) async fn make_dirs(to: &Io, dirs: &[String]) -> IoResult<()> {
+    for dir in dirs {
+        match to.make_dir(&layout::in_copy(layout::TOPICS_NEW, dir)).await {
+            Err(error) if error.kind == IoErrorKind::Exists => {}
+            made => made?,
+        }
+    }
+    Ok(())
+}
+
 /// Copies a file as it is now, and forces it. Returns false if there is none of this name any more.
 pub(super) async fn copy(first: &Io, to: &Io, path: &str) -> Result<bool, Unmade> {
     let place = layout::in_copy(layout::TOPICS_NEW, path);
@@ -71,27 +125,34 @@ pub(super) async fn copy(first: &Io, to: &Io, path: &str) -> Result<bool, Unmade
 }
 
 /// Copies a file to this place. `None` if there is none of this name any more.
-pub(super) async fn copy_unforced(first: &Io, path: &str, to: &Io, place: String) -> Result<Option<Opened>, Unmade> {
+pub(crate) async fn copy_unforced(first: &Io, path: &str, to: &Io, place: String) -> Result<Option<Opened>, Unmade> {
     let Some((from, length)) = Opened::open(first, path).await.map_err(Unmade::First)? else { return Ok(None) };
     let copy = Opened::create(to, place).await.map_err(Unmade::Copy)?;
-    copy_range(&from, &copy, 0, length).await?;
+    copy_range(&from, &copy, 0..length, Reading::Salvaging).await?;
     Ok(Some(copy))
 }
 
 /// Copies a part of a file. Returns where it ends: earlier if the file was cut off meanwhile.
-async fn copy_range(from: &Opened, to: &Opened, mut position: u64, end: u64) -> Result<u64, Unmade> {
+pub(super) async fn copy_range(from: &Opened, to: &Opened, range: Range<u64>, how: Reading) -> Result<u64, Unmade> {
+    let Range { start: mut position, end } = range;
+    let (read_bytes, at_once) = match how {
+        Reading::Salvaging => (READ_BYTES, READS_AT_ONCE),
+        Reading::Exact => (4 * READ_BYTES, READS_AT_ONCE / 2),
+    };
     let (mut reads, mut next) = (VecDeque::new(), position);
     let mut result = Ok(());
     loop {
-        while result.is_ok() && next < end && reads.len() < READS_AT_ONCE {
-            let length = (end - next).min(from.io.scaled(READ_BYTES)) as u32;
+        while result.is_ok() && next < end && reads.len() < at_once {
+            let length = (end - next).min(from.io.scaled(read_bytes)) as u32;
             reads.push_back((next, length, from.io.start(Effect::Read { file: from.file, position: next, length })));
             next += u64::from(length);
         }
         let Some((at, length, read)) = reads.pop_front() else { return result.map(|()| position) };
         // Also after an error: what was read takes memory until somebody takes it.
         let read = match from.io.wait_read(read).await {
-            Err(error) if error.kind == IoErrorKind::LostContent => salvage(from, at, length).await,
+            Err(error) if error.kind == IoErrorKind::LostContent && how == Reading::Salvaging => {
+                salvage(from, at, length).await
+            }
             read => read,
         };
         let read = read.map_err(Unmade::First);
@@ -129,6 +190,17 @@ pub(super) async fn bring(store: &Io, to: &Io, path: &str) -> Result<(), Unmade>
         return copy(store, to, path).await.map(|_| ());
     };
     let Some((from, wanted)) = Opened::open(store, path).await.map_err(Unmade::First)? else { return Ok(()) };
+    let position = common_length(&from, &own, wanted, length).await?;
+    let end = copy_range(&from, &own, position..wanted, Reading::Salvaging).await?;
+    if end < length {
+        to.call(Effect::Truncate { file: own.file, length: end }).await.map_err(Unmade::Copy)?;
+    }
+    to.force(own.file).await.map_err(Unmade::Copy)
+}
+
+/// For how many bytes a file on a disk, of this `length`, begins as one in the store does, of the length `wanted`.
+pub(super) async fn common_length(from: &Opened, own: &Opened, wanted: u64, length: u64) -> Result<u64, Unmade> {
+    let (store, to) = (&from.io, &own.io);
     // After a failed force the page cache has the right bytes and the disk has not, so read the disk (P10).
     to.force(own.file).await.map_err(Unmade::Copy)?;
     to.call(Effect::DropCache { file: own.file }).await.map_err(Unmade::Copy)?;
@@ -142,11 +214,27 @@ pub(super) async fn bring(store: &Io, to: &Io, path: &str) -> Result<(), Unmade>
         }
         position += read;
     }
-    let end = copy_range(&from, &own, position, wanted).await?;
-    if end < length {
-        to.call(Effect::Truncate { file: own.file, length: end }).await.map_err(Unmade::Copy)?;
+    Ok(position)
+}
+
+/// As [`link`], for a closed segment in the store of a pair, whose restart must not take longer the more is stored.
+///
+/// An index has a hash of the offsets, positions and times of all frames. So with the same index and length a segment
+/// is the same, unless one of the two is damaged. The scrub finds that, and heals it from the other one.
+pub(super) async fn link_by_index(first: &Io, store: &Io, path: &str) -> Result<bool, Unmade> {
+    let own = Opened::open(first, path).await.map_err(Unmade::First)?;
+    let stored = Opened::open(store, path).await.map_err(Unmade::Copy)?;
+    let (Some((_, length)), Some((stored, stored_length))) = (own, stored) else { return Ok(false) };
+    let Ok(Some(index)) = read(first, &layout::index_of(path)).await else { return Ok(false) };
+    let is_same = length == stored_length
+        && sidecar::decode(&index).is_some_and(|index| index.end <= length)
+        && matches!(store.version(stored.file).await, Ok(Some(_)))
+        && is_same(first, store, true, &layout::index_of(path)).await?;
+    if is_same {
+        let link = Effect::Link { from: path.into(), to: layout::in_copy(layout::TOPICS_NEW, path) };
+        store.call(link).await.map_err(Unmade::Copy)?;
     }
-    to.force(own.file).await.map_err(Unmade::Copy)
+    Ok(is_same)
 }
 
 /// Takes a file over from the old files of the copy, if it has the same bytes. Then nothing has to be written.
@@ -213,7 +301,7 @@ pub(super) async fn finish_exchange(io: &Io) -> IoResult<Vec<DirEntry>> {
 }
 
 /// Forces the names in all directories of the new copy. Nothing changes them meanwhile.
-pub(super) async fn force_names(to: &Io, root: &str) -> IoResult<()> {
+pub(crate) async fn force_names(to: &Io, root: &str) -> IoResult<()> {
     let mut level = Vec::from([String::from(root)]);
     while !level.is_empty() {
         let forced = side_by_side(to, DIRS_AT_ONCE, &level, |io, dir| async move {

@@ -68,7 +68,7 @@ impl FrameFeatures {
         self == FrameFeatures::NONE
     }
 
-    pub(super) fn names(self) -> impl Iterator<Item = &'static str> {
+    pub(crate) fn names(self) -> impl Iterator<Item = &'static str> {
         NAMES.into_iter().filter(move |(feature, _)| self.contains(*feature)).map(|(_, name)| name)
     }
 

@@ -53,6 +53,8 @@ pub(crate) const HELD: &str = "held";
 pub const ALIVE: &str = "alive";
 /// In an object store: the directory that says where others have taken over.
 pub const TAKEN: &str = "taken";
+/// The directory with the messages that only this machine had when the other one of its pair took over.
+pub const SET_ASIDE: &str = "set-aside";
 /// The start creates this topic if it does not exist.
 pub const DEFAULT_TOPIC: &str = "default";
 /// The directory in which a repair keeps the damaged files. Each repair has a folder in it, with a number as its name.
@@ -114,7 +116,7 @@ impl fmt::Display for LogName {
 /// Whether the data directory may hold an entry of this name.
 pub fn is_data_entry(name: &str) -> bool {
     [LOCK, SOCKET, FORMAT, BALLAST, RESERVE, SNAPSHOT, TOPICS, DAMAGED, REPAIRING].contains(&name)
-        || [TOPICS_NEW, TOPICS_OLD, COPIES, COPIES_SPARE, HELD].contains(&name)
+        || [TOPICS_NEW, TOPICS_OLD, COPIES, COPIES_SPARE, HELD, SET_ASIDE].contains(&name)
         || FOREIGN_ALLOWED.contains(&name)
 }
 
@@ -190,6 +192,16 @@ pub(crate) fn is_of_omitted_copy(path: &str) -> bool {
 /// The file that says where another broker has taken over from the directories with this id.
 pub fn taken(set: &[u8; 16]) -> String {
     format!("{TAKEN}/{:032x}", u128::from_be_bytes(*set))
+}
+
+/// The folder for what only one of the directories with this id had. `place`: 0 for that of `--data`.
+pub(crate) fn set_aside(set: &[u8; 16], place: u32) -> String {
+    format!("{SET_ASIDE}/{:016x}-{place}", SipHasher24::new().hash(set).h1)
+}
+
+/// The list of the messages in a folder of [`SET_ASIDE`].
+pub(crate) fn set_aside_list(folder: &str) -> String {
+    format!("{folder}/{}", super::set_aside::LIST)
 }
 
 /// The folder in which a repair keeps the damaged files, each with the path that it had.

@@ -4,6 +4,7 @@
 //! This code only encodes and decodes. `log` writes the files, and [`recovery`](crate::engine::recovery) reads
 //! them at the start.
 
+pub(crate) mod alive;
 pub mod backlog;
 mod batch_head;
 pub(crate) mod cancellations;
@@ -38,8 +39,10 @@ pub mod producers;
 pub mod queue_state;
 pub mod record_batch;
 pub mod scan;
+pub mod set_aside;
 pub mod sidecar;
 pub(crate) mod staged_list;
+pub(crate) mod taken;
 pub mod topic_file;
 pub mod transaction;
 pub mod transaction_index;

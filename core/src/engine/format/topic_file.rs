@@ -351,6 +351,11 @@ fn names(file: &[u8], feature: &str) -> bool {
     Keys::parse(file).and_then(|keys| keys.groups(FEATURES)).is_ok_and(|features| features.contains(feature))
 }
 
+/// The features of directories and of their files that this version knows, beside those of settings.
+pub(crate) fn known_features() -> impl Iterator<Item = &'static str> {
+    KNOWN.into_iter().chain(FrameFeatures::all_names()).chain([PARTITIONS, KAFKA_CONFIGS_FEATURE])
+}
+
 /// Says what this version lacks for a `plimsoll.toml` or `copies.toml` of an unknown format.
 pub(crate) fn what_is_unknown(file: &[u8], format: i64) -> String {
     let features = Keys::parse(file).and_then(|keys| keys.groups(FEATURES)).unwrap_or_default();

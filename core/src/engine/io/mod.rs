@@ -9,7 +9,7 @@ pub(crate) mod opened;
 use crate::engine::budget::account::{Account, Part};
 use crate::engine::budget::meter::Meter;
 use crate::engine::effect::{
-    CopyId, DirEntry, Effect, EffectId, Effects, FieldValue, FileId, IoError, IoErrorKind, Outcome, Report,
+    CopyId, DirEntry, Effect, EffectId, Effects, FieldValue, FileId, IoError, IoErrorKind, Outcome, Report, Version,
 };
 use crate::engine::event::Now;
 use crate::engine::format::compression::Decoders;
@@ -53,6 +53,7 @@ pub(crate) enum Home {
     Log(LogKey),
     Maintenance,
     Replication,
+    Pair,
 }
 
 /// Identifies a partition in memory. It is never reused while the process runs.
@@ -778,6 +779,22 @@ impl Io {
     pub(crate) async fn compare(&self, file: FileId, position: u64, bytes: Bytes) -> IoResult<bool> {
         match self.call(Effect::Compare { file, position, bytes }).await? {
             Outcome::Compared(is_same) => Ok(is_same),
+            other => Err(surprise(&other)),
+        }
+    }
+
+    /// See [`Effect::Version`].
+    pub(crate) async fn version(&self, file: FileId) -> IoResult<Option<Version>> {
+        match self.call(Effect::Version { file }).await? {
+            Outcome::Version(version) => Ok(version.map(|version| *version)),
+            other => Err(surprise(&other)),
+        }
+    }
+
+    /// See [`Effect::LastWrite`].
+    pub(crate) async fn last_write(&self) -> IoResult<Option<String>> {
+        match self.call(Effect::LastWrite).await? {
+            Outcome::LastWrite(last) => Ok(last),
             other => Err(surprise(&other)),
         }
     }

@@ -8,10 +8,11 @@ use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::copies::{
-    Choice, Copies, CopyStatus, Location, NotBegun, SharedCopies, State, Unmade, begin_run, end_run, make_copy, reader,
-    show_life,
+    Choice, Copies, CopyStatus, Health, Location, NotBegun, SharedCopies, State, Unmade, begin_run, end_run, make_copy,
+    reader, show_life,
 };
 use crate::engine::effect::{CopyId, DirEntry, EffectId, Effects, FieldValue, Halt, HaltKind, IoError, IoErrorKind};
+use crate::engine::format::alive::{Alive, Stage};
 use crate::engine::format::layout;
 use crate::engine::io::{Home, IoResult, Owner, TaskId};
 use crate::engine::log::history::Recorder;
@@ -32,6 +33,8 @@ use core::mem;
 const LOOK_MS: u64 = 100;
 /// How often it writes a heartbeat into the object store. Each one costs a request there.
 const HEARTBEAT_MS: u64 = 5_000;
+/// The standby of a pair waits less, and asks the store less often.
+const PAIR_HEARTBEAT_MS: u64 = 2_000;
 
 /// The copies of a broker that has some.
 pub(crate) struct Replication {
@@ -46,12 +49,17 @@ pub(crate) struct Replication {
     is_ending: bool,
     /// Since when [`Replication::has_enough_copies`] says no.
     shortage_began: Option<Instant>,
+    /// What heartbeats say. `None`: the broker is in no pair.
+    alive: Option<Alive>,
+    /// The store says that this broker has handed over.
+    has_released: bool,
 }
 
 /// The result of a task.
 enum Ended {
     Listing(CopyId, IoResult<Vec<DirEntry>>),
     Heartbeat(CopyId, IoResult<()>),
+    Release(IoResult<()>),
     Making(CopyId, Result<(), Unmade>),
     /// A run was to begin, or the last one to end.
     Run(Result<(), NotBegun>),
@@ -81,6 +89,8 @@ impl Replication {
             is_writing_heartbeat: false,
             is_ending: false,
             shortage_began: None,
+            alive: None,
+            has_released: false,
         })
     }
 
@@ -111,6 +121,45 @@ impl Replication {
         self.hurry();
         self.look(cx, partitions, reserve_bytes);
         self.heartbeat_timer(cx);
+    }
+
+    // ---- a pair ----
+
+    /// See [`Copies::join_pair`].
+    pub(crate) fn join_pair(&mut self, is_same_as_store: bool) {
+        self.copies.borrow_mut().join_pair(is_same_as_store);
+    }
+
+    pub(crate) fn health(&self, cx: &Context) -> Health {
+        self.copies.borrow().health(cx.now().0)
+    }
+
+    /// Takes effect with the next heartbeat, unless the broker hands over.
+    pub(crate) fn say_in_heartbeats(&mut self, alive: Alive) {
+        if !self.is_releasing() {
+            self.alive = Some(alive);
+        }
+    }
+
+    /// After [`Replication::end_run`], begins to write into the store that this broker hands over. Returns false if it
+    /// has tried that before.
+    pub(crate) fn release(&mut self, cx: &mut Context) -> bool {
+        let store = self.copies.borrow().claimed_store().filter(|_| self.is_ending && !self.is_releasing());
+        let (Some(store), Some(alive)) = (store, &mut self.alive) else { return false };
+        alive.stage = Stage::Released;
+        let (alive, timeout_ns) = (alive.clone(), cx.config.copy_timeout_ms * 1_000_000);
+        self.tasks.spawn(cx, None, |io| async move {
+            Ended::Release(show_life(io.on_copy(store).with_full_timeout(timeout_ns), Some(alive)).await)
+        });
+        true
+    }
+
+    fn is_releasing(&self) -> bool {
+        self.alive.as_ref().is_some_and(|alive| alive.stage == Stage::Released)
+    }
+
+    pub(crate) fn has_released(&self) -> bool {
+        self.has_released
     }
 
     // ---- effects ----
@@ -158,6 +207,7 @@ impl Replication {
                 self.is_writing_heartbeat = false;
                 written.err().into_iter().for_each(|error| self.failed(cx, partitions, store, &error));
             }
+            Some(Ended::Release(written)) => self.has_released = written.is_ok(),
             Some(Ended::Making(id, Ok(()))) => {
                 self.save_history(cx);
                 let mut copies = self.copies.borrow_mut();
@@ -300,7 +350,8 @@ impl Replication {
     /// Writes a heartbeat into the object store, for standbys. So a broker that serves nobody finds out too that another
     /// one has taken over.
     pub(crate) fn heartbeat_timer(&mut self, cx: &mut Context) {
-        cx.timers.set(cx.now().after_ms(HEARTBEAT_MS), Timer::Heartbeat);
+        let interval_ms = if self.alive.is_some() { PAIR_HEARTBEAT_MS } else { HEARTBEAT_MS };
+        cx.timers.set(cx.now().after_ms(interval_ms), Timer::Heartbeat);
         self.write_heartbeat(cx);
         if !cx.is_serving() {
             return;
@@ -320,9 +371,16 @@ impl Replication {
     /// found the file of the first, and the copy was given up. So there is one at a time.
     fn write_heartbeat(&mut self, cx: &mut Context) {
         let Some(store) = self.copies.borrow().claimed_store() else { return };
-        if !mem::replace(&mut self.is_writing_heartbeat, true) {
-            self.tasks.spawn(cx, None, |io| async move { Ended::Heartbeat(store, show_life(io.on_copy(store)).await) });
+        // A primary whose disk hangs must not keep its place.
+        if self.is_releasing() || self.health(cx).stalled_ms > 0 || mem::replace(&mut self.is_writing_heartbeat, true) {
+            return;
         }
+        let alive = self.alive.clone();
+        self.tasks.spawn(
+            cx,
+            None,
+            |io| async move { Ended::Heartbeat(store, show_life(io.on_copy(store), alive).await) },
+        );
     }
 
     /// Saves the changes of the history that no task waits for.

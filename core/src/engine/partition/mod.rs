@@ -127,7 +127,17 @@ impl Partition {
         let (log, waiters) = (driver.log().clone(), Waiters::default());
         // The broker's settings may have been reloaded while the log was created.
         log.set_rules(cx, Rules::of_named(&name, &policy, &cx.config));
-        let topic = PartitionState { name, log, toml, policy, waiters, delivered: 0, part: None, is_growing: false };
+        let topic = PartitionState {
+            name,
+            log,
+            toml,
+            policy,
+            waiters,
+            delivered: 0,
+            below_replicated: 0.into(),
+            part: None,
+            is_growing: false,
+        };
         let mut disk = Part::default();
         topic.log.storage().disk.count(&mut disk);
         cx.recount_soon(key.partition);
@@ -473,6 +483,16 @@ impl Partition {
     /// How many messages its groups and work queues have got since the start.
     pub(crate) fn delivered(&self) -> u64 {
         self.topic.delivered + self.commits.delivered.get()
+    }
+
+    pub(crate) fn publishes_below_replicated(&self) -> u64 {
+        self.topic.below_replicated.get()
+    }
+
+    /// A client's publish has got its offset.
+    #[inline]
+    pub(crate) fn count_publish(&self, level: Level) {
+        self.topic.below_replicated.update(|count| count + u64::from(level < Level::Replicated));
     }
 
     pub(crate) fn group_status(&self) -> Vec<GroupStatus> {

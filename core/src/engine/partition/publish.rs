@@ -79,6 +79,9 @@ impl Partition {
             Admission::OverTotal(over) => return Err(NotPublished::OverTotal(over)),
             Admission::Refused(error) => return Err(NotPublished::Refused(error)),
         };
+        if !matches!(publisher, Publisher::Broker) {
+            self.count_publish(level);
+        }
         if level < Level::Durable {
             // That may include messages of others.
             usage.unforced.insert(log.key().partition, log.next());

@@ -29,6 +29,8 @@ pub(super) struct PartitionState {
     pub(super) waiters: Waiters,
     /// How many messages groups and work queues have got.
     pub(super) delivered: u64,
+    /// How many publishes of clients have asked for less than `REPLICATED`.
+    pub(super) below_replicated: core::cell::Cell<u64>,
     /// `None`: its topic has only this partition.
     pub(super) part: Option<Part>,
     /// Its topic is getting more partitions.

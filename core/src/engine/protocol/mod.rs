@@ -35,8 +35,8 @@ pub(crate) use data::kafka_groups::{
     MemberIdentity, MemberView, SyncResult,
 };
 pub(crate) use data::kafka_topics::{
-    AppendOptions, Appended, Cluster, DeliveryCounter, DryRun, ExpectedLeader, FoundOffset, GrantedRights, OffsetQuery,
-    ProduceRules, ProducerView, Slice, SliceLimits, TopicConfigs, TopicPartition, TopicView,
+    AppendOptions, Appended, Cluster, DeliveryCounter, DryRun, ExpectedLeader, FoundOffset, GrantedRights, Node,
+    OffsetQuery, ProduceRules, ProducerView, Slice, SliceLimits, TopicConfigs, TopicPartition, TopicView,
 };
 pub(crate) use data::kafka_transactions::{TransactionPage, TransactionState, TransactionView};
 pub(crate) use data::modern_groups::{
@@ -129,6 +129,11 @@ pub(crate) trait Codec {
 
     /// Tells it what kind of broker it speaks for, before the first request.
     fn set_traits(&mut self, _traits: Traits) {}
+
+    /// Whether its clients ask any broker which one serves. A standby answers them.
+    fn finds_primary(&self) -> bool {
+        false
+    }
 }
 
 /// What a codec may need to know of its broker, beside the [`Limits`]. It does not change while the broker runs.
@@ -207,4 +212,10 @@ static PROTOCOLS: [Protocol; 3] = [
 pub(crate) fn codec_for(first: u8, limits: Limits, connection: ConnectionId) -> Box<dyn Codec> {
     let row = PROTOCOLS.iter().find(|row| (row.begins_with)(first));
     (row.expect("the last row takes every byte").codec)(limits, connection)
+}
+
+/// Whether a standby goes on with a connection that begins with this byte: Kafka's, or `AUTH` or `METRICS`. Clients
+/// with several addresses leave a broker that closes the connection before it has answered their `HELLO`.
+pub(crate) fn is_for_standby(first: u8) -> bool {
+    matches!(first, 0 | b'A' | b'M')
 }

@@ -69,6 +69,10 @@ pub(crate) enum Reply {
     },
     /// `SNAPSHOT END`.
     SnapshotEnded,
+    /// `SWITCHING`: the broker stops, and the standby at this address takes over.
+    Switching {
+        address: String,
+    },
     Cluster(Box<Cluster>),
     Rights(GrantedRights),
     NeedsFeatures(FrameFeatures),

@@ -37,7 +37,6 @@ use crate::engine::config::Config;
 use crate::engine::effect::{FieldValue, FileId, HaltKind, IoError, IoErrorKind, Report};
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::{self, Decoded, Frame, Invalid, Kind, LogId, PREFIX_BYTES, Salt};
-use crate::engine::format::layout;
 use crate::engine::format::offset_file;
 use crate::engine::format::producers::{self, Closed, Producers};
 use crate::engine::format::queue_state::QueueState;
@@ -45,6 +44,7 @@ use crate::engine::format::scan::{Scan, Step};
 use crate::engine::format::topic_file::{FileError, TopicToml};
 use crate::engine::format::transaction_index::TransactionIndex;
 use crate::engine::format::watermark::{self, Slot, Watermark};
+use crate::engine::format::{layout, names};
 use crate::engine::io::{Io, side_by_side};
 use crate::engine::log::dedup::{Dedup, Window};
 use crate::engine::log::defaults;
@@ -317,6 +317,16 @@ impl TopicFindings {
     /// The size of these frames.
     pub(crate) fn bytes_in_commit_log(&self) -> u64 {
         self.frames_in_commit_log().map(|frame| frame.size() as u64).sum()
+    }
+
+    /// The escaped name that stands for this log alone. The folder of partition 0 would name the whole topic.
+    pub(crate) fn address(&self) -> String {
+        let name = self.toml.name_in(&self.name);
+        if self.toml.index() == 0 && self.toml.settings.partitions() > 1 {
+            names::partition(name, 0)
+        } else {
+            name.into()
+        }
     }
 
     /// Returns what the commit log has for it and its work queues, because it will not be served.

@@ -12,7 +12,7 @@ use crate::engine::effect::{Effect, FileId};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::operation::{CallerControl, Operation, Output, Principal};
 use crate::engine::protocol::{
-    Codec, FanOut, Form, Input, Limits, Next, Request, Script, Step, Ticket, Traits, codec_for,
+    Codec, FanOut, Form, Input, Limits, Next, Request, Script, Step, Ticket, Traits, codec_for, is_for_standby,
 };
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
@@ -108,6 +108,16 @@ impl Session {
 
     pub(super) fn received(&mut self, bytes: Bytes) {
         self.input.push(bytes);
+    }
+
+    /// Whether a standby takes these bytes. Only the first ones of a connection decide.
+    pub(super) fn may_stay_at_standby(&self, bytes: &[u8]) -> bool {
+        self.codec.is_some() || !self.input.is_empty() || bytes.first().is_none_or(|first| is_for_standby(*first))
+    }
+
+    /// See [`Codec::finds_primary`].
+    pub(super) fn finds_primary(&self) -> bool {
+        self.codec.as_ref().is_some_and(|codec| codec.finds_primary())
     }
 
     pub(super) fn input_bytes(&self) -> usize {
@@ -379,7 +389,7 @@ impl Session {
     }
 
     /// Closes the connection at once and drops the unsent replies.
-    fn cut_off(&mut self, cx: &Context) {
+    pub(super) fn cut_off(&mut self, cx: &Context) {
         self.close();
         self.stage = Stage::Closed;
         self.caller.cut_off();

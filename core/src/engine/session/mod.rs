@@ -28,8 +28,8 @@ pub(crate) use audit::{audit_configs, audit_kafka_group, audit_request, audit_tr
 use crate::engine::access::{self, Identity, Users};
 use crate::engine::budget::limits::Limit;
 use crate::engine::budget::memory::Use;
-use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
+use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{ConnectionId, Effect, FileId, ReplyPart};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::io::TaskId;
@@ -212,6 +212,9 @@ impl Sessions {
         }
         let must_wait = self.has_turns() || cx.io.has_given_way();
         let Some(session) = self.by_id.get_mut(&id) else { return };
+        if cx.phase() == Phase::StandingBy && !session.may_stay_at_standby(&bytes) {
+            return session.cut_off(cx);
+        }
         session.received(bytes);
         self.turns.add(session);
         // Until it has its turn, the input must not grow without end (P13).
@@ -525,6 +528,14 @@ impl Sessions {
         let session = sessions().max_by_key(|session| (session.must_sign_in(cx), session.memory()))?;
         let takes_much = sessions().any(|session| session.memory() > 2 * SESSION_BYTES);
         takes_much.then(|| (session.caller.clone(), session.memory()))
+    }
+
+    /// Closes a connection after the replies to the requests that have begun.
+    pub(crate) fn close(&mut self, id: ConnectionId) {
+        if let Some(session) = self.by_id.get_mut(&id) {
+            session.close();
+            self.turns.add(session);
+        }
     }
 
     /// Disconnects a client because it takes too much memory.

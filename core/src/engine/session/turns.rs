@@ -5,7 +5,7 @@ use crate::engine::budget::meter;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::ConnectionId;
 use crate::engine::operation::Operation;
-use crate::engine::protocol::{Form, Next, Request, SessionCommand, Ticket};
+use crate::engine::protocol::{BrokerCommand, Form, KafkaTopicCommand, Next, Request, SessionCommand, Ticket};
 use alloc::collections::VecDeque;
 use core::mem;
 
@@ -155,7 +155,7 @@ impl Turn {
 
     /// Refuses an operation that can't run now. Clients can sign in while the broker starts.
     #[inline]
-    fn admit(&self, cx: &mut Context, session: &Session, id: Ticket, is_for_streams: bool) -> Step {
+    fn admit(&self, cx: &mut Context, session: &mut Session, id: Ticket, is_for_streams: bool) -> Step {
         let may_run = cx.is_serving()
             || match self.request() {
                 Request::Session { command: SessionCommand::Quit } => session.has_scripts(),
@@ -166,7 +166,43 @@ impl Turn {
         if may_run {
             return Step::Run(session.operation(id, is_for_streams));
         }
+        if cx.phase() == Phase::StandingBy {
+            return self.admit_at_standby(cx, session, id, is_for_streams);
+        }
         cx.outbox.refuse(id, cx.refusal());
         Step::Answered
+    }
+
+    /// A standby answers what Kafka's clients ask of any broker, and its own metrics. For anything else it closes the
+    /// connection: that makes every client look for the primary, and an error would make some give up or stay.
+    #[cold]
+    fn admit_at_standby(&self, cx: &mut Context, session: &mut Session, id: Ticket, is_for_streams: bool) -> Step {
+        let may_run = match self.request() {
+            Request::Session { command } => !matches!(command, SessionCommand::Ping | SessionCommand::Consumer { .. }),
+            Request::Broker { command: BrokerCommand::Metrics } => true,
+            _ if !session.finds_primary() => false,
+            // The client still learns where the primary is, and asks there to create the topic.
+            Request::KafkaTopic { command: KafkaTopicCommand::EnsureTopic, .. } => {
+                session.close();
+                cx.outbox.refuse(id, cx.refusal());
+                return Step::Answered;
+            }
+            Request::KafkaTopic { command, .. } => !matches!(command, KafkaTopicCommand::GetProduceRules),
+            Request::Broker { command } => matches!(
+                command,
+                BrokerCommand::DescribeCluster { .. }
+                    | BrokerCommand::CompleteDeadLetters { .. }
+                    | BrokerCommand::NewProducerId
+                    | BrokerCommand::Topics
+                    | BrokerCommand::ListKafkaGroups
+                    | BrokerCommand::ListTransactions { .. }
+            ),
+            _ => false,
+        };
+        if may_run {
+            return Step::Run(session.operation(id, is_for_streams));
+        }
+        session.cut_off(cx);
+        Step::End { is_cut_short: false }
     }
 }

@@ -1,5 +1,7 @@
 //! What the processes have written and read, and whether one store can explain it.
 
+use bytes::Bytes;
+use plimsoll_core::engine::effect::Version as FileVersion;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The length and the checksum of a file.
@@ -36,9 +38,24 @@ pub(super) struct History {
     /// The newest version whose force has succeeded.
     pub(super) forced: Version,
     pub(super) violations: Vec<String>,
+    /// For each name and generation: the last version that was read, and its content.
+    versions: BTreeMap<(String, u64), (FileVersion, Bytes)>,
 }
 
 impl History {
+    /// A standby of a pair would skip bytes because of this version. Returns why it must not.
+    pub(super) fn note_version(&mut self, name: &str, version: FileVersion, content: &Bytes) -> Option<String> {
+        if content.get(version.filled as usize..).is_none_or(|rest| rest.iter().any(|byte| *byte != 0)) {
+            return Some(format!("does not end in zeros as {version:?} says"));
+        }
+        let (other, other_content) =
+            self.versions.insert((name.into(), version.generation), (version, content.clone()))?;
+        let common = version.filled.min(other.filled) as usize;
+        let differs =
+            if other == version { other_content != content } else { other_content[..common] != content[..common] };
+        differs.then(|| format!("has other content in {version:?} than in {other:?}"))
+    }
+
     pub(super) fn note_force(&mut self, version: Version) {
         let term = self.terms.get_mut(&version.epoch).unwrap();
         term.forced = term.forced.max(version.image);

@@ -196,7 +196,7 @@ impl Process {
         vec![Effect::Open { file: FILE, path }, change, close]
     }
 
-    /// Also checks that the hashes are those of the content.
+    /// Also checks that the hashes and the version are those of the content.
     async fn read(&mut self, name: &str) -> Result<Bytes, IoError> {
         let Outcome::Opened { length } = self.run(Effect::Open { file: FILE, path: name.into() }).await? else {
             panic!()
@@ -205,6 +205,12 @@ impl Process {
         else {
             panic!()
         };
+        let Outcome::Version(version) = self.run(Effect::Version { file: FILE }).await? else { panic!() };
+        let contradiction =
+            version.and_then(|version| self.world.state().history.note_version(name, *version, &content));
+        if let Some(contradiction) = contradiction {
+            self.violation(&format!("P19: {name} {contradiction}"));
+        }
         for (position, piece) in (0..).step_by(PIECE as usize).zip(content.chunks(PIECE as usize)) {
             let compare = Effect::Compare { file: FILE, position, bytes: content.slice_ref(piece) };
             if self.run(compare).await? != Outcome::Compared(true) {

@@ -23,11 +23,26 @@ pub(crate) struct TopicPartition {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Cluster {
     pub(crate) id: u128,
-    /// `host:port`.
-    pub(crate) address: String,
+    /// It leads every partition, and is the coordinator and the controller.
+    pub(crate) leader: Node,
+    /// The other broker of a pair.
+    pub(crate) standby: Option<Node>,
     pub(crate) leader_epoch: u32,
     /// By their escaped names.
     pub(crate) topics: Vec<(Arc<str>, Result<TopicView, RequestError>)>,
+}
+
+/// A broker, as Kafka's clients know it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Node {
+    pub(crate) id: i32,
+    /// `host:port`.
+    pub(crate) address: String,
+}
+
+impl Node {
+    /// The id of a broker that is in no pair.
+    pub(crate) const ONLY: i32 = 1;
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]

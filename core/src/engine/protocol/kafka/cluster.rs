@@ -1,8 +1,7 @@
-//! What several responses say about the cluster, which is one broker.
+//! What several responses say about the cluster, which is one broker, or a pair.
 
-use super::exchange::NODE;
 use super::prelude::*;
-use crate::engine::protocol::Cluster;
+use crate::engine::protocol::{Cluster, Node};
 use alloc::format;
 
 /// Where clients reach the broker.
@@ -16,9 +15,19 @@ impl Endpoint<'_> {
     /// For a response with an error.
     pub(super) const NONE: Endpoint<'static> = Endpoint { node_id: -1, host: "", port: -1 };
 
+    /// That of the broker that serves.
     pub(super) fn of(cluster: &Cluster) -> Endpoint<'_> {
-        let (host, port) = cluster.address.rsplit_once(':').unwrap_or_default();
-        Endpoint { node_id: NODE, host: host.trim_matches(['[', ']']), port: port.parse().unwrap_or(0) }
+        Endpoint::of_node(&cluster.leader)
+    }
+
+    /// Those of all brokers.
+    pub(super) fn all(cluster: &Cluster) -> impl Iterator<Item = Endpoint<'_>> {
+        [&cluster.leader].into_iter().chain(&cluster.standby).map(Endpoint::of_node)
+    }
+
+    fn of_node(node: &Node) -> Endpoint<'_> {
+        let (host, port) = node.address.rsplit_once(':').unwrap_or_default();
+        Endpoint { node_id: node.id, host: host.trim_matches(['[', ']']), port: port.parse().unwrap_or(0) }
     }
 }
 

@@ -24,9 +24,6 @@ use core::cell::{Cell, RefCell};
 use core::ops::RangeInclusive;
 use core::pin::Pin;
 
-/// The only broker of the cluster.
-pub(super) const NODE: i32 = 1;
-
 /// The memory for an entry of a map, beside its name.
 const MAP_ENTRY_BYTES: usize = 128;
 /// Less [work](crate::engine::budget::meter) than this is not worth a pause.

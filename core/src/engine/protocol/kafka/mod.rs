@@ -115,6 +115,10 @@ impl Codec for KafkaCodec {
 
     fn set_limits(&mut self, _: Limits) {}
 
+    fn finds_primary(&self) -> bool {
+        true
+    }
+
     fn set_traits(&mut self, traits: Traits) {
         self.traits = traits;
     }

@@ -243,6 +243,7 @@ pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
             text(out, "/", layout::SNAPSHOT);
         }
         Reply::SnapshotEnded => text(out, "SNAPSHOT END", ""),
+        Reply::Switching { address } => text(out, "SWITCHING ", address),
         Reply::Authenticated { user } => text(out, "AUTHENTICATED ", user),
         Reply::Reset => out.extend_from_slice(b"RESET"),
         Reply::Consuming { name } => escaped(out, "CONSUMING ", name),

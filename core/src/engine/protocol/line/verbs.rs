@@ -23,7 +23,7 @@ const TOPICS_MAX: usize = 100;
 type Read = fn(&mut Words<'_>) -> Result<Request, RequestError>;
 
 /// The verbs whose requests are one line of words.
-static VERBS: [(Verb, Read); 40] = [
+static VERBS: [(Verb, Read); 41] = [
     (Verb { name: "FETCH", usage: "FETCH [@topic] <group> <max messages> <wait ms> [META]" }, |words| {
         Ok(command::Fetch {
             topic: words.topic()?,
@@ -240,6 +240,7 @@ static VERBS: [(Verb, Read); 40] = [
     (Verb { name: "SNAPSHOT", usage: "SNAPSHOT [END]" }, |words| {
         Ok(command::Snapshot { end: words.flag("END")? }.into())
     }),
+    (Verb { name: "SWITCHOVER", usage: "SWITCHOVER" }, |_| Ok(command::SwitchOver {}.into())),
     (Verb { name: "AUTH", usage: "AUTH <user> <password>" }, |words| {
         Ok(command::Auth { user: words.user()?, password: words.password()? }.into())
     }),

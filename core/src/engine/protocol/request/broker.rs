@@ -23,6 +23,9 @@ commands! {
     /// `now`: begins a check of all files at once.
     Scrub { now: bool } verb "SCRUB", needs if *now { Manage } else { Observe };
 
+    /// Hands over to the standby of a pair.
+    SwitchOver verb "SWITCHOVER", needs Manage;
+
     /// Makes a snapshot. With `end`, the connection needs it no longer.
     Snapshot { end: bool } verb "SNAPSHOT", needs Manage;
 

@@ -1,4 +1,4 @@
-//! DescribeCluster lists the brokers, of which there is one.
+//! DescribeCluster lists the brokers: one, or the two of a pair.
 
 use crate::engine::protocol::kafka::authorized;
 use crate::engine::protocol::kafka::cluster::{Endpoint, cluster_id};
@@ -57,11 +57,11 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     } else {
         authorized::OMITTED
     };
-    let Endpoint { node_id, host, port } = Endpoint::of(&cluster);
+    let broker = |Endpoint { node_id, host, port }| Broker { broker_id: node_id, host, port, ..Default::default() };
     exchange.response.write(&DescribeClusterResponse {
         cluster_id: &cluster_id(&cluster),
-        controller_id: node_id,
-        brokers: &[Broker { broker_id: node_id, host, port, ..Default::default() }],
+        controller_id: cluster.leader.id,
+        brokers: &Vec::from_iter(Endpoint::all(&cluster).map(broker)),
         cluster_authorized_operations,
         ..Default::default()
     });

@@ -1,4 +1,4 @@
-//! FindCoordinator names the broker that coordinates a group or a transactional id, which is always this one.
+//! FindCoordinator names the broker that coordinates a group or a transactional id, which is always the one that serves.
 
 use crate::engine::protocol::kafka::cluster::Endpoint;
 use crate::engine::protocol::kafka::prelude::*;

@@ -1,8 +1,8 @@
 //! ListConfigResources lists what has configs. With it, tools find a group that has configs but no members yet.
 
 use crate::engine::format::names;
+use crate::engine::protocol::kafka::cluster::Endpoint;
 use crate::engine::protocol::kafka::configs::{BROKER, GROUP, TOPIC};
-use crate::engine::protocol::kafka::exchange::NODE;
 use crate::engine::protocol::kafka::groups::{all_groups, record_of};
 use crate::engine::protocol::kafka::prelude::*;
 use alloc::string::ToString;
@@ -65,7 +65,8 @@ async fn list(exchange: &mut Exchange, types: &[i8]) -> Outcome<Vec<(i8, String)
         }
     }
     if is_wanted(BROKER) {
-        resources.push((BROKER, NODE.to_string()));
+        let cluster = exchange.cluster(Some(Vec::new())).await?;
+        resources.extend(Endpoint::all(&cluster).map(|broker| (BROKER, broker.node_id.to_string())));
     }
     if is_wanted(TOPIC) {
         let topics = exchange.cluster(None).await?.topics;

@@ -4,7 +4,7 @@ use crate::engine::format::{layout, names};
 use crate::engine::protocol::kafka::authorized;
 use crate::engine::protocol::kafka::cluster::{Endpoint, cluster_id};
 use crate::engine::protocol::kafka::dead_letters;
-use crate::engine::protocol::kafka::exchange::{NODE, new_topic};
+use crate::engine::protocol::kafka::exchange::new_topic;
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::queries::PARTITION_METADATA_BYTES;
 use crate::engine::protocol::script::Need;
@@ -92,11 +92,13 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     };
     let partitions: u64 = topics.values().flatten().map(|view| u64::from(view.partitions)).sum();
     exchange.client.need(Need::Response(partitions * PARTITION_METADATA_BYTES as u64), 0).await;
-    let Endpoint { node_id, host, port } = Endpoint::of(&cluster);
+    let brokers =
+        Endpoint::all(&cluster).map(|Endpoint { node_id, host, port }| Broker { node_id, host, port, rack: None });
+    let leader = cluster.leader.id;
     exchange.response.write(&MetadataResponse {
-        brokers: &[Broker { node_id, host, port, rack: None }],
+        brokers: &Vec::from_iter(brokers),
         cluster_id: Some(&cluster_id(&cluster)),
-        controller_id: NODE,
+        controller_id: leader,
         topics: Streamed::new(topics.len()),
         cluster_authorized_operations,
         ..Default::default()
@@ -120,10 +122,10 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         for index in 0..partitions {
             exchange.response.write(&PartitionResponse {
                 partition_index: index as i32,
-                leader_id: NODE,
+                leader_id: leader,
                 leader_epoch: cluster.leader_epoch as i32,
-                replica_nodes: &[NODE],
-                isr_nodes: &[NODE],
+                replica_nodes: &[leader],
+                isr_nodes: &[leader],
                 ..Default::default()
             });
         }

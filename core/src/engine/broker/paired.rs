@@ -1,0 +1,111 @@
+//! Connects the broker's side of a pair (`pair/`) with its sessions, its topics and its copies.
+
+use super::kafka;
+use crate::engine::context::notice::Notice;
+use crate::engine::context::{Context, Phase};
+use crate::engine::coordinator::Coordinator;
+use crate::engine::error::{Code, RequestError};
+use crate::engine::event::LinkEvent;
+use crate::engine::maintenance::replication::Replication;
+use crate::engine::operation::{HandlerResult, Operation, Outcome};
+use crate::engine::pair::{Pair, Primary, TopicRow, Topics};
+use crate::engine::partition::Partitions;
+use crate::engine::protocol::{BrokerCommand, Reply, TransactionPage};
+use crate::engine::session::Sessions;
+use alloc::format;
+use alloc::vec::Vec;
+
+/// The owners that a pair concerns.
+pub(super) struct Paired<'a> {
+    pub(super) cx: &'a mut Context,
+    pub(super) pair: &'a mut Option<Pair>,
+    pub(super) replication: &'a mut Option<Replication>,
+    pub(super) sessions: &'a mut Sessions,
+    pub(super) partitions: &'a Partitions,
+    pub(super) coordinator: &'a Coordinator,
+}
+
+impl Paired<'_> {
+    pub(super) fn link_event(self, event: LinkEvent) {
+        let Paired { cx, pair, replication, sessions, partitions, coordinator } = self;
+        match (pair, replication) {
+            (Some(Pair::Standby(standby)), _) if !cx.has_ended() => standby.link_event(cx, event),
+            (Some(Pair::Primary(primary)), Some(replication)) if !cx.has_ended() => {
+                let (health, leader_epoch) = (replication.health(cx), partitions.storage().leader_epoch());
+                for connection in primary.link_event(cx, event, health, leader_epoch, || topics(partitions)) {
+                    // A share consumer's jobs would go to others.
+                    if !coordinator.has_jobs(partitions, connection) {
+                        sessions.close(connection);
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Call this before each heartbeat into the store.
+    pub(super) fn prepare_heartbeat(self) {
+        if let (Some(Pair::Primary(primary)), Some(replication)) = (self.pair, self.replication) {
+            let health = replication.health(self.cx);
+            replication.say_in_heartbeats(primary.heartbeat(self.cx, health));
+        }
+    }
+
+    /// The last step of a stop: hands over to a standby that is ready. Returns whether the stop has to wait for that.
+    pub(super) fn hand_over(self) -> bool {
+        let (Some(Pair::Primary(primary)), Some(replication)) = (self.pair, self.replication) else { return false };
+        if replication.has_released() {
+            primary.released(self.cx);
+            return false;
+        }
+        let health = replication.health(self.cx);
+        primary.has_ready_standby(self.cx, health) && replication.release(self.cx)
+    }
+
+    pub(super) fn switch_over(self) -> HandlerResult {
+        let refusal = |reason: &str| RequestError::new(Code::BadRequest, format!("{reason}; nothing has changed"));
+        let (Some(Pair::Primary(primary)), Some(replication)) = (self.pair, self.replication) else {
+            return Err(refusal("this broker is in no pair; start both machines with --pair"));
+        };
+        let address = primary.switch_over(self.cx, replication.health(self.cx)).map_err(|reason| refusal(&reason))?;
+        self.cx.notify(Notice::Stop);
+        Ok(Outcome::Done(Reply::Switching { address }))
+    }
+
+    /// What a standby answers in place of a broker that serves. `None`: the usual handler is right.
+    pub(super) fn answer_as_standby(self, op: &Operation, command: &BrokerCommand) -> Option<HandlerResult> {
+        let Some(Pair::Standby(standby)) = self.pair.as_mut().filter(|_| self.cx.phase() == Phase::StandingBy) else {
+            return None;
+        };
+        // Admin clients ask every broker for its groups, transactions and logs, and join the lists.
+        Some(Ok(Outcome::Done(match command {
+            BrokerCommand::DescribeCluster { topics } => {
+                return Some(standby.describe_cluster(self.cx, op, topics.as_deref()));
+            }
+            BrokerCommand::ListKafkaGroups => Reply::KafkaGroups(Vec::new()),
+            BrokerCommand::ListTransactions { .. } => {
+                Reply::Transactions(TransactionPage { page: Vec::new(), next: None })
+            }
+            BrokerCommand::CompleteDeadLetters { .. } => Reply::Done,
+            _ => return None,
+        })))
+    }
+}
+
+pub(super) fn primary(pair: &mut Option<Pair>) -> Option<&mut Primary> {
+    if let Some(Pair::Primary(primary)) = pair { Some(primary) } else { None }
+}
+
+fn topics(partitions: &Partitions) -> Topics {
+    let mut topics = Topics {
+        cluster_id: kafka::cluster_id(partitions),
+        leader_epoch: partitions.storage().leader_epoch(),
+        ..Topics::default()
+    };
+    for name in kafka::topic_names(partitions) {
+        let known = partitions.topic(name).ok().zip(partitions.count_for_kafka(name).ok());
+        let row = known.map(|(first, partitions)| TopicRow { id: first.kafka_topic_id(), partitions });
+        topics.rows.insert(name.into(), row);
+    }
+    topics
+}

@@ -1,0 +1,24 @@
+//! After the takeover of a pair, the store has the same bytes as the directory. So it need not be made again: it
+//! repeats the effects of the start, and then follows as any copy does.
+//!
+//! These effects wait until the start has ended, because healing reads the store meanwhile.
+
+use super::follower::memory_of;
+use super::stream::Entry;
+use alloc::vec::Vec;
+
+/// All effects since the beginning of the process.
+#[derive(Default)]
+pub(super) struct Backlog {
+    pub(super) entries: Vec<Entry>,
+    bytes: u64,
+}
+
+impl Backlog {
+    /// Returns how much memory it takes now.
+    pub(super) fn push(&mut self, entry: Entry) -> u64 {
+        self.bytes += memory_of(&entry.effect);
+        self.entries.push(entry);
+        self.bytes
+    }
+}

@@ -1,0 +1,166 @@
+//! The standby of a pair keeps `topics.new` the same as the topics in the store, with the active segments.
+//!
+//! It remembers the version that each file had in the store. So a takeover reads only what has changed since, however
+//! much is stored. That knowledge ends with the process: the next one compares all bytes once.
+//!
+//! What is on disk if this is interrupted: `topics.new`, which no start serves.
+
+use super::transfer::{Reading, Unmade, bring, common_length, copy_range, keep_only, list, make_dirs};
+use crate::engine::effect::{Effect, IoError, IoErrorKind, Version};
+use crate::engine::format::alive::{Alive, Stage};
+use crate::engine::format::frame::LogId;
+use crate::engine::format::layout;
+use crate::engine::io::opened::Opened;
+use crate::engine::io::{Io, side_by_side};
+use alloc::collections::BTreeMap;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::cell::{RefCell, RefMut};
+
+/// Fewer than a takeover has, because the primary goes first.
+const FILES_AT_ONCE: usize = 4;
+
+/// What a standby passes on to its takeover, and that to the broker. All clones are the same one.
+#[derive(Clone)]
+pub struct Succession(Rc<RefCell<Known>>);
+
+#[derive(Default)]
+pub(crate) struct Known {
+    /// By their paths in the store. Each was forced with this content.
+    files: BTreeMap<String, Mirrored>,
+    /// The standby takes over only from the directories with this id. `None`: it has not decided to.
+    pub(crate) from: Option<LogId>,
+    /// And only if the store's last write is still this one. `None`: in any case.
+    pub(crate) last_write: Option<String>,
+    /// See [`Alive::takeovers`].
+    pub(crate) takeovers: u32,
+    /// Where the other machine can reach this one.
+    pub(crate) link_addresses: Vec<String>,
+    /// The files of which the store has lost a part.
+    pub(super) salvaged: Vec<String>,
+    /// The takeover has left the same bytes here as in the store.
+    pub(crate) is_same_as_store: bool,
+}
+
+#[derive(Clone, Copy)]
+struct Mirrored {
+    version: Version,
+    length: u64,
+}
+
+impl Succession {
+    /// For a process that the other machine can reach at these addresses.
+    pub fn new(link_addresses: Vec<String>) -> Succession {
+        Succession(Rc::new(RefCell::new(Known { link_addresses, ..Known::default() })))
+    }
+
+    /// The heartbeat of a takeover. With it the other machine finds this one while it starts.
+    pub(super) fn taking_over(&self) -> Alive {
+        let known = self.known();
+        Alive { stage: Stage::TakingOver, link_addresses: known.link_addresses.clone(), takeovers: known.takeovers }
+    }
+
+    pub(crate) fn known(&self) -> RefMut<'_, Known> {
+        self.0.borrow_mut()
+    }
+
+    pub(crate) fn has_file(&self, path: &str) -> bool {
+        self.known().files.contains_key(path)
+    }
+
+    pub(crate) fn forget_files(&self) {
+        self.known().files.clear();
+    }
+
+    /// Brings all files up to date, while the primary goes on changing them. Returns the paths of those that had
+    /// changed.
+    pub(crate) async fn follow(&self, store: &Io, to: &Io) -> Result<Vec<String>, Unmade> {
+        // While a file is open, the store shows one moment. Otherwise it would read its database again and again.
+        let _moment = Opened::open(store, layout::COPIES).await.map_err(Unmade::First)?;
+        let (dirs, mut paths) = list(store, layout::TOPICS).await.map_err(Unmade::First)?;
+        paths.sort_unstable();
+        self.known().files.retain(|path, _| paths.binary_search(path).is_ok());
+        keep_only(to, &dirs, &paths).await.map_err(Unmade::Copy)?;
+        make_dirs(to, &dirs).await.map_err(Unmade::Copy)?;
+        let one = |lane: Io, path: String| async move {
+            match self.update(&store.beside(&lane), &to.beside(&lane), &path).await {
+                // The primary puts it there again. If it is lost first, the takeover saves what it can.
+                Err(unmade) if is_lost_content(&unmade) => Ok(None),
+                updated => updated.map(|has_changed| has_changed.then_some(path)),
+            }
+        };
+        Ok(side_by_side(store, FILES_AT_ONCE, paths, one).await?.into_iter().flatten().collect())
+    }
+
+    /// For the takeover: makes a file the same as in the store, with zeros for what that has lost.
+    pub(super) async fn bring(&self, store: &Io, to: &Io, path: &str) -> Result<(), Unmade> {
+        match self.update(store, to, path).await {
+            Err(unmade) if is_lost_content(&unmade) => {
+                self.known().is_same_as_store = false;
+                self.known().salvaged.push(path.into());
+                bring(store, to, path).await
+            }
+            updated => updated.map(|_| ()),
+        }
+    }
+
+    /// Makes a file the same as in the store, and forces it. Returns whether it may have changed.
+    async fn update(&self, store: &Io, to: &Io, path: &str) -> Result<bool, Unmade> {
+        let Some((from, length)) = Opened::open(store, path).await.map_err(Unmade::First)? else { return Ok(false) };
+        let version = store.version(from.file).await.map_err(Unmade::First)?;
+        let place = layout::in_copy(layout::TOPICS_NEW, path);
+        let opened = Opened::open(to, &place).await.map_err(Unmade::Copy)?;
+        let own_length = opened.as_ref().map(|(_, length)| *length);
+        let before = self.known().files.get(path).copied().filter(|before| Some(before.length) == own_length);
+        if before.is_some_and(|before| Some(before.version) == version) {
+            return Ok(false);
+        }
+        // A bucket that was restored has an earlier version of the same generation.
+        let has_grown =
+            |before: Version, now: Version| now.generation == before.generation && now.filled >= before.filled;
+        let grown = before.filter(|before| version.is_some_and(|now| has_grown(before.version, now)));
+        // A takeover interrupts this at any moment. Bytes are only added to a file that has grown, so that stays known.
+        if grown.is_none() {
+            self.known().files.remove(path);
+        }
+        let changed = async {
+            let (own, own_length) = match opened {
+                Some(opened) => opened,
+                None => (Opened::create(to, place).await.map_err(Unmade::Copy)?, 0),
+            };
+            let (start, end) = match (grown, version) {
+                (Some(before), Some(now)) => (before.version.filled, now.filled),
+                (None, Some(now)) if own_length == 0 => (0, now.filled),
+                _ => (common_length(&from, &own, length, own_length).await?, length),
+            };
+            if copy_range(&from, &own, start..end, Reading::Exact).await? < end {
+                let detail = alloc::format!("{path} has changed in the store while it was read");
+                return Err(Unmade::First(IoError { kind: IoErrorKind::Other, detail }));
+            }
+            set_length(&own, own_length.max(end), length).await.map_err(Unmade::Copy)?;
+            to.force(own.file).await.map_err(Unmade::Copy)
+        };
+        let changed = changed.await;
+        match version.filter(|_| changed.is_ok()) {
+            Some(version) => self.known().files.insert(path.into(), Mirrored { version, length }),
+            None => self.known().files.remove(path),
+        };
+        changed.map(|()| true)
+    }
+}
+
+/// The zeros at the end are reserved as on the primary, so that a full disk finds them there (P11).
+async fn set_length(own: &Opened, before: u64, length: u64) -> Result<(), IoError> {
+    let file = own.file;
+    if before < length {
+        own.io.call(Effect::Reserve { file, position: before, length: length - before }).await?;
+    } else if before > length {
+        own.io.call(Effect::Truncate { file, length }).await?;
+    }
+    Ok(())
+}
+
+fn is_lost_content(unmade: &Unmade) -> bool {
+    matches!(unmade, Unmade::First(error) if error.kind == IoErrorKind::LostContent)
+}

@@ -1,0 +1,39 @@
+//! Whether the disk of the primary directory hangs. In a pair the standby then takes over.
+
+use crate::engine::effect::{Effect, EffectId};
+use alloc::collections::BTreeMap;
+
+/// The changes of that disk that have not ended.
+#[derive(Default)]
+pub(super) struct Stall {
+    changes: BTreeMap<EffectId, Change>,
+    /// When a force has ended last. One slow effect among others that reach the device is no stall.
+    forced_ns: u64,
+}
+
+struct Change {
+    begun_ns: u64,
+    is_force: bool,
+}
+
+impl Stall {
+    /// Effects begin in the order of their ids.
+    pub(super) fn begin(&mut self, now_ns: u64, id: EffectId, effect: &Effect) {
+        let is_force = matches!(effect, Effect::Force { .. } | Effect::ForceDir { .. });
+        let is_write = matches!(effect, Effect::Write { .. } | Effect::Reserve { .. } | Effect::Truncate { .. });
+        if is_force || is_write || super::stream::changes_names(effect) {
+            self.changes.insert(id, Change { begun_ns: now_ns, is_force });
+        }
+    }
+
+    pub(super) fn end(&mut self, now_ns: u64, id: EffectId) {
+        if self.changes.remove(&id).is_some_and(|change| change.is_force) {
+            self.forced_ns = now_ns;
+        }
+    }
+
+    /// For how long a change has waited without any progress.
+    pub(super) fn duration_ns(&self, now_ns: u64) -> u64 {
+        self.changes.first_key_value().map_or(0, |(_, oldest)| now_ns - oldest.begun_ns.max(self.forced_ns))
+    }
+}

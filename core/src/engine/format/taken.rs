@@ -1,0 +1,22 @@
+//! A file in `taken/` of an object store: where each log ended when another broker took over.
+//!
+//! A log has a line `<offset> <name>` for people, and a line `<id>=<offset>`, because a name can be used again. Earlier
+//! releases write only the first, and pass over lines without a space.
+
+use super::frame::LogId;
+use alloc::collections::BTreeMap;
+use alloc::format;
+use alloc::string::String;
+
+/// The lines of one log.
+pub(crate) fn render(name: &str, id: LogId, end: u64) -> String {
+    format!("{end} {name}\n{:032x}={end}\n", u128::from_be_bytes(id))
+}
+
+pub(crate) fn ends_by_id(text: &str) -> BTreeMap<LogId, u64> {
+    let parse = |line: &str| {
+        let (id, end) = line.split_once('=')?;
+        Some((u128::from_str_radix(id, 16).ok()?.to_be_bytes(), end.parse().ok()?))
+    };
+    text.lines().filter_map(parse).collect()
+}

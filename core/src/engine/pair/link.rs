@@ -1,0 +1,135 @@
+//! The link between the two brokers of a pair, as the core sees it. The backend connects, encrypts and carries the
+//! messages. It keeps one connection, and may drop any message.
+
+use super::message::Message;
+use crate::engine::context::Context;
+use crate::engine::effect::FieldValue;
+use crate::engine::event::LinkEvent;
+use crate::engine::format::frame::LogId;
+use crate::engine::units::Instant;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// The other broker counts as linked for so long after a message. The standby asks four times a second.
+const LINKED_MS: u64 = 2_000;
+
+/// With whom the backend is to keep a connection.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct LinkTarget {
+    /// Both sides must have this secret. It is the id of the primary's directories, which the standby reads in the
+    /// store.
+    pub key: LogId,
+    /// The standby connects to one of these. `None`: this side accepts.
+    pub addresses: Option<Vec<String>>,
+}
+
+/// What an operator wants to know of a pair.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct PairStatus {
+    /// Whether this broker is the one that serves.
+    pub is_primary: bool,
+    /// Where clients reach the other one, as it said last. Empty: it has not been heard.
+    pub partner: String,
+    /// Whether the two hear each other.
+    pub is_linked: bool,
+    /// Why no switch-over or quick takeover could happen now. Empty: it could.
+    pub obstacle: String,
+    /// How many messages this machine has set aside.
+    pub set_aside: u64,
+    /// The same for the other one, as it said last.
+    pub partner_set_aside: u64,
+}
+
+#[derive(Default)]
+pub(crate) struct Link {
+    pub(crate) target: Option<LinkTarget>,
+    /// The message that the backend has not taken yet.
+    pub(crate) outbox: Option<Vec<u8>>,
+    /// Where clients reach this broker.
+    own_address: String,
+    /// How many messages this machine has set aside.
+    pub(super) set_aside: u64,
+    /// The last message of the other broker, and when it came.
+    last: Option<(Message, Instant)>,
+}
+
+impl Link {
+    /// Returns a message that has come.
+    pub(super) fn take_in(&mut self, now: Instant, event: LinkEvent) -> Option<Message> {
+        match event {
+            LinkEvent::Connected { own_address } => self.own_address = own_address,
+            LinkEvent::Refused => {}
+            LinkEvent::Received(bytes) => {
+                let mut message = Message::parse(&bytes)?;
+                let topics = message.topics.take();
+                self.last = Some((message.clone(), now));
+                return Some(Message { topics, ..message });
+            }
+        }
+        None
+    }
+
+    pub(super) fn say(&mut self, message: Message) {
+        let message = Message { address: self.own_address.clone(), set_aside: self.set_aside, ..message };
+        self.outbox = Some(message.render());
+    }
+
+    /// What is known of another primary does not count.
+    pub(super) fn aim(&mut self, target: Option<LinkTarget>) {
+        if self.target.as_ref().map(|old| old.key) != target.as_ref().map(|new| new.key) {
+            (self.last, self.outbox) = (None, None);
+        }
+        self.target = target;
+    }
+
+    pub(super) fn last(&self) -> Option<&Message> {
+        self.last.as_ref().map(|(message, _)| message)
+    }
+
+    /// For how long no message has come. `None`: there never was one.
+    pub(super) fn quiet_ms(&self, now: Instant) -> Option<u64> {
+        self.last.as_ref().map(|(_, at)| now.ms_since(*at))
+    }
+
+    /// The last message, if it is recent.
+    pub(super) fn partner(&self, now: Instant) -> Option<&Message> {
+        self.last().filter(|_| self.quiet_ms(now) < Some(LINKED_MS))
+    }
+
+    /// Tells the operator whether a takeover could happen now.
+    pub(super) fn report(&self, cx: &Context, obstacle: &str) {
+        match obstacle {
+            "" => cx.report("PAIR_READY", [("partner", self.partner_address())]),
+            _ => cx.report("PAIR_NOT_READY", [("reason", FieldValue::Text(obstacle.into()))]),
+        }
+    }
+
+    pub(super) fn report_hand_over(&self, cx: &Context) {
+        cx.report("HANDED_OVER", [("partner", self.partner_address())]);
+    }
+
+    fn partner_address(&self) -> FieldValue {
+        FieldValue::Text(self.last().map(|message| message.address.clone()).unwrap_or_default())
+    }
+
+    pub(super) fn status(&self, now: Instant, is_primary: bool, obstacle: String) -> PairStatus {
+        PairStatus {
+            is_primary,
+            partner: self.last().map(|message| message.address.clone()).unwrap_or_default(),
+            is_linked: self.partner(now).is_some(),
+            obstacle,
+            set_aside: self.set_aside,
+            partner_set_aside: self.last().map_or(0, |message| message.set_aside),
+        }
+    }
+}
+
+/// The node id that Kafka's clients know for the directories with this id. A takeover changes the last bit of that id,
+/// so each machine keeps its number, and clients see that the leader has changed.
+pub(super) fn node_of(set: LogId) -> i32 {
+    1 + i32::from(set[15] & 1)
+}
+
+pub(super) fn other_node(node: i32) -> i32 {
+    3 - node
+}

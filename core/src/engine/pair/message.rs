@@ -1,0 +1,161 @@
+//! What one broker of a pair tells the other: all of its state, so a message that is lost does no harm.
+//!
+//! It is lines of a name and a value. The two can be of different versions, so an unknown line is passed over.
+
+use crate::engine::protocol::TopicView;
+use alloc::collections::BTreeMap;
+use alloc::format;
+use alloc::string::String;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+/// What the sender does.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(super) enum State {
+    /// It has the data, and does not serve yet.
+    #[default]
+    Starting,
+    Serving,
+    /// It has stopped, and the store has everything.
+    Released,
+    /// It can't go on with its disk.
+    Halted,
+    Standby,
+    TakingOver,
+}
+
+const STATES: [(State, &str); 6] = [
+    (State::Starting, "starting"),
+    (State::Serving, "serving"),
+    (State::Released, "released"),
+    (State::Halted, "halted"),
+    (State::Standby, "standby"),
+    (State::TakingOver, "taking-over"),
+];
+
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(super) struct Message {
+    pub(super) state: State,
+    /// Where clients reach the sender: `host:port`.
+    pub(super) address: String,
+    /// How many messages it has set aside.
+    pub(super) set_aside: u64,
+    /// Why no takeover or switch-over could happen now. Empty: it could.
+    pub(super) obstacle: String,
+    /// The standby's clock when it sent its message. The primary repeats it in the answer.
+    pub(super) asked_ns: u64,
+    /// That of the topics which the sender knows.
+    pub(super) topics_version: u64,
+    /// From the standby: the features of the format that it knows.
+    pub(super) features: Vec<String>,
+    /// From the primary: for how long its disk has hung.
+    pub(super) stalled_ms: u64,
+    /// From the primary: how much it has sent to the store since it was complete. `None`: it is not.
+    pub(super) uploaded_bytes: Option<u64>,
+    /// From the primary. See [`Alive::takeovers`](crate::engine::format::alive::Alive::takeovers).
+    pub(super) takeovers: u32,
+    /// From the primary, if the standby has another version.
+    pub(super) topics: Option<Topics>,
+}
+
+/// What Kafka's Metadata says of the primary.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Topics {
+    pub(crate) cluster_id: u128,
+    pub(crate) leader_epoch: u32,
+    /// By their escaped names. `None`: it is not served, because it is damaged.
+    pub(crate) rows: BTreeMap<Arc<str>, Option<TopicRow>>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct TopicRow {
+    pub(crate) id: u128,
+    pub(crate) partitions: u32,
+}
+
+impl TopicRow {
+    pub(super) fn view(self, may_consume: bool) -> TopicView {
+        TopicView { id: self.id, partitions: self.partitions, may_consume }
+    }
+}
+
+impl Message {
+    pub(super) fn render(&self) -> Vec<u8> {
+        let (_, state) = STATES.iter().find(|(state, _)| *state == self.state).expect("each state has a row");
+        let mut text = format!("state {state}\naddress {}\nobstacle {}\n", self.address, self.obstacle);
+        text += &format!("set-aside {}\nasked-ns {}\n", self.set_aside, self.asked_ns);
+        text += &format!("topics-version {}\nfeatures {}\n", self.topics_version, self.features.join(" "));
+        text += &format!("stalled-ms {}\ntakeovers {}\n", self.stalled_ms, self.takeovers);
+        text.extend(self.uploaded_bytes.map(|bytes| format!("uploaded-bytes {bytes}\n")));
+        if let Some(Topics { cluster_id, leader_epoch, rows }) = &self.topics {
+            text += &format!("cluster {cluster_id} {leader_epoch}\n");
+            for (name, row) in rows {
+                text += &match row {
+                    Some(TopicRow { id, partitions }) => format!("topic {name} {id} {partitions}\n"),
+                    None => format!("topic {name}\n"),
+                };
+            }
+        }
+        text.into_bytes()
+    }
+
+    /// `None`: a known line has a wrong value.
+    pub(super) fn parse(bytes: &[u8]) -> Option<Message> {
+        let mut message = Message::default();
+        for (name, value) in core::str::from_utf8(bytes).ok()?.lines().filter_map(|line| line.split_once(' ')) {
+            let mut words = value.split_whitespace();
+            match name {
+                "state" => message.state = STATES.iter().find(|(_, word)| *word == value)?.0,
+                "address" => message.address = value.into(),
+                "obstacle" => message.obstacle = value.into(),
+                "set-aside" => message.set_aside = value.parse().ok()?,
+                "asked-ns" => message.asked_ns = value.parse().ok()?,
+                "topics-version" => message.topics_version = value.parse().ok()?,
+                "features" => message.features = words.map(String::from).collect(),
+                "stalled-ms" => message.stalled_ms = value.parse().ok()?,
+                "takeovers" => message.takeovers = value.parse().ok()?,
+                "uploaded-bytes" => message.uploaded_bytes = Some(value.parse().ok()?),
+                "cluster" => {
+                    let (cluster_id, leader_epoch) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
+                    message.topics = Some(Topics { cluster_id, leader_epoch, rows: BTreeMap::new() });
+                }
+                "topic" => {
+                    let name = words.next()?.into();
+                    let row = match words.next() {
+                        Some(id) => Some(TopicRow { id: id.parse().ok()?, partitions: words.next()?.parse().ok()? }),
+                        None => None,
+                    };
+                    message.topics.as_mut()?.rows.insert(name, row);
+                }
+                _ => {}
+            }
+        }
+        Some(message)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_message_comes_back_also_with_lines_of_a_later_version() {
+        let rows = [("a".into(), Some(TopicRow { id: u128::MAX, partitions: 3 })), ("b".into(), None)].into();
+        let message = Message {
+            state: State::Released,
+            address: "[::1]:7717".into(),
+            set_aside: 1,
+            obstacle: "a sentence with spaces".into(),
+            asked_ns: 2,
+            topics_version: 3,
+            features: Vec::from(["one".into(), "two".into()]),
+            stalled_ms: 4,
+            uploaded_bytes: Some(5),
+            takeovers: 6,
+            topics: Some(Topics { cluster_id: 7, leader_epoch: 8, rows }),
+        };
+        assert_eq!(Message::parse(&[&message.render()[..], b"later 1\n"].concat()), Some(message));
+        assert_eq!(Message::parse(&Message::default().render()), Some(Message::default()));
+        assert_eq!(Message::parse(b"topic a 1 2\n"), None);
+    }
+}

@@ -1,0 +1,59 @@
+//! Two machines that look after each other (`--pair`). One is the **primary**, and serves. The other is its
+//! **standby**: it mirrors the object store, and takes over from it.
+//!
+//! The store is the only fence (P19), so no promise depends on anything here. A direct **link** between the two only
+//! makes things quicker: the standby learns of a failure without a request to the store, and both learn what to tell
+//! Kafka's clients.
+//!
+//! Every process of a pair begins as a broker that stands by, and ends that with a [`Decision`]. A primary that is
+//! fenced or has switched over begins anew.
+//!
+//! | file | what it does |
+//! |---|---|
+//! | `primary.rs` | the side that serves |
+//! | `standby.rs` | the side that waits, and what it answers clients |
+//! | `survey.rs` | finds out from the directories and the store which side a machine is on |
+//! | `set_aside.rs` | makes a standby's directory of a superseded one, and keeps what only that has |
+//! | `watch.rs` | decides when to take over |
+//! | `link.rs`, `message.rs` | what the two tell each other |
+
+mod link;
+mod message;
+mod primary;
+mod set_aside;
+mod standby;
+mod survey;
+mod watch;
+
+pub use link::{LinkTarget, PairStatus};
+pub(crate) use message::{TopicRow, Topics};
+pub(crate) use primary::Primary;
+pub use standby::Decision;
+pub(crate) use standby::{Standby, StandbySettings};
+pub use watch::TAKEOVER_AFTER_MS_MIN;
+
+use crate::engine::context::Context;
+use alloc::boxed::Box;
+use link::Link;
+
+/// The part of a broker that belongs to its pair.
+pub(crate) enum Pair {
+    Primary(Box<Primary>),
+    Standby(Box<Standby>),
+}
+
+impl Pair {
+    pub(crate) fn link(&mut self) -> &mut Link {
+        match self {
+            Pair::Primary(primary) => &mut primary.link,
+            Pair::Standby(standby) => &mut standby.link,
+        }
+    }
+
+    pub(crate) fn status(&self, cx: &Context) -> PairStatus {
+        match self {
+            Pair::Primary(primary) => primary.status(cx),
+            Pair::Standby(standby) => standby.status(cx),
+        }
+    }
+}

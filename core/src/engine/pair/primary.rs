@@ -1,0 +1,215 @@
+//! The broker of a pair that serves. It answers its standby, names it to Kafka's clients, and hands over to it.
+
+use super::link::{Link, LinkTarget, PairStatus, node_of, other_node};
+use super::message::{Message, State, Topics};
+use super::set_aside;
+use super::watch::patience;
+use crate::engine::context::tasks::Tasks;
+use crate::engine::context::{Context, Phase};
+use crate::engine::copies::{Health, reader};
+use crate::engine::effect::{ConnectionId, CopyId, Halt, HaltKind};
+use crate::engine::event::LinkEvent;
+use crate::engine::format::alive::{Alive, Stage};
+use crate::engine::format::frame::LogId;
+use crate::engine::io::{Home, Io, IoResult, TaskId};
+use crate::engine::protocol::{Cluster, Node};
+use crate::engine::units::Instant;
+use alloc::collections::BTreeSet;
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::mem;
+
+/// A primary that has served for so long ends a row of takeovers. This grows as the standby's waits do.
+const SETTLED_MS: u64 = 60_000;
+
+pub(crate) struct Primary {
+    pub(super) link: Link,
+    link_addresses: Vec<String>,
+    node: i32,
+    /// The directory of `--data`, if the broker serves from another one.
+    home: Option<CopyId>,
+    /// How many takeovers in a row have led to this broker, and when it first served.
+    takeovers: u32,
+    serves_since: Option<Instant>,
+    /// As it was at the last message or heartbeat.
+    health: Health,
+    /// How often the topics have changed.
+    topic_changes: u32,
+    /// The connections whose last Metadata named no standby.
+    told_alone: BTreeSet<ConnectionId>,
+    /// Counts what is set aside.
+    tasks: Tasks<IoResult<u64>>,
+    has_counted: bool,
+    /// What the operator was told last.
+    reported: Option<String>,
+    /// The operator has ordered a switch-over, so the process goes on as the standby.
+    is_switching: bool,
+}
+
+impl Primary {
+    pub(crate) fn new(set: LogId, link_addresses: Vec<String>, home: Option<CopyId>, takeovers: u32) -> Primary {
+        let mut link = Link::default();
+        link.aim(Some(LinkTarget { key: set, addresses: None }));
+        Primary {
+            link,
+            link_addresses,
+            node: node_of(set),
+            home,
+            takeovers,
+            serves_since: None,
+            health: Health::default(),
+            topic_changes: 0,
+            told_alone: BTreeSet::new(),
+            tasks: Tasks::new(Home::Pair),
+            has_counted: false,
+            reported: None,
+            is_switching: false,
+        }
+    }
+
+    /// Call this before each heartbeat. Returns what that is to say.
+    pub(crate) fn heartbeat(&mut self, cx: &mut Context, health: Health) -> Alive {
+        self.health = health;
+        let serves_since = *self.serves_since.get_or_insert(cx.now());
+        if cx.now().ms_since(serves_since) >= SETTLED_MS * patience(self.takeovers) {
+            self.takeovers = 0;
+        }
+        if cx.is_serving() {
+            self.count_set_aside(cx);
+            self.report(cx);
+        }
+        Alive { stage: Stage::Serving, link_addresses: self.link_addresses.clone(), takeovers: self.takeovers }
+    }
+
+    fn count_set_aside(&mut self, cx: &mut Context) {
+        if self.tasks.is_empty() && (!self.has_counted || self.link.set_aside > 0) {
+            let (home, config) = (self.home, cx.config.clone());
+            self.tasks.spawn(cx, None, |io: Io| async move {
+                set_aside::count(&home.map_or(io.clone(), |home| reader(&io, home, &config))).await
+            });
+        }
+    }
+
+    pub(crate) fn resume(&mut self, task: TaskId) {
+        if let Some(count) = self.tasks.resume(task) {
+            self.has_counted = true;
+            self.link.set_aside = count.unwrap_or(self.link.set_aside);
+        }
+    }
+
+    pub(crate) fn topics_changed(&mut self) {
+        self.topic_changes = self.topic_changes.wrapping_add(1);
+    }
+
+    /// Answers the standby. Returns the connections to close, so that their clients ask for Metadata again: otherwise
+    /// they would not know for minutes where to go after a takeover.
+    pub(crate) fn link_event(
+        &mut self,
+        cx: &mut Context,
+        event: LinkEvent,
+        health: Health,
+        leader_epoch: u32,
+        topics: impl FnOnce() -> Topics,
+    ) -> BTreeSet<ConnectionId> {
+        let Some(standby) = self.link.take_in(cx.now(), event) else { return BTreeSet::new() };
+        self.health = health;
+        // Without the store it could not find that out, and its clients would stay.
+        if standby.state == State::TakingOver && !(health.is_store_complete && health.stalled_ms == 0) {
+            cx.halt_with(Halt { kind: HaltKind::Superseded, reason: "the standby takes over".into() });
+        }
+        if standby.state != State::Standby || cx.has_ended() {
+            return BTreeSet::new();
+        }
+        let has_started = cx.phase() >= Phase::Serving;
+        let topics_version = (u64::from(leader_epoch) << 32 | u64::from(self.topic_changes)) * u64::from(has_started);
+        self.link.say(Message {
+            state: if has_started { State::Serving } else { State::Starting },
+            obstacle: self.obstacle(cx),
+            asked_ns: standby.asked_ns,
+            topics_version,
+            stalled_ms: health.stalled_ms,
+            uploaded_bytes: health.is_store_complete.then_some(health.uploaded_bytes),
+            takeovers: self.takeovers,
+            topics: (has_started && standby.topics_version != topics_version).then(topics),
+            ..Message::default()
+        });
+        if cx.is_serving() {
+            self.report(cx);
+        }
+        if standby.address.is_empty() { BTreeSet::new() } else { mem::take(&mut self.told_alone) }
+    }
+
+    /// Why no switch-over could happen now. Empty: it could.
+    fn obstacle(&self, cx: &Context) -> String {
+        let Some(standby) = self.standby(cx) else {
+            return "no standby is connected; start one, or check --pair-listen".into();
+        };
+        let lacked = cx.io.features().names().find(|name| !standby.features.iter().any(|known| known == name));
+        match lacked {
+            Some(feature) => format!("the standby's version lacks the feature {feature}; upgrade the standby"),
+            None if cx.phase() < Phase::Serving => "the primary is starting".into(),
+            None if !self.health.is_store_complete => "the primary's copy in the store is not up to date".into(),
+            None => standby.obstacle.clone(),
+        }
+    }
+
+    fn standby(&self, cx: &Context) -> Option<&Message> {
+        self.link.partner(cx.now()).filter(|partner| partner.state == State::Standby)
+    }
+
+    fn report(&mut self, cx: &Context) {
+        let obstacle = self.obstacle(cx);
+        if self.reported.as_ref() != Some(&obstacle) {
+            self.link.report(cx, &obstacle);
+            self.reported = Some(obstacle);
+        }
+    }
+
+    pub(super) fn status(&self, cx: &Context) -> PairStatus {
+        self.link.status(cx.now(), true, self.obstacle(cx))
+    }
+
+    /// Adds the pair to what a client is told of the cluster.
+    pub(crate) fn describe(&mut self, cx: &Context, connection: ConnectionId, cluster: &mut Cluster) {
+        let standby = self.standby(cx).filter(|standby| !standby.address.is_empty());
+        cluster.leader.id = self.node;
+        cluster.standby = standby.map(|standby| Node { id: other_node(self.node), address: standby.address.clone() });
+        if cluster.standby.is_none() {
+            self.told_alone.insert(connection);
+        }
+    }
+
+    pub(crate) fn disconnected(&mut self, connection: ConnectionId) {
+        self.told_alone.remove(&connection);
+    }
+
+    /// The operator orders a switch-over. Returns the standby's address, or why that can't take over now.
+    pub(crate) fn switch_over(&mut self, cx: &Context, health: Health) -> Result<String, String> {
+        self.health = health;
+        let PairStatus { obstacle, partner, .. } = self.status(cx);
+        self.is_switching = obstacle.is_empty();
+        if self.is_switching { Ok(partner) } else { Err(obstacle) }
+    }
+
+    pub(crate) fn is_switching(&self) -> bool {
+        self.is_switching
+    }
+
+    /// Whether a stop is to end by handing over.
+    pub(crate) fn has_ready_standby(&mut self, cx: &Context, health: Health) -> bool {
+        self.health = health;
+        self.obstacle(cx).is_empty()
+    }
+
+    /// The store has everything, and says that this broker has handed over.
+    pub(crate) fn released(&mut self, cx: &Context) {
+        self.link.report_hand_over(cx);
+        self.link.say(Message { state: State::Released, ..Message::default() });
+    }
+
+    /// The broker can't go on with its disk, and a restart may end in the same way.
+    pub(crate) fn halted(&mut self) {
+        self.link.say(Message { state: State::Halted, takeovers: self.takeovers, ..Message::default() });
+    }
+}

@@ -1,0 +1,199 @@
+//! The return of a superseded primary. It keeps what only it has in `set-aside/`, and then becomes a standby that
+//! already has most of the store's files (P18, P19).
+//!
+//! A folder there is a data directory with the ends of some logs, so `plimsoll export --data` reads it.
+//!
+//! What is on disk if the power fails:
+//!
+//! 1. While `set-aside/<id>.tmp` is filled, and after it is renamed: the directory still has its messages, and the next
+//!    return makes the folder anew.
+//! 2. After `copies.toml` says that the directory has none: the folder is durable, and `topics` counts for nothing.
+//! 3. While its files get names in `topics.new`: the next start does that again. Those in the folder get none, because
+//!    the standby writes into the files that it has.
+
+use crate::engine::config::Config;
+use crate::engine::copies::{Succession, Unmade, copy_unforced, force_names, list, membership};
+use crate::engine::effect::{Effect, FieldValue, IoError, IoErrorKind, Report};
+use crate::engine::format::copies_file::Membership;
+use crate::engine::format::features::FrameFeatures;
+use crate::engine::format::frame::LogId;
+use crate::engine::format::history::History;
+use crate::engine::format::set_aside::{self, OnlyHere};
+use crate::engine::format::{layout, names, topic_file};
+use crate::engine::heal::records;
+use crate::engine::io::{Io, IoResult};
+use crate::engine::log::{Trouble, ballast, files, history};
+use crate::engine::recovery::inspect::{Conclusion, TopicFindings, inspect};
+use crate::engine::recovery::reading::{list_or_nothing, read_whole};
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// What the store had when another broker took over from it.
+pub(super) struct Taken {
+    pub(super) ends: BTreeMap<LogId, u64>,
+    /// That of the store now. `None`: it is damaged.
+    pub(super) history: Option<History>,
+}
+
+impl Taken {
+    /// The first offset of a log that the store may have lacked. After a power loss it can have had other messages
+    /// below its end, so the epochs count too.
+    fn first_lacked(&self, own: Option<&History>, log: &LogId) -> u64 {
+        let (Some(own), Some(other)) = (own, &self.history) else { return 0 };
+        let Some(common) = own.epochs.iter().rfind(|epoch| other.epochs.iter().any(|it| it.is(epoch))) else {
+            return 0;
+        };
+        let reused = [own, other].into_iter().filter_map(|history| history.first_offset_after(log, common.number));
+        reused.fold(self.ends.get(log).copied().unwrap_or(0), u64::min)
+    }
+}
+
+/// Step 1. `from` is the superseded directory, and `home` the one of `--data`, which may be the same.
+pub(super) async fn keep(from: &Io, home: &Io, folder: &str, is_home: bool, taken: &Taken) -> IoResult<()> {
+    let (only_here, mut paths) = find(from, taken).await?;
+    if only_here.is_empty() {
+        return Ok(());
+    }
+    // The room is for just such a moment (P11).
+    ballast::release(home).await.map_err(Trouble::into_error)?;
+    let unfinished = layout::tmp(folder);
+    files::remove_tree(home, &unfinished).await?;
+    files::remove_tree(home, folder).await?;
+    paths.insert(layout::FORMAT.into());
+    for path in &paths {
+        let place = format!("{unfinished}/{path}");
+        files::make_dirs(home, layout::parent(&place)).await.map_err(Trouble::into_error)?;
+        if is_home {
+            match home.call(Effect::Link { from: path.clone(), to: place.clone() }).await {
+                Err(error) if error.kind == IoErrorKind::NotFound => continue,
+                linked => linked?,
+            };
+        } else if copy_unforced(from, path, home, place.clone()).await.map_err(Unmade::into_error)?.is_none() {
+            continue;
+        }
+        files::force(home, place).await.map_err(Trouble::into_error)?;
+    }
+    let text = set_aside::render(&only_here).into();
+    files::make(home, layout::set_aside_list(&unfinished), text).await.map_err(Trouble::into_error)?;
+    force_names(home, &unfinished).await?;
+    home.rename(&unfinished, folder).await?;
+    home.force_dir(layout::SET_ASIDE).await?;
+    for OnlyHere { log, offsets } in only_here {
+        let fields = Vec::from([
+            ("topic", FieldValue::Text(log)),
+            ("from", FieldValue::Number(offsets.start)),
+            ("next", FieldValue::Number(offsets.end)),
+        ]);
+        home.report(Report { name: "SET_ASIDE", fields });
+    }
+    Ok(())
+}
+
+/// The messages that the store lacked, and the files that an export of them needs.
+async fn find(io: &Io, taken: &Taken) -> IoResult<(Vec<OnlyHere>, BTreeSet<String>)> {
+    let (mut only_here, mut paths) = (Vec::new(), BTreeSet::new());
+    if list_or_nothing(io, layout::TOPICS).await?.is_empty() {
+        return Ok((only_here, paths));
+    }
+    let (own, format) = (history::read(io).await?, read_whole(io, layout::FORMAT).await?.unwrap_or_default());
+    let found = inspect(io, &Config { check_before_ready_bytes: 1, ..Config::default() }).await?;
+    let is_damaged = |log: &TopicFindings| log.conclusion == Conclusion::Corrupt;
+    let may_hide_any = topic_file::has_staged_heal(&format) || found.commit_log().is_some_and(is_damaged);
+    let mut needed = Vec::new();
+    // Kafka's commits name offsets of this directory, so nobody imports them.
+    for log in found.topics.iter().filter(|log| ![layout::COMMIT_LOG, layout::KAFKA_COMMITS].contains(&&log.name[..])) {
+        let first = taken.first_lacked(own.as_ref(), &log.toml.log_id).max(log.start);
+        // Nobody knows where a damaged log ends, so its export has to show that.
+        let end = if may_hide_any || is_damaged(log) { log.end.max(log.line).max(first + 1) } else { log.end };
+        if first >= end {
+            continue;
+        }
+        only_here.push(OnlyHere { log: log.address(), offsets: first..end });
+        // The outcomes of Kafka's transactions follow from the file `producers` and from the frames after it.
+        let has_transactions = FrameFeatures::listed_in(&format).contains(FrameFeatures::KAFKA_TRANSACTIONS);
+        needed.push((log.dir(), if has_transactions { first.min(log.stored_below) } else { first }));
+        // An import may have to create the topic, with the settings of its first partition.
+        let topic = names::split_partition(log.toml.name_in(&log.name)).map(|(topic, _)| layout::folder(topic));
+        paths.extend(topic.map(|folder| layout::log_toml(&layout::topic(&folder))));
+    }
+    found.topics.into_iter().for_each(|log| log.close(io));
+    needed.push((layout::topic(layout::COMMIT_LOG), 0));
+    for (dir, first) in needed {
+        paths.extend([layout::log_toml(&dir), layout::watermark(&dir), layout::producers(&dir)]);
+        let bases = records::bases(io, &dir).await?;
+        let earlier = bases.partition_point(|base| *base <= first).saturating_sub(1);
+        paths.extend(bases[earlier..].iter().map(|base| layout::segment(&dir, *base)));
+    }
+    Ok((only_here, paths))
+}
+
+/// Step 2.
+pub(super) async fn give_up_messages(io: &Io, set: LogId) -> IoResult<()> {
+    // Without the ballast a standby has room for what the primary has.
+    ballast::release(io).await.map_err(Trouble::into_error)?;
+    membership::write(io, Membership { set, ..Membership::default() }).await.map_err(Trouble::into_error)
+}
+
+/// Step 3, in a directory that has no messages. An interrupted takeover leaves `topics` too.
+///
+/// The directories are made anew, because the force of a name in the old ones may have failed (P10).
+pub(super) async fn reuse_topics(io: &Io, succession: &Succession) -> IoResult<()> {
+    if !io.list(layout::DATA).await?.iter().any(|entry| entry.name == layout::TOPICS) {
+        return Ok(());
+    }
+    succession.forget_files();
+    let kept = linked_elsewhere(io).await?;
+    let (dirs, paths) = list(io, layout::TOPICS).await?;
+    for dir in &dirs {
+        io.make_dir(&layout::in_copy(layout::TOPICS_NEW, dir)).await?;
+    }
+    for path in paths {
+        let place = layout::in_copy(layout::TOPICS_NEW, &path);
+        io.remove(&place).await?;
+        if !kept.contains(&path) {
+            io.call(Effect::Link { from: path, to: place }).await?;
+            continue;
+        }
+        // Most of its bytes are in the store too. If there is no room for them now, they are fetched later.
+        if copy_unforced(io, &path, io, place.clone()).await.is_err() {
+            io.remove(&place).await?;
+        }
+    }
+    files::remove_tree(io, layout::TOPICS).await?;
+    io.force_dir(layout::DATA).await
+}
+
+/// The files in `topics` that may have a second name, under which they must not change.
+async fn linked_elsewhere(io: &Io) -> IoResult<BTreeSet<String>> {
+    let mut folders = Vec::from([String::from(layout::SNAPSHOT)]);
+    for parent in [layout::SET_ASIDE, layout::DAMAGED] {
+        let entries = list_or_nothing(io, parent).await?;
+        folders.extend(entries.iter().filter(|entry| entry.is_dir).map(|entry| format!("{parent}/{}", entry.name)));
+    }
+    let mut linked = BTreeSet::new();
+    for folder in folders {
+        // The operator may remove it just now.
+        let (_, paths) = list(io, &folder).await.or_else(nothing_if_missing)?;
+        linked.extend(paths.iter().map(|path| String::from(&path[folder.len() + 1..])));
+    }
+    Ok(linked)
+}
+
+fn nothing_if_missing(error: IoError) -> IoResult<(Vec<String>, Vec<String>)> {
+    if error.kind == IoErrorKind::NotFound { Ok(Default::default()) } else { Err(error) }
+}
+
+/// How many messages are set aside. A folder whose list is damaged counts as one.
+pub(super) async fn count(io: &Io) -> IoResult<u64> {
+    let mut messages = 0;
+    for folder in list_or_nothing(io, layout::SET_ASIDE).await? {
+        if folder.is_dir && !folder.name.ends_with(layout::TMP) {
+            let path = layout::set_aside_list(&format!("{}/{}", layout::SET_ASIDE, folder.name));
+            let list = read_whole(io, &path).await?.and_then(|file| set_aside::parse(&file));
+            messages = list.map_or(1, |list| set_aside::count(&list)).saturating_add(messages);
+        }
+    }
+    Ok(messages)
+}

@@ -1,0 +1,562 @@
+//! The broker that stands by. It polls the store, mirrors it, asks the primary how it is, and ends with a [`Decision`].
+
+use super::link::{Link, LinkTarget, PairStatus, node_of, other_node};
+use super::message::{Message, State, Topics};
+use super::set_aside;
+use super::survey::{self, HOME, Situation, store_of};
+use super::watch::{Reason, Watch};
+use crate::engine::access::Right;
+use crate::engine::context::Context;
+use crate::engine::context::notice::Notice;
+use crate::engine::context::tasks::Tasks;
+use crate::engine::context::timers::Timer;
+use crate::engine::copies::{Given, Succession};
+use crate::engine::effect::{FieldValue, IoErrorKind};
+use crate::engine::error::{Code, RequestError};
+use crate::engine::event::LinkEvent;
+use crate::engine::format::alive::{Alive, Stage};
+use crate::engine::format::frame::LogId;
+use crate::engine::format::topic_file;
+use crate::engine::io::{Home, Io, IoResult, TaskId};
+use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Wait};
+use crate::engine::protocol::{Cluster, Node, Reply};
+use crate::engine::units::Instant;
+use alloc::boxed::Box;
+use alloc::collections::BTreeSet;
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::mem;
+
+/// How often it asks the primary.
+const TICK_MS: u64 = 250;
+/// Without an answer for so long, it looks at the store more often.
+const DOUBT_MS: u64 = 600;
+/// How often it polls the store: while the primary answers, and while it does not.
+const POLL_MS: u64 = 5_000;
+const POLL_IN_DOUBT_MS: u64 = 1_000;
+/// A round costs up to a hundred requests. So one begins only after so much was uploaded, or after so long.
+const ROUND_BYTES: u64 = 16 << 20;
+const ROUND_MS: u64 = 60_000;
+/// Without a link, or after a failure, the pause between rounds doubles from the first value to the second.
+const PAUSE_MS: (u64, u64) = (1_000, 30_000);
+/// A link that never comes up must not cost more than the polls do.
+const UNLINKED_PAUSE_MS_MAX: u64 = 300_000;
+/// Whoever has claimed the store and is silent for so long has failed before it could serve.
+const ABANDONED_MS: u64 = 15_000;
+/// A machine with messages says after so long that it waits for the store.
+const STORE_WAIT_MS: u64 = 3_000;
+/// How often it counts what is set aside, while there is any.
+const COUNT_MS: u64 = 1_000;
+/// A client waits so long for the primary to confirm its topics.
+const CONFIRM_MS: u64 = 1_000;
+
+/// How standing by ends.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Decision {
+    /// Serve from the directories, which may be empty.
+    Serve,
+    /// Take over from the store.
+    TakeOver,
+    /// Don't start. The sentence is for a person.
+    Refuse(String),
+}
+
+pub(crate) struct StandbySettings {
+    pub(crate) given: Given,
+    pub(crate) takeover_after_ms: u64,
+    /// Never begin without any data.
+    pub(crate) requires_data: bool,
+}
+
+enum Ended {
+    Directories(Option<LogId>),
+    Poll(Instant, IoResult<Option<String>>),
+    Survey(IoResult<Situation>),
+    Mirror(IoResult<Vec<(String, bool)>>),
+    Claim(IoResult<()>),
+    Fence(IoResult<()>),
+    Count(IoResult<u64>),
+}
+
+/// A round is a survey, and then an update of the mirror.
+#[derive(Default)]
+struct Round {
+    begun: Instant,
+    /// What the store's last write and the primary's uploads were then.
+    last_write: Option<String>,
+    uploaded_bytes: Option<u64>,
+    /// Why it has failed.
+    failure: Option<String>,
+}
+
+pub(crate) struct Standby {
+    pub(super) link: Link,
+    given: Rc<Given>,
+    takeover_after_ms: u64,
+    requires_data: bool,
+    succession: Succession,
+    tasks: Tasks<Ended>,
+    begun: Instant,
+    /// The id of this machine's messages. `None`: it has none.
+    own_set: Option<LogId>,
+    /// `None`: no survey has succeeded.
+    situation: Option<Situation>,
+    watch: Watch,
+    /// When the last poll began, and whether it still runs.
+    polled: Option<(Instant, bool)>,
+    /// Only one task at a time reads the store's files, because each new look closes those that are open.
+    reader: Option<TaskId>,
+    round: Round,
+    pause_ms: u64,
+    /// The mirror was complete once.
+    has_mirror: bool,
+    /// The files of settings that a later version has written.
+    unreadable: BTreeSet<String>,
+    /// When the last count of what is set aside began. `None`: one is due.
+    counted: Option<Instant>,
+    topics: Option<(u64, Topics)>,
+    /// The primary has answered a message that was sent at this time.
+    confirmed: Instant,
+    is_ordered: bool,
+    /// It has claimed the store from a primary that still answers.
+    has_fenced: bool,
+    /// What the operator was told last.
+    reported: Option<String>,
+    decision: Option<Decision>,
+}
+
+impl Standby {
+    pub(crate) fn new(settings: StandbySettings, succession: Succession) -> Standby {
+        let has_failed = succession.known().from.take().is_some();
+        Standby {
+            link: Link::default(),
+            given: Rc::new(settings.given),
+            takeover_after_ms: settings.takeover_after_ms,
+            requires_data: settings.requires_data,
+            succession,
+            tasks: Tasks::new(Home::Pair),
+            begun: Instant::default(),
+            own_set: None,
+            situation: None,
+            watch: if has_failed { Watch::after_failed_takeover() } else { Watch::default() },
+            polled: None,
+            reader: None,
+            round: Round::default(),
+            pause_ms: PAUSE_MS.0,
+            has_mirror: false,
+            unreadable: BTreeSet::new(),
+            counted: None,
+            topics: None,
+            confirmed: Instant::default(),
+            is_ordered: false,
+            has_fenced: false,
+            reported: None,
+            decision: None,
+        }
+    }
+
+    pub(crate) fn start(&mut self, cx: &mut Context) {
+        self.begun = cx.now();
+        let given = self.given.clone();
+        let look = |io| async move { Ended::Directories(survey::own_set(&io, &given).await) };
+        self.reader = Some(self.tasks.spawn(cx, None, look));
+        self.tick(cx);
+    }
+
+    pub(crate) fn decision(&self) -> Option<&Decision> {
+        self.decision.as_ref()
+    }
+
+    /// Ends all work. Any step of it may be interrupted by a crash too.
+    pub(crate) fn stop(&mut self) {
+        self.tasks = Tasks::new(Home::Pair);
+    }
+
+    /// The operator orders a takeover.
+    pub(crate) fn order(&mut self) {
+        self.is_ordered = true;
+    }
+
+    pub(crate) fn tick(&mut self, cx: &mut Context) {
+        cx.timers.set(cx.now().after_ms(TICK_MS), Timer::Pair);
+        self.speak(cx.now());
+        self.advance(cx);
+    }
+
+    pub(crate) fn link_event(&mut self, cx: &mut Context, event: LinkEvent) {
+        if event == LinkEvent::Refused {
+            self.watch.refused();
+        }
+        if let Some(message) = self.link.take_in(cx.now(), event).filter(|_| self.own_set.is_none()) {
+            self.watch.heard(message.state);
+            if let Some(topics) = message.topics {
+                self.topics = Some((message.topics_version, topics));
+            }
+            if self.topics.as_ref().is_some_and(|(version, _)| *version == message.topics_version) {
+                self.confirmed = Instant(message.asked_ns);
+                cx.notify(Notice::Wake(Cause::Topics));
+            }
+        }
+        self.advance(cx);
+    }
+
+    pub(crate) fn resume(&mut self, cx: &mut Context, task: TaskId) {
+        let Some(ended) = self.tasks.resume(task) else { return };
+        self.reader.take_if(|reader| *reader == task);
+        match ended {
+            Ended::Directories(own_set) => {
+                self.own_set = own_set;
+                // A directory that never had copies has no id.
+                self.link.aim(own_set.filter(|set| *set != [0; 16]).map(|key| LinkTarget { key, addresses: None }));
+                self.begin_round(cx);
+            }
+            Ended::Poll(asked, last_write) => {
+                self.polled = Some((asked, false));
+                self.watch.polled(asked, cx.now(), last_write.ok());
+            }
+            Ended::Survey(Ok(situation)) => self.surveyed(cx, situation),
+            Ended::Mirror(Ok(settings)) => {
+                self.has_mirror = true;
+                for (path, is_newer) in settings {
+                    let _ = if is_newer { self.unreadable.insert(path) } else { self.unreadable.remove(&path) };
+                }
+                self.unreadable.retain(|path| self.succession.has_file(path));
+                self.round.failure = None;
+            }
+            Ended::Claim(Ok(())) => self.decide(cx, Decision::Serve),
+            Ended::Claim(Err(error)) if error.kind == IoErrorKind::Exists => self.situation = Some(Situation::Emptied),
+            Ended::Claim(Err(error)) if error.kind == IoErrorKind::Superseded => self.begin_round(cx),
+            Ended::Survey(Err(error)) | Ended::Mirror(Err(error)) | Ended::Claim(Err(error)) => {
+                self.situation.take_if(|situation| *situation == Situation::Unused);
+                self.round.failure = Some(error.detail);
+            }
+            Ended::Fence(Ok(())) => self.has_fenced = true,
+            Ended::Fence(Err(error)) => {
+                self.watch.begin_anew();
+                let reason = format!("the standby does not take over: {}", error.detail);
+                cx.report("WARN", [("message", FieldValue::Text(reason))]);
+            }
+            Ended::Count(count) => self.link.set_aside = count.unwrap_or(self.link.set_aside),
+        }
+        self.advance(cx);
+    }
+
+    fn surveyed(&mut self, cx: &mut Context, mut situation: Situation) {
+        if situation == Situation::Unused && self.requires_data {
+            situation = Situation::Emptied;
+        }
+        if let Situation::Behind { set, alive } | Situation::Incomplete { set, alive } = &situation {
+            if self.link.target.as_ref().is_some_and(|target| target.key != *set) {
+                (self.watch, self.topics, self.has_mirror) = (Watch::default(), None, false);
+                self.pause_ms = PAUSE_MS.0;
+            }
+            self.link.aim(Some(LinkTarget { key: *set, addresses: Some(alive.link_addresses.clone()) }));
+            if self.own_set.take().is_some() {
+                self.counted = None;
+            }
+        }
+        if let Situation::Owner(alive) | Situation::Yielded(alive) = &situation {
+            self.succession.known().takeovers = alive.takeovers;
+        }
+        // During a takeover the next heartbeat matters more: it says where the new primary is.
+        if matches!(&situation, Situation::Behind { alive, .. } if alive.stage != Stage::TakingOver) {
+            let (given, succession) = (self.given.clone(), self.succession.clone());
+            let update = |io| async move { Ended::Mirror(survey::mirror(&io, &given, &succession).await) };
+            self.reader = Some(self.tasks.spawn(cx, None, update));
+        } else {
+            self.round.failure = None;
+        }
+        self.situation = Some(situation);
+    }
+
+    /// Begins what is due, and decides if it can.
+    fn advance(&mut self, cx: &mut Context) {
+        if self.decision.is_some() {
+            return;
+        }
+        if let Some(decision) = self.next_decision(cx) {
+            return self.decide(cx, decision);
+        }
+        self.poll_if_due(cx);
+        self.count_if_due(cx);
+        if self.reader.is_none() {
+            self.read_if_due(cx);
+        }
+        self.report(cx);
+    }
+
+    fn next_decision(&mut self, cx: &mut Context) -> Option<Decision> {
+        let (now, is_ordered) = (cx.now(), mem::take(&mut self.is_ordered));
+        let (set, alive) = match &self.situation {
+            Some(Situation::Owner(_)) => return Some(Decision::Serve),
+            Some(Situation::Refused(sentence)) => return Some(Decision::Refuse(sentence.clone())),
+            Some(Situation::Yielded(_)) => {
+                let is_current = self.reader.is_none() && self.watch.last_write() == Some(&self.round.last_write);
+                return (is_current && self.watch.silent_ms() >= ABANDONED_MS).then_some(Decision::Serve);
+            }
+            // While its standby waits, nobody has taken over.
+            None if self.own_set.is_some() && self.lacks_store(now) => {
+                let has_standby = self.link.partner(now).is_some_and(|other| other.state == State::Standby);
+                return has_standby.then_some(Decision::Serve);
+            }
+            Some(Situation::Behind { set, alive }) if self.unreadable.is_empty() => (*set, alive),
+            _ => {
+                if is_ordered {
+                    let reason = format!("the signal USR1 is ignored: {}", self.obstacle(now));
+                    cx.report("WARN", [("message", FieldValue::Text(reason))]);
+                }
+                return None;
+            }
+        };
+        let takeovers = self.link.last().map_or(alive.takeovers, |primary| primary.takeovers);
+        let is_released = alive.stage == Stage::Released && self.link.last().is_none();
+        let reason = match (is_ordered, is_released) {
+            (true, _) => Reason::Ordered,
+            (_, true) => Reason::Released,
+            _ if self.has_fenced => Reason::LeftStore,
+            _ => self.watch.reason(self.takeover_after_ms, self.link.last().zip(self.link.quiet_ms(now)), takeovers)?,
+        };
+        // A primary that hears of a takeover ends. If the store takes nobody's writes, nobody would serve.
+        if reason == Reason::LeftStore && !self.has_fenced && !self.is_in_doubt(now) {
+            self.begin_fence(cx);
+            return None;
+        }
+        cx.report("TAKING_OVER", [("reason", FieldValue::Text(reason.sentence().into()))]);
+        let mut known = self.succession.known();
+        known.from = Some(set);
+        known.last_write =
+            self.watch.last_write().cloned().flatten().filter(|_| reason.rests_on_silence() && !self.has_fenced);
+        known.takeovers = reason.takeovers_after(takeovers);
+        Some(Decision::TakeOver)
+    }
+
+    fn begin_fence(&mut self, cx: &mut Context) {
+        if self.reader.is_none() {
+            let (store, last_write) = (store_of(&self.given), self.watch.last_write().cloned().flatten());
+            let claim =
+                |io: Io| async move { Ended::Fence(survey::claim_from_living(io.on_copy(store), last_write).await) };
+            self.reader = Some(self.tasks.spawn(cx, None, claim));
+        }
+    }
+
+    fn decide(&mut self, cx: &mut Context, decision: Decision) {
+        if decision == Decision::TakeOver {
+            self.link.say(Message { state: State::TakingOver, ..Message::default() });
+        }
+        self.decision = Some(decision);
+        cx.notify(Notice::Stop);
+    }
+
+    fn lacks_store(&self, now: Instant) -> bool {
+        self.round.failure.is_some() || now.ms_since(self.begun) >= STORE_WAIT_MS
+    }
+
+    /// Whether the primary has missed an answer, or was never heard.
+    fn is_in_doubt(&self, now: Instant) -> bool {
+        self.own_set.is_some() || self.link.quiet_ms(now).is_none_or(|quiet_ms| quiet_ms >= DOUBT_MS)
+    }
+
+    fn poll_if_due(&mut self, cx: &mut Context) {
+        let (now, store) = (cx.now(), store_of(&self.given));
+        let interval_ms = if self.is_in_doubt(now) { POLL_IN_DOUBT_MS } else { POLL_MS };
+        if self.polled.is_none_or(|(asked, is_running)| !is_running && now.ms_since(asked) >= interval_ms) {
+            self.polled = Some((now, true));
+            self.tasks.spawn(cx, None, |io| async move { Ended::Poll(now, io.on_copy(store).last_write().await) });
+        }
+    }
+
+    fn count_if_due(&mut self, cx: &mut Context) {
+        let is_idle = self.tasks.len() <= usize::from(self.reader.is_some()) + 1;
+        if self.counted.is_none_or(|at| is_idle && self.link.set_aside > 0 && cx.now().ms_since(at) >= COUNT_MS) {
+            self.counted = Some(cx.now());
+            self.tasks.spawn(cx, None, |io| async move { Ended::Count(set_aside::count(&io.on_copy(HOME)).await) });
+        }
+    }
+
+    fn read_if_due(&mut self, cx: &mut Context) {
+        let (now, last_write) = (cx.now(), self.watch.last_write().cloned());
+        let has_changed = last_write.as_ref().is_some_and(|last_write| *last_write != self.round.last_write);
+        if let (Some(Situation::Unused), Some(last_write), false) = (&self.situation, last_write, has_changed)
+            && (last_write.is_none() || self.watch.silent_ms() >= ABANDONED_MS)
+        {
+            let store = store_of(&self.given);
+            let claim = |io: Io| async move { Ended::Claim(survey::claim_unused(io.on_copy(store), last_write).await) };
+            self.reader = Some(self.tasks.spawn(cx, None, claim));
+            return;
+        }
+        let since_ms = now.ms_since(self.round.begun);
+        let is_due = match self.link.last().filter(|_| !self.is_in_doubt(now)) {
+            _ if self.round.failure.is_some() => since_ms >= self.pause_ms.min(PAUSE_MS.1),
+            Some(primary) => {
+                self.pause_ms = PAUSE_MS.0;
+                let is_far = match (primary.uploaded_bytes, self.round.uploaded_bytes) {
+                    (Some(now), Some(before)) => now.abs_diff(before) >= ROUND_BYTES,
+                    (now, _) => now.is_some(),
+                };
+                since_ms >= if is_far { PAUSE_MS.0 } else { ROUND_MS }
+                    && primary.uploaded_bytes != self.round.uploaded_bytes
+            }
+            // The other machine is about to finish, and this one is to follow it at once.
+            None if self.awaits_takeover() => has_changed && since_ms >= PAUSE_MS.0,
+            None => has_changed && since_ms >= self.pause_ms,
+        };
+        if is_due {
+            self.pause_ms = (2 * self.pause_ms).min(UNLINKED_PAUSE_MS_MAX);
+            self.begin_round(cx);
+        }
+    }
+
+    fn awaits_takeover(&self) -> bool {
+        match &self.situation {
+            Some(Situation::Behind { alive, .. }) => alive.stage == Stage::TakingOver,
+            situation => matches!(situation, Some(Situation::Yielded(_) | Situation::Unused)),
+        }
+    }
+
+    fn begin_round(&mut self, cx: &mut Context) {
+        self.round.begun = cx.now();
+        self.round.last_write = self.watch.last_write().cloned().flatten();
+        self.round.uploaded_bytes = self.link.last().and_then(|primary| primary.uploaded_bytes);
+        let given = self.given.clone();
+        let look = |io| async move { Ended::Survey(survey::survey(&io, &given).await) };
+        self.reader = Some(self.tasks.spawn(cx, None, look));
+    }
+
+    fn speak(&mut self, now: Instant) {
+        let state = match (&self.situation, self.own_set) {
+            (Some(Situation::Yielded(Alive { stage: Stage::Released, .. })), _) => State::Released,
+            (_, Some(_)) => State::Starting,
+            (_, None) => State::Standby,
+        };
+        self.link.say(Message {
+            state,
+            obstacle: self.own_obstacle(now).unwrap_or_default().into(),
+            asked_ns: now.0,
+            topics_version: self.topics.as_ref().map_or(0, |(version, _)| *version),
+            features: topic_file::known_features().map(String::from).collect(),
+            ..Message::default()
+        });
+    }
+
+    /// Anybody may see these sentences, so they name neither the store nor a topic.
+    fn own_obstacle(&self, now: Instant) -> Option<&'static str> {
+        Some(match &self.situation {
+            None if self.own_set.is_some() && self.lacks_store(now) => {
+                "this machine has served last, but reaches neither the store nor its standby, so it waits; to serve \
+                 alone, start it with --copy in place of --pair"
+            }
+            None if self.lacks_store(now) => "the standby can't read the store",
+            None | Some(Situation::Owner(_) | Situation::Refused(_) | Situation::Unused) => "the pair is starting",
+            Some(Situation::Yielded(_)) => "this machine waits until the other one has taken over",
+            Some(Situation::Incomplete { .. }) => "the primary has not finished its first copy in the store",
+            Some(Situation::Emptied) => {
+                "the store is empty or damaged; mount it, or run plimsoll copy accept on the machine that has the data"
+            }
+            Some(Situation::Newer) => NEWER,
+            Some(Situation::Behind { .. }) if !self.unreadable.is_empty() => NEWER,
+            Some(Situation::Behind { .. }) if self.is_store_away(now) => "the standby can't reach the store",
+            Some(Situation::Behind { .. }) if self.round.failure.is_some() => "the standby can't copy from the store",
+            Some(Situation::Behind { .. }) if self.awaits_takeover() => "the other machine is taking over",
+            Some(Situation::Behind { .. }) if !self.has_mirror => "the standby is still copying from the store",
+            Some(Situation::Behind { .. }) => return None,
+        })
+    }
+
+    fn is_store_away(&self, now: Instant) -> bool {
+        match self.polled {
+            Some((asked, true)) if now.ms_since(asked) >= POLL_MS => true,
+            Some((_, is_running)) => self.watch.last_write().is_none() && (!is_running || self.has_mirror),
+            None => false,
+        }
+    }
+
+    fn obstacle(&self, now: Instant) -> String {
+        match (self.own_obstacle(now), self.link.partner(now)) {
+            (Some(obstacle), _) => obstacle.into(),
+            (None, Some(primary)) => primary.obstacle.clone(),
+            (None, None) => "the standby does not hear the primary; if that runs, check --pair-listen".into(),
+        }
+    }
+
+    pub(super) fn status(&self, cx: &Context) -> PairStatus {
+        self.link.status(cx.now(), false, self.obstacle(cx.now()))
+    }
+
+    /// For the metrics: for how long the primary has not written. `None`: the store can't be read, or is of no use.
+    pub(crate) fn silent_ms(&self) -> Option<u64> {
+        let has_store = matches!(self.situation, Some(Situation::Behind { .. })) && self.watch.last_write().is_some();
+        has_store.then(|| self.watch.silent_ms())
+    }
+
+    /// Prints what has changed. A start that is about to serve prints nothing.
+    fn report(&mut self, cx: &Context) {
+        let now = cx.now();
+        if matches!(self.situation, None | Some(Situation::Unused)) && !self.lacks_store(now) {
+            return;
+        }
+        if self.reported.is_none() {
+            let store = self.given.store.as_ref().expect("a pair has a store").name.clone();
+            cx.report("STANDBY", [("store", FieldValue::Text(store))]);
+        }
+        let mut obstacle = self.obstacle(now);
+        obstacle.extend(self.round.failure.as_ref().map(|failure| format!(": {failure}")));
+        if self.reported.as_ref() != Some(&obstacle) {
+            self.link.report(cx, &obstacle);
+            self.reported = Some(obstacle);
+        }
+    }
+
+    /// What Kafka's Metadata says here: the primary leads every partition. A topic that the primary has just created
+    /// or deleted must not be told wrongly, so this waits for one answer of the primary.
+    pub(crate) fn describe_cluster(
+        &mut self,
+        cx: &Context,
+        op: &Operation,
+        names: Option<&[Arc<str>]>,
+    ) -> HandlerResult {
+        let now = cx.now();
+        let unknown = || RequestError::new(Code::Starting, "this is a standby, and it does not hear the primary");
+        let (Some(primary), Some((_, topics)), Some(target)) = (self.link.last(), &self.topics, &self.link.target)
+        else {
+            return Err(unknown());
+        };
+        if self.confirmed < op.received && names.is_none_or(|names| !names.is_empty()) {
+            if self.is_in_doubt(now) || op.deadline.is_some_and(|deadline| deadline <= now) {
+                return Err(unknown());
+            }
+            if op.deadline.is_none() {
+                self.speak(now);
+            }
+            let deadline = Some(now.after_ms(CONFIRM_MS));
+            return Ok(Outcome::Wait(Wait { causes: Vec::from([Cause::Topics]), deadline, request: None }));
+        }
+        let may = |right, name: &str| cx.allows(&op.caller, right, name);
+        let view = |name: &Arc<str>| match topics.rows.get(name) {
+            // It is the same whether the topic exists or not (P14).
+            _ if !may(Right::Observe, name) => {
+                let sentence = format!("{} has no right for the topic {name}", op.caller.principal().name());
+                Err(RequestError::new(Code::Denied, sentence))
+            }
+            Some(Some(row)) => Ok(row.view(may(Right::Consume, name))),
+            Some(None) => Err(RequestError::new(Code::Corrupt, format!("the topic {name} is damaged"))),
+            None => Err(RequestError::new(Code::NoTopic, format!("there is no topic {name}"))),
+        };
+        let all: Vec<Arc<str>> = match names {
+            Some(names) => names.to_vec(),
+            None => topics.rows.keys().filter(|name| may(Right::Observe, name)).cloned().collect(),
+        };
+        let leader = Node { id: node_of(target.key), address: primary.address.clone() };
+        Ok(Outcome::Done(Reply::Cluster(Box::new(Cluster {
+            id: topics.cluster_id,
+            standby: Some(Node { id: other_node(leader.id), address: op.caller.reached() }),
+            leader,
+            leader_epoch: topics.leader_epoch,
+            topics: all.into_iter().map(|name| (name.clone(), view(&name))).collect(),
+        }))))
+    }
+}
+
+const NEWER: &str = "the data needs a feature that the standby's version lacks; upgrade the standby";

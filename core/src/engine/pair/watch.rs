@@ -1,0 +1,241 @@
+//! Decides when the standby of a pair takes over.
+//!
+//! A takeover loses nothing that was answered `REPLICATED`, but sets aside what was only `DURABLE`. So it is quick only
+//! if two things agree: the primary has stopped answering on the link, and has stopped writing to the store.
+
+use super::message::{Message, State};
+use crate::engine::units::Instant;
+use alloc::string::String;
+
+/// The least value of `--takeover-after` in a pair: two heartbeats.
+pub const TAKEOVER_AFTER_MS_MIN: u64 = 4_000;
+/// The silence in the store that is enough by itself. A request of a healthy primary can hang for 30 s, and then it
+/// pauses for up to 5 s.
+const STORE_ALONE_MS: u64 = 45_000;
+/// A primary that says that it starts gets so many times as long. It writes no heartbeat before it is ready.
+const START_PATIENCE: u64 = 10;
+/// A store that takes longer for a poll may be just as slow for the primary.
+const SLOW_POLL_MS: u64 = 2_000;
+/// After so many takeovers in a row, each further one waits twice as long. So a cause that both machines share, such
+/// as slow disks, does not let them take turns without end.
+const QUICK_TAKEOVERS: u32 = 3;
+const DOUBLINGS_MAX: u32 = 10;
+
+/// Why the standby takes over.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Reason {
+    Ordered,
+    Released,
+    Halted,
+    /// Its machine refuses the link, so its process has ended.
+    Ended,
+    Hangs,
+    DiskHangs,
+    LeftStore,
+    /// The last attempt has failed, and nobody has shown any life since.
+    Again,
+}
+
+impl Reason {
+    pub(super) fn sentence(self) -> &'static str {
+        match self {
+            Reason::Ordered => "the signal USR1 has come",
+            Reason::Released => "the primary has handed over",
+            Reason::Halted => "the primary has halted",
+            Reason::Ended => "the primary's process has ended",
+            Reason::Hangs => "the primary neither answers nor writes to the store",
+            Reason::DiskHangs => "the primary's disk hangs",
+            Reason::LeftStore => "the primary has written nothing to the store for a long time",
+            Reason::Again => "the last attempt has failed, and the primary is still silent",
+        }
+    }
+
+    /// Whether one more write to the store would prove it wrong.
+    pub(super) fn rests_on_silence(self) -> bool {
+        matches!(self, Reason::Ended | Reason::Hangs | Reason::LeftStore | Reason::Again)
+    }
+
+    /// How many takeovers in a row there are with this one. Only those count after which the primary could have gone
+    /// on, or the standby could fail in the same way.
+    pub(super) fn takeovers_after(self, before: u32) -> u32 {
+        match self {
+            Reason::Ordered | Reason::Released | Reason::Ended => 0,
+            Reason::Halted | Reason::Hangs | Reason::DiskHangs | Reason::LeftStore => before.saturating_add(1),
+            Reason::Again => before,
+        }
+    }
+}
+
+/// By how much all waits are multiplied after so many takeovers in a row.
+pub(super) fn patience(takeovers: u32) -> u64 {
+    1 << takeovers.saturating_sub(QUICK_TAKEOVERS - 1).min(DOUBLINGS_MAX)
+}
+
+/// What the standby has seen of one primary.
+#[derive(Default)]
+pub(super) struct Watch {
+    /// The last write to the store, and when a poll has shown it first. `None`: the last poll has failed.
+    seen: Option<(Option<String>, Instant)>,
+    /// For how long there has certainly been no other.
+    silent_ms: u64,
+    /// A poll has failed since the primary's last message, so its own network may have been down too.
+    had_outage: bool,
+    has_served: bool,
+    is_refused: bool,
+    /// See [`Reason::Again`].
+    has_failed: bool,
+}
+
+impl Watch {
+    pub(super) fn after_failed_takeover() -> Watch {
+        Watch { has_failed: true, ..Watch::default() }
+    }
+
+    /// The silence so far counts for nothing.
+    pub(super) fn begin_anew(&mut self) {
+        (self.seen, self.silent_ms) = (None, 0);
+    }
+
+    /// A poll of the store has ended. `None`: it has failed.
+    pub(super) fn polled(&mut self, asked: Instant, now: Instant, last_write: Option<Option<String>>) {
+        let Some(last_write) = last_write else {
+            (self.seen, self.silent_ms, self.had_outage) = (None, 0, true);
+            return;
+        };
+        let is_slow = now.ms_since(asked) > SLOW_POLL_MS;
+        self.had_outage |= is_slow;
+        self.has_failed &= self.last_write().is_none_or(|before| *before == last_write);
+        match &self.seen {
+            Some((before, since)) if *before == last_write && !is_slow => self.silent_ms = asked.ms_since(*since),
+            _ => (self.seen, self.silent_ms) = (Some((last_write, now)), 0),
+        }
+    }
+
+    pub(super) fn heard(&mut self, state: State) {
+        self.has_served |= state == State::Serving;
+        (self.had_outage, self.is_refused, self.has_failed) = (false, false, false);
+    }
+
+    pub(super) fn refused(&mut self) {
+        self.is_refused = true;
+    }
+
+    /// `None`: the last poll has failed.
+    pub(super) fn last_write(&self) -> Option<&Option<String>> {
+        self.seen.as_ref().map(|(last_write, _)| last_write)
+    }
+
+    pub(super) fn silent_ms(&self) -> u64 {
+        self.silent_ms
+    }
+
+    /// `after_ms`: `--takeover-after`, where 0 means never. `heard`: the primary's last message, and its age.
+    /// `takeovers`: how many there were in a row.
+    pub(super) fn reason(&self, after_ms: u64, heard: Option<(&Message, u64)>, takeovers: u32) -> Option<Reason> {
+        if heard.is_some_and(|(message, _)| message.state == State::Released) {
+            return Some(Reason::Released);
+        }
+        if self.seen.is_none() || after_ms == 0 {
+            return None;
+        }
+        let mut factor = patience(takeovers);
+        let outage_factor = if self.had_outage { 3 } else { 1 };
+        if self.has_failed && self.silent_ms >= after_ms * outage_factor {
+            return Some(Reason::Again);
+        }
+        if let Some((message, quiet_ms)) = heard {
+            let has_ended = self.is_refused && self.has_served && message.state != State::Halted;
+            let limit_ms = after_ms * if has_ended { 1 } else { factor } * outage_factor;
+            if message.state == State::Halted && factor == 1 {
+                return Some(Reason::Halted);
+            }
+            if message.stalled_ms >= after_ms * factor {
+                return Some(Reason::DiskHangs);
+            }
+            if quiet_ms.min(self.silent_ms) >= limit_ms {
+                return Some(if has_ended { Reason::Ended } else { Reason::Hangs });
+            }
+            if message.state == State::Starting {
+                factor *= START_PATIENCE;
+            }
+        }
+        (self.silent_ms >= after_ms.max(STORE_ALONE_MS) * factor).then_some(Reason::LeftStore)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(seconds: u64) -> Instant {
+        Instant(seconds * 1_000_000_000)
+    }
+
+    /// Polls each second, while nobody writes. Returns the first second with a reason.
+    fn first_reason(mut watch: Watch, message: Option<Message>, answers: bool, takeovers: u32) -> (u64, Reason) {
+        for second in 0.. {
+            watch.polled(at(second), at(second), Some(Some("write".into())));
+            let heard = message.as_ref().map(|message| (message, if answers { 0 } else { second * 1000 }));
+            if let Some(reason) = watch.reason(TAKEOVER_AFTER_MS_MIN, heard, takeovers) {
+                return (second, reason);
+            }
+        }
+        unreachable!("the range has no end")
+    }
+
+    fn serving() -> Option<Message> {
+        Some(Message { state: State::Serving, ..Message::default() })
+    }
+
+    #[test]
+    fn a_takeover_is_quick_only_if_link_and_store_agree() {
+        assert_eq!(first_reason(Watch::default(), serving(), false, 0), (4, Reason::Hangs));
+        assert_eq!(first_reason(Watch::default(), serving(), true, 0), (45, Reason::LeftStore));
+        assert_eq!(first_reason(Watch::default(), None, false, 0), (45, Reason::LeftStore));
+        let (mut watch, message) = (Watch::default(), serving().unwrap());
+        for second in 0..100 {
+            watch.polled(at(second), at(second), Some(Some(alloc::format!("{}", second / 2))));
+            assert_eq!(watch.reason(TAKEOVER_AFTER_MS_MIN, Some((&message, second * 1000)), 0), None);
+        }
+    }
+
+    #[test]
+    fn a_store_that_fails_or_is_slow_shows_no_silence() {
+        let (mut watch, message) = (Watch::default(), serving().unwrap());
+        for second in (0..300).step_by(3) {
+            let last_write = (second < 150).then(|| Some("write".into()));
+            watch.polled(at(second), at(second + 3), last_write);
+            assert_eq!(watch.reason(TAKEOVER_AFTER_MS_MIN, Some((&message, second * 1000)), 0), None);
+        }
+        assert_eq!(first_reason(watch, serving(), false, 0), (12, Reason::Hangs));
+    }
+
+    #[test]
+    fn a_long_start_keeps_its_place_and_a_failed_takeover_is_repeated_soon() {
+        assert_eq!(first_reason(Watch::default(), Some(Message::default()), true, 0), (450, Reason::LeftStore));
+        assert_eq!(first_reason(Watch::after_failed_takeover(), None, false, 0), (4, Reason::Again));
+        let mut watch = Watch::after_failed_takeover();
+        watch.polled(at(0), at(0), Some(Some("an earlier write".into())));
+        assert_eq!(first_reason(watch, None, false, 0), (45, Reason::LeftStore));
+    }
+
+    #[test]
+    fn a_halt_does_not_end_a_row_of_takeovers() {
+        let mut watch = Watch::default();
+        watch.heard(State::Serving);
+        watch.refused();
+        let (second, reason) =
+            first_reason(watch, Some(Message { state: State::Halted, ..Message::default() }), false, 4);
+        assert_eq!((second, reason.takeovers_after(4)), (16, 5));
+    }
+
+    #[test]
+    fn takeovers_in_a_row_wait_longer_unless_the_process_has_ended() {
+        let waits = [2, 3, 4, 5].map(|takeovers| first_reason(Watch::default(), serving(), false, takeovers).0);
+        assert_eq!(waits, [4, 8, 16, 32]);
+        let mut watch = Watch::default();
+        watch.heard(State::Serving);
+        watch.refused();
+        assert_eq!(first_reason(watch, serving(), false, 5), (4, Reason::Ended));
+    }
+}
