@@ -242,6 +242,12 @@ requests! {
         force(level)
     }
 
+    /// Orders the primary of a pair to hand over, and returns the address of the standby. The broker then finishes
+    /// what it has begun, and closes all connections. If the standby is not ready, it refuses.
+    fn switch_over() -> String {
+        ask("SWITCHOVER", None, &[], "SWITCHING ", |address| Some(decoded_text(address)))
+    }
+
     /// Checks that the broker answers.
     fn ping() -> () {
         ask("PING", None, &[], "PONG", is(String::new()))

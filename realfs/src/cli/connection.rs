@@ -1,10 +1,11 @@
 //! The arguments that say which broker a verb talks to, and who asks.
 
 use super::failure::Failure;
-use super::values;
+use super::{pair, values};
 use crate::server::one_line;
 use crate::text;
 use plimsoll_client::{Client, Error, Login, Options, addresses};
+use plimsoll_core::engine::pair::PairStatus;
 use std::convert::Infallible;
 use std::fs::File;
 use std::io::{self, BufReader, Write};
@@ -14,7 +15,7 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 /// The broker.
-#[derive(clap::Args, Debug)]
+#[derive(clap::Args, Clone, Debug)]
 pub(crate) struct Connection {
     /// Address of the broker: host, host:port, or unix:/path. Of several, with commas between them, the one that serves is used
     #[arg(long, value_name = "ADDR", env = "PLIMSOLL_ADDRESS", default_value = "127.0.0.1:7717", value_parser = address)]
@@ -40,16 +41,39 @@ impl Connection {
         Ok(Client::connect(&self.address, self.options(options)?)?.with_causes())
     }
 
+    /// The first of the addresses that is the standby of a pair, and what it says.
+    pub(crate) fn standby(&self) -> Result<Option<(String, PairStatus)>, Failure> {
+        Ok(pair::find_standby(&self.address, &self.options(Options::default())?))
+    }
+
+    /// The same connection. If it leads to a standby, it also has the address of the primary.
+    pub(crate) fn for_primary(&self) -> Result<Connection, Failure> {
+        let primary = self.standby()?.map(|(_, standby)| standby.partner).filter(|primary| !primary.is_empty());
+        let address = primary.map_or_else(|| self.address.clone(), |primary| format!("{},{primary}", self.address));
+        Ok(Connection { address, ..self.clone() })
+    }
+
     /// The options together with what the arguments say.
     pub(crate) fn options(&self, options: Options) -> Result<Options, Failure> {
         let usual = if addresses(&self.address).len() > 1 { TAKEOVER_PATIENCE } else { Duration::ZERO };
-        self.security.complete(Options {
+        let options = self.security.complete(Options {
             reconnect_for: self.connect_for.unwrap_or(options.reconnect_for.max(usual)),
             reply_timeout: self.reply_timeout.unwrap_or(options.reply_timeout),
             on_wait: options.on_wait.filter(|_| self.connect_for.is_none()).or(Some(report_wait)),
             ..options
-        })
+        })?;
+        FIRST_USED.get_or_init(|| (self.address.clone(), options.clone()));
+        Ok(options)
     }
+}
+
+/// The broker of the command, for the place where its failure is explained.
+static FIRST_USED: OnceLock<(String, Options)> = OnceLock::new();
+
+/// A standby closes connections without a word. `None`: the command has not talked to one.
+pub(crate) fn advice_at_standby() -> Option<String> {
+    let (address, options) = FIRST_USED.get().filter(|(address, _)| addresses(address).len() == 1)?;
+    pair::find_standby(address, options).map(|(address, standby)| pair::advice(&address, &standby))
 }
 
 /// While a standby takes over, no broker serves.
@@ -81,7 +105,7 @@ fn with_port(text: &str) -> String {
 }
 
 /// How the connection is protected.
-#[derive(clap::Args, Debug, Default)]
+#[derive(clap::Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Security")]
 pub(crate) struct Security {
     /// Encrypt the connection with TLS

@@ -6,6 +6,7 @@ mod offline;
 mod spool;
 mod target;
 
+use super::connection::Connection;
 use super::failure::{Failure, complain, exit_code, messages, offsets};
 use super::held_back::HeldBack;
 use super::partitions::{self, needs_positions};
@@ -19,7 +20,7 @@ use directory::Directory;
 use indicatif::ProgressBar;
 use merge::{Line, Merge, Page};
 use offline::{Damage, Found, Range, Topic};
-use plimsoll_client::{Client, Code, Delivered, Position};
+use plimsoll_client::{Client, Code, Delivered, Position, SeekTo};
 use plimsoll_core::engine::format::names;
 use serde_json::json;
 use spool::Spool;
@@ -93,6 +94,19 @@ pub(crate) fn run(args: Args) -> i32 {
         }
         Err(failure) => exit_code("export", Err(failure)),
     }
+}
+
+/// Writes the messages of a log in a data directory to a file, from this offset on. Returns the exit code.
+pub(super) fn rescue(data: &Path, log: &str, from: u64, output: &Path, connection: &Connection) -> i32 {
+    run(Args {
+        from: Bound::in_any_log(SeekTo::Offset(from)),
+        to: Bound::in_any_log(SeekTo::End),
+        output: Some(output.into()),
+        data: Some(data.into()),
+        unforced: false,
+        json: false,
+        at: Place { topic: log.into(), connection: connection.clone() },
+    })
 }
 
 fn online(args: &Args) -> Result<Summary, Failure> {

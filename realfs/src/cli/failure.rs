@@ -1,5 +1,6 @@
 //! What all verbs share: standard output, error messages and exit codes.
 
+use super::connection;
 use crate::server::one_line;
 use crate::{escape, exit};
 use plimsoll_client::{Cause, Code, Error};
@@ -27,6 +28,8 @@ pub(crate) enum Failure {
     Refused(String),
     /// A signal came.
     Interrupted(String),
+    /// What was ordered may still happen.
+    Unknown(String),
 }
 
 impl From<Error> for Failure {
@@ -73,7 +76,12 @@ pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
             exit::NO_CONNECTION,
             format!("{error}; start a broker with `plimsoll serve`, or name another with --address"),
         ),
-        Failure::Client(error) => (exit::UNKNOWN, format!("outcome unknown: {error}")),
+        Failure::Unknown(sentence) => (exit::UNKNOWN, sentence),
+        Failure::Client(error) => {
+            let is_closed = matches!(error, Error::Disconnected { .. });
+            let advice = is_closed.then(connection::advice_at_standby).flatten().map(|advice| format!("; {advice}"));
+            (exit::UNKNOWN, format!("outcome unknown: {error}{}", advice.unwrap_or_default()))
+        }
     };
     complain(verb, sentence);
     code

@@ -11,6 +11,7 @@ pub(super) mod reader;
 mod replaced;
 mod topic;
 
+use super::connection::Connection;
 use super::failure::{Failure, complain, exit_code, messages, offsets};
 use super::partitions;
 use super::place::Place;
@@ -27,12 +28,14 @@ use replaced::Compacted;
 use serde_json::json;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Instant;
 use topic::Topic;
 
 /// The longest line: in JSON a byte takes up to six bytes. The rest is for the names of the fields.
 const LINE_BYTES_MAX: u64 = 6 * PAYLOAD_BYTES_CEILING as u64 + (1 << 20);
+
+const IN_FLIGHT: u32 = 256;
 
 /// Publish the messages of an export
 #[derive(clap::Args, Debug)]
@@ -63,7 +66,7 @@ pub(crate) struct Args {
     level: LevelArg,
     /// How many messages are sent before the first reply has come. With 1 they keep their order even if others publish to the topic so
     /// fast that its queue is full
-    #[arg(long, value_name = "N", default_value_t = 256, value_parser = clap::value_parser!(u32).range(1..=1000))]
+    #[arg(long, value_name = "N", default_value_t = IN_FLIGHT, value_parser = clap::value_parser!(u32).range(1..=1000))]
     in_flight: u32,
     /// Put each record from kcat into the partition of its key, instead of the one that it had in Kafka
     #[arg(long)]
@@ -78,6 +81,19 @@ pub(crate) struct Args {
 /// Imports messages.
 pub(crate) fn run(args: Args) -> i32 {
     import(&args).unwrap_or_else(|failure| exit_code("import", Err(failure)))
+}
+
+/// Imports a file that is removed afterwards, so its messages must reach the copies. Returns the exit code.
+pub(super) fn rescue(file: &Path, topic: String, connection: &Connection) -> i32 {
+    let at = Place { topic, connection: connection.clone() };
+    run(Args {
+        file: Some(file.into()),
+        level: LevelArg::Replicated,
+        in_flight: IN_FLIGHT,
+        by_key: false,
+        json: false,
+        at,
+    })
 }
 
 /// Returns the exit code. An error means that no line was read.

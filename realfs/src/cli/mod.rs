@@ -19,6 +19,7 @@ mod generate;
 mod groups;
 mod held_back;
 mod import;
+mod pair;
 mod partitions;
 mod place;
 mod positions;
@@ -33,11 +34,13 @@ mod scrub;
 mod seek;
 mod segment;
 mod serve;
+mod set_aside;
 mod settings;
 mod shown;
 mod signals;
 mod status;
 mod stdout;
+mod switch_over;
 mod table;
 mod time;
 mod top;
@@ -97,6 +100,8 @@ enum Command {
     Completions(generate::CompletionsArgs),
     Manual(generate::ManualArgs),
     Copy(copy::Args),
+    SwitchOver(switch_over::Args),
+    SetAside(set_aside::Args),
     Backup(backup::Args),
     Restore(restore::Args),
     Verify(verify::Args),
@@ -107,9 +112,9 @@ enum Command {
 /// The commands as people look for them. What a command does is said in its own file.
 const GROUPS: [(&str, &[&str]); 6] = [
     ("Publish and consume", &["pub", "consume", "groups", "seek", "queue", "topic"]),
-    ("Run a broker", &["serve", "config", "user", "backup", "restore"]),
+    ("Run a broker", &["serve", "config", "user", "backup", "restore", "switch-over"]),
     ("Look", &["status", "top", "transactions", "find", "export", "import"]),
-    ("When something is wrong", &["doctor", "scrub", "verify", "repair", "copy", "dump"]),
+    ("When something is wrong", &["doctor", "scrub", "verify", "repair", "copy", "set-aside", "dump"]),
     ("Try and measure", &["demo", "bench"]),
     ("For your shell", &["completions", "manual"]),
 ];
@@ -174,6 +179,8 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> i32 {
         Command::Completions(args) => generate::completions(args),
         Command::Manual(args) => generate::manual(args, command()),
         Command::Copy(args) => copy::run(args),
+        Command::SwitchOver(args) => switch_over::run(args),
+        Command::SetAside(args) => set_aside::run(args),
         Command::Backup(args) => backup::run(args),
         Command::Restore(args) => restore::run(args),
         Command::Verify(args) => verify::run(args),

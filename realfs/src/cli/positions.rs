@@ -112,6 +112,10 @@ pub(crate) struct Bound {
 }
 
 impl Bound {
+    pub(crate) fn in_any_log(place: SeekTo) -> Bound {
+        Bound { partition: None, place }
+    }
+
     /// The message, if it names one.
     pub(crate) fn message(self) -> Option<MessageName> {
         let SeekTo::Offset(offset) = self.place else { return None };

@@ -18,6 +18,7 @@ Examples:
   plimsoll serve --data /var/lib/plimsoll --listen 127.0.0.1:7717 --listen '[::1]:7717'
   plimsoll serve --listen 127.0.0.1:0 --log json
   plimsoll serve --config /etc/plimsoll.conf
+  plimsoll serve --config /etc/plimsoll.conf --pair s3://shop/orders
 
 Exit codes: 0 stopped cleanly, 2 usage, 3 corrupt data (nothing was changed), 4 halted on an I/O failure, \
 5 the data directory is in use, unreadable or of an unknown format, 6 cannot listen, \

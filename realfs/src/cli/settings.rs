@@ -50,6 +50,10 @@ static SETTINGS: LazyLock<Vec<Setting>> = LazyLock::new(|| {
 /// The data directory, if nothing else is said.
 pub(crate) const DATA: &str = "plimsoll-data";
 
+/// A takeover that nobody has ordered sets aside what was only `DURABLE`, and must not read for long.
+const DEFAULTS_IN_PAIR: [(&str, &str); 3] =
+    [("takeover-after", "4s"), ("xadd-level", "replicated"), ("check-before-ready", "64MiB")];
+
 fn defaults() -> ProcessOptions {
     ProcessOptions::from(ServeOptions {
         data: DATA.into(),
@@ -73,7 +77,7 @@ fn defaults() -> ProcessOptions {
 }
 
 /// What the broker does not know: paths, addresses, threads.
-fn of_process() -> [Setting; 19] {
+fn of_process() -> [Setting; 21] {
     [
         text(
             "data",
@@ -119,17 +123,36 @@ fn of_process() -> [Setting; 19] {
             |options, number| options.require_data = number == 1,
         ),
         text(
+            "pair",
+            "URL",
+            "Object store of two machines that look after each other. Give both the same settings: one serves, and the \
+             other takes over when that fails or stops. Other defaults then are --takeover-after 4s, --xadd-level \
+             replicated and --check-before-ready 64MiB",
+            |options| options.pair.clone().unwrap_or_else(|| "off".to_owned()),
+            |options, text| {
+                options.pair = store_address(text)?;
+                Ok(())
+            },
+        ),
+        text(
+            "pair-listen",
+            "auto|ADDR",
+            "With --pair: the host:port at which the other machine connects. `auto`: that of --listen, two ports higher",
+            |options| options.pair_listen.as_deref().unwrap_or("auto").to_owned(),
+            |options, text| {
+                options.pair_listen = (text != "auto").then(|| text.to_owned());
+                if text == "auto" || text.contains(':') { Ok(()) } else { Err("must be auto or host:port".into()) }
+            },
+        ),
+        text(
             "from",
             "URL",
             "Object store from which to take over if --data has no messages yet: with everything that was answered REPLICATED. The broker that \
              used it halts. From then on it is a copy of this broker",
             |options| options.from.clone().unwrap_or_else(|| "off".to_owned()),
             |options, text| {
-                options.from = (text != "off").then(|| text.to_owned());
-                match options.from.as_ref().is_none_or(|from| is_address(from)) {
-                    true => Ok(()),
-                    false => Err("must be an object store: s3://bucket/prefix, or file:///directory".into()),
-                }
+                options.from = store_address(text)?;
+                Ok(())
             },
         ),
         number(
@@ -141,7 +164,7 @@ fn of_process() -> [Setting; 19] {
         ),
         number(
             "takeover-after",
-            "With --standby: take over when the broker that uses the store was silent for so long. It writes a heartbeat every 5 seconds",
+            "With --pair or --standby: take over when the broker that uses the store was silent for so long",
             (Unit::Or("off", &Unit::Milliseconds), 0..=86_400_000),
             |options| options.takeover_after_ms,
             |options, number| options.takeover_after_ms = number,
@@ -271,6 +294,15 @@ fn of_process() -> [Setting; 19] {
             |options, number| options.disk_threads = number as usize,
         ),
     ]
+}
+
+/// `None` is `off`.
+fn store_address(text: &str) -> Result<Option<String>, String> {
+    match text {
+        "off" => Ok(None),
+        _ if is_address(text) => Ok(Some(text.to_owned())),
+        _ => Err("must be an object store: s3://bucket/prefix, or file:///directory".into()),
+    }
 }
 
 fn text(
@@ -512,6 +544,13 @@ pub(crate) fn resolve(given: &Given) -> Result<Resolved, String> {
     for (name, text) in &given.flags {
         resolved.set(name, text, Origin::Flag(name))?;
     }
+    if resolved.options.pair.is_some() {
+        for (name, text) in DEFAULTS_IN_PAIR {
+            if resolved.rows().any(|(setting, _, origin)| setting.name == name && *origin == Origin::Default) {
+                resolved.set(name, text, Origin::Default)?;
+            }
+        }
+    }
     resolved.validate()?;
     Ok(resolved)
 }
@@ -640,7 +679,8 @@ mod tests {
     /// Whichever setting a file changes, a reload applies it, or says that it needs a restart.
     #[test]
     fn no_change_is_passed_over_by_a_reload() {
-        for setting in SETTINGS.iter() {
+        // A pair changes other defaults too.
+        for setting in SETTINGS.iter().filter(|setting| setting.name != "pair") {
             let text = (setting.show)(&changed(setting));
             let given = Given { file: None, flags: vec![(setting.name, text)] };
             let ReloadedSettings { config, kept } = reload(&given, &defaults()).expect("settings");

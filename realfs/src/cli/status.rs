@@ -2,7 +2,8 @@
 
 use super::connection::{Connection, topic_name};
 use super::escape;
-use super::failure::{Failure, exit_code};
+use super::failure::{Failure, exit_code, say};
+use super::pair;
 use super::partitions::{Owners, Served, merge_rows};
 use super::shown::Shown;
 use super::table::{Column, Table, When};
@@ -44,7 +45,21 @@ pub(crate) struct Args {
 
 /// Prints the status.
 pub(crate) fn run(args: Args) -> i32 {
-    exit_code("status", status(&args))
+    let result = match status(&args) {
+        Err(Failure::Client(error @ (Error::Disconnected { .. } | Error::Connect { .. }))) if !args.shown.json => {
+            status_of_standby(&args, error)
+        }
+        result => result,
+    };
+    exit_code("status", result)
+}
+
+/// A standby knows no offsets. `error` is what has come of asking for them.
+fn status_of_standby(args: &Args, error: Error) -> Result<(), Failure> {
+    let Some((_, standby)) = args.connection.standby()? else { return Err(error.into()) };
+    pair::describe(&standby).iter().try_for_each(say)?;
+    // Of several addresses one should have served.
+    if matches!(error, Error::Connect { .. }) { Err(error.into()) } else { Ok(()) }
 }
 
 fn status(args: &Args) -> Result<(), Failure> {
@@ -82,9 +97,9 @@ fn status(args: &Args) -> Result<(), Failure> {
         let topics = merge_rows(topics, |log| log.topic.clone(), add);
         let holders_of = |topic: &TopicStatus| holders.get(&topic.topic).map_or(&[][..], Vec::as_slice);
         let blockers_of = |topic: &TopicStatus| blockers.get(&topic.topic).map_or(&[][..], Vec::as_slice);
-        let left_out = if args.topic.is_none() { left_out_copies(client)? } else { Vec::new() };
+        let notes = if args.topic.is_none() { broker_notes(client)? } else { Vec::new() };
         if args.shown.json {
-            for line in &left_out {
+            for line in &notes {
                 eprintln!("plimsoll status: {line}");
             }
             let damaged =
@@ -105,7 +120,7 @@ fn status(args: &Args) -> Result<(), Failure> {
             table.column("open transaction", topics.iter().map(|topic| blockers_cell(blockers_of(topic))));
         }
         table.print(out)?;
-        for line in &left_out {
+        for line in &notes {
             writeln!(out, "{line}")?;
         }
         for (topic, reason) in &quarantined {
@@ -119,13 +134,16 @@ fn status(args: &Args) -> Result<(), Failure> {
     })
 }
 
-/// A line for each copy that the broker does not use. They are among the metrics, which not every user may see.
-fn left_out_copies(client: &mut Client) -> Result<Vec<String>, Error> {
+/// Lines about the pair, and for each copy that the broker does not use. They are among the metrics, which not every
+/// user may see.
+fn broker_notes(client: &mut Client) -> Result<Vec<String>, Error> {
     let all = match client.metrics() {
         Err(Error::Broker(_)) => Vec::new(),
         all => all?,
     };
-    let mut lines = Vec::new();
+    let pair = pair::status_in(&all);
+    let mut lines: Vec<String> =
+        pair.iter().flat_map(pair::describe).map(|line| escape::text(line).to_string()).collect();
     for copy in all.iter().filter(|of| of.scope == "copy" && value(of, "left_out") == Some("1")) {
         let name = escape::text(value(copy, "directory").unwrap_or_default());
         lines.push(format!("the copy {name} is left out; the last line COPY_LEFT_OUT or COPY_LOST says what to do"));

@@ -5,9 +5,13 @@ use super::measures::{Taken, role};
 use super::{process, prometheus, status};
 use axum::Router;
 use axum::extract::State;
+use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use hyper::StatusCode;
 use plimsoll_client::Measured;
+use plimsoll_core::engine::broker::metrics::of_pair;
+use plimsoll_core::engine::metric::Value;
+use plimsoll_core::engine::pair::PairStatus;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -25,15 +29,19 @@ pub(crate) enum StandbyState {
 
 /// The standby sets it, and requests read it.
 #[derive(Clone, Default)]
-pub(crate) struct StandbyStatus(Arc<Mutex<StandbyState>>);
+pub(crate) struct StandbyStatus(Arc<Mutex<(StandbyState, Option<PairStatus>)>>);
 
 impl StandbyStatus {
     pub(crate) fn set(&self, state: StandbyState) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = state;
+        self.set_in_pair(state, None);
     }
 
-    fn get(&self) -> StandbyState {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn set_in_pair(&self, state: StandbyState, pair: Option<PairStatus>) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = (state, pair);
+    }
+
+    fn get(&self) -> (StandbyState, Option<PairStatus>) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 
@@ -43,25 +51,57 @@ pub(super) fn router(status: StandbyStatus, data: PathBuf) -> Router {
         .route("/healthz", any(unavailable).get(async || Answer::text("OK\n")))
         .route("/metrics", any(unavailable).get(metrics))
         .route("/status.json", any(unavailable).get(status_json))
+        .route("/", any(unavailable).get(page))
+        .route("/page.css", any(unavailable).get(async || Answer::new(CSS, include_str!("page/page.css"))))
         .fallback(unavailable)
         .with_state((status, data))
 }
 
+const CSS: &str = "text/css; charset=utf-8";
+
 type Standby = State<(StandbyStatus, PathBuf)>;
+
+/// Its status is 503 too, for a load balancer that asks for `/`. It loads itself again, so it shows a takeover.
+async fn page(State((status, _)): Standby) -> Response {
+    let (state, pair) = status.get();
+    let Some(pair) = pair else { return Refusal::new(StatusCode::SERVICE_UNAVAILABLE, reason(state)).into_response() };
+    let row = |name: &str, text: &str| format!("<tr><th>{name}</th><td>{}</td></tr>", escape_html(text));
+    let set_aside = |count: u64| match count {
+        0 => "nothing".to_owned(),
+        _ => format!("{count}: run plimsoll set-aside import there, or plimsoll set-aside discard"),
+    };
+    let heard = if pair.is_linked { "" } else { " (not heard)" };
+    let rows = [
+        row("This machine", if let StandbyState::TakingOver = state { "taking over" } else { "standby" }),
+        row("Primary", &format!("{}{heard}", pair.partner)),
+        row(
+            "Could take over now",
+            &if pair.obstacle.is_empty() { "yes".into() } else { format!("no: {}", pair.obstacle) },
+        ),
+        row("Messages set aside here", &set_aside(pair.set_aside)),
+        row("Messages set aside on the primary", &set_aside(pair.partner_set_aside)),
+    ];
+    let html = include_str!("page/standby.html").replace("<!-- rows -->", &rows.concat());
+    (StatusCode::SERVICE_UNAVAILABLE, Answer::new("text/html; charset=utf-8", html)).into_response()
+}
+
+fn escape_html(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
+}
 
 async fn metrics(State((status, data)): Standby) -> Answer {
     Answer::new(prometheus::KIND, prometheus::write(&measure(status.get(), &data)))
 }
 
 async fn status_json(State((status, data)): Standby) -> Answer {
-    let state = status.get();
-    let mut json = status::write(&Taken { all: measure(state, &data), console: None, trouble: None });
+    let (state, pair) = status.get();
+    let mut json = status::write(&Taken { all: measure((state, pair), &data), console: None, trouble: None });
     (json["state"], json["reason"]) = ("standby".into(), reason(state).into());
     Answer::json(&json)
 }
 
 async fn unavailable(State((status, _)): Standby) -> Refusal {
-    Refusal::new(StatusCode::SERVICE_UNAVAILABLE, reason(status.get()))
+    Refusal::new(StatusCode::SERVICE_UNAVAILABLE, reason(status.get().0))
 }
 
 fn reason(state: StandbyState) -> &'static str {
@@ -72,10 +112,18 @@ fn reason(state: StandbyState) -> &'static str {
     }
 }
 
-fn measure(state: StandbyState, data: &Path) -> Vec<Measured> {
+fn measure((state, pair): (StandbyState, Option<PairStatus>), data: &Path) -> Vec<Measured> {
     let silence = if let StandbyState::Watching(silence) = state { Some(silence) } else { None };
     let mut all = process::measure(data, false);
     all.push(role(false, true, matches!(state, StandbyState::NoStore), silence));
+    if let Some(pair) = pair.as_ref().map(of_pair) {
+        let labels = pair.labels.into_iter().map(|(name, text)| (name.to_owned(), text));
+        let values = pair.values.into_iter().filter_map(|(name, value)| match value {
+            Value::Number(number) => Some((name.to_owned(), number.digits.to_string())),
+            _ => None,
+        });
+        all.push(Measured { scope: pair.scope.into(), fields: labels.chain(values).collect() });
+    }
     all
 }
 

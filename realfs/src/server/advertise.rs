@@ -46,6 +46,23 @@ pub(super) fn with_tls(
     Some(format!("{host}:{}", local.port()))
 }
 
+/// The address that the other broker of a pair tells clients with TLS. `None`: the IP address stays.
+///
+/// Both machines can have one certificate, so the name of this machine goes before its other names.
+pub(super) fn for_partner(address: SocketAddr, certificate: &CertificateDer<'_>) -> Option<String> {
+    let certificate = webpki::EndEntityCert::try_from(certificate).ok()?;
+    if certificate.verify_is_valid_for_subject_name(&ServerName::from(address.ip())).is_ok() {
+        return None;
+    }
+    let system = rustix::system::uname();
+    let own = system.nodename().to_string_lossy();
+    let own = if address.ip().is_loopback() { "localhost" } else { own.split('.').next().unwrap_or_default() };
+    let names = Vec::from_iter(certificate.valid_dns_names().map(|name| name.replacen('*', own, 1)));
+    let is_own = |name: &&String| name.split('.').next().is_some_and(|first| first.eq_ignore_ascii_case(own));
+    let host = names.iter().find(is_own).or_else(|| names.iter().find(|name| *name != "localhost"))?;
+    Some(format!("{host}:{}", address.port()))
+}
+
 /// A client sends no name if it has connected to an IP address, but Java also sends none that lacks a dot, such as
 /// `localhost` or the name of a container. If the certificate is not for the IP address, such a name is the likely one.
 fn unsent_name(ip: IpAddr, certificate: &CertificateDer<'_>) -> Option<String> {

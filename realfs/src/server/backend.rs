@@ -115,6 +115,10 @@ impl Backend {
     }
 
     fn report(&mut self, report: Report) {
+        if report.name == "STANDBY" {
+            // Who starts services one after the other need not wait until it takes over.
+            let _ = sd_notify::notify(&[sd_notify::NotifyState::Ready]);
+        }
         if report.name != "READY" {
             self.log.print(&report);
             return;

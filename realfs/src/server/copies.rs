@@ -15,6 +15,7 @@ use super::{
 };
 use mio::Waker;
 use plimsoll_core::effect::EffectId;
+use plimsoll_core::engine::broker::Broker;
 use plimsoll_core::engine::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Standby};
 use plimsoll_core::engine::effect::{Completion, CopyId, Effect, IoError, IoErrorKind, Report};
 use plimsoll_core::engine::event::Event;
@@ -61,6 +62,29 @@ impl Directories {
             }
         }
     }
+
+    /// Tells the broker what was chosen, and returns what its event loop needs.
+    pub(super) fn give_to(self, broker: &mut Broker) -> Storage {
+        broker.serve_from(&self.choice);
+        broker.locate_copies(self.locations);
+        Storage { first: Arc::new(self.first), path: self.path, copies: self.copies }
+    }
+}
+
+/// Where an event loop has effects carried out.
+pub(super) struct Storage {
+    /// For those that name no copy. A standby has none.
+    pub(super) first: Arc<Directory>,
+    pub(super) path: PathBuf,
+    pub(super) copies: Copies,
+}
+
+/// All directories that could be opened and locked, each with a thread, and the store.
+pub(super) struct Opened {
+    paths: Vec<PathBuf>,
+    opened: BTreeMap<CopyId, Directory>,
+    given: Given,
+    copies: Copies,
 }
 
 /// Why there is no directory to serve from.
@@ -79,8 +103,8 @@ pub(super) struct LastSign {
     pub(super) read: FirstRead,
 }
 
-/// Opens and locks all directories, and lets the core choose. `last_sign`: for a standby that takes over.
-pub(super) fn open(options: &ProcessOptions, last_sign: Option<LastSign>) -> Result<Directories, Refused> {
+/// Opens and locks all directories. `last_sign`: for a standby that takes over.
+pub(super) fn open(options: &ProcessOptions, last_sign: Option<LastSign>) -> Result<Opened, Refused> {
     let paths: Vec<PathBuf> = [options.data.clone()].into_iter().chain(options.copies.iter().cloned()).collect();
     let results = open_all(&paths);
     for (path, result) in paths.iter().zip(&results) {
@@ -117,18 +141,52 @@ pub(super) fn open(options: &ProcessOptions, last_sign: Option<LastSign>) -> Res
     if let Some(store) = &store {
         copies.open_store(&store.name, CopyId(paths.len() as u32), first_read).map_err(Refused::Unusable)?;
     }
-    let directories = given.directories.clone();
-    let choice = copies.choose(given, options).map_err(Refused::Unsafe)?;
-    let places = paths.iter().map(PathBuf::as_path).chain(store.iter().map(|store| Path::new(&store.name)));
-    let locate = |(copy, place)| locate(place, opened.get(&copy).and_then(Directory::device));
-    let locations = (0..).map(CopyId).zip(places).map(locate).collect();
-    copies.give_up(choice.first);
-    let first = opened.remove(&choice.first).expect("only a directory that is open can be chosen");
-    for (copy, given) in (0..).map(CopyId).zip(directories).filter(|(copy, _)| *copy != choice.first) {
-        let found = opened.remove(&copy).map(Arc::new).ok_or(given.unusable.unwrap_or_default());
-        copies.unwatched.insert(copy, (paths[copy.0 as usize].clone(), found));
+    Ok(Opened { paths, opened, given, copies })
+}
+
+impl Opened {
+    /// Lets the core choose the directory from which to serve.
+    pub(super) fn choose(
+        self,
+        chooser: impl FnOnce(Given) -> Chooser,
+        options: &ProcessOptions,
+    ) -> Result<Directories, Refused> {
+        let Opened { paths, mut opened, given, mut copies } = self;
+        let (directories, store) = (given.directories.clone(), given.store.clone());
+        let patience = if directories.len() == 1 && store.is_none() { Duration::MAX } else { PATIENCE };
+        let choice = match copies.run(chooser(given), patience, &|| false, &|report| options.log.print(report)) {
+            Ok(choice) => choice,
+            Err(sentence) => {
+                copies.locked.extend(opened.into_iter().map(|(copy, directory)| (copy, Arc::new(directory))));
+                copies.release();
+                return Err(Refused::Unsafe(sentence));
+            }
+        };
+        let places = paths.iter().map(PathBuf::as_path).chain(store.iter().map(|store| Path::new(&store.name)));
+        let locate = |(copy, place)| locate(place, opened.get(&copy).and_then(Directory::device));
+        let locations = (0..).map(CopyId).zip(places).map(locate).collect();
+        copies.give_up(choice.first);
+        let first = opened.remove(&choice.first).expect("only a directory that is open can be chosen");
+        for (copy, given) in (0..).map(CopyId).zip(directories).filter(|(copy, _)| *copy != choice.first) {
+            let found = opened.remove(&copy).map(Arc::new).ok_or(given.unusable.unwrap_or_default());
+            copies.unwatched.insert(copy, (paths[copy.0 as usize].clone(), found));
+        }
+        Ok(Directories { first, path: paths[choice.first.0 as usize].clone(), choice, locations, copies })
     }
-    Ok(Directories { first, path: paths[choice.first.0 as usize].clone(), choice, locations, copies })
+
+    /// For a broker that stands by at this address. An error is a sentence.
+    pub(super) fn for_standby(self, address: &str) -> (Given, Result<Storage, String>) {
+        let Opened { paths, opened, given, mut copies } = self;
+        for (copy, directory) in opened {
+            directory.sign(address);
+            copies.locked.insert(copy, Arc::new(directory));
+        }
+        let storage = match copies.locked.first_key_value() {
+            Some((copy, first)) => Ok(Storage { first: first.clone(), path: paths[copy.0 as usize].clone(), copies }),
+            None => Err(given.directories[0].unusable.clone().unwrap_or_default()),
+        };
+        (given, storage)
+    }
 }
 
 /// `device`: that of a directory that could be opened, so its path does not hang.
@@ -168,8 +226,11 @@ pub(super) fn copy_ahead(
     copied
 }
 
-/// The object store that was named, in `--copy` or `--from`.
+/// The object store that was named, in `--copy`, `--from` or `--pair`.
 pub(super) fn store(options: &ProcessOptions, last_sign: Option<String>) -> Result<Option<GivenStore>, String> {
+    if let Some(name) = &options.pair {
+        return Ok(Some(GivenStore { name: name.clone(), take_over: false, last_sign }));
+    }
     match (&options.store, &options.from) {
         (Some(copy), Some(from)) if copy != from => {
             Err(format!("--copy {copy} and --from {from} are two object stores; a broker can use one"))
@@ -342,13 +403,6 @@ impl Copies {
         Ok(())
     }
 
-    /// Lets the core choose a directory. An error is a sentence.
-    fn choose(&mut self, given: Given, options: &ProcessOptions) -> Result<Choice, String> {
-        let patience = if given.directories.len() == 1 && given.store.is_none() { Duration::MAX } else { PATIENCE };
-        let chooser = if options.require_data { Chooser::requiring_data(given) } else { Chooser::new(given) };
-        self.run(chooser, patience, &|| false, &|report| options.log.print(report))
-    }
-
     /// Runs a task of the core. A directory that does not answer for so long is given up. `is_over`: nobody needs the result any more.
     fn run<T>(
         &mut self,
@@ -393,6 +447,21 @@ impl Copies {
             };
             pending.remove(&id);
             event = Event::Completed { id, result };
+        }
+    }
+
+    /// Ends all threads, and waits until their directories are unlocked. So no late write meets what the process does
+    /// there next. A disk that hangs stays locked.
+    pub(super) fn release(&mut self) {
+        let locked = std::mem::take(&mut self.locked);
+        for (copy, directory) in &locked {
+            if let Some(thread) = self.threads.remove(copy) {
+                let _ = thread.send(Work::Retire(directory.clone()));
+            }
+        }
+        let begun = Instant::now();
+        while locked.values().any(|directory| Arc::strong_count(directory) > 1) && begun.elapsed() < PATIENCE {
+            thread::sleep(Duration::from_millis(1));
         }
     }
 

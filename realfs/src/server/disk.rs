@@ -267,6 +267,9 @@ impl Disk {
             Effect::DropCache { file } => self.queue_work(id, file, Work::DropCache),
             Effect::OnCopy { .. }
             | Effect::Claim
+            | Effect::ClaimUnused
+            | Effect::LastWrite
+            | Effect::Version { .. }
             | Effect::Compare { .. }
             | Effect::Together { .. }
             | Effect::Reply { .. }

@@ -12,29 +12,32 @@ use super::Disk;
 use super::advertise;
 use super::backend::{Backend, Ending};
 use super::clock::{monotonic_ns, now};
-use super::copies::Directories;
+use super::copies::Storage;
 use super::descriptors::{self, Shares};
 use super::directory::Directory;
+use super::link::{Heard, Link};
 use super::listener::{Listener, NewClient};
 use super::local::{Connector, LocalClient};
 use super::memory;
 use super::net::{self, Connection, Flushed, Received};
 use super::options::{ProcessOptions, ReloadedSettings, SettingsLoader};
 use super::passwords::Passwords;
-use super::secure::{self, Secured, ServerTls};
+use super::secure::{self, ServerTls};
 use super::signals::Signals;
 use super::socket::Socket;
+use crate::http::{StandbyState, StandbyStatus};
 use mio::net::UnixStream;
 use mio::unix::SourceFd;
 use mio::{Events, Interest, Poll, Token, Waker};
 use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::broker::Broker;
 use plimsoll_core::engine::effect::{ConnectionId, FieldValue, Outcome, Report};
-use plimsoll_core::engine::event::Event;
+use plimsoll_core::engine::event::{Event, LinkEvent};
 use rustix::fd::{AsRawFd, OwnedFd};
 use rustix::time::{Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec};
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
@@ -81,16 +84,35 @@ const OPERATORS: usize = 8;
 /// How long a TLS handshake may take.
 const HANDSHAKE_NS: u64 = 10_000_000_000;
 
+/// What the event loops of one process have in common. That of a standby is followed by another one.
+pub(super) struct Shared<'a> {
+    pub(super) options: ProcessOptions,
+    pub(super) tls: Option<ServerTls>,
+    pub(super) signals: &'a mut Signals,
+    pub(super) reload: &'a mut SettingsLoader,
+    pub(super) pairing: Option<Pairing<'a>>,
+}
+
+/// What the event loop of a pair needs.
+pub(super) struct Pairing<'a> {
+    pub(super) link: &'a Link,
+    /// The listener to which the other machine sends its clients.
+    pub(super) clients: Option<SocketAddr>,
+    /// For the page of a standby.
+    pub(super) status: Option<StandbyStatus>,
+}
+
 /// The event loop and everything that it owns.
-pub(super) struct Driver {
+pub(super) struct Driver<'a> {
     broker: Broker,
     backend: Backend,
     poll: Poll,
     timer: OwnedFd,
     /// When the timer will expire, by `monotonic_ns`.
     alarm: Option<u64>,
-    signals: Signals,
-    reload: SettingsLoader,
+    signals: &'a mut Signals,
+    reload: &'a mut SettingsLoader,
+    pairing: Option<Pairing<'a>>,
     /// The broker was told to stop.
     stopping: bool,
     listeners: Vec<Listener>,
@@ -126,29 +148,28 @@ pub(super) struct Driver {
     retry_ns: Option<u64>,
     send_stall: Duration,
     /// Keeps the data directory locked.
-    _locked: Directory,
+    locked: Option<Arc<Directory>>,
 }
 
-impl Driver {
+impl<'a> Driver<'a> {
     /// Prepares the loop.
     ///
     /// # Errors
     /// The process has too few descriptors or threads.
     pub(super) fn new(
-        mut options: ProcessOptions,
-        secured: Secured,
+        broker: Broker,
+        Shared { options, tls, signals, reload, pairing }: Shared<'a>,
         (listeners, addresses): (Vec<Listener>, Vec<String>),
-        Directories { first, path, choice, locations, mut copies }: Directories,
-        mut signals: Signals,
-        reload: SettingsLoader,
-    ) -> io::Result<Driver> {
+        Storage { first, path, mut copies }: Storage,
+    ) -> io::Result<Driver<'a>> {
         let poll = Poll::new()?;
         let waker = Arc::new(Waker::new(poll.registry(), WAKER)?);
         let (connector, local) = Connector::new(waker.clone());
         let timer =
             rustix::time::timerfd_create(TimerfdClockId::Monotonic, TimerfdFlags::NONBLOCK | TimerfdFlags::CLOEXEC)?;
         poll.registry().register(&mut SourceFd(&timer.as_raw_fd()), TIMER, Interest::READABLE)?;
-        poll.registry().register(&mut signals.came, SIGNALS, Interest::READABLE)?;
+        poll.registry().register(&mut SourceFd(&signals.came.as_raw_fd()), SIGNALS, Interest::READABLE)?;
+        pairing.iter().for_each(|pairing| pairing.link.attach(waker.clone()));
 
         let limit = descriptors::raise_limit() - copies.descriptors;
         let shares = Shares::of(limit, u64::from(options.config.connections_max) + (LINGERING + ACCEPTS) as u64);
@@ -168,12 +189,6 @@ impl Driver {
         let disk = Disk::new(root, Arc::from(path.as_path()), options.disk_threads, shares.files, wake)?;
         let backend = Backend::new(disk, copies, options.log, addresses, passwords);
         let send_stall = Duration::from_millis(options.config.send_stall_ms_max);
-        secured.warnings.into_iter().for_each(|warning| options.log.warn(warning));
-        options.config.users = secured.users;
-        let mut broker = Broker::new(options.config.clone()).map_err(io::Error::other)?;
-        broker.use_decoders(crate::decoders::fastest());
-        broker.serve_from(&choice);
-        broker.locate_copies(locations);
         Ok(Driver {
             broker,
             backend,
@@ -182,9 +197,10 @@ impl Driver {
             alarm: None,
             signals,
             reload,
+            pairing,
             stopping: false,
             listeners,
-            tls: secured.tls,
+            tls,
             tls_since: ConnectionId(0),
             options,
             handshakes: VecDeque::new(),
@@ -202,7 +218,7 @@ impl Driver {
             look_ns: 0,
             retry_ns: None,
             send_stall,
-            _locked: first,
+            locked: Some(first),
         })
     }
 
@@ -231,8 +247,12 @@ impl Driver {
                 self.flush();
                 self.complete();
             }
+            if self.pairing.is_some() {
+                self.talk_to_partner();
+            }
             self.backend.copies.begin();
             if let Some(code) = self.end() {
+                self.pairing.iter().for_each(|pairing| pairing.link.detach());
                 return Ok(code);
             }
             // A force in this thread delays everything else. It may run only while all active clients wait.
@@ -304,6 +324,49 @@ impl Driver {
             self.broker.replace_copy(copy, found);
             self.tell(Event::Wake);
         }
+    }
+
+    /// Passes on what the other broker of the pair has said, and what this one has to say.
+    fn talk_to_partner(&mut self) {
+        let Some(Pairing { link, clients, .. }) = self.pairing else { return };
+        while let Some(heard) = link.next() {
+            self.tell(Event::Link(match heard {
+                Heard::Connected(ip) => LinkEvent::Connected { own_address: self.own_address(ip, clients) },
+                Heard::Message(bytes) => LinkEvent::Received(bytes),
+                Heard::Refused => LinkEvent::Refused,
+            }));
+        }
+        let (target, message) = self.broker.link();
+        link.carry_out(target, message);
+        if let Some(Pairing { status: Some(status), .. }) = &self.pairing {
+            let state = match self.broker.silent_ms() {
+                _ if self.broker.decision().is_some() => StandbyState::TakingOver,
+                Some(silent_ms) => StandbyState::Watching(Duration::from_millis(silent_ms)),
+                None => StandbyState::NoStore,
+            };
+            status.set_in_pair(state, self.broker.pair_status());
+        }
+    }
+
+    /// Where the clients of the other broker reach this one. `link_ip`: where that broker itself does.
+    fn own_address(&self, link_ip: IpAddr, clients: Option<SocketAddr>) -> String {
+        let Some(mut address) = clients else { return self.options.advertise.clone().unwrap_or_default() };
+        if address.ip().is_unspecified() {
+            address.set_ip(link_ip);
+        }
+        let certificate = self.tls.as_ref().and_then(|tls| tls.chain.first());
+        let named = || advertise::for_partner(address, certificate?);
+        self.options.advertise.clone().or_else(named).unwrap_or_else(|| address.to_string())
+    }
+
+    pub(super) fn broker(&self) -> &Broker {
+        &self.broker
+    }
+
+    /// For a standby that has ended: waits until the process can lock its directories again.
+    pub(super) fn release_directories(&mut self) {
+        self.locked = None;
+        self.backend.copies.release();
     }
 
     /// For gateways in other threads of this process.
@@ -573,7 +636,12 @@ impl Driver {
             self.read_configuration();
         }
         if self.signals.take_takeover() {
-            self.backend.log.warn("the signal USR1 is ignored: it is for a standby, and this broker serves".to_owned());
+            if self.broker.order_takeover() {
+                self.tell(Event::Wake);
+            } else {
+                let sentence = "the signal USR1 is ignored: it is for a standby, and this broker serves";
+                self.backend.log.warn(sentence.to_owned());
+            }
         }
         if self.signals.is_stop() {
             self.stop();
@@ -676,7 +744,7 @@ impl Driver {
     }
 }
 
-impl Drop for Driver {
+impl Drop for Driver<'_> {
     fn drop(&mut self) {
         for (_, connection) in std::mem::take(&mut self.backend.connections) {
             let _ = connection.end();

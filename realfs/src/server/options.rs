@@ -71,6 +71,10 @@ pub(crate) struct ProcessOptions {
     pub(crate) advertise: Option<String>,
     /// A start is refused if no directory has data.
     pub(crate) require_data: bool,
+    /// The object store of the pair that this machine belongs to.
+    pub(crate) pair: Option<String>,
+    /// Where the other machine of the pair connects. `None`: beside the port of the clients.
+    pub(crate) pair_listen: Option<String>,
 }
 
 impl From<ServeOptions> for ProcessOptions {
@@ -96,6 +100,8 @@ impl From<ServeOptions> for ProcessOptions {
             http_allowed: Allowed::default(),
             advertise: None,
             require_data: false,
+            pair: None,
+            pair_listen: None,
         }
     }
 }
@@ -116,7 +122,7 @@ impl ProcessOptions {
     /// One sentence: which setting is wrong, and what it must be.
     pub(super) fn validate(&self, config: &Config) -> Result<(), String> {
         config.validate()?;
-        let has_copies = !self.copies.is_empty() || self.store.is_some() || self.from.is_some();
+        let has_copies = !self.copies.is_empty() || self.store.is_some() || self.from.is_some() || self.pair.is_some();
         if config.xadd_replicated && !has_copies {
             return Err("xadd-level replicated needs copies; add one with --copy, or set it to durable".into());
         }

@@ -8,6 +8,7 @@ use super::{copies, directory};
 use plimsoll_core::engine::access::exposure;
 use plimsoll_core::engine::copies::{Needed, Standby};
 use plimsoll_core::engine::format::layout;
+use plimsoll_core::engine::pair;
 use std::collections::BTreeSet;
 use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::Path;
@@ -47,7 +48,25 @@ pub(super) fn settings(options: &ProcessOptions) -> Result<Secured, String> {
     {
         return Err(format!("--copies-needed must be at most {directories}, the number of directories, not {needed}"));
     }
+    if options.pair.is_some() {
+        pair_settings(options)?;
+    }
     secure::read(options)
+}
+
+fn pair_settings(options: &ProcessOptions) -> Result<(), String> {
+    if options.store.is_some() || options.from.is_some() || options.standby {
+        return Err("--pair takes the place of --copy URL, --from and --standby; leave those out".into());
+    }
+    if (1..pair::TAKEOVER_AFTER_MS_MIN).contains(&options.takeover_after_ms) {
+        return Err(
+            "--takeover-after must be at least 4s in a pair: the primary writes a heartbeat every 2 seconds".into()
+        );
+    }
+    if let Some(address) = &options.pair_listen {
+        listener::resolve(address).map_err(|_| format!("--pair-listen {address}: write host:port, or auto"))?;
+    }
+    Ok(())
 }
 
 /// The store of the other broker, if this process has to wait as a standby.
@@ -156,7 +175,7 @@ fn directories(options: &ProcessOptions) -> Result<(), String> {
     if paths.clone().any(|path| path.join(layout::FORMAT).exists()) {
         return Ok(());
     }
-    if options.require_data && options.from.is_none() {
+    if options.require_data && options.from.is_none() && options.pair.is_none() {
         return Err("no directory has data; mount the disks; or, to begin anew, set --require-data=off".into());
     }
     paths.try_for_each(|path| is_usable(path))

@@ -30,6 +30,7 @@ pub(super) struct Secured {
 }
 
 /// The broker's certificate, and the CAs of its clients.
+#[derive(Clone)]
 pub(super) struct ServerTls {
     pub(super) config: Arc<ServerConfig>,
     verifier: Option<Arc<dyn ClientCertVerifier>>,

@@ -9,6 +9,9 @@ import { createButton } from "./settings.js";
 
 /** @typedef {import("./broker.js").Topic} Topic */
 
+/** How many topics a sentence names. */
+const NAMED = 10;
+
 /** It is still there when one comes back from a topic. */
 const chosen = { filter: "", order: "Topic", page: 0, showsInternal: false };
 
@@ -64,6 +67,31 @@ function copies() {
   ], /** @type {import("./broker.js").Metrics[]} */ (broker.status.copy));
 }
 
+/** Both machines, and the topics whose last messages a takeover can leave behind. */
+function pair() {
+  const [own] = broker.status.pair;
+  if (!own) return [];
+  const standby = own.ready ? "ready to take over" : `not ready: ${own.obstacle}`;
+  const machines = [
+    { role: "Primary", address: "this machine", state: "serving", setAside: own.set_aside_messages },
+    { role: "Standby", address: own.partner || "none", state: standby, setAside: own.partner_set_aside_messages },
+  ];
+  const exposed = [...broker.topics.values()].filter(({ metrics }) => metrics.publishes_below_replicated_total);
+  const links = exposed.slice(0, NAMED).flatMap(({ name }) => [named(name, address("topic", name)), " "]);
+  const more = exposed.length > NAMED ? `and ${count(exposed.length - NAMED)} more` : "";
+  const risk = "A takeover can set aside the last messages of these topics, which get some below REPLICATED: ";
+  return [
+    el("h2", null, "The pair"),
+    table([
+      { head: "Role", cell: (one) => one.role },
+      { head: "Machine", cell: (one) => one.address },
+      { head: "State", cell: (one) => one.state },
+      { head: "Set aside", kind: "number", cell: (one) => (one.setAside ? count(one.setAside) : "–") },
+    ], machines),
+    exposed.length ? el("p", null, risk, links, more) : note("No publish has asked for less than REPLICATED."),
+  ];
+}
+
 function transactionsLink() {
   if (!hasTransactions()) return null;
   return el("p", null, el("a", { href: "#transactions" }, many(broker.transactions.length, "open Kafka transaction")));
@@ -99,7 +127,7 @@ export function overview() {
       ...column, head: button(column.head, `order ${column.head}`, () => choose({ order: column.head }), { "aria-pressed": String(column.head === chosen.order) }),
     }));
     show(list, [rows.length ? table(columns, rows, "topics") : note("No topic has this in its name."), pager]);
-    show(rest, [transactionsLink(), copies(), lastStart()]);
+    show(rest, [transactionsLink(), copies(), lastStart(), ...pair()]);
     recall(rows.map(({ name }) => name), () => list.isConnected && update());
   }
 

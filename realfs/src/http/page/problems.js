@@ -31,7 +31,7 @@ const LIMITS = {
 
 /** @returns {Generator<Problem>} */
 function* ofBroker() {
-  const { broker: all, disk, copy, limit, list } = broker.status, where = "The broker", size = Infinity;
+  const { broker: all, disk, copy, limit, list, pair } = broker.status, where = "The broker", size = Infinity;
   const free = disk?.free_bytes === undefined ? "" : ` ${bytes(disk.free_bytes)} are free.`;
   // A full disk has free bytes too: the ballast that the broker has given back, so that consumers can go on.
   if (all.disk_full) yield { level: "bad", what: "Disk full", where, size, text: "Publishing is refused. Make room, and it resumes by itself." };
@@ -53,6 +53,15 @@ function* ofBroker() {
     if (one.left_out) yield { ...about, level: "bad", text: leftOut };
     else if (!one.complete) yield { ...about, level: "bad", text: "It is not complete: it is being made." };
     else if (one.behind_bytes && one.behind_seconds >= GRACE_SECONDS) yield { ...about, level: "warn", text: `It is ${duration(one.behind_seconds)} behind.` };
+  }
+  for (const one of pair) {
+    if (!one.ready) yield { level: "warn", what: "No takeover", where: "The pair", size, text: `${one.obstacle}.` };
+    const machines = [["This machine", one.set_aside_messages], [one.partner, one.partner_set_aside_messages]];
+    for (const [machine, messages] of machines.filter(([, messages]) => messages)) {
+      const advice = "There, run plimsoll set-aside import, or plimsoll set-aside discard.";
+      const text = `A takeover has left ${many(messages, "message")} behind. ${advice}`;
+      yield { level: "bad", what: "Set aside", where: machine, size, text };
+    }
   }
   for (const text of broker.status.console.errors) yield { level: "warn", what: "Not shown", where, size, text };
   if (list?.left_out) {

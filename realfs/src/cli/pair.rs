@@ -1,0 +1,66 @@
+//! What commands know of a pair: which machine an address leads to, and how to say that.
+
+use super::failure::messages;
+use crate::ages::{number, value};
+use plimsoll_client::{Client, Measured, Options, addresses};
+use plimsoll_core::engine::pair::PairStatus;
+use std::time::Duration;
+
+/// The pair in a reply to METRICS. `None`: the broker is in none.
+pub(super) fn status_in(all: &[Measured]) -> Option<PairStatus> {
+    let pair = all.iter().find(|of| of.scope == "pair")?;
+    Some(PairStatus {
+        is_primary: number(pair, "primary")? == 1,
+        partner: value(pair, "partner")?.into(),
+        is_linked: number(pair, "linked")? == 1,
+        obstacle: value(pair, "obstacle")?.into(),
+        set_aside: number(pair, "set_aside_messages")?,
+        partner_set_aside: number(pair, "partner_set_aside_messages")?,
+    })
+}
+
+/// Asks each of these addresses once, and returns the first that is a standby.
+///
+/// A standby closes a connection that begins with any other request than METRICS, such as ENABLE or HELLO.
+pub(super) fn find_standby(list: &str, options: &Options) -> Option<(String, PairStatus)> {
+    let options = Options { reconnect_for: Duration::ZERO, reply_timeout: PATIENCE, on_wait: None, ..options.clone() };
+    addresses(list).into_iter().find_map(|address| {
+        let status = status_in(&Client::connect(&address, options.clone()).ok()?.metrics().ok()?)?;
+        (!status.is_primary).then_some((address, status))
+    })
+}
+
+const PATIENCE: Duration = Duration::from_secs(3);
+
+/// For a command that has reached a standby.
+pub(super) fn advice(address: &str, standby: &PairStatus) -> String {
+    match standby.partner.as_str() {
+        "" => format!("{address} is the standby of a pair; give --address both machines"),
+        primary => format!("{address} is the standby of a pair; use --address {primary},{address}"),
+    }
+}
+
+/// The lines of `plimsoll status`.
+pub(super) fn describe(pair: &PairStatus) -> Vec<String> {
+    let (own, other) = if pair.is_primary { ("primary", "standby") } else { ("standby", "primary") };
+    let partner = match (pair.partner.as_str(), pair.is_linked) {
+        ("", _) => format!("it has not heard of a {other}"),
+        (address, true) => format!("the {other} is {address}"),
+        (address, false) => format!("the {other} was {address}"),
+    };
+    let readiness = match pair.obstacle.as_str() {
+        "" => "the standby is ready to take over".to_owned(),
+        obstacle => format!("not ready: {obstacle}"),
+    };
+    let mut lines = vec![format!("this is the {own} of a pair; {partner}; {readiness}")];
+    for (side, count) in [(own, pair.set_aside), (other, pair.partner_set_aside)] {
+        if count > 0 {
+            lines.push(format!(
+                "the {side} has set aside {} that no other machine has; there, run plimsoll set-aside import or \
+                 plimsoll set-aside discard",
+                messages(count)
+            ));
+        }
+    }
+    lines
+}

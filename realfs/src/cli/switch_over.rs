@@ -1,0 +1,59 @@
+//! `plimsoll switch-over`: the two machines of a pair change places.
+
+use super::connection::Connection;
+use super::failure::{Failure, exit_code, say};
+use super::{pair, values};
+use plimsoll_client::{Client, Options};
+use std::thread;
+use std::time::{Duration, Instant};
+
+const POLL: Duration = Duration::from_millis(100);
+
+/// Let the standby of a pair serve in place of the primary
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+Examples:
+  plimsoll switch-over
+  plimsoll switch-over --address one,two
+
+The address may be that of either machine. The primary finishes its requests, stores everything, and becomes the \
+standby. No message that was answered DURABLE is missing. If the standby is not ready, nothing changes. This needs \
+the right to manage the broker.
+
+Exit codes: 0 the other machine serves, 1 refused, 2 usage, 6 cannot connect, 7 it was ordered, but has not ended in \
+time.")]
+pub(crate) struct Args {
+    /// How long to wait until the other machine serves
+    #[arg(long, value_name = "TIME", default_value = "1m", value_parser = values::duration)]
+    wait: Duration,
+    #[command(flatten)]
+    connection: Connection,
+}
+
+/// Runs the command.
+pub(crate) fn run(args: Args) -> i32 {
+    exit_code("switch-over", switch_over(&args))
+}
+
+fn switch_over(args: &Args) -> Result<(), Failure> {
+    let successor = args.connection.for_primary()?.connect()?.switch_over()?;
+    let (begun, options) = (Instant::now(), args.connection.options(Options::default())?);
+    let options = Options { reconnect_for: Duration::ZERO, on_wait: None, ..options };
+    loop {
+        let metrics = Client::connect(&successor, options.clone()).and_then(|mut client| client.metrics());
+        let trouble = match metrics.map(|all| pair::status_in(&all)) {
+            Ok(Some(status)) if status.is_primary => {
+                return say(format_args!("{successor} serves, after {:.1} s", begun.elapsed().as_secs_f64()));
+            }
+            Ok(_) => "it still stands by".to_owned(),
+            Err(error) => error.to_string(),
+        };
+        if begun.elapsed() >= args.wait {
+            return Err(Failure::Unknown(format!(
+                "the switch-over has begun, but {successor} does not serve yet ({trouble}); see plimsoll status, and \
+                 the output of both brokers"
+            )));
+        }
+        thread::sleep(POLL);
+    }
+}

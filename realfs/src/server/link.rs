@@ -1,0 +1,247 @@
+//! Carries the messages between the two brokers of a pair. The core says with whom, and what.
+//!
+//! It has threads of its own, so the event loop never waits for the other machine. But every message comes from the
+//! loop, so a broker that hangs is silent.
+
+use super::sealed::{self, Sealed};
+use mio::Waker;
+use plimsoll_core::engine::pair::LinkTarget;
+use std::collections::VecDeque;
+use std::io::{self, ErrorKind};
+use std::net::{IpAddr, Shutdown, TcpListener, TcpStream, ToSocketAddrs};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::thread;
+use std::time::Duration;
+
+/// A connection that is silent for so long is given up. The two talk four times a second.
+const SILENCE: Duration = Duration::from_secs(3);
+const CONNECT: Duration = Duration::from_millis(700);
+const REDIAL: Duration = Duration::from_millis(200);
+/// How long the last message may delay the end of a broker.
+const LAST_MESSAGE: Duration = Duration::from_millis(500);
+/// Strangers can't take more threads than these.
+const HANDSHAKES_MAX: usize = 16;
+/// Each message replaces the earlier ones, so the oldest go first.
+const HEARD_MAX: usize = 8;
+
+/// What has happened on the link.
+pub(super) enum Heard {
+    /// With the address of this machine on that connection.
+    Connected(IpAddr),
+    Message(Vec<u8>),
+    Refused,
+}
+
+/// It lasts as long as the process.
+pub(super) struct Link(Arc<Shared>);
+
+#[derive(Default)]
+struct Shared {
+    state: Mutex<State>,
+    changed: Condvar,
+}
+
+#[derive(Default)]
+struct State {
+    target: Option<LinkTarget>,
+    /// The connection, and its number.
+    connection: Option<(u64, TcpStream)>,
+    connections: u64,
+    handshakes: usize,
+    /// The address at which the target was reached last.
+    reached: Option<String>,
+    outbox: Option<Vec<u8>>,
+    is_sending: bool,
+    heard: VecDeque<Heard>,
+    waker: Option<Arc<Waker>>,
+}
+
+impl Link {
+    pub(super) fn start(listener: TcpListener) -> io::Result<Link> {
+        let shared = Arc::<Shared>::default();
+        let (accepting, dialling) = (shared.clone(), shared.clone());
+        thread::Builder::new().name("link-accept".into()).spawn(move || accepting.accept(&listener))?;
+        thread::Builder::new().name("link-dial".into()).spawn(move || dialling.dial())?;
+        Ok(Link(shared))
+    }
+
+    /// Another broker of this process begins. It gets a connection of its own.
+    pub(super) fn attach(&self, waker: Arc<Waker>) {
+        let mut state = self.0.state();
+        state.forget();
+        state.waker = Some(waker);
+    }
+
+    /// Does what [`Broker::link`](plimsoll_core::engine::broker::Broker::link) says.
+    pub(super) fn carry_out(&self, target: Option<&LinkTarget>, message: Option<Vec<u8>>) {
+        let mut state = self.0.state();
+        if state.target.as_ref().map(|old| old.key) != target.map(|new| new.key) {
+            state.forget();
+        }
+        if state.target.as_ref() != target || message.is_some() {
+            state.target = target.cloned();
+            state.outbox = message.or(state.outbox.take()).filter(|_| state.connection.is_some());
+            self.0.changed.notify_all();
+        }
+    }
+
+    pub(super) fn next(&self) -> Option<Heard> {
+        self.0.state().heard.pop_front()
+    }
+
+    /// Waits until the last message is sent, and ends the connection.
+    pub(super) fn detach(&self) {
+        let is_busy = |state: &mut State| state.connection.is_some() && (state.outbox.is_some() || state.is_sending);
+        let waited = self.0.changed.wait_timeout_while(self.0.state(), LAST_MESSAGE, is_busy);
+        let (mut state, _) = waited.unwrap_or_else(PoisonError::into_inner);
+        // Its thread reads on until the other side closes too. To close with unread input could lose that message.
+        state.connection.take().into_iter().for_each(|(_, stream)| drop(stream.shutdown(Shutdown::Write)));
+        state.forget();
+    }
+}
+
+impl State {
+    fn forget(&mut self) {
+        self.connection.take().into_iter().for_each(|(_, stream)| drop(stream.shutdown(Shutdown::Both)));
+        (self.target, self.reached, self.outbox) = (None, None, None);
+        self.heard.clear();
+    }
+
+    fn has_connection(&self, number: u64) -> bool {
+        self.connection.as_ref().is_some_and(|(current, _)| *current == number)
+    }
+
+    fn tell(&mut self, heard: Heard) {
+        if self.heard.len() == HEARD_MAX {
+            let oldest = self.heard.iter().position(|heard| !matches!(heard, Heard::Connected(_)));
+            self.heard.remove(oldest.unwrap_or(0));
+        }
+        self.heard.push_back(heard);
+        // If this fails, the loop sees it when it wakes up for another reason.
+        self.waker.iter().for_each(|waker| drop(waker.wake()));
+    }
+}
+
+impl Shared {
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn accept(self: Arc<Shared>, listener: &TcpListener) {
+        for stream in listener.incoming() {
+            let Ok(stream) = stream else {
+                // The process has no descriptor left.
+                thread::sleep(REDIAL);
+                continue;
+            };
+            let mut state = self.state();
+            let target = state.target.clone().filter(|target| target.addresses.is_none());
+            let Some(target) = target.filter(|_| state.handshakes < HANDSHAKES_MAX) else { continue };
+            let shared = self.clone();
+            let serve = move || {
+                let opened = open(stream, &target, false);
+                shared.state().handshakes -= 1;
+                opened.into_iter().for_each(|opened| shared.serve(opened, &target, None));
+            };
+            state.handshakes += usize::from(thread::Builder::new().name("link".into()).spawn(serve).is_ok());
+        }
+    }
+
+    fn dial(self: Arc<Shared>) {
+        loop {
+            let is_idle = |state: &mut State| state.target.as_ref().is_none_or(|target| target.addresses.is_none());
+            let state = self.changed.wait_while(self.state(), is_idle).unwrap_or_else(PoisonError::into_inner);
+            let (target, reached) = (state.target.clone().expect("it was waited for"), state.reached.clone());
+            drop(state);
+            // Most addresses of a machine lead nowhere from here, so the one that has worked is tried between them.
+            for other in target.addresses.iter().flatten() {
+                let mut addresses = reached.iter().filter(|reached| *reached != other).chain([other]);
+                if addresses.any(|address| self.try_address(address, &target)) {
+                    break;
+                }
+            }
+            thread::sleep(REDIAL);
+        }
+    }
+
+    /// Returns whether there was a connection, when that has ended.
+    fn try_address(self: &Arc<Shared>, address: &str, target: &LinkTarget) -> bool {
+        for resolved in address.to_socket_addrs().into_iter().flatten() {
+            match TcpStream::connect_timeout(&resolved, CONNECT).and_then(|stream| open(stream, target, true)) {
+                Ok(opened) => {
+                    self.serve(opened, target, Some(address));
+                    return true;
+                }
+                Err(error) => {
+                    let mut state = self.state();
+                    if error.kind() == ErrorKind::ConnectionRefused && state.reached.as_deref() == Some(address) {
+                        state.tell(Heard::Refused);
+                    }
+                }
+            }
+        }
+        false
+    }
+
+    /// Receives until the connection ends. A second standby has to wait for that.
+    fn serve(self: &Arc<Shared>, opened: Opened, target: &LinkTarget, dialled: Option<&str>) {
+        let Opened { stream, own_ip, sending, mut receiving } = opened;
+        let mut state = self.state();
+        if state.connection.is_some() || state.target.as_ref().is_none_or(|now| now.key != target.key) {
+            return;
+        }
+        state.connections += 1;
+        let (number, shared) = (state.connections, self.clone());
+        if thread::Builder::new().name("link-send".into()).spawn(move || shared.send(number, sending)).is_err() {
+            return;
+        }
+        (state.connection, state.reached) = (Some((number, stream)), dialled.map(str::to_owned));
+        state.tell(Heard::Connected(own_ip));
+        drop(state);
+        while let Ok(message) = receiving.receive() {
+            let mut state = self.state();
+            if state.has_connection(number) {
+                state.tell(Heard::Message(message));
+            }
+        }
+        let ended = self.state().connection.take_if(|(current, _)| *current == number);
+        ended.into_iter().for_each(|(_, stream)| drop(stream.shutdown(Shutdown::Both)));
+        self.changed.notify_all();
+    }
+
+    fn send(&self, number: u64, mut sending: Sealed) {
+        loop {
+            let is_idle = |state: &mut State| state.has_connection(number) && state.outbox.is_none();
+            let (mut state, _) =
+                self.changed.wait_timeout_while(self.state(), SILENCE, is_idle).unwrap_or_else(PoisonError::into_inner);
+            if !state.has_connection(number) {
+                return;
+            }
+            let Some(message) = state.outbox.take() else { continue };
+            state.is_sending = true;
+            drop(state);
+            let sent = sending.send(message);
+            self.state().is_sending = false;
+            self.changed.notify_all();
+            // The other side then falls silent, which ends the connection.
+            if sent.is_err() {
+                return;
+            }
+        }
+    }
+}
+
+struct Opened {
+    stream: TcpStream,
+    own_ip: IpAddr,
+    sending: Sealed,
+    receiving: Sealed,
+}
+
+fn open(stream: TcpStream, target: &LinkTarget, has_dialled: bool) -> io::Result<Opened> {
+    stream.set_nodelay(true)?;
+    stream.set_read_timeout(Some(SILENCE))?;
+    stream.set_write_timeout(Some(SILENCE))?;
+    let (sending, receiving) = sealed::handshake(stream.try_clone()?, &target.key, has_dialled)?;
+    Ok(Opened { own_ip: stream.local_addr()?.ip().to_canonical(), stream, sending, receiving })
+}

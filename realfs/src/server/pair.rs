@@ -1,0 +1,130 @@
+//! The process of a pair (`--pair`). It stands by until the core has decided, and then serves.
+
+use super::copies::{self, Refused};
+use super::driver::{Driver, Pairing, Shared};
+use super::link::Link;
+use super::listener::Listener;
+use super::options::ProcessOptions;
+use super::output::end_output;
+use super::pair_addresses;
+use super::process::{Process, Refusal, halted};
+use crate::exit;
+use crate::http::StandbyStatus;
+use plimsoll_core::engine::copies::{Chooser, Succession};
+use plimsoll_core::engine::pair::Decision;
+use std::os::unix::process::CommandExt;
+use std::process::Command;
+use std::time::Duration;
+
+/// The pause after a start or a takeover that was refused.
+const RETRY: Duration = Duration::from_secs(1);
+
+pub(super) fn run(mut process: Process) -> Result<i32, Refusal> {
+    let mut listeners = process.listen_for_clients()?;
+    let clients = pair_addresses::of_clients(&listeners);
+    let is_chosen = clients.is_some_and(|bound| {
+        process.options.listen.iter().all(|address| !address.ends_with(&format!(":{}", bound.port())))
+    });
+    // The broker that serves listens anew, and must get the same ports.
+    process.options.listen = listeners.iter().map(Listener::to_string).collect();
+    let (link, link_addresses) = start_link(&process.options, clients, is_chosen)?;
+    let (succession, status) = (Succession::new(link_addresses), StandbyStatus::default());
+    process.monitor_standby(&status)?;
+    let mut last_refusal = None;
+    let directories = loop {
+        let pairing = Pairing { link: &link, clients, status: Some(status.clone()) };
+        let decision = match stand_by(&mut process, listeners, pairing, &succession)? {
+            Some(Decision::Refuse(reason)) => return Ok(process.refuse_start(reason)),
+            Some(decision) if !process.signals.is_stop() => decision,
+            _ => return Ok(0),
+        };
+        // Clients that come meanwhile wait in the backlog.
+        listeners = process.listen_for_clients()?;
+        process.draw_entropy()?;
+        let opened = copies::open(&process.options, None);
+        match opened
+            .and_then(|opened| opened.choose(|given| Chooser::in_pair(given, succession.clone()), &process.options))
+        {
+            Ok(directories) => break directories,
+            Err(Refused::Unsafe(reason)) if decision == Decision::Serve && last_refusal.as_ref() == Some(&reason) => {
+                return Ok(process.refuse_start(reason));
+            }
+            // The other machine was faster, or is back.
+            Err(Refused::Unsafe(reason)) => process.options.log.warn(last_refusal.insert(reason).clone()),
+            Err(Refused::Unusable(sentence)) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
+        }
+        std::thread::sleep(RETRY);
+    };
+    let choice = directories.choice.clone();
+    let pairing = Pairing { link: &link, clients, status: None };
+    let (exit_code, returns) = process.serve(listeners, directories, Some(pairing), |broker| {
+        broker.serve_in_pair(&choice, &succession);
+    })?;
+    if returns && !process.signals.is_stop() { Err(begin_anew()) } else { Ok(exit_code) }
+}
+
+fn start_link(
+    options: &ProcessOptions,
+    clients: Option<std::net::SocketAddr>,
+    is_chosen: bool,
+) -> Result<(Link, Vec<String>), Refusal> {
+    let start = || {
+        let listener = pair_addresses::listen(options, clients, is_chosen)?;
+        let addresses = pair_addresses::of_link(options, listener.local_addr()?);
+        Ok((Link::start(listener)?, addresses))
+    };
+    start().map_err(|error: std::io::Error| Refusal {
+        exit_code: exit::CANNOT_LISTEN,
+        sentence: format!(
+            "cannot listen for the other machine of the pair: {error}; choose another address with --pair-listen"
+        ),
+    })
+}
+
+/// `None`: the process is to stop.
+fn stand_by(
+    process: &mut Process,
+    listeners: Vec<Listener>,
+    pairing: Pairing<'_>,
+    succession: &Succession,
+) -> Result<Option<Decision>, Refusal> {
+    process.draw_entropy()?;
+    let opened = match copies::open(&process.options, None) {
+        Ok(opened) => opened,
+        Err(Refused::Unsafe(reason)) => return Ok(Some(Decision::Refuse(reason))),
+        Err(Refused::Unusable(sentence)) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
+    };
+    let addresses: Vec<String> = listeners.iter().map(Listener::to_string).collect();
+    let (given, storage) = opened.for_standby(&addresses.join(", "));
+    let storage = storage.map_err(|sentence| Refusal { exit_code: exit::DIRECTORY, sentence })?;
+    let mut broker = process.broker()?;
+    let ProcessOptions { takeover_after_ms, require_data, .. } = process.options;
+    broker.stand_by(given, succession.clone(), takeover_after_ms, require_data);
+    let Process { options, secured, signals, reload, .. } = process;
+    let shared = Shared { options: options.clone(), tls: secured.tls.clone(), signals, reload, pairing: Some(pairing) };
+    let run = || {
+        let mut driver = Driver::new(broker, shared, (listeners, addresses), storage)?;
+        driver.run()?;
+        let (decision, config) = (driver.broker().decision().cloned(), driver.broker().config().clone());
+        driver.release_directories();
+        Ok((decision, config))
+    };
+    let (decision, config) =
+        run().map_err(|error: std::io::Error| halted(format!("cannot run the event loop: {error}")))?;
+    // With what SIGHUP has changed meanwhile.
+    process.options.config = config;
+    process.read_secrets_again();
+    Ok(decision)
+}
+
+/// Replaces the process by a new one of the same program, so that nothing is left of the broker that has served: no
+/// thread, no lock and no claim. It keeps its process id, so a service manager notices nothing.
+fn begin_anew() -> Refusal {
+    end_output();
+    // After an upgrade the path leads to the new program, and the kernel marks the old one as deleted.
+    let program = std::env::current_exe().map(|path| path.to_string_lossy().trim_end_matches(" (deleted)").to_owned());
+    let mut arguments = std::env::args_os();
+    let name = arguments.next().unwrap_or_default();
+    let error = program.map_or_else(|error| error, |program| Command::new(program).arg0(name).args(arguments).exec());
+    halted(format!("cannot begin anew as the standby: {error}; start the broker again"))
+}

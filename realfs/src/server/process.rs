@@ -1,0 +1,176 @@
+//! What a broker's process has before any event loop runs, and the steps that each kind of start takes.
+
+use super::copies::Directories;
+use super::driver::{Driver, Pairing, Shared};
+use super::listener::Listener;
+use super::memory;
+use super::options::{HttpAddress, ProcessOptions, SettingsLoader};
+use super::preflight;
+use super::secure::{self, Secured};
+use super::signals::Signals;
+use crate::http::{self, StandbyServer, StandbyStatus};
+use crate::{calls, exit};
+use plimsoll_core::engine::broker::Broker;
+use plimsoll_core::engine::effect::{FieldValue, Report};
+use plimsoll_core::engine::format::layout;
+use std::io::{self, ErrorKind};
+use std::net::TcpListener;
+
+/// Why no broker runs.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Refusal {
+    /// The exit code of the process.
+    pub exit_code: i32,
+    /// One sentence for the person who started it.
+    pub sentence: String,
+}
+
+pub(super) fn usage(sentence: String) -> Refusal {
+    Refusal { exit_code: exit::USAGE, sentence }
+}
+
+pub(super) fn halted(sentence: String) -> Refusal {
+    Refusal { exit_code: exit::HALTED, sentence }
+}
+
+pub(super) struct Process {
+    pub(super) options: ProcessOptions,
+    pub(super) secured: Secured,
+    pub(super) signals: Signals,
+    pub(super) reload: SettingsLoader,
+    /// The listener of the web page, and who answers there while the process stands by.
+    page: Option<TcpListener>,
+    monitoring: Option<StandbyServer>,
+}
+
+impl Process {
+    pub(super) fn new(options: ProcessOptions, reload: SettingsLoader) -> Result<Process, Refusal> {
+        // Who stops the process from now on gets a clean stop.
+        let signals = Signals::take().map_err(|error| halted(format!("cannot take over the signals: {error}")))?;
+        let secured = preflight::settings(&options).map_err(usage)?;
+        Ok(Process { options, secured, signals, reload, page: None, monitoring: None })
+    }
+
+    pub(super) fn listen_for_clients(&self) -> Result<Vec<Listener>, Refusal> {
+        let Process { options, secured, .. } = self;
+        let mut listeners = Vec::new();
+        for address in &options.listen {
+            let listener = listen(address)?;
+            if let Some(danger) =
+                preflight::client_exposure(options, secured, address, listener.is_local()).map_err(usage)?
+            {
+                options.log.warn(format!("{listener}: {danger} (--insecure)"));
+            }
+            listeners.push(listener);
+        }
+        Ok(listeners)
+    }
+
+    /// Does nothing if it listens already.
+    pub(super) fn listen_for_http(&mut self) -> Result<(), Refusal> {
+        let Process { options, secured, page: page @ None, .. } = self else { return Ok(()) };
+        *page = http::listen(&options.http, options.log).map_err(|error| cannot_listen(&options.http, &error))?;
+        if let Some(address) = page.as_ref().and_then(|page| page.local_addr().ok())
+            && let Some(danger) = preflight::http_exposure(options, secured, address).map_err(usage)?
+        {
+            options.log.warn(format!("http://{address}: {danger} (--insecure)"));
+        }
+        Ok(())
+    }
+
+    /// Answers for a standby at the address of the page, until [`Process::serve`].
+    pub(super) fn monitor_standby(&mut self, status: &StandbyStatus) -> Result<(), Refusal> {
+        self.listen_for_http()?;
+        if let (Some(page), None) = (&self.page, &self.monitoring) {
+            let ProcessOptions { http, http_allowed, data, log, .. } = &self.options;
+            let started = StandbyServer::start(page, http, http_allowed, status.clone(), data.clone(), *log);
+            self.monitoring = Some(started.map_err(|error| halted(format!("cannot serve --http: {error}")))?);
+        }
+        Ok(())
+    }
+
+    /// A certificate may have been renewed while the process stood by.
+    pub(super) fn read_secrets_again(&mut self) {
+        match secure::read(&self.options) {
+            Ok(renewed) => self.secured = renewed,
+            Err(sentence) => self.options.log.warn(format!("{sentence}; what was read at the start is used")),
+        }
+    }
+
+    pub(super) fn draw_entropy(&mut self) -> Result<(), Refusal> {
+        calls::fill_random(&mut self.options.config.entropy)
+            .map_err(|errno| halted(format!("no random bytes: {}", io::Error::from(errno))))
+    }
+
+    /// Prints why the broker would not be safe, and returns the exit code.
+    pub(super) fn refuse_start(&self, reason: String) -> i32 {
+        self.options.log.print(&Report { name: "REFUSE_START", fields: vec![("reason", FieldValue::Text(reason))] });
+        exit::DIRECTORY
+    }
+
+    /// A broker with the settings and the users of the process.
+    pub(super) fn broker(&mut self) -> Result<Broker, Refusal> {
+        let Process { options, secured, .. } = self;
+        secured.warnings.drain(..).for_each(|warning| options.log.warn(warning));
+        options.config.users = secured.users.clone();
+        options.config.memory_bytes = memory::budget(options.config.memory_bytes);
+        let mut broker = Broker::new(options.config.clone()).map_err(halted)?;
+        broker.use_decoders(crate::decoders::fastest());
+        Ok(broker)
+    }
+
+    /// Serves from these directories. `prepare` gets the broker before its first event. Returns the exit code, and
+    /// whether the process is to go on as a standby.
+    pub(super) fn serve(
+        &mut self,
+        mut listeners: Vec<Listener>,
+        mut directories: Directories,
+        pairing: Option<Pairing<'_>>,
+        prepare: impl FnOnce(&mut Broker),
+    ) -> Result<(i32, bool), Refusal> {
+        self.monitoring = None;
+        let (data, log) = (directories.path.clone(), self.options.log);
+        let addresses: Vec<String> = listeners.iter().map(Listener::to_string).collect();
+        directories.sign(&addresses.join(", "));
+        // Here the operator gets in even if strangers have taken all places elsewhere.
+        match Listener::bind_in(&directories.first.root, &data, layout::SOCKET) {
+            Ok(listener) => listeners.push(listener),
+            Err(error) => log.warn(format!("the data directory can't have a socket for the operator: {error}")),
+        }
+        // A client on this machine may have another working directory.
+        let shown = std::path::absolute(&data).unwrap_or_else(|_| data.clone());
+        self.options.config.directory = shown.to_string_lossy().into_owned();
+        let mut broker = self.broker()?;
+        let storage = directories.give_to(&mut broker);
+        prepare(&mut broker);
+        let Process { options, secured, signals, reload, page, .. } = self;
+        let shared = Shared { options: options.clone(), tls: secured.tls.clone(), signals, reload, pairing };
+        // An error here has nothing to do with the data directory or with clients: the process lacks threads or descriptors.
+        let run = || {
+            let mut driver = Driver::new(broker, shared, (listeners, addresses), storage)?;
+            if let Some(page) = page.take() {
+                http::serve(page, &options.http, &options.http_allowed, driver.connector(), data, log)?;
+            }
+            Ok((driver.run()?, driver.broker().returns_as_standby()))
+        };
+        run().map_err(|error: io::Error| halted(format!("cannot run the event loop: {error}")))
+    }
+}
+
+fn cannot_listen(address: &HttpAddress, error: &io::Error) -> Refusal {
+    let text = address.text().unwrap_or_default();
+    let sentence = format!("cannot listen on {text}: {error}; choose another address with --http, or --http off");
+    Refusal { exit_code: exit::CANNOT_LISTEN, sentence }
+}
+
+fn listen(address: &str) -> Result<Listener, Refusal> {
+    Listener::bind(address).map_err(|error| match error.kind() {
+        ErrorKind::InvalidInput => Refusal { exit_code: exit::USAGE, sentence: format!("--listen {address}: {error}") },
+        _ => Refusal {
+            exit_code: exit::CANNOT_LISTEN,
+            sentence: format!(
+                "cannot listen on {address}: {error}; stop what listens there or choose another with --listen"
+            ),
+        },
+    })
+}
