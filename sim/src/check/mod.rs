@@ -20,6 +20,7 @@
 //! | P12: a group of a whole topic is in each partition | `topic_groups.rs` |
 //! | P15: work queues and dead letters | `queues.rs` |
 //! | P15: acknowledgements and resets of share groups | `shares.rs` |
+//! | P19: a primary that returns keeps what only it has | `set_aside.rs` |
 //! | P21: all or nothing | `atomicity.rs` |
 //! | P22: space is freed | `space.rs` |
 //! | P24: readers get the one outcome of a Kafka transaction | `isolation.rs` |
@@ -45,6 +46,7 @@ pub(crate) mod recovery;
 mod refusals;
 pub(crate) mod removal;
 pub(crate) mod requests;
+pub(crate) mod set_aside;
 mod shares;
 pub(crate) mod space;
 pub(crate) mod survival;

@@ -15,6 +15,15 @@ const FIGURES: Figures = &[
     ("copiedAhead", "files copied ahead"),
 ];
 
+const OF_PAIR: Figures = &[
+    ("pairs", "pairs"),
+    ("switchOvers", "switch-overs"),
+    ("takeovers", "takeovers in a pair"),
+    ("keptPlace", "primaries that kept their place"),
+    ("standbyCrashes", "crashes of a standby"),
+    ("setAside", "messages set aside"),
+];
+
 const OF_DAMAGE: Figures = &[
     ("damaged", "files damaged"),
     ("healed", "files healed"),
@@ -29,6 +38,9 @@ pub(crate) struct Args {
     /// An object store, from which one machine takes over from another (P18, P19)
     #[arg(long)]
     store: bool,
+    /// Two machines that look after each other through an object store (P19)
+    #[arg(long, conflicts_with_all = ["store", "damage"])]
+    pair: bool,
     /// Flip, cut and remove files in any copy, also while they are healed (P20)
     #[arg(long, conflicts_with = "store")]
     damage: bool,
@@ -43,6 +55,8 @@ pub(crate) struct Args {
 pub(crate) fn run(args: Args) -> Result<Exit, String> {
     let (command, mut preset, with_transactions, figures) = if args.damage {
         ("copies --damage", Preset::DAMAGE, Preset::KAFKA_TRANSACTIONS_WITH_DAMAGE, OF_DAMAGE)
+    } else if args.pair {
+        ("copies --pair", Preset::STORE.with_pair(), Preset::KAFKA_TRANSACTIONS_WITH_STORE.with_pair(), OF_PAIR)
     } else if args.store {
         ("copies --store", Preset::STORE, Preset::KAFKA_TRANSACTIONS_WITH_STORE, FIGURES)
     } else {

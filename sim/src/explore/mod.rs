@@ -9,6 +9,7 @@
 //! | which effect fails, how, and which has met which fault | `trigger.rs`, `effects.rs`, `coverage.rs` |
 //! | how a process starts and ends | `process.rs` |
 //! | what happens to disks and machines | `disks.rs`, `takeover.rs`, `backup.rs`, `damage.rs`, `havoc/` |
+//! | two machines that look after each other | `pair.rs`, `partner.rs` |
 //! | what clients do in several steps | `episodes.rs`, `groups.rs`, `resident.rs`, `transactions.rs` |
 //! | malformed requests | `malformed.rs` |
 //! | interrupted recoveries, `verify` and `repair`, on a copy of the disk | `audit.rs` |
@@ -32,6 +33,8 @@ mod groups;
 mod havoc;
 mod malformed;
 mod network;
+mod pair;
+mod partner;
 mod plan;
 mod pressure;
 mod process;

@@ -116,6 +116,7 @@ impl World {
 
     /// Takes what the broker has printed and answered. Call it after each event, before any disk does more.
     pub(super) fn observe(&mut self) -> Flow {
+        self.partner_keeps_up()?;
         let now = self.machine.now();
         (self.history.now_ns, self.history.wall_ms) = (now.monotonic_ns, now.wall_ms);
         self.history.wall_max_ms = self.history.wall_max_ms.max(now.wall_ms);

@@ -21,11 +21,12 @@ pub struct Preset {
     without: &'static [Feature],
     hazards: &'static [Hazard],
     is_dense: bool,
+    has_pair: bool,
 }
 
 impl Preset {
     /// The seed decides everything.
-    pub const ANY: Preset = Preset { with: &[], without: &[], hazards: &[], is_dense: false };
+    pub const ANY: Preset = Preset { with: &[], without: &[], hazards: &[], is_dense: false, has_pair: false };
     /// One disk, with all that can happen to its effects.
     pub const ONE_DISK: Preset = Preset {
         hazards: &[Hazard::PowerLoss, Hazard::Kill, Hazard::IoError],
@@ -93,6 +94,11 @@ impl Preset {
         Preset { is_dense: true, ..self }
     }
 
+    /// The same where each seed with an object store has a pair, and often.
+    pub const fn with_pair(self) -> Preset {
+        Preset { has_pair: true, ..self }
+    }
+
     const fn on_one_disk(with: &'static [Feature]) -> Preset {
         Preset { with, without: &[Feature::Copies, Feature::Store], hazards: &[Hazard::PowerLoss], ..Preset::ANY }
     }
@@ -125,6 +131,8 @@ pub(super) struct Plan {
     pub(super) directories: usize,
     pub(super) needed: Needed,
     pub(super) has_store: bool,
+    /// The weight of the incident in which the machine gets a standby for a while.
+    pub(super) pair_weight: u32,
 }
 
 impl Plan {
@@ -170,7 +178,9 @@ impl Plan {
         // Those from Kafka's transactions on are frequent anyway.
         let favourites = ACTIONS.iter().take_while(|action| action.feature != Some(Feature::KafkaTransactions)).count();
         let long = u32::from(!preset.is_dense);
+        let has_pair = has_store && dice.percent_aside("a pair", if preset.has_pair { 100 } else { 40 });
         Plan {
+            pair_weight: u32::from(has_pair) * if preset.has_pair { 60 } else { 15 },
             is_dense: preset.is_dense,
             severity: dice.pick("severity", &[1, 1, 2, 4]),
             has_slow_forces: dice.percent("slow forces", 20),

@@ -79,7 +79,7 @@ impl World {
         fail("P22", format!("no start succeeds: {:?}", self.machine.ended))
     }
 
-    fn start(&mut self, is_disturbed: bool) -> Flow {
+    pub(super) fn start(&mut self, is_disturbed: bool) -> Flow {
         if is_disturbed
             && self.stats.starts > 0
             && self.dice.percent_aside("the power fails first", self.plan.against(Hazard::PowerLoss, 3))
@@ -134,7 +134,7 @@ impl World {
     }
 
     /// A process that has ended by itself must have had a reason.
-    fn judge_end(&mut self) -> Flow {
+    pub(super) fn judge_end(&mut self) -> Flow {
         let Some(ended) = self.machine.ended.take() else { return Ok(()) };
         self.note(format_args!("the process has ended: {ended:?}"));
         let (process, was_ready) = (self.history.process, self.process.ready.is_some());

@@ -2,6 +2,7 @@
 
 use super::coverage::{Phase, Sequences};
 use super::havoc::Extent;
+use super::partner::Partner;
 use super::plan::{Plan, Preset};
 use crate::check::survival::{Dropped, Survival};
 use crate::clients::{self, client::Client};
@@ -63,6 +64,8 @@ pub(super) struct World {
     /// How many machines there have been.
     pub(super) machines: u8,
     pub(super) standby: Option<Machine>,
+    /// The other machine, while the world has a pair.
+    pub(super) partner: Option<Partner>,
     pub(super) backup: Option<Backup>,
     pub(super) resident: Option<Resident>,
     pub(super) process: Process,
@@ -226,6 +229,7 @@ impl World {
             store: Store::new(&plan.disk),
             machines: 0,
             standby: None,
+            partner: None,
             backup: None,
             resident: None,
             process: Process::default(),

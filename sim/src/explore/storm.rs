@@ -77,6 +77,7 @@ const INCIDENTS: &[Incident] = &[
     incident("a wrong index", |it| it.plan.against(Hazard::Damage, 6), |it| it.quietly(World::change_index)),
     incident("a stranger", |it| it.plan.with(Feature::Users, 10), World::stranger_is_refused),
     incident("a scrub", |_| 4, World::begin_scrub),
+    incident("a pair", |it| it.plan.pair_weight, World::live_as_pair),
 ];
 
 impl World {

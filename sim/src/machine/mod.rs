@@ -1,9 +1,11 @@
 //! A process that serves from one of several directories, each on a disk of its own.
 
+mod pair;
 mod stall;
 mod store;
 mod tools;
 
+pub(crate) use pair::{Paired, Wire};
 pub use stall::Stall;
 pub use store::Store;
 
@@ -97,6 +99,8 @@ enum Process {
     Off,
     /// A standby copies what does not change any more.
     CopyingAhead(Box<Tool<u64>>),
+    /// The broker with which a process of a pair begins.
+    StandingBy(Box<Broker>),
     Choosing(Box<Chooser>),
     Serving {
         broker: Box<Broker>,
@@ -140,6 +144,8 @@ pub struct Machine {
     pub(crate) delays_next_until_ns: Option<u64>,
     /// Such completions, by their times.
     pub(crate) delayed: BTreeMap<(u64, EffectId), Event>,
+    /// `None`: its processes are started without `--pair`.
+    pub(crate) pair: Option<Paired>,
     process: Process,
     events: VecDeque<Event>,
     pub(crate) now: Now,
@@ -182,6 +188,7 @@ impl Machine {
             delayed: BTreeMap::new(),
             last_words: None,
             needed,
+            pair: None,
             process: Process::Off,
             events: VecDeque::new(),
             now: START_TIME,
@@ -194,10 +201,22 @@ impl Machine {
 
     /// Starts a process. A directory whose disk does not answer can't be used.
     pub fn start(&mut self) {
-        self.starts += 1;
         self.mutation.begin_process();
         self.files.clear();
         self.is_fenced = false;
+        (self.ended, self.halt, self.chosen) = (None, None, None);
+        if self.pair.is_some() {
+            self.begin_in_pair();
+        } else {
+            self.process = Process::Choosing(Box::new(Chooser::new(self.given())));
+            self.events.push_back(Event::Start);
+        }
+        self.handle_events();
+    }
+
+    /// What a start is told. Each gets other random bytes.
+    fn given(&mut self) -> Given {
+        self.starts += 1;
         let mut entropy = [self.random; 16];
         entropy[..4].copy_from_slice(&self.starts.to_be_bytes());
         self.config.entropy = entropy;
@@ -210,13 +229,7 @@ impl Machine {
             take_over: store.take_over,
             last_sign: None,
         });
-        let given = Given { directories: directories.collect(), needed: self.needed, entropy, store };
-        self.process = Process::Choosing(Box::new(Chooser::new(given)));
-        self.ended = None;
-        self.halt = None;
-        self.chosen = None;
-        self.events.push_back(Event::Start);
-        self.handle_events();
+        Given { directories: directories.collect(), needed: self.needed, entropy, store }
     }
 
     /// A standby on this machine copies ahead, until it is done or fails. Returns how many files it has copied.
@@ -326,6 +339,11 @@ impl Machine {
         runnable
     }
 
+    /// Whether the stall of this directory holds an effect back.
+    pub(crate) fn has_stalled_effect(&self, copy: CopyId) -> bool {
+        self.disk(copy).queued().any(|(id, _)| self.is_stalled(copy, id))
+    }
+
     fn is_stalled(&self, copy: CopyId, id: EffectId) -> bool {
         let Some(stall) = self.stalls.get(&copy) else { return false };
         self.directories[copy.0 as usize].disk.queued().any(|(of, effect)| of == id && stall.holds(effect))
@@ -389,11 +407,18 @@ impl Machine {
 
     /// Lets time pass until the process has something to do. Returns false if it has not asked for that.
     pub fn sleep(&mut self) -> bool {
-        let Process::Serving { broker, .. } = &self.process else { return false };
-        let Some(wake) = broker.next_wake() else { return false };
+        let Some(wake) = self.next_wake() else { return false };
         self.pass(wake.saturating_sub(self.now.monotonic_ns).max(1));
         self.handle_events();
         true
+    }
+
+    /// When the process wants to be woken.
+    pub(crate) fn next_wake(&self) -> Option<u64> {
+        match &self.process {
+            Process::Serving { broker, .. } | Process::StandingBy(broker) => broker.next_wake(),
+            _ => None,
+        }
     }
 
     /// Lets this time pass, in which no disk does anything.
@@ -517,11 +542,7 @@ impl Machine {
 
     fn handle_events(&mut self) {
         for _ in 0..EVENTS_MAX {
-            let now_ns = self.now.monotonic_ns;
-            let is_due = match &self.process {
-                Process::Serving { broker, .. } => broker.next_wake().is_some_and(|wake| wake <= now_ns),
-                _ => false,
-            };
+            let is_due = self.next_wake().is_some_and(|wake| wake <= self.now.monotonic_ns);
             let Some(event) = self.events.pop_front().or(is_due.then_some(Event::Wake)) else { return };
             self.handle(event);
         }
@@ -542,6 +563,10 @@ impl Machine {
                 broker.handle(self.now, event, &mut emitted);
                 Some(*first)
             }
+            Process::StandingBy(broker) => {
+                broker.handle(self.now, event, &mut emitted);
+                None
+            }
             Process::CopyingAhead(tool) => {
                 if let Some(ended) = tool.handle(self.now, event, &mut emitted) {
                     self.copied_ahead = ended.unwrap_or(0);
@@ -555,12 +580,14 @@ impl Machine {
                 let _switched = plimsoll_core::planted::switch_on(self.config.planted);
                 match chooser.handle(self.now, event, &mut emitted) {
                     Some(Ok(choice)) => self.serve(choice),
+                    Some(Err(sentence)) if self.pair.is_some() => self.refused_in_pair(sentence),
                     Some(Err(sentence)) => self.end(Ended::Refused(sentence)),
                     None => {}
                 }
                 None
             }
         };
+        self.note_link();
         if first.is_some() {
             emitted = self.mutate(emitted);
         }
@@ -624,6 +651,7 @@ impl Machine {
             Location::new(self.name_of(place), (place != self.store_id()).then_some(file_system))
         };
         broker.locate_copies(self.places().into_iter().map(locate).collect());
+        self.pair.iter_mut().for_each(|pair| pair.serve(&mut broker, &choice));
         self.process = Process::Serving { broker: Box::new(broker), first: choice.first };
         let disk = self.directories[choice.first.0 as usize].disk.clone();
         self.chosen = Some((choice, disk));
@@ -656,6 +684,7 @@ impl Machine {
                 self.halt = Some(halt.kind);
                 self.end(Ended::Halted(halt.reason));
             }
+            Effect::Stopped if matches!(self.process, Process::StandingBy(_)) => self.end_standing_by(),
             Effect::Stopped => self.end(Ended::Stopped),
             other => unreachable!("a disk carries out {other:?}"),
         }

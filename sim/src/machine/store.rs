@@ -5,10 +5,10 @@
 
 use crate::disk::{Choices, Options, Replay, SimDisk};
 use plimsoll_core::effect::EffectId;
-use plimsoll_core::engine::effect::{Effect, FileId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::engine::effect::{Effect, FileId, IoError, IoErrorKind, Outcome, Version};
 use plimsoll_core::engine::format::layout;
 use std::cell::RefCell;
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 
 /// The store itself.
@@ -16,14 +16,29 @@ pub struct Store {
     pub(super) stored: SimDisk,
     /// What a process had sent when it was killed. It can still arrive until another one claims the store.
     late: Option<SimDisk>,
+    /// It refuses every claim and change, as a full bucket does.
+    pub(crate) is_read_only: bool,
     claims: u64,
+    /// How often `stored` has changed.
+    writes: u64,
+    /// The last version that was told for each path, with the content.
+    versions: BTreeMap<String, (Version, Vec<u8>)>,
+    versions_told: u64,
 }
 
 impl Store {
     /// An empty store.
     pub fn new(options: &Options) -> Rc<RefCell<Store>> {
         let stored = SimDisk::new(Options { root_is_new: false, ..options.clone() });
-        Rc::new(RefCell::new(Store { stored, late: None, claims: 0 }))
+        Rc::new(RefCell::new(Store {
+            stored,
+            late: None,
+            is_read_only: false,
+            claims: 0,
+            writes: 0,
+            versions: BTreeMap::new(),
+            versions_told: 0,
+        }))
     }
 
     /// What was sent and is under way may arrive now.
@@ -33,7 +48,23 @@ impl Store {
                 == 0
         {
             self.stored = late;
+            self.writes += 1;
         }
+    }
+
+    /// Promises as much as the content allows, so a standby skips all that it may.
+    fn version_of(&mut self, path: String, content: Vec<u8>) -> Version {
+        let before = self.versions.get(&path);
+        if let Some((version, _)) = before.filter(|(_, old)| *old == content) {
+            return *version;
+        }
+        self.versions_told += 1;
+        let filled = content.iter().rposition(|byte| *byte != 0).map_or(0, |last| last as u64 + 1);
+        let grown = before.filter(|(version, old)| content.starts_with(&old[..version.filled as usize]));
+        let generation = grown.map_or(self.versions_told, |(version, _)| version.generation);
+        let version = Version { generation, change: self.versions_told, filled };
+        self.versions.insert(path, (version, content));
+        version
     }
 }
 
@@ -102,6 +133,7 @@ impl Access {
     ) -> Option<Result<Outcome, IoError>> {
         let (id, effect) = self.queue.pop_front().expect("an effect was submitted");
         let closes = matches!(effect, Effect::CloseFile { .. });
+        let fails = fails.or((self.store.borrow().is_read_only && changes(&effect)).then_some(false));
         let result = match fails {
             Some(false) if !closes => Err(error(IoErrorKind::Other, "the store refuses")),
             _ => self.carry_out(id, effect, choices),
@@ -121,7 +153,7 @@ impl Access {
 
     fn carry_out(&mut self, id: EffectId, effect: Effect, choices: &mut dyn Choices) -> Result<Outcome, IoError> {
         match effect {
-            Effect::Claim => {
+            Effect::Claim | Effect::ClaimUnused => {
                 let mut store = self.store.borrow_mut();
                 if self.known != Some(store.claims) {
                     return Err(error(IoErrorKind::Superseded, "another process has claimed the store"));
@@ -131,6 +163,21 @@ impl Access {
                 self.read_anew(choices);
                 self.claim = self.known;
                 Ok(Outcome::Done)
+            }
+            Effect::LastWrite => {
+                let mut store = self.store.borrow_mut();
+                store.settle(choices);
+                Ok(Outcome::LastWrite((store.claims > 0).then(|| format!("{} {}", store.claims, store.writes))))
+            }
+            Effect::Version { file } => {
+                // It fails if the file was open before the claim was lost.
+                self.seen.read_range(file, 0, 0)?;
+                let path = self.seen.path_of(file).expect("nobody else changes what this process sees");
+                let content = self.seen.read_file(&path).expect("it has this path");
+                let is_unknown =
+                    choices.choose(16, format_args!("the store knows the version"), &|it| it.to_string()) == 1;
+                let version = self.store.borrow_mut().version_of(path, content);
+                Ok(Outcome::Version((!is_unknown).then(|| Box::new(version))))
             }
             Effect::Compare { file, position, bytes } => {
                 Ok(Outcome::Compared(self.seen.read_range(file, position, bytes.len() as u64)? == bytes))
@@ -162,7 +209,9 @@ impl Access {
                 self.seen.settle_names();
                 let mut stores = || choices.choose(8, format_args!("the store keeps it"), &|it| it.to_string()) == 0;
                 if is_force || stores() {
-                    self.store.borrow_mut().stored = self.seen.clone();
+                    let mut store = self.store.borrow_mut();
+                    store.stored = self.seen.clone();
+                    store.writes += 1;
                 }
                 result
             }
@@ -191,6 +240,21 @@ impl Access {
             store.late = Some(self.seen);
         }
     }
+}
+
+fn changes(effect: &Effect) -> bool {
+    use Effect::{CloseFile, Compare, DropCache, LastWrite, List, Open, Read, Version};
+    !matches!(
+        effect,
+        List { .. }
+            | Open { .. }
+            | Read { .. }
+            | Compare { .. }
+            | Version { .. }
+            | LastWrite
+            | DropCache { .. }
+            | CloseFile { .. }
+    )
 }
 
 fn error(kind: IoErrorKind, detail: &str) -> IoError {

@@ -1,0 +1,359 @@
+//! For a while the machine has a standby, and the two take turns without an operator (P19).
+
+use super::partner::Partner;
+use super::state::{Flow, MILLIS, World, fail};
+use crate::check::set_aside::Answered;
+use crate::clients::LINE;
+use crate::driver::advance_to;
+use crate::feature::Hazard;
+use crate::machine::{Condition, Ended, Machine, Paired, Stall, Wire};
+use plimsoll_core::engine::effect::{CopyId, HaltKind};
+use plimsoll_core::engine::protocol::Level;
+
+/// How long a takeover may take: after an order, after a failure that the link shows, and at worst.
+const ORDERED_MS: u64 = 2_000;
+const QUICK_MS: u64 = 10_000;
+const SLOW_MS: u64 = 120_000;
+/// Longer than every wait of a standby.
+const OUTAGE_MS: u64 = 100_000;
+/// Longer than the pause between two updates of the standby's mirror, and than a row of takeovers lasts.
+const SETTLED_MS: u64 = 65_000;
+
+type Round = fn(&mut World) -> Flow;
+
+const ROUNDS: [(&str, u32, Round); 11] = [
+    ("a switch-over", 4, World::switch_over),
+    ("a stop", 2, World::hand_over_at_stop),
+    ("the primary is lost", 5, World::primary_is_lost),
+    ("the primary is cut off", 4, World::primary_is_cut_off),
+    ("the primary loses the store", 2, World::primary_loses_store),
+    ("the primary freezes", 2, World::primary_freezes),
+    ("its disk hangs", 2, World::primary_disk_hangs),
+    ("the primary restarts", 3, World::primary_restarts),
+    ("the link is cut", 1, World::link_is_cut),
+    ("the store fails for both", 2, World::store_fails_for_both),
+    ("the standby restarts", 1, World::standby_restarts),
+];
+
+impl World {
+    pub(super) fn live_as_pair(&mut self) -> Flow {
+        let scope = self.dice.scope.clone();
+        self.recover_fully()?;
+        self.wait(self.replacement_ms())?;
+        let was_calm = std::mem::replace(&mut self.is_calm, true);
+        self.history.count("pairs");
+        self.restart_with(Some(Paired::new()))?;
+        let mut machine = self.new_machine();
+        machine.pair = Some(Paired::new());
+        self.partner = Some(Partner { machine, wire: Wire::default(), changes_until_crash: None, is_down: false });
+        self.partner_may_crash();
+        self.pair_becomes_ready()?;
+        let mut quick_rounds = 0;
+        for number in 1..=self.dice.pick("rounds", &[1, 2, 2, 4]) {
+            self.dice.scope = format!("{scope}, round {number}");
+            self.clients_act_meanwhile(&[5, 0, 20])?;
+            // After more takeovers in a row the standby waits longer.
+            quick_rounds += 1;
+            if quick_rounds > 2 || self.dice.percent("a quiet minute", 30) {
+                self.wait(SETTLED_MS)?;
+                quick_rounds = 1;
+            }
+            self.pair_becomes_ready()?;
+            self.dice.scope = format!("{scope}, round {number}, then");
+            self.clients_act_meanwhile(&[5, 0, 20])?;
+            let name = self.dice.weighted("what happens", &ROUNDS.map(|(name, weight, _)| (name, weight)));
+            self.note(format_args!("round {number}: {name}"));
+            let (_, _, round) = ROUNDS.iter().find(|(other, ..)| *other == name).expect("it is one of them");
+            round(self)?;
+            self.pair_becomes_ready()?;
+        }
+        self.dice.scope = scope;
+        self.partner = None;
+        self.restart_with(None)?;
+        self.is_calm = was_calm;
+        Ok(())
+    }
+
+    fn restart_with(&mut self, pair: Option<Paired>) -> Flow {
+        self.stop()?;
+        self.machine.pair = pair;
+        self.serve()
+    }
+
+    fn partner(&mut self) -> &mut Partner {
+        self.partner.as_mut().expect("the world has a pair")
+    }
+
+    fn has_successor(&self) -> bool {
+        self.partner.as_ref().is_some_and(Partner::has_begun_to_serve)
+    }
+
+    /// Returns whether it may.
+    fn partner_may_crash(&mut self) -> bool {
+        let crashes = self.dice.percent("the partner loses power", 30);
+        let changes = crashes.then(|| self.dice.pick("within so many changes", &[30, 8, 100, 400]));
+        self.partner().changes_until_crash = changes.map(|changes| self.dice.below("after", changes) as u32);
+        crashes
+    }
+
+    /// All faults end, and then a takeover becomes possible again (P22).
+    fn pair_becomes_ready(&mut self) -> Flow {
+        self.mend_pair();
+        let is_ready = |machine: &Machine| machine.pair_status().is_some_and(|status| status.obstacle.is_empty());
+        let are_ready = |world: &World| {
+            let standby = &world.partner.as_ref().expect("the world has a pair").machine;
+            world.are_copies_complete() && is_ready(&world.machine) && is_ready(standby) && standby.first().is_none()
+        };
+        self.run_until(SLOW_MS, |world| are_ready(world) || world.has_successor())?;
+        self.has_kept_place("nothing has failed")?;
+        if !are_ready(self) {
+            let (primary, standby) = (self.machine.pair_status(), self.partner().machine.pair_status());
+            return fail("P22", format!("the pair does not become ready: {primary:?}, and {standby:?}"));
+        }
+        self.partner().changes_until_crash = None;
+        Ok(())
+    }
+
+    fn mend_pair(&mut self) {
+        self.mend_copies();
+        self.store.borrow_mut().is_read_only = false;
+        let partner = self.partner();
+        (partner.wire.is_cut, partner.is_down) = (false, false);
+        for place in partner.machine.places() {
+            partner.machine.set_condition(place, Condition::Works);
+            partner.machine.stall(place, None);
+        }
+    }
+
+    fn has_kept_place(&mut self, although: &str) -> Flow {
+        self.history.excuses.check("P19");
+        if self.has_successor() || !self.is_serving() {
+            return fail("P19", format!("{although}, and the primary loses its place: {:?}", self.machine.ended));
+        }
+        Ok(())
+    }
+
+    // ---- the primary hands over ----
+
+    fn switch_over(&mut self) -> Flow {
+        let operator = self.machine.connect();
+        self.history.process.is_stopping = true;
+        let reply = self.command(operator, "SWITCHOVER")?;
+        if !reply.starts_with("SWITCHING ") {
+            return fail("P22", format!("the pair is ready, and a switch-over is answered {reply:?}"));
+        }
+        self.finish_handover(true)
+    }
+
+    fn hand_over_at_stop(&mut self) -> Flow {
+        self.history.process.is_stopping = true;
+        self.machine.stop();
+        self.finish_handover(false)
+    }
+
+    fn finish_handover(&mut self, returns_at_once: bool) -> Flow {
+        self.strike(Hazard::Stop, format_args!("the primary hands over"));
+        self.history.count("switch-overs");
+        let is_disturbed = self.partner_may_crash();
+        self.observe()?;
+        // The store stays behind for as long as the broker lets it.
+        self.until_quiet(Some(self.primary()))?;
+        self.expect("the primary stops", |world| !world.machine.is_running())?;
+        if self.machine.ended != Some(Ended::Stopped) {
+            return fail("P19", format!("a switch-over ends with {:?}", self.machine.ended));
+        }
+        self.clear_away_process();
+        self.history.replicated_before = self.history.tick();
+        if returns_at_once {
+            self.judge_end()?;
+            self.start(false)?;
+        }
+        self.machines_change_places(if is_disturbed { SLOW_MS } else { ORDERED_MS }, returns_at_once && is_disturbed)
+    }
+
+    // ---- the primary fails ----
+
+    fn primary_is_lost(&mut self) -> Flow {
+        let hazard = self.dice.pick("how", &[Hazard::PowerLoss, Hazard::Kill]);
+        self.partner().wire.is_cut = hazard == Hazard::PowerLoss;
+        self.crash(hazard);
+        self.standby_takes_over(QUICK_MS)
+    }
+
+    fn primary_is_cut_off(&mut self) -> Flow {
+        self.partner().wire.is_cut = true;
+        self.serve_without_store()?;
+        self.standby_takes_over(QUICK_MS)
+    }
+
+    fn primary_loses_store(&mut self) -> Flow {
+        self.serve_without_store()?;
+        self.standby_takes_over(SLOW_MS)
+    }
+
+    fn serve_without_store(&mut self) -> Flow {
+        let condition = self.dice.pick("the store", &[Condition::Hangs, Condition::Fails]);
+        self.machine.set_condition(self.machine.store_id(), condition);
+        self.process.is_hindered = true;
+        self.strike(Hazard::BrokenCopy, format_args!("the primary does not reach the store"));
+        self.publish_durably()?;
+        let scope = format!("{}, alone", self.dice.scope);
+        let scope = std::mem::replace(&mut self.dice.scope, scope);
+        self.clients_act_meanwhile(&[5, 0, 12])?;
+        self.dice.scope = scope;
+        Ok(())
+    }
+
+    fn publish_durably(&mut self) -> Flow {
+        for log in self.addressable_logs() {
+            let call = self.plain_publish(log, Level::Durable);
+            self.send(LINE, call)?;
+        }
+        self.until_quiet(None)
+    }
+
+    fn primary_freezes(&mut self) -> Flow {
+        self.strike(Hazard::BrokenCopy, format_args!("the primary freezes"));
+        self.disconnect_all();
+        self.partner().wire.is_cut = true;
+        let end_ns = self.now_ns() + QUICK_MS * MILLIS;
+        while !self.has_successor() && self.now_ns() < end_ns {
+            let next_ns = self.now_ns() + 10 * MILLIS;
+            advance_to(&mut self.machine.now, next_ns);
+            self.partner_keeps_up()?;
+        }
+        self.machines_change_places(0, false)
+    }
+
+    fn primary_disk_hangs(&mut self) -> Flow {
+        let (primary, stall) = (self.primary(), self.dice.pick("for", &[Stall::Forces, Stall::Changes]));
+        self.machine.stall(primary, Some(stall));
+        self.process.is_hindered = true;
+        self.strike(Hazard::BrokenCopy, format_args!("the primary's disk hangs"));
+        self.publish_durably()?;
+        self.wait(100)?;
+        if !self.machine.has_stalled_effect(primary) {
+            return Ok(());
+        }
+        self.disconnect_all();
+        self.standby_takes_over(QUICK_MS)
+    }
+
+    fn standby_takes_over(&mut self, within_ms: u64) -> Flow {
+        let is_disturbed = self.partner_may_crash();
+        // Each crash makes the standby wait as one that never heard the primary.
+        self.machines_change_places(if is_disturbed { 2 * SLOW_MS } else { within_ms }, false)
+    }
+
+    // ---- the primary keeps its place ----
+
+    fn primary_restarts(&mut self) -> Flow {
+        let hazard = self.dice.pick("how", &[Hazard::Kill, Hazard::PowerLoss]);
+        self.crash(hazard);
+        // The later ones race with the takeover.
+        let after_ms = self.dice.pick("after ms", &[0, 1_500, 4_000, 4_250, 4_500, 4_750, 5_000, 5_250]);
+        let end_ns = self.now_ns() + after_ms * MILLIS;
+        while self.now_ns() < end_ns && !self.has_successor() {
+            self.idle_until(end_ns)?;
+        }
+        if !self.has_successor() {
+            self.start(false)?;
+        }
+        if after_ms > 2_000 {
+            return self.machines_change_places(SLOW_MS, true);
+        }
+        self.keeps_place_for(QUICK_MS, "the primary restarts at once")
+    }
+
+    fn link_is_cut(&mut self) -> Flow {
+        self.partner().wire.is_cut = true;
+        self.keeps_place_for(OUTAGE_MS, "only the link is cut")
+    }
+
+    fn store_fails_for_both(&mut self) -> Flow {
+        if self.dice.percent("only for changes", 40) {
+            self.store.borrow_mut().is_read_only = true;
+            self.process.is_hindered = true;
+        } else {
+            let standby = &mut self.partner().machine;
+            standby.set_condition(standby.store_id(), Condition::Fails);
+            self.partner().wire.is_cut = self.dice.percent("the link too", 50);
+            self.serve_without_store()?;
+        }
+        self.keeps_place_for(OUTAGE_MS, "the store fails for both")
+    }
+
+    fn standby_restarts(&mut self) -> Flow {
+        let mut partner = self.partner.take().expect("the world has a pair");
+        self.crash_partner(&mut partner.machine);
+        self.partner = Some(partner);
+        self.partner_may_crash();
+        Ok(())
+    }
+
+    fn keeps_place_for(&mut self, ms: u64, although: &str) -> Flow {
+        self.run_until(ms, World::has_successor)?;
+        self.history.count("primaries that kept their place");
+        self.has_kept_place(although)
+    }
+
+    // ---- the change ----
+
+    /// Waits for the standby, and moves the clients to it. `may_stay`: or until the old primary is back in its place.
+    fn machines_change_places(&mut self, within_ms: u64, may_stay: bool) -> Flow {
+        let end_ns = self.now_ns() + within_ms * MILLIS;
+        self.process.is_hindered |= may_stay;
+        let stays = |world: &World| {
+            let standby = world.partner.as_ref().and_then(|partner| partner.machine.pair_status());
+            may_stay
+                && world.is_serving()
+                && world.are_copies_complete()
+                && standby.is_some_and(|it| it.obstacle.is_empty())
+        };
+        while !self.has_successor() {
+            if stays(self) {
+                return Ok(());
+            }
+            if self.now_ns() >= end_ns {
+                let standby = self.partner().machine.pair_status();
+                return fail("P22", format!("the standby does not take over in time: {standby:?}"));
+            }
+            if self.machine.is_running() {
+                self.run_until(100, World::has_successor)?;
+            } else if may_stay && self.machine.halt == Some(HaltKind::Superseded) {
+                self.clear_away_process();
+                self.start(false)?;
+            } else {
+                self.disconnect_all();
+                self.idle_until(end_ns)?;
+            }
+        }
+        self.move_to_partner()
+    }
+
+    fn move_to_partner(&mut self) -> Flow {
+        self.strike(Hazard::LostDisk, format_args!("the other machine has taken over"));
+        self.history.count("takeovers in a pair");
+        self.history.count("starts");
+        self.disconnect_all();
+        let answered = Answered::in_history(&self.history);
+        self.expected = Some(self.replicated_survives("P19"));
+        let Partner { mut machine, wire, .. } = self.partner.take().expect("the world has a pair");
+        advance_to(&mut machine.now, self.now_ns());
+        let old = self.move_to(machine);
+        let is_down = !old.is_running();
+        self.partner = Some(Partner { machine: old, wire, changes_until_crash: None, is_down });
+        self.serve()?;
+        let new = self.disk().clone();
+        self.dice.scope = format!("{}, the return", self.dice.scope);
+        self.clients_act_meanwhile(&[0, 5, 20])?;
+        self.partner_may_crash();
+        self.pair_becomes_ready()?;
+        let returned = &self.partner.as_ref().expect("it is back").machine;
+        let old = returned.pair.as_ref().and_then(|pair| pair.left_behind.as_ref()).expect("it has served");
+        self.history.excuses.check("P19");
+        let count = answered.are_kept(old, &new, returned.disk(CopyId(0)))?;
+        *self.history.census.entry("messages set aside").or_default() += count;
+        Ok(())
+    }
+}

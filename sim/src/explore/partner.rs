@@ -1,0 +1,89 @@
+//! The machine of a pair that the clients don't use. It runs beside the world's machine, and never lags behind it.
+
+use super::state::{Flow, MILLIS, World, fail};
+use crate::disk::{EffectKind, Replay};
+use crate::machine::{Ended, Machine, Wire};
+use crate::trace::Lane;
+use plimsoll_core::engine::effect::HaltKind;
+
+pub(super) struct Partner {
+    pub(super) machine: Machine,
+    pub(super) wire: Wire,
+    /// Its power fails after so many more effects that change a disk or the store.
+    pub(super) changes_until_crash: Option<u32>,
+    /// It was the primary, and is not started again yet.
+    pub(super) is_down: bool,
+}
+
+impl Partner {
+    /// When the world has to stop idling for it.
+    pub(super) fn next_turn_ns(&self, now_ns: u64) -> u64 {
+        let is_busy = !self.has_begun_to_serve() && !self.machine.runnable().is_empty();
+        let wake_ns = self.machine.next_wake().filter(|_| !self.has_begun_to_serve());
+        if is_busy { now_ns + MILLIS } else { wake_ns.map_or(u64::MAX, |wake_ns| wake_ns.max(now_ns + 1)) }
+    }
+
+    /// From then on it waits, so that the world sees its whole start.
+    pub(super) fn has_begun_to_serve(&self) -> bool {
+        self.machine.chosen.is_some()
+    }
+}
+
+impl World {
+    pub(super) fn partner_keeps_up(&mut self) -> Flow {
+        let Some(mut partner) = self.partner.take() else { return Ok(()) };
+        let kept_up = self.run_partner(&mut partner);
+        self.partner = Some(partner);
+        kept_up
+    }
+
+    fn run_partner(&mut self, partner: &mut Partner) -> Flow {
+        while !partner.has_begun_to_serve() {
+            partner.wire.carry(&mut self.machine, &mut partner.machine);
+            for report in std::mem::take(&mut partner.machine.reports) {
+                self.trace.note(self.now_ns(), Lane::Broker, format_args!("the partner: {report}"));
+            }
+            if !partner.machine.is_running() && !partner.is_down {
+                self.restart_partner(partner)?;
+            }
+            let (now_ns, own_ns) = (self.now_ns(), partner.machine.now.monotonic_ns);
+            if own_ns >= now_ns || partner.has_begun_to_serve() {
+                break;
+            }
+            let Some(effect) = partner.machine.runnable().into_iter().min_by_key(|(_, id)| *id) else {
+                let wake_ns = partner.machine.next_wake().map_or(now_ns, |wake_ns| wake_ns.clamp(own_ns + 1, now_ns));
+                partner.machine.wait(wake_ns - own_ns);
+                continue;
+            };
+            let reads = [EffectKind::List, EffectKind::Open, EffectKind::Read, EffectKind::Close];
+            let is_change = partner.machine.kind_of(effect).is_some_and(|kind| !reads.contains(&kind));
+            partner.machine.execute(effect);
+            if let Some(left) = partner.changes_until_crash.filter(|_| is_change && partner.machine.first().is_none()) {
+                partner.changes_until_crash = left.checked_sub(1);
+                if left == 0 {
+                    self.crash_partner(&mut partner.machine);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn crash_partner(&mut self, machine: &mut Machine) {
+        let when = format!("{}, the partner", self.dice.scope);
+        self.note(format_args!("THE PARTNER LOSES POWER"));
+        self.history.count("crashes of a standby");
+        machine.lose_power(&mut self.dice.loss(&when));
+    }
+
+    /// Only a fence and a switch-over end a process of the partner.
+    fn restart_partner(&mut self, partner: &mut Partner) -> Flow {
+        let machine = &mut partner.machine;
+        let ended = machine.ended.take();
+        if !matches!(ended, None | Some(Ended::Stopped)) && machine.halt != Some(HaltKind::Superseded) {
+            return fail("P19", format!("the other machine of the pair does not go on: {ended:?}"));
+        }
+        machine.kill(&mut Replay::default());
+        machine.start();
+        Ok(())
+    }
+}

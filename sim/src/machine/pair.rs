@@ -1,0 +1,197 @@
+//! A machine of a pair: the steps of its process, as in `realfs/src/server/pair.rs`, and the link to the other one.
+
+use super::{Ended, Machine, Process, Reach};
+use crate::disk::{Replay, SimDisk};
+use plimsoll_core::engine::broker::Broker;
+use plimsoll_core::engine::copies::{Choice, Chooser, Succession};
+use plimsoll_core::engine::effect::CopyId;
+use plimsoll_core::engine::event::{Event, LinkEvent};
+use plimsoll_core::engine::pair::{Decision, LinkTarget, PairStatus, TAKEOVER_AFTER_MS_MIN};
+
+/// What a machine has because it is in a pair.
+pub(crate) struct Paired {
+    succession: Succession,
+    /// How many brokers it has had. Each gets a connection of its own.
+    brokers: u32,
+    target: Option<LinkTarget>,
+    outbox: Option<Vec<u8>>,
+    /// The directory from which the last process has served.
+    first: Option<CopyId>,
+    /// That directory as the next process has found it.
+    pub(crate) left_behind: Option<SimDisk>,
+    last_refusal: Option<String>,
+    has_decided_to_serve: bool,
+}
+
+impl Paired {
+    pub(crate) fn new() -> Paired {
+        Paired {
+            succession: Succession::new(Vec::new()),
+            brokers: 0,
+            target: None,
+            outbox: None,
+            first: None,
+            left_behind: None,
+            last_refusal: None,
+            has_decided_to_serve: false,
+        }
+    }
+
+    pub(super) fn serve(&mut self, broker: &mut Broker, choice: &Choice) {
+        broker.serve_in_pair(choice, &self.succession);
+        self.first = Some(choice.first);
+        self.begin_broker();
+    }
+
+    fn begin_broker(&mut self) {
+        self.brokers += 1;
+        (self.target, self.outbox) = (None, None);
+    }
+}
+
+impl Machine {
+    fn paired(&mut self) -> &mut Paired {
+        self.pair.as_mut().expect("it is in a pair")
+    }
+
+    pub(super) fn begin_in_pair(&mut self) {
+        let left_behind = self.paired().first.take().map(|first| self.disk(first).clone());
+        let succession = Succession::new(vec![format!("machine{}:7719", self.random)]);
+        let pair = self.paired();
+        (pair.succession, pair.last_refusal) = (succession, None);
+        pair.left_behind = left_behind.or(pair.left_behind.take());
+        self.stand_by();
+    }
+
+    fn stand_by(&mut self) {
+        let given = self.given();
+        let mut broker = Broker::new(self.config.clone()).expect("a valid configuration");
+        broker.stand_by(given, self.paired().succession.clone(), TAKEOVER_AFTER_MS_MIN, false);
+        self.paired().begin_broker();
+        self.begin_step(Process::StandingBy(Box::new(broker)));
+    }
+
+    pub(super) fn end_standing_by(&mut self) {
+        let Process::StandingBy(broker) = &self.process else { unreachable!("it stands by") };
+        match broker.decision().cloned() {
+            None => self.end(Ended::Stopped),
+            Some(Decision::Refuse(sentence)) => self.end(Ended::Refused(sentence)),
+            Some(decision) => {
+                self.paired().has_decided_to_serve = decision == Decision::Serve;
+                let chooser = Chooser::in_pair(self.given(), self.paired().succession.clone());
+                self.begin_step(Process::Choosing(Box::new(chooser)));
+            }
+        }
+    }
+
+    /// The other machine may have been faster.
+    pub(super) fn refused_in_pair(&mut self, sentence: String) {
+        let pair = self.paired();
+        if pair.last_refusal.replace(sentence.clone()).as_ref() == Some(&sentence) && pair.has_decided_to_serve {
+            return self.end(Ended::Refused(sentence));
+        }
+        self.stand_by();
+    }
+
+    /// Each step opens the directories and the store anew.
+    fn begin_step(&mut self, process: Process) {
+        self.directories.iter_mut().for_each(|of| of.disk.kill(&mut Replay::default()));
+        self.store.iter_mut().for_each(Reach::begin_process);
+        self.events.clear();
+        self.process = process;
+        self.events.push_back(Event::Start);
+    }
+
+    /// Call this after each event. The last message of a broker is still sent after its end.
+    pub(super) fn note_link(&mut self) {
+        let (Process::Serving { broker, .. } | Process::StandingBy(broker)) = &mut self.process else { return };
+        let Some(pair) = &mut self.pair else { return };
+        let (target, message) = broker.link();
+        if pair.target.as_ref() != target {
+            pair.target = target.cloned();
+        }
+        pair.outbox = message.or(pair.outbox.take());
+    }
+
+    /// `None`: no broker runs.
+    pub(crate) fn pair_status(&self) -> Option<PairStatus> {
+        let (Process::Serving { broker, .. } | Process::StandingBy(broker)) = &self.process else { return None };
+        broker.pair_status()
+    }
+
+    /// Which broker of which machine this is, and what it wants of the link.
+    fn link_end(&self) -> Option<(LinkEnd, &LinkTarget)> {
+        let has_broker = matches!(self.process, Process::Serving { .. } | Process::StandingBy(_));
+        let pair = self.pair.as_ref().filter(|_| has_broker)?;
+        Some((LinkEnd { machine: self.random, broker: pair.brokers }, pair.target.as_ref()?))
+    }
+
+    fn tell_link(&mut self, event: LinkEvent) {
+        self.events.push_back(Event::Link(event));
+        self.handle_events();
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct LinkEnd {
+    machine: u8,
+    broker: u32,
+}
+
+/// The link between two machines.
+#[derive(Default)]
+pub(crate) struct Wire {
+    /// Nothing gets through, not even the refusal of a connection.
+    pub(crate) is_cut: bool,
+    /// The broker that has dialled, and the one that has accepted.
+    connection: Option<[LinkEnd; 2]>,
+    /// The broker that has got through last, until it is told that nobody listens any more.
+    has_reached: Option<LinkEnd>,
+}
+
+impl Wire {
+    /// Carries what the two have to say.
+    pub(crate) fn carry(&mut self, one: &mut Machine, other: &mut Machine) {
+        if self.is_cut {
+            (self.connection, one.paired().outbox, other.paired().outbox) = (None, None, None);
+            return;
+        }
+        // A question and its answer.
+        for _ in 0..2 {
+            self.deliver(one, other);
+            self.deliver(other, one);
+        }
+        if !self.dial(one, other) && !self.dial(other, one) {
+            self.connection = None;
+        }
+    }
+
+    fn deliver(&self, from: &mut Machine, to: &mut Machine) {
+        let Some(message) = from.paired().outbox.take() else { return };
+        let sender = LinkEnd { machine: from.random, broker: from.paired().brokers };
+        let receiver = to.link_end().map(|(end, _)| end);
+        if self.connection.is_some_and(|ends| ends.contains(&sender) && receiver.is_some_and(|it| ends.contains(&it))) {
+            to.tell_link(LinkEvent::Received(message));
+        }
+    }
+
+    /// Returns whether there is a connection in this direction.
+    fn dial(&mut self, from: &mut Machine, to: &mut Machine) -> bool {
+        let Some((dialler, LinkTarget { key, addresses: Some(addresses) })) = from.link_end() else { return false };
+        let is_named = addresses.contains(&format!("machine{}:7719", to.random));
+        let accepts = |(_, target): &(LinkEnd, &LinkTarget)| target.key == *key && target.addresses.is_none();
+        let Some((acceptor, _)) = to.link_end().filter(accepts).filter(|_| is_named) else {
+            if !to.is_running() && self.has_reached.take() == Some(dialler) {
+                from.tell_link(LinkEvent::Refused);
+            }
+            return false;
+        };
+        if self.connection.replace([dialler, acceptor]) != Some([dialler, acceptor]) {
+            self.has_reached = Some(dialler);
+            for machine in [from, to] {
+                machine.tell_link(LinkEvent::Connected { own_address: format!("machine{}:7717", machine.random) });
+            }
+        }
+        true
+    }
+}
