@@ -140,7 +140,11 @@ impl World {
             let lacks_code = is_sharing && (!process.has_served_shares || process.had_io_error);
             let excuse =
                 Excuse::EvictedClient.when(self.process.evicts_clients).or(Excuse::NoErrorCode.when(lacks_code));
-            if self.machine.is_running() && !process.is_stopping && self.history.excuses.must_check("P14", excuse) {
+            // A Kafka client that may know of no standby is made to ask for Metadata again.
+            let learns_of_standby = client.codec.protocol() == Feature::Kafka
+                && self.partner.as_ref().is_some_and(|partner| connection <= partner.alone_up_to);
+            let is_expected = !self.machine.is_running() || process.is_stopping || learns_of_standby;
+            if !is_expected && self.history.excuses.must_check("P14", excuse) {
                 return fail("P14", format!("the broker closes the connection of {}", client.name));
             }
             self.disconnect(number);

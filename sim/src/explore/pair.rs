@@ -45,7 +45,7 @@ impl World {
         self.restart_with(Some(Paired::new()))?;
         let mut machine = self.new_machine();
         machine.pair = Some(Paired::new());
-        self.partner = Some(Partner { machine, wire: Wire::default(), changes_until_crash: None, is_down: false });
+        self.partner = Some(Partner::new(machine, Wire::default()));
         self.partner_may_crash();
         self.pair_becomes_ready()?;
         let mut quick_rounds = 0;
@@ -342,7 +342,7 @@ impl World {
         advance_to(&mut machine.now, self.now_ns());
         let old = self.move_to(machine);
         let is_down = !old.is_running();
-        self.partner = Some(Partner { machine: old, wire, changes_until_crash: None, is_down });
+        self.partner = Some(Partner { is_down, ..Partner::new(old, wire) });
         self.serve()?;
         let new = self.disk().clone();
         self.dice.scope = format!("{}, the return", self.dice.scope);

@@ -4,7 +4,7 @@ use super::state::{Flow, MILLIS, World, fail};
 use crate::disk::{EffectKind, Replay};
 use crate::machine::{Ended, Machine, Wire};
 use crate::trace::Lane;
-use plimsoll_core::engine::effect::HaltKind;
+use plimsoll_core::engine::effect::{ConnectionId, HaltKind};
 
 pub(super) struct Partner {
     pub(super) machine: Machine,
@@ -13,9 +13,15 @@ pub(super) struct Partner {
     pub(super) changes_until_crash: Option<u32>,
     /// It was the primary, and is not started again yet.
     pub(super) is_down: bool,
+    /// The primary's connections up to this one are from a time without a standby.
+    pub(super) alone_up_to: ConnectionId,
 }
 
 impl Partner {
+    pub(super) fn new(machine: Machine, wire: Wire) -> Partner {
+        Partner { machine, wire, changes_until_crash: None, is_down: false, alone_up_to: ConnectionId(u64::MAX) }
+    }
+
     /// When the world has to stop idling for it.
     pub(super) fn next_turn_ns(&self, now_ns: u64) -> u64 {
         let is_busy = !self.has_begun_to_serve() && !self.machine.runnable().is_empty();
@@ -38,6 +44,9 @@ impl World {
     }
 
     fn run_partner(&mut self, partner: &mut Partner) -> Flow {
+        if self.machine.pair_status().is_none_or(|status| !status.obstacle.is_empty()) {
+            partner.alone_up_to = self.machine.last_connection();
+        }
         while !partner.has_begun_to_serve() {
             partner.wire.carry(&mut self.machine, &mut partner.machine);
             for report in std::mem::take(&mut partner.machine.reports) {

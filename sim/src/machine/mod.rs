@@ -448,6 +448,10 @@ impl Machine {
         self.connect_as(Identity::Operator)
     }
 
+    pub(crate) fn last_connection(&self) -> ConnectionId {
+        ConnectionId(self.connections)
+    }
+
     /// A client closes its connection.
     pub(crate) fn disconnect(&mut self, connection: ConnectionId) {
         if self.clients.remove(&connection).is_some() {

@@ -48,6 +48,8 @@ const UNLINKED_PAUSE_MS_MAX: u64 = 300_000;
 const ABANDONED_MS: u64 = 15_000;
 /// A machine with messages says after so long that it waits for the store.
 const STORE_WAIT_MS: u64 = 3_000;
+/// A link that is not up after so long needs the operator.
+const CONNECTING_MS: u64 = 3_000;
 /// How often it counts what is set aside, while there is any.
 const COUNT_MS: u64 = 1_000;
 /// A client waits so long for the primary to confirm its topics.
@@ -104,6 +106,8 @@ pub(crate) struct Standby {
     own_set: Option<LogId>,
     /// `None`: no survey has succeeded.
     situation: Option<Situation>,
+    /// When a survey has first shown the present primary.
+    found_primary: Instant,
     watch: Watch,
     /// When the last poll began, and whether it still runs.
     polled: Option<(Instant, bool)>,
@@ -141,6 +145,7 @@ impl Standby {
             begun: Instant::default(),
             own_set: None,
             situation: None,
+            found_primary: Instant::default(),
             watch: if has_failed { Watch::after_failed_takeover() } else { Watch::default() },
             polled: None,
             reader: None,
@@ -252,6 +257,10 @@ impl Standby {
             if self.link.target.as_ref().is_some_and(|target| target.key != *set) {
                 (self.watch, self.topics, self.has_mirror) = (Watch::default(), None, false);
                 self.pause_ms = PAUSE_MS.0;
+                self.polled.take_if(|(_, is_running)| !*is_running);
+            }
+            if self.link.target.as_ref().is_none_or(|target| target.key != *set) {
+                self.found_primary = cx.now();
             }
             self.link.aim(Some(LinkTarget { key: *set, addresses: Some(alive.link_addresses.clone()) }));
             if self.own_set.take().is_some() {
@@ -466,17 +475,17 @@ impl Standby {
     }
 
     fn is_store_away(&self, now: Instant) -> bool {
-        match self.polled {
-            Some((asked, true)) if now.ms_since(asked) >= POLL_MS => true,
-            Some((_, is_running)) => self.watch.last_write().is_none() && (!is_running || self.has_mirror),
-            None => false,
-        }
+        let hangs = self.polled.is_some_and(|(asked, is_running)| is_running && now.ms_since(asked) >= POLL_MS);
+        hangs || self.watch.has_poll_failed()
     }
 
     fn obstacle(&self, now: Instant) -> String {
         match (self.own_obstacle(now), self.link.partner(now)) {
             (Some(obstacle), _) => obstacle.into(),
             (None, Some(primary)) => primary.obstacle.clone(),
+            (None, None) if self.link.last().is_none() && now.ms_since(self.found_primary) < CONNECTING_MS => {
+                "the standby is connecting to the primary".into()
+            }
             (None, None) => "the standby does not hear the primary; if that runs, check --pair-listen".into(),
         }
     }

@@ -80,15 +80,16 @@ pub(super) struct Watch {
     silent_ms: u64,
     /// A poll has failed since the primary's last message, so its own network may have been down too.
     had_outage: bool,
+    has_poll_failed: bool,
     has_served: bool,
     is_refused: bool,
     /// See [`Reason::Again`].
-    has_failed: bool,
+    has_takeover_failed: bool,
 }
 
 impl Watch {
     pub(super) fn after_failed_takeover() -> Watch {
-        Watch { has_failed: true, ..Watch::default() }
+        Watch { has_takeover_failed: true, ..Watch::default() }
     }
 
     /// The silence so far counts for nothing.
@@ -98,13 +99,14 @@ impl Watch {
 
     /// A poll of the store has ended. `None`: it has failed.
     pub(super) fn polled(&mut self, asked: Instant, now: Instant, last_write: Option<Option<String>>) {
+        self.has_poll_failed = last_write.is_none();
         let Some(last_write) = last_write else {
             (self.seen, self.silent_ms, self.had_outage) = (None, 0, true);
             return;
         };
         let is_slow = now.ms_since(asked) > SLOW_POLL_MS;
         self.had_outage |= is_slow;
-        self.has_failed &= self.last_write().is_none_or(|before| *before == last_write);
+        self.has_takeover_failed &= self.last_write().is_none_or(|before| *before == last_write);
         match &self.seen {
             Some((before, since)) if *before == last_write && !is_slow => self.silent_ms = asked.ms_since(*since),
             _ => (self.seen, self.silent_ms) = (Some((last_write, now)), 0),
@@ -113,14 +115,18 @@ impl Watch {
 
     pub(super) fn heard(&mut self, state: State) {
         self.has_served |= state == State::Serving;
-        (self.had_outage, self.is_refused, self.has_failed) = (false, false, false);
+        (self.had_outage, self.is_refused, self.has_takeover_failed) = (false, false, false);
     }
 
     pub(super) fn refused(&mut self) {
         self.is_refused = true;
     }
 
-    /// `None`: the last poll has failed.
+    pub(super) fn has_poll_failed(&self) -> bool {
+        self.has_poll_failed
+    }
+
+    /// `None`: no poll has ended, or the last one has failed.
     pub(super) fn last_write(&self) -> Option<&Option<String>> {
         self.seen.as_ref().map(|(last_write, _)| last_write)
     }
@@ -140,7 +146,7 @@ impl Watch {
         }
         let mut factor = patience(takeovers);
         let outage_factor = if self.had_outage { 3 } else { 1 };
-        if self.has_failed && self.silent_ms >= after_ms * outage_factor {
+        if self.has_takeover_failed && self.silent_ms >= after_ms * outage_factor {
             return Some(Reason::Again);
         }
         if let Some((message, quiet_ms)) = heard {
