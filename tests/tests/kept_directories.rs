@@ -94,6 +94,32 @@ fn another_machine_takes_over_from_a_kept_store() {
 }
 
 #[test]
+fn the_owner_of_a_kept_store_gets_a_standby_and_hands_over() {
+    for kept in kept(&[Setup::Store, Setup::TakenOver]) {
+        let pair = ["--pair", &store_in(kept.root.path())];
+        let owner = Broker::spawn(kept.serve(DISKS[0], &pair));
+        let mut standby = Broker::launch(kept.serve("other", &pair), None);
+        owner.wait_for_line("PAIR_READY ");
+        assert!(owner.stop().success());
+        standby.wait_until_ready();
+        standby.wait_for_line(WITH_STORE);
+        assert_eq!(difference(standby, &kept.path), None);
+    }
+}
+
+#[test]
+fn a_standby_of_a_pair_takes_over_from_a_kept_store() {
+    for kept in kept(&[Setup::Store, Setup::TakenOver]) {
+        let mut standby = Broker::launch(kept.serve("other", &["--pair", &store_in(kept.root.path())]), None);
+        standby.wait_for_line("STANDBY ");
+        standby.ask_to_take_over();
+        standby.wait_until_ready();
+        standby.wait_for_line(WITH_STORE);
+        assert_eq!(difference(standby, &kept.path), None);
+    }
+}
+
+#[test]
 fn a_kept_directory_that_was_fenced_stays_fenced() {
     for kept in kept(&[Setup::TakenOver]) {
         kept.is_refused(DISKS[1], &["--copy", &store_in(kept.root.path())], "another broker has taken over");

@@ -35,6 +35,7 @@ mod missing_copies;
 mod monitoring;
 mod orders_data;
 mod ownership;
+mod pair;
 mod partitions;
 mod preflight;
 mod printed_lines;

@@ -48,7 +48,10 @@ impl From<engine::Effect> for Effect {
             engine::Effect::CloseFile { file } => Self::CloseFile { file },
             engine::Effect::Read { file, position, length } => Self::Read { file, position, length },
             engine::Effect::Claim => Self::Claim,
-            engine::Effect::ClaimUnused | engine::Effect::LastWrite | engine::Effect::Version { .. } => {
+            engine::Effect::ClaimUnused
+            | engine::Effect::LastWrite
+            | engine::Effect::ProbeWrite
+            | engine::Effect::Version { .. } => {
                 unreachable!("only a pair emits {effect:?}")
             }
             engine::Effect::Compare { file, position, bytes } => Self::Compare { file, position, bytes },

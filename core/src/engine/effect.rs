@@ -133,6 +133,8 @@ pub enum Effect {
     /// Find out cheaply whether anybody writes to an object store. It has no order with other effects. Completes with
     /// [`Outcome::LastWrite`].
     LastWrite,
+    /// Find out whether an object store takes writes, without a claim. It changes no file, and is no last write.
+    ProbeWrite,
     /// Ask an object store for the version of a file. Completes with [`Outcome::Version`].
     Version {
         /// The file.

@@ -269,6 +269,7 @@ impl Disk {
             | Effect::Claim
             | Effect::ClaimUnused
             | Effect::LastWrite
+            | Effect::ProbeWrite
             | Effect::Version { .. }
             | Effect::Compare { .. }
             | Effect::Together { .. }

@@ -59,8 +59,8 @@ const CHECK_TIME: Duration = Duration::from_secs(30);
 #[doc(hidden)]
 pub struct EngineStore {
     work: UnboundedSender<Vec<(EffectId, Effect)>>,
-    /// For [`Effect::LastWrite`], which must not wait behind a slow read.
-    polls: UnboundedSender<EffectId>,
+    /// For [`Effect::LastWrite`] and [`Effect::ProbeWrite`], which must not wait behind a slow read.
+    polls: UnboundedSender<(EffectId, Effect)>,
 }
 
 impl EngineStore {
@@ -104,8 +104,8 @@ impl EngineStore {
     /// Begins to carry out effects.
     pub fn submit(&self, mut effects: Vec<(EffectId, Effect)>) {
         // The thread ends only after this was dropped.
-        for (id, _) in effects.extract_if(.., |(_, effect)| *effect == Effect::LastWrite) {
-            let _ = self.polls.send(id);
+        for poll in effects.extract_if(.., |(_, effect)| matches!(effect, Effect::LastWrite | Effect::ProbeWrite)) {
+            let _ = self.polls.send(poll);
         }
         if !effects.is_empty() {
             let _ = self.work.send(effects);
@@ -113,10 +113,14 @@ impl EngineStore {
     }
 }
 
-async fn poll(place: place::Place, mut todo: UnboundedReceiver<EffectId>, done: Done) {
+async fn poll(place: place::Place, mut todo: UnboundedReceiver<(EffectId, Effect)>, done: Done) {
     let mut last = 0;
-    while let Some(id) = todo.recv().await {
-        done(vec![(id, monitor::last_write(&place, &mut last).await.map(Outcome::LastWrite))]);
+    while let Some((id, effect)) = todo.recv().await {
+        let result = match effect {
+            Effect::ProbeWrite => probe::write(&place).await.map(|()| Outcome::Done),
+            _ => monitor::last_write(&place, &mut last).await.map(Outcome::LastWrite),
+        };
+        done(vec![(id, result)]);
     }
 }
 

@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 /// So many puts race for one name.
 const RACERS: usize = 4;
 const TIMED_PUTS: usize = 9;
+const WRITE_PATIENCE: Duration = Duration::from_secs(3);
 const BODY: &str = "probe\n";
 
 /// What [`check`](crate::check) has found.
@@ -37,6 +38,16 @@ pub(crate) async fn require_conditional_puts(place: &Place) -> Result<(), IoErro
     // If this fails, a few bytes stay there.
     let _ = place.objects.delete(&path).await;
     danger.map_err(|error| from_store(&error))?.map_or(Ok(()), |danger| Err(other(danger)))
+}
+
+/// Carries out [`Effect::ProbeWrite`](plimsoll_core::engine::effect::Effect::ProbeWrite).
+pub(crate) async fn write(place: &Place) -> Result<(), IoError> {
+    let path = probe_path(place);
+    let put = tokio::time::timeout(WRITE_PATIENCE, place.objects.put(&path, BODY.into())).await;
+    put.map_err(|_| other("it does not answer"))?.map_err(|error| from_store(&error))?;
+    // If this fails, a few bytes stay there.
+    let _ = tokio::time::timeout(WRITE_PATIENCE, place.objects.delete(&path)).await;
+    Ok(())
 }
 
 /// Makes each kind of request that a broker needs, with an object of its own.

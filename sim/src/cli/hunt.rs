@@ -41,10 +41,11 @@ pub(crate) struct Args {
     threads: Option<u16>,
 }
 
-const PRESETS: [(&str, Preset); 13] = [
+const PRESETS: [(&str, Preset); 14] = [
     ("any", Preset::ANY),
     ("copies", Preset::COPIES),
     ("store", Preset::STORE),
+    ("pair", Preset::STORE.with_pair()),
     ("damage", Preset::DAMAGE),
     ("streams", Preset::STREAMS),
     ("jobs", Preset::JOBS),

@@ -88,6 +88,7 @@ impl EffectKind {
             | Effect::Claim
             | Effect::ClaimUnused
             | Effect::LastWrite
+            | Effect::ProbeWrite
             | Effect::Version { .. }
             | Effect::Compare { .. }
             | Effect::Together { .. }
@@ -143,6 +144,7 @@ impl Target<'_> {
             | Effect::Claim
             | Effect::ClaimUnused
             | Effect::LastWrite
+            | Effect::ProbeWrite
             | Effect::Version { .. }
             | Effect::Compare { .. }
             | Effect::Together { .. }

@@ -164,6 +164,7 @@ impl Access {
                 self.claim = self.known;
                 Ok(Outcome::Done)
             }
+            Effect::ProbeWrite => Ok(Outcome::Done),
             Effect::LastWrite => {
                 let mut store = self.store.borrow_mut();
                 store.settle(choices);

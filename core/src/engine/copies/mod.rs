@@ -697,11 +697,10 @@ impl Copies {
         let copy = self.copies.get_mut(&id).expect("a copy that was configured");
         self.is_unsettled |= copy.state == State::Member || (copy.state == State::Whole && self.run_task.is_some());
         copy.state = State::Lost { again_ns: now_ns + copy.pause_ns };
-        copy.pause_ns = (copy.pause_ns * 2).min(if copy.is_store && self.stall.is_some() {
-            PAIR_RETRY_NS_MAX
-        } else {
-            RETRY_NS_MAX
-        });
+        copy.pause_ns = (copy.pause_ns * 2).min(RETRY_NS_MAX);
+        if copy.is_store && self.stall.is_some() {
+            copy.pause_ns = copy.pause_ns.min(PAIR_RETRY_NS_MAX);
+        }
         if let Some(mut follower) = copy.follower.take() {
             follower.close();
         }

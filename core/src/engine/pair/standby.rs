@@ -11,7 +11,7 @@ use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
 use crate::engine::copies::{Given, Succession};
-use crate::engine::effect::{FieldValue, IoErrorKind};
+use crate::engine::effect::{Effect, FieldValue, IoErrorKind};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::event::LinkEvent;
 use crate::engine::format::alive::{Alive, Stage};
@@ -79,7 +79,7 @@ enum Ended {
     Survey(IoResult<Situation>),
     Mirror(IoResult<Vec<(String, bool)>>),
     Claim(IoResult<()>),
-    Fence(IoResult<()>),
+    Probe(IoResult<()>),
     Count(IoResult<u64>),
 }
 
@@ -125,8 +125,7 @@ pub(crate) struct Standby {
     /// The primary has answered a message that was sent at this time.
     confirmed: Instant,
     is_ordered: bool,
-    /// It has claimed the store from a primary that still answers.
-    has_fenced: bool,
+    is_probing: bool,
     /// What the operator was told last.
     reported: Option<String>,
     decision: Option<Decision>,
@@ -157,7 +156,7 @@ impl Standby {
             topics: None,
             confirmed: Instant::default(),
             is_ordered: false,
-            has_fenced: false,
+            is_probing: false,
             reported: None,
             decision: None,
         }
@@ -238,11 +237,13 @@ impl Standby {
                 self.situation.take_if(|situation| *situation == Situation::Unused);
                 self.round.failure = Some(error.detail);
             }
-            Ended::Fence(Ok(())) => self.has_fenced = true,
-            Ended::Fence(Err(error)) => {
-                self.watch.begin_anew();
-                let reason = format!("the standby does not take over: {}", error.detail);
-                cx.report("WARN", [("message", FieldValue::Text(reason))]);
+            Ended::Probe(written) => {
+                self.is_probing = false;
+                self.watch.probed(written.is_ok());
+                if let Err(error) = written {
+                    let reason = format!("the store takes no writes, so nobody takes over: {}", error.detail);
+                    cx.report("WARN", [("message", FieldValue::Text(reason))]);
+                }
             }
             Ended::Count(count) => self.link.set_aside = count.unwrap_or(self.link.set_aside),
         }
@@ -325,29 +326,26 @@ impl Standby {
         let reason = match (is_ordered, is_released) {
             (true, _) => Reason::Ordered,
             (_, true) => Reason::Released,
-            _ if self.has_fenced => Reason::LeftStore,
             _ => self.watch.reason(self.takeover_after_ms, self.link.last().zip(self.link.quiet_ms(now)), takeovers)?,
         };
-        // A primary that hears of a takeover ends. If the store takes nobody's writes, nobody would serve.
-        if reason == Reason::LeftStore && !self.has_fenced && !self.is_in_doubt(now) {
-            self.begin_fence(cx);
+        if reason == Reason::LeftStore && !self.is_in_doubt(now) && !self.watch.has_missed_writable_store() {
+            self.probe_if_due(cx);
             return None;
         }
         cx.report("TAKING_OVER", [("reason", FieldValue::Text(reason.sentence().into()))]);
         let mut known = self.succession.known();
         known.from = Some(set);
-        known.last_write =
-            self.watch.last_write().cloned().flatten().filter(|_| reason.rests_on_silence() && !self.has_fenced);
+        known.last_write = self.watch.last_write().cloned().flatten().filter(|_| reason.rests_on_silence());
         known.takeovers = reason.takeovers_after(takeovers);
         Some(Decision::TakeOver)
     }
 
-    fn begin_fence(&mut self, cx: &mut Context) {
-        if self.reader.is_none() {
-            let (store, last_write) = (store_of(&self.given), self.watch.last_write().cloned().flatten());
-            let claim =
-                |io: Io| async move { Ended::Fence(survey::claim_from_living(io.on_copy(store), last_write).await) };
-            self.reader = Some(self.tasks.spawn(cx, None, claim));
+    fn probe_if_due(&mut self, cx: &mut Context) {
+        if self.watch.needs_probe() && !mem::replace(&mut self.is_probing, true) {
+            let store = store_of(&self.given);
+            let probe =
+                |io: Io| async move { Ended::Probe(io.on_copy(store).call(Effect::ProbeWrite).await.map(drop)) };
+            self.tasks.spawn(cx, None, probe);
         }
     }
 

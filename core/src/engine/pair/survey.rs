@@ -186,12 +186,3 @@ pub(super) async fn claim_unused(store: Io, last_write: Option<String>) -> IoRes
     store.call(Effect::ClaimUnused).await?;
     show_life(store, Some(Alive::at(Stage::TakingOver))).await
 }
-
-/// Claims the store of a primary that still answers, unless somebody has written to it since `last_write`.
-pub(super) async fn claim_from_living(store: Io, last_write: Option<String>) -> IoResult<()> {
-    store::look(&store).await?;
-    if store.last_write().await? != last_write {
-        return Err(IoError { kind: IoErrorKind::Superseded, detail: "the primary writes again".into() });
-    }
-    store.call(Effect::Claim).await.map(drop)
-}

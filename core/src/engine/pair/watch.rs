@@ -12,6 +12,8 @@ pub const TAKEOVER_AFTER_MS_MIN: u64 = 4_000;
 /// The silence in the store that is enough by itself. A request of a healthy primary can hang for 30 s, and then it
 /// pauses for up to 5 s.
 const STORE_ALONE_MS: u64 = 45_000;
+/// A primary that still answers gets so much longer, which is several of those pauses.
+const AFTER_PROBE_MS: u64 = 15_000;
 /// A primary that says that it starts gets so many times as long. It writes no heartbeat before it is ready.
 const START_PATIENCE: u64 = 10;
 /// A store that takes longer for a poll may be just as slow for the primary.
@@ -80,6 +82,8 @@ pub(super) struct Watch {
     silent_ms: u64,
     /// A poll has failed since the primary's last message, so its own network may have been down too.
     had_outage: bool,
+    /// How long that silence had lasted when a probe could write.
+    writable_at_ms: Option<u64>,
     has_poll_failed: bool,
     has_served: bool,
     is_refused: bool,
@@ -92,16 +96,28 @@ impl Watch {
         Watch { has_takeover_failed: true, ..Watch::default() }
     }
 
-    /// The silence so far counts for nothing.
-    pub(super) fn begin_anew(&mut self) {
-        (self.seen, self.silent_ms) = (None, 0);
+    /// Whether it is still unknown if the store takes anybody's writes. A full bucket silences a healthy primary too.
+    pub(super) fn needs_probe(&self) -> bool {
+        self.writable_at_ms.is_none()
+    }
+
+    pub(super) fn probed(&mut self, is_writable: bool) {
+        self.writable_at_ms = is_writable.then_some(self.silent_ms);
+        if !is_writable {
+            (self.seen, self.silent_ms) = (None, 0);
+        }
+    }
+
+    /// Whether the primary has stayed silent long after a probe could write. That may have been just after an outage.
+    pub(super) fn has_missed_writable_store(&self) -> bool {
+        self.writable_at_ms.is_some_and(|at_ms| self.silent_ms >= at_ms.max(STORE_ALONE_MS) + AFTER_PROBE_MS)
     }
 
     /// A poll of the store has ended. `None`: it has failed.
     pub(super) fn polled(&mut self, asked: Instant, now: Instant, last_write: Option<Option<String>>) {
         self.has_poll_failed = last_write.is_none();
         let Some(last_write) = last_write else {
-            (self.seen, self.silent_ms, self.had_outage) = (None, 0, true);
+            (self.seen, self.silent_ms, self.writable_at_ms, self.had_outage) = (None, 0, None, true);
             return;
         };
         let is_slow = now.ms_since(asked) > SLOW_POLL_MS;
@@ -109,7 +125,7 @@ impl Watch {
         self.has_takeover_failed &= self.last_write().is_none_or(|before| *before == last_write);
         match &self.seen {
             Some((before, since)) if *before == last_write && !is_slow => self.silent_ms = asked.ms_since(*since),
-            _ => (self.seen, self.silent_ms) = (Some((last_write, now)), 0),
+            _ => (self.seen, self.silent_ms, self.writable_at_ms) = (Some((last_write, now)), 0, None),
         }
     }
 

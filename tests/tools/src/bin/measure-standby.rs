@@ -20,18 +20,21 @@ const TAKEOVER_MAX: Duration = Duration::from_secs(10);
 struct Site {
     s3: MockS3,
     scratch: tempfile::TempDir,
+    /// Both are started with `--pair`.
+    is_pair: bool,
 }
 
 fn main() {
-    let args: Vec<String> = std::env::args().skip(1).collect();
-    let site = Site { s3: MockS3::start(1000), scratch: tempfile::tempdir().expect("a temporary directory") };
+    let mut args: Vec<String> = std::env::args().skip(1).collect();
+    let is_pair = args.extract_if(.., |arg| arg == "--pair").count() > 0;
+    let site = Site { s3: MockS3::start(1000), scratch: tempfile::tempdir().expect("a temporary directory"), is_pair };
     site.s3.set_latency(LATENCY);
     match args.first().map(String::as_str) {
         Some("idle") => idle(&site, args.get(1).map_or(30, |minutes| minutes.parse().expect("a number of minutes"))),
         Some("busy") => busy(&site),
         Some("restart") => restart(&site),
         Some("paced") => paced(&site, args.get(1).map_or("off", String::as_str)),
-        _ => panic!("say idle [MINUTES], busy, restart or paced [STORE-INTERVAL]"),
+        _ => panic!("say idle [MINUTES], busy, restart or paced [STORE-INTERVAL], and --pair for a pair"),
     }
 }
 
@@ -161,7 +164,8 @@ impl Site {
     }
 
     fn broker_with(&self, args: &[&str]) -> Broker {
-        let mut broker = self.launch("broker", &[&["--copy", STORE], args].concat());
+        let mut broker =
+            self.launch("broker", &[&[if self.is_pair { "--pair" } else { "--copy" }, STORE], args].concat());
         broker.wait_until_ready();
         broker.wait_for_line(COMPLETE);
         broker
@@ -169,6 +173,11 @@ impl Site {
 
     fn standby(&self) -> Broker {
         let after = format!("{}s", TAKEOVER_AFTER.as_secs());
+        if self.is_pair {
+            let standby = self.launch("standby", &["--pair", STORE, "--takeover-after", &after]);
+            standby.wait_for_line("PAIR_READY");
+            return standby;
+        }
         let standby = self.launch("standby", &["--from", STORE, "--standby", "--takeover-after", &after]);
         standby.wait_for_line("COPIED_AHEAD");
         standby

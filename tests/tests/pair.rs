@@ -1,0 +1,268 @@
+//! Two real processes with `--pair`, on a mock of S3 (P19). The simulator has many more faults, and
+//! `tests/long/pair` has a real store and cut networks.
+
+use crate::export::run;
+use crate::failover::{publish, values};
+use plimsoll_tests::broker::{Broker, Connection, PATIENCE, injecting_binary, lasting_address, serve};
+use plimsoll_tests::resp::{self, Value};
+use plimsoll_tests::s3::{Fault, MockS3, STORE};
+use plimsoll_tests::web::{Browser, get, page_of, request};
+use std::fs;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+const COMPLETE: &str = "COPIES needed=1 complete=2";
+
+struct Site {
+    s3: MockS3,
+    scratch: tempfile::TempDir,
+    /// Of the two machines.
+    addresses: [String; 2],
+    pages: [String; 2],
+}
+
+impl Site {
+    fn new() -> Site {
+        let [addresses, pages] = [(); 2].map(|()| [lasting_address(), lasting_address()]);
+        Site { s3: MockS3::start(1000), scratch: tempfile::tempdir().unwrap(), addresses, pages }
+    }
+
+    fn data(&self, machine: usize) -> PathBuf {
+        self.scratch.path().join(format!("machine {machine}"))
+    }
+
+    fn launch(&self, machine: usize) -> Broker {
+        let (address, page) = (&self.addresses[machine], &self.pages[machine]);
+        let link = ["--pair", STORE, "--pair-listen", "127.0.0.1:0"];
+        let args = [&link[..], &["--listen", address, "--http", page, "--ballast-bytes", "0"]].concat();
+        Broker::launch(self.s3.configure(serve(injecting_binary(), &self.data(machine), &args)), None)
+    }
+
+    /// The primary is machine 0.
+    fn start(&self) -> [Broker; 2] {
+        let mut primary = self.launch(0);
+        primary.wait_until_ready();
+        let standby = self.launch(1);
+        self.wait_until_ready(0);
+        [primary, standby]
+    }
+
+    /// Waits until both machines say that a takeover could happen.
+    fn wait_until_ready(&self, primary: usize) {
+        self.wait_for_status(primary, "this is the primary of a pair; the standby is");
+        self.wait_for_status(primary, "the standby is ready to take over");
+        self.wait_for_status(1 - primary, "the standby is ready to take over");
+    }
+
+    fn wait_for_status(&self, machine: usize, text: &str) {
+        let deadline = Instant::now() + PATIENCE;
+        loop {
+            let (_, status, error) = run(&self.addresses[machine], &["status"], b"");
+            if status.contains(text) {
+                return;
+            }
+            assert!(Instant::now() < deadline, "no {text:?} in {status}{error}");
+            std::thread::sleep(Duration::from_millis(100));
+        }
+    }
+
+    fn readiness(&self) -> [u16; 2] {
+        self.pages.each_ref().map(|page| request(page, "GET /readyz", &[], "").0)
+    }
+
+    fn set_aside(&self, args: &[&str]) -> (i32, String, String) {
+        run(&self.addresses[0], &[&["set-aside"], args, &["--data", self.data(0).to_str().unwrap()]].concat(), b"")
+    }
+
+    /// Machine 0 takes three messages that the store never gets, and returns as the standby.
+    fn leave_messages_behind(&self) -> [Broker; 2] {
+        let [old, mut new] = self.start();
+        publish(&old, &["--level", "replicated", "one"]);
+        self.s3.inject("PUT ", Fault::Refuse(403, "AccessDenied"), u64::MAX);
+        publish(&old, &["two"]);
+        assert_eq!(run(old.address(), &["topic", "create", "new shop", "--partitions", "3"], b"").0, 0);
+        publish(&old, &["--topic", "new shop", "--key", "17", "three", "four"]);
+        drop(old);
+        self.s3.heal();
+        new.wait_until_ready();
+        new.wait_for_line(COMPLETE);
+        publish(&new, &["--level", "replicated", "five"]);
+        let old = self.launch(0);
+        old.wait_for_line("SET_ASIDE topic=default from=1 next=2");
+        self.wait_until_ready(1);
+        [old, new]
+    }
+}
+
+#[test]
+fn p19_a_switch_over_and_a_stop_keep_what_was_durable() {
+    let site = Site::new();
+    let [first, mut second] = site.start();
+    assert_eq!(site.readiness(), [200, 503]);
+    // The store lags behind from now on.
+    site.s3.set_latency(Duration::from_millis(30));
+    publish(&first, &["one", "two"]);
+    let (code, said, error) = run(&site.addresses[1], &["switch-over"], b"");
+    assert!(code == 0 && said.starts_with(&format!("{} serves", site.addresses[1])), "{said}{error}");
+    second.wait_until_ready();
+    site.wait_until_ready(1);
+    assert_eq!(site.readiness(), [503, 200]);
+
+    publish(&second, &["three"]);
+    let lines = first.lines().len();
+    assert!(second.stop().success());
+    assert!(first.wait_for_line_after(lines, "TAKING_OVER").ends_with("the primary has handed over"));
+    first.wait_for_line_after(lines, "READY");
+    assert_eq!(values(&first), ["one", "two", "three"]);
+    assert!(!first.lines().iter().any(|line| line.starts_with("SET_ASIDE")));
+}
+
+#[test]
+fn without_a_standby_a_switch_over_is_refused_and_a_stop_is_an_ordinary_one() {
+    let site = Site::new();
+    let mut alone = site.launch(0);
+    alone.wait_until_ready();
+    publish(&alone, &["one"]);
+    let (code, _, error) = run(alone.address(), &["switch-over"], b"");
+    assert!(code == 1 && error.contains("no standby is connected"), "{error}");
+    assert!(alone.stop().success());
+    let mut again = site.launch(0);
+    again.wait_until_ready();
+    assert_eq!(values(&again), ["one"]);
+}
+
+#[test]
+fn p19_a_primary_that_returns_sets_aside_what_only_it_has_until_the_import() {
+    let site = Site::new();
+    let [old, new] = site.leave_messages_behind();
+    // A restart of the standby changes nothing of it.
+    drop(old);
+    let _old = site.launch(0);
+    for machine in [0, 1] {
+        site.wait_for_status(machine, "the standby has set aside 3 messages");
+    }
+    let (_, list, _) = site.set_aside(&["list"]);
+    assert!(list.contains("new shop#") && list.contains("offsets 0 to 1"), "{list}");
+    assert_eq!(values(&new), ["one", "five"]);
+
+    let (code, said, error) = site.set_aside(&["import"]);
+    assert_eq!(code, 0, "{said}{error}");
+    assert_eq!(values(&new), ["one", "five", "two"]);
+    assert_eq!(run(new.address(), &["consume", "--topic", "new shop"], b"").1, "three\nfour\n");
+    assert!(run(new.address(), &["status", "--partitions"], b"").1.contains("new shop#2"));
+    assert_eq!(site.set_aside(&["import"]).1, "nothing is set aside\n");
+    let deadline = Instant::now() + PATIENCE;
+    while run(new.address(), &["status"], b"").1.contains("set aside") {
+        assert!(Instant::now() < deadline);
+        std::thread::sleep(Duration::from_millis(100));
+    }
+}
+
+#[test]
+fn what_is_set_aside_goes_only_with_a_yes_also_if_its_list_is_damaged() {
+    let site = Site::new();
+    let [_old, new] = site.leave_messages_behind();
+    let (code, _, error) = site.set_aside(&["discard"]);
+    assert!(code == 2 && error.contains("gives up 3 messages"), "{error}");
+
+    let folder = fs::read_dir(site.data(0).join("set-aside")).unwrap().next().unwrap().unwrap().path();
+    fs::write(folder.join("list"), "1 2 def").unwrap();
+    let (code, _, error) = site.set_aside(&["import"]);
+    assert!(code == 3 && error.contains("is damaged, so it is kept") && folder.exists(), "{error}");
+    assert_eq!(site.set_aside(&["discard", "--yes"]).0, 0);
+    assert_eq!(fs::read_dir(site.data(0).join("set-aside")).unwrap().count(), 0);
+    assert_eq!(values(&new), ["one", "five"]);
+}
+
+#[test]
+fn p19_a_frozen_primary_loses_its_place_and_becomes_the_standby_in_the_same_process() {
+    let site = Site::new();
+    let [frozen, mut successor] = site.start();
+    publish(&frozen, &["--level", "replicated", "one"]);
+    let mut producer = Connection::open(frozen.address());
+    frozen.pause();
+    producer.send("PUB REPLICATED late\n");
+    successor.wait_until_ready();
+    frozen.go_on();
+    assert!(producer.try_line().is_none_or(|reply| !reply.ends_with("REPLICATED")));
+    site.wait_until_ready(1);
+    frozen.wait_for_line("STANDBY ");
+    assert_eq!(values(&successor), ["one"]);
+}
+
+#[test]
+fn p19_of_two_machines_that_begin_at_once_one_serves() {
+    let site = Site::new();
+    site.s3.set_latency(Duration::from_millis(5));
+    let brokers = [0, 1].map(|machine| site.launch(machine));
+    for broker in &brokers {
+        broker.wait_for_line("PAIR_READY ");
+    }
+    let has_served = |broker: &&Broker| broker.lines().iter().any(|line| line.starts_with("READY "));
+    assert_eq!(brokers.iter().filter(has_served).count(), 1);
+}
+
+#[test]
+fn a_standby_closes_other_protocols_without_a_word_and_commands_say_where_to_go() {
+    let site = Site::new();
+    let [primary, _standby] = site.start();
+    for greeting in ["HELLO\n", "PING\n", "ACK 0\n", "*1\r\n$4\r\nPING\r\n"] {
+        let mut connection = Connection::open(&site.addresses[1]);
+        connection.send(greeting);
+        assert_eq!(connection.try_line(), None, "{greeting}");
+    }
+    let (code, _, error) = run(&site.addresses[1], &["topic", "list"], b"");
+    assert!(code == 7 && error.contains(&format!("use --address {}", site.addresses.join(","))), "{error}");
+    let standby_first = format!("{},{}", site.addresses[1], site.addresses[0]);
+    assert_eq!(run(&standby_first, &["pub", "one"], b"").0, 0);
+    assert_eq!(values(&primary), ["one"]);
+}
+
+#[test]
+fn xadd_waits_for_the_store_and_lower_levels_are_counted() {
+    let site = Site::new();
+    let [primary, _standby] = site.start();
+    let added = resp::call(&mut Connection::open(primary.address()), &["XADD", "events", "*", "a", "1"]);
+    assert!(matches!(added, Value::Bulk(_)), "{added:?}");
+    publish(&primary, &["one"]);
+    let metrics = get(&site.pages[0], "/metrics");
+    for count in ["{topic=\"events\"} 0", "{topic=\"default\"} 1"] {
+        assert!(metrics.contains(&format!("publishes_below_replicated_total{count}")), "{metrics}");
+    }
+    assert!(get(&site.pages[1], "/metrics").contains("plimsoll_pair_ready{"));
+}
+
+#[test]
+fn both_stop_while_the_store_hangs_and_the_primary_goes_on_meanwhile() {
+    let site = Site::new();
+    let [primary, standby] = site.start();
+    site.s3.inject("", Fault::Hang, u64::MAX);
+    publish(&primary, &["one"]);
+    site.wait_for_status(0, "not ready: ");
+    assert!(standby.stop().success());
+    assert!(primary.stop().success());
+    site.s3.heal();
+    let mut again = site.launch(0);
+    again.wait_until_ready();
+    assert_eq!(values(&again), ["one"]);
+}
+
+#[test]
+fn the_page_shows_both_machines_and_what_is_set_aside() {
+    let site = Site::new();
+    let [old, new] = site.leave_messages_behind();
+    publish(&new, &["only durable"]);
+    let page = page_of(&new.wait_for_line("PAGE "));
+    let mut browser = Browser::open(&format!("http://{page}/"), 1400);
+    for text in ["A takeover has left 3 messages behind", "ready to take over", "below REPLICATED: default"] {
+        browser.wait_for_text(text);
+    }
+    browser.picture("pair-primary");
+    assert!(browser.errors().is_empty(), "{:?}", browser.errors());
+
+    let mut at_standby = Browser::open(&format!("http://{}/", site.pages[0]), 1400);
+    at_standby.wait_for_text("3: run plimsoll set-aside import");
+    at_standby.picture("pair-standby");
+    drop(old);
+    browser.wait_for_text("not ready: no standby is connected");
+}
