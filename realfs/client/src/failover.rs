@@ -1,4 +1,4 @@
-//! Finds the broker that serves among several addresses. docs/failover.md describes it for users.
+//! Finds the broker that serves among several addresses. docs/pair.md describes it for users.
 //!
 //! A connection proves nothing: the kernel accepts it for a process that hangs. So each broker must answer `HELLO`.
 

@@ -169,7 +169,7 @@ impl World {
         }
     }
 
-    /// A copy has served while the primary and the store were away, and the store is newer (docs/takeover.md).
+    /// A copy has served while the primary and the store were away, and the store is newer (docs/pair.md).
     pub(super) fn is_superseded_after_several_faults(&self) -> bool {
         let absent = self.copies.lost + self.copies.missed;
         let may_be_behind = absent > 1 || (absent == 1 && self.copies.is_store_ahead);
