@@ -121,3 +121,28 @@ tests:
       - { alertname: PlimsollTransactionsTimeOut, eval_time: 9m, exp_alerts: [] }
     promql_expr_test:
       - { expr: 'count(ALERTS{alertname="PlimsollTransactionsTimeOut", alertstate="firing"})', eval_time: 12m, exp_samples: [{ labels: "{}", value: 1 }] }
+
+  # A pair is not ready for two reasons in a row. Then its standby has messages, until they are imported.
+  - interval: 1m
+    input_series:
+      - series: plimsoll_pair_ready{instance="a", obstacle="one"}
+        values: 0x3 stale
+      - series: plimsoll_pair_ready{instance="a", obstacle="another"}
+        values: _x4 0x3 stale
+      - series: plimsoll_pair_ready{instance="a"}
+        values: _x8 1x9
+      - series: plimsoll_pair_set_aside_messages{instance="b"}
+        values: 0x7 2x3 0x5
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{ labels: '{alertname="PlimsollPairNotReady", instance="a"}', value: 1 }]
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{ labels: '{alertname="PlimsollMessagesSetAside", instance="b"}', value: 1 }]
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 13m
+        exp_samples: []

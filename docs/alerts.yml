@@ -24,6 +24,20 @@ groups:
           summary: The standby {{ $labels.instance }} could not take over, because its store is empty or can't be read.
           action: Run plimsoll doctor with the address of the store on that machine (docs/stores.md).
 
+      # The labels of these metrics change with the state, which would begin the five minutes anew.
+      - alert: PlimsollPairNotReady
+        expr: min by (instance) (plimsoll_pair_ready) == 0
+        for: 5m
+        annotations:
+          summary: The pair of {{ $labels.instance }} has no standby that could take over now.
+          action: Run plimsoll status, which says why (docs/pair.md).
+
+      - alert: PlimsollMessagesSetAside
+        expr: max by (instance) (plimsoll_pair_set_aside_messages) > 0
+        annotations:
+          summary: A takeover has left messages behind that only {{ $labels.instance }} has.
+          action: There, run plimsoll set-aside import or discard (docs/pair.md, "Messages that were set aside").
+
       - alert: PlimsollDiskFull
         expr: plimsoll_disk_alert_level == 2
         annotations:
