@@ -1,6 +1,6 @@
 from plimsoll import Client, Message
 
-with Client(["unix:new.socket", "127.0.0.1:7717"]) as client:
+with Client(["127.0.0.2:7717", "127.0.0.3:7717"]) as client:
     for message in client.read(0):
         if isinstance(message, Message):
             print(message.value.decode())

@@ -157,12 +157,12 @@ pages_with_commands! {
     commands_of_copies: "docs/copies.md",
     commands_of_evidence: "docs/evidence.md",
     commands_of_export: "docs/export.md",
-    commands_of_failover: "docs/failover.md",
     commands_of_healing: "docs/healing.md",
     commands_of_how_to: "docs/how-to.md",
     commands_of_http: "docs/http.md",
     commands_of_job_recipes: "docs/job-recipes.md",
     commands_of_monitoring: "docs/monitoring.md",
+    commands_of_pair: "docs/pair.md",
     commands_of_partitions: "docs/partitions.md",
     commands_of_performance: "docs/performance.md",
     commands_of_power_loss: "docs/power-loss.md",
@@ -174,7 +174,6 @@ pages_with_commands! {
     commands_of_settings: "docs/settings.md",
     commands_of_simulation: "docs/simulation.md",
     commands_of_stores: "docs/stores.md",
-    commands_of_takeover: "docs/takeover.md",
     commands_of_transactions: "docs/transactions.md",
     commands_of_tutorial: "docs/tutorial.md",
     commands_of_work_queues: "docs/work-queues.md",
@@ -213,7 +212,7 @@ fn run_page(page: &Path) {
         }
     }
     // Only the program for tests is built with object stores.
-    let needs_store = ["takeover.md", "failover.md", "stores.md"].iter().any(|name| page.ends_with(name));
+    let needs_store = ["pair.md", "stores.md"].iter().any(|name| page.ends_with(name));
     let mut shell = Shell::start(if needs_store { injecting_binary() } else { binary() });
     for block in blocks_of(page) {
         if let Some(file) = file_of(&block) {
@@ -336,7 +335,7 @@ impl Shell {
         self.tell(&format!("echo \"{done} $?\""));
         if command.starts_with("kill ") && !command.starts_with("kill -USR1 ") {
             // Wait until the process has ended, as a reader would before the next command.
-            let job = if command.starts_with("kill %2") { "%2" } else { "%1" };
+            let job = if command.starts_with("kill %2") || command == "kill -9 %2" { "%2" } else { "%1" };
             self.tell(&format!("while kill -0 {job}; do sleep 0.01; done 2>/dev/null"));
         }
         let shown = expected.iter().map(|line| self.with_free_ports(line));

@@ -1,0 +1,18 @@
+services:
+  plimsoll:
+    image: plimsoll
+    pull_policy: never
+    command: serve --config /etc/plimsoll/plimsoll.conf
+    env_file: /etc/plimsoll/environment
+    network_mode: host # so that the broker knows its addresses
+    restart: unless-stopped
+    stop_grace_period: 5m
+    volumes:
+      - /etc/plimsoll:/etc/plimsoll:ro
+      - messages:/var/lib/plimsoll
+      - /tmp # for set-aside import
+    healthcheck:
+      disable: true # the image's check has no password
+
+volumes:
+  messages:
