@@ -14,6 +14,8 @@ from typing import TypeVar
 from common import free_port
 
 T = TypeVar("T")
+# The exit status of a case that can't run with this program.
+SKIPPED = 77
 
 
 def until(what: str, condition: Callable[[], T | None], seconds: float = 120) -> T:
@@ -33,6 +35,9 @@ def plimsoll(*arguments: str, stdin: str = "") -> str:
 
 
 class Broker:
+    # One of these is printed when it has started.
+    first_words: tuple[bytes, ...] = (b"READY ",)
+
     def __init__(self, *flags: str, port: int | None = None, directory: Path = Path()) -> None:
         self.flags, self.port, self.directory = flags, port or free_port(), directory
         self.address = f"127.0.0.1:{self.port}"
@@ -45,7 +50,8 @@ class Broker:
             command = [os.environ["PLIMSOLL_BIN"], "serve", "--data", "data", "--listen", self.address, *self.flags]
             command += [] if "--http" in self.flags else ["--http", "off"]
             self.process = subprocess.Popen(command, cwd=self.directory, stdout=log, stderr=log)
-        until("the broker is ready", lambda: self.process.poll() is not None or b"READY " in log_path.read_bytes()[begin:])
+        until("the broker is ready", lambda: self.process.poll() is not None
+              or any(word in log_path.read_bytes()[begin:] for word in self.first_words))
         assert self.process.poll() is None, f"the broker did not start: {log_path.read_text()[-500:]}"
 
     def kill(self) -> None:

@@ -26,6 +26,8 @@ FRANZ = "1.22.3"
 # Read tests/long/kafka_suites/selection.py before you raise this one.
 FRANZ_TESTS = "1.22.4"
 KAFKA = "4.4.0"
+# The last Java client that never goes back to its bootstrap addresses by default.
+OLD_KAFKA = "3.9.1"
 MIRROR_MAKER = "4.3.2"
 KAFKA_GO = "0.4.51"
 KAFKA_PYTHON_2 = "2.3.3"
@@ -114,6 +116,11 @@ def kafkajs(source: Path = EXAMPLES / "orders.mjs") -> Path:
 def jars() -> Path:
     """The directory with Kafka's broker, clients and tools."""
     return maven("jars", KAFKA, ARTIFACTS)
+
+
+def java_client(version: str) -> Path:
+    """The directory with only the client."""
+    return maven(f"java-client-{version}", version, [f"org.apache.kafka:kafka-clients:{version}", LOGGER])
 
 
 def mirror_maker() -> Path:
