@@ -10,7 +10,6 @@ services:
     volumes:
       - /etc/plimsoll:/etc/plimsoll:ro
       - messages:/var/lib/plimsoll
-      - /tmp # for set-aside import
     healthcheck:
       disable: true # the image's check has no password
 

@@ -7,6 +7,8 @@ use plimsoll_tests::broker::{Broker, Connection, PATIENCE, injecting_binary, las
 use plimsoll_tests::resp::{self, Value};
 use plimsoll_tests::s3::{Fault, MockS3, STORE};
 use plimsoll_tests::web::{Browser, get, page_of, request};
+use plimsoll_tests::workspace;
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -124,11 +126,20 @@ fn without_a_standby_a_switch_over_is_refused_and_a_stop_is_an_ordinary_one() {
     alone.wait_until_ready();
     publish(&alone, &["one"]);
     let (code, _, error) = run(alone.address(), &["switch-over"], b"");
-    assert!(code == 1 && error.contains("no standby is connected"), "{error}");
+    assert!(code == 1 && error.contains("no standby"), "{error}");
     assert!(alone.stop().success());
     let mut again = site.launch(0);
     again.wait_until_ready();
     assert_eq!(values(&again), ["one"]);
+}
+
+#[test]
+fn a_primary_does_not_hand_over_to_a_standby_that_has_just_stopped() {
+    let site = Site::new();
+    let [primary, standby] = site.start();
+    assert!(standby.stop().success());
+    let (code, _, error) = run(primary.address(), &["switch-over"], b"");
+    assert!(code == 1 && error.contains("no standby is connected"), "{error}");
 }
 
 #[test]
@@ -229,7 +240,23 @@ fn xadd_waits_for_the_store_and_lower_levels_are_counted() {
     for count in ["{topic=\"events\"} 0", "{topic=\"default\"} 1"] {
         assert!(metrics.contains(&format!("publishes_below_replicated_total{count}")), "{metrics}");
     }
-    assert!(get(&site.pages[1], "/metrics").contains("plimsoll_pair_ready{"));
+}
+
+/// `docs/reference` and the test of the other alerts have a broker that is in no pair.
+#[test]
+fn both_machines_have_the_metrics_that_the_alerts_and_the_manual_name() {
+    let site = Site::new();
+    let _brokers = site.start();
+    let names = |text: &str| -> BTreeSet<String> {
+        let words = text.split(|c: char| !(c.is_ascii_alphanumeric() || c == '_'));
+        words.filter(|word| word.starts_with("plimsoll_pair_")).map(str::to_owned).collect()
+    };
+    let read = |file: &str| names(&fs::read_to_string(workspace().join(file)).unwrap());
+    for page in &site.pages {
+        let known = names(&get(page, "/metrics"));
+        assert!(!known.is_empty() && read("docs/alerts.yml").is_subset(&known), "{known:?}");
+        assert_eq!(read("docs/monitoring.md"), known);
+    }
 }
 
 #[test]

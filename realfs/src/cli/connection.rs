@@ -73,7 +73,7 @@ static FIRST_USED: OnceLock<(String, Options)> = OnceLock::new();
 /// A standby closes connections without a word. `None`: the command has not talked to one.
 pub(crate) fn advice_at_standby() -> Option<String> {
     let (address, options) = FIRST_USED.get().filter(|(address, _)| addresses(address).len() == 1)?;
-    pair::find_standby(address, options).map(|(address, standby)| pair::advice(&address, &standby))
+    pair::advice(address, options)
 }
 
 /// While a standby takes over, no broker serves.

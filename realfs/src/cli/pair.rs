@@ -2,7 +2,7 @@
 
 use super::failure::messages;
 use crate::ages::{number, value};
-use plimsoll_client::{Client, Measured, Options, addresses};
+use plimsoll_client::{Client, Code, Error, Measured, Options, addresses};
 use plimsoll_core::engine::pair::PairStatus;
 use std::time::Duration;
 
@@ -23,21 +23,30 @@ pub(super) fn status_in(all: &[Measured]) -> Option<PairStatus> {
 ///
 /// A standby closes a connection that begins with any other request than METRICS, such as ENABLE or HELLO.
 pub(super) fn find_standby(list: &str, options: &Options) -> Option<(String, PairStatus)> {
-    let options = Options { reconnect_for: Duration::ZERO, reply_timeout: PATIENCE, on_wait: None, ..options.clone() };
     addresses(list).into_iter().find_map(|address| {
-        let status = status_in(&Client::connect(&address, options.clone()).ok()?.metrics().ok()?)?;
+        let status = status_in(&metrics(&address, options).ok()?)?;
         (!status.is_primary).then_some((address, status))
     })
 }
 
-const PATIENCE: Duration = Duration::from_secs(3);
+fn metrics(address: &str, options: &Options) -> Result<Vec<Measured>, Error> {
+    const PATIENCE: Duration = Duration::from_secs(3);
+    let options = Options { reconnect_for: Duration::ZERO, reply_timeout: PATIENCE, on_wait: None, ..options.clone() };
+    Client::connect(address, Options { start_timeout: Duration::ZERO, ..options })?.metrics()
+}
 
-/// For a command that has reached a standby.
-pub(super) fn advice(address: &str, standby: &PairStatus) -> String {
-    match standby.partner.as_str() {
+/// For a command whose connection was closed. `None`: the address is not that of a standby.
+pub(super) fn advice(address: &str, options: &Options) -> Option<String> {
+    let standby = match metrics(address, options) {
+        Err(error) if error.is(Code::Denied) && options.login.is_none() => {
+            return Some("if that is the standby of a pair, it says so only to a --user".into());
+        }
+        all => status_in(&all.ok()?).filter(|status| !status.is_primary)?,
+    };
+    Some(match standby.partner.as_str() {
         "" => format!("{address} is the standby of a pair; give --address both machines"),
         primary => format!("{address} is the standby of a pair; use --address {primary},{address}"),
-    }
+    })
 }
 
 /// The lines of `plimsoll status`.

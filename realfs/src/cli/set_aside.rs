@@ -27,7 +27,7 @@ Run it on the machine that has set them aside. Its broker may be running, and --
 
 The import publishes them at REPLICATED with new offsets, leaves out those that a producer has repeated with an id, \
 and creates missing topics. If it is interrupted, run it again. It needs room for the messages of one partition in \
-TMPDIR.
+the directory.
 
 Exit codes: 0 done, 1 the broker refused, 2 usage, 3 a part can't be read, 5 the directory can't be used, 6 cannot \
 connect, 7 the connection was lost.";
@@ -97,7 +97,7 @@ fn list(data: &Path) -> Result<(), Failure> {
     if folders.is_empty() {
         return say("nothing is set aside");
     }
-    let mut table = Table::new(&["topic", "messages", "directory"]);
+    let mut table = Table::new(&["topic", "what", "directory"]);
     for Folder { path, logs } in &folders {
         let path = path.display().to_string();
         if logs.is_none() {
@@ -136,7 +136,9 @@ fn import_all(data: &Path, connection: &Connection) -> Result<i32, Failure> {
     }
     let connection = connection.for_primary()?;
     let mut client = connection.connect()?;
-    let spool = tempfile::tempdir().map_err(cannot("create a file in", &std::env::temp_dir()))?;
+    // If the command is killed, the next one removes it.
+    let dir = data.join(layout::SET_ASIDE);
+    let spool = tempfile::Builder::new().suffix(REMOVED).tempdir_in(&dir).map_err(cannot("create a file in", &dir))?;
     let (file, mut damaged) = (spool.path().join("set-aside.jsonl"), None);
     for Folder { path, logs } in &folders {
         let mut is_whole = logs.is_some();

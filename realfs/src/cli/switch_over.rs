@@ -2,8 +2,8 @@
 
 use super::connection::Connection;
 use super::failure::{Failure, exit_code, say};
-use super::{pair, values};
-use plimsoll_client::{Client, Options};
+use super::values;
+use plimsoll_client::{Client, Code, Options};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -40,13 +40,10 @@ fn switch_over(args: &Args) -> Result<(), Failure> {
     let (begun, options) = (Instant::now(), args.connection.options(Options::default())?);
     let options = Options { reconnect_for: Duration::ZERO, on_wait: None, ..options };
     loop {
-        let metrics = Client::connect(&successor, options.clone()).and_then(|mut client| client.metrics());
-        let trouble = match metrics.map(|all| pair::status_in(&all)) {
-            Ok(Some(status)) if status.is_primary => {
-                return say(format_args!("{successor} serves, after {:.1} s", begun.elapsed().as_secs_f64()));
-            }
-            Ok(_) => "it still stands by".to_owned(),
-            Err(error) => error.to_string(),
+        // A standby closes the connection. The operator's socket needs no password, but the other machine may.
+        let trouble = match Client::connect(&successor, options.clone()).and_then(|mut client| client.ping()) {
+            Err(error) if !error.is(Code::Denied) => error,
+            _ => return say(format_args!("{successor} serves, after {:.1} s", begun.elapsed().as_secs_f64())),
         };
         if begun.elapsed() >= args.wait {
             return Err(Failure::Unknown(format!(

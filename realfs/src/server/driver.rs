@@ -363,10 +363,13 @@ impl<'a> Driver<'a> {
         &self.broker
     }
 
-    /// For a standby that has ended: waits until the process can lock its directories again.
-    pub(super) fn release_directories(&mut self) {
+    /// For a standby that has ended: waits until the process can lock its directories again. Returns the listeners, in
+    /// whose backlogs clients wait for the next broker.
+    pub(super) fn release(&mut self) -> io::Result<Vec<Listener>> {
         self.locked = None;
         self.backend.copies.release();
+        self.listeners.iter_mut().try_for_each(|listener| listener.deregister(self.poll.registry()))?;
+        Ok(std::mem::take(&mut self.listeners))
     }
 
     /// For gateways in other threads of this process.

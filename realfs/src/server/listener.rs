@@ -173,6 +173,13 @@ impl Listener {
             Listener::Unix(listener, _) => listener.register(registry, token, Interest::READABLE),
         }
     }
+
+    pub(super) fn deregister(&mut self, registry: &Registry) -> io::Result<()> {
+        match self {
+            Listener::Tcp(listener, _) => listener.deregister(registry),
+            Listener::Unix(listener, _) => listener.deregister(registry),
+        }
+    }
 }
 
 impl Drop for Listener {

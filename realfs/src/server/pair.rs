@@ -25,21 +25,17 @@ pub(super) fn run(mut process: Process) -> Result<i32, Refusal> {
     let is_chosen = clients.is_some_and(|bound| {
         process.options.listen.iter().all(|address| !address.ends_with(&format!(":{}", bound.port())))
     });
-    // The broker that serves listens anew, and must get the same ports.
-    process.options.listen = listeners.iter().map(Listener::to_string).collect();
     let (link, link_addresses) = start_link(&process.options, clients, is_chosen)?;
     let (succession, status) = (Succession::new(link_addresses), StandbyStatus::default());
     process.monitor_standby(&status)?;
     let mut last_refusal = None;
     let directories = loop {
         let pairing = Pairing { link: &link, clients, status: Some(status.clone()) };
-        let decision = match stand_by(&mut process, listeners, pairing, &succession)? {
+        let decision = match stand_by(&mut process, &mut listeners, pairing, &succession)? {
             Some(Decision::Refuse(reason)) => return Ok(process.refuse_start(reason)),
             Some(decision) if !process.signals.is_stop() => decision,
             _ => return Ok(0),
         };
-        // Clients that come meanwhile wait in the backlog.
-        listeners = process.listen_for_clients()?;
         process.draw_entropy()?;
         let opened = copies::open(&process.options, None);
         match opened
@@ -84,7 +80,7 @@ fn start_link(
 /// `None`: the process is to stop.
 fn stand_by(
     process: &mut Process,
-    listeners: Vec<Listener>,
+    listeners: &mut Vec<Listener>,
     pairing: Pairing<'_>,
     succession: &Succession,
 ) -> Result<Option<Decision>, Refusal> {
@@ -103,10 +99,10 @@ fn stand_by(
     let Process { options, secured, signals, reload, .. } = process;
     let shared = Shared { options: options.clone(), tls: secured.tls.clone(), signals, reload, pairing: Some(pairing) };
     let run = || {
-        let mut driver = Driver::new(broker, shared, (listeners, addresses), storage)?;
+        let mut driver = Driver::new(broker, shared, (std::mem::take(listeners), addresses), storage)?;
         driver.run()?;
         let (decision, config) = (driver.broker().decision().cloned(), driver.broker().config().clone());
-        driver.release_directories();
+        *listeners = driver.release()?;
         Ok((decision, config))
     };
     let (decision, config) =

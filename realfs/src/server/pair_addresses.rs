@@ -48,6 +48,12 @@ pub(super) fn of_link(options: &ProcessOptions, bound: SocketAddr) -> Vec<String
         IpAddr::V4(_) => true,
         IpAddr::V6(ip) => bound.is_ipv6() && !ip.is_unicast_link_local(),
     });
+    if ips.is_empty() && advertised.is_none() {
+        options.log.warn(
+            "the standby can't be told an address of this machine; give --pair-listen one, or allow AF_NETLINK"
+                .to_owned(),
+        );
+    }
     ips.sort_by_key(|ip| (ip.is_loopback(), ip.is_ipv6()));
     advertised.into_iter().chain(ips.into_iter().map(|ip| SocketAddr::new(ip, bound.port()).to_string())).collect()
 }

@@ -156,8 +156,10 @@ impl World {
         self.history.count("switch-overs");
         let is_disturbed = self.partner_may_crash();
         self.observe()?;
-        // The store stays behind for as long as the broker lets it.
-        self.until_quiet(Some(self.primary()))?;
+        // The store stays behind for as long as the standby would need to claim it.
+        self.machine.set_condition(self.machine.store_id(), Condition::Hangs);
+        self.wait(10)?;
+        self.machine.set_condition(self.machine.store_id(), Condition::Works);
         self.expect("the primary stops", |world| !world.machine.is_running())?;
         if self.machine.ended != Some(Ended::Stopped) {
             return fail("P19", format!("a switch-over ends with {:?}", self.machine.ended));

@@ -1,7 +1,7 @@
 //! The link between the two brokers of a pair, as the core sees it. The backend connects, encrypts and carries the
 //! messages. It keeps one connection, and may drop any message.
 
-use super::message::Message;
+use super::message::{Message, State};
 use crate::engine::context::Context;
 use crate::engine::effect::FieldValue;
 use crate::engine::event::LinkEvent;
@@ -93,7 +93,7 @@ impl Link {
 
     /// The last message, if it is recent.
     pub(super) fn partner(&self, now: Instant) -> Option<&Message> {
-        self.last().filter(|_| self.quiet_ms(now) < Some(LINKED_MS))
+        self.last().filter(|last| last.state != State::Stopped && self.quiet_ms(now) < Some(LINKED_MS))
     }
 
     /// Tells the operator whether a takeover could happen now.

@@ -22,15 +22,18 @@ pub(super) enum State {
     Halted,
     Standby,
     TakingOver,
+    /// It has stood by, and its process ends.
+    Stopped,
 }
 
-const STATES: [(State, &str); 6] = [
+const STATES: [(State, &str); 7] = [
     (State::Starting, "starting"),
     (State::Serving, "serving"),
     (State::Released, "released"),
     (State::Halted, "halted"),
     (State::Standby, "standby"),
     (State::TakingOver, "taking-over"),
+    (State::Stopped, "stopped"),
 ];
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

@@ -23,6 +23,9 @@ use core::mem;
 /// A primary that has served for so long ends a row of takeovers. This grows as the standby's waits do.
 const SETTLED_MS: u64 = 60_000;
 
+/// The other machine usually needs less to become the standby, so until then there is nothing to check.
+const RETURN_MS: u64 = 10_000;
+
 pub(crate) struct Primary {
     pub(super) link: Link,
     link_addresses: Vec<String>,
@@ -143,6 +146,10 @@ impl Primary {
     /// Why no switch-over could happen now. Empty: it could.
     fn obstacle(&self, cx: &Context) -> String {
         let Some(standby) = self.standby(cx) else {
+            let is_new = self.serves_since.is_none_or(|since| cx.now().ms_since(since) < RETURN_MS);
+            if is_new && self.link.last().is_none() {
+                return "no standby has connected yet".into();
+            }
             return "no standby is connected; start one, or check --pair-listen".into();
         };
         let lacked = cx.io.features().names().find(|name| !standby.features.iter().any(|known| known == name));

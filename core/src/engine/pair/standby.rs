@@ -54,6 +54,8 @@ const CONNECTING_MS: u64 = 3_000;
 const COUNT_MS: u64 = 1_000;
 /// A client waits so long for the primary to confirm its topics.
 const CONFIRM_MS: u64 = 1_000;
+/// And so long if no primary is known, as just after a switch-over. Metadata has no error for that.
+const FIND_PRIMARY_MS: u64 = 5_000;
 
 /// How standing by ends.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -177,6 +179,10 @@ impl Standby {
     /// Ends all work. Any step of it may be interrupted by a crash too.
     pub(crate) fn stop(&mut self) {
         self.tasks = Tasks::new(Home::Pair);
+        // Otherwise the primary would take it for ready a little longer, and hand over to nobody.
+        if self.decision.is_none() && self.own_set.is_none() {
+            self.link.say(Message { state: State::Stopped, ..Message::default() });
+        }
     }
 
     /// The operator orders a takeover.
@@ -460,7 +466,7 @@ impl Standby {
             Some(Situation::Yielded(_)) => "this machine waits until the other one has taken over",
             Some(Situation::Incomplete { .. }) => "the primary has not finished its first copy in the store",
             Some(Situation::Emptied) => {
-                "the store is empty or damaged; mount it, or run plimsoll copy accept on the machine that has the data"
+                "the store is empty or damaged; mount it, or start the machine that has the data and see its output"
             }
             Some(Situation::Newer) => NEWER,
             Some(Situation::Behind { .. }) if !self.unreadable.is_empty() => NEWER,
@@ -517,7 +523,8 @@ impl Standby {
     }
 
     /// What Kafka's Metadata says here: the primary leads every partition. A topic that the primary has just created
-    /// or deleted must not be told wrongly, so this waits for one answer of the primary.
+    /// or deleted must not be told wrongly, so this waits for one answer of the primary. Without that it tells
+    /// the topics that it knows, because some clients end at an error.
     pub(crate) fn describe_cluster(
         &mut self,
         cx: &Context,
@@ -526,20 +533,22 @@ impl Standby {
     ) -> HandlerResult {
         let now = cx.now();
         let unknown = || RequestError::new(Code::Starting, "this is a standby, and it does not hear the primary");
-        let (Some(primary), Some((_, topics)), Some(target)) = (self.link.last(), &self.topics, &self.link.target)
-        else {
-            return Err(unknown());
+        let may_wait = op.deadline.is_none_or(|deadline| now < deadline);
+        let wait = |ms: u64| {
+            let deadline = op.deadline.or(Some(now.after_ms(ms)));
+            Ok(Outcome::Wait(Wait { causes: Vec::from([Cause::Topics]), deadline, request: None }))
         };
-        if self.confirmed < op.received && names.is_none_or(|names| !names.is_empty()) {
-            if self.is_in_doubt(now) || op.deadline.is_some_and(|deadline| deadline <= now) {
-                return Err(unknown());
-            }
+        let is_confirmed = self.confirmed >= op.received || names.is_some_and(|names| names.is_empty());
+        if !is_confirmed && may_wait && !self.is_in_doubt(now) {
             if op.deadline.is_none() {
                 self.speak(now);
             }
-            let deadline = Some(now.after_ms(CONFIRM_MS));
-            return Ok(Outcome::Wait(Wait { causes: Vec::from([Cause::Topics]), deadline, request: None }));
+            return wait(CONFIRM_MS);
         }
+        let (Some(primary), Some((_, topics)), Some(target)) = (self.link.last(), &self.topics, &self.link.target)
+        else {
+            return if may_wait { wait(FIND_PRIMARY_MS) } else { Err(unknown()) };
+        };
         let may = |right, name: &str| cx.allows(&op.caller, right, name);
         let view = |name: &Arc<str>| match topics.rows.get(name) {
             // It is the same whether the topic exists or not (P14).
@@ -549,6 +558,7 @@ impl Standby {
             }
             Some(Some(row)) => Ok(row.view(may(Right::Consume, name))),
             Some(None) => Err(RequestError::new(Code::Corrupt, format!("the topic {name} is damaged"))),
+            None if !is_confirmed => Err(unknown()),
             None => Err(RequestError::new(Code::NoTopic, format!("there is no topic {name}"))),
         };
         let all: Vec<Arc<str>> = match names {

@@ -129,8 +129,9 @@ async fn retire(
         let directory = &given.directories[copy.0 as usize].name;
         let Some(text) = store::read_text(&store, &layout::taken(&own.set)).await? else {
             return Ok(Err(format!(
-                "{directory} and {name} have different messages, and no takeover leads from one to the other; for a \
-                 standby give --data an empty directory, and for a new pair give --pair an empty store"
+                "{directory} and {name} have different messages, and no takeover leads from one to the other; to \
+                 serve those of the directory, give --pair an empty store, and start this machine first; to stand by \
+                 for those of the store, give --data an empty directory"
             )));
         };
         if !may_heal(&io.on_copy(*copy)).await {

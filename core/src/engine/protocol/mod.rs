@@ -144,6 +144,8 @@ pub struct Traits {
     pub(crate) message_bytes_max: u32,
     /// The setting `--xadd-level`.
     pub(crate) xadd_replicated: bool,
+    /// It is the standby of a pair.
+    pub(crate) is_standby: bool,
 }
 
 /// The form of a reply, if the request wants another one than usual.

@@ -6,8 +6,8 @@ use crate::engine::access::Identity;
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::Use;
 use crate::engine::config::Config;
-use crate::engine::context::Context;
 use crate::engine::context::timers::Timer;
+use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{Effect, FileId};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::operation::{CallerControl, Operation, Output, Principal};
@@ -184,6 +184,7 @@ impl Session {
                 has_copies: cx.has_copies,
                 message_bytes_max: cx.config.payload_bytes_max,
                 xadd_replicated: cx.config.xadd_replicated,
+                is_standby: cx.phase() == Phase::StandingBy,
             });
         }
     }

@@ -174,20 +174,16 @@ impl Turn {
     }
 
     /// A standby answers what Kafka's clients ask of any broker, and its own metrics. For anything else it closes the
-    /// connection: that makes every client look for the primary, and an error would make some give up or stay.
+    /// connection, so that the client looks for the primary. Only Kafka's clients get an error first.
     #[cold]
     fn admit_at_standby(&self, cx: &mut Context, session: &mut Session, id: Ticket, is_for_streams: bool) -> Step {
         let may_run = match self.request() {
             Request::Session { command } => !matches!(command, SessionCommand::Ping | SessionCommand::Consumer { .. }),
             Request::Broker { command: BrokerCommand::Metrics } => true,
             _ if !session.finds_primary() => false,
-            // The client still learns where the primary is, and asks there to create the topic.
-            Request::KafkaTopic { command: KafkaTopicCommand::EnsureTopic, .. } => {
-                session.close();
-                cx.outbox.refuse(id, cx.refusal());
-                return Step::Answered;
+            Request::KafkaTopic { command, .. } => {
+                !matches!(command, KafkaTopicCommand::EnsureTopic | KafkaTopicCommand::GetProduceRules)
             }
-            Request::KafkaTopic { command, .. } => !matches!(command, KafkaTopicCommand::GetProduceRules),
             Request::Broker { command } => matches!(
                 command,
                 BrokerCommand::DescribeCluster { .. }
@@ -201,6 +197,11 @@ impl Turn {
         };
         if may_run {
             return Step::Run(session.operation(id, is_for_streams));
+        }
+        if session.finds_primary() {
+            session.close();
+            cx.outbox.refuse(id, cx.refusal());
+            return Step::Answered;
         }
         session.cut_off(cx);
         Step::End { is_cut_short: false }

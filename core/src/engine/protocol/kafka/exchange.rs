@@ -8,7 +8,7 @@ use super::scram::Conversation;
 use crate::engine::access::Right;
 use crate::engine::budget::meter;
 use crate::engine::effect::ConnectionId;
-use crate::engine::error::RequestError;
+use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names;
 use crate::engine::protocol::script::Client;
 use crate::engine::protocol::{Cluster, Command, Level, Reply, Request, TopicPartition, TopicView, command};
@@ -47,6 +47,16 @@ impl Api {
 
 /// Reads a request and writes its response. `None` closes the connection without a response.
 type Handling<'a> = Pin<Box<dyn Future<Output = Option<()>> + 'a>>;
+
+/// How a standby answers a request that needs the primary. It then closes the connection.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Redirection {
+    Code(i16),
+    /// Mostly with `NOT_LEADER_OR_FOLLOWER`.
+    AsDuringStart,
+    /// Clients give up at any code, but repeat a request that gets no response.
+    NoResponse,
+}
 
 /// What a connection remembers.
 #[derive(Default)]
@@ -137,6 +147,10 @@ pub(super) struct Exchange {
     pub(super) safest: Level,
     /// The largest message of a topic without a limit of its own.
     pub(super) message_bytes_max: u32,
+    /// `None`: the broker is no standby.
+    pub(super) redirection: Option<Redirection>,
+    /// See [`Redirection::NoResponse`].
+    pub(super) drops_response: Cell<bool>,
 }
 
 impl Exchange {
@@ -160,7 +174,16 @@ impl Exchange {
 
     pub(super) async fn run(&self, request: Request, of_error: fn(RequestError) -> Failure) -> Outcome<Reply> {
         self.next_entry().await;
-        checked(self.client.run(request).await, of_error)
+        let result = self.client.run(request).await;
+        if let Some(redirection) = self.redirection
+            && let Some(error) = result.as_ref().err().filter(|error| error.code() == Code::Starting)
+        {
+            self.drops_response.set(redirection == Redirection::NoResponse);
+            if let Redirection::Code(code) = redirection {
+                return Err(Failure::new(code, error.sentence.clone()));
+            }
+        }
+        checked(result, of_error)
     }
 
     /// Runs a command. `of_error` chooses Kafka's code for an error that all protocols have.

@@ -132,7 +132,7 @@ impl KafkaCodec {
 
     fn script_for(&self, bytes: Bytes) -> Option<Script> {
         let (connection, length, mut request) = (self.connection.clone(), bytes.len(), Reader::new(bytes.clone()));
-        let Traits { has_copies, message_bytes_max, .. } = self.traits;
+        let Traits { has_copies, message_bytes_max, is_standby, .. } = self.traits;
         let safest = if has_copies { Level::Replicated } else { Level::Durable };
         let mut response = Writer::default();
         // The length comes first.
@@ -150,6 +150,8 @@ impl KafkaCodec {
             paused_for: Cell::new(0),
             safest,
             message_bytes_max,
+            redirection: None,
+            drops_response: Cell::new(false),
         };
         if self.connection.borrow().has_bare_tokens {
             return Some(Script::new(Order::Alone, async move |client| {
@@ -177,7 +179,8 @@ impl KafkaCodec {
         }
         Some(Script::new(if key == PRODUCE { Order::Pipelined } else { Order::Alone }, async move |client| {
             let mut exchange = new_exchange(client, version, client_id, request, response);
-            let ran = (api.handle)(&mut exchange).await;
+            exchange.redirection = is_standby.then(|| requests::redirection(key));
+            let ran = (api.handle)(&mut exchange).await.filter(|()| !exchange.drops_response.get());
             finish(exchange, ran).await
         }))
     }

@@ -51,7 +51,8 @@ mod tests;
 mod txn_offset_commit;
 mod write_txn_markers;
 
-use super::exchange::Api;
+use super::exchange::{Api, Redirection};
+use super::failure::{NOT_CONTROLLER, NOT_COORDINATOR};
 
 pub(super) const PRODUCE: i16 = produce::API.key;
 pub(super) const API_VERSIONS: i16 = api_versions::API.key;
@@ -107,3 +108,46 @@ pub(super) static APIS: &[Api] = &[
     alter_share_group_offsets::API,
     delete_share_group_offsets::API,
 ];
+
+/// What makes a client take this kind of request from a standby to the primary. Some keep their coordinator or their
+/// controller until they get just these codes.
+pub(super) fn redirection(key: i16) -> Redirection {
+    const FOR_COORDINATOR: [Api; 21] = [
+        offset_commit::API,
+        offset_fetch::API,
+        join_group::API,
+        heartbeat::API,
+        leave_group::API,
+        sync_group::API,
+        describe_groups::API,
+        init_producer_id::API,
+        add_partitions_to_txn::API,
+        add_offsets_to_txn::API,
+        end_txn::API,
+        txn_offset_commit::API,
+        delete_groups::API,
+        offset_delete::API,
+        describe_transactions::API,
+        consumer_group_heartbeat::API,
+        consumer_group_describe::API,
+        share_group_heartbeat::API,
+        share_group_describe::API,
+        describe_share_group_offsets::API,
+        delete_share_group_offsets::API,
+    ];
+    let is_among = |apis: &[Api]| apis.iter().any(|api| api.key == key);
+    if is_among(&FOR_COORDINATOR) {
+        Redirection::Code(NOT_COORDINATOR)
+    } else if is_among(&[create_topics::API, delete_topics::API, create_partitions::API]) {
+        Redirection::Code(NOT_CONTROLLER)
+    } else if is_among(&[
+        describe_configs::API,
+        alter_configs::API,
+        incremental_alter_configs::API,
+        describe_log_dirs::API,
+    ]) {
+        Redirection::NoResponse
+    } else {
+        Redirection::AsDuringStart
+    }
+}
