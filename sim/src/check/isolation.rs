@@ -69,6 +69,7 @@ pub(super) fn delivered(
         let transaction = &history.kafka.all[number];
         if transaction.released.is_none() {
             // What was visible before this start stays so, even if copies were lost.
+            let level = if history.is_in_pair { Level::Replicated } else { level };
             let level = if transaction.began < history.process.started { Level::Durable } else { level };
             has_marker(history, disks, Claim { log, level, sent: transaction.began }, number)?;
         }

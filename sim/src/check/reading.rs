@@ -28,7 +28,8 @@ pub(super) fn delivered(
             return broken("P3", format!("{op:?} is paused in {}, and gets {delivery:?}", history.address(log)));
         }
     }
-    let level = if history.plan_of(log).shows_only_replicated { Level::Replicated } else { Level::Durable };
+    let is_replicated = history.plan_of(log).shows_only_replicated || waits_for_store(history, sent, delivery);
+    let level = if is_replicated { Level::Replicated } else { Level::Durable };
     for (offset, content) in &delivery.messages {
         if let Err(wrong) = offsets::seen(history, log, *offset, content) {
             let was_known = history.logs[log].entries.contains_key(offset);
@@ -111,6 +112,11 @@ fn has_no_news(history: &mut History, sent: &Sent, log: usize, assumed_end: u64)
     Ok(())
 }
 
+/// In a pair, Kafka's readers of committed messages get nothing that a takeover could lack (P24).
+fn waits_for_store(history: &History, sent: &Sent, delivery: &Delivery) -> bool {
+    history.is_in_pair && delivery.stable.is_some() && !sent.call.reads_uncommitted
+}
+
 /// Whether a reader has to get these durable offsets.
 fn must_get_all(history: &History, log: usize, offsets: Range<u64>) -> bool {
     let may_be_hidden = history.plan_of(log).shows_only_replicated && !offsets.is_empty();
@@ -121,6 +127,7 @@ fn in_order(history: &mut History, sent: &Sent, log: usize, from: u64, delivery:
     let Some(span) = delivery.span() else {
         let end = match sent.call.reads_uncommitted {
             true => history.logs[log].durable_end(sent.moment),
+            false if waits_for_store(history, sent, delivery) => from,
             false => history.stable_min(log, sent.moment),
         };
         if !delivery.is_crowded_out && must_get_all(history, log, from..end) {

@@ -114,7 +114,7 @@ impl History {
     pub(crate) fn stable_min(&self, log: usize, before: Moment) -> u64 {
         let mut stable = self.logs[log].durable_end(before);
         for (batch, transaction) in &self.logs[log].transactional {
-            if self.kafka.all[*transaction].released.is_none_or(|released| released >= before) {
+            if self.is_in_pair || self.kafka.all[*transaction].released.is_none_or(|released| released >= before) {
                 stable = stable.min(self.batches[*batch].offset_min);
             }
         }

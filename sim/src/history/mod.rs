@@ -59,6 +59,8 @@ pub(crate) struct History {
     pub(crate) process: Circumstances,
     /// The setting `--xadd-level`.
     pub(crate) xadd_replicated: bool,
+    /// Kafka's readers of committed messages, and all outcomes of transactions, wait for the store.
+    pub(crate) is_in_pair: bool,
     /// The setting `--pad-forces`.
     pub(crate) padding_bytes: u64,
     /// With `--total-capacity` a topic drops its oldest messages for other topics too.

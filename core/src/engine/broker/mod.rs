@@ -152,10 +152,10 @@ impl Broker {
 
     /// Makes this the primary of a pair. Call this after [`Broker::serve_from`].
     pub fn serve_in_pair(&mut self, choice: &Choice, succession: &Succession) {
-        let known = succession.known();
-        self.replication.as_mut().expect("a pair has a store").join_pair(known.is_same_as_store);
+        self.partitions.storage().is_in_pair.set(true);
+        self.replication.as_mut().expect("a pair has a store").join_pair(succession.known().is_same_as_store);
         let home = Some(CopyId(0)).filter(|home| *home != choice.first);
-        let primary = Primary::new(choice.membership.set, known.link_addresses.clone(), home, known.takeovers);
+        let primary = Primary::new(choice.membership.set, home, succession);
         self.pair = Some(Pair::Primary(Box::new(primary)));
     }
 

@@ -37,6 +37,8 @@ pub(crate) struct Known {
     pub(crate) takeovers: u32,
     /// Where the other machine can reach this one.
     pub(crate) link_addresses: Vec<String>,
+    /// Where clients have reached the primary before it. Empty: that is not known.
+    pub(crate) predecessor: String,
     /// The files of which the store has lost a part.
     pub(super) salvaged: Vec<String>,
     /// The takeover has left the same bytes here as in the store.

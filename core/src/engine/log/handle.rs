@@ -170,6 +170,11 @@ impl LogHandle {
         Offset(self.borrow().stable())
     }
 
+    /// Whether readers wait until the store has a marker.
+    pub(crate) fn has_marker_for_store(&self) -> bool {
+        self.borrow().has_marker_for_store()
+    }
+
     /// The level that a message needs before consumers get it.
     pub(crate) fn visible_level(&self) -> Level {
         self.borrow().rules.visible

@@ -10,8 +10,10 @@
 use super::{Log, LogHandle};
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::Frame;
+use crate::engine::format::layout;
 use crate::engine::format::transaction::{Fate, Marker, TransactionKey};
 use crate::engine::format::transaction_index::{ABORTED_BYTES, Checkpoint, OpenTransaction, TransactionIndex};
+use crate::engine::protocol::Level;
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -118,9 +120,24 @@ impl Log {
         self.first_unstable().unwrap_or(u64::MAX).clamp(self.start(), self.visible())
     }
 
+    /// Markers below this offset are visible. In a pair a takeover must not undo an outcome that a reader has seen.
+    fn visible_markers(&self) -> u64 {
+        if self.waits_for_store() { self.marks.end(Level::Replicated).max(self.start()) } else { self.visible() }
+    }
+
+    /// Only the broker reads the log of Kafka's commits.
+    fn waits_for_store(&self) -> bool {
+        self.storage.is_in_pair.get() && self.identity.dir.rsplit('/').next() != Some(layout::KAFKA_COMMITS)
+    }
+
+    /// Whether readers wait until the store has a marker.
+    pub(super) fn has_marker_for_store(&self) -> bool {
+        !self.transactions.ending.is_empty() && self.waits_for_store()
+    }
+
     /// The lowest offset of any transaction without a visible marker.
     pub(super) fn first_unstable(&self) -> Option<u64> {
-        let visible = self.visible();
+        let visible = self.visible_markers();
         self.transactions.unstable.iter().find(|(_, marker)| **marker >= visible).map(|(first, _)| *first)
     }
 
@@ -151,7 +168,7 @@ impl Log {
     pub(super) fn take_cut_transaction(&mut self) -> Option<u64> {
         let unreported = self.transactions.unstable.range(self.transactions.cut_below..);
         let cut = unreported.take_while(|(first, _)| self.is_removing(**first));
-        let mut firsts = cut.filter(|(_, marker)| **marker >= self.visible()).map(|(first, _)| *first);
+        let mut firsts = cut.filter(|(_, marker)| **marker >= self.visible_markers()).map(|(first, _)| *first);
         let first = firsts.next()?;
         self.transactions.cut_below = firsts.last().unwrap_or(first) + 1;
         Some(first)
@@ -218,7 +235,7 @@ impl Log {
     /// Updates what the transactions take of the memory, of the active segment, and of the ballast.
     fn count_transactions(&mut self) {
         const UNSTABLE_BYTES: u64 = 256;
-        let (visible, room_of_marker) = (self.visible(), self.room_of_marker());
+        let (visible, room_of_marker) = (self.visible_markers(), self.room_of_marker());
         let Transactions { index, unstable, ending, memory, .. } = &mut self.transactions;
         while let Some(first) = ending.pop_front_if(|first| unstable[&*first] < visible) {
             unstable.remove(&first);

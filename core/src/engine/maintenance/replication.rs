@@ -280,7 +280,8 @@ impl Replication {
     /// The durable watermark of a log has moved. When the copies have forced the messages below it, these are replicated.
     pub(crate) fn durable_moved(&mut self, log: &LogHandle) {
         self.copies.borrow_mut().durable_moved(log.key(), log.durable().0);
-        if log.has_waiters(Level::Replicated) || log.visible_level() == Level::Replicated {
+        if log.has_waiters(Level::Replicated) || log.visible_level() == Level::Replicated || log.has_marker_for_store()
+        {
             self.hurry();
         }
     }

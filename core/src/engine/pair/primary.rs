@@ -6,7 +6,7 @@ use super::set_aside;
 use super::watch::patience;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::{Context, Phase};
-use crate::engine::copies::{Health, reader};
+use crate::engine::copies::{Health, Succession, reader};
 use crate::engine::effect::{ConnectionId, CopyId, Halt, HaltKind};
 use crate::engine::event::LinkEvent;
 use crate::engine::format::alive::{Alive, Stage};
@@ -23,13 +23,15 @@ use core::mem;
 /// A primary that has served for so long ends a row of takeovers. This grows as the standby's waits do.
 const SETTLED_MS: u64 = 60_000;
 
-/// The other machine usually needs less to become the standby, so until then there is nothing to check.
+/// The other machine usually needs less to become the standby. So long it is not missed.
 const RETURN_MS: u64 = 10_000;
 
 pub(crate) struct Primary {
     pub(super) link: Link,
     link_addresses: Vec<String>,
     node: i32,
+    /// Where clients have reached the primary before this one. Empty: there was none.
+    predecessor: String,
     /// The directory of `--data`, if the broker serves from another one.
     home: Option<CopyId>,
     /// How many takeovers in a row have led to this broker, and when it first served.
@@ -51,15 +53,17 @@ pub(crate) struct Primary {
 }
 
 impl Primary {
-    pub(crate) fn new(set: LogId, link_addresses: Vec<String>, home: Option<CopyId>, takeovers: u32) -> Primary {
+    pub(crate) fn new(set: LogId, home: Option<CopyId>, succession: &Succession) -> Primary {
+        let known = succession.known();
         let mut link = Link::default();
         link.aim(Some(LinkTarget { key: set, addresses: None }));
         Primary {
             link,
-            link_addresses,
+            link_addresses: known.link_addresses.clone(),
             node: node_of(set),
+            predecessor: known.predecessor.clone(),
             home,
-            takeovers,
+            takeovers: known.takeovers,
             serves_since: None,
             health: Health::default(),
             topic_changes: 0,
@@ -146,8 +150,7 @@ impl Primary {
     /// Why no switch-over could happen now. Empty: it could.
     fn obstacle(&self, cx: &Context) -> String {
         let Some(standby) = self.standby(cx) else {
-            let is_new = self.serves_since.is_none_or(|since| cx.now().ms_since(since) < RETURN_MS);
-            if is_new && self.link.last().is_none() {
+            if self.is_new(cx) && self.link.last().is_none() {
                 return "no standby has connected yet".into();
             }
             return "no standby is connected; start one, or check --pair-listen".into();
@@ -159,6 +162,10 @@ impl Primary {
             None if !self.health.is_store_complete => "the primary's copy in the store is not up to date".into(),
             None => standby.obstacle.clone(),
         }
+    }
+
+    fn is_new(&self, cx: &Context) -> bool {
+        self.serves_since.is_none_or(|since| cx.now().ms_since(since) < RETURN_MS)
     }
 
     fn standby(&self, cx: &Context) -> Option<&Message> {
@@ -179,9 +186,15 @@ impl Primary {
 
     /// Adds the pair to what a client is told of the cluster.
     pub(crate) fn describe(&mut self, cx: &Context, connection: ConnectionId, cluster: &mut Cluster) {
-        let standby = self.standby(cx).filter(|standby| !standby.address.is_empty());
+        let address = match self.link.last() {
+            Some(_) => self.standby(cx).map(|standby| &standby.address),
+            // It is mostly back soon. And librdkafka can hang if its coordinator leaves the cluster before the new
+            // one is found.
+            None => self.is_new(cx).then_some(&self.predecessor),
+        };
         cluster.leader.id = self.node;
-        cluster.standby = standby.map(|standby| Node { id: other_node(self.node), address: standby.address.clone() });
+        let address = address.filter(|address| !address.is_empty());
+        cluster.standby = address.map(|address| Node { id: other_node(self.node), address: address.clone() });
         if cluster.standby.is_none() {
             self.told_alone.insert(connection);
         }

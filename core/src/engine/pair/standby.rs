@@ -341,6 +341,9 @@ impl Standby {
         cx.report("TAKING_OVER", [("reason", FieldValue::Text(reason.sentence().into()))]);
         let mut known = self.succession.known();
         known.from = Some(set);
+        if let Some(primary) = self.link.last() {
+            known.predecessor.clone_from(&primary.address);
+        }
         known.last_write = self.watch.last_write().cloned().flatten().filter(|_| reason.rests_on_silence());
         known.takeovers = reason.takeovers_after(takeovers);
         Some(Decision::TakeOver)
@@ -457,12 +460,13 @@ impl Standby {
     /// Anybody may see these sentences, so they name neither the store nor a topic.
     fn own_obstacle(&self, now: Instant) -> Option<&'static str> {
         Some(match &self.situation {
-            None if self.own_set.is_some() && self.lacks_store(now) => {
+            None if self.round.failure.is_none() && !self.is_store_away(now) => "the pair is starting",
+            None if self.own_set.is_some() => {
                 "this machine has served last, but reaches neither the store nor its standby, so it waits; to serve \
                  alone, start it with --copy in place of --pair"
             }
-            None if self.lacks_store(now) => "the standby can't read the store",
-            None | Some(Situation::Owner(_) | Situation::Refused(_) | Situation::Unused) => "the pair is starting",
+            None => "the standby can't read the store",
+            Some(Situation::Owner(_) | Situation::Refused(_) | Situation::Unused) => "the pair is starting",
             Some(Situation::Yielded(_)) => "this machine waits until the other one has taken over",
             Some(Situation::Incomplete { .. }) => "the primary has not finished its first copy in the store",
             Some(Situation::Emptied) => {

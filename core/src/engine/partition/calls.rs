@@ -87,7 +87,7 @@ impl Partition {
         SliceLimits { bytes_max, decodes_zstd, isolation }: SliceLimits,
         watch: &Watch,
     ) -> HandlerResult {
-        let (limit, reply_bytes_max) = (self.read_limit(cx, isolation)?, cx.reply_bytes_max());
+        let (mut limit, reply_bytes_max) = (self.read_limit(cx, isolation)?, cx.reply_bytes_max());
         // A consumer has missed nothing if retention has removed only markers and aborted records after its offset.
         let start = self.log().start();
         let offset = if offset < start { self.log().skip_hidden(offset).min(start) } else { offset };
@@ -95,10 +95,16 @@ impl Partition {
         self.watches.add(watch);
         let (log, leader_epoch) = (self.log().clone(), self.log().storage().leader_epoch());
         let rules = self.topic.kafka_configs().record_rules();
+        let mut stable = log.stable();
+        // A transaction could commit the results of a record that a takeover then replaces by another one.
+        if isolation == Isolation::Committed && log.storage().is_in_pair.get() {
+            stable = stable.min(log.mark(Level::Replicated).max(offset));
+            limit = stable;
+        }
         let mut slice = Slice {
             start: start.0,
             visible: log.visible().0,
-            stable: log.stable().0,
+            stable: stable.0,
             leader_epoch,
             messages: Messages::default(),
             next: offset.0,

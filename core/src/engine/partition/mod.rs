@@ -385,7 +385,8 @@ impl Partition {
             self.topic.wake(cx, &Cause::Durable(key.partition));
         }
         // Only now do readers see the messages (P4).
-        if level == self.log().visible_level() {
+        if level == self.log().visible_level() || (level == Level::Replicated && self.log().storage().is_in_pair.get())
+        {
             self.wake_consumers(cx);
         }
     }

@@ -23,6 +23,8 @@ use core::cell::OnceCell;
 
 /// See the module.
 pub(crate) struct LogStorage {
+    /// A takeover can come at any time, so readers of committed messages wait for the store (P24).
+    pub(crate) is_in_pair: core::cell::Cell<bool>,
     pub(crate) disk: Disk,
     pub(crate) sharing: Sharing,
     pub(super) indexes: Indexes,
@@ -33,6 +35,7 @@ pub(crate) struct LogStorage {
 impl LogStorage {
     pub(crate) fn new(config: &Config, memory: &Memory) -> Rc<LogStorage> {
         Rc::new(LogStorage {
+            is_in_pair: false.into(),
             disk: Disk::default(),
             sharing: Sharing::default(),
             indexes: Indexes::new(config.index_stride_bytes, config.index_bytes, memory.part(Use::Caches)),

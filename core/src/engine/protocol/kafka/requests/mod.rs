@@ -112,12 +112,11 @@ pub(super) static APIS: &[Api] = &[
 /// What makes a client take this kind of request from a standby to the primary. Some keep their coordinator or their
 /// controller until they get just these codes.
 pub(super) fn redirection(key: i16) -> Redirection {
-    const FOR_COORDINATOR: [Api; 21] = [
+    const FOR_COORDINATOR: [Api; 20] = [
         offset_commit::API,
         offset_fetch::API,
         join_group::API,
         heartbeat::API,
-        leave_group::API,
         sync_group::API,
         describe_groups::API,
         init_producer_id::API,
@@ -135,17 +134,20 @@ pub(super) fn redirection(key: i16) -> Redirection {
         describe_share_group_offsets::API,
         delete_share_group_offsets::API,
     ];
+    // KafkaJS ends its process at an error in the response to LeaveGroup.
+    const WITHOUT_CODE: [Api; 5] = [
+        leave_group::API,
+        describe_configs::API,
+        alter_configs::API,
+        incremental_alter_configs::API,
+        describe_log_dirs::API,
+    ];
     let is_among = |apis: &[Api]| apis.iter().any(|api| api.key == key);
     if is_among(&FOR_COORDINATOR) {
         Redirection::Code(NOT_COORDINATOR)
     } else if is_among(&[create_topics::API, delete_topics::API, create_partitions::API]) {
         Redirection::Code(NOT_CONTROLLER)
-    } else if is_among(&[
-        describe_configs::API,
-        alter_configs::API,
-        incremental_alter_configs::API,
-        describe_log_dirs::API,
-    ]) {
+    } else if is_among(&WITHOUT_CODE) {
         Redirection::NoResponse
     } else {
         Redirection::AsDuringStart
