@@ -62,18 +62,9 @@ impl Connection {
             on_wait: options.on_wait.filter(|_| self.connect_for.is_none()).or(Some(report_wait)),
             ..options
         })?;
-        FIRST_USED.get_or_init(|| (self.address.clone(), options.clone()));
+        pair::remember(&self.address, &options);
         Ok(options)
     }
-}
-
-/// The broker of the command, for the place where its failure is explained.
-static FIRST_USED: OnceLock<(String, Options)> = OnceLock::new();
-
-/// A standby closes connections without a word. `None`: the command has not talked to one.
-pub(crate) fn advice_at_standby() -> Option<String> {
-    let (address, options) = FIRST_USED.get().filter(|(address, _)| addresses(address).len() == 1)?;
-    pair::advice(address, options)
 }
 
 /// While a standby takes over, no broker serves.

@@ -1,6 +1,6 @@
 //! What all verbs share: standard output, error messages and exit codes.
 
-use super::connection;
+use super::pair;
 use crate::server::one_line;
 use crate::{escape, exit};
 use plimsoll_client::{Cause, Code, Error};
@@ -79,7 +79,7 @@ pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
         Failure::Unknown(sentence) => (exit::UNKNOWN, sentence),
         Failure::Client(error) => {
             let is_closed = matches!(error, Error::Disconnected { .. });
-            let advice = is_closed.then(connection::advice_at_standby).flatten().map(|advice| format!("; {advice}"));
+            let advice = is_closed.then(pair::advice).flatten().map(|advice| format!("; {advice}"));
             (exit::UNKNOWN, format!("outcome unknown: {error}{}", advice.unwrap_or_default()))
         }
     };

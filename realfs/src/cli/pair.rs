@@ -1,9 +1,9 @@
-//! What commands know of a pair: which machine an address leads to, and how to say that.
+//! What commands know of a pair: which machine an address leads to.
 
-use super::failure::messages;
 use crate::ages::{number, value};
 use plimsoll_client::{Client, Code, Error, Measured, Options, addresses};
 use plimsoll_core::engine::pair::PairStatus;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 /// The pair in a reply to METRICS. `None`: the broker is in none.
@@ -35,8 +35,16 @@ fn metrics(address: &str, options: &Options) -> Result<Vec<Measured>, Error> {
     Client::connect(address, Options { start_timeout: Duration::ZERO, ..options })?.metrics()
 }
 
-/// For a command whose connection was closed. `None`: the address is not that of a standby.
-pub(super) fn advice(address: &str, options: &Options) -> Option<String> {
+/// The broker of the command, for the place where its failure is explained.
+static FIRST_USED: OnceLock<(String, Options)> = OnceLock::new();
+
+pub(super) fn remember(address: &str, options: &Options) {
+    FIRST_USED.get_or_init(|| (address.into(), options.clone()));
+}
+
+/// For a command whose connection was closed without a word. `None`: it has not talked to a standby.
+pub(super) fn advice() -> Option<String> {
+    let (address, options) = FIRST_USED.get().filter(|(address, _)| addresses(address).len() == 1)?;
     let standby = match metrics(address, options) {
         Err(error) if error.is(Code::Denied) && options.login.is_none() => {
             return Some("if that is the standby of a pair, it says so only to a --user".into());
@@ -47,29 +55,4 @@ pub(super) fn advice(address: &str, options: &Options) -> Option<String> {
         "" => format!("{address} is the standby of a pair; give --address both machines"),
         primary => format!("{address} is the standby of a pair; use --address {primary},{address}"),
     })
-}
-
-/// The lines of `plimsoll status`.
-pub(super) fn describe(pair: &PairStatus) -> Vec<String> {
-    let (own, other) = if pair.is_primary { ("primary", "standby") } else { ("standby", "primary") };
-    let partner = match (pair.partner.as_str(), pair.is_linked) {
-        ("", _) => format!("it has not heard of a {other}"),
-        (address, true) => format!("the {other} is {address}"),
-        (address, false) => format!("the {other} was {address}"),
-    };
-    let readiness = match pair.obstacle.as_str() {
-        "" => "the standby is ready to take over".to_owned(),
-        obstacle => format!("not ready: {obstacle}"),
-    };
-    let mut lines = vec![format!("this is the {own} of a pair; {partner}; {readiness}")];
-    for (side, count) in [(own, pair.set_aside), (other, pair.partner_set_aside)] {
-        if count > 0 {
-            lines.push(format!(
-                "the {side} has set aside {} that no other machine has; there, run plimsoll set-aside import or \
-                 plimsoll set-aside discard",
-                messages(count)
-            ));
-        }
-    }
-    lines
 }

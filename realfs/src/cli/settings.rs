@@ -137,7 +137,7 @@ fn of_process() -> [Setting; 21] {
         text(
             "pair-listen",
             "auto|ADDR",
-            "With --pair: the host:port at which the other machine connects. `auto`: that of --listen, two ports higher",
+            "With --pair: the host:port for the other machine. `auto`: that of --listen, two ports higher",
             |options| options.pair_listen.as_deref().unwrap_or("auto").to_owned(),
             |options, text| {
                 options.pair_listen = (text != "auto").then(|| text.to_owned());

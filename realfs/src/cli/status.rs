@@ -2,7 +2,7 @@
 
 use super::connection::{Connection, topic_name};
 use super::escape;
-use super::failure::{Failure, exit_code, say};
+use super::failure::{Failure, exit_code, messages, say};
 use super::pair;
 use super::partitions::{Owners, Served, merge_rows};
 use super::shown::Shown;
@@ -12,6 +12,7 @@ use super::topic_names;
 use super::transactions::{self, Blocker, duration_cell};
 use crate::ages::value;
 use plimsoll_client::{Client, Code, Error, TopicStatus};
+use plimsoll_core::engine::pair::PairStatus;
 use std::collections::BTreeMap;
 
 /// Show the offsets of each topic, and its Plimsoll line
@@ -57,7 +58,7 @@ pub(crate) fn run(args: Args) -> i32 {
 /// A standby knows no offsets. `error` is what has come of asking for them.
 fn status_of_standby(args: &Args, error: Error) -> Result<(), Failure> {
     let Some((_, standby)) = args.connection.standby()? else { return Err(error.into()) };
-    pair::describe(&standby).iter().try_for_each(say)?;
+    describe_pair(&standby).iter().try_for_each(say)?;
     // Of several addresses one should have served.
     if matches!(error, Error::Connect { .. }) { Err(error.into()) } else { Ok(()) }
 }
@@ -143,12 +144,36 @@ fn broker_notes(client: &mut Client) -> Result<Vec<String>, Error> {
     };
     let pair = pair::status_in(&all);
     let mut lines: Vec<String> =
-        pair.iter().flat_map(pair::describe).map(|line| escape::text(line).to_string()).collect();
+        pair.iter().flat_map(describe_pair).map(|line| escape::text(line).to_string()).collect();
     for copy in all.iter().filter(|of| of.scope == "copy" && value(of, "left_out") == Some("1")) {
         let name = escape::text(value(copy, "directory").unwrap_or_default());
         lines.push(format!("the copy {name} is left out; the last line COPY_LEFT_OUT or COPY_LOST says what to do"));
     }
     Ok(lines)
+}
+
+fn describe_pair(pair: &PairStatus) -> Vec<String> {
+    let (own, other) = if pair.is_primary { ("primary", "standby") } else { ("standby", "primary") };
+    let partner = match (pair.partner.as_str(), pair.is_linked) {
+        ("", _) => format!("it has not heard of a {other}"),
+        (address, true) => format!("the {other} is {address}"),
+        (address, false) => format!("the {other} was {address}"),
+    };
+    let readiness = match pair.obstacle.as_str() {
+        "" => "the standby is ready to take over".to_owned(),
+        obstacle => format!("not ready: {obstacle}"),
+    };
+    let mut lines = vec![format!("this is the {own} of a pair; {partner}; {readiness}")];
+    for (side, count) in [(own, pair.set_aside), (other, pair.partner_set_aside)] {
+        if count > 0 {
+            lines.push(format!(
+                "the {side} has set aside {} that no other machine has; there, run plimsoll set-aside import or \
+                 plimsoll set-aside discard",
+                messages(count)
+            ));
+        }
+    }
+    lines
 }
 
 /// Adds a partition to the row of its topic.

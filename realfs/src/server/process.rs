@@ -145,7 +145,8 @@ impl Process {
         prepare(&mut broker);
         let Process { options, secured, signals, reload, page, .. } = self;
         let shared = Shared { options: options.clone(), tls: secured.tls.clone(), signals, reload, pairing };
-        // An error here has nothing to do with the data directory or with clients: the process lacks threads or descriptors.
+        // An error here has nothing to do with the data directory or with clients: the process lacks threads or
+        // descriptors.
         let run = || {
             let mut driver = Driver::new(broker, shared, (listeners, addresses), storage)?;
             if let Some(page) = page.take() {

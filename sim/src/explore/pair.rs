@@ -1,7 +1,6 @@
 //! For a while the machine has a standby, and the two take turns without an operator (P19).
 
-use super::partner::Partner;
-use super::state::{Flow, MILLIS, World, fail};
+use super::state::{Flow, MILLIS, Partner, World, fail};
 use crate::check::set_aside::Answered;
 use crate::clients::LINE;
 use crate::driver::advance_to;

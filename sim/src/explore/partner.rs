@@ -1,21 +1,10 @@
 //! The machine of a pair that the clients don't use. It runs beside the world's machine, and never lags behind it.
 
-use super::state::{Flow, MILLIS, World, fail};
+use super::state::{Flow, MILLIS, Partner, World, fail};
 use crate::disk::{EffectKind, Replay};
 use crate::machine::{Ended, Machine, Wire};
 use crate::trace::Lane;
 use plimsoll_core::engine::effect::{ConnectionId, HaltKind};
-
-pub(super) struct Partner {
-    pub(super) machine: Machine,
-    pub(super) wire: Wire,
-    /// Its power fails after so many more effects that change a disk or the store.
-    pub(super) changes_until_crash: Option<u32>,
-    /// It was the primary, and is not started again yet.
-    pub(super) is_down: bool,
-    /// The primary's connections up to this one are from a time without a standby.
-    pub(super) alone_up_to: ConnectionId,
-}
 
 impl Partner {
     pub(super) fn new(machine: Machine, wire: Wire) -> Partner {

@@ -2,7 +2,6 @@
 
 use super::coverage::{Phase, Sequences};
 use super::havoc::Extent;
-use super::partner::Partner;
 use super::plan::{Plan, Preset};
 use crate::check::survival::{Dropped, Survival};
 use crate::clients::{self, client::Client};
@@ -12,7 +11,7 @@ use crate::excuse::Excuse;
 use crate::feature::Hazard;
 use crate::history::History;
 use crate::history::call::{Moment, Outcome};
-use crate::machine::{Machine, Reach, Store};
+use crate::machine::{Machine, Reach, Store, Wire};
 use crate::mutant::{Mutant, Mutation};
 use crate::promise::Broken;
 use crate::tape::Decider;
@@ -20,7 +19,7 @@ use crate::trace::{Kind, Lane, Trace};
 use crate::verdict::Stats;
 use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::config::Config;
-use plimsoll_core::engine::effect::CopyId;
+use plimsoll_core::engine::effect::{ConnectionId, CopyId};
 use plimsoll_core::engine::protocol::Level;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -155,6 +154,18 @@ pub(super) enum Order {
     OldestFirst,
     NewestFirst,
     Shuffled(Seeded),
+}
+
+/// See `partner.rs`.
+pub(super) struct Partner {
+    pub(super) machine: Machine,
+    pub(super) wire: Wire,
+    /// Its power fails after so many more effects that change a disk or the store.
+    pub(super) changes_until_crash: Option<u32>,
+    /// It was the primary, and is not started again yet.
+    pub(super) is_down: bool,
+    /// The primary's connections up to this one are from a time without a standby.
+    pub(super) alone_up_to: ConnectionId,
 }
 
 /// See `resident.rs`.

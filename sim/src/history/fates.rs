@@ -110,7 +110,8 @@ impl History {
         offset < known.purged_below || !known.trims.is_empty() || self.plan_of(log).retention == Retention::DropOldest
     }
 
-    /// Everything below this was durable before that moment, and no transaction holds it back.
+    /// Everything below this was durable before that moment, and no transaction holds it back. In a pair any
+    /// transaction may, until the store has its marker.
     pub(crate) fn stable_min(&self, log: usize, before: Moment) -> u64 {
         let mut stable = self.logs[log].durable_end(before);
         for (batch, transaction) in &self.logs[log].transactional {

@@ -11,7 +11,8 @@
 //!   files, and `supersede.rs` decides whether the old ones may go.
 //! - `start.rs` heals before the broker serves. `scrub.rs` finds damage later, and `mend.rs` heals it (P20).
 //! - `store.rs`: a copy in an object store. `take_over.rs`: another machine takes over from it.
-//! - `standby.rs` decides when to take over. For a pair that is in `pair/`, with `mirror.rs`, `backlog.rs` and `stall.rs`.
+//! - `standby.rs` decides when to take over. For a pair that is in `pair/`, with `mirror.rs`, `backlog.rs` and
+//!   `stall.rs`.
 //! - `omitted.rs` remembers the copies that a start was not given.
 //! - `run.rs` begins a new run when the copies that are answered for change.
 //!

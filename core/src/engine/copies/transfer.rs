@@ -79,10 +79,11 @@ pub(super) fn closed_segments(paths: &[String]) -> BTreeSet<String> {
     closed
 }
 
-/// Removes what was copied ahead and is not among these files and directories any more. Returns the files that are left, as the store calls them.
+/// Removes what was copied ahead and is not among these files and directories any more. Returns the files that are
+/// left, as the store calls them.
 ///
-/// Crash story: *the topic that had been deleted*. A standby had copied a topic. Then the topic was deleted, and the machine was lost. The takeover kept the
-/// files, and the topic was there again.
+/// Crash story: *the topic that had been deleted*. A standby had copied a topic. Then the topic was deleted, and the
+/// machine was lost. The takeover kept the files, and the topic was there again.
 pub(super) async fn keep_only(to: &Io, dirs: &[String], files: &[String]) -> IoResult<BTreeSet<String>> {
     let in_store = |path: &str| format!("{}{}", layout::TOPICS, &path[layout::TOPICS_NEW.len()..]);
     let (own_dirs, own_files) = match list(to, layout::TOPICS_NEW).await {

@@ -1,4 +1,5 @@
-//! FindCoordinator names the broker that coordinates a group or a transactional id, which is always the one that serves.
+//! FindCoordinator names the broker that coordinates a group or a transactional id, which is always the one that
+//! serves.
 
 use crate::engine::protocol::kafka::cluster::Endpoint;
 use crate::engine::protocol::kafka::prelude::*;
