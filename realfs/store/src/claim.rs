@@ -69,7 +69,7 @@ impl Claim {
             let inventory = Inventory::take(place).await?.ok_or_else(emptied)?;
             clock.advance_to(newest_timestamp(place, &inventory).await?, CLOCK_MARGIN);
         }
-        require_conditional_puts(place).await?;
+        require_conditional_puts(place, known.is_none()).await?;
         if known.is_none() && !clear_debris(place).await? {
             return Err(fenced());
         }

@@ -32,9 +32,11 @@ pub struct Checked {
 /// Fails if the store lets a put overwrite an object in spite of its condition.
 ///
 /// Crash story: the old broker wrote over the fence of the new one, and went on answering `REPLICATED`.
-pub(crate) async fn require_conditional_puts(place: &Place) -> Result<(), IoError> {
+///
+/// Puts overlap only if the store `is_new`. SeaweedFS takes seconds for such puts, and a takeover would wait for them.
+pub(crate) async fn require_conditional_puts(place: &Place, is_new: bool) -> Result<(), IoError> {
     let path = probe_path(place);
-    let danger = race(place, &path).await;
+    let danger = race(place, &path, if is_new { RACERS } else { 1 }).await;
     // If this fails, a few bytes stay there.
     let _ = place.objects.delete(&path).await;
     danger.map_err(|error| from_store(&error))?.map_or(Ok(()), |danger| Err(other(danger)))
@@ -75,7 +77,7 @@ pub(crate) async fn check(place: &Place) -> Result<Checked, IoError> {
 }
 
 async fn try_requests(place: &Place, path: &Path) -> object_store::Result<(Duration, Option<String>)> {
-    let mut danger = race(place, path).await?;
+    let mut danger = race(place, path, RACERS).await?;
     let listed = place.objects.list_with_delimiter(Some(&place.prefix)).await?.objects;
     let read = place.objects.get_range(path, 1..3).await?;
     if read != BODY[1..3] || !listed.iter().any(|object| object.location == *path) {
@@ -92,9 +94,9 @@ async fn try_requests(place: &Place, path: &Path) -> object_store::Result<(Durat
 }
 
 /// Returns what is wrong, if more than one put wins. None wins if the reply to the winner is lost.
-async fn race(place: &Place, path: &Path) -> object_store::Result<Option<String>> {
+async fn race(place: &Place, path: &Path, racers: usize) -> object_store::Result<Option<String>> {
     let put = || place.objects.put_opts(path, BODY.into(), PutMode::Create.into());
-    let mut results = futures::future::join_all((0..RACERS).map(|_| put())).await;
+    let mut results = futures::future::join_all((0..racers).map(|_| put())).await;
     // A store may refuse puts that overlap, and still overwrite later.
     results.push(put().await);
     let mut winners = 0;
