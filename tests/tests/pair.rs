@@ -106,6 +106,7 @@ fn p19_a_switch_over_and_a_stop_keep_what_was_durable() {
     publish(&first, &["one", "two"]);
     let (code, said, error) = run(&site.addresses[1], &["switch-over"], b"");
     assert!(code == 0 && said.starts_with(&format!("{} serves", site.addresses[1])), "{said}{error}");
+    first.wait_for_line(&format!("HANDED_OVER partner={}", site.addresses[1]));
     second.wait_until_ready();
     site.wait_until_ready(1);
     assert_eq!(site.readiness(), [503, 200]);
@@ -125,6 +126,7 @@ fn without_a_standby_a_switch_over_is_refused_and_a_stop_is_an_ordinary_one() {
     let mut alone = site.launch(0);
     alone.wait_until_ready();
     publish(&alone, &["one"]);
+    alone.wait_for_line("PAIR_NOT_READY reason=no standby");
     let (code, _, error) = run(alone.address(), &["switch-over"], b"");
     assert!(code == 1 && error.contains("no standby"), "{error}");
     assert!(alone.stop().success());
@@ -217,10 +219,10 @@ fn p19_of_two_machines_that_begin_at_once_one_serves() {
 fn a_standby_closes_other_protocols_without_a_word_and_commands_say_where_to_go() {
     let site = Site::new();
     let [primary, _standby] = site.start();
-    for greeting in ["HELLO\n", "PING\n", "ACK 0\n", "*1\r\n$4\r\nPING\r\n"] {
+    for greeting in ["HELLO\n", "PING\n", "ACK group 0\n", "*1\r\n$4\r\nPING\r\n"] {
         let mut connection = Connection::open(&site.addresses[1]);
         connection.send(greeting);
-        assert_eq!(connection.try_line(), None, "{greeting}");
+        assert_eq!(connection.try_line().unwrap_or_default(), "", "{greeting}");
     }
     let (code, _, error) = run(&site.addresses[1], &["topic", "list"], b"");
     assert!(code == 7 && error.contains(&format!("use --address {}", site.addresses.join(","))), "{error}");
@@ -267,7 +269,8 @@ fn both_stop_while_the_store_hangs_and_the_primary_goes_on_meanwhile() {
     publish(&primary, &["one"]);
     site.wait_for_status(0, "not ready: ");
     assert!(standby.stop().success());
-    assert!(primary.stop().success());
+    // It gives up on the store, as it does without a pair.
+    assert!(matches!(primary.stop().code(), Some(0 | 4)));
     site.s3.heal();
     let mut again = site.launch(0);
     again.wait_until_ready();

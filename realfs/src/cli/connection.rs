@@ -12,7 +12,7 @@ use std::io::{self, BufReader, Write};
 use std::net::Ipv6Addr;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// The broker.
 #[derive(clap::Args, Clone, Debug)]
@@ -48,9 +48,22 @@ impl Connection {
 
     /// The same connection. If it leads to a standby, it also has the address of the primary.
     pub(crate) fn for_primary(&self) -> Result<Connection, Failure> {
-        let primary = self.standby()?.map(|(_, standby)| standby.partner).filter(|primary| !primary.is_empty());
-        let address = primary.map_or_else(|| self.address.clone(), |primary| format!("{},{primary}", self.address));
-        Ok(Connection { address, ..self.clone() })
+        // A standby that has just started finds its primary in a moment.
+        let deadline = Instant::now() + FIND_PRIMARY_PATIENCE;
+        while let Some((address, standby)) = self.standby()? {
+            if !standby.partner.is_empty() {
+                return Ok(Connection { address: format!("{},{}", self.address, standby.partner), ..self.clone() });
+            }
+            if addresses(&self.address).len() > 1 {
+                break;
+            }
+            if Instant::now() >= deadline {
+                let advice = "see plimsoll status, or name the primary with --address";
+                return Err(Failure::Refused(format!("{address} is a standby that knows no primary; {advice}")));
+            }
+            std::thread::sleep(Duration::from_millis(100));
+        }
+        Ok(self.clone())
     }
 
     /// The options together with what the arguments say.
@@ -67,6 +80,7 @@ impl Connection {
     }
 }
 
+const FIND_PRIMARY_PATIENCE: Duration = Duration::from_secs(10);
 /// While a standby takes over, no broker serves.
 const TAKEOVER_PATIENCE: Duration = Duration::from_secs(60);
 
