@@ -361,3 +361,25 @@ fn a_topic_that_is_lost_and_created_again_has_nothing_of_earlier_epochs() {
         k.restart();
     }
 }
+
+#[test]
+fn p16_no_batch_overtakes_one_that_was_refused_during_a_start() {
+    let batch = |sequence: i32| records::batch((7, 0, sequence), &[record("k", Some(&sequence.to_string()))]);
+    // In the second case another broker of the pair has taken the first batches meanwhile.
+    for (refused, resumed) in [(0, 0), (0, 50)] {
+        let mut k = with_topic(plain(), "");
+        k.expect("PUB @t DURABLE x", "OK 0 DURABLE");
+        k.h.kill(plain());
+        k.h.hold(|effect, path| matches!(effect, Effect::Read { .. }) && path.starts_with("topics/t/log/"));
+        k.h.start();
+        k.client = k.h.connect();
+        k.h.advance_ms(1000);
+        assert_eq!(k.produce(T, &batch(refused)), Err(NOT_LEADER_OR_FOLLOWER));
+        k.h.release();
+        k.h.run();
+        for sequence in resumed.max(refused + 1)..resumed + 3 {
+            assert_eq!(k.produce(T, &batch(sequence)), Err(NOT_LEADER_OR_FOLLOWER));
+        }
+        assert_eq!([0, 1, 2].map(|step| k.produce(T, &batch(resumed + step))), [Ok(1), Ok(2), Ok(3)]);
+    }
+}

@@ -56,6 +56,57 @@ fn write_marker(k: &mut Kafka, producer: &Producer, commit: bool) -> i64 {
     error_in(&k.call("WriteTxnMarkers", json!({"markers": [marker]}))["markers"][0])
 }
 
+// ---- librdkafka's wait for a coordinator that it has forgotten ----
+
+/// Opens a connection of this software, which becomes the current one.
+fn connect_as(k: &mut Kafka, software: &str) {
+    k.client = k.h.connect();
+    assert_eq!(k.call("ApiVersions", json!({"software": software, "version": "2.16.2"})).int("error"), 0);
+    k.call("Metadata", json!({"topics": [{"name": "t"}]}));
+}
+
+#[test]
+fn p22_librdkafka_is_disconnected_if_its_announced_offsets_do_not_come() {
+    for (software, sends_offsets, stays) in
+        [("confluent-kafka-python", false, false), ("librdkafka", true, true), ("apache-kafka-java", false, true)]
+    {
+        let mut k = broker();
+        connect_as(&mut k, "librdkafka");
+        let bystander = k.client;
+        connect_as(&mut k, software);
+        let producer = k.txn_init("x");
+        assert_eq!(error_in(&k.call("AddOffsetsToTxn", producer.add_offsets("g"))), 0);
+        if sends_offsets {
+            assert_eq!(error_in(&k.call("TxnOffsetCommit", producer.commit_offset("g", T, 0))), 0);
+        }
+        k.h.advance_ms(1999);
+        assert!(k.h.is_connected(k.client));
+        k.h.advance_ms(1);
+        assert_eq!((k.h.is_connected(k.client), k.h.is_connected(bystander)), (stays, true), "{software}");
+        connect_as(&mut k, software);
+        assert_eq!(k.txn_end(&producer, COMMIT), 0);
+    }
+}
+
+#[test]
+fn p22_after_a_start_that_holds_for_connections_of_librdkafka_that_have_asked_nothing() {
+    let mut k = broker();
+    let producer = k.txn_init("x");
+    assert_eq!(error_in(&k.call("AddOffsetsToTxn", producer.add_offsets("g"))), 0);
+    k.restart();
+    connect_as(&mut k, "librdkafka");
+    let silent = k.client;
+    connect_as(&mut k, "librdkafka");
+    k.append(U, &one());
+    k.h.advance_ms(2000);
+    assert_eq!((k.h.is_connected(silent), k.h.is_connected(k.client)), (false, true));
+
+    assert_eq!(error_in(&k.call("TxnOffsetCommit", producer.commit_offset("g", T, 0))), 0);
+    connect_as(&mut k, "librdkafka");
+    k.h.advance_ms(10_000);
+    assert!(k.h.is_connected(k.client));
+}
+
 // ---- producing ----
 
 #[test]

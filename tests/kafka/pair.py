@@ -43,6 +43,7 @@ def commands() -> dict[str, list[str]]:
         # Spring brings the newest one.
         "java-of-flink": java("classic", packages.flink()),
         "confluent-kafka": python(packages.confluent(), "confluent-kafka"),
+        "confluent-transactions": python(packages.confluent(), "transactions"),
         "old-librdkafka": python(packages.old_confluent(), "confluent-kafka"),
         "kafka-python-2": python(packages.kafka_python(packages.KAFKA_PYTHON_2), "kafka-python"),
         "kafka-python-3": python(packages.kafka_python(packages.KAFKA_PYTHON_3), "kafka-python"),

@@ -231,6 +231,45 @@ fn a_standby_closes_other_protocols_without_a_word_and_commands_say_where_to_go(
     assert_eq!(values(&primary), ["one"]);
 }
 
+/// Asks for Kafka's Metadata of no topic, in version 1.
+fn controller(connection: &mut Connection) -> i32 {
+    connection.send([0, 0, 0, 14, 0, 3, 0, 1, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0]);
+    let length = u32::from_be_bytes(connection.bytes(4).try_into().unwrap()) as usize;
+    // Only the empty list of topics follows it.
+    i32::from_be_bytes(connection.bytes(length)[length - 8..length - 4].try_into().unwrap())
+}
+
+#[test]
+fn kafkas_clients_stay_connected_while_their_standby_takes_over() {
+    let site = Site::new();
+    let [primary, standby] = site.start();
+    let [mut asking, mut silent] = [(); 2].map(|()| Connection::open(&site.addresses[1]));
+    let first = controller(&mut asking);
+    drop(primary);
+    // Some of these requests come in the middle of the takeover.
+    let deadline = Instant::now() + PATIENCE;
+    while controller(&mut asking) == first {
+        assert!(Instant::now() < deadline);
+        std::thread::sleep(Duration::from_millis(5));
+    }
+    standby.wait_for_line("READY ");
+    assert_eq!(controller(&mut asking), 3 - first);
+    assert_eq!(silent.ask("PING"), "PONG");
+}
+
+#[test]
+fn the_operators_socket_serves_in_both_roles() {
+    let site = Site::new();
+    let _brokers = site.start();
+    let sockets = [0, 1].map(|machine| format!("unix:{}", site.data(machine).join("socket").display()));
+    assert!(run(&sockets[1], &["status"], b"").1.starts_with("this is the standby"));
+    let (code, said, error) = run(&sockets[0], &["switch-over"], b"");
+    assert_eq!(code, 0, "{said}{error}");
+    site.wait_until_ready(1);
+    assert!(run(&sockets[0], &["status"], b"").1.starts_with("this is the standby"));
+    assert!(run(&sockets[1], &["status"], b"").1.contains("this is the primary"));
+}
+
 #[test]
 fn xadd_waits_for_the_store_and_lower_levels_are_counted() {
     let site = Site::new();
@@ -270,7 +309,7 @@ fn both_stop_while_the_store_hangs_and_the_primary_goes_on_meanwhile() {
     site.wait_for_status(0, "not ready: ");
     assert!(standby.stop().success());
     // It gives up on the store, as it does without a pair.
-    assert!(matches!(primary.stop().code(), Some(0 | 4)));
+    assert!(primary.stop().success());
     site.s3.heal();
     let mut again = site.launch(0);
     again.wait_until_ready();

@@ -42,7 +42,7 @@ fn switch_over(args: &Args) -> Result<(), Failure> {
     loop {
         // A standby closes the connection. The operator's socket needs no password, but the other machine may.
         let trouble = match Client::connect(&successor, options.clone()).and_then(|mut client| client.ping()) {
-            Err(error) if !error.is(Code::Denied) => error,
+            Err(error) if !error.is(Code::Denied) && !has_reached(&successor, args)? => error,
             _ => return say(format_args!("{successor} serves, after {:.1} s", begun.elapsed().as_secs_f64())),
         };
         if begun.elapsed() >= args.wait {
@@ -53,4 +53,11 @@ fn switch_over(args: &Args) -> Result<(), Failure> {
         }
         thread::sleep(POLL);
     }
+}
+
+/// Whether the machine of the operator's socket is now the standby of `successor`. The command can't ask that itself if
+/// it needs TLS.
+fn has_reached(successor: &str, args: &Args) -> Result<bool, Failure> {
+    let standby = if args.connection.address.starts_with("unix:") { args.connection.standby()? } else { None };
+    Ok(standby.is_some_and(|(_, status)| status.is_linked && status.partner == successor))
 }

@@ -15,6 +15,7 @@ use super::clock::{monotonic_ns, now};
 use super::copies::Storage;
 use super::descriptors::{self, Shares};
 use super::directory::Directory;
+use super::entrance::{Connected, Entrance};
 use super::link::{Heard, Link};
 use super::listener::{Listener, NewClient};
 use super::local::{Connector, LocalClient};
@@ -159,7 +160,7 @@ impl<'a> Driver<'a> {
     pub(super) fn new(
         broker: Broker,
         Shared { options, tls, signals, reload, pairing }: Shared<'a>,
-        (listeners, addresses): (Vec<Listener>, Vec<String>),
+        (Entrance { listeners, connected }, addresses): (Entrance, Vec<String>),
         Storage { first, path, mut copies }: Storage,
     ) -> io::Result<Driver<'a>> {
         let poll = Poll::new()?;
@@ -189,7 +190,7 @@ impl<'a> Driver<'a> {
         let disk = Disk::new(root, Arc::from(path.as_path()), options.disk_threads, shares.files, wake)?;
         let backend = Backend::new(disk, copies, options.log, addresses, passwords);
         let send_stall = Duration::from_millis(options.config.send_stall_ms_max);
-        Ok(Driver {
+        let mut driver = Driver {
             broker,
             backend,
             poll,
@@ -219,7 +220,24 @@ impl<'a> Driver<'a> {
             retry_ns: None,
             send_stall,
             locked: Some(first),
-        })
+        };
+        connected.into_iter().try_for_each(|connected| driver.inherit(connected))?;
+        Ok(driver)
+    }
+
+    fn inherit(&mut self, Connected { sessions, connections, next_connection }: Connected) -> io::Result<()> {
+        self.broker.inherit_clients(sessions);
+        self.next_connection = next_connection;
+        for (id, mut connection) in connections {
+            (connection.to_flush, connection.to_receive, connection.turn) = (false, false, None);
+            self.watch(id, connection.stream())?;
+            self.add(id, connection);
+            self.backend.receive_later(id);
+            self.backend.flush_later(id);
+        }
+        // The CAs were read again meanwhile.
+        self.replace_tls(self.tls.clone());
+        Ok(())
     }
 
     /// Runs the loop until the broker has stopped or halted. Returns the exit code.
@@ -363,13 +381,16 @@ impl<'a> Driver<'a> {
         &self.broker
     }
 
-    /// For a standby that has ended: waits until the process can lock its directories again. Returns the listeners, in
-    /// whose backlogs clients wait for the next broker.
-    pub(super) fn release(&mut self) -> io::Result<Vec<Listener>> {
+    /// For a standby that has ended: waits until the process can lock its directories again. Returns its clients.
+    pub(super) fn release(&mut self) -> io::Result<Entrance> {
         self.locked = None;
         self.backend.copies.release();
         self.listeners.iter_mut().try_for_each(|listener| listener.deregister(self.poll.registry()))?;
-        Ok(std::mem::take(&mut self.listeners))
+        let sessions = self.broker.bequeath_clients();
+        let mut connections = Vec::from_iter(self.backend.connections.extract_if(.., |id, _| sessions.contains(*id)));
+        connections.iter_mut().try_for_each(|(_, connection)| self.poll.registry().deregister(connection.stream()))?;
+        let connected = Connected { sessions, connections, next_connection: self.next_connection };
+        Ok(Entrance { listeners: std::mem::take(&mut self.listeners), connected: Some(connected) })
     }
 
     /// For gateways in other threads of this process.
@@ -425,21 +446,27 @@ impl<'a> Driver<'a> {
 
     fn connect(&mut self, NewClient { mut socket, peer, identity }: NewClient) {
         let id = ConnectionId(self.next_connection);
-        let token = token_of(id);
-        if self.poll.registry().register(&mut socket, token, Interest::READABLE | Interest::WRITABLE).is_err() {
+        if self.watch(id, &mut socket).is_err() {
             return;
         }
         self.next_connection += 1;
         let reached = self.options.advertise.clone().or_else(|| Some(socket.local_address()?.to_string()));
-        let connection = Connection::new(socket, self.send_stall);
-        if connection.is_handshaking() {
-            self.handshakes.push_back((monotonic_ns() + HANDSHAKE_NS, id));
-        }
-        self.backend.connections.insert(id, connection);
+        self.add(id, Connection::new(socket, self.send_stall));
         self.tell(Event::Connected { connection: id, peer, identity });
         if let Some(address) = reached {
             self.tell(Event::Reached { connection: id, address });
         }
+    }
+
+    fn watch(&self, id: ConnectionId, socket: &mut Socket) -> io::Result<()> {
+        self.poll.registry().register(socket, token_of(id), Interest::READABLE | Interest::WRITABLE)
+    }
+
+    fn add(&mut self, id: ConnectionId, connection: Connection) {
+        if connection.is_handshaking() {
+            self.handshakes.push_back((monotonic_ns() + HANDSHAKE_NS, id));
+        }
+        self.backend.connections.insert(id, connection);
     }
 
     /// Receives once from each client that has sent something.

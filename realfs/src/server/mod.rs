@@ -12,6 +12,7 @@ mod descriptors;
 mod directory;
 pub mod disk;
 mod driver;
+mod entrance;
 #[cfg(feature = "inject")]
 mod inject;
 mod link;

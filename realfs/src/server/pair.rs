@@ -2,8 +2,8 @@
 
 use super::copies::{self, Refused};
 use super::driver::{Driver, Pairing, Shared};
+use super::entrance::Entrance;
 use super::link::Link;
-use super::listener::Listener;
 use super::options::ProcessOptions;
 use super::output::end_output;
 use super::pair_addresses;
@@ -20,8 +20,8 @@ use std::time::Duration;
 const RETRY: Duration = Duration::from_secs(1);
 
 pub(super) fn run(mut process: Process) -> Result<i32, Refusal> {
-    let mut listeners = process.listen_for_clients()?;
-    let clients = pair_addresses::of_clients(&listeners);
+    let mut entrance = Entrance::new(process.listen_for_clients()?);
+    let clients = pair_addresses::of_clients(&entrance.listeners);
     let is_chosen = clients.is_some_and(|bound| {
         process.options.listen.iter().all(|address| !address.ends_with(&format!(":{}", bound.port())))
     });
@@ -31,7 +31,7 @@ pub(super) fn run(mut process: Process) -> Result<i32, Refusal> {
     let mut last_refusal = None;
     let directories = loop {
         let pairing = Pairing { link: &link, clients, status: Some(status.clone()) };
-        let decision = match stand_by(&mut process, &mut listeners, pairing, &succession)? {
+        let decision = match stand_by(&mut process, &mut entrance, pairing, &succession)? {
             Some(Decision::Refuse(reason)) => return Ok(process.refuse_start(reason)),
             Some(decision) if !process.signals.is_stop() => decision,
             _ => return Ok(0),
@@ -53,7 +53,7 @@ pub(super) fn run(mut process: Process) -> Result<i32, Refusal> {
     };
     let choice = directories.choice.clone();
     let pairing = Pairing { link: &link, clients, status: None };
-    let (exit_code, returns) = process.serve(listeners, directories, Some(pairing), |broker| {
+    let (exit_code, returns) = process.serve(entrance, directories, Some(pairing), |broker| {
         broker.serve_in_pair(&choice, &succession);
     })?;
     if returns && !process.signals.is_stop() { Err(begin_anew()) } else { Ok(exit_code) }
@@ -80,7 +80,7 @@ fn start_link(
 /// `None`: the process is to stop.
 fn stand_by(
     process: &mut Process,
-    listeners: &mut Vec<Listener>,
+    entrance: &mut Entrance,
     pairing: Pairing<'_>,
     succession: &Succession,
 ) -> Result<Option<Decision>, Refusal> {
@@ -90,19 +90,23 @@ fn stand_by(
         Err(Refused::Unsafe(reason)) => return Ok(Some(Decision::Refuse(reason))),
         Err(Refused::Unusable(sentence)) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
     };
-    let addresses: Vec<String> = listeners.iter().map(Listener::to_string).collect();
+    let addresses = entrance.addresses();
     let (given, storage) = opened.for_standby(&addresses.join(", "));
     let storage = storage.map_err(|sentence| Refusal { exit_code: exit::DIRECTORY, sentence })?;
+    let client_listeners = entrance.listeners.len();
+    entrance.listeners.extend(process.listen_for_operator(&storage.first, &storage.path));
     let mut broker = process.broker()?;
     let ProcessOptions { takeover_after_ms, require_data, .. } = process.options;
     broker.stand_by(given, succession.clone(), takeover_after_ms, require_data);
     let Process { options, secured, signals, reload, .. } = process;
     let shared = Shared { options: options.clone(), tls: secured.tls.clone(), signals, reload, pairing: Some(pairing) };
     let run = || {
-        let mut driver = Driver::new(broker, shared, (std::mem::take(listeners), addresses), storage)?;
+        let mut driver = Driver::new(broker, shared, (std::mem::take(entrance), addresses), storage)?;
         driver.run()?;
         let (decision, config) = (driver.broker().decision().cloned(), driver.broker().config().clone());
-        *listeners = driver.release()?;
+        *entrance = driver.release()?;
+        // The next broker may use another directory.
+        entrance.listeners.truncate(client_listeners);
         Ok((decision, config))
     };
     let (decision, config) =

@@ -1,7 +1,9 @@
 //! What a broker's process has before any event loop runs, and the steps that each kind of start takes.
 
 use super::copies::Directories;
+use super::directory::Directory;
 use super::driver::{Driver, Pairing, Shared};
+use super::entrance::Entrance;
 use super::listener::Listener;
 use super::memory;
 use super::options::{HttpAddress, ProcessOptions, SettingsLoader};
@@ -15,6 +17,7 @@ use plimsoll_core::engine::effect::{FieldValue, Report};
 use plimsoll_core::engine::format::layout;
 use std::io::{self, ErrorKind};
 use std::net::TcpListener;
+use std::path::Path;
 
 /// Why no broker runs.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -64,6 +67,14 @@ impl Process {
             listeners.push(listener);
         }
         Ok(listeners)
+    }
+
+    /// Here the operator gets in even if strangers have taken all places elsewhere.
+    pub(super) fn listen_for_operator(&self, directory: &Directory, path: &Path) -> Option<Listener> {
+        let warn = |error: &io::Error| {
+            self.options.log.warn(format!("the data directory can't have a socket for the operator: {error}"));
+        };
+        Listener::bind_in(&directory.root, path, layout::SOCKET).inspect_err(warn).ok()
     }
 
     /// Does nothing if it listens already.
@@ -123,20 +134,16 @@ impl Process {
     /// whether the process is to go on as a standby.
     pub(super) fn serve(
         &mut self,
-        mut listeners: Vec<Listener>,
+        mut entrance: Entrance,
         mut directories: Directories,
         pairing: Option<Pairing<'_>>,
         prepare: impl FnOnce(&mut Broker),
     ) -> Result<(i32, bool), Refusal> {
         self.monitoring = None;
         let (data, log) = (directories.path.clone(), self.options.log);
-        let addresses: Vec<String> = listeners.iter().map(Listener::to_string).collect();
+        let addresses = entrance.addresses();
         directories.sign(&addresses.join(", "));
-        // Here the operator gets in even if strangers have taken all places elsewhere.
-        match Listener::bind_in(&directories.first.root, &data, layout::SOCKET) {
-            Ok(listener) => listeners.push(listener),
-            Err(error) => log.warn(format!("the data directory can't have a socket for the operator: {error}")),
-        }
+        entrance.listeners.extend(self.listen_for_operator(&directories.first, &data));
         // A client on this machine may have another working directory.
         let shown = std::path::absolute(&data).unwrap_or_else(|_| data.clone());
         self.options.config.directory = shown.to_string_lossy().into_owned();
@@ -148,7 +155,7 @@ impl Process {
         // An error here has nothing to do with the data directory or with clients: the process lacks threads or
         // descriptors.
         let run = || {
-            let mut driver = Driver::new(broker, shared, (listeners, addresses), storage)?;
+            let mut driver = Driver::new(broker, shared, (entrance, addresses), storage)?;
             if let Some(page) = page.take() {
                 http::serve(page, &options.http, &options.http_allowed, driver.connector(), data, log)?;
             }

@@ -1,6 +1,7 @@
 //! The start of a broker process: from its options to the running event loop.
 
 use super::copies::{self, Refused};
+use super::entrance::Entrance;
 use super::options::{ProcessOptions, Reload, Reloaded, ReloadedSettings, ServeOptions, SettingsLoader};
 use super::process::{Process, Refusal, usage};
 use super::standby::{self, Over};
@@ -59,5 +60,5 @@ pub(crate) fn serve_process(options: ProcessOptions, reload: SettingsLoader) -> 
             Err(Refused::Unusable(sentence)) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
         }
     };
-    process.serve(listeners, directories, None, |_| {}).map(|(exit_code, _)| exit_code)
+    process.serve(Entrance::new(listeners), directories, None, |_| {}).map(|(exit_code, _)| exit_code)
 }

@@ -33,8 +33,10 @@ const FLUSH_INTERVAL: Duration = Duration::from_millis(500);
 const UNMERGED_MAX: usize = 32;
 /// SlateDB merges when there are so many.
 const MERGED_AT_LEAST: usize = 4;
-/// How often the manifest is read. A busy broker must see a new claim soon: the fence of its successor can't catch up with its log.
+/// How often the manifest is read, with two requests. A broker that writes must see a new claim soon: the fence of its
+/// successor can't catch up with its log. One that waits for a merge must see its end even sooner.
 const POLL_IDLE: Duration = Duration::from_secs(10);
+const POLL_WRITING: Duration = Duration::from_secs(2);
 const POLL_BUSY: Duration = Duration::from_millis(500);
 /// A heartbeat takes so many objects of the log.
 const HEARTBEAT_OBJECTS: u64 = 2;
@@ -224,6 +226,7 @@ impl Claim {
     }
 
     async fn poll_while_busy(&self, clock: &WriterClock) {
+        let mut polled = Instant::now();
         loop {
             let before = self.gate().last_wal.load(Ordering::Acquire);
             sleep(POLL_BUSY).await;
@@ -232,10 +235,11 @@ impl Claim {
             if awaits_merge {
                 clock.wake_merges();
             }
-            if (is_writing || awaits_merge)
-                && let Err(error) = self.db.refresh_manifest().await
-            {
-                self.fail(&error).await;
+            if awaits_merge || (is_writing && polled.elapsed() >= POLL_WRITING) {
+                polled = Instant::now();
+                if let Err(error) = self.db.refresh_manifest().await {
+                    self.fail(&error).await;
+                }
             }
         }
     }

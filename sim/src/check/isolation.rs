@@ -45,7 +45,11 @@ pub(super) fn delivered(
         return Ok(());
     }
     let (name, stable_max) = (history.address(log), history.stable_max(log).unwrap_or(u64::MAX));
-    let stable_min = if level == Level::Durable { history.stable_min(log, sent.moment) } else { 0 };
+    let stable_min = match level {
+        Level::Durable => history.stable_min(log, sent.moment),
+        _ if history.is_in_pair => history.replicated_stable_min(log, sent.moment),
+        _ => 0,
+    };
     if let Some(stable) = delivery.stable.filter(|stable| !(stable_min..=stable_max).contains(stable)) {
         return broken("P24", format!("{name} is stable up to {stable}, and not {stable_min} to {stable_max}"));
     }
@@ -67,9 +71,12 @@ pub(super) fn delivered(
         let Some(number) = history.transaction_of(history.logs[log].entries[offset].message) else { continue };
         decide(history, number, true, format_args!("a reader gets offset {offset} of {name}"))?;
         let transaction = &history.kafka.all[number];
-        if transaction.released.is_none() {
+        if history.is_in_pair {
+            // A successor has it from the store, before its other directories do.
+            let disks = if transaction.began < history.process.started { Disks { needed: 1, ..disks } } else { disks };
+            has_marker(history, disks, Claim { log, level: Level::Replicated, sent: transaction.began }, number)?;
+        } else if transaction.released.is_none() {
             // What was visible before this start stays so, even if copies were lost.
-            let level = if history.is_in_pair { Level::Replicated } else { level };
             let level = if transaction.began < history.process.started { Level::Durable } else { level };
             has_marker(history, disks, Claim { log, level, sent: transaction.began }, number)?;
         }

@@ -28,7 +28,8 @@ pub(super) fn delivered(
             return broken("P3", format!("{op:?} is paused in {}, and gets {delivery:?}", history.address(log)));
         }
     }
-    let is_replicated = history.plan_of(log).shows_only_replicated || waits_for_store(history, sent, delivery);
+    let waits_for_store = waits_for_store(history, sent, delivery);
+    let is_replicated = history.plan_of(log).shows_only_replicated || waits_for_store;
     let level = if is_replicated { Level::Replicated } else { Level::Durable };
     for (offset, content) in &delivery.messages {
         if let Err(wrong) = offsets::seen(history, log, *offset, content) {
@@ -57,7 +58,8 @@ pub(super) fn delivered(
         // It can have become visible at any time since it was published.
         let sent = history.batches[history.messages[history.logs[log].entries[&last].message].batch].made;
         // What was visible before this start stays so, even if copies were lost.
-        let level = if sent < history.process.started { Level::Durable } else { level };
+        let may_stay = sent < history.process.started && !waits_for_store;
+        let level = if may_stay { Level::Durable } else { level };
         durability::message(history, disks, Claim { log, level, sent }, last, "P4")?;
     }
     for offset in delivery.gaps.iter().cloned().flatten() {
@@ -127,7 +129,7 @@ fn in_order(history: &mut History, sent: &Sent, log: usize, from: u64, delivery:
     let Some(span) = delivery.span() else {
         let end = match sent.call.reads_uncommitted {
             true => history.logs[log].durable_end(sent.moment),
-            false if waits_for_store(history, sent, delivery) => from,
+            false if waits_for_store(history, sent, delivery) => history.replicated_stable_min(log, sent.moment),
             false => history.stable_min(log, sent.moment),
         };
         if !delivery.is_crowded_out && must_get_all(history, log, from..end) {

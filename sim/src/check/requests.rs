@@ -12,6 +12,7 @@ use crate::feature::Feature;
 use crate::history::call::{
     Call, Group, LATE_COMMIT, LogOp, MemberOp, Membership, Moment, Operation, Outcome, QueueOp, Refusal, TopicOp,
 };
+use crate::history::log::Replicated;
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, Sent};
 use crate::promise::{Check, broken};
@@ -403,6 +404,7 @@ fn published(history: &mut History, disks: Disks<'_>, claim: Claim, number: usiz
     let (end, made) = (offset + batch.messages.len() as u64, batch.made);
     if claim.level == Level::Replicated {
         history.replicated_before = history.replicated_before.max(made);
+        history.logs[claim.log].replicated.insert(now, Replicated { made, end });
         history.count("replicated");
     }
     let known = &mut history.logs[claim.log];

@@ -20,7 +20,7 @@ const SETTLED_MS: u64 = 65_000;
 
 type Round = fn(&mut World) -> Flow;
 
-const ROUNDS: [(&str, u32, Round); 11] = [
+const ROUNDS: [(&str, u32, Round); 12] = [
     ("a switch-over", 4, World::switch_over),
     ("a stop", 2, World::hand_over_at_stop),
     ("the primary is lost", 5, World::primary_is_lost),
@@ -32,6 +32,7 @@ const ROUNDS: [(&str, u32, Round); 11] = [
     ("the link is cut", 1, World::link_is_cut),
     ("the store fails for both", 2, World::store_fails_for_both),
     ("the standby restarts", 1, World::standby_restarts),
+    ("the primary restarts while the store fails", 2, World::primary_restarts_without_store),
 ];
 
 impl World {
@@ -60,6 +61,10 @@ impl World {
             self.pair_becomes_ready()?;
             self.dice.scope = format!("{scope}, round {number}, then");
             self.clients_act_meanwhile(&[5, 0, 20])?;
+            // With little memory they can outrun the store.
+            if !self.are_copies_complete() {
+                self.pair_becomes_ready()?;
+            }
             let name = self.dice.weighted("what happens", &ROUNDS.map(|(name, weight, _)| (name, weight)));
             self.note(format_args!("round {number}: {name}"));
             let (_, _, round) = ROUNDS.iter().find(|(other, ..)| *other == name).expect("it is one of them");
@@ -199,7 +204,11 @@ impl World {
         self.process.is_hindered = true;
         self.strike(Hazard::BrokenCopy, format_args!("the primary does not reach the store"));
         self.publish_durably()?;
-        let scope = format!("{}, alone", self.dice.scope);
+        self.clients_act_in_scope("alone")
+    }
+
+    fn clients_act_in_scope(&mut self, name: &str) -> Flow {
+        let scope = format!("{}, {name}", self.dice.scope);
         let scope = std::mem::replace(&mut self.dice.scope, scope);
         self.clients_act_meanwhile(&[5, 0, 12])?;
         self.dice.scope = scope;
@@ -283,6 +292,18 @@ impl World {
             self.serve_without_store()?;
         }
         self.keeps_place_for(OUTAGE_MS, "the store fails for both")
+    }
+
+    /// It can't know any more what the store lacks.
+    fn primary_restarts_without_store(&mut self) -> Flow {
+        let standby = &mut self.partner().machine;
+        standby.set_condition(standby.store_id(), Condition::Fails);
+        self.serve_without_store()?;
+        self.crash(Hazard::Kill);
+        self.copies.away = Some(self.machine.store_id());
+        self.serve()?;
+        self.clients_act_in_scope("restarted")?;
+        self.keeps_place_for(QUICK_MS, "the store fails for both")
     }
 
     fn standby_restarts(&mut self) -> Flow {

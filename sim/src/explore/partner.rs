@@ -33,7 +33,7 @@ impl World {
     }
 
     fn run_partner(&mut self, partner: &mut Partner) -> Flow {
-        if self.machine.pair_status().is_none_or(|status| !status.obstacle.is_empty()) {
+        if self.machine.pair_status().is_none_or(|status| !status.is_linked) {
             partner.alone_up_to = self.machine.last_connection();
         }
         while !partner.has_begun_to_serve() {

@@ -2,7 +2,7 @@
 
 use super::History;
 use super::call::Moment;
-use super::log::Retention;
+use super::log::{Replicated, Retention};
 use super::transactions::{Fate, Fence, Transaction};
 use crate::disk::SimDisk;
 use crate::excuse::Excuse;
@@ -110,16 +110,31 @@ impl History {
         offset < known.purged_below || !known.trims.is_empty() || self.plan_of(log).retention == Retention::DropOldest
     }
 
-    /// Everything below this was durable before that moment, and no transaction holds it back. In a pair any
-    /// transaction may, until the store has its marker.
+    /// Everything below this was durable before that moment, and no transaction holds it back.
     pub(crate) fn stable_min(&self, log: usize, before: Moment) -> u64 {
-        let mut stable = self.logs[log].durable_end(before);
+        let (mut stable, mut released_before) = (self.logs[log].durable_end(before), before);
+        // In a pair an outcome counts when this process knows that the store has its marker.
+        if self.is_in_pair && self.has_transactions(log) {
+            let Some(replicated) = self.last_replicated(log, before) else { return 0 };
+            released_before = replicated.made;
+        }
         for (batch, transaction) in &self.logs[log].transactional {
-            if self.is_in_pair || self.kafka.all[*transaction].released.is_none_or(|released| released >= before) {
+            if self.kafka.all[*transaction].released.is_none_or(|released| released >= released_before) {
                 stable = stable.min(self.batches[*batch].offset_min);
             }
         }
         stable
+    }
+
+    /// The same for a reader that gets only replicated messages.
+    pub(crate) fn replicated_stable_min(&self, log: usize, before: Moment) -> u64 {
+        self.last_replicated(log, before).map_or(0, |replicated| replicated.end.min(self.stable_min(log, before)))
+    }
+
+    /// Among those that were made for this process, and answered before that moment.
+    fn last_replicated(&self, log: usize, before: Moment) -> Option<Replicated> {
+        let answered = self.logs[log].replicated.range(..before).map(|(_, replicated)| *replicated);
+        answered.rev().find(|replicated| replicated.made > self.process.started)
     }
 
     /// The first offset of a transaction that is certainly open, if there is one.

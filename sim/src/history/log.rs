@@ -187,6 +187,15 @@ pub(crate) struct Log {
     pub(crate) last_fetch: BTreeMap<usize, Moment>,
     pub(crate) has_retries: bool,
     pub(crate) follower: Follower,
+    /// The publishes that were answered `REPLICATED`, by the moments of the replies.
+    pub(crate) replicated: BTreeMap<Moment, Replicated>,
+}
+
+/// The copies have a publish, and so all that the log had when that was made.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Replicated {
+    pub(crate) made: Moment,
+    pub(crate) end: u64,
 }
 
 impl Log {

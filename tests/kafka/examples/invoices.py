@@ -4,8 +4,7 @@ from confluent_kafka import Consumer, KafkaException, Producer
 
 broker = {"bootstrap.servers": sys.argv[1]}
 
-# With its default recovery strategy, librdkafka hangs after a restart of the broker.
-producer = Producer({**broker, "transactional.id": "billing-1", "metadata.recovery.strategy": "none"})
+producer = Producer({**broker, "transactional.id": "billing-1"})
 # This aborts the transaction that an earlier run has left open.
 producer.init_transactions()
 

@@ -9,6 +9,7 @@ import os
 import sys
 import threading
 import time
+from collections.abc import Callable
 from pathlib import Path
 
 
@@ -18,7 +19,7 @@ def say(*words: object) -> None:
 
 
 def confluent(address: str, topic: str, settings_file: str | None = None) -> None:
-    from confluent_kafka import Consumer, KafkaError, Message, Producer
+    from confluent_kafka import KafkaError, Message, Producer
 
     lines = Path(settings_file).read_text().splitlines() if settings_file else []
     settings = {"bootstrap.servers": address, **dict(line.split("=", 1) for line in lines)}
@@ -34,6 +35,47 @@ def confluent(address: str, topic: str, settings_file: str | None = None) -> Non
             producer.poll(0)
 
     threading.Thread(target=produce, daemon=True).start()
+    consume_with_confluent(settings, topic)
+
+
+def confluent_transactions(address: str, topic: str) -> None:
+    """Each number has a transaction, with an offset."""
+    from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+
+    settings = {"bootstrap.servers": address}
+
+    def retried(call: Callable[..., object], *arguments: object) -> None:
+        while True:
+            try:
+                call(*arguments)
+                return
+            except KafkaException as error:
+                if not error.args[0].retriable():
+                    raise
+
+    def produce() -> None:
+        producer = Producer({**settings, "transactional.id": topic})
+        group = Consumer({**settings, "group.id": f"{topic}-input"}).consumer_group_metadata()
+        retried(producer.init_transactions)
+        for number in itertools.count():
+            try:
+                producer.begin_transaction()
+                producer.produce(topic, str(number), str(number))
+                retried(producer.send_offsets_to_transaction, [TopicPartition(topic, 0, number)], group)
+                retried(producer.commit_transaction)
+                say("acknowledged", number)
+            except KafkaException as error:
+                say("refused", number, error)
+                retried(producer.abort_transaction)
+            time.sleep(0.1)
+
+    threading.Thread(target=produce, daemon=True).start()
+    consume_with_confluent(settings, topic)
+
+
+def consume_with_confluent(settings: dict[str, str], topic: str) -> None:
+    from confluent_kafka import Consumer
+
     consumer = Consumer({**settings, "group.id": topic, "auto.offset.reset": "earliest"})
     consumer.subscribe([topic])
     while True:
@@ -93,4 +135,5 @@ if __name__ == "__main__":
     if library == "aiokafka":
         asyncio.run(aiokafka(*arguments))
     else:
-        {"confluent-kafka": confluent, "kafka-python": kafka_python}[library](*arguments)
+        programs = {"confluent-kafka": confluent, "transactions": confluent_transactions, "kafka-python": kafka_python}
+        programs[library](*arguments)

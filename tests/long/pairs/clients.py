@@ -28,7 +28,6 @@ from plimsoll import Client, Level, PlimsollError, Worker
 
 PARTITIONS = 2
 PAUSE = 0.1
-HANG_SECONDS = 15
 log = logging.getLogger("clients")
 
 
@@ -61,34 +60,15 @@ def read_committed(addresses: str, topic: str) -> list[bytes]:
 
 
 def retried(call: Callable[..., object], *arguments: object) -> None:
-    """Repeats a call of a transactional producer, and raises `TimeoutError` if that is stuck.
-
-    librdkafka's `send_offsets_to_transaction` never returns if Metadata stops naming the coordinator for which it
-    waits (https://github.com/confluentinc/librdkafka/issues/5511). And without its recovery strategy it does not find
-    a successor that no Metadata has named. docs/kafka-transactions.md says to begin anew then.
-    """
-    errors: list[Exception] = []
-    deadline = now() + HANG_SECONDS
-
-    def run() -> None:
-        while now() < deadline:
-            try:
-                call(*arguments, 5)
-                return
-            except Exception as error:
-                log.warning("%s: %s", call.__name__, error)
-                if not (isinstance(error, KafkaException) and error.args[0].retriable()):
-                    errors.append(error)
-                    return
-        errors.append(TimeoutError(f"{call.__name__} hangs"))
-
-    thread = threading.Thread(target=run, daemon=True)
-    thread.start()
-    thread.join(HANG_SECONDS)
-    if thread.is_alive():
-        raise TimeoutError(f"{call.__name__} hangs")
-    if errors:
-        raise errors[0]
+    """Repeats a call of a transactional producer. If that hangs, so does the round."""
+    while True:
+        try:
+            call(*arguments, 5)
+            return
+        except KafkaException as error:
+            log.warning("%s: %s", call.__name__, error)
+            if not error.args[0].retriable():
+                raise
 
 
 class Clients:
@@ -162,9 +142,8 @@ class Clients:
     def _bill(self) -> None:
         """Begins anew after an error that ends the transaction, as a restarted application would."""
         while self._is_consuming:
-            # docs/kafka-transactions.md says why the default strategy hangs.
             producer = Producer({**settings(self.addresses), "transactional.id": "billing", "logger": log,
-                                 "request.timeout.ms": 4000, "metadata.recovery.strategy": "none"})
+                                 "request.timeout.ms": 4000})
             consumer = None
             try:
                 # This comes first, because it ends the open transaction, and with that fixes the group's offsets.
@@ -174,7 +153,7 @@ class Clients:
                     if orders := [it for it in consumer.consume(100, 2 * PAUSE) if not it.error()]:
                         while not self._transact(producer, consumer, orders):
                             pass
-            except (KafkaException, TimeoutError) as error:
+            except KafkaException as error:
                 log.warning("a new transactional producer after: %s", error)
                 self.restarts[str(error)] += 1
             if consumer is not None:

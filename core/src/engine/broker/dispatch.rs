@@ -228,6 +228,10 @@ impl Broker {
                 let is_working = sessions.caller(id).is_some_and(|caller| partitions.has_unfinished(caller))
                     || self.coordinator.has_jobs(partitions, id)
                     || maintenance.has_snapshot_for(id);
+                let suspect = sessions.take_suspect(cx, id).filter(|_| cx.is_serving());
+                if suspect.is_some_and(|suspect| self.coordinator.awaits_offsets(cx, &suspect)) {
+                    sessions.close(id);
+                }
                 sessions.check_deadlines(cx, id, is_working);
             }
             Timer::SignIn => sessions.check_next_password(cx),

@@ -18,6 +18,7 @@ use crate::engine::maintenance::replication::Replication;
 use crate::engine::pair::Pair;
 use crate::engine::partition::Partition;
 use crate::engine::recovery::start::{Role, Started, StartedLog};
+use crate::engine::session::InheritedClients;
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
 use alloc::rc::Rc;
@@ -34,6 +35,12 @@ const DRAIN_MS_MAX: u64 = 1_000;
 /// How often a start says how far it is. Requests that arrive before the first time wait: most starts are shorter, and
 /// then clients don't notice them.
 const START_REPORT_MS: u64 = 1_000;
+
+/// With clients of the standby they wait so long. A request for Kafka's Metadata would lose its connection.
+const TAKEOVER_WAIT_MS: u64 = 15_000;
+
+/// The longest time for which a standby finishes requests before it takes over.
+const BEQUEST_MS_MAX: u64 = 200;
 
 /// The result of recovery.
 pub(super) type Recovery = Result<(Started, Option<Rc<Recorder>>, Origin), Halt>;
@@ -54,6 +61,10 @@ pub(super) struct Lifecycle {
     pub(super) handover: Handover,
     /// The name by which the history knows that directory, if it has no copies now.
     pub(super) address: String,
+    /// The clients of the standby that this process was, until the start begins.
+    pub(super) inherited: Option<InheritedClients>,
+    /// Requests wait for the end of the start at least until then.
+    silent_until: Instant,
     begun: Instant,
     start_timer: Option<Instant>,
     start_result: StartResult,
@@ -82,12 +93,17 @@ impl Broker {
             return;
         }
         cx.io.set_threshold_divisor(cx.config.threshold_divisor);
+        cx.enter(if matches!(self.pair, Some(Pair::Standby(_))) { Phase::StandingBy } else { Phase::Starting });
+        if let Some(clients) = lifecycle.inherited.take() {
+            self.sessions.inherit(cx, clients);
+            if self.sessions.callers().len() > 0 {
+                lifecycle.silent_until = cx.now().after_ms(TAKEOVER_WAIT_MS);
+            }
+        }
         if let Some(Pair::Standby(standby)) = &mut self.pair {
-            cx.enter(Phase::StandingBy);
             standby.start(cx);
             return self.sessions.serve_all();
         }
-        cx.enter(Phase::Starting);
         lifecycle.begun = cx.now();
         cx.timers.reset(&mut lifecycle.start_timer, Some(cx.now().after_ms(START_REPORT_MS)), Timer::Start);
         let (config, storage, membership) =
@@ -122,7 +138,9 @@ impl Broker {
         ];
         cx.report("STARTING", fields.map(|(name, number)| (name, FieldValue::Number(number))));
         cx.timers.reset(&mut lifecycle.start_timer, Some(cx.now().after_ms(START_REPORT_MS)), Timer::Start);
-        self.sessions.serve_all();
+        if cx.now() >= lifecycle.silent_until {
+            self.sessions.serve_all();
+        }
     }
 
     pub(super) fn started(&mut self, recovery: Recovery) {
@@ -222,7 +240,9 @@ impl Broker {
         self.lifecycle.wants_stop = true;
         if let Some(Pair::Standby(standby)) = self.pair.as_mut().filter(|_| !self.cx.has_ended()) {
             standby.stop();
-            return self.stopped();
+            // The requests that have not begun are for the next broker.
+            let until = self.cx.now().after_ms(if standby.decision().is_some() { BEQUEST_MS_MAX } else { 0 });
+            return self.cx.timers.reset(&mut self.cx.draining_until, Some(until), Timer::Stop);
         }
         let cx = &mut self.cx;
         if !cx.is_serving() || cx.draining_until.is_some() {
@@ -266,6 +286,9 @@ impl Broker {
         if self.cx.is_serving() {
             return self.begin_stop();
         }
+        if self.cx.phase() == Phase::StandingBy {
+            return self.stopped();
+        }
         if self.lifecycle.has_sealed || !self.are_copies_up_to_date() {
             return self.arm_stop();
         }
@@ -281,6 +304,7 @@ impl Broker {
     #[inline]
     pub(super) fn continue_stop(&mut self) -> bool {
         match self.cx.phase() {
+            Phase::StandingBy if self.cx.draining_until.is_some() && !self.sessions.have_scripts() => self.stopped(),
             Phase::Serving if self.cx.draining_until.is_some() && !self.sessions.delay_stop() => self.begin_stop(),
             Phase::Stopping if self.is_settled() => {
                 self.cx.enter(Phase::Anchoring);

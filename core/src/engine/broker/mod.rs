@@ -37,6 +37,7 @@ use crate::engine::maintenance::Maintenance;
 use crate::engine::maintenance::replication::Replication;
 use crate::engine::pair::{Decision, LinkTarget, Pair, PairStatus, Primary, Standby, StandbySettings};
 use crate::engine::partition::Partitions;
+pub use crate::engine::session::InheritedClients;
 use crate::engine::session::Sessions;
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -152,8 +153,10 @@ impl Broker {
 
     /// Makes this the primary of a pair. Call this after [`Broker::serve_from`].
     pub fn serve_in_pair(&mut self, choice: &Choice, succession: &Succession) {
-        self.partitions.storage().is_in_pair.set(true);
-        self.replication.as_mut().expect("a pair has a store").join_pair(succession.known().is_same_as_store);
+        let (storage, is_same_as_store) = (self.partitions.storage(), succession.known().is_same_as_store);
+        storage.is_in_pair.set(true);
+        storage.starts_as_store.set(is_same_as_store);
+        self.replication.as_mut().expect("a pair has a store").join_pair(is_same_as_store);
         let home = Some(CopyId(0)).filter(|home| *home != choice.first);
         let primary = Primary::new(choice.membership.set, home, succession);
         self.pair = Some(Pair::Primary(Box::new(primary)));
@@ -185,6 +188,16 @@ impl Broker {
     /// Why a standby has stopped. `None`: it was told to.
     pub fn decision(&self) -> Option<&Decision> {
         if let Some(Pair::Standby(standby)) = &self.pair { standby.decision() } else { None }
+    }
+
+    /// The clients of a standby that has ended with a decision.
+    pub fn bequeath_clients(&mut self) -> InheritedClients {
+        self.sessions.bequeath(&self.cx)
+    }
+
+    /// Goes on with the clients of the standby before it. Call this before the first event.
+    pub fn inherit_clients(&mut self, clients: InheritedClients) {
+        self.lifecycle.inherited = Some(clients);
     }
 
     /// Whether the process is to begin anew, as a standby, when this broker has ended.

@@ -8,6 +8,7 @@
 use super::transfer::{Reading, Unmade, bring, common_length, copy_range, keep_only, list, make_dirs};
 use crate::engine::effect::{Effect, IoError, IoErrorKind, Version};
 use crate::engine::format::alive::{Alive, Stage};
+use crate::engine::format::copies_file::Membership;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::layout;
 use crate::engine::io::opened::Opened;
@@ -20,6 +21,8 @@ use core::cell::{RefCell, RefMut};
 
 /// Fewer than a takeover has, because the primary goes first.
 const FILES_AT_ONCE: usize = 4;
+/// Far more than `copies.toml` has.
+const MEMBERSHIP_BYTES_MAX: u64 = 64 << 10;
 
 /// What a standby passes on to its takeover, and that to the broker. All clones are the same one.
 #[derive(Clone)]
@@ -76,10 +79,10 @@ impl Succession {
     }
 
     /// Brings all files up to date, while the primary goes on changing them. Returns the paths of those that had
-    /// changed.
-    pub(crate) async fn follow(&self, store: &Io, to: &Io) -> Result<Vec<String>, Unmade> {
+    /// changed. `set`: the id of the messages that the store must have.
+    pub(crate) async fn follow(&self, store: &Io, to: &Io, set: LogId) -> Result<Vec<String>, Unmade> {
         // While a file is open, the store shows one moment. Otherwise it would read its database again and again.
-        let _moment = Opened::open(store, layout::COPIES).await.map_err(Unmade::First)?;
+        let _moment = open_if_complete(store, set).await.map_err(Unmade::First)?;
         let (dirs, mut paths) = list(store, layout::TOPICS).await.map_err(Unmade::First)?;
         paths.sort_unstable();
         self.known().files.retain(|path, _| paths.binary_search(path).is_ok());
@@ -150,6 +153,15 @@ impl Succession {
         };
         changed.map(|()| true)
     }
+}
+
+/// Opens the file that says whose messages the store has. A store that was emptied must not empty the mirror.
+async fn open_if_complete(store: &Io, set: LogId) -> Result<Opened, IoError> {
+    let has_changed = || IoError { kind: IoErrorKind::Other, detail: "it no longer has this primary's data".into() };
+    let (opened, length) = Opened::open(store, layout::COPIES).await?.ok_or_else(has_changed)?;
+    let file = store.read(opened.file, 0, length.min(MEMBERSHIP_BYTES_MAX) as u32).await?;
+    let is_complete = Membership::parse(&file).is_ok_and(|there| there.set == set && there.run > 0);
+    is_complete.then_some(opened).ok_or_else(has_changed)
 }
 
 /// The zeros at the end are reserved as on the primary, so that a full disk finds them there (P11).

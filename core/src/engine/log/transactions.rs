@@ -32,6 +32,9 @@ pub(super) struct Transactions {
     unstable: BTreeMap<u64, u64>,
     /// The first offsets of those with a marker, in the order of their markers.
     ending: VecDeque<u64>,
+    /// The start has found markers below this offset that the store of the pair may lack. It does not know where their
+    /// transactions begin, so all readers of committed messages wait for the store.
+    unconfirmed_end: u64,
     /// The transactions that begin below this offset are known to lose records.
     cut_below: u64,
     /// What it takes of the memory.
@@ -68,6 +71,11 @@ impl LogHandle {
     #[inline]
     pub(crate) fn has_transactions(&self) -> bool {
         self.borrow().has_transactions()
+    }
+
+    /// Whether the last stable offset is not known yet after a start.
+    pub(crate) fn has_unconfirmed_markers(&self) -> bool {
+        self.borrow().has_unconfirmed_markers()
     }
 
     /// The lowest offset of any transaction without a visible marker.
@@ -114,6 +122,9 @@ impl Log {
     /// [`Log::visible`].
     #[inline]
     pub(super) fn stable(&self) -> u64 {
+        if self.has_unconfirmed_markers() {
+            return self.start();
+        }
         if self.transactions.unstable.is_empty() {
             return self.visible();
         }
@@ -123,6 +134,11 @@ impl Log {
     /// Markers below this offset are visible. In a pair a takeover must not undo an outcome that a reader has seen.
     fn visible_markers(&self) -> u64 {
         if self.waits_for_store() { self.marks.end(Level::Replicated).max(self.start()) } else { self.visible() }
+    }
+
+    #[inline]
+    fn has_unconfirmed_markers(&self) -> bool {
+        self.transactions.unconfirmed_end > self.marks.end(Level::Replicated).max(self.start())
     }
 
     /// Only the broker reads the log of Kafka's commits.
@@ -190,6 +206,9 @@ impl Log {
     /// All markers that a start has found become visible together with their records.
     pub(super) fn recover_transactions(&mut self, index: TransactionIndex) {
         self.transactions.unstable = index.open().map(|open| (open.first_offset, NO_MARKER)).collect();
+        if self.waits_for_store() && !self.storage.starts_as_store.get() {
+            self.transactions.unconfirmed_end = index.end();
+        }
         self.transactions.index = index;
         self.checkpoint_transactions();
         self.forget_transactions_below(self.segments[0].base);

@@ -14,7 +14,7 @@ use crate::engine::copies::{
 use crate::engine::effect::{CopyId, DirEntry, EffectId, Effects, FieldValue, Halt, HaltKind, IoError, IoErrorKind};
 use crate::engine::format::alive::{Alive, Stage};
 use crate::engine::format::layout;
-use crate::engine::io::{Home, IoResult, Owner, TaskId};
+use crate::engine::io::{Home, Io, IoResult, Owner, TaskId};
 use crate::engine::log::history::Recorder;
 use crate::engine::log::{LogHandle, Trouble};
 use crate::engine::operation::{Cause, ReplyAt};
@@ -44,7 +44,7 @@ pub(crate) struct Replication {
     tasks: Tasks<Ended>,
     /// [`Timer::Copies`] is set.
     is_watching: bool,
-    is_writing_heartbeat: bool,
+    heartbeat: Option<TaskId>,
     /// The broker stops, and has begun to end the last run.
     is_ending: bool,
     /// Since when [`Replication::has_enough_copies`] says no.
@@ -86,7 +86,7 @@ impl Replication {
             copies: Rc::new(RefCell::new(Copies::new(choice, &cx.memory, cx.config.memory_bytes))),
             tasks: Tasks::new(Home::Replication),
             is_watching: false,
-            is_writing_heartbeat: false,
+            heartbeat: None,
             is_ending: false,
             shortage_began: None,
             alive: None,
@@ -204,7 +204,7 @@ impl Replication {
             }
             Some(Ended::Listing(..)) => {}
             Some(Ended::Heartbeat(store, written)) => {
-                self.is_writing_heartbeat = false;
+                self.heartbeat = None;
                 written.err().into_iter().for_each(|error| self.failed(cx, partitions, store, &error));
             }
             Some(Ended::Release(written)) => self.has_released = written.is_ok(),
@@ -373,15 +373,12 @@ impl Replication {
     fn write_heartbeat(&mut self, cx: &mut Context) {
         let Some(store) = self.copies.borrow().claimed_store() else { return };
         // A primary whose disk hangs must not keep its place.
-        if self.is_releasing() || self.health(cx).stalled_ms > 0 || mem::replace(&mut self.is_writing_heartbeat, true) {
+        if self.is_releasing() || self.health(cx).stalled_ms > 0 || self.heartbeat.is_some() {
             return;
         }
         let alive = self.alive.clone();
-        self.tasks.spawn(
-            cx,
-            None,
-            |io| async move { Ended::Heartbeat(store, show_life(io.on_copy(store), alive).await) },
-        );
+        let write = |io: Io| async move { Ended::Heartbeat(store, show_life(io.on_copy(store), alive).await) };
+        self.heartbeat = Some(self.tasks.spawn(cx, None, write));
     }
 
     /// Saves the changes of the history that no task waits for.
@@ -442,6 +439,15 @@ impl Replication {
     fn give_up(&mut self, cx: &Context, id: CopyId) {
         let making = self.copies.borrow_mut().lose(id, cx.now().0);
         making.into_iter().for_each(|task| self.tasks.cancel(task));
+        if cx.phase() > Phase::Serving {
+            self.abandon_heartbeat();
+        }
+    }
+
+    /// A stop must not wait for a store that was given up.
+    fn abandon_heartbeat(&mut self) {
+        let is_lost = self.copies.borrow().claimed_store().is_none();
+        self.heartbeat.take_if(|_| is_lost).into_iter().for_each(|task| self.tasks.cancel(task));
     }
 
     fn run_changed(&mut self, cx: &mut Context, partitions: &Partitions, result: Result<(), NotBegun>) {
@@ -479,12 +485,13 @@ impl Replication {
         let making: Vec<CopyId> =
             self.copies.borrow().iter().filter(|(_, copy)| copy.state == State::Making).map(|(id, _)| id).collect();
         making.into_iter().for_each(|id| self.give_up(cx, id));
+        self.abandon_heartbeat();
     }
 
     /// Whether the copies that are answered for have everything. One that does not answer is given up after
     /// `--copy-timeout`.
     pub(crate) fn is_up_to_date(&self) -> bool {
-        self.copies.borrow().are_up_to_date()
+        self.heartbeat.is_none() && self.copies.borrow().are_up_to_date()
     }
 
     /// Nothing more will be written. Begins to note that all copies have the same, if they do and that was not done

@@ -188,8 +188,7 @@ impl Primary {
     pub(crate) fn describe(&mut self, cx: &Context, connection: ConnectionId, cluster: &mut Cluster) {
         let address = match self.link.last() {
             Some(_) => self.standby(cx).map(|standby| &standby.address),
-            // It is mostly back soon. And librdkafka can hang if its coordinator leaves the cluster before the new
-            // one is found.
+            // It is mostly back soon, and then nobody has to be disconnected.
             None => self.is_new(cx).then_some(&self.predecessor),
         };
         cluster.leader.id = self.node;

@@ -85,7 +85,7 @@ enum Ended {
     Count(IoResult<u64>),
 }
 
-/// A round is a survey, and then an update of the mirror.
+/// A round is an update of the mirror, after a survey if anything is in doubt.
 #[derive(Default)]
 struct Round {
     begun: Instant,
@@ -126,6 +126,7 @@ pub(crate) struct Standby {
     topics: Option<(u64, Topics)>,
     /// The primary has answered a message that was sent at this time.
     confirmed: Instant,
+    is_stopped: bool,
     is_ordered: bool,
     is_probing: bool,
     /// What the operator was told last.
@@ -157,6 +158,7 @@ impl Standby {
             counted: None,
             topics: None,
             confirmed: Instant::default(),
+            is_stopped: false,
             is_ordered: false,
             is_probing: false,
             reported: None,
@@ -179,6 +181,7 @@ impl Standby {
     /// Ends all work. Any step of it may be interrupted by a crash too.
     pub(crate) fn stop(&mut self) {
         self.tasks = Tasks::new(Home::Pair);
+        self.is_stopped = true;
         // Otherwise the primary would take it for ready a little longer, and hand over to nobody.
         if self.decision.is_none() && self.own_set.is_none() {
             self.link.say(Message { state: State::Stopped, ..Message::default() });
@@ -191,6 +194,9 @@ impl Standby {
     }
 
     pub(crate) fn tick(&mut self, cx: &mut Context) {
+        if self.is_stopped {
+            return;
+        }
         cx.timers.set(cx.now().after_ms(TICK_MS), Timer::Pair);
         self.speak(cx.now());
         self.advance(cx);
@@ -278,19 +284,22 @@ impl Standby {
             self.succession.known().takeovers = alive.takeovers;
         }
         // During a takeover the next heartbeat matters more: it says where the new primary is.
-        if matches!(&situation, Situation::Behind { alive, .. } if alive.stage != Stage::TakingOver) {
-            let (given, succession) = (self.given.clone(), self.succession.clone());
-            let update = |io| async move { Ended::Mirror(survey::mirror(&io, &given, &succession).await) };
-            self.reader = Some(self.tasks.spawn(cx, None, update));
-        } else {
-            self.round.failure = None;
+        match &situation {
+            Situation::Behind { set, alive } if alive.stage != Stage::TakingOver => self.update_mirror(cx, *set),
+            _ => self.round.failure = None,
         }
         self.situation = Some(situation);
     }
 
+    fn update_mirror(&mut self, cx: &mut Context, set: LogId) {
+        let (given, succession) = (self.given.clone(), self.succession.clone());
+        let update = |io| async move { Ended::Mirror(survey::mirror(&io, &given, &succession, set).await) };
+        self.reader = Some(self.tasks.spawn(cx, None, update));
+    }
+
     /// Begins what is due, and decides if it can.
     fn advance(&mut self, cx: &mut Context) {
-        if self.decision.is_some() {
+        if self.decision.is_some() || self.is_stopped {
             return;
         }
         if let Some(decision) = self.next_decision(cx) {
@@ -363,6 +372,7 @@ impl Standby {
             self.link.say(Message { state: State::TakingOver, ..Message::default() });
         }
         self.decision = Some(decision);
+        cx.notify(Notice::Wake(Cause::Topics));
         cx.notify(Notice::Stop);
     }
 
@@ -436,6 +446,13 @@ impl Standby {
         self.round.begun = cx.now();
         self.round.last_write = self.watch.last_write().cloned().flatten();
         self.round.uploaded_bytes = self.link.last().and_then(|primary| primary.uploaded_bytes);
+        // A survey reads the store's database twice more, and would only confirm what the primary says.
+        if let Some(Situation::Behind { set, .. }) = self.situation
+            && self.own_obstacle(cx.now()).is_none()
+            && !self.is_in_doubt(cx.now())
+        {
+            return self.update_mirror(cx, set);
+        }
         let given = self.given.clone();
         let look = |io| async move { Ended::Survey(survey::survey(&io, &given).await) };
         self.reader = Some(self.tasks.spawn(cx, None, look));
@@ -537,7 +554,7 @@ impl Standby {
     ) -> HandlerResult {
         let now = cx.now();
         let unknown = || RequestError::new(Code::Starting, "this is a standby, and it does not hear the primary");
-        let may_wait = op.deadline.is_none_or(|deadline| now < deadline);
+        let may_wait = self.decision.is_none() && op.deadline.is_none_or(|deadline| now < deadline);
         let wait = |ms: u64| {
             let deadline = op.deadline.or(Some(now.after_ms(ms)));
             Ok(Outcome::Wait(Wait { causes: Vec::from([Cause::Topics]), deadline, request: None }))

@@ -82,7 +82,7 @@ pub(super) async fn survey(io: &Io, given: &Given) -> IoResult<Situation> {
         Err(MembershipError::Damaged(_)) if !with_messages.is_empty() => return Ok(Situation::Owner(Alive::default())),
         Err(MembershipError::Damaged(_)) => return Ok(Situation::Emptied),
     };
-    let Some(there) = there else {
+    let Some(mut there) = there else {
         let has_mirror = async || io.on_copy(HOME).list(layout::TOPICS_NEW).await.is_ok();
         return Ok(match with_messages[..] {
             [_, ..] => Situation::Owner(Alive::default()),
@@ -91,6 +91,10 @@ pub(super) async fn survey(io: &Io, given: &Given) -> IoResult<Situation> {
         });
     };
     let alive = Alive::parse(&store::read_text(&store, layout::ALIVE).await?.unwrap_or_default());
+    // That heartbeat may be of a successor that has come just now.
+    if alive.stage == Stage::Serving && with_messages.iter().any(|(_, it)| it.set == there.set) {
+        there = store::look(&store).await?.unwrap_or(there);
+    }
     let (own, superseded): (Vec<_>, Vec<_>) = with_messages.into_iter().partition(|(_, it)| it.set == there.set);
     if lacks_home && !superseded.is_empty() {
         return Ok(refuse_home(io, given).await);
@@ -154,9 +158,14 @@ async fn retire(
     Ok(Ok(()))
 }
 
-/// Brings the mirror of the store up to date, on a machine without messages. Returns the files of settings that have
-/// changed, and whether a later version has written each.
-pub(super) async fn mirror(io: &Io, given: &Given, succession: &Succession) -> IoResult<Vec<(String, bool)>> {
+/// Brings the mirror of the store up to date, on a machine without messages. Fails unless the store has those with the
+/// id `set`. Returns the files of settings that have changed, and whether a later version has written each.
+pub(super) async fn mirror(
+    io: &Io,
+    given: &Given,
+    succession: &Succession,
+    set: LogId,
+) -> IoResult<Vec<(String, bool)>> {
     let (home, mut found) = (io.on_copy(HOME), directories(io, given).await);
     // The survey passes over a directory that it can't read, so that may still have its messages.
     if found.first().is_none_or(|(copy, _)| *copy != HOME)
@@ -169,7 +178,7 @@ pub(super) async fn mirror(io: &Io, given: &Given, succession: &Succession) -> I
     for (copy, _) in found.drain(1..).filter(|(_, it)| it.is_some()) {
         files::remove_tree(&io.on_copy(copy), layout::TOPICS).await?;
     }
-    let changed = succession.follow(&io.on_copy(store_of(given)), &home).await.map_err(Unmade::into_error)?;
+    let changed = succession.follow(&io.on_copy(store_of(given)), &home, set).await.map_err(Unmade::into_error)?;
     let mut settings = Vec::new();
     for path in changed.into_iter().filter(|path| *path == layout::log_toml(layout::parent(path))) {
         let file = read_whole(&home, &layout::in_copy(layout::TOPICS_NEW, &path)).await?.unwrap_or_default();

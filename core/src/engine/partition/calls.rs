@@ -13,7 +13,7 @@ use crate::engine::log::admit::{Admission, BROKER, Sender};
 use crate::engine::log::dedup::LastBatch;
 use crate::engine::log::read::{self, Wanted};
 use crate::engine::log::sent;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
+use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Wait};
 use crate::engine::protocol::{
     Content, FoundOffset, Isolation, Level, Messages, OffsetQuery, ProduceRules, ProducerEpoch, ProducerView, Publish,
     Reply, Slice, SliceLimits, Watch,
@@ -180,6 +180,12 @@ impl Partition {
         isolation: Isolation,
     ) -> HandlerResult {
         let (visible, leader_epoch) = (self.read_limit(cx, isolation)?, self.log().storage().leader_epoch());
+        // Otherwise a consumer that is to begin at the end would begin at the start.
+        let deadline = op.received.after_ms(cx.config.replicated_wait_ms);
+        if isolation == Isolation::Committed && self.log().has_unconfirmed_markers() && cx.now() < deadline {
+            let causes = Vec::from([Cause::Replicated(self.id())]);
+            return Ok(Outcome::Wait(Wait { causes, deadline: Some(deadline), request: None }));
+        }
         let at = |offset| {
             Ok(Outcome::Done(Reply::Located(FoundOffset { offset: Some(offset), time_ms: None, leader_epoch })))
         };

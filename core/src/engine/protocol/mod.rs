@@ -38,7 +38,7 @@ pub(crate) use data::kafka_topics::{
     AppendOptions, Appended, Cluster, DeliveryCounter, DryRun, ExpectedLeader, FoundOffset, GrantedRights, Node,
     OffsetQuery, ProduceRules, ProducerView, Slice, SliceLimits, TopicConfigs, TopicPartition, TopicView,
 };
-pub(crate) use data::kafka_transactions::{TransactionPage, TransactionState, TransactionView};
+pub(crate) use data::kafka_transactions::{SuspectedProducer, TransactionPage, TransactionState, TransactionView};
 pub(crate) use data::modern_groups::{
     Acknowledgement, AcquireLimits, Acquired, HeartbeatResult, MemberDetails, MemberHeartbeat, Membership,
     QueueProgress, RecordChange, Resolution, SessionView, StoreWait, TopicAssignment, Verdict,
@@ -127,12 +127,22 @@ pub(crate) trait Codec {
     /// Changes the limits for the requests that are read from now on.
     fn set_limits(&mut self, limits: Limits);
 
-    /// Tells it what kind of broker it speaks for, before the first request.
+    /// Tells it what kind of broker it speaks for, before the first request to that broker.
     fn set_traits(&mut self, _traits: Traits) {}
 
     /// Whether its clients ask any broker which one serves. A standby answers them.
     fn finds_primary(&self) -> bool {
         false
+    }
+
+    /// Whether [`Codec::take_suspect`] would return one.
+    fn has_suspect(&self) -> bool {
+        false
+    }
+
+    /// Call this when the client has been quiet for a while.
+    fn take_suspect(&mut self) -> Option<SuspectedProducer> {
+        None
     }
 }
 

@@ -12,7 +12,8 @@ use crate::engine::effect::{Effect, FileId};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::operation::{CallerControl, Operation, Output, Principal};
 use crate::engine::protocol::{
-    Codec, FanOut, Form, Input, Limits, Next, Request, Script, Step, Ticket, Traits, codec_for, is_for_standby,
+    Codec, FanOut, Form, Input, Limits, Next, Request, Script, Step, SuspectedProducer, Ticket, Traits, codec_for,
+    is_for_standby,
 };
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
@@ -26,6 +27,9 @@ const INPUT_BYTES_MAX: usize = 64 << 10;
 
 /// The most bytes of a request from a client that has not signed in (P13). A name and a password are much shorter.
 const BEFORE_SIGN_IN_BYTES_MAX: u64 = 16 << 10;
+
+/// After so long without a request a [`SuspectedProducer`] is looked at. librdkafka asks at most once a second.
+const SUSPECT_MS: u64 = 2_000;
 
 /// The memory for a client that has sent nothing.
 pub(super) const SESSION_BYTES: u64 = 4 << 10;
@@ -120,6 +124,20 @@ impl Session {
         self.codec.as_ref().is_some_and(|codec| codec.finds_primary())
     }
 
+    /// Whether nothing ties it to this broker: each request that has begun has its whole reply.
+    pub(super) fn is_between_requests(&self) -> bool {
+        self.stage == Stage::Open && !self.has_scripts() && !self.is_waiting_for_replies() && self.replies.unsent() == 0
+    }
+
+    /// Goes on in the next broker of the process. The time in which none has read from it does not count.
+    pub(super) fn move_to(&mut self, cx: &Context) {
+        (self.has_turn, self.timer, self.scripts) = (false, None, Scripts::default());
+        (self.last_request, self.unfinished_since) = (cx.now(), None);
+        self.codec.iter_mut().for_each(|codec| codec.set_traits(traits(cx)));
+        self.memory = cx.memory.part(Use::Clients);
+        self.count_memory();
+    }
+
     pub(super) fn input_bytes(&self) -> usize {
         self.input.len()
     }
@@ -179,13 +197,7 @@ impl Session {
         if self.codec.is_none()
             && let Some(first) = self.input.first_piece().first()
         {
-            let codec = self.codec.insert(codec_for(*first, self.limits, self.caller.connection()));
-            codec.set_traits(Traits {
-                has_copies: cx.has_copies,
-                message_bytes_max: cx.config.payload_bytes_max,
-                xadd_replicated: cx.config.xadd_replicated,
-                is_standby: cx.phase() == Phase::StandingBy,
-            });
+            self.codec.insert(codec_for(*first, self.limits, self.caller.connection())).set_traits(traits(cx));
         }
     }
 
@@ -433,9 +445,20 @@ impl Session {
 
     /// Sets the timer to its next deadline, unless it fires earlier anyway.
     pub(super) fn arm(&mut self, cx: &mut Context) {
-        if let Some((at, _)) = self.deadline(&cx.config).filter(|_| !cx.has_ended()) {
+        let deadlines = self.deadline(&cx.config).map(|(at, _)| at).into_iter().chain(self.suspected_at());
+        if let Some(at) = deadlines.min().filter(|_| !cx.has_ended()) {
             cx.timers.advance(&mut self.timer, at, Timer::Session(self.caller.connection()));
         }
+    }
+
+    fn suspected_at(&self) -> Option<Instant> {
+        self.codec.as_ref().is_some_and(|codec| codec.has_suspect()).then(|| self.last_request.after_ms(SUSPECT_MS))
+    }
+
+    /// Returns each only once, and only after the client has been quiet.
+    pub(super) fn take_suspect(&mut self, now: Instant) -> Option<SuspectedProducer> {
+        let is_due = self.suspected_at().is_some_and(|at| at <= now) && !self.is_waiting_for_replies();
+        self.codec.as_mut().filter(|_| is_due)?.take_suspect()
     }
 
     pub(super) fn disarm(&mut self, cx: &mut Context) {
@@ -495,6 +518,15 @@ fn too_large_before_sign_in() -> RequestError {
          the connection is closed"
     );
     RequestError::new(ErrorKind::SignInRequired, sentence)
+}
+
+fn traits(cx: &Context) -> Traits {
+    Traits {
+        has_copies: cx.has_copies,
+        message_bytes_max: cx.config.payload_bytes_max,
+        xadd_replicated: cx.config.xadd_replicated,
+        is_standby: cx.phase() == Phase::StandingBy,
+    }
 }
 
 /// The limits for requests, as `HELLO` tells them.

@@ -6,6 +6,7 @@
 //! | file | what it does |
 //! |---|---|
 //! | `connection.rs` | one session |
+//! | `inheritance.rs` | the clients that a standby keeps when it takes over |
 //! | `newcomers.rs` | clients that have no place, until they can be told so |
 //! | `replies.rs` | the order of its replies, and how the results of one request are joined |
 //! | `scripts.rs` | its commands that take several requests |
@@ -15,6 +16,7 @@
 
 mod audit;
 mod connection;
+mod inheritance;
 mod newcomers;
 mod pacing;
 mod replies;
@@ -24,6 +26,7 @@ mod sign_in;
 mod turns;
 
 pub(crate) use audit::{audit_configs, audit_kafka_group, audit_request, audit_transaction_abort};
+pub use inheritance::InheritedClients;
 
 use crate::engine::access::{self, Identity, Users};
 use crate::engine::budget::limits::Limit;
@@ -34,7 +37,7 @@ use crate::engine::effect::{ConnectionId, Effect, FileId, ReplyPart};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::io::TaskId;
 use crate::engine::operation::{Block, Caller, CallerControl, HandlerResult, Operation, Outcome, Output, Principal};
-use crate::engine::protocol::{Reply, Request, SessionCommand, Ticket, codec_for};
+use crate::engine::protocol::{Reply, Request, SessionCommand, SuspectedProducer, Ticket, codec_for};
 use crate::engine::sorted_map::{Key, SortedMap};
 use crate::engine::topic::Topics;
 use crate::engine::units::Instant;
@@ -511,6 +514,11 @@ impl Sessions {
     /// Call this when [`Context::message_bytes_max`] has changed.
     pub(crate) fn update_limits(&mut self, cx: &Context) {
         self.by_id.values_mut().for_each(|session| session.reconfigure(cx));
+    }
+
+    /// Call this before [`Sessions::check_deadlines`].
+    pub(crate) fn take_suspect(&mut self, cx: &Context, id: ConnectionId) -> Option<SuspectedProducer> {
+        self.by_id.get_mut(&id)?.take_suspect(cx.now())
     }
 
     /// The timer of a session has fired. `is_working`: it has jobs, unacknowledged messages or a snapshot.

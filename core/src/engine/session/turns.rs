@@ -173,8 +173,8 @@ impl Turn {
         Step::Answered
     }
 
-    /// A standby answers what Kafka's clients ask of any broker, and its own metrics. For anything else it closes the
-    /// connection, so that the client looks for the primary. Only Kafka's clients get an error first.
+    /// A standby answers what Kafka's clients ask of any broker, and its own metrics. For anything else Kafka's clients
+    /// get an error, and ask on the same connection who serves. Others are disconnected, and try their next address.
     #[cold]
     fn admit_at_standby(&self, cx: &mut Context, session: &mut Session, id: Ticket, is_for_streams: bool) -> Step {
         let may_run = match self.request() {
@@ -199,7 +199,6 @@ impl Turn {
             return Step::Run(session.operation(id, is_for_streams));
         }
         if session.finds_primary() {
-            session.close();
             cx.outbox.refuse(id, cx.refusal());
             return Step::Answered;
         }

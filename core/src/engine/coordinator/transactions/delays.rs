@@ -26,6 +26,11 @@ impl DelayGuard {
         check_connection(op, self.coordinator)
     }
 
+    /// Whether the producer has taken a step in this process.
+    pub(super) fn knows_coordinator(&self) -> bool {
+        self.coordinator.is_some()
+    }
+
     pub(super) fn note_add(&mut self, op: &Operation) {
         self.move_coordinator(op.id.connection);
     }

@@ -1,6 +1,7 @@
 //! Aborts the transactions whose time is over, stores the fence of revoked ids, and lets idle ids expire (P22).
 
 use super::changes::AbortReason;
+use super::ids::Entry;
 use super::{Storage, Transactions};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
@@ -10,6 +11,7 @@ use crate::engine::coordinator::store::CommitBatch;
 use crate::engine::format::transactional_id::push_id;
 use crate::engine::io::LogKey;
 use crate::engine::partition::Partitions;
+use crate::engine::protocol::SuspectedProducer;
 use crate::engine::units::Instant;
 use alloc::vec::Vec;
 
@@ -50,6 +52,22 @@ impl Coordinator {
             }
         }
         self.transactions.arm(cx);
+    }
+
+    /// Whether a transaction that may be this producer's lacks the offsets that were announced.
+    pub(crate) fn awaits_offsets(&self, cx: &Context, suspect: &SuspectedProducer) -> bool {
+        let ids = &self.transactions.ids;
+        let lacks_offsets = |entry: &Entry| {
+            entry.state.is_open() && entry.state.parts.groups.values().any(|offsets| offsets.is_empty())
+        };
+        match suspect {
+            SuspectedProducer::Named(id) => ids.entries.get(id).is_some_and(|entry| lacks_offsets(entry)),
+            SuspectedProducer::Unnamed => {
+                cx.io.spend(ids.unfinished.len() as u64 * meter::REQUEST);
+                let mut unfinished = ids.unfinished.iter().map(|id| &ids.entries[id]);
+                unfinished.any(|entry| !entry.delays.knows_coordinator() && lacks_offsets(entry))
+            }
+        }
     }
 
     pub(crate) fn transactions_timer(&mut self, cx: &mut Context, storage: &mut Storage<'_>) {

@@ -25,6 +25,8 @@ use core::cell::OnceCell;
 pub(crate) struct LogStorage {
     /// A takeover can come at any time, so readers of committed messages wait for the store (P24).
     pub(crate) is_in_pair: core::cell::Cell<bool>,
+    /// The start has found only what the store has, because it follows a takeover.
+    pub(crate) starts_as_store: core::cell::Cell<bool>,
     pub(crate) disk: Disk,
     pub(crate) sharing: Sharing,
     pub(super) indexes: Indexes,
@@ -36,6 +38,7 @@ impl LogStorage {
     pub(crate) fn new(config: &Config, memory: &Memory) -> Rc<LogStorage> {
         Rc::new(LogStorage {
             is_in_pair: false.into(),
+            starts_as_store: false.into(),
             disk: Disk::default(),
             sharing: Sharing::default(),
             indexes: Indexes::new(config.index_stride_bytes, config.index_bytes, memory.part(Use::Caches)),

@@ -11,7 +11,9 @@ use crate::engine::effect::ConnectionId;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names;
 use crate::engine::protocol::script::Client;
-use crate::engine::protocol::{Cluster, Command, Level, Reply, Request, TopicPartition, TopicView, command};
+use crate::engine::protocol::{
+    Cluster, Command, Level, Reply, Request, SuspectedProducer, TopicPartition, TopicView, command,
+};
 use crate::engine::scram::Algorithm;
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -48,13 +50,13 @@ impl Api {
 /// Reads a request and writes its response. `None` closes the connection without a response.
 type Handling<'a> = Pin<Box<dyn Future<Output = Option<()>> + 'a>>;
 
-/// How a standby answers a request that needs the primary. It then closes the connection.
+/// How a standby answers a request that needs the primary.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Redirection {
     Code(i16),
     /// Mostly with `NOT_LEADER_OR_FOLLOWER`.
     AsDuringStart,
-    /// Clients give up at any code, but repeat a request that gets no response.
+    /// It closes the connection. Clients give up at any code, but repeat a request that gets no response.
     NoResponse,
 }
 
@@ -75,6 +77,12 @@ pub(super) struct Connection {
     bytes: usize,
     /// The sequence of the first batch that was refused, by partition and producer. Later batches are on their way already.
     pub(super) refused: BTreeMap<(TopicPartition, u64), u32>,
+    /// The same for the last batch that was refused because the broker did not serve yet. The producer may have sent
+    /// that to the other broker of a pair since.
+    pub(super) redirected: BTreeMap<(TopicPartition, u64), u32>,
+    /// Its client has said so in ApiVersions.
+    pub(super) is_librdkafka: bool,
+    pub(super) suspect: Option<SuspectedProducer>,
     /// No further request is run.
     pub(super) is_ended: bool,
 }
@@ -108,7 +116,8 @@ impl Connection {
 
     /// What it keeps between requests (P13).
     pub(super) fn memory(&self) -> usize {
-        self.bytes + self.fetches.memory() + self.refused.len() * (MAP_ENTRY_BYTES + names::ESCAPED_BYTES_MAX)
+        let batches = self.refused.len() + self.redirected.len();
+        self.bytes + self.fetches.memory() + batches * (MAP_ENTRY_BYTES + names::ESCAPED_BYTES_MAX)
     }
 }
 

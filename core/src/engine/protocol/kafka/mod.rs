@@ -44,7 +44,9 @@ pub(super) use groups::{GROUP_NAME_BYTES, state_name};
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::event::RECEIVED_BYTES_MAX;
-use crate::engine::protocol::{Codec, Form, Input, Level, Limits, Next, Order, Reply, Script, Traits, command};
+use crate::engine::protocol::{
+    Codec, Form, Input, Level, Limits, Next, Order, Reply, Script, SuspectedProducer, Traits, command,
+};
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -119,8 +121,18 @@ impl Codec for KafkaCodec {
         true
     }
 
+    fn has_suspect(&self) -> bool {
+        self.connection.borrow().suspect.is_some()
+    }
+
+    fn take_suspect(&mut self) -> Option<SuspectedProducer> {
+        self.connection.borrow_mut().suspect.take()
+    }
+
     fn set_traits(&mut self, traits: Traits) {
         self.traits = traits;
+        // They wait for changes in the broker before this one.
+        self.connection.borrow_mut().fetches.clear();
     }
 }
 
@@ -166,6 +178,9 @@ impl KafkaCodec {
         let RequestHeader { request_api_key: key, request_api_version: mut version, correlation_id, client_id } =
             request.read()?;
         let api = APIS.iter().find(|api| api.key == key)?;
+        if !requests::is_greeting(key) {
+            self.connection.borrow_mut().suspect.take_if(|suspect| *suspect == SuspectedProducer::Unnamed);
+        }
         if !api.versions.contains(&version) {
             // A client begins with the highest version of this request that it knows, and is told the others in the oldest form.
             version = (key == API_VERSIONS).then_some(-1)?;

@@ -2,7 +2,7 @@
 
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::transactions::{authorized_id, code_or_close, coordinate, group_name};
-use crate::engine::protocol::{ProducerEpoch, command};
+use crate::engine::protocol::{ProducerEpoch, SuspectedProducer, command};
 
 pub(super) const API: Api =
     Api { key: 25, versions: 0..=3, flexible_from: Some(3), handle: |exchange| Box::pin(handle(exchange)) };
@@ -33,6 +33,9 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 
 async fn add(exchange: &Exchange, request: &AddOffsetsToTxnRequest) -> Outcome {
     let id = authorized_id(exchange, &request.transactional_id).await?;
+    if exchange.connection.borrow().is_librdkafka {
+        exchange.connection.borrow_mut().suspect = Some(SuspectedProducer::Named(id.clone()));
+    }
     let producer = ProducerEpoch { id: request.producer_id, epoch: request.producer_epoch };
     let added = coordinate(exchange, command::AddOffsets { id, producer, group: group_name(&request.group_id)? }).await;
     added.map_err(|failure| failure.replacing(TRANSACTIONAL_ID_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED))

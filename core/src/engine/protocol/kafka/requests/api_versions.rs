@@ -1,5 +1,6 @@
 //! ApiVersions lists the requests that are offered. A version of it that is not offered runs as version -1.
 
+use crate::engine::protocol::SuspectedProducer;
 use crate::engine::protocol::kafka::prelude::*;
 
 pub(super) const API: Api =
@@ -27,7 +28,13 @@ response! {
 }
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
-    let _: ApiVersionsRequest = exchange.request.read()?;
+    let ApiVersionsRequest { client_software_name: name, client_software_version: version } =
+        exchange.request.read()?;
+    // Its bindings give names of their own, and most add its version to theirs.
+    if name.starts_with("confluent-kafka") || name.contains("rdkafka") || version.contains("rdkafka") {
+        let connection = &mut *exchange.connection.borrow_mut();
+        (connection.is_librdkafka, connection.suspect) = (true, Some(SuspectedProducer::Unnamed));
+    }
     let mut api_keys = Vec::new();
     for Api { key, versions, .. } in exchange.apis {
         api_keys.push(ApiVersion { api_key: *key, min_version: *versions.start(), max_version: *versions.end() });

@@ -109,6 +109,11 @@ pub(super) static APIS: &[Api] = &[
     delete_share_group_offsets::API,
 ];
 
+/// Whether librdkafka sends this on each new connection.
+pub(super) fn is_greeting(key: i16) -> bool {
+    [API_VERSIONS, sasl_handshake::API.key, sasl_authenticate::API.key, metadata::API.key].contains(&key)
+}
+
 /// What makes a client take this kind of request from a standby to the primary. Some keep their coordinator or their
 /// controller until they get just these codes.
 pub(super) fn redirection(key: i16) -> Redirection {
@@ -134,9 +139,11 @@ pub(super) fn redirection(key: i16) -> Redirection {
         describe_share_group_offsets::API,
         delete_share_group_offsets::API,
     ];
-    // KafkaJS ends its process at an error in the response to LeaveGroup.
-    const WITHOUT_CODE: [Api; 5] = [
+    // KafkaJS ends its process at an error in the response to LeaveGroup. Share consumers repeat theirs at once.
+    const WITHOUT_CODE: [Api; 7] = [
         leave_group::API,
+        share_fetch::API,
+        share_acknowledge::API,
         describe_configs::API,
         alter_configs::API,
         incremental_alter_configs::API,

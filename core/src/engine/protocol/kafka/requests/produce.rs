@@ -205,6 +205,10 @@ async fn prepare(
     bytes: &[u8],
     deadline_ms: u64,
 ) -> Outcome<command::Append> {
+    if let (Ok(place), Some(id)) = (&place, id_in(bytes)) {
+        let is_redirected = target.as_ref().is_err_and(|failure| failure.code == NOT_LEADER_OR_FOLLOWER);
+        keep_order_of_redirected(exchange, place, id, is_redirected)?;
+    }
     let (target, place) = (target.as_ref().map_err(Failure::clone)?, place?);
     part.order = id_in(bytes).map(|(producer, sequence)| ((place.clone(), producer), sequence));
     let rules = target.rules.as_ref().map_err(Failure::clone)?;
@@ -228,6 +232,31 @@ async fn prepare(
     let options = AppendOptions { wait_ms, refusal_if_new, wants_append_time, transactional_id };
     let publish = Publish { topic: None, level: target.level, id: id_in(bytes), content: Content::Batch(batch) };
     Ok(command::Append { place, publish, options })
+}
+
+/// A broker can begin to serve between two batches that are on their way. So it also refuses those behind a refused
+/// one, until the producer goes back: that always begins at its first batch without an acknowledgement.
+fn keep_order_of_redirected(
+    exchange: &Exchange,
+    place: &TopicPartition,
+    (producer, sequence): (u64, u32),
+    is_redirected: bool,
+) -> Outcome {
+    let connection = &mut *exchange.connection.borrow_mut();
+    if connection.redirected.is_empty() && !is_redirected {
+        return Ok(());
+    }
+    let key = (place.clone(), producer);
+    let is_behind = connection.redirected.remove(&key).is_some_and(|last| last < sequence);
+    if is_redirected || is_behind {
+        connection.redirected.insert(key, sequence);
+        connection.is_ended |= connection.redirected.len() > REFUSED_MAX;
+    }
+    if is_behind && !is_redirected {
+        let message = "an earlier batch came before this broker served; nothing was stored; try again";
+        return Err(Failure::new(NOT_LEADER_OR_FOLLOWER, message));
+    }
+    Ok(())
 }
 
 /// Checks a batch. One that needs a feature of the format waits until the data directory lists that.
