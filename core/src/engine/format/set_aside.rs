@@ -8,6 +8,8 @@ use core::ops::Range;
 
 /// The name of the file.
 pub const LIST: &str = "list";
+/// Begins the first line. Without it an import could pass over messages, and then remove them.
+const CHECKSUM: &str = "crc32c ";
 
 /// The messages of one log.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -30,15 +32,25 @@ pub fn count<'a>(list: impl IntoIterator<Item = &'a OnlyHere>) -> u64 {
     list.into_iter().map(|log| log.offsets.end - log.offsets.start).fold(0, u64::saturating_add)
 }
 
-/// The text of the file: a line `<first offset> <next offset> <log>` for each log.
+/// The text of the file: the checksum of the rest, and a line `<first offset> <next offset> <log>` for each log.
 pub(crate) fn render(list: &[OnlyHere]) -> String {
-    list.iter().map(|OnlyHere { log, offsets }| format!("{} {} {log}\n", offsets.start, offsets.end)).collect()
+    let line = |OnlyHere { log, offsets }: &OnlyHere| format!("{} {} {log}\n", offsets.start, offsets.end);
+    let lines: String = list.iter().map(line).collect();
+    checksum_line(&lines) + &lines
+}
+
+fn checksum_line(lines: &str) -> String {
+    format!("{CHECKSUM}{:08x}\n", crc32c::crc32c(lines.as_bytes()))
 }
 
 /// Parses the complete file. `None`: it is damaged.
 pub fn parse(file: &[u8]) -> Option<Vec<OnlyHere>> {
-    let mut list = Vec::new();
-    for line in core::str::from_utf8(file).ok()?.strip_suffix('\n')?.split('\n') {
+    let (mut list, mut lines) = (Vec::new(), core::str::from_utf8(file).ok()?);
+    // 0.6.17 wrote no checksum.
+    if lines.starts_with(CHECKSUM) {
+        lines = lines.strip_prefix(&checksum_line(lines.split_once('\n')?.1))?;
+    }
+    for line in lines.strip_suffix('\n')?.split('\n') {
         let (start, rest) = line.split_once(' ')?;
         let (end, log) = rest.split_once(' ').filter(|(_, log)| names::is_escaped(log))?;
         let offsets = start.parse().ok()?..end.parse().ok()?;
@@ -57,6 +69,17 @@ mod tests {
         assert_eq!((parse(render(&list).as_bytes()).as_ref(), list[0].topic()), (Some(&list), Some("shop")));
         for damaged in ["", "3 7 shop", "7 3 shop\n", "3 7 ../shop\n", "3 shop\n", "\0\0\0\n"] {
             assert_eq!(parse(damaged.as_bytes()), None, "{damaged:?}");
+        }
+        assert_eq!(parse(b"3 7 shop%231\n"), Some(list));
+    }
+
+    #[test]
+    fn p19_every_flipped_bit_and_every_cut_is_found() {
+        let file = render(&["a", "b"].map(|log| OnlyHere { log: log.into(), offsets: 13..27 })).into_bytes();
+        for bit in 0..file.len() * 8 {
+            let mut flipped = file.clone();
+            flipped[bit / 8] ^= 1 << (bit % 8);
+            assert_eq!((parse(&flipped), parse(&file[..bit / 8])), (None, None), "bit {bit}");
         }
     }
 }
