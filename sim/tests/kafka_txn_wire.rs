@@ -89,11 +89,16 @@ fn p22_librdkafka_is_disconnected_if_its_announced_offsets_do_not_come() {
 }
 
 #[test]
-fn p22_after_a_start_that_holds_for_connections_of_librdkafka_that_have_asked_nothing() {
+fn p22_if_that_connection_is_gone_those_of_librdkafka_are_closed_that_have_asked_nothing() {
+    silent_connections_are_closed_after(Kafka::restart);
+    silent_connections_are_closed_after(|k| k.h.disconnect(k.client));
+}
+
+fn silent_connections_are_closed_after(loss: fn(&mut Kafka)) {
     let mut k = broker();
     let producer = k.txn_init("x");
     assert_eq!(error_in(&k.call("AddOffsetsToTxn", producer.add_offsets("g"))), 0);
-    k.restart();
+    loss(&mut k);
     connect_as(&mut k, "librdkafka");
     let silent = k.client;
     connect_as(&mut k, "librdkafka");

@@ -52,6 +52,10 @@ impl Connection {
         let deadline = Instant::now() + FIND_PRIMARY_PATIENCE;
         while let Some((address, standby)) = self.standby()? {
             if !standby.partner.is_empty() {
+                if address.starts_with("unix:") {
+                    let primary = one_line(&standby.partner);
+                    eprintln!("plimsoll: this is the standby, so the command goes to {primary}, as any client's");
+                }
                 return Ok(Connection { address: format!("{},{}", self.address, standby.partner), ..self.clone() });
             }
             if addresses(&self.address).len() > 1 {

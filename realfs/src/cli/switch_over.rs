@@ -40,9 +40,9 @@ fn switch_over(args: &Args) -> Result<(), Failure> {
     let (begun, options) = (Instant::now(), args.connection.options(Options::default())?);
     let options = Options { reconnect_for: Duration::ZERO, on_wait: None, ..options };
     loop {
-        // A standby closes the connection. The operator's socket needs no password, but the other machine may.
+        // A standby closes the connection.
         let trouble = match Client::connect(&successor, options.clone()).and_then(|mut client| client.ping()) {
-            Err(error) if !error.is(Code::Denied) && !has_reached(&successor, args)? => error,
+            Err(error) if !(error.is(Code::Denied) && has_reached(&successor, args)?) => error,
             _ => return say(format_args!("{successor} serves, after {:.1} s", begun.elapsed().as_secs_f64())),
         };
         if begun.elapsed() >= args.wait {
@@ -55,9 +55,8 @@ fn switch_over(args: &Args) -> Result<(), Failure> {
     }
 }
 
-/// Whether the machine of the operator's socket is now the standby of `successor`. The command can't ask that itself if
-/// it needs TLS.
+/// Whether the old primary is now the standby of `successor`. The operator's socket needs neither TLS nor a password,
+/// but the other machine may, in both of its roles.
 fn has_reached(successor: &str, args: &Args) -> Result<bool, Failure> {
-    let standby = if args.connection.address.starts_with("unix:") { args.connection.standby()? } else { None };
-    Ok(standby.is_some_and(|(_, status)| status.is_linked && status.partner == successor))
+    Ok(args.connection.standby()?.is_some_and(|(_, status)| status.is_linked && status.partner == successor))
 }

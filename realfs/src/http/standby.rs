@@ -65,21 +65,25 @@ type Standby = State<(StandbyStatus, PathBuf)>;
 async fn page(State((status, _)): Standby) -> Response {
     let (state, pair) = status.get();
     let Some(pair) = pair else { return Refusal::new(StatusCode::SERVICE_UNAVAILABLE, reason(state)).into_response() };
-    let row = |name: &str, text: &str| format!("<tr><th>{name}</th><td>{}</td></tr>", escape_html(text));
+    let row = |name: &str, text: &str, is_problem: bool| {
+        let class = if is_problem { " class=\"obstacle\"" } else { "" };
+        format!("<tr><th>{name}</th><td{class}>{}</td></tr>", escape_html(text))
+    };
     let set_aside = |count: u64| match count {
         0 => "nothing".to_owned(),
         _ => format!("{count}: run plimsoll set-aside import there, or plimsoll set-aside discard"),
     };
     let heard = if pair.is_linked { "" } else { " (not heard)" };
     let rows = [
-        row("This machine", if let StandbyState::TakingOver = state { "taking over" } else { "standby" }),
-        row("Primary", &format!("{}{heard}", pair.partner)),
+        row("This machine", if let StandbyState::TakingOver = state { "taking over" } else { "standby" }, false),
+        row("Primary", &format!("{}{heard}", pair.partner), !pair.is_linked),
         row(
             "Could take over now",
             &if pair.obstacle.is_empty() { "yes".into() } else { format!("no: {}", pair.obstacle) },
+            !pair.obstacle.is_empty(),
         ),
-        row("Messages set aside here", &set_aside(pair.set_aside)),
-        row("Messages set aside on the primary", &set_aside(pair.partner_set_aside)),
+        row("Messages set aside here", &set_aside(pair.set_aside), pair.set_aside > 0),
+        row("Messages set aside on the primary", &set_aside(pair.partner_set_aside), pair.partner_set_aside > 0),
     ];
     let html = include_str!("page/standby.html").replace("<!-- rows -->", &rows.concat());
     (StatusCode::SERVICE_UNAVAILABLE, Answer::new("text/html; charset=utf-8", html)).into_response()

@@ -4,7 +4,7 @@ use super::state::{Flow, MILLIS, Partner, World, fail};
 use crate::check::set_aside::Answered;
 use crate::clients::LINE;
 use crate::driver::advance_to;
-use crate::feature::Hazard;
+use crate::feature::{Feature, Hazard};
 use crate::machine::{Condition, Ended, Machine, Paired, Stall, Wire};
 use plimsoll_core::engine::effect::{CopyId, HaltKind};
 use plimsoll_core::engine::protocol::Level;
@@ -298,10 +298,15 @@ impl World {
     fn primary_restarts_without_store(&mut self) -> Flow {
         let standby = &mut self.partner().machine;
         standby.set_condition(standby.store_id(), Condition::Fails);
+        let has_transactions = self.plan.features.contains(&Feature::KafkaTransactions);
+        let transaction = if has_transactions { self.open_new_transaction()? } else { None };
+        self.machine.set_condition(self.machine.store_id(), Condition::Hangs);
+        transaction.into_iter().try_for_each(|number| self.send_commit(number))?;
         self.serve_without_store()?;
         self.crash(Hazard::Kill);
         self.copies.away = Some(self.machine.store_id());
         self.serve()?;
+        transaction.into_iter().try_for_each(|number| self.ask_for_records(number))?;
         self.clients_act_in_scope("restarted")?;
         self.keeps_place_for(QUICK_MS, "the store fails for both")
     }

@@ -53,7 +53,7 @@ impl World {
     }
 
     /// The first producer goes on until it has records in a new transaction, and no request under way.
-    fn open_new_transaction(&mut self) -> Flow<Option<usize>> {
+    pub(super) fn open_new_transaction(&mut self) -> Flow<Option<usize>> {
         let first_new = self.history.kafka.all.len();
         for _ in 0..STEPS_MAX {
             self.transaction_step(KAFKA)?;
@@ -190,15 +190,24 @@ impl World {
     /// A reader asks for the records of a transaction whose markers are written, and not forced.
     pub(super) fn read_during_commit(&mut self) -> Flow {
         let Some(number) = self.open_new_transaction()? else { return Ok(()) };
-        let batch = &self.history.batches[self.history.kafka.all[number].batches[0]];
-        let (log, from) = (batch.log, batch.offset.unwrap_or(batch.offset_min));
-        let commit = self.plan_end(number, Step::Commit);
-        self.send(KAFKA, commit)?;
+        self.send_commit(number)?;
         self.run_without_forces()?;
+        self.ask_for_records(number)?;
+        self.run_without_forces()
+    }
+
+    pub(super) fn send_commit(&mut self, number: usize) -> Flow {
+        let commit = self.plan_end(number, Step::Commit);
+        self.send(KAFKA, commit).map(drop)
+    }
+
+    pub(super) fn ask_for_records(&mut self, transaction: usize) -> Flow {
+        let batch = &self.history.batches[self.history.kafka.all[transaction].batches[0]];
+        let (log, from) = (batch.log, batch.offset.unwrap_or(batch.offset_min));
         if self.addressable_logs().contains(&log) {
             self.send(LINE, Call::on_log(log, LogOp::Read { from, max: 1000, reader: Reader::Anybody }))?;
         }
-        self.run_without_forces()
+        Ok(())
     }
 
     /// Some producers go on. What the others have left ends by its timeout (P22), or when they are replaced.

@@ -271,7 +271,12 @@ impl Broker {
     fn await_copies(&mut self, op: &Operation, wait_ms: u64) -> HandlerResult {
         let error = "there are too few copies, so nothing is stored for Kafka's producers with acks=all; bring a \
                      copy back, or lower --copies-needed";
-        self.cx.limits.refused(&self.cx.io, Limit::Copies, error);
+        // That is so for a moment after every takeover.
+        const USUAL_IN_PAIR_MS: u64 = 2_000;
+        let since = self.replication.as_ref().and_then(|replication| replication.lacks_copies_since(&self.cx));
+        if self.pair.is_none() || since.is_some_and(|since| self.cx.now().ms_since(since) >= USUAL_IN_PAIR_MS) {
+            self.cx.limits.refused(&self.cx.io, Limit::Copies, error);
+        }
         if wait_ms == 0 || op.caller.has_ended() {
             return Err(KafkaError::TooFewCopies.into());
         }

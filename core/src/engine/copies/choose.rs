@@ -220,7 +220,8 @@ async fn ask_store(
         (None, false) => Ok(there),
         (None, true) => Err(Refused::Unclear(format!("there is nothing in {name} to take over"))),
         (Some(_), false) => Err(Refused::Unclear(format!(
-            "there are messages in {name}, and none here; to take over from it, say --from {name} instead of --copy"
+            "there are messages in {name}, and none here; to take over from it, say --from {name} instead of --copy; \
+             to be the standby of its broker, say --pair"
         ))),
         // A directory that can't be used now may have newer messages.
         (Some(_), true) if found.len() < given.directories.len() => Err(Refused::Unclear(format!(
@@ -510,7 +511,8 @@ async fn pick<'a>(io: &Io, found: &'a [Found], given: &Given) -> Result<&'a Foun
 fn pick_empty<'a>(found: &'a [Found], given: &Given) -> Result<&'a Found, String> {
     if let Some(unfinished) = found.iter().find(|found| found.membership.is_some()) {
         return Err(format!(
-            "{} is a copy that was never complete, and no complete one can be used{}; to begin without any messages, remove its files",
+            "{} is a copy that was never complete, and no complete one can be used{}; if it is of a standby, add \
+             --pair; to begin without any messages, remove its files",
             unfinished.name,
             reasons(given)
         ));

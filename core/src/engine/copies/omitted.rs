@@ -69,9 +69,10 @@ pub(super) async fn remove_outdated_files(io: &Io, omitted: &[String]) {
 }
 
 pub(super) fn report(io: &Io, address: &str, primary: &str) {
+    let in_pair = if address.contains("://") { " or --pair, before two machines serve at once" } else { "" };
     let reason = format!(
         "the broker was started without this copy, which may have messages that were answered REPLICATED and are not \
-         here; restart with it in --copy; or, to give it up: plimsoll copy forget {} --data {}",
+         here; restart with it in --copy{in_pair}; or, to give it up: plimsoll copy forget {} --data {}",
         quoted(address),
         quoted(primary)
     );

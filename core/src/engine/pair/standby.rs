@@ -487,7 +487,8 @@ impl Standby {
             Some(Situation::Yielded(_)) => "this machine waits until the other one has taken over",
             Some(Situation::Incomplete { .. }) => "the primary has not finished its first copy in the store",
             Some(Situation::Emptied) => {
-                "the store is empty or damaged; mount it, or start the machine that has the data and see its output"
+                "the store is empty or damaged; check --pair, mount it, or start the machine that has the data and see \
+                 its output"
             }
             Some(Situation::Newer) => NEWER,
             Some(Situation::Behind { .. }) if !self.unreadable.is_empty() => NEWER,
@@ -511,7 +512,10 @@ impl Standby {
             (None, None) if self.link.last().is_none() && now.ms_since(self.found_primary) < CONNECTING_MS => {
                 "the standby is connecting to the primary".into()
             }
-            (None, None) => "the standby does not hear the primary; if that runs, check --pair-listen".into(),
+            (None, None) => {
+                "the standby does not hear the primary; if that runs and has no other standby, check --pair-listen"
+                    .into()
+            }
         }
     }
 

@@ -18,7 +18,7 @@
 /** @param {string} operation @param {object} body @returns {Promise<any>} */
 export async function api(operation, body) {
   const request = { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) };
-  const answer = await fetch(`/api/${operation}`, request).catch(() => null);
+  const answer = await fetch(`${location.origin}/api/${operation}`, request).catch(() => null);
   const value = await answer?.json().catch(() => null);
   // A reply that was cut off, or the sign-in page of a proxy, can have the status 200 too.
   if (!answer || !value) {

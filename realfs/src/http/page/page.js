@@ -65,7 +65,8 @@ function trouble(text) {
 async function refresh() {
   let status;
   try {
-    const answer = await fetch("/console.json", { signal: AbortSignal.timeout(PATIENCE_MS) });
+    // A relative address would inherit a password from that of the page, and the browser refuses to fetch those.
+    const answer = await fetch(`${location.origin}/console.json`, { signal: AbortSignal.timeout(PATIENCE_MS) });
     status = await answer.json();
     if (!answer.ok) return trouble(status.detail);
   } catch {

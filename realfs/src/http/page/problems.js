@@ -56,9 +56,9 @@ function* ofBroker() {
   }
   for (const one of pair) {
     if (!one.ready) yield { level: "warn", what: "No takeover", where: "The pair", size, text: `${one.obstacle}.` };
-    const machines = [["This machine", one.set_aside_messages], [one.partner, one.partner_set_aside_messages]];
+    const machines = [["The primary", one.set_aside_messages], [one.partner, one.partner_set_aside_messages]];
     for (const [machine, messages] of machines.filter(([, messages]) => messages)) {
-      const advice = "There, run plimsoll set-aside import, or plimsoll set-aside discard.";
+      const advice = "On that machine, run plimsoll set-aside import, or plimsoll set-aside discard.";
       const text = `A takeover has left ${many(messages, "message")} behind. ${advice}`;
       yield { level: "bad", what: "Set aside", where: machine, size, text };
     }

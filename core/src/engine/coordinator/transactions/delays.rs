@@ -26,9 +26,9 @@ impl DelayGuard {
         check_connection(op, self.coordinator)
     }
 
-    /// Whether the producer has taken a step in this process.
-    pub(super) fn knows_coordinator(&self) -> bool {
-        self.coordinator.is_some()
+    /// The connection of the producer's last step in this process.
+    pub(super) fn coordinator(&self) -> Option<ConnectionId> {
+        self.coordinator
     }
 
     pub(super) fn note_add(&mut self, op: &Operation) {

@@ -8,6 +8,7 @@ use crate::engine::context::Context;
 use crate::engine::context::timers::Timer;
 use crate::engine::coordinator::Coordinator;
 use crate::engine::coordinator::store::CommitBatch;
+use crate::engine::effect::ConnectionId;
 use crate::engine::format::transactional_id::push_id;
 use crate::engine::io::LogKey;
 use crate::engine::partition::Partitions;
@@ -55,7 +56,12 @@ impl Coordinator {
     }
 
     /// Whether a transaction that may be this producer's lacks the offsets that were announced.
-    pub(crate) fn awaits_offsets(&self, cx: &Context, suspect: &SuspectedProducer) -> bool {
+    pub(crate) fn awaits_offsets(
+        &self,
+        cx: &Context,
+        suspect: &SuspectedProducer,
+        is_connected: impl Fn(ConnectionId) -> bool,
+    ) -> bool {
         let ids = &self.transactions.ids;
         let lacks_offsets = |entry: &Entry| {
             entry.state.is_open() && entry.state.parts.groups.values().any(|offsets| offsets.is_empty())
@@ -65,7 +71,7 @@ impl Coordinator {
             SuspectedProducer::Unnamed => {
                 cx.io.spend(ids.unfinished.len() as u64 * meter::REQUEST);
                 let mut unfinished = ids.unfinished.iter().map(|id| &ids.entries[id]);
-                unfinished.any(|entry| !entry.delays.knows_coordinator() && lacks_offsets(entry))
+                unfinished.any(|entry| lacks_offsets(entry) && !entry.delays.coordinator().is_some_and(&is_connected))
             }
         }
     }

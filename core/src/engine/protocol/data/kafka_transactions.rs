@@ -51,6 +51,6 @@ pub(crate) struct TransactionPage {
 pub(crate) enum SuspectedProducer {
     /// It has announced offsets for this transactional id.
     Named(Arc<str>),
-    /// It has asked nothing yet, so it may have announced them to an earlier process.
+    /// It has asked nothing yet, so it may have announced them on a connection that is gone.
     Unnamed,
 }
