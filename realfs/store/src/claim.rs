@@ -31,8 +31,8 @@ const LEASE: Duration = Duration::from_secs(19);
 const FLUSH_INTERVAL: Duration = Duration::from_millis(500);
 /// So many parts of 16 MiB can wait to be merged. While there are more of them, nothing is stored.
 const UNMERGED_MAX: usize = 32;
-/// SlateDB merges when there are so many.
-const MERGED_AT_LEAST: usize = 4;
+/// With so many a merge is hurried, which costs about fifty requests. SlateDB begins one at four, in its own time.
+const HURRIED_MERGE: usize = 8;
 /// How often the manifest is read, with two requests. A broker that writes must see a new claim soon: the fence of its
 /// successor can't catch up with its log. One that waits for a merge must see its end even sooner.
 const POLL_IDLE: Duration = Duration::from_secs(10);
@@ -231,7 +231,7 @@ impl Claim {
             let before = self.gate().last_wal.load(Ordering::Acquire);
             sleep(POLL_BUSY).await;
             let is_writing = self.gate().last_wal.load(Ordering::Acquire) > before + HEARTBEAT_OBJECTS;
-            let awaits_merge = self.db.manifest().l0().len() >= MERGED_AT_LEAST;
+            let awaits_merge = self.db.manifest().l0().len() >= HURRIED_MERGE;
             if awaits_merge {
                 clock.wake_merges();
             }

@@ -116,7 +116,9 @@ fn has_no_news(history: &mut History, sent: &Sent, log: usize, assumed_end: u64)
 
 /// In a pair, Kafka's readers of committed messages get nothing that a takeover could lack (P24).
 fn waits_for_store(history: &History, sent: &Sent, delivery: &Delivery) -> bool {
-    history.is_in_pair && delivery.stable.is_some() && !sent.call.reads_uncommitted
+    // A fetch session leaves out a partition without news, and so its last stable offset.
+    let is_of_kafka = delivery.stable.is_some() || delivery.assumed_end.is_some();
+    history.is_in_pair && is_of_kafka && !sent.call.reads_uncommitted
 }
 
 /// Whether a reader has to get these durable offsets.

@@ -68,8 +68,14 @@ impl World {
             let name = self.dice.weighted("what happens", &ROUNDS.map(|(name, weight, _)| (name, weight)));
             self.note(format_args!("round {number}: {name}"));
             let (_, _, round) = ROUNDS.iter().find(|(other, ..)| *other == name).expect("it is one of them");
+            let crashes = self.history.census.get("crashes of a standby").copied();
             round(self)?;
             self.pair_becomes_ready()?;
+            // A takeover that was interrupted counts too, and a row of three lasts twice as long.
+            if self.history.census.get("crashes of a standby").copied() != crashes {
+                self.wait(2 * SETTLED_MS)?;
+                quick_rounds = 0;
+            }
         }
         self.dice.scope = scope;
         self.partner = None;
