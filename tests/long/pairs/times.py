@@ -34,10 +34,12 @@ def parse_size(size: str) -> int:
     return int(match[1]) * {"M": MB, "G": 1000 * MB}[match[2]]
 
 
-def free_address() -> str:
+def free_address(other: str = "") -> str:
     """The link needs the port that is two higher. Both are below those that the system gives to connections."""
     while True:
         port = random.randrange(2000, 10000, 4)
+        if other.endswith(f":{port}"):
+            continue
         try:
             with socket.create_server(("127.0.0.1", port)), socket.create_server(("127.0.0.1", port + 2)):
                 return f"127.0.0.1:{port}"
@@ -155,7 +157,8 @@ class Benchmark:
 def measure(scratch: Path, size: int) -> dict[str, list[float]]:
     scratch.mkdir()
     serve = [PROGRAM, "serve", "--pair", f"s3://plimsoll/{scratch.name}", "--http", "off", "--listen"]
-    addresses = {"a": free_address(), "b": free_address()}
+    first = free_address()
+    addresses = {"a": first, "b": free_address(other=first)}
     pair = Pair(*(Machine(name, address, scratch, [*serve, address]) for name, address in addresses.items()))
     benchmark = Benchmark(pair)
     try:
