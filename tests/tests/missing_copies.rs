@@ -156,3 +156,41 @@ fn commands_say_that_messages_wait_for_a_missing_copy() {
     }
     assert!(!said(&["consume"]).contains("holds back"));
 }
+
+#[test]
+fn p6_a_topic_that_waits_for_its_copies_after_a_start_does_not_look_empty() {
+    let scratch = tempfile::tempdir().unwrap();
+    let [data, mount, away] = directories(&scratch);
+    fs::create_dir(&mount).unwrap();
+    let copy = mount.join("copy");
+    let broker = start(&data, &[&copy]);
+    let mut client = Connection::open(broker.address());
+    assert_eq!(client.ask("CREATE @v visible=replicated"), "CREATED v");
+    assert_eq!(client.ask("OPEN @v q start"), "OPENED 0 new");
+    assert_eq!(client.ask("PUB @v REPLICATED job"), "OK 0 REPLICATED");
+    assert!(broker.stop().success());
+
+    fs::rename(&mount, &away).unwrap();
+    let broker = Broker::start(&data, &["--copy", text(&copy), "--replicated-wait", "100ms"]);
+    let mut client = Connection::open(broker.address());
+    for poll in ["READ @v 0 1 0", "FETCH @v g 1 0", "RESERVE @v q 1 0 1000", "WAITING @v q"] {
+        let reply = client.ask(poll);
+        assert!(reply.starts_with("ERR STARTING topic v has messages that wait"), "{poll}: {reply}");
+    }
+    // The end of the log is known, and a reader that waits is told nothing false.
+    assert_eq!(client.ask("READ @v 1 1 0"), "END 0");
+    assert_eq!(client.ask("READ @v 0 1 10"), "END 0");
+    let queue = client.ask("QUEUES @v");
+    assert!(queue.contains(" ready=1 "), "{queue}");
+    for poll in ["XRANGE v - +", "XREAD STREAMS v 0", "XREADGROUP GROUP q me STREAMS v >", "XINFO STREAM v"] {
+        let mut redis = Connection::open(broker.address());
+        let words: Vec<String> = poll.split(' ').map(|word| format!("${}\r\n{word}\r", word.len())).collect();
+        let reply = redis.ask(&format!("*{}\r\n{}", words.len(), words.join("\n")));
+        assert!(reply.starts_with("-STARTING "), "{poll}: {reply}");
+    }
+    assert!(broker.stop().success());
+
+    fs::rename(&away, &mount).unwrap();
+    let broker = Broker::start(&data, &["--copy", text(&copy)]);
+    assert!(Connection::open(broker.address()).ask("READ @v 0 1 0").starts_with("MSG 0 "));
+}

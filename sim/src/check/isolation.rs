@@ -45,11 +45,7 @@ pub(super) fn delivered(
         return Ok(());
     }
     let (name, stable_max) = (history.address(log), history.stable_max(log).unwrap_or(u64::MAX));
-    let stable_min = match level {
-        Level::Durable => history.stable_min(log, sent.moment),
-        _ if history.is_in_pair => history.replicated_stable_min(log, sent.moment),
-        _ => 0,
-    };
+    let stable_min = history.told_end_min(log, sent.moment);
     if let Some(stable) = delivery.stable.filter(|stable| !(stable_min..=stable_max).contains(stable)) {
         return broken("P24", format!("{name} is stable up to {stable}, and not {stable_min} to {stable_max}"));
     }

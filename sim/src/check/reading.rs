@@ -116,9 +116,12 @@ fn has_no_news(history: &mut History, sent: &Sent, log: usize, assumed_end: u64)
 
 /// In a pair, Kafka's readers of committed messages get nothing that a takeover could lack (P24).
 fn waits_for_store(history: &History, sent: &Sent, delivery: &Delivery) -> bool {
+    history.is_in_pair && is_of_kafka(delivery) && !sent.call.reads_uncommitted
+}
+
+fn is_of_kafka(delivery: &Delivery) -> bool {
     // A fetch session leaves out a partition without news, and so its last stable offset.
-    let is_of_kafka = delivery.stable.is_some() || delivery.assumed_end.is_some();
-    history.is_in_pair && is_of_kafka && !sent.call.reads_uncommitted
+    delivery.stable.is_some() || delivery.assumed_end.is_some()
 }
 
 /// Whether a reader has to get these durable offsets.
@@ -129,12 +132,17 @@ fn must_get_all(history: &History, log: usize, offsets: Range<u64>) -> bool {
 
 fn in_order(history: &mut History, sent: &Sent, log: usize, from: u64, delivery: &Delivery, disk: &SimDisk) -> Check {
     let Some(span) = delivery.span() else {
+        // Its reader takes the empty reply for the end of the log.
+        let is_poll = sent.call.wait_ms == 0 && !is_of_kafka(delivery);
         let end = match sent.call.reads_uncommitted {
             true => history.logs[log].durable_end(sent.moment),
-            false if waits_for_store(history, sent, delivery) => history.replicated_stable_min(log, sent.moment),
+            false if waits_for_store(history, sent, delivery) => {
+                history.stable_end(log, history.process.started..sent.moment, Level::Replicated)
+            }
+            false if is_poll => history.told_end_min(log, sent.moment),
             false => history.stable_min(log, sent.moment),
         };
-        if !delivery.is_crowded_out && must_get_all(history, log, from..end) {
+        if !delivery.is_crowded_out && (is_poll || must_get_all(history, log, from..end)) {
             for offset in from..end {
                 if history.logs[log].entries.get(&offset).is_some_and(|entry| entry.retry_for.is_none()) {
                     removal::may_be_gone(history, log, offset, disk)?;

@@ -66,6 +66,10 @@ fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &O
         _ if !sent.has_rights => false,
         // P22 bounds how long these last.
         Refusal::Loading | Refusal::OldLeaderEpoch | Refusal::Rejoin | Refusal::JoinAs(_) => true,
+        Refusal::UnknownEnd => {
+            let is_poll = sent.call.wait_ms == 0 && sent.on_logs().all(|(_, op)| !matches!(op, LogOp::Publish { .. }));
+            is_poll && sent.on_logs().any(|(log, _)| history.may_await_copies(log, sent.moment))
+        }
         Refusal::NoSession => sent.call.share.as_ref().is_some_and(|share| share.is_wrong),
         // A transaction needs the commit log, and can publish.
         Refusal::DiskFull if acknowledges(operation) && !sent.call.is_transaction => {

@@ -30,6 +30,7 @@ pub(super) fn refused(sent: &Sent, code: &str) -> Option<Vec<Outcome>> {
     let refusal = match code {
         "HALTED" => return Some(vec![Outcome::Unknown(Refusal::Ending); sent.call.operations.len()]),
         "STOPPING" => Refusal::Ending,
+        "STARTING" => Refusal::UnknownEnd,
         "DISK_FULL" => Refusal::DiskFull,
         "OVER_CAPACITY" => Refusal::OverCapacity,
         "OVER_MEMORY" => Refusal::OverMemory,

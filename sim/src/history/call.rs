@@ -528,6 +528,8 @@ pub(crate) enum Refusal {
     /// The process stops or halts.
     Ending,
     Loading,
+    /// After a start it does not know yet where the log ends for readers.
+    UnknownEnd,
     DiskFull,
     OverCapacity,
     OverMemory,

@@ -8,6 +8,8 @@ use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::stored::image::LogImage;
 use plimsoll_core::engine::format::layout;
+use plimsoll_core::engine::protocol::Level;
+use std::ops::Range;
 
 impl History {
     pub(crate) fn begin_transaction(&mut self, producer: usize) -> usize {
@@ -112,11 +114,22 @@ impl History {
 
     /// Everything below this was durable before that moment, and no transaction holds it back.
     pub(crate) fn stable_min(&self, log: usize, before: Moment) -> u64 {
-        let (mut stable, mut released_before) = (self.logs[log].durable_end(before), before);
-        // In a pair an outcome counts when this process knows that the store has its marker.
-        if self.is_in_pair && self.has_transactions(log) {
-            let Some(replicated) = self.last_replicated(log, before) else { return 0 };
+        self.stable_end(log, self.process.started..before, Level::Durable)
+    }
+
+    /// The same for readers that get messages at this level, judging by the `REPLICATED` replies of this period.
+    ///
+    /// A process delivers only what it knows to be replicated itself. But it must not deny what earlier ones knew.
+    pub(crate) fn stable_end(&self, log: usize, period: Range<Moment>, level: Level) -> u64 {
+        let (mut stable, mut released_before) = (self.logs[log].durable_end(period.end), period.end);
+        // In a pair an outcome counts when the store has its marker.
+        let awaits_markers = self.is_in_pair && self.has_transactions(log);
+        if awaits_markers || level == Level::Replicated {
+            let Some(replicated) = self.last_replicated(log, period) else { return 0 };
             released_before = replicated.made;
+            if level == Level::Replicated {
+                stable = stable.min(replicated.end);
+            }
         }
         for (batch, transaction) in &self.logs[log].transactional {
             if self.kafka.all[*transaction].released.is_none_or(|released| released >= released_before) {
@@ -126,15 +139,22 @@ impl History {
         stable
     }
 
-    /// The same for a reader that gets only replicated messages.
-    pub(crate) fn replicated_stable_min(&self, log: usize, before: Moment) -> u64 {
-        self.last_replicated(log, before).map_or(0, |replicated| replicated.end.min(self.stable_min(log, before)))
+    /// No answer may say that this log ends earlier, whatever restarts came between.
+    pub(crate) fn told_end_min(&self, log: usize, before: Moment) -> u64 {
+        let level = if self.plan_of(log).shows_only_replicated { Level::Replicated } else { Level::Durable };
+        self.stable_end(log, self.kafka.last_break..before, level)
     }
 
-    /// Among those that were made for this process, and answered before that moment.
-    fn last_replicated(&self, log: usize, before: Moment) -> Option<Replicated> {
-        let answered = self.logs[log].replicated.range(..before).map(|(_, replicated)| *replicated);
-        answered.rev().find(|replicated| replicated.made > self.process.started)
+    /// Whether this process may not know yet how far the readers of this log get.
+    pub(crate) fn may_await_copies(&self, log: usize, before: Moment) -> bool {
+        let needs_copies = self.plan_of(log).shows_only_replicated || (self.is_in_pair && self.has_transactions(log));
+        needs_copies && self.last_replicated(log, self.process.started..before).is_none()
+    }
+
+    /// Among those that were made and answered in this period.
+    fn last_replicated(&self, log: usize, period: Range<Moment>) -> Option<Replicated> {
+        let answered = self.logs[log].replicated.range(..period.end).map(|(_, replicated)| *replicated);
+        answered.rev().find(|replicated| replicated.made > period.start)
     }
 
     /// The first offset of a transaction that is certainly open, if there is one.

@@ -35,7 +35,7 @@ impl Broker {
             BrokerCommand::Snapshot { end } => maintenance.snapshot(cx, partitions, op, *end),
             BrokerCommand::Force { level } => Ok(self.force(op, *level)),
             BrokerCommand::Read { from, max, wait_ms, meta } => self.read(op, from, *max, *wait_ms, *meta),
-            BrokerCommand::Await { awaited, wait_ms } => self.await_any(op, awaited, *wait_ms),
+            BrokerCommand::Await { awaited, wait_ms, is_poll } => self.await_any(op, awaited, *wait_ms, *is_poll),
             BrokerCommand::AwaitChange { watcher, wait_ms } => {
                 let has_changed = watcher.has_fired();
                 if !has_changed {
@@ -165,6 +165,13 @@ impl Broker {
         if let Some(first) = read.from.first().and_then(|first| self.partitions.get_mut(first.log.key().partition)) {
             return Ok(first.read(&mut self.cx, op, Read { resolved, ..read }));
         }
+        for (topic, place) in resolved.iter().filter(|_| wait_ms == 0) {
+            if let ReadFrom::Offset(next) = *place
+                && let Some(result) = self.await_known_end(topic, &Awaited::Offset(next))
+            {
+                return result;
+            }
+        }
         let mut outcome = Outcome::no_messages(&self.cx.config, self.cx.now(), causes, wait_ms);
         if let Outcome::Wait(wait) = &mut outcome {
             // After the wait the request reads from the same offsets. The end will be another one then.
@@ -173,8 +180,18 @@ impl Broker {
         Ok(outcome)
     }
 
+    fn await_known_end(&self, topic: &TopicRef, awaited: &Awaited) -> Option<HandlerResult> {
+        self.partitions.named(name_of(topic))?.await_known_end(&self.cx, awaited)
+    }
+
     /// See [`BrokerCommand::Await`].
-    fn await_any(&mut self, op: &Operation, awaited: &[(TopicRef, Awaited)], wait_ms: u64) -> HandlerResult {
+    fn await_any(
+        &mut self,
+        op: &Operation,
+        awaited: &[(TopicRef, Awaited)],
+        wait_ms: u64,
+        is_poll: bool,
+    ) -> HandlerResult {
         self.cx.io.spend(awaited.len() as u64 * meter::TOPIC);
         let (mut causes, mut ready, mut awaited) = (Vec::new(), Vec::new(), awaited.to_vec());
         for (index, (topic, what)) in awaited.iter_mut().enumerate() {
@@ -194,6 +211,11 @@ impl Broker {
             ready.extend(cause.is_none().then_some(index));
             causes.extend(cause);
         }
+        for (topic, what) in awaited.iter().filter(|_| is_poll && ready.is_empty()) {
+            if let Some(result) = self.await_known_end(topic, what) {
+                return result;
+            }
+        }
         // Without a limit of time, the connection of a client that was killed would stay for ever.
         if !ready.is_empty() || wait_ms == 0 || op.caller.has_ended() {
             return Ok(Outcome::Done(Reply::Ready(ready)));
@@ -205,7 +227,7 @@ impl Broker {
         Ok(Outcome::Wait(Wait {
             causes,
             deadline,
-            request: Some(Box::new(command::Await { awaited, wait_ms }.into())),
+            request: Some(Box::new(command::Await { awaited, wait_ms, is_poll }.into())),
         }))
     }
 }

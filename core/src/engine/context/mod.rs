@@ -70,6 +70,7 @@ pub(crate) struct Context {
     /// Partitions whose groups or work queues may have changed.
     to_recount: BTreeSet<PartitionId>,
     phase: Phase,
+    phase_began: Instant,
     /// Why the broker has halted, until the backend is told.
     halt: Option<Halt>,
     is_fenced: bool,
@@ -100,6 +101,7 @@ impl Context {
             to_pump: BTreeSet::new(),
             to_recount: BTreeSet::new(),
             phase: Phase::New,
+            phase_began: Instant(0),
             halt: None,
             is_fenced: false,
             last_task: 0,
@@ -239,7 +241,12 @@ impl Context {
     /// Only `broker/lifecycle.rs` calls this. A halt can come from anywhere: see [`Context::halt`].
     pub(crate) fn enter(&mut self, phase: Phase) {
         assert!(self.phase < phase && phase != Phase::Halted, "{phase:?} does not follow {:?}", self.phase);
-        self.phase = phase;
+        (self.phase, self.phase_began) = (phase, self.now());
+    }
+
+    /// `None`: it does not serve.
+    pub(crate) fn serving_since(&self) -> Option<Instant> {
+        self.is_serving().then_some(self.phase_began)
     }
 
     /// Whether the broker takes requests.

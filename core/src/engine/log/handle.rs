@@ -164,6 +164,11 @@ impl LogHandle {
         Offset(self.borrow().visible())
     }
 
+    /// What [`LogHandle::visible`] will be when the copies have confirmed what the start has found.
+    pub(crate) fn expected_visible(&self) -> Offset {
+        Offset(self.borrow().expected_visible())
+    }
+
     /// The last stable offset: readers of committed messages get those below it.
     #[inline]
     pub(crate) fn stable(&self) -> Offset {

@@ -10,6 +10,8 @@ use crate::engine::protocol::{ByLevel, Level};
 pub(super) struct Marks {
     start: u64,
     ends: ByLevel<u64>,
+    /// The end that the start has found. Until the copies confirm it, the replicated mark is lower than it once was.
+    recovered: u64,
 }
 
 impl Marks {
@@ -20,7 +22,12 @@ impl Marks {
         for level in Level::without_copies() {
             ends[level] = end;
         }
-        Marks { start, ends }
+        Marks { start, ends, recovered: end }
+    }
+
+    #[inline]
+    pub(super) fn recovered_end(&self) -> u64 {
+        self.recovered
     }
 
     /// The first offset that readers can get.

@@ -352,6 +352,11 @@ impl Log {
         self.marks.end(self.rules.visible).max(self.start())
     }
 
+    /// What [`Log::visible`] will be when the copies have confirmed what the start has found.
+    fn expected_visible(&self) -> u64 {
+        self.visible().max(self.marks.recovered_end())
+    }
+
     fn active(&self) -> &Segment {
         self.segments.active()
     }

@@ -14,6 +14,7 @@ use crate::engine::format::layout;
 use crate::engine::format::transaction::{Fate, Marker, TransactionKey};
 use crate::engine::format::transaction_index::{ABORTED_BYTES, Checkpoint, OpenTransaction, TransactionIndex};
 use crate::engine::protocol::Level;
+use crate::engine::units::Offset;
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -73,9 +74,12 @@ impl LogHandle {
         self.borrow().has_transactions()
     }
 
-    /// Whether the last stable offset is not known yet after a start.
-    pub(crate) fn has_unconfirmed_markers(&self) -> bool {
-        self.borrow().has_unconfirmed_markers()
+    /// What the last stable offset will be when the copies have confirmed what the start has found. Counts go by this,
+    /// or a full queue would look empty meanwhile.
+    #[inline]
+    pub(crate) fn expected_stable(&self) -> Offset {
+        let log = self.borrow();
+        Offset(log.first_unstable().unwrap_or(u64::MAX).clamp(log.start(), log.expected_visible()))
     }
 
     /// The lowest offset of any transaction without a visible marker.

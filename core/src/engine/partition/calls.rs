@@ -13,7 +13,7 @@ use crate::engine::log::admit::{Admission, BROKER, Sender};
 use crate::engine::log::dedup::LastBatch;
 use crate::engine::log::read::{self, Wanted};
 use crate::engine::log::sent;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Wait};
+use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::engine::protocol::{
     Content, FoundOffset, Isolation, Level, Messages, OffsetQuery, ProduceRules, ProducerEpoch, ProducerView, Publish,
     Reply, Slice, SliceLimits, Watch,
@@ -95,16 +95,16 @@ impl Partition {
         self.watches.add(watch);
         let (log, leader_epoch) = (self.log().clone(), self.log().storage().leader_epoch());
         let rules = self.topic.kafka_configs().record_rules();
-        let mut stable = log.stable();
         // A transaction could commit the results of a record that a takeover then replaces by another one.
         if isolation == Isolation::Committed && log.storage().is_in_pair.get() {
-            stable = stable.min(log.mark(Level::Replicated).max(offset));
-            limit = stable;
+            limit = limit.min(log.mark(Level::Replicated));
         }
+        // The marks include what waits for copies after a start. Otherwise a consumer would believe to be at the end.
         let mut slice = Slice {
             start: start.0,
-            visible: log.visible().0,
-            stable: stable.0,
+            visible: log.expected_visible().0,
+            stable: log.expected_stable().0,
+            limit: limit.0,
             leader_epoch,
             messages: Messages::default(),
             next: offset.0,
@@ -181,10 +181,12 @@ impl Partition {
     ) -> HandlerResult {
         let (visible, leader_epoch) = (self.read_limit(cx, isolation)?, self.log().storage().leader_epoch());
         // Otherwise a consumer that is to begin at the end would begin at the start.
-        let deadline = op.received.after_ms(cx.config.replicated_wait_ms);
-        if isolation == Isolation::Committed && self.log().has_unconfirmed_markers() && cx.now() < deadline {
-            let causes = Vec::from([Cause::Replicated(self.id())]);
-            return Ok(Outcome::Wait(Wait { causes, deadline: Some(deadline), request: None }));
+        let expected = match isolation {
+            Isolation::Committed => self.log().expected_stable(),
+            _ => self.log().expected_visible(),
+        };
+        if visible < expected && !matches!(sought, OffsetQuery::Start | OffsetQuery::EndOfEpoch(_)) {
+            return self.topic.await_confirmation(cx);
         }
         let at = |offset| {
             Ok(Outcome::Done(Reply::Located(FoundOffset { offset: Some(offset), time_ms: None, leader_epoch })))

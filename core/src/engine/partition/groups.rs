@@ -187,6 +187,12 @@ impl Groups {
         }
         let (next, hint) = self.by_name[name].next_delivery().expect("just held");
         if topic.log.skip_hidden(next) >= limit {
+            if fetch.wait_ms == 0
+                && !topic.is_paused(name)
+                && let Some(result) = topic.await_known_end(cx, next)
+            {
+                return result;
+            }
             return Ok(Outcome::no_messages(&cx.config, cx.now(), [Cause::Visible(topic.id())], fetch.wait_ms));
         }
         let reply_bytes = cx.reply_bytes_max();

@@ -71,7 +71,7 @@ use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::{Home, IoResult, LogKey, PartitionId, TaskId, Work};
 use crate::engine::log::rules::Rules;
 use crate::engine::log::{Driver, LogHandle, Progress, defaults};
-use crate::engine::operation::{Caller, Cause, Operation, Outcome, Waiters};
+use crate::engine::operation::{Caller, Cause, HandlerResult, Operation, Outcome, Waiters};
 use crate::engine::protocol::{
     Awaited, Contents, Extent, GroupStatus, Level, Publish, QueueStatus, ReadFrom, Ticket, TopicStatus, WatchList,
 };
@@ -246,6 +246,15 @@ impl Partition {
         };
         let offset = self.log().skip_hidden(offset);
         Ok((offset, offset < self.topic.visible(cx)?))
+    }
+
+    /// See [`PartitionState::await_known_end`].
+    pub(crate) fn await_known_end(&self, cx: &Context, awaited: &Awaited) -> Option<HandlerResult> {
+        let from = match awaited {
+            Awaited::Offset(offset) | Awaited::OffsetOrDeletion(offset) => Offset(*offset),
+            Awaited::Queue(name) => self.queues.find(&names::folder(name))?.next(),
+        };
+        self.topic.await_known_end(cx, from)
     }
 
     /// What an operation has to wait for. `None`: it is there.

@@ -259,6 +259,9 @@ impl Reads {
     /// Answers with the state of the partition, its first and its last message.
     pub(super) fn describe(&mut self, cx: &mut Context, topic: &PartitionState, op: &Operation) -> HandlerResult {
         let (log, start, limit) = (topic.log.clone(), topic.log.start(), topic.visible(cx)?);
+        if let Some(result) = topic.await_known_end(cx, start) {
+            return result;
+        }
         let reply_bytes = cx.reply_bytes_max();
         let wanted = Wanted { next: start.0, limit: limit.0, messages_max: 1, bytes_max: reply_bytes, hint: None };
         self.spawn(cx, topic, op, |io| async move {

@@ -156,6 +156,9 @@ impl Partition {
             }
             QueueCommand::Waiting { kind, from, max } => {
                 let (queue, topic) = self.queue(group)?;
+                if let Some(result) = topic.await_known_end(cx, queue.next().max(Offset(from))) {
+                    return result;
+                }
                 let (listed, unseen) = queue.waiting(cx, topic, kind, (from, max));
                 Ok(self.reads.list_waiting(cx, &self.topic, op, listed, unseen, max))
             }

@@ -13,7 +13,7 @@ use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output};
+use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output, Wait};
 use crate::engine::protocol::{Awaited, GroupCommand, Label, NewQueue, QueueCommand, Reply, Request};
 use alloc::vec::Vec;
 
@@ -24,6 +24,8 @@ struct Round {
     causes: Vec<Cause>,
     /// Work in progress, after which a log knows whether it has messages. Even a request without a wait waits for it.
     unfinished: Vec<Cause>,
+    /// The wait of a request that can't be told yet that a log has nothing.
+    for_copies: Option<Wait>,
     error: Option<RequestError>,
     /// At least one log has answered without an error.
     is_served: bool,
@@ -88,6 +90,10 @@ impl Partitions {
             }
             match partition.execute(cx, op, request, reserved) {
                 Ok(Outcome::Done(_)) => round.is_served = true,
+                Ok(Outcome::Wait(wait)) if matches!(wait.causes[..], [Cause::Replicated(_)]) => {
+                    round.for_copies = Some(wait);
+                    round.is_served = true;
+                }
                 Ok(Outcome::Wait(wait)) => {
                     let causes = if wait.deadline.is_some() { &mut round.causes } else { &mut round.unfinished };
                     causes.extend(wait.causes);
@@ -189,6 +195,9 @@ impl Round {
         // A consumer that holds too many messages can't confirm any while it waits.
         let is_stuck = self.error.as_ref().is_some_and(|error| !self.is_served || error.is(Code::TooManyReserved));
         let is_over = op.deadline.is_some_and(|deadline| deadline <= cx.now());
+        if let Some(wait) = self.for_copies.take().filter(|_| !is_stuck && self.unfinished.is_empty()) {
+            return Ok(Outcome::Wait(wait));
+        }
         if is_stuck || is_over || (wait_ms == 0 && self.unfinished.is_empty()) {
             return self.error.map_or(Ok(Outcome::Done(Reply::no_messages())), Err);
         }

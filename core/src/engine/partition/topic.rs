@@ -9,7 +9,7 @@ use crate::engine::format::{layout, names};
 use crate::engine::io::PartitionId;
 use crate::engine::kafka_configs::{KafkaConfigs, TopicConfig};
 use crate::engine::log::LogHandle;
-use crate::engine::operation::{Cause, Waiters};
+use crate::engine::operation::{Cause, HandlerResult, Outcome, Wait, Waiters};
 use crate::engine::settings::{Policy, Setting, Settings};
 use crate::engine::topic::Description;
 use crate::engine::units::Offset;
@@ -107,6 +107,30 @@ impl PartitionState {
             return Err(RequestError::new(Code::NoCopies, message));
         }
         Ok(self.log.stable())
+    }
+
+    /// What takes the place of an answer that says where the messages from `from` on end. `None`: it may be given.
+    ///
+    /// After a start, readers that depend on copies get nothing until these are complete. "No messages" would be false
+    /// then, so the request waits, and is refused in the end (P6).
+    #[inline]
+    pub(super) fn await_known_end(&self, cx: &Context, from: Offset) -> Option<HandlerResult> {
+        (from.max(self.log.stable()) < self.log.expected_stable()).then(|| self.await_confirmation(cx))
+    }
+
+    /// All requests share one deadline, or a pipeline would wait once for each.
+    #[cold]
+    pub(super) fn await_confirmation(&self, cx: &Context) -> HandlerResult {
+        let deadline = cx.serving_since().map(|since| since.after_ms(cx.config.replicated_wait_ms));
+        if deadline.is_some_and(|deadline| cx.now() < deadline) {
+            return Ok(Outcome::Wait(Wait { causes: [Cause::Replicated(self.id())].into(), deadline, request: None }));
+        }
+        let message = format!(
+            "topic {} has messages that wait until the copies are complete after the start; try again, or bring the \
+             copy or the store back",
+            self.full_name()
+        );
+        Err(RequestError::new(Code::Starting, message))
     }
 
     /// Fails for an offset above the durable watermark.

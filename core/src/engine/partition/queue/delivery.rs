@@ -44,6 +44,13 @@ pub(in crate::engine::partition) struct Reserve {
     pub(in crate::engine::partition) share_bytes_max: Option<u64>,
 }
 
+impl Reserve {
+    /// Whether its client takes a reply without messages for an empty queue.
+    fn is_poll(&self) -> bool {
+        self.wait_ms == 0 && !self.shares_reply && self.share_bytes_max.is_none()
+    }
+}
+
 /// What messages are read for.
 enum Purpose {
     Reserve {
@@ -145,6 +152,10 @@ impl Queue {
             Ok(Outcome::wait([Cause::Reads(self.key())]))
         } else if let Err(damage) = self.check_no_damage_blocks(topic) {
             Err(damage)
+        } else if request.is_poll()
+            && let Some(result) = topic.await_known_end(cx, self.share.next())
+        {
+            result
         } else if (has_none && !self.share.has_due(now)) || self.share.room_for_new(bounds) > 0 {
             Ok(Outcome::no_messages(&cx.config, now, waits_for, request.wait_ms))
         } else {

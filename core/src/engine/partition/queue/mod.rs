@@ -369,7 +369,7 @@ impl Queue {
         let (mut ready, mut blocked, mut damaged) = (status.ready + backlog.ready, backlog.blocked, status.damaged);
         if let Some(damage) = self.blocking_damage(topic) {
             damaged += damage.end.0 - damage.start.0;
-            blocked += topic.log.message_counts().between(damage.end..topic.log.stable().max(damage.end));
+            blocked += topic.log.message_counts().between(damage.end..topic.log.expected_stable().max(damage.end));
         } else {
             ready = self.with_unseen(topic, ready);
         }
@@ -389,10 +389,10 @@ impl Queue {
 
     /// Adds the messages that it has not looked at to a number of those that it has. These can have been removed since.
     fn with_unseen(&self, topic: &PartitionState, seen: u64) -> u64 {
-        let (log, next) = (&topic.log, self.share.next());
-        let counts = log.message_counts();
-        let all = seen + counts.between(next..log.stable());
-        all.min(counts.between(self.share.floor()..log.stable().max(next)))
+        let (next, end) = (self.share.next(), topic.log.expected_stable());
+        let counts = topic.log.message_counts();
+        let all = seen + counts.between(next..end);
+        all.min(counts.between(self.share.floor()..end.max(next)))
     }
 
     pub(super) fn contents(&self, cx: &Context, topic: &PartitionState) -> QueueContents {

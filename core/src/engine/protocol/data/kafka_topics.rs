@@ -150,6 +150,8 @@ pub(crate) struct Slice {
     pub(crate) visible: u64,
     /// The last stable offset.
     pub(crate) stable: u64,
+    /// This reader can get the messages below this offset now.
+    pub(crate) limit: u64,
     pub(crate) leader_epoch: u32,
     pub(crate) messages: Messages,
     /// The offset after these messages.

@@ -6,7 +6,7 @@ use crate::engine::format::record_batch::wire::{
     CHECKED_FROM, CONTROL, HEAD_BYTES, LENGTH_FROM, LOG_APPEND_TIME, MAGIC, TRANSACTIONAL,
 };
 use crate::engine::format::varint::put_varint;
-use crate::engine::protocol::{Acquired, Isolation, Item, Messages, Slice, StoredItem};
+use crate::engine::protocol::{Acquired, Item, Messages, Slice, StoredItem};
 use alloc::vec::Vec;
 use bytes::BufMut;
 
@@ -43,14 +43,7 @@ pub(super) struct Encoded {
 /// only removed or aborted records, one batch leads the client across them. `version`: that of the Fetch.
 ///
 /// They all have the current leader epoch. A client names that after a takeover, and is told up to where the log is still the same.
-pub(super) fn encode(
-    out: &mut Vec<u8>,
-    slice: &Slice,
-    from: u64,
-    isolation: Isolation,
-    room: Room,
-    version: i16,
-) -> Encoded {
+pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, from: u64, room: Room, version: i16) -> Encoded {
     /// Clients check a whole batch before they deliver its first record.
     const BATCH_BYTES: usize = 256 << 10;
     let &Slice { ref messages, leader_epoch, uses_append_time, .. } = slice;
@@ -113,8 +106,7 @@ pub(super) fn encode(
             out.truncate(begin);
         }
     }
-    let end = if isolation == Isolation::Committed { slice.stable } else { slice.visible };
-    Encoded { bytes: out.len() - begin, records: count, reaches_end: slice.next >= end && !is_cut }
+    Encoded { bytes: out.len() - begin, records: count, reaches_end: slice.next >= slice.limit && !is_cut }
 }
 
 /// Batches with all these jobs. They are reserved, so none may be left out.
@@ -122,7 +114,7 @@ pub(super) fn encode_acquired(messages: Messages, source: &Acquired) -> Vec<u8> 
     let &Acquired { leader_epoch, uses_append_time, .. } = source;
     let slice = Slice { messages, leader_epoch, uses_append_time, ..Slice::default() };
     let mut out = Vec::new();
-    encode(&mut out, &slice, 0, Isolation::Committed, Room { bytes: usize::MAX, is_first: true }, i16::MAX);
+    encode(&mut out, &slice, 0, Room { bytes: usize::MAX, is_first: true }, i16::MAX);
     out.shrink_to_fit();
     out
 }

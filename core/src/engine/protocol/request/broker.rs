@@ -37,8 +37,9 @@ commands! {
         verb "READ", needs None, returns Messages { Reply::Messages { messages, .. } => messages };
 
     /// `BLOCK` of Redis: waits until any topic has something, and returns the indexes of those that have. Each topic
-    /// needs the right to consume. A wait of `u64::MAX` ends only with the connection.
-    Await { awaited: Vec<(TopicRef, Awaited)>, wait_ms: u64 }
+    /// needs the right to consume. A wait of `u64::MAX` ends only with the connection. `is_poll`: its client has asked
+    /// for no wait, and takes an empty result for the end.
+    Await { awaited: Vec<(TopicRef, Awaited)>, wait_ms: u64, is_poll: bool }
         verb "READ", needs None, returns Vec<usize> { Reply::Ready(indexes) => indexes };
 
     /// Waits until a watch has fired, and returns whether one has. Only `ReadSlice` sets watches, and checks the right.

@@ -215,7 +215,8 @@ pub(super) fn xread(setup: Setup, words: &mut Words<'_>) -> Parsed {
         while found.is_empty() {
             let awaited =
                 streams.iter().zip(&nexts).map(|((key, _), next)| (key.topic.clone(), Awaited::Offset(*next)));
-            let request = command::Await { awaited: awaited.collect(), wait_ms: patience.left_ms(run) };
+            let (awaited, is_poll) = (awaited.collect(), wait_ms == 0);
+            let request = command::Await { awaited, wait_ms: patience.left_ms(run), is_poll };
             let ready = run.client.call(request).await?;
             if ready.is_empty() {
                 break;
@@ -289,16 +290,15 @@ pub(super) fn xreadgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
             run.check_is_worth_reading(&group.key).await?;
         }
         let patience = Patience::new(run, wait_ms);
-        // A missing group must fail before another one delivers.
-        for (group, _) in read.streams.iter().skip(1) {
-            run.await_groups([group], 0).await?;
+        // A missing group must fail before another one delivers. Nor may a stream wait for its copies then.
+        for (group, place) in read.streams.iter().filter(|_| read.streams.len() > 1) {
+            run.await_groups([group], 0, wait_ms == 0 && place.is_none()).await?;
         }
         // Of consumers that wait in a RESERVE only one is woken up for a message, but its time has a limit.
         let reserve_wait_ms = || if read.streams.len() == 1 { patience.left_ms(run) } else { 0 };
         let mut found = read.once(run, reserve_wait_ms()).await?;
-        while found.is_empty()
-            && run.await_groups(read.streams.iter().map(|(group, _)| group), patience.left_ms(run)).await?
-        {
+        let groups = || read.streams.iter().map(|(group, _)| group);
+        while found.is_empty() && run.await_groups(groups(), patience.left_ms(run), false).await? {
             found = read.once(run, reserve_wait_ms()).await?;
         }
         write_streams(run, out, &found);
@@ -308,11 +308,16 @@ pub(super) fn xreadgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
 
 impl Run {
     /// Whether one of the groups has a message within this time.
-    async fn await_groups(&self, groups: impl IntoIterator<Item = &Group>, wait_ms: u64) -> Result<bool, RequestError> {
+    async fn await_groups(
+        &self,
+        groups: impl IntoIterator<Item = &Group>,
+        wait_ms: u64,
+        is_poll: bool,
+    ) -> Result<bool, RequestError> {
         let groups: Vec<&Group> = groups.into_iter().collect();
         let awaited =
             groups.iter().map(|group| (group.key.topic.clone(), Awaited::Queue(group.name.clone()))).collect();
-        let reply = self.client.call(command::Await { awaited, wait_ms }).await;
+        let reply = self.client.call(command::Await { awaited, wait_ms, is_poll }).await;
         Ok(!reply.map_err(|error| groups[0].error(error))?.is_empty())
     }
 }

@@ -7,7 +7,7 @@ use super::read;
 use super::wait::{Shortfall, Tail};
 use crate::engine::budget::meter;
 use crate::engine::protocol::kafka::encode::InPlace;
-use crate::engine::protocol::kafka::fetch_set::{Entry, FetchSet, Position, Slot};
+use crate::engine::protocol::kafka::fetch_set::{Entry, FetchSet, Slot};
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::records::{self, Encoded, Room};
 use crate::engine::protocol::{DeliveryCounter, Slice};
@@ -145,9 +145,9 @@ impl Draft<'_> {
 
     fn write_slice(&mut self, exchange: &mut Exchange, entry: &Entry, slot: Slot, slice: &Slice, room: Room) -> usize {
         let bytes_read = slice.messages.stored_bytes().min(slice.reply_bytes_max as usize);
-        let Position { offset, isolation, .. } = entry.position;
+        let offset = entry.position.offset;
         let (encoded, version) = (Cell::new(Encoded::default()), exchange.version);
-        let append = |out: &mut Vec<u8>| encoded.set(records::encode(out, slice, offset, isolation, room, version));
+        let append = |out: &mut Vec<u8>| encoded.set(records::encode(out, slice, offset, room, version));
         let records = InPlace { expected: bytes_read.min(room.bytes), append: &append };
         self.write_or_omit(exchange, entry, slot, records, &|| encoded.get().bytes > 0);
         let Encoded { bytes, records, reaches_end } = encoded.get();

@@ -57,8 +57,7 @@ async fn is_still_short(exchange: &Exchange, set: &mut FetchSet, slot: Slot, sho
     let lacks_one_byte = shortfall.wanted_bytes - shortfall.bytes == 1;
     let room = Room { bytes: if lacks_one_byte { 0 } else { tail.room_bytes }, is_first: false };
     let Ok(slice) = read::slice(exchange, set, slot, tail.next_offset, room.bytes).await else { return false };
-    let encoded =
-        records::encode(&mut Vec::new(), &slice, tail.next_offset, position.isolation, room, exchange.version);
+    let encoded = records::encode(&mut Vec::new(), &slice, tail.next_offset, room, exchange.version);
     let room_bytes = tail.room_bytes.saturating_sub(encoded.bytes);
     shortfall.tails.insert(slot, Tail { next_offset: slice.next, room_bytes });
     shortfall.bytes += encoded.bytes;
