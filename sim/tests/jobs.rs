@@ -499,3 +499,100 @@ fn a_dead_letter_that_a_repair_has_given_up_counts_no_longer_after_a_drop() {
     shop.expect("DROP @t q all", "DROPPED 2");
     shop.expect("QUEUES @t.dead", "…redrive… ready=0 …");
 }
+
+#[test]
+fn p15_a_timeout_ends_a_job_whose_lease_is_extended() {
+    let mut shop = Shop::new(small_with(&[]));
+    shop.expect("OPEN @t q start max-deliveries=2 retry-ms=500", "OPENED 0 new");
+    shop.publish("key=k", "hangs");
+    shop.expect("RESERVE @t q 1 0 60000", "MSG 0 hangs | END 1");
+    shop.h.advance_ms(700);
+    // It also holds for a job that runs already.
+    shop.expect("CONFIGURE @t q timeout-ms=1000", "… timeout-ms=1000");
+    shop.expect("EXTEND @t q 0 60000", "EXTENDED 0");
+    shop.expect("JOB @t 0", "… state=running … runningMs=70…");
+    shop.h.advance_ms(310);
+    shop.expect("EXTEND @t q 0 60000", "ERR NOT_RESERVED …");
+    shop.expect("JOB @t 0", "… state=retrying … error=timed%20out%20after%201%20s …");
+    shop.h.advance_ms(500);
+    shop.expect("RESERVE @t q 1 0 60000", "MSG 0 hangs | END 1");
+    shop.h.advance_ms(1010);
+    shop.restart();
+    shop.expect("JOB @t 0", "… state=failed … deliveries=2 reason=expired letter=open error=timed%20out…");
+}
+
+#[test]
+fn p15_a_batch_that_times_out_returns_in_smaller_ones_without_an_error() {
+    let mut shop = Shop::new(small_with(&[]));
+    shop.expect("OPEN @t q start timeout-ms=1000 retry-ms=60000", "OPENED 0 new");
+    (0..8).for_each(|_| shop.publish("key=k", "x"));
+    shop.expect("RESERVE @t q 8 0 60000", "… END 8");
+    for size in [2, 1] {
+        shop.h.advance_ms(1010);
+        assert!(!shop.ask("PENDING @t q").contains("error="));
+        let mut reply = shop.ask("RESERVE @t q 8 0 60000");
+        // Those that have timed out again are the last in line.
+        while size == 1 && !reply.starts_with("MSG 0 ") {
+            let offsets = Vec::from_iter(reply.split("MSG ").skip(1).map(|rest| &rest[..1]));
+            shop.expect(&format!("CONFIRM @t q {}", offsets.join(" ")), "CONFIRMED …");
+            reply = shop.ask("RESERVE @t q 8 0 60000");
+        }
+        assert!(reply.ends_with(&format!("END {size}")), "{reply}");
+    }
+}
+
+#[test]
+fn p15_a_promoted_job_keeps_its_place_behind_its_key_and_survives_restarts() {
+    let mut shop = Shop::new(small_with(&[]));
+    shop.expect("OPEN @t q start order=key", "OPENED 0 new");
+    shop.expect("OPEN @t other start", "OPENED 0 new");
+    shop.publish("key=k delay=86400000", "later");
+    shop.publish("key=k", "now");
+    shop.expect("RESERVE @t q 9 0 60000", "MSG 1 now | END 1");
+    shop.expect("PROMOTE @t q 0", "PROMOTED 1");
+    shop.expect("PROMOTE @t q 0", "PROMOTED 0");
+    shop.restart();
+    shop.expect("JOB @t 0", "… queue=other state=scheduled … queue=q state=blocked …");
+    shop.expect("RESERVE @t q 9 0 60000", "MSG 1 now | END 1");
+    shop.expect("CONFIRM @t q 1", "CONFIRMED 1");
+    shop.expect("RESERVE @t q 9 0 60000", "MSG 0 later | END 1");
+    shop.expect("RESERVE @t other 9 0 60000", "MSG 1 now | END 1");
+}
+
+#[test]
+fn a_job_is_said_to_be_done_only_if_it_can_have_no_dead_letter() {
+    let mut shop = Shop::new(small_with(&[]));
+    shop.expect("OPEN @t q start max-deliveries=1", "OPENED 0 new");
+    shop.publish("id=first", "works");
+    shop.expect("RESERVE @t q 1 0 60000", "MSG 0 works | END 1");
+    shop.expect("CONFIRM @t q 0", "CONFIRMED 1");
+    shop.fail("id=second", "fails");
+    shop.publish("id=third", "unwanted");
+    shop.expect("CANCEL @t q 2", "CANCELLED 1");
+    shop.expect("RETRY @t q all", "RETRIED 1");
+    shop.expect("OPEN @t late end", "OPENED 4 new");
+    shop.restart();
+    shop.expect("JOB @t id=first", "… queue=late state=skipped … queue=q state=done …");
+    shop.expect("JOB @t id=second", "… state=failed … letter=closed retry=3 | JOB offset=3 … state=ready …");
+    shop.expect("JOB @t 0:2", "… queue=q state=cancelled …");
+    shop.expect("JOB @t id=fourth", "END 0");
+    shop.expect("JOB @t 4", "ERR OUT_OF_RANGE …");
+    shop.expect("PURGE @t.dead end", "PURGED 1");
+    for job in [0, 1] {
+        shop.expect(&format!("JOB @t {job}"), "… queue=q state=unknown …");
+    }
+}
+
+#[test]
+fn a_job_that_runs_far_longer_than_the_others_is_named() {
+    let mut shop = Shop::new(small_with(&[]));
+    ["quick", "hangs"].into_iter().for_each(|value| shop.publish("key=k", value));
+    shop.expect("RESERVE @t q 2 0 60000", "… END 2");
+    shop.expect("CONFIRM @t q 0", "CONFIRMED 1");
+    shop.h.advance_ms(40_000);
+    shop.expect("EXTEND @t q 1 60000", "EXTENDED 1");
+    assert!(!shop.ask("QUEUES @t").contains("slow"));
+    shop.h.advance_ms(21_000);
+    shop.expect("QUEUES @t", "… longestMs=610… slow=1 …");
+    shop.expect("PENDING @t q", "… slow=yes …");
+}

@@ -32,6 +32,8 @@ setting_table! {
     Order: "order", "order", Unit::Words(&["none", "key"]), 1, 0;
     /// A message that has been due for longer becomes a dead letter instead of being delivered
     ExpireMs: "expire-ms", "expire", TIME, MS_MAX, 0;
+    /// A job that has run for longer is taken from its consumer, even if that extends its lease
+    TimeoutMs: "timeout-ms", "timeout", TIME, MS_MAX, 0;
     /// Only for the tests of this crate
     #[cfg(test)]
     Test: "test-ms", "test", TIME, MS_MAX, 7;

@@ -136,8 +136,12 @@ pub(super) fn reply(from: &Reply) -> Result<engine::Reply, RequestError> {
         Reply::Forced { level } => To::Forced { level },
         Reply::Committed { level, results } => To::Committed { level, results },
         Reply::Consumers(consumers) => To::Consumers(consumers),
-        Reply::Queues(queues) => To::Queues(queues),
-        Reply::Pending(messages) => To::Pending(messages),
+        Reply::Queues(queues) => {
+            To::Queues(queues.into_iter().map(|status| engine::QueueReport { status, ..Default::default() }).collect())
+        }
+        Reply::Pending(messages) => {
+            To::Pending(messages.into_iter().map(|status| engine::PendingJob { status, run: None }).collect())
+        }
         Reply::Waiting(messages) => To::Waiting(messages),
         Reply::Configured(settings) => To::Configured(Box::new((*settings).into())),
         Reply::Cancelled { count } => To::Cancelled { count },

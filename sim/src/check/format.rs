@@ -24,7 +24,7 @@ pub(crate) fn gaps_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Che
     is_listed(name, disk, durable, "\"gapped-batches\"", |frame| frame.kind.is_batch() && frame.removed_offsets() > 0)
 }
 
-pub(super) fn lists(disk: &SimDisk, durable: Layer, feature: &str) -> bool {
+pub(crate) fn lists(disk: &SimDisk, durable: Layer, feature: &str) -> bool {
     let lists_it = |file: Option<Vec<u8>>| file.is_some_and(|file| text(&file).contains(feature));
     let is_in = |path| lists_it(durable.file(disk, path, 0, 8192)) && lists_it(disk.cached_file(path, 0, 8192));
     is_in(layout::FORMAT) || is_in(layout::COPIES)

@@ -37,6 +37,7 @@ pub(crate) mod effects;
 mod epochs;
 pub(crate) mod format;
 pub(crate) mod isolation;
+pub(crate) mod job_states;
 mod membership;
 mod offsets;
 mod ownership;

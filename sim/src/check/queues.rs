@@ -34,6 +34,7 @@ pub(super) fn delivered(history: &mut History, sent: &Sent, op: QueueOp, job: Jo
     let known = &mut history.logs[job.log];
     known.taken.insert((job.queue, job.offset), granted);
     if let (QueueOp::Reserve { lease_ms, .. }, false) = (op, sent.is_contested) {
+        let lease_ms = lease_ms.min(history.timeouts_ms.get(&job.queue).copied().unwrap_or(lease_ms));
         let lease = Lease { client: sent.client, granted, until_ns: sent.at_ns + lease_ms * 1_000_000 };
         known.leases.insert((job.queue, job.offset), lease);
     }
@@ -218,7 +219,7 @@ fn objection(history: &History, sent: &Sent, op: QueueOp, job: Job, disk: &SimDi
     if entry.retry_for.is_some_and(|other| other != queue) {
         return Some("although it is the retry of another queue".into());
     }
-    if message.due_ms > Some(history.wall_max_ms) {
+    if message.due_ms > Some(history.wall_max_ms) && !known.promoted.contains(&(queue, offset)) {
         return Some("before it is due".into());
     }
     if let Some(lease) = lease(history, job, sent.moment)
@@ -265,9 +266,13 @@ pub(super) fn needs_no_worker(history: &History, log: usize, queue: Queue, offse
     if is_of_share_group && durability::journal(known, queue, disk).is_some_and(|it| offset < it.begins) {
         return true;
     }
-    let is_its_letter = |letter| origin(history, log, &letter) == Some((queue, offset));
     !history.excuses.must_check("P6", history.unhealed_damage())
-        || letters(history, log, disk).into_iter().flat_map(|it| it.messages.into_values()).any(is_its_letter)
+        || has_letter(history, Job { log, queue, offset }, disk)
+}
+
+pub(super) fn has_letter(history: &History, Job { log, queue, offset }: Job, disk: &SimDisk) -> bool {
+    let is_its_letter = |letter| origin(history, log, &letter) == Some((queue, offset));
+    letters(history, log, disk).into_iter().flat_map(|it| it.messages.into_values()).any(is_its_letter)
 }
 
 pub(super) fn letters(history: &History, log: usize, disk: &SimDisk) -> Vec<LogImage> {
@@ -334,12 +339,14 @@ pub(crate) fn dead_letters(history: &History, log: usize, disk: &SimDisk) -> Che
         let has_expired = known.expiring.contains(&queue) && letter.header("dead-reason") == Some("too-old");
         let is_early = matches!(letter.header("dead-deliveries"), Some("0" | "1"))
             && !known.shared.contains(&queue)
+            && !known.given_up.contains(&(queue, offset))
             && !has_expired;
         if is_early || letter.header("dead-reason") == Some("restarted") {
             return broken("P15", format!("a job of {name} is given up, and not for its own failures: {letter:?}"));
         }
         let has_reason = match letter.header("dead-error") {
             Some("rejected by a share consumer") => known.shared.contains(&queue),
+            Some(error) if known.given_up.contains(&(queue, offset)) => error == format!("of-{offset}"),
             _ if known.rejected.contains_key(&(queue, offset)) && !known.may_be_reset(queue) => false,
             Some(error) => error == format!("of-{offset}"),
             None => known.shared.contains(&queue),

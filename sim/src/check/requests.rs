@@ -3,6 +3,7 @@
 pub(crate) use super::durability::Disks;
 
 use super::durability::{self, Claim};
+use super::job_states;
 use super::queues::Job;
 use super::{
     epochs, membership, offsets, ownership, queues, reading, refusals, removal, shares, topic_groups, topics,
@@ -202,7 +203,7 @@ fn writes(history: &History, operation: &Operation) -> Vec<CellWrite> {
 fn ends_leases(sent: &Sent, client: usize) -> bool {
     sent.on_logs().any(|(_, op)| match op {
         LogOp::Queue(_, QueueOp::Claim { .. } | QueueOp::Rewind | QueueOp::Delete) => true,
-        LogOp::Queue(_, QueueOp::Fail { .. }) => sent.client == client,
+        LogOp::Queue(_, QueueOp::Fail { .. } | QueueOp::Reject { .. }) => sent.client == client,
         _ => false,
     })
 }
@@ -226,6 +227,12 @@ fn begin(history: &mut History, operation: &Operation, moment: Moment) {
                 LogOp::Purge { before } => known.purged_below = known.purged_below.max(before),
                 LogOp::Queue(queue, QueueOp::Expire { .. }) => _ = known.expiring.insert(queue),
                 LogOp::Queue(_, QueueOp::Retry) => known.has_retries = true,
+                LogOp::Queue(queue, QueueOp::Promote { offset }) => _ = known.promoted.insert((queue, offset)),
+                LogOp::Queue(queue, QueueOp::Timeout { after_ms }) => {
+                    let shortest_ms = history.timeouts_ms.entry(queue).or_insert(after_ms);
+                    *shortest_ms = after_ms.min(*shortest_ms);
+                    history.logs.iter_mut().for_each(|log| log.leases.retain(|(of, _), _| *of != queue));
+                }
                 LogOp::Queue(queue, QueueOp::Fail { offset, .. }) => _ = known.leases.remove(&(queue, offset)),
                 LogOp::Queue(queue, QueueOp::Claim { .. } | QueueOp::Rewind | QueueOp::Delete) => {
                     known.leases.retain(|(of, _), _| *of != queue);
@@ -354,6 +361,16 @@ fn answered_on_log(
             queues::had_lease(history, sent, op, Job { log, queue: *queue, offset: *offset })?;
             history.logs[log].taken.retain(|job, delivered| *job != (*queue, *offset) || *delivered > sent.moment);
         }
+        (&LogOp::Queue(queue, QueueOp::GetState { offset }), Outcome::Done { value: Some(state), .. }) => {
+            job_states::told(
+                history,
+                sent,
+                Job { log, queue, offset },
+                job_states::STATES[*state as usize],
+                disks.primary,
+            )?;
+        }
+        (LogOp::Queue(_, QueueOp::Promote { .. }), Outcome::Done { .. }) => history.count("jobs promoted"),
         (LogOp::Queue(_, QueueOp::Retry), Outcome::Done { value: Some(1..), .. }) => {
             queues::retried(history, log, disks.primary)?;
         }

@@ -35,7 +35,10 @@ pub(super) fn sent(history: &mut History, sent: &Sent, operation: &Operation) {
             match op {
                 QueueOp::Open => _ = known.opened.insert(queue),
                 QueueOp::Cancel { offset } => _ = known.cancelled.entry((queue, offset)).or_insert(Moment::MAX),
-                QueueOp::Reject { offset } => _ = known.leases.remove(&(queue, offset)),
+                QueueOp::Reject { offset } => {
+                    known.leases.remove(&(queue, offset));
+                    known.given_up.extend(sent.call.share.is_none().then_some((queue, offset)));
+                }
                 QueueOp::Reset { to } => {
                     known.resets.insert(sent.moment, queue);
                     known.cells.begin(Cell::AllDone(queue), NONE, sent.moment);
@@ -75,6 +78,9 @@ pub(super) fn answered(
             QueueOp::Confirm { offset } | QueueOp::Reject { offset } | QueueOp::Renew { offset }
                 if sent.call.share.is_some() =>
             {
+                acknowledged(history, disks, sent, op, Job { log, queue, offset }, outcome)
+            }
+            QueueOp::Reject { offset } if outcome.refusal().is_none() => {
                 acknowledged(history, disks, sent, op, Job { log, queue, offset }, outcome)
             }
             _ => Ok(()),

@@ -7,6 +7,7 @@ use crate::feature::Feature;
 use crate::history::call::{Call, Group, LATE_COMMIT, LogOp, MemberOp, Membership, Operation, Queue, QueueOp, Reader};
 use crate::history::log::FollowerStep;
 use crate::history::register::{Cell, YES};
+use plimsoll_core::engine::protocol::Level;
 
 impl Actor<'_> {
     pub(super) fn read(&mut self) -> Option<Call> {
@@ -217,7 +218,18 @@ impl Actor<'_> {
     pub(super) fn work_on_jobs(&mut self) -> Option<Call> {
         let steps: &[(&str, u32)] = match self.speaks(Feature::Redis) {
             true => &[("next", 40), ("reserve", 4), ("claim", 2)],
-            false => &[("next", 24), ("reserve", 4), ("fail", 16), ("cancel", 3), ("retry", 4), ("configure", 1)],
+            false => &[
+                ("next", 24),
+                ("reserve", 4),
+                ("fail", 16),
+                ("cancel", 3),
+                ("retry", 4),
+                ("configure", 1),
+                ("reject", 3),
+                ("promote", 3),
+                ("state", 5),
+                ("timeout", 1),
+            ],
         };
         let queue = self.dice.pick("queue", &[Queue::Jobs, Queue::ByKey]);
         self.work(queue, steps)
@@ -247,6 +259,11 @@ impl Actor<'_> {
                 ..Call::on_log(log, LogOp::Queue(queue, op))
             });
         }
+        if let (Some(job @ (log, _, offset)), "reject") = (own, step) {
+            held.remove(&job);
+            let call = Call::on_log(log, LogOp::Queue(queue, QueueOp::Reject { offset }));
+            return Some(Call { level: Level::Durable, needs_lease: true, ..call });
+        }
         let log = self.log()?;
         let op = match step {
             _ if !self.history.is_set(log, Cell::QueueExists(queue)) => {
@@ -258,13 +275,21 @@ impl Actor<'_> {
             "rewind" => QueueOp::Rewind,
             "retry" => QueueOp::Retry,
             "configure" => QueueOp::Configure { lease_ms: 10_000 + self.history.tick() % 10_000 },
-            "cancel" => {
-                let back = 1 + self.dice.below("from the end", 6) as u64;
-                let offset = self.history.stable_min(log, u64::MAX).checked_sub(back)?;
-                self.history.logs[log].entries.contains_key(&offset).then_some(QueueOp::Cancel { offset })?
+            "cancel" => QueueOp::Cancel { offset: self.recent_job(log)? },
+            "promote" => QueueOp::Promote { offset: self.recent_job(log)? },
+            "timeout" => QueueOp::Timeout { after_ms: self.dice.pick("timeout ms", &[3000, 15]) },
+            "state" => {
+                let offset = self.recent_job(log)?;
+                return Some(Call::on_log(log, LogOp::Queue(queue, QueueOp::GetState { offset })));
             }
             _ => QueueOp::Reserve { max: self.max(), lease_ms: self.dice.pick("lease ms", &[5000, 5000, 5000, 20]) },
         };
         self.waiting(vec![Operation::Log(log, LogOp::Queue(queue, op))])
+    }
+
+    fn recent_job(&mut self, log: usize) -> Option<u64> {
+        let back = 1 + self.dice.below("from the end", 6) as u64;
+        let offset = self.history.stable_min(log, u64::MAX).checked_sub(back)?;
+        self.history.logs[log].entries.contains_key(&offset).then_some(offset)
     }
 }

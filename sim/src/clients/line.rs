@@ -1,6 +1,7 @@
 //! The line protocol, by docs/protocol.md.
 
 use super::codec::{self, Codec, Decoded};
+use crate::check::job_states::STATES;
 use crate::feature::Feature;
 use crate::history::call::{
     Call, Delivery, Group, LogOp, Operation, Outcome, Queue, QueueOp, Refusal, TopicOp, TransactionOp,
@@ -66,7 +67,7 @@ impl Codec for Line {
 
     fn decode(&self, sent: &Sent, _: &History, received: &mut Vec<u8>) -> Option<Decoded> {
         // No value has a line break, or begins as the end of a list does.
-        let is_list = ["MSGX ", "GAP ", "FROM "].iter().any(|word| received.starts_with(word.as_bytes()));
+        let is_list = ["MSGX ", "GAP ", "FROM ", "JOB "].iter().any(|word| received.starts_with(word.as_bytes()));
         let mut length = 0;
         received.split_inclusive(|byte| *byte == b'\n').find(|line| {
             length += line.len();
@@ -165,6 +166,10 @@ fn on_log(address: &Address, op: &LogOp, call: &Call, history: &History) -> Stri
                     format!("ABORT {name} {partition}{offset} {delay_ms} reason=of-{offset}")
                 }
                 QueueOp::Cancel { offset } => format!("CANCEL {name} {partition}{offset}"),
+                QueueOp::Reject { offset } => format!("REJECT {name} {partition}{offset} reason=of-{offset}"),
+                QueueOp::Promote { offset } => format!("PROMOTE {name} {partition}{offset}"),
+                QueueOp::GetState { offset } => format!("JOB @{topic} {partition}{offset}"),
+                QueueOp::Timeout { after_ms } => format!("CONFIGURE {name} timeout-ms={after_ms}"),
                 QueueOp::Expire { after_ms } => format!("CONFIGURE {name} expire-ms={after_ms}"),
                 QueueOp::Delete => format!("DELETE {name}"),
                 QueueOp::Retry => format!("RETRY {name} all"),
@@ -207,18 +212,21 @@ fn outcomes(sent: &Sent, reply: &str) -> Option<Vec<Outcome>> {
     let level = words.iter().find_map(|word| Level::parse(word.as_bytes())).unwrap_or(Level::Durable);
     let numbered = |word: &&str| Some(Outcome::Done { level, value: Some(word.parse().ok()?) });
     let is_abort = matches!(sent.call.operations[0], Operation::Transaction(_));
-    let is_cancel = matches!(sent.call.operations[0], Operation::Log(_, LogOp::Queue(_, QueueOp::Cancel { .. })));
+    let on_queue =
+        if let Operation::Log(_, LogOp::Queue(queue, op)) = sent.call.operations[0] { Some((queue, op)) } else { None };
+    let is_cancel = matches!(on_queue, Some((_, QueueOp::Cancel { .. } | QueueOp::Promote { .. })));
     let outcome = match words[..] {
         ["ERR", "STARTING", ..] if is_abort => Outcome::Refused(Refusal::Loading),
         ["ERR", "NO_COPIES", ..] if is_abort => Outcome::Unknown(Refusal::TooFewCopies),
         ["ERR", "NO_COPIES", ..] if is_cancel => Outcome::Refused(Refusal::TooFewCopies),
         ["ERR", code, ..] => return codec::refused(sent, code),
+        _ if let Some((queue, QueueOp::GetState { .. })) = on_queue => state_of_job(queue, reply)?,
         ["COMMITTED", _, ref results @ ..] => {
             return results.iter().filter(|word| !word.starts_with("partitions=")).map(numbered).collect();
         }
         ["MSGX" | "GAP" | "FROM" | "END", ..] => Outcome::Delivered(delivery(reply)?),
-        ["CONFIRMED" | "CANCELLED" | "KAFKAABORTED", "0", ..] => Outcome::Refused(Refusal::Conflict),
-        ["KAFKAABORTED", "1"] => Outcome::DONE,
+        ["CONFIRMED" | "CANCELLED" | "PROMOTED" | "KAFKAABORTED", "0", ..] => Outcome::Refused(Refusal::Conflict),
+        ["KAFKAABORTED" | "PROMOTED", "1"] | ["REJECTED", _] => Outcome::DONE,
         ["OK" | "ACKED" | "SOUGHT" | "PURGED" | "CONFIRMED" | "CANCELLED" | "RETRIED", value, ..] => numbered(&value)?,
         ["CREATED" | "ALTERED" | "DELETED" | "OPENED" | "CONFIGURED" | "ABORTED" | "PAUSED" | "RESUMED", ..] => {
             Outcome::DONE
@@ -226,6 +234,15 @@ fn outcomes(sent: &Sent, reply: &str) -> Option<Vec<Outcome>> {
         _ => return None,
     };
     if sent.call.is_for_topic { by_partition(outcome, &words, sent.call.operations.len()) } else { Some(vec![outcome]) }
+}
+
+/// The first line for this queue. It has none for the retry of another one.
+fn state_of_job(queue: Queue, reply: &str) -> Option<Outcome> {
+    let Some((_, rest)) = reply.split_once(&format!(" queue={} state=", queue.escaped())) else {
+        return Some(Outcome::Refused(Refusal::Conflict));
+    };
+    let state = STATES.iter().position(|state| rest.starts_with(state))?;
+    Some(Outcome::Done { level: Level::Durable, value: Some(state as i64) })
 }
 
 /// What the reply to a request for a whole topic says of each partition. `words`: those of its first line.

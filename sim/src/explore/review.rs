@@ -1,7 +1,9 @@
 //! At the end of some runs the operator sends the requests that no client of the history has.
 
 use super::state::{Flow, World, fail};
+use crate::check::format;
 use crate::feature::Hazard;
+use crate::stored::Layer;
 use crate::stored::image::LogImage;
 use plimsoll_core::engine::effect::ConnectionId;
 use plimsoll_core::engine::format::names::escape;
@@ -16,7 +18,9 @@ impl World {
         self.force_is_durable(operator)?;
         self.claims_respect_leases(operator)?;
         self.lost_reply_is_repeated()?;
-        self.queue_keeps_its_beginning(operator)
+        self.queue_keeps_its_beginning(operator)?;
+        self.hung_job_times_out()?;
+        self.promotion_is_durable()
     }
 
     /// The topic `own` keeps everything, and the history does not know it.
@@ -109,6 +113,32 @@ impl World {
         self.serve()?;
         let worker = self.machine.connect();
         self.must_answer("P15", worker, "RESERVE @own late 9 0 1000", "END 0")
+    }
+
+    fn hung_job_times_out(&mut self) -> Flow {
+        let worker = self.machine.connect();
+        self.must_answer("P3", worker, "CONFIGURE @own late timeout-ms=1000 max-deliveries=0", "CONFIGURED")?;
+        self.must_answer("P3", worker, "PUB @own DURABLE hangs", "OK 2")?;
+        self.must_answer("P6", worker, "RESERVE @own late 1 0 2000", "MSG 2 hangs")?;
+        self.wait(600)?;
+        self.command(worker, "EXTEND @own late 2 2000")?;
+        self.wait(500)?;
+        self.must_answer("P15", worker, "CONFIRM @own late 2", "ERR NOT_RESERVED")?;
+        self.must_answer("P15", worker, "JOB @own 2", "JOB offset=2 partition=0 queue=late state=ready")?;
+        self.must_answer("P15", worker, "CANCEL @own late 2", "CANCELLED 1")
+    }
+
+    fn promotion_is_durable(&mut self) -> Flow {
+        let operator = self.machine.connect();
+        self.must_answer("P3", operator, "PUBN @own DURABLE 5 delay=86400000\nlater", "OK 3")?;
+        self.must_answer("P15", operator, "PROMOTE @own late 3", "PROMOTED 1")?;
+        if !format::lists(self.disk(), Layer::Platter, "\"promoted-jobs\"") {
+            return fail("P3", "a job is promoted, and an earlier release would not refuse the directory");
+        }
+        self.crash(Hazard::PowerLoss);
+        self.serve()?;
+        let worker = self.machine.connect();
+        self.must_answer("P15", worker, "RESERVE @own late 9 0 1000", "MSG 3 later")
     }
 }
 

@@ -368,6 +368,18 @@ pub(crate) enum QueueOp {
     Reject {
         offset: u64,
     },
+    /// Makes it due, if it waits for a time.
+    Promote {
+        offset: u64,
+    },
+    /// Asks what has become of it.
+    GetState {
+        offset: u64,
+    },
+    /// From now on a job is taken from its worker after this time.
+    Timeout {
+        after_ms: u64,
+    },
     /// Its lease begins anew.
     Renew {
         offset: u64,

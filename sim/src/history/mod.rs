@@ -61,6 +61,8 @@ pub(crate) struct History {
     pub(crate) xadd_replicated: bool,
     /// Kafka's readers of committed messages, and all outcomes of transactions, wait for the store.
     pub(crate) is_in_pair: bool,
+    /// The shortest timeout that a queue of this name may have. New partitions copy it.
+    pub(crate) timeouts_ms: BTreeMap<Queue, u64>,
     /// The setting `--pad-forces`.
     pub(crate) padding_bytes: u64,
     /// With `--total-capacity` a topic drops its oldest messages for other topics too.

@@ -14,7 +14,7 @@ use crate::engine::metric::Kind::{Counter, Gauge, Histogram as Buckets};
 use crate::engine::metric::{Decimal, Histogram, Kind, Measured, Metric, Value};
 use crate::engine::pair::PairStatus;
 use crate::engine::partition::Partition;
-use crate::engine::protocol::{GroupStatus, LEVELS, Level, QueueStatus, ScrubStatus, TopicStatus};
+use crate::engine::protocol::{GroupStatus, LEVELS, Level, QueueReport, QueueStatus, ScrubStatus, TopicStatus};
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -359,11 +359,13 @@ static GROUP: [Row<(GroupStatus, bool)>; 5] = [
 struct OfQueue {
     status: QueueStatus,
     dead_letters: u64,
+    longest_ms: u64,
+    slow: u64,
     holds_retention: bool,
     held_back: u64,
 }
 
-static QUEUE: [Row<OfQueue>; 16] = [
+static QUEUE: [Row<OfQueue>; 18] = [
     row("confirmed_offset", Gauge, "All messages below this offset are confirmed", |of| number(of.status.confirmed)),
     row("next_offset", Gauge, "Offset of the first message that was never reserved", |of| number(of.status.next)),
     row("ready_messages", Gauge, "Messages that can be reserved now", |of| number(of.status.ready)),
@@ -390,6 +392,10 @@ static QUEUE: [Row<OfQueue>; 16] = [
     row("held_back_messages", Gauge, "Messages that wait for the end of a Kafka transaction", |of| {
         number(of.held_back)
     }),
+    row("longest_running_seconds", Gauge, "How long the oldest running job has run", |of| {
+        Value::Number(Decimal::ns(of.longest_ms.saturating_mul(1_000_000)))
+    }),
+    row("slow_messages", Gauge, "Jobs that have run far longer than the others", |of| number(of.slow)),
 ];
 
 /// Collects the values, up to the limit.
@@ -461,10 +467,10 @@ impl List {
             let group = (status, holds_retention);
             self.add(&GROUP_SCOPE, &[name, &unescape(&group.0.group)], &GROUP, &group);
         }
-        for (status, dead_letters) in queues {
+        for QueueReport { status, dead_letters, longest_ms, slow } in queues {
             let holds_retention = log.is_retention_held_at(status.confirmed);
             let held_back = partition.log().held_back(Offset(status.next));
-            let queue = OfQueue { status, dead_letters, holds_retention, held_back };
+            let queue = OfQueue { status, dead_letters, longest_ms, slow, holds_retention, held_back };
             self.add(&QUEUE_SCOPE, &[name, &unescape(&queue.status.group)], &QUEUE, &queue);
         }
     }

@@ -163,7 +163,10 @@ impl Broker {
             }
             _ => {}
         }
-        partitions.find(name)?.execute(cx, op, request, reserved)
+        match partitions.find(name)?.execute(cx, op, request, reserved) {
+            Ok(Outcome::Done(Reply::NeedsFeatures(features))) => self.maintenance.enable_features(cx, features),
+            result => result,
+        }
     }
 
     #[inline(never)]

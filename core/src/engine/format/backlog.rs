@@ -22,6 +22,10 @@ pub struct Entry {
 impl Entry {
     /// The message is pending, and holds back its key.
     pub const TAKEN: i64 = i64::MIN;
+    /// It is due, whatever its headers say. When it becomes pending, its time to be delivered says so instead:
+    /// [`Entry::PROMOTED_AT_MS`].
+    pub(crate) const PROMOTED: i64 = -Entry::PROMOTED_AT_MS;
+    pub(crate) const PROMOTED_AT_MS: i64 = 1;
 
     pub(crate) fn of(offset: u64, message: &Message<'_>, is_ordered: bool) -> Entry {
         let key = message.key.filter(|_| is_ordered).map_or(0, |key| SipHasher24::new().hash(key).max(1));

@@ -2,8 +2,8 @@
 //! tail, so `plimsoll.toml` and `copies.toml` list its feature first (`maintenance/features.rs`).
 //!
 //! A directory gets a feature with its first such frame, and keeps it. To add one, give it a constant, a row in
-//! [`NAMES`], and an arm in [`FrameFeatures::of`]. `queue-resets` has no frame of its own, and is listed in the
-//! same way.
+//! [`NAMES`], and an arm in [`FrameFeatures::of`]. `queue-resets` and `promoted-jobs` have no frames of their own,
+//! and are listed in the same way.
 
 use super::frame::{Frame, Kind};
 
@@ -11,11 +11,12 @@ use super::frame::{Frame, Kind};
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct FrameFeatures(u8);
 
-const NAMES: [(FrameFeatures, &str); 4] = [
+const NAMES: [(FrameFeatures, &str); 5] = [
     (FrameFeatures::RECORD_BATCHES, "record-batches"),
     (FrameFeatures::KAFKA_TRANSACTIONS, "kafka-transactions"),
     (FrameFeatures::QUEUE_RESETS, "queue-resets"),
     (FrameFeatures::BATCH_GAPS, "gapped-batches"),
+    (FrameFeatures::PROMOTED_JOBS, "promoted-jobs"),
 ];
 
 impl FrameFeatures {
@@ -28,6 +29,8 @@ impl FrameFeatures {
     pub(crate) const QUEUE_RESETS: FrameFeatures = FrameFeatures(4);
     /// Batches from which compaction has removed messages.
     pub(crate) const BATCH_GAPS: FrameFeatures = FrameFeatures(8);
+    /// A scheduled job was made due before its time.
+    pub(crate) const PROMOTED_JOBS: FrameFeatures = FrameFeatures(16);
 
     /// What a directory with this frame must list.
     pub(crate) fn of(frame: &Frame<'_>) -> FrameFeatures {

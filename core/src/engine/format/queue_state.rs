@@ -166,6 +166,12 @@ impl QueueState {
         pending.keys().next().copied().into_iter().chain(self.backlog.first()).fold(*next, u64::min)
     }
 
+    /// Whether a job that was made due before its time waits for its first delivery.
+    pub(crate) fn has_promoted_jobs(&self) -> bool {
+        self.backlog.from(0).any(|entry| entry.due_ms == Entry::PROMOTED)
+            || self.replayed.pending.values().any(|kept| kept.due_ms == Entry::PROMOTED_AT_MS)
+    }
+
     /// All messages below this offset were durable in the topic.
     pub(crate) fn reached(&self) -> u64 {
         self.replayed.next.max(self.cancellations.end())
@@ -202,7 +208,10 @@ impl QueueState {
                 for offset in runs.into_iter().flat_map(journal::range) {
                     self.replayed.reach(offset + 1)?;
                     (self.replayed.pending.len() as u64 <= journal::PENDING_CEILING).then_some(())?;
-                    self.replayed.pending.entry(offset).or_default();
+                    let kept = self.replayed.pending.entry(offset).or_default();
+                    if self.backlog.get(offset).is_some_and(|entry| entry.due_ms == Entry::PROMOTED) {
+                        kept.due_ms = Entry::PROMOTED_AT_MS;
+                    }
                     self.backlog.take(offset);
                 }
             }

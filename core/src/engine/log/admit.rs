@@ -123,6 +123,12 @@ impl LogHandle {
         self.borrow().known(publish)
     }
 
+    /// The publish with this id, if it is in the dedup window.
+    pub(crate) fn known_id(&self, id: (u64, u32)) -> Option<First> {
+        let log = self.borrow();
+        log.dedup.known(id, log.io.now().wall_ms, log.rules.dedup)
+    }
+
     /// Stores a frame with nothing but this value. There must be room for it.
     #[inline]
     pub(crate) fn put_value(&self, kind: Kind, value: &[u8]) -> u64 {

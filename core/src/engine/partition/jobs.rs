@@ -1,12 +1,15 @@
 //! The steps of scripts that concern the work queues of one partition.
 
 use super::Partition;
+use crate::engine::budget::meter;
 use crate::engine::context::Context;
+use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names;
 use crate::engine::operation::{Cause, Consumer, Operation, Outcome, Wait};
 use crate::engine::partition::{NotPublished, Publisher};
 use crate::engine::protocol::{JobsCommand, Reply};
 use crate::engine::units::Offset;
+use alloc::format;
 
 /// Dead letters can be stuck, for example on a full disk. A request waits at most so long for them (P22).
 const DEAD_LETTERS_WAIT_MS: u64 = 2_000;
@@ -31,6 +34,19 @@ impl Partition {
                     return Ok(Outcome::Done(Reply::Done));
                 }
                 Ok(Outcome::Wait(Wait { causes: [Cause::DeadLetter(self.id())].into(), deadline, request: None }))
+            }
+            JobsCommand::LocateJob { offset } => {
+                if Offset(*offset) >= self.log().next() {
+                    let message = format!("topic {} has no message {offset} yet", self.full_name());
+                    return Err(RequestError::new(Code::OutOfRange, message).into());
+                }
+                cx.io.spend(self.queues.len() as u64 * meter::TOPIC);
+                let queues = self.queues.by_name().map(|queue| queue.locate(cx, &self.topic, Offset(*offset)));
+                Ok(Outcome::Done(Reply::JobInQueues(queues.collect())))
+            }
+            JobsCommand::FindId { id } => {
+                let offsets = self.log().known_id(*id).map(|first| first.offset..first.offset + u64::from(first.count));
+                Ok(Outcome::Done(Reply::Offsets(offsets.unwrap_or_default())))
             }
             JobsCommand::NoteRetried { queue, jobs } => {
                 let (queue, topic) = self.queue(&names::folder(queue))?;

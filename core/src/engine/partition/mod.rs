@@ -73,7 +73,7 @@ use crate::engine::log::rules::Rules;
 use crate::engine::log::{Driver, LogHandle, Progress, defaults};
 use crate::engine::operation::{Caller, Cause, HandlerResult, Operation, Outcome, Waiters};
 use crate::engine::protocol::{
-    Awaited, Contents, Extent, GroupStatus, Level, Publish, QueueStatus, ReadFrom, Ticket, TopicStatus, WatchList,
+    Awaited, Contents, Extent, GroupStatus, Level, Publish, QueueReport, ReadFrom, Ticket, TopicStatus, WatchList,
 };
 use crate::engine::settings::Setting;
 use crate::engine::units::{Instant, Offset};
@@ -511,9 +511,8 @@ impl Partition {
         groups
     }
 
-    /// Each work queue, with its number of dead letters.
-    pub(crate) fn queue_status(&self, cx: &Context) -> impl Iterator<Item = (QueueStatus, u64)> {
-        self.queues.by_name().map(|queue| (queue.status(cx, &self.topic), queue.dead_letters()))
+    pub(crate) fn queue_status(&self, cx: &Context) -> impl Iterator<Item = QueueReport> {
+        self.queues.by_name().map(|queue| queue.report(cx, &self.topic))
     }
 
     /// See the command `CountContents`.

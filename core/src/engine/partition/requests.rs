@@ -51,7 +51,7 @@ impl Partition {
             LogCommand::Status => done(Reply::Status(Box::new(self.status(cx)))),
             LogCommand::Describe => self.reads.describe(cx, &self.topic, op),
             LogCommand::Groups => done(Reply::Groups(self.group_status())),
-            LogCommand::Queues => done(Reply::Queues(self.queue_status(cx).map(|(status, _)| status).collect())),
+            LogCommand::Queues => done(Reply::Queues(self.queue_status(cx).collect())),
             LogCommand::Find { time_ms } => Ok(self.reads.find(cx, &self.topic, op, time_ms)),
             LogCommand::Purge { before } | LogCommand::Trim { before } => self.purge(cx, op, Offset(before)),
             LogCommand::CountContents { with_queues } => {
@@ -141,6 +141,14 @@ impl Partition {
             QueueCommand::Cancel { ref offsets } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.cancel(cx, topic, op, offsets)
+            }
+            QueueCommand::Reject { offset, ref error } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.reject_job(cx, topic, op, Offset(offset), error.as_deref())
+            }
+            QueueCommand::Promote { offset } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.promote_job(cx, topic, op, Offset(offset))
             }
             QueueCommand::Hold { ref offsets } => done(self.queue(group)?.0.hold(op, offsets.clone())),
             QueueCommand::Steal { offset } => {

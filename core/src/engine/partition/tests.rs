@@ -154,7 +154,7 @@ impl Rig {
     }
 
     fn queue(&self) -> QueueStatus {
-        self.partition.queue_status(&self.cx).next().unwrap().0
+        self.partition.queue_status(&self.cx).next().unwrap().status
     }
 }
 

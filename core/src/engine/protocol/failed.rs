@@ -134,11 +134,11 @@ struct Retry {
     job: Option<(String, u64)>,
 }
 
-fn job_offset(letter: &Message<'_>) -> Option<u64> {
+pub(super) fn job_offset(letter: &Message<'_>) -> Option<u64> {
     str::from_utf8(noted(letter, "offset")?).ok()?.parse().ok()
 }
 
-fn noted<'a>(letter: &Message<'a>, what: &str) -> Option<&'a [u8]> {
+pub(super) fn noted<'a>(letter: &Message<'a>, what: &str) -> Option<&'a [u8]> {
     let is_it = |name: &[u8]| name.strip_prefix(job::DEAD.as_bytes()) == Some(what.as_bytes());
     letter.headers().find(|(name, _)| is_it(name)).map(|(_, value)| value)
 }

@@ -11,9 +11,10 @@ use crate::engine::format::group_record::GroupRecord;
 use crate::engine::metric::Measured;
 use crate::engine::protocol::{
     Appended, Cluster, ConsumerStatus, Contents, Description, FoundOffset, GrantedRights, GroupCommits, GroupReport,
-    GroupStatus, GroupView, HeartbeatResult, Hello, Level, Messages, PartitionList, PartitionName, PendingStatus,
-    ProduceRules, ProducerEpoch, ProducerView, QueueProgress, QueueScope, QueueStatus, ScrubStatus, SessionView,
-    SettingValue, Slice, SyncResult, TopicConfigs, TopicStatus, TransactionPage, TransactionView, WaitingState,
+    GroupStatus, GroupView, HeartbeatResult, Hello, JobInQueue, JobStep, Level, Messages, PartitionList, PartitionName,
+    PendingJob, ProduceRules, ProducerEpoch, ProducerView, QueueProgress, QueueReport, QueueScope, ScrubStatus,
+    SessionView, SettingValue, Slice, SyncResult, TopicConfigs, TopicStatus, TransactionPage, TransactionView,
+    WaitingState,
 };
 use crate::engine::queue_settings::QueueSettings;
 use crate::engine::scram::Challenge;
@@ -190,6 +191,16 @@ pub(crate) enum Reply {
     Extended {
         offset: u64,
     },
+    /// `REJECTED <offset>`.
+    Rejected {
+        offset: u64,
+    },
+    /// `PROMOTED <count>`.
+    Promoted {
+        count: u64,
+    },
+    /// A line `JOB …` for each.
+    JobSteps(Vec<JobStep>),
     /// `STOLEN <offset>`.
     Stolen {
         offset: u64,
@@ -207,9 +218,9 @@ pub(crate) enum Reply {
         count: u64,
     },
     /// `QUEUE …` lines.
-    Queues(Vec<QueueStatus>),
+    Queues(Vec<QueueReport>),
     /// `PENDING …` lines.
-    Pending(Vec<PendingStatus>),
+    Pending(Vec<PendingJob>),
     /// `WAITING …` lines, each with an offset.
     Waiting(Vec<(u64, WaitingState)>),
     /// `CONSUMER …` lines.
@@ -221,6 +232,8 @@ pub(crate) enum Reply {
     },
     QueueScope(Box<QueueScope>),
     DeliversAlone(bool),
+    JobInQueues(Vec<JobInQueue>),
+    Offsets(core::ops::Range<u64>),
 
     // ---- Kafka's groups ----
     KafkaGroups(Vec<GroupView>),

@@ -139,9 +139,9 @@ pub(crate) fn audit_request(cx: &Context, caller: &Caller, request: &Request) {
             Vec::from([("group", text(group)), ("messages", FieldValue::Number(offsets.len() as u64))])
         }
         Request::Group { group, command: GroupCommand::Pause { .. }, .. } => Vec::from([("group", text(group))]),
-        Request::Queue { group, command: QueueCommand::Steal { offset }, .. } => {
-            Vec::from([("group", text(group)), ("offset", FieldValue::Number(*offset))])
-        }
+        Request::Queue {
+            group, command: QueueCommand::Steal { offset } | QueueCommand::Promote { offset }, ..
+        } => Vec::from([("group", text(group)), ("offset", FieldValue::Number(*offset))]),
         Request::Queue { group, command: QueueCommand::Move { to }, .. } => {
             Vec::from([("group", text(group)), ("to", text(&to.to_string()))])
         }

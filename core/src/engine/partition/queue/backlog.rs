@@ -124,14 +124,14 @@ impl Backlog {
         due.inspect(|entry| self.add(Entry { due_ms: -entry.due_ms, ..*entry })).is_some()
     }
 
-    /// Takes the next message that is ready.
-    pub(super) fn take(&mut self) -> Option<Offset> {
-        let (_, offset) = self.ready.pop_first()?;
+    /// Takes the next message that is ready, and tells whether it was promoted.
+    pub(super) fn take(&mut self) -> Option<(Offset, bool)> {
+        let (rank, offset) = self.ready.pop_first()?;
         let before = self.index.len();
         self.index.take(offset.0);
         self.taken += u64::from(self.index.len() == before);
         self.count_memory();
-        Some(offset)
+        Some((offset, rank == Entry::PROMOTED_AT_MS))
     }
 
     /// Forgets a message. `record`: its key goes on only when the journal is forced up to and including this offset.

@@ -3,7 +3,7 @@
 //! The reply is sent after the delivery is written to the journal, so that a killed broker forgets none.
 
 use super::Queue;
-use super::lease_table::{Bounds, Reader, Taken};
+use super::lease_table::{Bounds, Delivery, Reader, Taken};
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
@@ -385,7 +385,8 @@ impl Queue {
         taken: &[Taken],
         mut read: Read,
     ) -> bool {
-        read.offsets.iter().for_each(|offset| self.share.deliver(*offset, cx.now(), request.lease_ms));
+        let delivery = Delivery { at: cx.now(), size: read.offsets.len() as u32 };
+        read.offsets.iter().for_each(|offset| self.share.deliver(*offset, delivery, request.lease_ms));
         // The log says which offsets are gone. Some of them were confirmed, or another consumer still has them. Each of
         // the others is lost for this queue, and belongs to exactly one gap.
         let mut gone: Vec<Run> = Vec::new();
@@ -425,7 +426,8 @@ impl Queue {
         let is_whole =
             !read.offsets.is_empty() && read.offsets.iter().all(|offset| self.share.is_read_by(*offset, op.id));
         if is_whole {
-            read.offsets.iter().for_each(|offset| self.share.deliver(*offset, now, 0));
+            let delivery = Delivery { at: now, size: read.offsets.len() as u32 };
+            read.offsets.iter().for_each(|offset| self.share.deliver(*offset, delivery, 0));
         }
         // What did not fit into the reply, is damaged, or is gone from the log goes back to whoever had it.
         self.put_back(cx, op, taken, &[], now);

@@ -16,6 +16,7 @@
 
 use super::backlog::Backlog;
 use super::overdue::Overdue;
+use super::run_times::RunTimes;
 use crate::engine::budget::account::{Account, Part};
 use crate::engine::effect::ConnectionId;
 use crate::engine::event::Now;
@@ -24,12 +25,15 @@ use crate::engine::format::cancellations::Cancellations;
 use crate::engine::format::journal::{self, Dying, Kept, Reason, Replayed, Run};
 use crate::engine::format::queue_state::{ENTRY_BYTES, Errors, QueueState};
 use crate::engine::operation::Consumer;
-use crate::engine::protocol::{Claim, ConsumerStatus, PendingState, PendingStatus, QueueStatus, Ticket};
+use crate::engine::protocol::{
+    Claim, ConsumerStatus, PendingJob, PendingState, PendingStatus, QueueStatus, RunTime, Ticket,
+};
 use crate::engine::units::{Instant, Offset};
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::num::NonZeroU8;
 use core::ops::Range;
 
 /// The state of a pending message.
@@ -44,11 +48,20 @@ enum State {
     Leased {
         consumer: Consumer,
         until: Instant,
+        delivery: Delivery,
     },
     Ready {
         due: Instant,
     },
     Dying(Dying),
+}
+
+/// The reply with which a consumer has got a message.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Delivery {
+    pub(super) at: Instant,
+    /// How many messages it had.
+    pub(super) size: u32,
 }
 
 /// What a CLAIM adds to [`State::Reading`]. Its lease begins at once, because the message was delivered before: whoever
@@ -77,6 +90,22 @@ impl State {
             _ => None,
         }
     }
+
+    fn delivery(&self) -> Option<Delivery> {
+        if let State::Leased { delivery, .. } = self { Some(*delivery) } else { None }
+    }
+
+    /// When the timeout of its queue takes it from its consumer.
+    #[inline]
+    fn deadline(&self, timeout_ms: Option<u64>) -> Option<Instant> {
+        timeout_ms.and_then(|timeout_ms| Some(self.delivery()?.at.after_ms(timeout_ms)))
+    }
+
+    /// When its consumer loses it, by its lease or by that timeout.
+    #[inline]
+    fn end(&self, timeout_ms: Option<u64>) -> Option<Instant> {
+        self.lease().map(|until| until.min(self.deadline(timeout_ms).unwrap_or(until)))
+    }
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -86,7 +115,20 @@ struct Pending {
     reason: Reason,
     /// When it was delivered last, or its lease was extended. After a restart: when the broker has started.
     since: Instant,
+    /// After a timeout: the largest batch for its later deliveries.
+    batch_limit: Option<NonZeroU8>,
+    /// Its last delivery has ended with a timeout.
+    has_timed_out: bool,
+    /// It is due, whatever its headers say.
+    is_promoted: bool,
     state: State,
+}
+
+/// A message that the timeout of its queue has taken from its consumer.
+pub(super) struct TimedOut {
+    pub(super) offset: Offset,
+    /// It came in a batch, so it may not have begun.
+    pub(super) had_company: bool,
 }
 
 /// The largest batch that a message can be in shrinks by this factor with each redelivery.
@@ -96,6 +138,13 @@ const BATCH_FACTOR: u64 = 4;
 const ALONE_IF_UNANSWERED: u64 = 5;
 
 impl Pending {
+    /// One that is not at any consumer, and has never been.
+    #[inline]
+    fn new(since: Instant, state: State) -> Pending {
+        let (deliveries, reason) = (0, Reason::Restarted);
+        Pending { deliveries, reason, since, batch_limit: None, has_timed_out: false, is_promoted: false, state }
+    }
+
     /// A last delivery that a restart has ended is repeated. But a limit of 1 means that no message may run twice.
     fn is_exhausted(&self, deliveries_max: Option<u64>) -> bool {
         let was_interrupted = || self.reason == Reason::Restarted && matches!(self.state, State::Ready { .. });
@@ -112,7 +161,8 @@ impl Pending {
     /// The same for a RESERVE. A CLAIM chooses its messages, so only the limit counts for that.
     fn reserve_max(&self, deliveries_max: Option<u64>) -> u64 {
         let was_unanswered = matches!(self.reason, Reason::Expired | Reason::Disconnected);
-        self.batch_max(deliveries_max).min(self.batch_max(was_unanswered.then_some(ALONE_IF_UNANSWERED)))
+        let max = self.batch_max(deliveries_max).min(self.batch_max(was_unanswered.then_some(ALONE_IF_UNANSWERED)));
+        self.batch_limit.map_or(max, |limit| max.min(limit.get().into()))
     }
 }
 
@@ -171,6 +221,11 @@ pub(super) struct LeaseTable {
     sequence: u32,
     pub(super) backlog: Backlog,
     pub(super) backoff: Backoff,
+    /// The keys of `leases` depend on it.
+    timeout_ms: Option<u64>,
+    run_times: RunTimes,
+    /// No message from this offset on has become a dead letter.
+    failed_below: Offset,
     pub(super) overdue: Overdue,
     errors: Errors,
     error_bytes: u64,
@@ -197,6 +252,9 @@ impl LeaseTable {
         (share.backlog, share.error_bytes) =
             (Backlog::recovered(backlog), errors.values().map(|it| error_bytes(it)).sum());
         share.errors = errors;
+        if replayed.sequence > 0 {
+            share.failed_below = share.next;
+        }
         share.change_cancellations(|own| *own = cancellations);
         let since = Instant(now.monotonic_ns);
         for (offset, kept) in &replayed.pending {
@@ -205,10 +263,8 @@ impl LeaseTable {
             let left_ms = left_ms.min(kept.delay_ms).min(delay_ms_max);
             let due = if left_ms == 0 { Instant::ZERO } else { since.after_ms(left_ms) };
             let state = kept.dying.map_or(State::Ready { due }, State::Dying);
-            share.insert(
-                Offset(*offset),
-                Pending { deliveries: kept.deliveries, reason: Reason::Restarted, since, state },
-            );
+            let (deliveries, is_promoted) = (kept.deliveries, kept.due_ms == Entry::PROMOTED_AT_MS);
+            share.insert(Offset(*offset), Pending { deliveries, is_promoted, ..Pending::new(since, state) });
         }
         share
     }
@@ -226,10 +282,11 @@ impl LeaseTable {
         let kept = |pending: &Pending| {
             let mut kept = Kept { deliveries: pending.deliveries, ..Kept::default() };
             match pending.state {
+                State::Dying(dying) => kept.dying = Some(dying),
+                _ if pending.is_promoted && pending.deliveries == 0 => kept.due_ms = Entry::PROMOTED_AT_MS,
                 State::Ready { due } if due.0 > now.monotonic_ns => {
                     kept.due_ms = now.wall_ms.saturating_add_unsigned(Instant(now.monotonic_ns).ms_until(due));
                 }
-                State::Dying(dying) => kept.dying = Some(dying),
                 State::Ready { .. } | State::Reading { .. } | State::Leased { .. } => {}
             }
             kept
@@ -346,14 +403,27 @@ impl LeaseTable {
     pub(super) fn take_from_backlog(&mut self, max: u64, bounds: Bounds, now: Instant) -> Vec<u64> {
         let due = self.ready.iter().take(max as usize).take_while(|(due, _)| *due <= now).count() as u64;
         let count = (max - due).min(self.room_for_new(bounds)).min(bounds.held_max.saturating_sub(self.held() + due));
-        let mut offsets: Vec<u64> = (0..count).map_while(|_| self.backlog.take()).map(|offset| offset.0).collect();
+        let mut offsets = Vec::new();
         // The times keep their order.
-        for (offset, due) in offsets.iter().zip(0..) {
+        for due in 0..count {
+            let Some((offset, is_promoted)) = self.backlog.take() else { break };
             let state = State::Ready { due: Instant(due).min(now) };
-            self.insert(Offset(*offset), Pending { deliveries: 0, reason: Reason::Restarted, since: now, state });
+            self.insert(offset, Pending { is_promoted, ..Pending::new(now, state) });
+            offsets.push(offset.0);
         }
         offsets.sort_unstable();
         offsets
+    }
+
+    pub(super) fn is_promoted(&self, offset: Offset) -> bool {
+        self.pending.get(&offset).is_some_and(|pending| pending.is_promoted)
+    }
+
+    /// Whether it is pending, but goes to the backlog if it turns out to be scheduled.
+    pub(super) fn may_be_deferred(&self, offset: Offset) -> bool {
+        self.pending.get(&offset).is_some_and(|pending| {
+            pending.deliveries == 0 && !pending.is_promoted && !matches!(pending.state, State::Dying(_))
+        })
     }
 
     /// Whether the message waits for a consumer, or for its time.
@@ -398,8 +468,7 @@ impl LeaseTable {
                 Some(offset) => (offset, self.remove(offset).expect("it was just seen")),
                 None if self.next < limit && self.room_for_new(bounds) > 0 => {
                     self.next = self.next + 1;
-                    let state = State::Ready { due: Instant::ZERO };
-                    (self.next - 1, Pending { deliveries: 0, reason: Reason::Restarted, since: now, state })
+                    (self.next - 1, Pending::new(now, State::Ready { due: Instant::ZERO }))
                 }
                 None => break,
             };
@@ -479,7 +548,7 @@ impl LeaseTable {
             "only a CLAIM takes a message from a consumer, and nothing takes one that is being read or dying (P15)"
         );
         let state = State::Reading { consumer: reader.consumer.clone(), by: reader.by, claim };
-        self.insert(offset, Pending { deliveries: before.deliveries, reason: before.reason, since: now, state });
+        self.insert(offset, Pending { since: now, state, ..*before });
         Taken { offset, deliveries: before.deliveries.saturating_add(1) }
     }
 
@@ -490,28 +559,40 @@ impl LeaseTable {
     }
 
     /// The message was read, and goes to its consumer. If it has no lease yet, it gets one of `lease_ms`.
-    pub(super) fn deliver(&mut self, offset: Offset, now: Instant, lease_ms: u64) {
-        self.lease_counting(offset, now, lease_ms, 1);
+    pub(super) fn deliver(&mut self, offset: Offset, delivery: Delivery, lease_ms: u64) {
+        self.lease_counting(offset, delivery, lease_ms, 1);
         self.damaged.remove(&offset);
     }
 
-    /// The same without counting a delivery.
-    pub(super) fn lease(&mut self, offset: Offset, now: Instant, lease_ms: u64) {
-        self.lease_counting(offset, now, lease_ms, 0);
+    /// The same for a claim that counts no delivery. Redis's consumers extend their leases in this way, so it neither
+    /// restarts the timeout nor takes a message back after it. Returns whether the consumer has got it.
+    pub(super) fn reassign(&mut self, offset: Offset, now: Instant, size: u32) -> bool {
+        let Pending { state: State::Reading { claim: Some(claim), .. }, has_timed_out, .. } = &self.pending[&offset]
+        else {
+            panic!("offset {offset} is not being claimed")
+        };
+        if *has_timed_out {
+            self.put_back(offset, now, |_| true);
+            return false;
+        }
+        let delivery = claim.before.state.delivery().unwrap_or(Delivery { at: now, size });
+        self.lease_counting(offset, delivery, 0, 0);
+        true
     }
 
-    fn lease_counting(&mut self, offset: Offset, now: Instant, lease_ms: u64, deliveries: u32) {
+    fn lease_counting(&mut self, offset: Offset, delivery: Delivery, lease_ms: u64, deliveries: u32) {
         let pending = self.pending.get_mut(&offset).expect("it is being read");
-        pending.deliveries = pending.deliveries.saturating_add(deliveries);
+        (pending.deliveries, pending.has_timed_out) = (pending.deliveries.saturating_add(deliveries), false);
         let State::Reading { consumer, claim, .. } = &pending.state else {
             panic!("offset {offset} is not being read")
         };
-        let until = claim.as_ref().map_or(now.after_ms(lease_ms), |claim| claim.until);
-        if claim.is_none() {
-            pending.since = now;
-            self.leases.insert((until, offset));
+        let until = claim.as_ref().map_or(delivery.at.after_ms(lease_ms), |claim| claim.until);
+        match claim {
+            Some(_) => _ = self.leases.remove(&(until, offset)),
+            None => pending.since = delivery.at,
         }
-        pending.state = State::Leased { consumer: consumer.clone(), until };
+        pending.state = State::Leased { consumer: consumer.clone(), until, delivery };
+        self.leases.insert((pending.state.end(self.timeout_ms).expect("it has a lease"), offset));
     }
 
     /// Whether a message from this offset on is being read.
@@ -643,7 +724,25 @@ impl LeaseTable {
     pub(super) fn extend(&mut self, offset: Offset, now: Instant, until: Instant) {
         let Some(consumer) = self.holder(offset).cloned() else { return };
         let pending = self.remove(offset).expect("it has a holder");
-        self.insert(offset, Pending { since: now, state: State::Leased { consumer, until }, ..pending });
+        // A claim may be reading it.
+        let delivery = pending.state.delivery().unwrap_or(Delivery { at: pending.since, size: 1 });
+        self.insert(offset, Pending { since: now, state: State::Leased { consumer, until, delivery }, ..pending });
+    }
+
+    /// It also holds for the messages that consumers have already.
+    pub(super) fn set_timeout(&mut self, timeout_ms: Option<u64>) {
+        if core::mem::replace(&mut self.timeout_ms, timeout_ms) != timeout_ms {
+            let end_of = |offset| self.pending[&offset].state.end(timeout_ms).expect("it has a lease");
+            self.leases = self.leases.iter().map(|&(_, offset)| (end_of(offset), offset)).collect();
+        }
+    }
+
+    /// Call this before a consumer finishes a message.
+    #[inline]
+    pub(super) fn note_run_time(&mut self, offset: Offset, now: Instant) {
+        if let Some(delivery) = self.pending.get(&offset).and_then(|pending| pending.state.delivery()) {
+            self.run_times.note_finished(now.ms_since(delivery.at));
+        }
     }
 
     /// Ends a lease. The message can be delivered again from `due` on. If it was delivered often enough, it becomes a dead
@@ -658,17 +757,41 @@ impl LeaseTable {
         if pending.is_exhausted(deliveries_max) { self.die(offset, pending) } else { self.insert(offset, pending) }
     }
 
-    /// Ends the leases that have expired.
-    pub(super) fn expire(&mut self, now: Instant, deliveries_max: Option<u64>) {
+    /// Ends the leases that have expired, and returns the messages that have run for too long.
+    pub(super) fn expire(&mut self, now: Instant, deliveries_max: Option<u64>) -> Vec<TimedOut> {
         self.overdue.forget_ended(now);
+        let mut timed_out = Vec::new();
         while let Some((until, offset)) = self.leases.first().copied().filter(|(until, _)| *until <= now) {
             let pending = &self.pending[&offset];
-            assert_eq!(pending.state.lease(), Some(until), "only the current lease of a message expires (P15)");
+            assert_eq!(
+                pending.state.end(self.timeout_ms),
+                Some(until),
+                "only the current lease of a message expires (P15)"
+            );
             if let Pending { since, state: State::Leased { consumer, .. }, .. } = pending {
                 self.overdue.note_expired(consumer, until.ms_since(*since), now);
             }
-            self.give_back(offset, until, Reason::Expired, deliveries_max);
+            match pending.state.delivery().filter(|_| pending.state.deadline(self.timeout_ms) == Some(until)) {
+                Some(Delivery { size, .. }) => {
+                    self.time_out(offset, until, size, deliveries_max);
+                    timed_out.push(TimedOut { offset, had_company: size > 1 });
+                }
+                None => self.give_back(offset, until, Reason::Expired, deliveries_max),
+            }
         }
+        timed_out
+    }
+
+    /// The jobs of a batch may not have begun. So they don't wait as after a failure, and come in smaller batches.
+    fn time_out(&mut self, offset: Offset, now: Instant, batch_size: u32, deliveries_max: Option<u64>) {
+        let mut pending = Pending { has_timed_out: true, ..self.remove(offset).expect("it has a lease") };
+        let mut due = now.after_ms(self.backoff.delay_ms(pending.deliveries));
+        if batch_size > 1 {
+            let limit = u64::from(batch_size).div_ceil(BATCH_FACTOR);
+            (due, pending.batch_limit) = (now, NonZeroU8::new(limit.try_into().unwrap_or(u8::MAX)));
+        }
+        let pending = Pending { reason: Reason::Expired, state: State::Ready { due }, ..pending };
+        if pending.is_exhausted(deliveries_max) { self.die(offset, pending) } else { self.insert(offset, pending) }
     }
 
     /// A connection has ended, on which `consumer` has consumed last. What a RESERVE was reading for it does not count as
@@ -730,6 +853,16 @@ impl LeaseTable {
         u64::from(self.sequence)
     }
 
+    /// All dead letters with a lower sequence are stored. `None`: this message has not become one.
+    pub(super) fn letters_to_search(&self, offset: Offset) -> Option<u32> {
+        let stored = || self.dying().map(|(_, dying)| dying.sequence).fold(self.sequence, u32::min);
+        (offset < self.failed_below).then(stored)
+    }
+
+    pub(super) fn is_dying(&self, offset: Offset) -> bool {
+        self.dying.contains(&offset)
+    }
+
     /// How often the message was delivered.
     pub(super) fn deliveries(&self, offset: Offset) -> u32 {
         self.pending.get(&offset).map_or(0, |pending| pending.deliveries)
@@ -762,6 +895,7 @@ impl LeaseTable {
         assert!(!matches!(pending.state, State::Dying(_)), "a message becomes one dead letter (P16)");
         let dying = Dying { sequence: self.sequence, reason: pending.reason };
         self.sequence = self.sequence.wrapping_add(1);
+        self.failed_below = self.failed_below.max(offset + 1);
         self.insert(offset, Pending { state: State::Dying(dying), ..pending });
     }
 
@@ -800,25 +934,39 @@ impl LeaseTable {
         (idle_ms, of): (u64, Option<&Consumer>),
         now: Instant,
         shown: impl Fn(&Consumer) -> (u64, String),
-    ) -> impl Iterator<Item = PendingStatus> {
+    ) -> impl Iterator<Item = PendingJob> {
         let is_meant = move |(_, pending): &(&Offset, &Pending)| {
             now.ms_since(pending.since) >= idle_ms && of.is_none_or(|of| pending.state.consumer() == Some(of))
         };
-        self.pending.range(from..).filter(is_meant).map(move |(offset, pending)| PendingStatus {
-            offset: offset.0,
-            // To others, a message that a RESERVE is reading looks delivered, with a lease that has no end yet.
-            deliveries: pending.deliveries + u32::from(matches!(pending.state, State::Reading { claim: None, .. })),
-            idle_ms: now.ms_since(pending.since),
-            error: self.errors.get(&offset.0).cloned(),
-            state: match &pending.state {
+        self.pending.range(from..).filter(is_meant).map(move |(offset, pending)| {
+            let state = match &pending.state {
                 State::Reading { consumer, .. } | State::Leased { consumer, .. } => {
-                    let ((connection, peer), until) = (shown(consumer), pending.state.lease());
-                    PendingState::Reserved { connection, peer, left_ms: now.ms_until(until.unwrap_or(Instant::NEVER)) }
+                    let ((connection, peer), end) = (shown(consumer), pending.state.end(self.timeout_ms));
+                    PendingState::Reserved { connection, peer, left_ms: now.ms_until(end.unwrap_or(Instant::NEVER)) }
                 }
                 State::Ready { due } => PendingState::Ready { due_ms: now.ms_until(*due) },
                 State::Dying(_) => PendingState::Dying,
-            },
+            };
+            let status = PendingStatus {
+                offset: offset.0,
+                // To others, a message that a RESERVE is reading looks delivered, with a lease that has no end yet.
+                deliveries: pending.deliveries + u32::from(matches!(pending.state, State::Reading { claim: None, .. })),
+                idle_ms: now.ms_since(pending.since),
+                error: self.errors.get(&offset.0).cloned(),
+                state,
+            };
+            PendingJob { status, run: self.run_time(pending, now) }
         })
+    }
+
+    /// How long each message has been with its consumer.
+    pub(super) fn running(&self, now: Instant) -> impl Iterator<Item = RunTime> {
+        self.leases.iter().filter_map(move |(_, offset)| self.run_time(&self.pending[offset], now))
+    }
+
+    fn run_time(&self, pending: &Pending, now: Instant) -> Option<RunTime> {
+        let ms = now.ms_since(pending.state.delivery()?.at);
+        Some(RunTime { ms, is_slow: self.run_times.is_slow(ms) })
     }
 
     /// Who has reserved messages, and how many. The first entry is for those that nobody has.
@@ -852,7 +1000,7 @@ impl LeaseTable {
                 State::Ready { due } => self.ready.contains(&(*due, *offset)),
                 State::Dying(_) => self.dying.contains(offset),
             };
-            if !is_indexed || state.lease().is_some_and(|until| !self.leases.contains(&(until, *offset))) {
+            if !is_indexed || state.end(self.timeout_ms).is_some_and(|until| !self.leases.contains(&(until, *offset))) {
                 return false;
             }
             leased += usize::from(state.lease().is_some());
@@ -871,7 +1019,7 @@ impl LeaseTable {
             State::Dying(_) => self.dying.insert(offset),
         };
         debug_assert!(is_new, "a message that is not pending is in no index");
-        if let Some(until) = pending.state.lease() {
+        if let Some(until) = pending.state.end(self.timeout_ms) {
             self.leases.insert((until, offset));
         }
         let before = self.pending.insert(offset, pending);
@@ -890,7 +1038,7 @@ impl LeaseTable {
             State::Ready { due } => self.ready.remove(&(*due, offset)),
             State::Dying(_) => self.dying.remove(&offset),
         };
-        if let Some(until) = pending.state.lease() {
+        if let Some(until) = pending.state.end(self.timeout_ms) {
             let had_lease = self.leases.remove(&(until, offset));
             debug_assert!(had_lease, "every lease can expire (P15)");
         }
@@ -913,6 +1061,10 @@ mod tests {
         Consumer::Connection(ConnectionId(connection))
     }
 
+    fn alone_at(ns: u64) -> Delivery {
+        Delivery { at: Instant(ns), size: 1 }
+    }
+
     /// Connection 1 reads this many messages.
     fn reading(count: u64) -> LeaseTable {
         let mut share = LeaseTable::default();
@@ -931,7 +1083,7 @@ mod tests {
     fn p15_a_lease_without_an_end_is_a_lease() {
         let mut share = reading(1);
         assert_eq!((share.holder(Offset(0)), share.checkpoint(NOW).pending[&0].deliveries), (None, 0));
-        share.deliver(Offset(0), Instant(5), u64::MAX);
+        share.deliver(Offset(0), alone_at(5), u64::MAX);
         assert_eq!((share.holder(Offset(0)), share.checkpoint(NOW).pending[&0].deliveries), (Some(&consumer(1)), 1));
     }
 
@@ -939,7 +1091,7 @@ mod tests {
     #[test]
     fn p15_what_a_consumer_has_stays_its_own_when_it_is_gone_from_the_log() {
         let mut share = reading(3);
-        [1, 2].into_iter().for_each(|offset| share.deliver(Offset(offset), Instant(0), 99));
+        [1, 2].into_iter().for_each(|offset| share.deliver(Offset(offset), alone_at(0), 99));
         assert_eq!(share.gone(Offset(0)..Offset(5), ticket(1)), [(0, 1), (3, 2)]);
         let is_held: Vec<bool> = (0..4).map(|offset| share.holder(Offset(offset)).is_some()).collect();
         assert_eq!(is_held, [false, true, true, false]);
@@ -948,7 +1100,7 @@ mod tests {
     #[test]
     fn p15_a_message_is_read_for_one_operation_at_a_time() {
         let mut share = reading(2);
-        share.deliver(Offset(1), Instant(0), 99);
+        share.deliver(Offset(1), alone_at(0), 99);
         assert_eq!(claim(&mut share, 2, &[0, 1, 1]), [Taken { offset: Offset(1), deliveries: 2 }]);
         assert_eq!(claim(&mut share, 3, &[]), []);
         assert!(share.is_read_by(Offset(0), ticket(1)) && share.is_read_by(Offset(1), ticket(2)));
@@ -957,7 +1109,7 @@ mod tests {
     #[test]
     fn p15_a_claim_that_delivers_nothing_changes_nothing() {
         let mut share = reading(1);
-        share.deliver(Offset(0), Instant(0), 99);
+        share.deliver(Offset(0), alone_at(0), 99);
         let before = share.pending.clone();
         claim(&mut share, 2, &[]);
         assert!(share.is_unconfirmed(Offset(0)), "the first consumer may still finish it");

@@ -1,13 +1,15 @@
-//! What can be done with a message that was delivered: CONFIRM, ABORT, EXTEND and STEAL (P15).
+//! What can be done with a message that was delivered: CONFIRM, ABORT, REJECT, EXTEND and STEAL (P15).
 //!
-//! The reply to a CONFIRM is sent after its record is forced.
+//! The reply to a CONFIRM or a REJECT is sent after its record is forced.
 
 use super::Queue;
+use super::lease_table::TimedOut;
 use crate::engine::budget::memory::Use;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::frame::Kind;
-use crate::engine::format::journal::{self, Reason, Run};
+use crate::engine::format::journal::{self, Dying, Reason, Run};
+use crate::engine::format::layout;
 use crate::engine::format::queue_state::Extension;
 use crate::engine::io::LogKey;
 use crate::engine::log::LogHandle;
@@ -88,6 +90,8 @@ impl Queue {
 
     /// The record at the offset `at` of the journal confirms these messages.
     pub(super) fn finish(&mut self, cx: &mut Context, topic: &PartitionState, offsets: &[Offset], at: Offset) {
+        // One stands for all, because a consumer mostly confirms what it has got together.
+        offsets.first().into_iter().for_each(|first| self.share.note_run_time(*first, cx.now()));
         for offset in offsets {
             self.share.finish_by(*offset, Some(at));
         }
@@ -96,8 +100,11 @@ impl Queue {
     }
 
     pub(super) fn no_room(&self) -> RequestError {
-        let message =
-            format!("no room to record the confirmation in work queue {}; nothing was confirmed; try again", self.name);
+        self.no_room_for("the confirmation", "nothing was confirmed")
+    }
+
+    pub(super) fn no_room_for(&self, what: &str, consequence: &str) -> RequestError {
+        let message = format!("no room to record {what} in work queue {}; {consequence}; try again", self.name);
         RequestError::new(Code::DiskFull, message)
     }
 
@@ -178,6 +185,62 @@ impl Queue {
         self.give_back_for(cx, topic, offset, delay_ms);
         self.changed(cx, topic);
         Ok(Outcome::Done(Reply::Aborted { offset: offset.0 }))
+    }
+
+    /// Makes a job a dead letter at once. After a crash before the reply it may be delivered again.
+    pub(in crate::engine::partition) fn reject_job(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        offset: Offset,
+        error: Option<&str>,
+    ) -> HandlerResult {
+        if layout::is_of_dead_letters(&topic.name) {
+            let message = format!("topic {} has dead letters already; CONFIRM the job to give it up", topic.name);
+            return Err(RequestError::new(Code::BadRequest, message));
+        }
+        self.check_reserved(op, &[offset], "nothing was rejected")?;
+        self.journal.flush(cx, &self.share);
+        // Otherwise the letter would have the error of an earlier delivery.
+        let error = error.unwrap_or("rejected by its worker");
+        let note = Extension::Notes { page: 0..0, entries: Vec::new(), errors: Vec::from([(offset.0, error)]) };
+        let mut appended = self.journal.append(cx, &note.encode());
+        if let Appended::At(_) = appended {
+            self.share.note_error(offset, error);
+            let dying = Dying { sequence: self.share.died() as u32, reason: Reason::Aborted };
+            appended = self.journal.append(cx, &journal::encode_dying(offset.0, dying));
+        }
+        match appended {
+            Appended::At(at) => {
+                self.share.give_up(offset, Reason::Aborted);
+                cx.outbox.push(op.id, Output::Held(Reply::Rejected { offset: offset.0 }));
+                self.log().wait(Level::Durable, Offset(at), op.id, Answer::Held);
+                self.changed(cx, topic);
+                Ok(Outcome::Pending)
+            }
+            Appended::Later => Ok(self.journal.wait_for_room(cx)),
+            Appended::Full => Err(self.no_room_for("the failure", "nothing was rejected")),
+        }
+    }
+
+    /// Ends the leases that have expired, and notes why for the jobs that have run for too long.
+    pub(super) fn expire(&mut self, cx: &mut Context, topic: &PartitionState) {
+        for TimedOut { offset, had_company } in self.share.expire(cx.now(), self.deliveries_max(topic)) {
+            // The error of a dead letter is freed soon.
+            if !self.share.is_dying(offset) && (had_company || cx.memory.is_tight(Use::State)) {
+                continue;
+            }
+            let who = if had_company { "its batch " } else { "" };
+            let error = match self.timeout_ms().unwrap_or(0) {
+                ms if ms.is_multiple_of(1000) => format!("{who}timed out after {} s", ms / 1000),
+                ms => format!("{who}timed out after {ms} ms"),
+            };
+            let errors = Vec::from([(offset.0, error.as_str())]);
+            self.journal.push_errors(Extension::Notes { page: 0..0, entries: Vec::new(), errors }.encode());
+            self.share.note_error(offset, &error);
+            self.journal.flush(cx, &self.share);
+        }
     }
 
     pub(super) fn give_back_for(&mut self, cx: &mut Context, topic: &PartitionState, offset: Offset, delay_ms: u64) {

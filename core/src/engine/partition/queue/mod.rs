@@ -10,7 +10,9 @@
 //! | `hidden.rs` | markers and aborted records |
 //! | `waiting.rs` | WAITING and CANCEL |
 //! | `settings.rs` | CONFIGURE |
-//! | `leases.rs` | CONFIRM, ABORT, EXTEND and STEAL |
+//! | `leases.rs` | CONFIRM, ABORT, REJECT, EXTEND, STEAL and the timeout |
+//! | `promotion.rs` | PROMOTE |
+//! | `run_times.rs` | finds the jobs that hang |
 //! | `dead_letters.rs` | gives up on a message |
 //! | `steering.rs`, `members.rs` | what only the commands for streams need |
 //! | `acknowledgements.rs`, `reset.rs` | what only share groups need |
@@ -27,7 +29,9 @@ mod leases;
 mod look_ahead;
 mod members;
 mod overdue;
+mod promotion;
 mod reset;
+mod run_times;
 mod screening;
 mod settings;
 mod steering;
@@ -52,7 +56,7 @@ use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::{Home, LogKey, TaskId};
 use crate::engine::log::{Driver, LogHandle, Progress, Trouble};
 use crate::engine::operation::{Caller, Cause, Consumer, Operation};
-use crate::engine::protocol::{ConsumerStatus, Level, PendingStatus, QueueContents, QueueStatus, Ticket};
+use crate::engine::protocol::{ConsumerStatus, Level, PendingJob, QueueContents, QueueReport, QueueStatus, Ticket};
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
@@ -271,7 +275,7 @@ impl Queue {
     pub(super) fn timer_fired(&mut self, cx: &mut Context, topic: &PartitionState) {
         self.timer = None;
         if cx.is_serving() {
-            self.share.expire(cx.now(), self.deliveries_max(topic));
+            self.expire(cx, topic);
             self.changed(cx, topic);
         }
     }
@@ -406,9 +410,15 @@ impl Queue {
         }
     }
 
-    /// How many messages have become dead letters since it was created.
-    pub(super) fn dead_letters(&self) -> u64 {
-        self.share.died()
+    pub(super) fn report(&self, cx: &Context, topic: &PartitionState) -> QueueReport {
+        let (status, dead_letters) = (self.status(cx, topic), self.share.died());
+        cx.io.spend(status.reserved * meter::PENDING);
+        let mut report = QueueReport { status, dead_letters, ..QueueReport::default() };
+        for run in self.share.running(cx.now()) {
+            report.longest_ms = report.longest_ms.max(run.ms);
+            report.slow += u64::from(run.is_slow);
+        }
+        report
     }
 
     /// `filter`: only messages that were not delivered for so many milliseconds, and that this consumer has.
@@ -418,7 +428,7 @@ impl Queue {
         op: &Operation,
         (from, max): (Offset, u64),
         filter: (u64, Option<&Consumer>),
-    ) -> Vec<PendingStatus> {
+    ) -> Vec<PendingJob> {
         cx.io.spend(self.share.pending() * meter::PENDING);
         let shown = |consumer: &Consumer| {
             let (connection, mut name) = self.shown(consumer);

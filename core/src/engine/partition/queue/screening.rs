@@ -41,7 +41,10 @@ impl Queue {
                 || self.share.cancellations().contains(offset)
             {
                 foreign.push(offset);
-            } else if deliveries == Some(1) && due_ms.is_some_and(|due_ms| due_ms > now_ms) {
+            } else if deliveries == Some(1)
+                && due_ms.is_some_and(|due_ms| due_ms > now_ms)
+                && !self.share.is_promoted(Offset(offset))
+            {
                 early.push(Entry::of(offset, &message, self.is_ordered()));
             } else if due_ms.unwrap_or(message.timestamp_ms) < oldest_ms {
                 old.push(offset);

@@ -50,7 +50,12 @@ impl Queue {
         named_ms.unwrap_or_else(|| self.toml.queue.get_or_default(QueueSetting::LeaseMs).min(cx.config.lease_ms_max))
     }
 
+    pub(super) fn timeout_ms(&self) -> Option<u64> {
+        self.toml.queue.get(QueueSetting::TimeoutMs).filter(|ms| *ms > 0)
+    }
+
     pub(super) fn apply_settings(&mut self, cx: &Context) {
+        self.share.set_timeout(self.timeout_ms());
         let (settings, longest) = (&self.toml.queue, QueueSetting::RetryMaxMs);
         let first_ms = settings.get_or_default(QueueSetting::RetryMs);
         let longest_ms = settings.get(longest).unwrap_or(settings.get_or_default(longest).max(first_ms));
@@ -65,6 +70,8 @@ impl Queue {
         all.set(QueueSetting::LeaseMs, Some(self.lease_ms(cx, None)));
         all.set(QueueSetting::MaxDeliveries, Some(self.deliveries_max(topic).unwrap_or(0)));
         all.set(QueueSetting::RetryMaxMs, Some(self.share.backoff.longest_ms));
+        // The reply stays as released programs know it, unless this is used.
+        all.set(QueueSetting::TimeoutMs, self.timeout_ms());
         Reply::Configured(Box::new(all))
     }
 

@@ -100,8 +100,9 @@ impl Queue {
             return Reply::Reassigned(alloc::vec::Vec::new());
         }
         let reader = Reader { consumer: &op.caller.consumer(), by: op.id };
-        let taken = self.share.claim(claim, None, false, reader, cx.now()..cx.now().after_ms(lease_ms));
-        taken.iter().for_each(|taken| self.share.lease(taken.offset, cx.now(), 0));
+        let mut taken = self.share.claim(claim, None, false, reader, cx.now()..cx.now().after_ms(lease_ms));
+        let size = taken.len() as u32;
+        taken.retain(|taken| self.share.reassign(taken.offset, cx.now(), size));
         if !taken.is_empty() {
             self.note_member(cx, op);
         }

@@ -1,6 +1,6 @@
-//! WAITING and CANCEL: the messages that no consumer has.
+//! WAITING and CANCEL: the messages that no consumer has. Also finds one job, whoever has it.
 
-use super::Queue;
+use super::{Queue, dead_letters};
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
@@ -11,7 +11,7 @@ use crate::engine::log::admit::Appended;
 use crate::engine::log::commit::Answer;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output, Wait};
 use crate::engine::partition::topic::PartitionState;
-use crate::engine::protocol::{Level, Reply, WaitingKind, WaitingState};
+use crate::engine::protocol::{JobInQueue, Letters, Level, Reply, Stage, WaitingKind, WaitingState};
 use crate::engine::units::Offset;
 use alloc::format;
 use alloc::vec::Vec;
@@ -48,26 +48,9 @@ impl Queue {
         let mut offsets: Vec<Offset> = named.iter().copied().map(Offset).collect();
         offsets.sort_unstable();
         offsets.dedup();
-        let (last, visible) = (*offsets.last().expect("a request names one"), topic.log.stable());
-        if last >= topic.log.next() {
-            let message = format!("topic {} has no message {last} yet; nothing was cancelled", topic.name);
-            return Err(RequestError::new(Code::OutOfRange, message));
-        }
-        // A transaction can stay open for longer than a request may wait (P22).
-        if last >= visible && topic.log.first_unstable().is_some_and(|first| first <= last.0) {
-            let message = format!(
-                "message {last} of topic {} waits for an open transaction; nothing was cancelled; try again",
-                topic.name
-            );
-            return Err(RequestError::new(Code::OutOfRange, message));
-        }
-        if last >= visible {
-            topic.visible(cx)?;
-            topic.log.want_durable(cx, last);
-            if last >= topic.log.durable() {
-                return Ok(Outcome::wait([Cause::Durable(topic.id())]));
-            }
-            return wait_for_copies(cx, topic, op, last);
+        let last = *offsets.last().expect("a request names one");
+        if let Some(wait) = self.await_visible(cx, topic, op, last, "nothing was cancelled")? {
+            return Ok(wait);
         }
         offsets.retain(|offset| *offset >= topic.log.start() || *offset < self.share.next());
         offsets.retain(|offset| topic.log.skip_hidden(*offset) == *offset);
@@ -97,8 +80,72 @@ impl Queue {
         Ok(Outcome::Pending)
     }
 
+    /// The wait of a request for a job that consumers can't get yet. `None`: they can.
+    pub(super) fn await_visible(
+        &self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        job: Offset,
+        consequence: &str,
+    ) -> Result<Option<Outcome>, RequestError> {
+        if job >= topic.log.next() {
+            let message = format!("topic {} has no message {job} yet; {consequence}", topic.name);
+            return Err(RequestError::new(Code::OutOfRange, message));
+        }
+        if job < topic.log.stable() {
+            return Ok(None);
+        }
+        // A transaction can stay open for longer than a request may wait (P22).
+        if topic.log.first_unstable().is_some_and(|first| first <= job.0) {
+            let message = format!(
+                "message {job} of topic {} waits for an open transaction; {consequence}; try again",
+                topic.name
+            );
+            return Err(RequestError::new(Code::OutOfRange, message));
+        }
+        topic.visible(cx)?;
+        topic.log.want_durable(cx, job);
+        if job >= topic.log.durable() {
+            return Ok(Some(Outcome::wait([Cause::Durable(topic.id())])));
+        }
+        wait_for_copies(cx, topic, op, job, consequence).map(Some)
+    }
+
+    /// What it knows of one job.
+    pub(in crate::engine::partition) fn locate(&self, cx: &Context, topic: &PartitionState, job: Offset) -> JobInQueue {
+        let (backlog, cancellations) = (&self.share.backlog, self.share.cancellations());
+        let waiting = backlog.index().get(job.0).and_then(|entry| backlog.state(&entry, cx.io.now().wall_ms));
+        let pending = self.share.list(job, (0, None), cx.now(), |consumer| self.shown(consumer)).next();
+        let is_cancelled = cancellations.contains(job.0);
+        let stage = match (pending.filter(|pending| pending.status.offset == job.0), waiting) {
+            // It may be in the reply of a RESERVE that has not seen its headers yet.
+            (Some(_), _) if self.share.may_be_deferred(job) && !is_cancelled => Stage::Unseen,
+            (Some(pending), _) if !is_cancelled => Stage::Pending(pending),
+            (_, Some(WaitingState::Scheduled { at_ms })) => Stage::Scheduled { at_ms },
+            (_, Some(WaitingState::Blocked)) => Stage::Blocked,
+            (_, Some(WaitingState::Ready)) => Stage::Ready,
+            _ if job >= self.share.next() && !is_cancelled => Stage::Unseen,
+            _ if job.0 < self.toml.begins && !is_cancelled => Stage::Skipped,
+            _ => {
+                let producer = dead_letters::producer(&self.journal);
+                Stage::Finished {
+                    is_cancelled: (is_cancelled || job.0 >= cancellations.forgotten_below).then_some(is_cancelled),
+                    letters: self.share.letters_to_search(job).map(|stored| Letters { producer, stored }),
+                }
+            }
+        };
+        JobInQueue { queue: self.full_name.clone(), stage, is_paused: topic.is_paused(&self.name) }
+    }
+
     /// The journal can confirm only a message that the queue has reached. So all up to this one go into the backlog.
-    fn look_for(&mut self, cx: &mut Context, topic: &PartitionState, op: &Operation, last: Offset) -> HandlerResult {
+    pub(super) fn look_for(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        last: Offset,
+    ) -> HandlerResult {
         self.skip_removed(cx, topic, op.id);
         self.journal.flush(cx, &self.share);
         self.look.needed = self.look.needed.max(last + 1);
@@ -114,15 +161,21 @@ impl Queue {
 }
 
 /// With `visible=replicated` a queue must not reach a message that the copies lack (P18), and they may stay away (P22).
-fn wait_for_copies(cx: &Context, topic: &PartitionState, op: &Operation, offset: Offset) -> HandlerResult {
+fn wait_for_copies(
+    cx: &Context,
+    topic: &PartitionState,
+    op: &Operation,
+    offset: Offset,
+    consequence: &str,
+) -> HandlerResult {
     let deadline = op.received.after_ms(cx.config.replicated_wait_ms);
     if cx.now() < deadline {
         let causes = Vec::from([Cause::Replicated(topic.id())]);
         return Ok(Outcome::Wait(Wait { causes, deadline: Some(deadline), request: None }));
     }
     let message = format!(
-        "too few copies have message {offset} of topic {} (visible=replicated); nothing was cancelled; bring a copy \
-         back, and try again",
+        "too few copies have message {offset} of topic {} (visible=replicated); {consequence}; bring a copy back, \
+         and try again",
         topic.name
     );
     Err(RequestError::new(Code::NoCopies, message))

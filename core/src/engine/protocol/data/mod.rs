@@ -2,6 +2,7 @@
 
 pub(super) mod arguments;
 pub(super) mod group_type;
+pub(super) mod jobs;
 pub(super) mod kafka_groups;
 pub(super) mod kafka_topics;
 pub(super) mod kafka_transactions;

@@ -5,7 +5,9 @@ use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::format::layout;
 use crate::engine::format::message::{Message, Nulls};
 use crate::engine::metric::{Decimal, Histogram, Value};
-use crate::engine::protocol::{Codec, Label, PartitionList, SettingValue, TopicStatus};
+use crate::engine::protocol::{
+    Codec, Label, PartitionList, PendingJob, QueueReport, RunTime, SettingValue, TopicStatus,
+};
 use crate::engine::protocol::{Item, LEVELS, Level, PendingState, Reply, WaitingState, percent};
 use crate::engine::settings::Origin;
 use alloc::string::{String, ToString};
@@ -136,6 +138,9 @@ pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
         Reply::Aborted { offset } => number(out, "ABORTED ", *offset),
         Reply::Extended { offset } => number(out, "EXTENDED ", *offset),
         Reply::Stolen { offset } => number(out, "STOLEN ", *offset),
+        Reply::Rejected { offset } => number(out, "REJECTED ", *offset),
+        Reply::Promoted { count } => number(out, "PROMOTED ", *count),
+        Reply::JobSteps(steps) => return super::job_story::write(out, steps),
         Reply::Cancelled { count } => number(out, "CANCELLED ", *count),
         Reply::Retried { count } => number(out, "RETRIED ", *count),
         Reply::Dropped { count } => number(out, "DROPPED ", *count),
@@ -177,7 +182,7 @@ pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
             return;
         }
         Reply::Queues(queues) => {
-            for queue in queues {
+            for QueueReport { status: queue, longest_ms, slow, .. } in queues {
                 text(out, "QUEUE name=", &queue.group);
                 number(out, " confirmed=", queue.confirmed);
                 number(out, " next=", queue.next);
@@ -192,7 +197,8 @@ pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
                 number(out, " pending=", queue.pending);
                 number(out, " consumers=", queue.consumers);
                 encode_paused(out, queue.paused);
-                for (name, count) in [(" scheduled=", queue.scheduled), (" blocked=", queue.blocked)] {
+                let waiting = [(" scheduled=", queue.scheduled), (" blocked=", queue.blocked)];
+                for (name, count) in waiting.into_iter().chain([(" longestMs=", *longest_ms), (" slow=", *slow)]) {
                     if count > 0 {
                         number(out, name, count);
                     }
@@ -202,7 +208,7 @@ pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
             return encode_end(out, queues.len() as u64);
         }
         Reply::Pending(messages) => {
-            for message in messages {
+            for PendingJob { status: message, run } in messages {
                 number(out, "PENDING ", message.offset);
                 number(out, " deliveries=", message.deliveries);
                 match &message.state {
@@ -216,6 +222,7 @@ pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
                     PendingState::Dying => text(out, " state=", "dying"),
                 }
                 number(out, " idleMs=", message.idle_ms);
+                run_time(out, *run);
                 message.error.iter().for_each(|error| escaped(out, " error=", error));
                 out.push(b'\n');
             }
@@ -265,6 +272,14 @@ pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
         _ => text(out, "OK", ""),
     }
     out.push(b'\n');
+}
+
+pub(super) fn run_time(out: &mut Vec<u8>, run: Option<RunTime>) {
+    let Some(run) = run else { return };
+    number(out, " runningMs=", run.ms);
+    if run.is_slow {
+        text(out, " slow=", "yes");
+    }
 }
 
 impl Label {

@@ -14,6 +14,7 @@ mod attributes;
 mod encode;
 mod failed;
 mod fan_out;
+mod job_story;
 mod kafka_groups;
 mod kafka_transactions;
 pub(super) mod names;
@@ -30,6 +31,7 @@ pub use encode::{encode_end, encode_gap, encode_message};
 pub(crate) use encode::{encode_reply, error as encode_error};
 pub(super) use encode::{null_list, one_line};
 pub(super) use failed::read as read_failed;
+pub(super) use job_story::read as read_job_query;
 pub(super) use kafka_groups::read as read_kafka_groups;
 pub(super) use kafka_transactions::read as read_kafka_transactions;
 pub(super) use names::LastTopic;
@@ -324,6 +326,14 @@ impl LineCodec {
                 let with_cause = self.features.causes;
                 Next::Script(failed.script(move |out, result| failed::write(out, result, with_cause)))
             }));
+        }
+        if let Some(query) = job_story::read(verb, rest) {
+            let with_cause = self.features.causes;
+            let write = move |out: &mut Vec<u8>, result| match result {
+                Ok(reply) => encode_reply(out, &reply),
+                Err(error) => encode::error(out, &error, with_cause),
+            };
+            return Some(query.map_or_else(Next::Refused, |query| Next::Script(query.script(write))));
         }
         if let Some(command) = kafka_groups::read(verb, rest) {
             return Some(command.map_or_else(Next::Refused, |command| {

@@ -15,12 +15,14 @@ enum Offsets {
     ManyAfterGroup,
 }
 
-const VERBS: [(&str, Offsets); 10] = [
+const VERBS: [(&str, Offsets); 12] = [
     ("CONFIRM", Offsets::ManyAfterGroup),
     ("CANCEL", Offsets::ManyAfterGroup),
     ("ACK", Offsets::OneAfterGroup),
     ("EXTEND", Offsets::OneAfterGroup),
     ("ABORT", Offsets::OneAfterGroup),
+    ("REJECT", Offsets::OneAfterGroup),
+    ("PROMOTE", Offsets::OneAfterGroup),
     ("STEAL", Offsets::OneAfterGroup),
     ("SEEK", Offsets::OneAfterGroup),
     ("OPEN", Offsets::OneAfterGroup),

@@ -3,7 +3,7 @@
 
 use super::quote::quoted;
 use super::words::{Verb, Words};
-use super::{failed, kafka_groups, kafka_transactions, publish, transaction};
+use super::{failed, job_story, kafka_groups, kafka_transactions, publish, transaction};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::protocol::features::ENABLE;
 use crate::engine::protocol::{Claim, Level, Request, SeekTo, WaitingKind, command};
@@ -23,7 +23,7 @@ const TOPICS_MAX: usize = 100;
 type Read = fn(&mut Words<'_>) -> Result<Request, RequestError>;
 
 /// The verbs whose requests are one line of words.
-static VERBS: [(Verb, Read); 41] = [
+static VERBS: [(Verb, Read); 43] = [
     (Verb { name: "FETCH", usage: "FETCH [@topic] <group> <max messages> <wait ms> [META]" }, |words| {
         Ok(command::Fetch {
             topic: words.topic()?,
@@ -117,6 +117,14 @@ static VERBS: [(Verb, Read); 41] = [
         };
         let (delay_ms, error) = (Some(delay_ms).filter(|ms| *ms > 0), error.filter(|error| !error.is_empty()));
         Ok(command::Abort { topic, group, offset, delay_ms, error }.into())
+    }),
+    (Verb { name: "REJECT", usage: "REJECT [@topic] <group> <offset> [reason=<text>]" }, |words| {
+        let (topic, group, offset) = (words.topic()?, words.group()?, words.number("the offset")?);
+        Ok(command::Reject { topic, group, offset, error: words.reason()?.filter(|error| !error.is_empty()) }.into())
+    }),
+    (Verb { name: "PROMOTE", usage: "PROMOTE [@topic] <group> <offset>" }, |words| {
+        let (topic, group) = (words.topic()?, words.group()?);
+        Ok(command::Promote { topic, group, offset: words.number("the offset")? }.into())
     }),
     (Verb { name: "CANCEL", usage: "CANCEL [@topic] <group> <offset>…" }, |words| {
         Ok(command::Cancel { topic: words.topic()?, group: words.group()?, offsets: words.offsets()? }.into())
@@ -278,6 +286,7 @@ pub(super) fn all() -> impl Iterator<Item = &'static Verb> {
         .chain([&transaction::VERB])
         .chain(VERBS.iter().map(|(verb, _)| verb))
         .chain(&failed::VERBS)
+        .chain([&job_story::VERB])
         .chain(&kafka_groups::VERBS)
         .chain(&kafka_transactions::VERBS)
 }

@@ -369,6 +369,12 @@ fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect, limits: Limits) 
         let script = command?.script(move |out, response| kafka_transactions::write(out, response, dialect));
         return Ok(Meaning::Script(script));
     }
+    if let Some(query) = line::read_job_query(name, &line) {
+        return Ok(Meaning::Script(query?.script(move |out, result| match result {
+            Ok(reply) => dialect.encode(out, &reply),
+            Err(error) => out.refusal(&error),
+        })));
+    }
     match line::read_failed(name, &line, limits) {
         Some(failed) => Ok(Meaning::Script(failed?.script(move |out, result| match result {
             Ok(Response::Reply(reply)) => dialect.encode(out, &reply),

@@ -130,6 +130,8 @@ impl Dialect {
             | Reply::Aborted { offset: number }
             | Reply::Extended { offset: number }
             | Reply::Stolen { offset: number }
+            | Reply::Rejected { offset: number }
+            | Reply::Promoted { count: number }
             | Reply::Cancelled { count: number }
             | Reply::Retried { count: number }
             | Reply::Dropped { count: number }
@@ -169,6 +171,7 @@ impl Dialect {
             }
             Reply::Queues(_)
             | Reply::Pending(_)
+            | Reply::JobSteps(_)
             | Reply::Waiting(_)
             | Reply::Consumers(_)
             | Reply::Groups(_)

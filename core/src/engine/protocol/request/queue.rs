@@ -6,7 +6,8 @@ use crate::engine::access::Right;
 use crate::engine::access::Right::{Consume, Manage, Observe};
 use crate::engine::protocol;
 use crate::engine::protocol::{
-    ConsumerStatus, Level, Messages, PendingStatus, Publish, Reply, SeekTo, TopicRef, WaitingKind, WaitingState,
+    ConsumerStatus, JobInQueue, Level, Messages, PendingStatus, Publish, Reply, SeekTo, TopicRef, WaitingKind,
+    WaitingState,
 };
 use crate::engine::queue_settings::{QueueChange, QueueSettings};
 use alloc::boxed::Box;
@@ -14,6 +15,7 @@ use alloc::collections::BTreeSet;
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 commands! {
     QueueCommand for Request::Queue { topic: TopicRef, group: String };
@@ -60,6 +62,12 @@ commands! {
     /// Gives a message back. Without a delay, the queue's `retry-ms` applies. `error`: why the delivery has failed.
     Abort { offset: u64, delay_ms: Option<u64>, error: Option<String> } verb "ABORT", needs Consume;
 
+    /// Makes a message a dead letter, however often it was delivered.
+    Reject { offset: u64, error: Option<String> } verb "REJECT", needs Consume;
+
+    /// Makes a message due that is scheduled, or waits for a retry.
+    Promote { offset: u64 } verb "PROMOTE", needs Consume;
+
     /// Renews a lease. Without a length, the queue's `lease-ms` applies.
     Extend { offset: u64, lease_ms: Option<u64> } verb "EXTEND", needs Consume;
 
@@ -86,7 +94,9 @@ commands! {
 
     /// Lists the unconfirmed messages that were delivered at least `idle_ms` ago, of one consumer or of all.
     Pending { from: u64, max: u64, idle_ms: u64, consumer: Option<String> }
-        verb "PENDING", needs Observe, returns Vec<PendingStatus> { Reply::Pending(messages) => messages };
+        verb "PENDING", needs Observe, returns Vec<PendingStatus> {
+            Reply::Pending(jobs) => jobs.into_iter().map(|job| job.status).collect()
+        };
 
     Consumers verb "CONSUMERS", needs Observe, returns Vec<ConsumerStatus> { Reply::Consumers(all) => all };
 }
@@ -100,6 +110,12 @@ commands! {
 
     /// Waits briefly until the jobs that were given up are in the dead-letter topic.
     AwaitDeadLetters verb "PENDING", needs Observe;
+
+    /// What each work queue knows of the job at this offset.
+    LocateJob { offset: u64 } verb "JOB", needs Observe, returns Vec<JobInQueue> { Reply::JobInQueues(all) => all };
+
+    /// The offsets of the publish with this id. None, if it is not in the dedup window.
+    FindId { id: (u64, u32) } verb "JOB", needs Consume, returns Range<u64> { Reply::Offsets(offsets) => offsets };
 
     /// Publishes a dead letter again in the log from which it came.
     Republish { publish: Publish } verb "PUB", needs Right::Publish;

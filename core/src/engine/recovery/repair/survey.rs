@@ -164,11 +164,14 @@ impl Survey<'_> {
             is_readable &= applied.is_some() || frame.kind == Kind::Padding;
         };
         let found = segments::replay(self.originals, &log, u64::MAX, &mut apply).await?;
-        if state.cancellations.end() > state.replayed.next
-            && self.plan.changes.iter().any(|it| it.path == layout::FORMAT)
-        {
-            // Only this shows that the lost file had this feature.
-            self.originals.io.add_features(FrameFeatures::QUEUE_RESETS);
+        // Only the journal shows that the lost file had these features.
+        if self.plan.changes.iter().any(|it| it.path == layout::FORMAT) {
+            if state.cancellations.end() > state.replayed.next {
+                self.originals.io.add_features(FrameFeatures::QUEUE_RESETS);
+            }
+            if state.has_promoted_jobs() {
+                self.originals.io.add_features(FrameFeatures::PROMOTED_JOBS);
+            }
         }
         let known = segments::needed(&log, &found, 0);
         let mut of_segments = Plan::default();
