@@ -44,6 +44,12 @@ pub(crate) fn json(compact: &impl ToString) -> String {
     text
 }
 
+/// Shows the names of partitions and of Kafka's groups as they are typed, in a text that has them escaped. Characters
+/// that could end a name stay escaped.
+pub(crate) fn readable_names(text: &str) -> String {
+    text.replace("%3A", ":").replace("%23", "#")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

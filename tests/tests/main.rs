@@ -26,6 +26,7 @@ mod http_proxy;
 mod http_released;
 mod import_kcat;
 mod inputs;
+mod job_commands;
 mod kafka_sign_in;
 mod kept_directories;
 mod like_redis;

@@ -1,6 +1,7 @@
 //! The web page, used in a browser as a person uses it, and attacked as another web site would.
 
 mod console;
+mod jobs;
 mod kafka_member;
 mod transactions;
 

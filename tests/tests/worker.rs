@@ -374,3 +374,28 @@ fn the_code_of_the_guide_runs() -> Result<(), HandlerError> {
     }
     Ok(())
 }
+
+#[test]
+fn a_handler_can_fail_a_job_for_good_and_is_told_of_a_timeout() {
+    let shop = Shop::start(&[("timeout-ms", "300"), ("max-deliveries", "2")]);
+    shop.publish(&["rejects", "hangs"]);
+    let (notices, told) = channel();
+    let worker = shop.worker("send").on_notice(move |notice| drop(notices.send(notice.clone())));
+    let stopper = worker.stopper();
+    let running = thread::spawn(|| {
+        worker.run(|job| {
+            if job.value == b"rejects" {
+                return Err(plimsoll_client::Reject::new("no such address").into());
+            }
+            wait_until("told to stop", || job.should_stop());
+            Ok(())
+        })
+    });
+    let step = |offset| shop.client().job(MAILS, plimsoll_client::Position::new(0, offset)).unwrap().remove(0);
+    wait_until("both are dead letters", || [0, 1].iter().all(|offset| step(*offset).reason.is_some()));
+    stopper.stop();
+    running.join().unwrap().unwrap();
+    let ends = [0, 1].map(|offset| (step(offset).deliveries.unwrap(), step(offset).error.unwrap()));
+    assert_eq!(ends, [(1, "no such address".into()), (2, "timed out after 300 ms".into())]);
+    assert_eq!(told.try_iter().filter(|notice| matches!(notice, Notice::TimedOut { offset: 1, .. })).count(), 2);
+}

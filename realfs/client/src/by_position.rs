@@ -5,6 +5,7 @@ use crate::error::Error;
 use crate::jobs::{Failed, reason_word};
 use crate::level::Level;
 use crate::position::{Position, by_partition};
+use crate::queue::is_positive;
 use crate::session::{DEFAULT_TOPIC, Session};
 use crate::transport::Transport;
 use crate::wire::{Batch, Word, first_number, number_and_level};
@@ -54,6 +55,16 @@ requests! {
     /// As `fail`, for a job of any partition. With an empty reason it acts as `abort`.
     fn fail_job(topic: Option<&str>, group: &str, job: Position, delay_ms: u64, reason: &str) -> () {
         ask_at(Request::new("ABORT", topic, group, &[job]).with(&failure(delay_ms, reason)), "ABORTED ", |_| Some(()))
+    }
+
+    /// As `reject`, for a job of any partition.
+    fn reject_job(topic: Option<&str>, group: &str, job: Position, reason: &str) -> () {
+        ask_at(Request::new("REJECT", topic, group, &[job]).with(&[reason_word(reason)]), "REJECTED ", |_| Some(()))
+    }
+
+    /// As `promote`, for a job of any partition.
+    fn promote_job(topic: Option<&str>, group: &str, job: Position) -> bool {
+        ask_at(Request::new("PROMOTE", topic, group, &[job]), "PROMOTED ", is_positive)
     }
 
     /// As `steal`, for a job of any partition.

@@ -1,6 +1,7 @@
 //! Work queues: the broker leases each message to one consumer at a time.
 
 use crate::client::requests;
+use crate::jobs::reason_word;
 use crate::level::Level;
 use crate::place::SeekTo;
 use crate::position::Position;
@@ -44,6 +45,10 @@ pub struct QueueStatus {
     pub scheduled: u64,
     /// Messages that wait for another one of their key.
     pub blocked: u64,
+    /// How long the oldest running job has run, in milliseconds.
+    pub longest_ms: u64,
+    /// The jobs that have run far longer than the others.
+    pub slow: u64,
 }
 
 /// A message that was reserved at least once and is not confirmed.
@@ -62,6 +67,10 @@ pub struct PendingStatus {
     pub state: PendingState,
     /// The last reason that a consumer has given for a failure.
     pub error: Option<String>,
+    /// If a consumer has it: for how many milliseconds. Extending the lease does not change that.
+    pub running_ms: Option<u64>,
+    /// It has run far longer than the other jobs of its queue.
+    pub is_slow: bool,
 }
 
 impl PendingStatus {
@@ -189,6 +198,16 @@ requests! {
         ask("ABORT", topic, &[Word::Name(group), Word::Number(offset), Word::Number(delay_ms)], "ABORTED ", is(offset))
     }
 
+    /// Makes a reserved message a dead letter at once, without retries. When this returns, that survives a power loss.
+    fn reject(topic: Option<&str>, group: &str, offset: u64, reason: &str) -> () {
+        ask("REJECT", topic, &[Word::Name(group), Word::Number(offset), reason_word(reason)], "REJECTED ", is(offset))
+    }
+
+    /// Lets a message run now that is scheduled, or waits for a retry. Returns false if it did not wait for a time.
+    fn promote(topic: Option<&str>, group: &str, offset: u64) -> bool {
+        ask("PROMOTE", topic, &[Word::Name(group), Word::Number(offset)], "PROMOTED ", is_positive)
+    }
+
     /// Extends a lease: it now ends `lease_ms` from now.
     fn extend(topic: Option<&str>, group: &str, offset: u64, lease_ms: u64) -> () {
         ask("EXTEND", topic, &[Word::Name(group), Word::Number(offset), Word::Number(lease_ms)], "EXTENDED ", is(offset))
@@ -216,6 +235,10 @@ requests! {
     }
 }
 
+pub(crate) fn is_positive(rest: &[u8]) -> Option<bool> {
+    first_number(rest).map(|count| count > 0)
+}
+
 /// Accepts a reply that names this offset.
 fn is(offset: u64) -> impl Fn(&[u8]) -> Option<()> {
     move |rest| (parse_number(rest)? == offset).then_some(())
@@ -241,6 +264,8 @@ fn queue(rest: &[u8]) -> Option<QueueStatus> {
         consumers: fields.number("consumers").unwrap_or(0),
         scheduled: fields.number("scheduled").unwrap_or(0),
         blocked: fields.number("blocked").unwrap_or(0),
+        longest_ms: fields.number("longestMs").unwrap_or(0),
+        slow: fields.number("slow").unwrap_or(0),
         paused: fields.get("paused").is_some(),
     })
 }
@@ -254,6 +279,8 @@ fn pending_message(rest: &[u8]) -> Option<PendingStatus> {
         // Older brokers don't say it.
         idle_ms: fields.number("idleMs").unwrap_or(0),
         error: fields.text("error"),
+        running_ms: fields.number("runningMs"),
+        is_slow: fields.get("slow").is_some(),
         state: match fields.get("state")? {
             b"reserved" => PendingState::Reserved {
                 connection: fields.number("connection")?,

@@ -10,7 +10,7 @@ pub mod policy;
 mod slot;
 mod stopper;
 
-pub use delivery::{Delivery, HandlerError};
+pub use delivery::{Delivery, HandlerError, Reject};
 pub use notice::Notice;
 pub use stopper::Stopper;
 
@@ -32,6 +32,9 @@ use std::{fmt, io, panic, thread};
 /// A job can run more than once, so make that harmless. After a lost lease the two runs can overlap.
 /// That holds even with `order=key`, because the worker never interrupts a handler. A restart of the broker ends all
 /// leases. A lost connection ends its own lease, unless you set [`Options::consumer`].
+///
+/// If the queue has a `timeout-ms`, the broker takes a job away after that time. The handler learns that from
+/// [`Delivery::should_stop`], and occupies its slot until it returns. An error of the type [`Reject`] fails a job for good.
 ///
 /// It takes jobs from all partitions of its topic in turn, also from those that are added while it runs.
 ///

@@ -18,7 +18,7 @@ pub(super) use check::damage_in;
 pub(super) use copy::{Copier, Held, Pace, cannot, force_dir, held_in};
 
 use super::connection::Connection;
-use super::failure::{Failure, exit_code, output};
+use super::failure::{Failure, complain, exit_code, output};
 use super::progress::{self, Unit};
 use super::values::bytes;
 use super::verify::offline::{Access, Offline};
@@ -166,6 +166,12 @@ fn make(
         return Err(Failure::Directory(sentence));
     }
     let _lock = lock(dir)?;
+    // The snapshot of a running broker is a folder of its data directory.
+    let root = data.parent().filter(|_| data.ends_with(layout::SNAPSHOT)).unwrap_or(data);
+    if dir.canonicalize().is_ok_and(|dir| root.canonicalize().is_ok_and(|root| dir.starts_with(root))) {
+        let warning = "is inside the data directory, so it is lost with that; choose a place on another disk";
+        complain("backup", format_args!("warning: {} {warning}", dir.display()));
+    }
     for entry in fs::read_dir(dir).map_err(cannot("read", dir))? {
         let path = entry.map_err(cannot("read", dir))?.path();
         let whole = path.with_extension("");

@@ -1,5 +1,6 @@
 //! `plimsoll consume`: prints messages or runs a command for each, for a group or from any offset.
 
+mod begin;
 mod format;
 mod gaps;
 mod logs;
@@ -12,6 +13,7 @@ use super::partitions::in_log;
 use super::place::Place;
 use super::positions::MessageName;
 use super::values;
+use begin::Begin;
 use format::Format;
 use logs::{Log, Logs};
 use plimsoll_client::{Batch, Client, Code, Delivered, Error};
@@ -27,6 +29,8 @@ Examples:
   plimsoll consume --group billing --topic orders --follow --exec ./bill
   plimsoll consume --group billing --count 10 --format json
   plimsoll consume --offset 100 --count 10
+  plimsoll consume --last 10 --follow
+  plimsoll consume --since 15m
 
 With --group, what is not acknowledged is delivered again next time. A message is acknowledged
   with --exec    after the command has ended with exit code 0
@@ -64,6 +68,8 @@ pub(crate) struct Args {
     /// [default: the first message]
     #[arg(long, value_name = "OFFSET")]
     offset: Option<MessageName>,
+    #[command(flatten)]
+    begin: Begin,
     /// Don't stop: wait for new messages, and connect again after a lost connection
     #[arg(long)]
     follow: bool,
@@ -220,12 +226,12 @@ fn round(
     sink: &mut impl Sink,
     left: u64,
     wait: Duration,
-    Log { name: topic, partition, position }: &mut Log,
+    Log { name: topic, partition, position, is_new }: &mut Log,
 ) -> Result<(u64, bool), Failure> {
     let before = match (*position, &args.group) {
         (Some(position), _) => position,
         (None, Some(group)) => first_use::check_group(client, topic, group, !args.no_create).map(|()| 0)?,
-        (None, None) => client.status(Some(topic))?.start,
+        (None, None) => args.begin.offset(client, topic, *is_new)?,
     };
     let position = position.insert(before);
     let batch = request(args, client, topic, left, wait, before)?;

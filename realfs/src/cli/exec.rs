@@ -9,7 +9,9 @@ use super::failure::{Failure, complain};
 use super::signals;
 use memchr::memchr;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use rustix::process::{Pid, PidfdFlags, Signal, kill_process_group, pidfd_open, set_parent_process_death_signal};
+use rustix::process::{
+    Pid, PidfdFlags, Signal, kill_process_group, pidfd_open, set_parent_process_death_signal, test_kill_process_group,
+};
 use std::fmt::Display;
 use std::fs::File;
 use std::io::{self, Read};
@@ -135,6 +137,7 @@ impl Runner {
         loop {
             pause(pidfd.as_ref(), begun.elapsed());
             if let Some(status) = child.try_wait()? {
+                terminated.into_iter().for_each(|since| end_children(pid, since + GRACE));
                 return Ok(status);
             }
             let must_end = tick().is_break() || self.is_hurried();
@@ -147,6 +150,18 @@ impl Runner {
                 _ => {}
             }
         }
+    }
+}
+
+/// The children of a command that was terminated may ignore SIGTERM. No other process gets the number of their group
+/// while one of them lives.
+fn end_children(group: Pid, deadline: Instant) {
+    while test_kill_process_group(group).is_ok() {
+        if Instant::now() >= deadline {
+            let _ = kill_process_group(group, Signal::KILL);
+            return;
+        }
+        thread::sleep(TICK / 10);
     }
 }
 

@@ -65,7 +65,7 @@ pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
         Failure::Bench(sentence) | Failure::Refused(sentence) => (exit::REFUSED, sentence),
         Failure::Interrupted(sentence) => (exit::INTERRUPTED, sentence),
         Failure::Client(error @ (Error::Broker(_) | Error::Diverged { .. })) => {
-            (exit::REFUSED, format!("{error}{}", advice(verb, &error)))
+            (exit::REFUSED, format!("{}{}", crate::escape::readable_names(&error.to_string()), advice(verb, &error)))
         }
         Failure::Usage(sentence) | Failure::Client(Error::Request(sentence)) => (exit::USAGE, sentence),
         Failure::Start(sentence) => (exit::NO_CONNECTION, format!("cannot start a broker: {sentence}")),

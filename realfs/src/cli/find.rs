@@ -58,7 +58,7 @@ pub(crate) struct Args {
 
 /// `7:1200` can be two numbers or a text, so both are looked for.
 #[derive(Clone, Debug)]
-struct WantedId {
+pub(super) struct WantedId {
     text: String,
     hash: Id,
     numbers: Option<Id>,
@@ -71,6 +71,20 @@ fn wanted_id(text: &str) -> Result<WantedId, String> {
     let numbers =
         text.split_once(':').and_then(|(producer, sequence)| Some((producer.parse().ok()?, sequence.parse().ok()?)));
     Ok(WantedId { text: text.to_owned(), hash: id_of_text(text.as_bytes()), numbers })
+}
+
+impl std::str::FromStr for WantedId {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<WantedId, String> {
+        wanted_id(text)
+    }
+}
+
+impl WantedId {
+    pub(super) fn is_of(&self, message: &Message<'_>) -> bool {
+        message.id().is_some_and(|id| id == self.hash || Some(id) == self.numbers)
+    }
 }
 
 /// Finds messages.
@@ -128,7 +142,7 @@ fn find(args: &Args) -> Result<u64, Failure> {
 
 fn is_wanted(args: &Args, message: &Message<'_>) -> bool {
     match (&args.id, &args.key) {
-        (Some(wanted), _) => message.id().is_some_and(|id| id == wanted.hash || Some(id) == wanted.numbers),
+        (Some(wanted), _) => wanted.is_of(message),
         (_, Some(key)) => message.key().is_some_and(|found| *found == *key.as_bytes()),
         (None, None) => unreachable!("one of them is required"),
     }

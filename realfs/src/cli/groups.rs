@@ -101,6 +101,9 @@ fn list(client: &mut Client, listing: &Listing, out: &mut dyn Write) -> Result<(
             Err(error) => return Err(error.into()),
         }
     }
+    if rows.is_empty() && !listing.all {
+        super::hints::tell_of_groups_elsewhere(client, "groups", topic);
+    }
     if listing.shown.json {
         writeln!(out, "{}", escape::json(&rows.iter().map(object).collect::<Value>()))?;
     } else {

@@ -18,7 +18,9 @@ mod first_use;
 mod generate;
 mod groups;
 mod held_back;
+mod hints;
 mod import;
+mod job;
 mod pair;
 mod partitions;
 mod place;
@@ -84,6 +86,7 @@ enum Command {
     Topics(topics::Args),
     Groups(groups::Args),
     Queue(queue::Args),
+    Job(job::Args),
     Seek(seek::Args),
     Transactions(transactions::Args),
     User(user::Args),
@@ -111,7 +114,7 @@ enum Command {
 
 /// The commands as people look for them. What a command does is said in its own file.
 const GROUPS: [(&str, &[&str]); 6] = [
-    ("Publish and consume", &["pub", "consume", "groups", "seek", "queue", "topic"]),
+    ("Publish and consume", &["pub", "consume", "groups", "seek", "queue", "job", "topic"]),
     ("Run a broker", &["serve", "config", "user", "backup", "restore", "switch-over"]),
     ("Look", &["status", "top", "transactions", "find", "export", "import"]),
     ("When something is wrong", &["doctor", "scrub", "verify", "repair", "copy", "set-aside", "dump"]),
@@ -165,6 +168,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> i32 {
         Command::Topics(args) => topics::run(args),
         Command::Groups(args) => groups::run(args),
         Command::Queue(args) => queue::run(args),
+        Command::Job(args) => job::run(args),
         Command::Seek(args) => seek::run(args),
         Command::Transactions(args) => transactions::run(args),
         Command::User(args) => user::run(args),

@@ -4,13 +4,15 @@ mod failed;
 mod list;
 mod paging;
 mod redrive;
+mod run_now;
 mod scheduled;
 mod settings;
 mod terms;
 mod work;
 
 use super::escape;
-use super::failure::{Failure, complain, exit_code, output};
+use super::failure::{Failure, complain, exit_code, output, say};
+use super::hints;
 use super::partitions::{self, Log, needs_positions};
 use super::place::Place;
 use super::positions::MessageName;
@@ -39,7 +41,7 @@ Examples:
   plimsoll queue retry mails --all --topic orders
 
 A work queue is a group that many consumers share. Each message is leased to one of them at a time. `queue create` or the first RESERVE creates it; \
-`plimsoll topic delete TOPIC --group GROUP` deletes it.")]
+`queue delete` deletes it. `plimsoll job` tells what has become of one job.")]
 pub(crate) struct Args {
     #[command(subcommand)]
     verb: Verb,
@@ -56,6 +58,7 @@ enum Verb {
     Pending(PendingArgs),
     Scheduled(scheduled::ListArgs),
     Cancel(scheduled::CancelArgs),
+    Run(run_now::Args),
     Failed(failed::ListArgs),
     /// Give dead letters back, each only to the work queue in which it has failed
     Retry(failed::SettleArgs),
@@ -67,6 +70,19 @@ enum Verb {
     /// Let a paused work queue or group get messages again
     Resume(PauseArgs),
     Redrive(redrive::Args),
+    Delete(DeleteArgs),
+}
+
+/// Delete a work queue with its progress. The messages and the dead letters stay
+#[derive(clap::Args, Debug)]
+struct DeleteArgs {
+    /// The work queue
+    group: String,
+    /// Confirm the deletion
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    at: Place,
 }
 
 /// List messages that were reserved and are not confirmed, with their consumers, the ends of their leases and their last errors
@@ -118,6 +134,8 @@ pub(crate) fn run(args: Args) -> i32 {
         Verb::Settings(args) => exit_code("queue settings", settings::show(&args)),
         Verb::Scheduled(args) => exit_code("queue scheduled", scheduled::list(&args)),
         Verb::Cancel(args) => exit_code_of_each("queue cancel", scheduled::cancel(&args)),
+        Verb::Run(args) => exit_code_of_each("queue run", run_now::run_now(&args)),
+        Verb::Delete(args) => exit_code("queue delete", delete(&args)),
         Verb::Failed(args) => exit_code("queue failed", failed::list(&args)),
         Verb::Retry(args) => exit_code("queue retry", failed::settle(&args, true)),
         Verb::Discard(args) => exit_code("queue discard", failed::settle(&args, false)),
@@ -136,14 +154,15 @@ fn exit_code_of_each(verb: &str, refused: Result<usize, Failure>) -> i32 {
     }
 }
 
-const PENDING: [Column<PendingStatus>; 8] = [
+const PENDING: [Column<PendingStatus>; 9] = [
     ("offset", When::Always, |message| message.offset.to_string()),
     ("deliveries", When::Always, |message| message.deliveries.to_string()),
-    ("state", When::Always, |message| told(&message.state).0.to_owned()),
+    ("state", When::Always, |message| state_word(message).to_owned()),
     ("connection", When::Wide, |message| text(told(&message.state).1.map(|(connection, _)| connection.to_string()))),
     ("peer", When::Always, |message| text(told(&message.state).1.map(|(_, peer)| peer.to_owned()))),
     ("time", When::Always, |message| text(told(&message.state).2.map(time))),
     ("idle", When::Wide, |message| time(message.idle_ms)),
+    ("running", When::IfAny, |message| text(message.running_ms.map(super::time::span))),
     ("error", When::IfAny, |message| text(message.error.clone())),
 ];
 
@@ -153,7 +172,7 @@ fn text(value: Option<String>) -> String {
 
 /// The gist of a long error. That of `queue work` begins with the exit code, and ends with the command's last words. Others say in their
 /// first line what has happened.
-fn brief(error: &str) -> String {
+pub(super) fn brief(error: &str) -> String {
     const HEAD: usize = 13;
     const TAIL: usize = 46;
     let is_of_command = error.starts_with("exit code") || error.starts_with("signal");
@@ -188,6 +207,16 @@ fn pending_in(client: &mut Client, log: &Log, group: &str, from: u64, max: u64) 
     Ok(page)
 }
 
+/// The word that people read. JSON keeps those of the protocol.
+fn state_word(message: &PendingStatus) -> &'static str {
+    match message.state {
+        PendingState::Reserved { .. } => "running",
+        PendingState::Ready { due_ms: 0 } => "ready",
+        PendingState::Ready { .. } => "retrying",
+        PendingState::Dying => "failed",
+    }
+}
+
 /// The name of a state, the consumer as (connection, peer), and in how many milliseconds the state ends.
 fn told(state: &PendingState) -> (&'static str, Option<(u64, &str)>, Option<u64>) {
     match state {
@@ -217,6 +246,7 @@ impl Entry for PendingStatus {
             "peer": holder.map(|(_, peer)| peer),
             "left_ms": ms,
             "idle_ms": self.idle_ms,
+            "running_ms": self.running_ms,
             "error": self.error,
         })
     }
@@ -231,10 +261,31 @@ fn time(ms: u64) -> String {
 }
 
 fn pause(args: &PauseArgs, pauses: bool) -> Result<(), Failure> {
-    args.at.connection.connect()?.with_partitions().pause(Some(&args.at.topic), &args.group, pauses)?;
+    let (mut client, topic) = (args.at.connection.connect()?.with_partitions(), &args.at.topic);
+    if let Err(error) = client.pause(Some(topic), &args.group, pauses) {
+        let queue = hints::queue_of_share_group(&mut client, topic, &args.group);
+        return Err(queue.map_or(error.into(), |queue| hints::is_a_work_queue(&args.group, queue, "name it so")));
+    }
     let mut out = output();
     writeln!(out, "{} {}", escape::text(&args.group), if pauses { "is paused" } else { "gets messages again" })?;
     Ok(out.flush()?)
+}
+
+fn delete(DeleteArgs { group, yes, at }: &DeleteArgs) -> Result<(), Failure> {
+    let (mut client, topic) = (at.connection.connect()?.with_partitions(), &at.topic);
+    // This refuses an ordered group, which the request below would delete too.
+    if let Err(error) = client.pending(Some(topic), group, 0, 1) {
+        hints::tell_of_queues_elsewhere(&mut client, "queue delete", topic, Some(group));
+        return Err(error.into());
+    }
+    if !yes {
+        let own = client.queues(Some(topic))?.into_iter().filter(|queue| queue.group == *group);
+        let jobs: u64 = own.map(|it| it.ready + it.reserved + it.delayed + it.scheduled + it.blocked).sum();
+        let what = format!("this deletes work queue {group} of topic {topic}; jobs that it has not finished: {jobs}");
+        return Err(Failure::Usage(format!("{what}; confirm with --yes")));
+    }
+    client.delete(topic, Some(group))?;
+    say(format_args!("deleted work queue {group} of {topic}"))
 }
 
 /// Ends the leases and delays. Returns how many of the messages had none.

@@ -94,6 +94,13 @@ fn seek(args: &Args) -> Result<(), Failure> {
         )));
     }
     let is_new = is_listed(&mut client, topic, &args.group)? == Some(false);
+    if is_new
+        && !args.create
+        && let Some(queue) = super::hints::queue_of_share_group(&mut client, topic, &args.group)
+    {
+        let advice = "move it with `kafka-share-groups.sh --reset-offsets`";
+        return Err(super::hints::is_a_work_queue(&args.group, queue, advice));
+    }
     // The broker creates a group that it doesn't know. Without this check a typo would be stored as a new group.
     if is_new && !args.create {
         return Err(Failure::Refused(format!(

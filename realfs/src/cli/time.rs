@@ -47,6 +47,16 @@ pub(crate) fn show(ms: i64) -> String {
     }
 }
 
+/// A length of time, in the unit that says enough: `0.4 s`, `45 s`, `6 min`, `3 h`.
+pub(crate) fn span(ms: u64) -> String {
+    match ms / 1000 {
+        0..10 => format!("{}.{} s", ms / 1000, ms % 1000 / 100),
+        seconds @ 10..120 => format!("{seconds} s"),
+        seconds @ 120..7200 => format!("{} min", seconds / 60),
+        seconds => format!("{} h", seconds / 3600),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

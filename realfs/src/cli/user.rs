@@ -3,6 +3,7 @@
 use super::connection::topic_name;
 use super::failure::{Failure, complain, exit_code, output};
 use super::table::Table;
+use crate::escape::readable_names;
 use crate::owner::{Owner, keep_access};
 use crate::server::USERS_BYTES_MAX;
 use crate::{calls, text};
@@ -28,6 +29,8 @@ Examples:
   plimsoll user add shop --users users --publish 'orders,bills.*'
   plimsoll user add biller --users users --consume orders < password
   plimsoll user add anna --users users --manage '*' --consume '*'
+  plimsoll user grant shop --users users --consume refunds
+  plimsoll user revoke shop --users users --publish 'bills.*'
   plimsoll user password shop --users users
   plimsoll user list --users users
   plimsoll user remove shop --users users")]
@@ -40,6 +43,10 @@ pub(crate) struct Args {
 enum Verb {
     /// Add a user, or replace one. The password comes from the terminal, or from the first line of standard input
     Add(AddArgs),
+    /// Give a user more rights, and keep its password and its other rights
+    Grant(RightsArgs),
+    /// Take rights from a user, each written as it was given
+    Revoke(RightsArgs),
     /// Set the password of a user, and keep its rights
     Password(PasswordArgs),
     /// Remove a user
@@ -60,6 +67,26 @@ struct Place {
 struct AddArgs {
     /// Its name: 1 to 100 of A-Z a-z 0-9 . _ -
     name: String,
+    #[command(flatten)]
+    rights: RightFlags,
+    #[command(flatten)]
+    hashing: Hashing,
+    #[command(flatten)]
+    at: Place,
+}
+
+#[derive(clap::Args, Debug)]
+struct RightsArgs {
+    /// The user
+    name: String,
+    #[command(flatten)]
+    rights: RightFlags,
+    #[command(flatten)]
+    at: Place,
+}
+
+#[derive(clap::Args, Debug)]
+struct RightFlags {
     /// Topics to which it may publish
     #[arg(long, value_name = "TOPICS", value_delimiter = ',', value_parser = topic_name)]
     publish: Vec<String>,
@@ -75,10 +102,24 @@ struct AddArgs {
     /// Transactional ids that its Kafka producers may use, written like topics: billing-*
     #[arg(long, value_name = "IDS", value_delimiter = ',')]
     transact: Vec<String>,
-    #[command(flatten)]
-    hashing: Hashing,
-    #[command(flatten)]
-    at: Place,
+}
+
+impl RightFlags {
+    fn rights(&self) -> Result<Rights, Failure> {
+        let mut rights = Rights::default();
+        // The length lets the compiler find a right that has no flag.
+        let given: [(Right, _); Right::ALL.len()] = [
+            (Right::Publish, &self.publish),
+            (Right::Consume, &self.consume),
+            (Right::Manage, &self.manage),
+            (Right::Observe, &self.observe),
+            (Right::Transact, &self.transact),
+        ];
+        for (right, topics) in given {
+            topics.iter().try_for_each(|topics| rights.grant(right, topics)).map_err(Failure::Usage)?;
+        }
+        Ok(rights)
+    }
 }
 
 #[derive(clap::Args, Debug)]
@@ -120,6 +161,8 @@ struct ListArgs {
 pub(crate) fn run(args: Args) -> i32 {
     match args.verb {
         Verb::Add(args) => exit_code("user add", add(&args)),
+        Verb::Grant(args) => exit_code("user grant", change_rights(&args, true)),
+        Verb::Revoke(args) => exit_code("user revoke", change_rights(&args, false)),
         Verb::Password(args) => exit_code("user password", set_password(&args)),
         Verb::Remove(args) => exit_code("user remove", remove(&args)),
         Verb::List(args) => exit_code("user list", list(&args)),
@@ -127,23 +170,12 @@ pub(crate) fn run(args: Args) -> i32 {
 }
 
 fn add(args: &AddArgs) -> Result<(), Failure> {
-    let AddArgs { name, publish, consume, manage, observe, transact, hashing, at } = args;
+    let AddArgs { name, rights, hashing, at } = args;
     if !is_user_name(name) {
         let name = name.escape_debug();
         return Err(Failure::Usage(format!("'{name}' can't be a user: a name is 1 to 100 of A-Z a-z 0-9 . _ -")));
     }
-    let mut rights = Rights::default();
-    // The length lets the compiler find a right that has no flag.
-    let given: [(Right, _); Right::ALL.len()] = [
-        (Right::Publish, publish),
-        (Right::Consume, consume),
-        (Right::Manage, manage),
-        (Right::Observe, observe),
-        (Right::Transact, transact),
-    ];
-    for (right, topics) in given {
-        topics.iter().try_for_each(|topics| rights.grant(right, topics)).map_err(Failure::Usage)?;
-    }
+    let rights = rights.rights()?;
     let password = password(name)?;
     let user = User { name: name.clone(), hash: hash(&password)?, rights };
     let lost = lost_rights(&at.users, &user).unwrap_or_default();
@@ -152,6 +184,47 @@ fn add(args: &AddArgs) -> Result<(), Failure> {
         complain("user add", format_args!("warning: {name} no longer has {lost}; name all rights that it should keep"));
     }
     tell(&at.users, name, if was_there { "changed" } else { "added" })
+}
+
+/// Each right with one of its topics, as the file has them: `("publish", "orders")`.
+fn entries(rights: &Rights) -> Vec<(String, String)> {
+    let shown = rights.show();
+    let words = shown.split(' ').filter_map(|word| word.split_once('='));
+    words.flat_map(|(right, topics)| topics.split(',').map(move |it| (right.to_owned(), it.to_owned()))).collect()
+}
+
+fn change_rights(RightsArgs { name, rights, at }: &RightsArgs, grants: bool) -> Result<(), Failure> {
+    let named = entries(&rights.rights()?);
+    if named.is_empty() {
+        return Err(Failure::Usage("name a right, such as --consume orders".to_owned()));
+    }
+    check_user(&at.users, name)?;
+    let mut left = Rights::default();
+    change(&at.users, name, |users| {
+        let user = User::clone(users.get(name).ok_or_else(|| no_user(&at.users, name))?);
+        let mut all = entries(&user.rights);
+        if let Some((right, topics)) = named.iter().find(|entry| !grants && !all.contains(entry)) {
+            let (topics, has) = (readable_names(topics), readable_names(&user.rights.show()));
+            return Err(Failure::Refused(format!(
+                "{name} has no right {right}={topics}, only {has}; nothing was changed"
+            )));
+        }
+        all.retain(|entry| !named.contains(entry));
+        for (word, topics) in all.iter().chain(named.iter().filter(|_| grants)) {
+            left.grant(right_named(word), topics).map_err(Failure::Usage)?;
+        }
+        users.insert(User { rights: left.clone(), ..user });
+        Ok(())
+    })?;
+    for (word, topics) in named.iter().filter(|(word, topics)| !grants && left.permit(right_named(word), topics)) {
+        let topics = readable_names(topics);
+        complain("user revoke", format_args!("warning: another right of {name} still includes {word}={topics}"));
+    }
+    tell(&at.users, name, "changed")
+}
+
+fn right_named(word: &str) -> Right {
+    Right::ALL.iter().find(|(_, name)| *name == word).expect("the rights have shown it").0
 }
 
 fn set_password(PasswordArgs { name, hashing, at }: &PasswordArgs) -> Result<(), Failure> {
@@ -228,7 +301,7 @@ fn list(args: &ListArgs) -> Result<(), Failure> {
         let mut table = Table::new(&["user", "rights", "scram"]);
         for user in users.iter() {
             let scram = if users.has_scram(&user.name) { "yes" } else { "no" };
-            table.row([user.name.clone(), user.rights.show(), scram.to_owned()]);
+            table.row([user.name.clone(), readable_names(&user.rights.show()), scram.to_owned()]);
         }
         table.print(&mut out)?;
     }

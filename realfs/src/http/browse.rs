@@ -5,8 +5,10 @@
 
 use super::answer::{Asked, Refusal};
 use super::messages::{self, FOUND_MAX, SEARCHING};
+use super::search::Filter;
 use super::{Gateway, body};
 use plimsoll_client::{Client, Code, Delivered, Error, Partition};
+use plimsoll_core::engine::format::producers::id_of_text;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BinaryHeap, VecDeque};
@@ -32,8 +34,12 @@ struct Search {
     /// Only messages that were accepted at this time or later, in milliseconds since 1970.
     time_ms: Option<i64>,
     key: Option<String>,
-    /// A part of the value.
+    /// A part of the value, the key or the headers.
     text: Option<String>,
+    #[serde(default)]
+    ignore_case: bool,
+    /// Only messages that have this as their id or their key.
+    job: Option<String>,
     max: Option<usize>,
 }
 
@@ -44,7 +50,7 @@ pub(super) fn list(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
     let max = search.max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX);
     let mut partitions = client.partition_list(&search.topic)?;
     partitions.retain(|partition| search.covers(partition));
-    let is_filtered = search.key.is_some() || search.text.is_some();
+    let is_filtered = search.key.is_some() || search.text.is_some() || search.job.is_some();
     let batch_size = if is_filtered { READ_AHEAD } else { max }.div_ceil(partitions.len().max(1)) as u64;
 
     let (mut readers, mut found) = (Vec::new(), Vec::new());
@@ -162,7 +168,9 @@ impl LogReader<'_> {
 
     /// The unread messages of one reply, and the offset after that reply, which is above `from`.
     fn read(&self, client: &mut Client, from: u64, max: u64) -> Result<(Vec<Entry>, u64), Error> {
-        let Search { key, text, newest_first, .. } = self.search;
+        let Search { key, text, ignore_case, job, newest_first, .. } = self.search;
+        let filter = Filter::new(key.as_deref(), text.as_deref(), *ignore_case);
+        let job = job.as_ref().map(|name| (Filter::new(Some(name), None, false), id_of_text(name.as_bytes())));
         // The reply is empty if the rest of the log is not visible yet.
         let (mut entries, mut next) = (Vec::new(), self.unread.end);
         for delivered in client.read(Some(&self.partition.name), from, max, true)?.iter() {
@@ -174,7 +182,8 @@ impl LogReader<'_> {
                     entries.push(Entry {
                         offset: message.offset,
                         priority: if *newest_first { time_ms } else { time_ms.saturating_neg() },
-                        is_match: messages::has(&message, key.as_deref(), text.as_deref()),
+                        is_match: filter.matches(&message)
+                            && job.as_ref().is_none_or(|(key, id)| key.matches(&message) || message.id() == Some(*id)),
                     });
                 }
             }

@@ -4,10 +4,12 @@ use super::answer::{Asked, Done, Refusal};
 use super::api::{Scope, Targets};
 use super::messages::{self, FOUND_MAX, SEARCHING};
 use super::page_call::PageCall;
+use super::search::Filter;
 use super::{Gateway, body};
-use crate::clock;
+use crate::{clock, job_steps};
 use plimsoll_client::{Client, Code, Delivered, Error, PendingState, PendingStatus, Waiting};
 use plimsoll_core::engine::effect::FieldValue;
+use plimsoll_core::engine::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::Instant;
@@ -33,6 +35,8 @@ struct Search {
     from: u64,
     key: Option<String>,
     text: Option<String>,
+    #[serde(default)]
+    ignore_case: bool,
     max: Option<usize>,
 }
 
@@ -93,7 +97,8 @@ impl Search {
     fn message(&self, client: &mut Client, offset: u64) -> Result<Option<Value>, Error> {
         Ok(client.read(Some(&self.topic), offset, 1, true)?.iter().find_map(|delivered| match delivered {
             Delivered::Message(message) if message.offset == offset => {
-                messages::has(&message, self.key.as_deref(), self.text.as_deref())
+                Filter::new(self.key.as_deref(), self.text.as_deref(), self.ignore_case)
+                    .matches(&message)
                     .then(|| messages::shown(&message, false))
             }
             _ => None,
@@ -117,7 +122,10 @@ fn delivered(job: &PendingStatus) -> (Tab, Job) {
         PendingState::Ready { .. } => Tab::Scheduled,
         PendingState::Reserved { .. } | PendingState::Dying => Tab::Running,
     };
-    (tab, (job.offset, shown(job)))
+    let mut row = shown(job);
+    (row["running_ms"], row["slow"], row["error"]) =
+        (job.running_ms.into(), job.is_slow.into(), job.error.clone().into());
+    (tab, (job.offset, row))
 }
 
 /// A job that was delivered and is not confirmed. `ms` is the time until its lease or its delay ends.
@@ -133,7 +141,60 @@ pub(super) fn shown(job: &PendingStatus) -> Value {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct ToCancel {
+struct JobName {
+    topic: String,
+    position: Option<String>,
+    id: Option<String>,
+}
+
+/// `/api/job`: what has become of one job.
+pub(super) fn steps(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
+    let JobName { topic, position, id } = body::parse(&asked.body)?;
+    let mut client = gateway.access.connect(&asked.caller)?;
+    let steps = match (position.map(|text| text.parse()), id) {
+        (Some(Ok(position)), None) => client.job(Some(&topic), position)?,
+        (None, Some(id)) => client.job_with_id(Some(&topic), &id)?,
+        _ => return Err(Refusal::invalid("position", "write a position such as 0:17, or give an id")),
+    };
+    Ok(json!({ "steps": steps.iter().map(job_steps::object).collect::<Value>() }))
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct QueueName {
+    topic: String,
+    queue: String,
+}
+
+/// `/api/queue`: its settings, each under the name of its flag.
+pub(super) fn describe_queue(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
+    let QueueName { topic, queue } = body::parse(&asked.body)?;
+    let held = gateway.access.connect(&asked.caller)?.configure(Some(&topic), &queue, &[])?;
+    let shown = |row: &QueueDefinition| {
+        let value = held.iter().find(|(name, _)| name == row.name).map_or("0", |(_, value)| value);
+        json!({ "name": row.flag, "value": value, "is_time": row.name.ends_with("-ms"), "help": row.help })
+    };
+    Ok(json!({ "settings": QUEUE_SETTINGS.iter().map(shown).collect::<Value>() }))
+}
+
+/// Lets jobs run now that wait for a time.
+pub(super) fn promote(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
+    let ChosenJobs { topic, queue, offsets } = body::parse(&asked.body)?;
+    let (mut client, mut promoted) = (gateway.access.connect(&asked.caller)?, 0);
+    for offset in offsets {
+        promoted += u64::from(client.promote(Some(&topic), &queue, offset)?);
+    }
+    let told = vec![
+        ("topic", FieldValue::Text(topic)),
+        ("queue", FieldValue::Text(queue)),
+        ("promoted", FieldValue::Number(promoted)),
+    ];
+    Ok(Done { answer: json!({ "promoted": promoted }), told })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ChosenJobs {
     topic: String,
     queue: String,
     offsets: Vec<u64>,
@@ -141,7 +202,7 @@ struct ToCancel {
 
 /// Takes jobs that no consumer has out of a work queue.
 pub(super) async fn cancel(call: PageCall) -> Result<Done, Refusal> {
-    let ToCancel { topic, queue, offsets } = call.body()?;
+    let ChosenJobs { topic, queue, offsets } = call.body()?;
     let cancelled = call.actions().cancel(Scope::OneLog, &topic, &queue, &Targets::Offsets(offsets)).await?;
     Ok(Done {
         answer: json!({ "cancelled": cancelled }),

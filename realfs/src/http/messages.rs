@@ -4,6 +4,7 @@
 //! and can stop.
 
 use super::answer::{Asked, Refusal};
+use super::search::Filter;
 use super::{Gateway, body};
 use plimsoll_client::{Delivered, Message};
 use serde::Deserialize;
@@ -30,7 +31,7 @@ struct Search {
     time_ms: Option<i64>,
     /// Only messages with this key.
     key: Option<String>,
-    /// Only messages with this text in the value.
+    /// Only messages with this text in the value, the key or the headers.
     text: Option<String>,
     /// At most this many messages.
     max: Option<usize>,
@@ -53,6 +54,7 @@ pub(super) fn search(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal>
     let first = from.clamp(status.start, status.durable);
     let max = search.max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX);
     let is_search = search.key.is_some() || search.text.is_some();
+    let filter = Filter::new(search.key.as_deref(), search.text.as_deref(), false);
     let (mut next, mut found) = (first, Vec::new());
     while next < status.durable && found.len() < max && begun.elapsed() < SEARCHING {
         let before = next;
@@ -61,7 +63,7 @@ pub(super) fn search(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal>
             match delivered {
                 Delivered::Message(message) => {
                     next = message.offset + 1;
-                    if has(&message, search.key.as_deref(), search.text.as_deref()) {
+                    if filter.matches(&message) {
                         found.push(shown(&message, search.whole));
                     }
                 }
@@ -78,17 +80,11 @@ pub(super) fn search(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal>
     Ok(json!({ "messages": found, "first": first, "next": next, "start": status.start, "durable": status.durable }))
 }
 
-/// Whether a message has this key, and this text in its value.
-pub(super) fn has(message: &Message<'_>, key: Option<&str>, text: Option<&str>) -> bool {
-    key.is_none_or(|key| message.key().is_some_and(|found| *found == *key.as_bytes()))
-        && text.is_none_or(|text| memchr::memmem::find(message.value, text.as_bytes()).is_some())
-}
-
 pub(super) fn shown(message: &Message<'_>, whole: bool) -> Value {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let bytes = if whole { message.value.len() } else { message.value.len().min(SHOWN_BYTES) };
     let headers: Vec<_> = message.decoded_headers().map(|(name, value)| (text(&name), text(&value))).collect();
-    json!({
+    let mut shown = json!({
         "offset": message.offset,
         "time_ms": message.time_ms(),
         "key": message.key().map(|key| text(&key)),
@@ -97,5 +93,15 @@ pub(super) fn shown(message: &Message<'_>, whole: bool) -> Value {
         "tombstone": message.nulls().value,
         "null_headers": message.nulls().headers,
         "bytes": message.value.len(),
-    })
+    });
+    if is_binary(message.value) {
+        shown["hex"] =
+            message.value[..bytes].iter().fold(String::new(), |hex, byte| hex + &format!("{byte:02x}")).into();
+    }
+    shown
+}
+
+/// Whether a value can't be read as text. Escape sequences of terminals are text.
+fn is_binary(value: &[u8]) -> bool {
+    str::from_utf8(value).is_err() || value.iter().any(|byte| matches!(byte, 0..=6 | 14..=26 | 28..=31))
 }

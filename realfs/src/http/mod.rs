@@ -48,6 +48,7 @@ mod page_call;
 mod process;
 mod prometheus;
 mod routes;
+mod search;
 mod server;
 mod standby;
 mod status;

@@ -32,6 +32,7 @@ const SCRIPTS: &[(&str, &str)] = &[
     ("/group.js", include_str!("page/group.js")),
     ("/group-actions.js", include_str!("page/group-actions.js")),
     ("/groups.js", include_str!("page/groups.js")),
+    ("/job.js", include_str!("page/job.js")),
     ("/list.js", include_str!("page/list.js")),
     ("/messages.js", include_str!("page/messages.js")),
     ("/overview.js", include_str!("page/overview.js")),
@@ -66,6 +67,9 @@ pub(super) fn router(gateway: Gateway) -> Router {
         .route("/api/messages", answers(messages::search))
         .route("/api/history", answers(history))
         .route("/api/jobs", answers(jobs::list))
+        .route("/api/job", answers(jobs::steps))
+        .route("/api/queue", answers(jobs::describe_queue))
+        .route("/api/promote", changes(jobs::promote))
         .route("/api/failed", api_answers(failed::list))
         .route("/api/count-failed", api_answers(failed::count))
         .route("/api/retry-failed", api_changes(|call| failed::settle(call, Settlement::Retry)))

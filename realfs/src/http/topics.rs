@@ -37,6 +37,8 @@ pub(super) async fn settings(call: PageCall) -> Result<Value, Refusal> {
         let row = definition(&name)?;
         settings.push(json!({
             "name": name,
+            // Two settings share the flag `--flush`.
+            "label": if row.flag == "flush" { row.name } else { row.flag },
             "value": value.parse().map(|number| row.unit.show(number)).unwrap_or(value),
             "origin": origin,
             "help": row.help,

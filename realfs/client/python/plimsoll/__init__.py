@@ -13,11 +13,12 @@
 from ._arguments import NULL
 from ._asynchronous import AsyncClient
 from ._client import Client
-from ._errors import CannotConnect, ConnectionLost, Diverged, LevelNotReached, PlimsollError, Refused, Unpublished
-from ._jobs import Pending, Waiting
+from ._errors import CannotConnect, ConnectionLost, Diverged, LevelNotReached, PlimsollError, Refused, Reject, Unpublished
+from ._jobs import JobStep, Pending, Waiting
 from ._kafka_transactions import KafkaTransaction, KafkaTransactionPartition
 from ._position import Position
 from ._protocol import Gap, Level, Message, Publication, Published
+from ._slot import should_stop
 from ._transaction import Committed, Transaction
 from ._worker import AsyncWorker, Worker
 
@@ -31,6 +32,7 @@ __all__ = [
     "ConnectionLost",
     "Diverged",
     "Gap",
+    "JobStep",
     "KafkaTransaction",
     "KafkaTransactionPartition",
     "Level",
@@ -42,8 +44,10 @@ __all__ = [
     "Publication",
     "Published",
     "Refused",
+    "Reject",
     "Transaction",
     "Unpublished",
     "Waiting",
     "Worker",
+    "should_stop",
 ]

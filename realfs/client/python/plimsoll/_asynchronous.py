@@ -11,7 +11,7 @@ from . import _kafka_transactions as kafka_transactions
 from . import _partitions as partitions
 from . import _requests as requests
 from ._base import BaseClient
-from ._jobs import Job, Page, Pending, Selection, Waiting, cancel, discard, retry
+from ._jobs import Job, JobStep, Page, Pending, Selection, Waiting, cancel, discard, job_steps, retry
 from ._kafka_transactions import KafkaTransaction
 from ._outcomes import AsyncOutcomes
 from ._position import Location, Position
@@ -188,6 +188,22 @@ class AsyncClient(BaseClient[TaskDriver]):
         The broker keeps 1,024 bytes of the reason, for `pending` and for the dead letter.
         """
         return await self._ask(requests.abort(topic, queue, offset, delay_ms, reason))
+
+    async def reject(
+        self, queue: str, offset: Location, *, topic: str | None = None, reason: str | None = None
+    ) -> None:
+        """As `Client.reject`."""
+        return await self._ask(requests.reject(topic, queue, offset, reason))
+
+    async def promote(self, queue: str, offset: Location, *, topic: str | None = None) -> bool:
+        """As `Client.promote`."""
+        return await self._ask(requests.promote(topic, queue, offset))
+
+    async def job(
+        self, job: Job | str | int | None = None, *, id: str | None = None, topic: str | None = None
+    ) -> list[JobStep]:
+        """As `Client.job`."""
+        return await self._ask(job_steps(topic, job, id))
 
     async def extend(self, queue: str, offset: Location, lease_ms: Lease, *, topic: str | None = None) -> None:
         """Keeps a reserved message for so long from now on."""

@@ -11,7 +11,7 @@ from . import _kafka_transactions as kafka_transactions
 from . import _partitions as partitions
 from . import _requests as requests
 from ._base import BaseClient
-from ._jobs import Job, Page, Pending, Selection, Waiting, cancel, discard, retry
+from ._jobs import Job, JobStep, Page, Pending, Selection, Waiting, cancel, discard, job_steps, retry
 from ._kafka_transactions import KafkaTransaction
 from ._outcomes import Outcomes
 from ._position import Location, Position
@@ -266,6 +266,25 @@ class Client(BaseClient[ThreadDriver]):
         The broker keeps 1,024 bytes of the reason, for `pending` and for the dead letter.
         """
         return self._ask(requests.abort(topic, queue, offset, delay_ms, reason))
+
+    def reject(
+        self, queue: str, offset: Location, *, topic: str | None = None, reason: str | None = None
+    ) -> None:
+        """Makes a reserved message a dead letter at once, without retries. That survives a power loss."""
+        return self._ask(requests.reject(topic, queue, offset, reason))
+
+    def promote(self, queue: str, offset: Location, *, topic: str | None = None) -> bool:
+        """Lets a job run now that is scheduled, or waits for a retry. `False`: it did not wait for a time."""
+        return self._ask(requests.promote(topic, queue, offset))
+
+    def job(
+        self, job: Job | str | int | None = None, *, id: str | None = None, topic: str | None = None
+    ) -> list[JobStep]:
+        """What has become of a job, queue by queue. Pass what `publish` has returned, its position, or its `id`.
+
+        For an id that the topic no longer remembers, the list is empty.
+        """
+        return self._ask(job_steps(topic, job, id))
 
     def extend(self, queue: str, offset: Location, lease_ms: Lease, *, topic: str | None = None) -> None:
         """Keeps a reserved message for so long from now on."""

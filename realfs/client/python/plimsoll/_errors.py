@@ -19,6 +19,10 @@ def _restore(kind: type[PlimsollError], args: tuple[Any, ...]) -> PlimsollError:
     return kind.__new__(kind, *args)
 
 
+class Reject(Exception):
+    """A worker's handler raises this to fail its job for good. The job becomes a dead letter without retries."""
+
+
 class CannotConnect(PlimsollError):
     """No connection could be made. Nothing was sent."""
 

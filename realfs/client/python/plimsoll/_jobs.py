@@ -50,9 +50,42 @@ class Pending(Located):
     partition: int | None = field(default=None, repr=False)
     """As in `Published`."""
     _log: str | None = field(default=None, repr=False, compare=False)
+    running_ms: int | None = field(default=None, repr=False, compare=False)
+    """If it is reserved: how long its consumer has had it."""
 
     def _locate(self) -> tuple[Log, int]:
         return Log(self.partition, self._log), self.offset
+
+
+@dataclass(frozen=True)
+class JobStep:
+    """What has become of one message of a job in one work queue. The retry of a failed job is its next step."""
+
+    position: Position
+    queue: str
+    state: str
+    """`scheduled`, `blocked`, `ready`, `running`, `retrying`, `done`, `cancelled`, `failed`, `skipped` or `unknown`."""
+    is_paused: bool
+    """Whether the queue is paused."""
+    time_ms: int | None
+    """When it was published, in milliseconds since 1970. `None`: it is no longer in the log."""
+    at_ms: int | None
+    """When it is due if it is scheduled, or when it has failed."""
+    deliveries: int | None
+    worker: str | None
+    """If it is running: the address or the name of the consumer."""
+    running_ms: int | None
+    is_slow: bool
+    """It has run far longer than the other jobs of its queue."""
+    due_ms: int | None
+    """If it is retrying: the rest of the delay."""
+    error: str | None
+    reason: str | None
+    """If it has failed: the header `dead-reason` of its dead letter."""
+    is_settled: bool
+    """Its dead letter was retried or discarded."""
+    retry: Position | None
+    """The position of its retry, while the topic remembers that."""
 
 
 class FailedJob(Message):
@@ -88,6 +121,19 @@ def waiting(topic: str | None, queue: str, kind: str, first: int, max: int) -> R
 
 def pending(topic: str | None, queue: str, first: int, max: int) -> Request[list[Pending]]:
     return ask_list("PENDING", topic, [_queue(queue), *_page(first, max)], "PENDING ", _pending)
+
+
+def job_steps(topic: str | None, job: Job | str | int | None, id: str | None) -> Request[list[JobStep]]:
+    if (job is None) == (id is None):
+        raise ValueError("name the job either by its position or with id=")
+    if id is not None:
+        # Every byte is encoded, so that a text such as 7:12 is not taken for two numbers.
+        name = "id=" + "".join(f"%{byte:02X}" for byte in check.data("id", id))
+    elif isinstance(job, int):
+        name = str(check.integer("job", job))
+    else:
+        name = str(_job_name(job))
+    return ask_list("JOB", topic, [name], "JOB ", _step)
 
 
 def cancel(topic: str | None, queue: str, offsets: Sequence[Location]) -> list[Request[int]]:
@@ -195,4 +241,27 @@ def _pending(text: str) -> Pending:
         left_ms=_number(found.get("leftMs")),
         due_ms=_number(found.get("dueMs")),
         partition=_number(found.get("partition")),
+        running_ms=_number(found.get("runningMs")),
+    )
+
+
+def _step(text: str) -> JobStep:
+    found = fields(text)
+    partition, retry = int(found["partition"]), _number(found.get("retry"))
+    return JobStep(
+        position=Position(partition, int(found["offset"])),
+        queue=found["queue"],
+        state=found["state"],
+        is_paused="paused" in found,
+        time_ms=_number(found.get("time")),
+        at_ms=_number(found.get("at")),
+        deliveries=_number(found.get("deliveries") or None),
+        worker=found.get("peer"),
+        running_ms=_number(found.get("runningMs")),
+        is_slow="slow" in found,
+        due_ms=_number(found.get("dueMs")),
+        error=found.get("error"),
+        reason=found.get("reason"),
+        is_settled=found.get("letter") == "closed",
+        retry=None if retry is None else Position(partition, retry),
     )

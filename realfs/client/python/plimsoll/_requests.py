@@ -212,6 +212,14 @@ def abort(topic: str | None, queue: str, offset: Location, delay_ms: int, reason
     return _ask_about("ABORT", _group(topic, queue), locate(offset), words, "ABORTED ", lambda _: None)
 
 
+def reject(topic: str | None, queue: str, offset: Location, reason: str | None) -> Request[None]:
+    return _ask_about("REJECT", _group(topic, queue), locate(offset), _reason(reason), "REJECTED ", lambda _: None)
+
+
+def promote(topic: str | None, queue: str, offset: Location) -> Request[bool]:
+    return _ask_about("PROMOTE", _group(topic, queue), locate(offset), [], "PROMOTED ", lambda text: _number(text) > 0)
+
+
 def _reason(reason: str | None) -> list[str]:
     if reason is None:
         return []

@@ -69,6 +69,8 @@ class Session:
             try:
                 return (yield from self.result(call))
             except Refused as refused:
+                if refused.code == "BAD_NAME" and not self._options.partitions:
+                    refused.args = (f"{refused}; to use all partitions of a topic, create the client with partitions=True",)
                 if refused.code != "STARTING" or time.monotonic() > deadline:
                     raise
             except BaseException:

@@ -7,18 +7,20 @@ from __future__ import annotations
 
 import asyncio
 import math
+import threading
 import time
 import traceback
 from collections import Counter
 from collections.abc import Awaitable, Coroutine
 from contextlib import suppress
+from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
 from typing import Any, Callable, Union
 
 from ._asynchronous import AsyncClient
 from ._connection import Options
 from ._connector import is_permanent
-from ._errors import CannotConnect, ConnectionLost, PlimsollError, Refused
+from ._errors import CannotConnect, ConnectionLost, PlimsollError, Refused, Reject
 from ._levels import log
 from ._protocol import Gap, Group, Message
 from ._requests import REASON_BYTES, configure, create_queue, partitions, queues
@@ -49,6 +51,20 @@ UNREADABLE = frozenset({"CORRUPT", "NO_TOPIC"})
 FULL = frozenset({"DISK_FULL", "OVER_CAPACITY", "OVER_MEMORY", "QUEUE_FULL"})
 NOT_ABOUT_RESULTS = FULL | {"HALTED", "NOT_RESERVED", "STARTING", "STOPPING", "TOO_MANY_CONNECTIONS"}
 """Any other refusal of a commit fails the job."""
+AFTER_TIMEOUT = 0.05
+"""The broker may notice a timeout a little earlier or later than the worker."""
+
+_loss: ContextVar[threading.Event] = ContextVar("plimsoll_loss")
+
+
+def should_stop() -> bool:
+    """In a worker's handler: whether the worker no longer has the job, because of the queue's timeout or a lost lease.
+
+    The handler's result is ignored then. A thread can't be stopped, so a handler that may take long should ask this now
+    and then, and return.
+    """
+    loss = _loss.get(None)
+    return loss is not None and loss.is_set()
 
 
 @dataclass
@@ -60,6 +76,8 @@ class Shared:
     lease_ms: int | None
     creates_queue: bool
     settings: dict[str, str]
+    can_cancel: bool = False
+    """The handlers are tasks, and not threads."""
     read_at: float = -math.inf
     is_stopping: bool = False
     is_failing: bool = False
@@ -95,6 +113,9 @@ class Slot:
         self._client._reset()
         self._lease_ms = 0
         self._lease_end = 0.0
+        self._deadline = math.inf
+        """When the timeout of the queue ends the job."""
+        self._has_timed_out = False
 
     async def run(self) -> None:
         try:
@@ -210,17 +231,30 @@ class Slot:
     async def _work(self, job: Message) -> bool:
         """Whether the job was confirmed or given back."""
         client, queue, topic = self._client, self._shared.queue, self._shared.topic
+        timeout_ms = int(self._shared.settings.get("timeout-ms", 0)) or math.inf
+        self._deadline, self._has_timed_out = time.monotonic() + timeout_ms / 1000, False
+        loss = threading.Event()
+        _loss.set(loss)
         running, has_lease = asyncio.create_task(self._attempt(job)), True
         try:
-            while has_lease and not (await asyncio.wait([running], timeout=self._lease_ms / 3000))[0]:
+            while has_lease and not (await asyncio.wait([running], timeout=self._until_extension()))[0]:
                 has_lease = await self._tell(job, lambda: client.extend(queue, job, self._lease_ms, topic=topic))
                 self._begin_lease()
+            if not has_lease:
+                loss.set()
+            if self._has_timed_out and self._shared.can_cancel:
+                running.cancel()
             await asyncio.wait([running])
         finally:
             # Only a slot that is cancelled has a handler that still runs.
             running.cancel()
             await asyncio.wait([running])
         result = running.result()
+        if self._has_timed_out:
+            return False
+        if isinstance(result, Reject):
+            self._log_failure(job, result)
+            return has_lease and await self._tell(job, lambda: self._reject(job, str(result)))
         if isinstance(result, BaseException):
             self._log_failure(job, result)
             return has_lease and await self._tell(job, lambda: self._abort(job, _describe(result)))
@@ -228,6 +262,20 @@ class Slot:
             return has_lease and await self._tell(job, lambda: client.confirm(queue, job, topic=topic))
         transaction = result.confirm(queue, job, topic=topic)
         return has_lease and await self._tell(job, lambda: self._commit(job, transaction))
+
+    def _until_extension(self) -> float:
+        """There is one at the deadline, and more after it, because the broker decides and the timeout may have changed."""
+        return min(self._lease_ms / 3000, max(abs(self._deadline - time.monotonic()), AFTER_TIMEOUT))
+
+    async def _reject(self, job: Message, reason: str) -> None:
+        try:
+            await self._client.reject(self._shared.queue, job, topic=self._shared.topic, reason=reason)
+        except Refused as refused:
+            # The broker is too old, or the job is a dead letter already.
+            if refused.code != "BAD_REQUEST":
+                raise
+            log.warning("%s: job %s is retried: %s", self._shared, _name(job, job.offset), refused)
+            await self._abort(job, reason)
 
     async def _commit(self, job: Message, transaction: Transaction) -> None:
         """Safe to repeat without an id, because the broker publishes only while this slot holds the job (P21).
@@ -265,6 +313,13 @@ class Slot:
                 await request()
                 return True
             except PlimsollError as error:
+                is_taken = isinstance(error, Refused) and error.code == "NOT_RESERVED"
+                if is_taken and time.monotonic() + AFTER_TIMEOUT >= self._deadline:
+                    self._has_timed_out = True
+                    can_cancel = self._shared.can_cancel
+                    what = "its task is cancelled" if can_cancel else "its thread can't be stopped: see should_stop"
+                    log.error("%s: job %s has timed out; %s", self._shared, name, what)
+                    return False
                 # Without a name, the lease ends with the connection.
                 may_have_lease = error.code != "NOT_RESERVED" if isinstance(error, Refused) else self._has_name
                 deadline = min(self._lease_end, begun + PATIENCE_AT_STOP if self._shared.is_stopping else math.inf)

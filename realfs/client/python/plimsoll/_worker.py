@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextvars
 import inspect
 import secrets
 from collections.abc import Awaitable
@@ -50,6 +51,7 @@ class BaseWorker(Generic[Result]):
         self._concurrency = check.integer("concurrency", concurrency, 1, 10_000)
         lease_ms = None if lease_ms is None else check.integer("lease_ms", lease_ms, 1)
         self._shared = Shared(topic_name(topic), check.name("queue", queue), lease_ms, create_queue, {})
+        self._shared.can_cancel = isinstance(self, AsyncWorker)
         self._commits_results = False
         self._has_ignored_results = False
 
@@ -94,6 +96,9 @@ class Worker(BaseWorker[object]):
     A failed job keeps the end of its traceback, and is retried after the queue's `retry-ms`. Without that setting the
     delay is 1 s, and doubles up to a minute. The worker logs lost connections, lost leases and removed jobs. It never
     interrupts the handler, so two runs of a job can overlap.
+
+    A handler that raises `Reject` fails its job for good. If the queue has a `timeout-ms`, the broker takes a job away
+    after that time. The handler learns that from `should_stop`, and occupies its thread until it returns.
     """
 
     def run(self, *, signals: bool = True) -> None:
@@ -111,7 +116,7 @@ class Worker(BaseWorker[object]):
         threads = ThreadPoolExecutor(self._concurrency, "plimsoll-worker")
 
         async def attempt(job: Message) -> HandlerResult:
-            return await asyncio.wrap_future(threads.submit(self._attempt, job))
+            return await asyncio.wrap_future(threads.submit(contextvars.copy_context().run, self._attempt, job))
 
         try:
             # Threads run only the handlers. One event loop does the rest for all of them, so a busy handler can't hold up its own lease.
@@ -141,7 +146,10 @@ class Worker(BaseWorker[object]):
 
 
 class AsyncWorker(BaseWorker[Awaitable[object]]):
-    """As `Worker`, with an async handler in `concurrency` tasks. A handler that blocks the event loop keeps leases from being extended."""
+    """As `Worker`, with an async handler in `concurrency` tasks. A handler that blocks the event loop keeps leases from being extended.
+
+    A handler whose job times out is cancelled.
+    """
 
     async def run(self, *, signals: bool = True) -> None:
         """As `Worker.run`. Cancelling it cancels the handlers, and their jobs are delivered again."""

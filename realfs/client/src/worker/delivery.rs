@@ -3,9 +3,43 @@
 use crate::position::Position;
 use crate::wire::Message;
 use std::borrow::Cow;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Why a handler has failed. `?` makes one of any error, and `.into()` of a text.
 pub type HandlerError = Box<dyn std::error::Error + Send + Sync>;
+
+/// The error of a handler whose job must not be retried: `Err(Reject::new("no such address").into())`. The job becomes
+/// a dead letter at once.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Reject(String);
+
+impl Reject {
+    /// The dead letter keeps 1,024 bytes of the reason.
+    pub fn new(reason: impl std::fmt::Display) -> Reject {
+        Reject(reason.to_string())
+    }
+}
+
+impl std::fmt::Display for Reject {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for Reject {}
+
+/// Whether the worker has lost the job. That does not tell two deliveries apart.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Loss(pub(super) Arc<AtomicBool>);
+
+impl PartialEq for Loss {
+    fn eq(&self, _: &Loss) -> bool {
+        true
+    }
+}
+
+impl Eq for Loss {}
 
 /// A job, as the handler of a [`Worker`](crate::Worker) gets it.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -25,12 +59,19 @@ pub struct Delivery {
     pub time_ms: i64,
     /// How often the queue has delivered it, this time included.
     pub deliveries: u64,
+    pub(super) loss: Loss,
 }
 
 impl Delivery {
     /// The name of the job. An offset alone is unique only within its partition.
     pub fn position(&self) -> Position {
         Position::new(self.partition, self.offset)
+    }
+
+    /// Whether the worker no longer has this job, because of the queue's timeout or a lost lease. Its result is ignored
+    /// then. The worker can't stop a handler, so one that may take long should ask this now and then, and return.
+    pub fn should_stop(&self) -> bool {
+        self.loss.0.load(Ordering::Relaxed)
     }
 
     pub(super) fn of(message: &Message<'_>) -> Delivery {
@@ -42,6 +83,7 @@ impl Delivery {
             headers: message.decoded_headers().map(|(name, value)| (name.into_owned(), value.into_owned())).collect(),
             time_ms: message.time_ms().unwrap_or_default(),
             deliveries: message.deliveries().unwrap_or(1),
+            loss: Loss::default(),
         }
     }
 }

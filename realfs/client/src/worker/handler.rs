@@ -1,7 +1,7 @@
 //! The policy of a worker that runs a program's handler: it follows the queue's settings, and outlasts every temporary
 //! error.
 
-use super::delivery::{Delivery, HandlerError};
+use super::delivery::{Delivery, HandlerError, Loss, Reject};
 use super::notice::Notice;
 use super::policy::{GiveBack, NoJob, Policy, Reservation};
 use super::slot::{Failures, Plan, is_temporary};
@@ -13,6 +13,7 @@ use crate::session::DEFAULT_TOPIC;
 use crate::transaction::Transaction;
 use crate::wire::Message;
 use std::ops::ControlFlow;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -33,6 +34,8 @@ pub(super) struct HandlerPolicy<'a, H> {
     settings: Settings,
     /// Of the reservation.
     failures: Failures,
+    /// The handler has failed its last job for good.
+    has_rejected: bool,
     /// Whatever ends one slot ends the others too, even a panic in the program's `on_notice`.
     _stop: StopOnDrop,
 }
@@ -46,7 +49,7 @@ impl<'a, H> HandlerPolicy<'a, H> {
         // A lease must see each new connection before a request is sent on it.
         client.0.replaces_closed = false;
         let _stop = StopOnDrop(plan.stopper.clone());
-        Ok(HandlerPolicy { handler, plan, settings, failures: Failures::default(), _stop })
+        Ok(HandlerPolicy { handler, plan, settings, failures: Failures::default(), has_rejected: false, _stop })
     }
 }
 
@@ -62,7 +65,7 @@ impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for Han
         if self.settings.read.elapsed() >= SETTINGS_LAST {
             self.settings = Settings::read(client, self.plan)?;
         }
-        Ok(Some(Reservation { wait_ms: WAIT_MS, lease_ms: self.settings.lease_ms }))
+        Ok(Some(Reservation { wait_ms: WAIT_MS, lease_ms: self.settings.lease_ms, timeout: self.settings.timeout }))
     }
 
     fn on_no_job(&mut self, client: &mut Client, why: NoJob<Error>) -> Result<ControlFlow<()>, Error> {
@@ -81,12 +84,16 @@ impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for Han
         Delivery::of(message)
     }
 
-    fn handle(&mut self, job: Delivery, _is_lease_lost: &AtomicBool) -> Result<Transaction, String> {
-        (self.handler)(job).map_err(|error| error.to_string())
+    fn handle(&mut self, job: Delivery, is_lease_lost: &Arc<AtomicBool>) -> Result<Transaction, String> {
+        self.has_rejected = false;
+        (self.handler)(Delivery { loss: Loss(is_lease_lost.clone()), ..job }).map_err(|error| {
+            self.has_rejected = error.is::<Reject>();
+            error.to_string()
+        })
     }
 
     fn give_back(&mut self, _client: &mut Client, deliveries: u64) -> Result<GiveBack, Error> {
-        Ok(GiveBack { delay_ms: self.settings.delay_ms(deliveries), with_reason: true })
+        Ok(GiveBack { delay_ms: self.settings.delay_ms(deliveries), with_reason: true, is_final: self.has_rejected })
     }
 
     fn repeats(&mut self, error: &Error, failures: u32) -> bool {
@@ -97,6 +104,7 @@ impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for Han
 /// What a slot needs of the queue's settings.
 struct Settings {
     lease_ms: u64,
+    timeout: Option<Duration>,
     has_retry_delay: bool,
     read: Instant,
 }
@@ -112,7 +120,8 @@ impl Settings {
             value.ok_or_else(|| Error::Protocol(format!("the settings of a queue lack {name}")))
         };
         let lease_ms = plan.lease_ms.map_or_else(|| number("lease-ms"), Ok)?;
-        Ok(Settings { lease_ms, has_retry_delay: number("retry-ms")? > 0, read: Instant::now() })
+        let timeout = number("timeout-ms").ok().filter(|ms| *ms > 0).map(Duration::from_millis);
+        Ok(Settings { lease_ms, timeout, has_retry_delay: number("retry-ms")? > 0, read: Instant::now() })
     }
 
     /// The delay to ask for after this delivery has failed. With 0 the queue decides.
@@ -205,7 +214,7 @@ mod tests {
 
     #[test]
     fn the_delay_grows_unless_the_queue_has_one() {
-        let settings = |has_retry_delay| Settings { lease_ms: 1, has_retry_delay, read: Instant::now() };
+        let settings = |has_retry_delay| Settings { lease_ms: 1, timeout: None, has_retry_delay, read: Instant::now() };
         assert_eq!([1, 2, 6, 7, u64::MAX].map(|it| settings(false).delay_ms(it)), [1000, 2000, 32_000, 60_000, 60_000]);
         assert_eq!(settings(true).delay_ms(3), 0);
     }

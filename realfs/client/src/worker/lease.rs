@@ -81,6 +81,11 @@ impl<'a> Lease<'a> {
         })
     }
 
+    pub(super) fn reject(&mut self, client: &mut Client, reason: &str) -> Result<(), Error> {
+        let (queue, offset) = (self.queue, self.job.offset);
+        self.send(client, |client, log| client.reject(log, queue, offset, reason))
+    }
+
     /// Confirms the job and publishes its results, or does neither. It is safe to repeat, because the broker refuses a
     /// transaction that confirms a finished job.
     pub(super) fn confirm(&mut self, client: &mut Client, results: &Transaction) -> Result<(), Error> {

@@ -22,6 +22,13 @@ pub enum Notice {
         /// The broker's refusal, or why it was not reached.
         error: Error,
     },
+    /// The job has run for longer than the timeout of its queue, so it counts as failed. The worker can't stop the
+    /// handler, whose slot takes no other job until it returns: see [`Delivery::should_stop`](crate::Delivery::should_stop).
+    #[non_exhaustive]
+    TimedOut {
+        /// The job.
+        offset: u64,
+    },
     /// Messages were removed before the queue had delivered them.
     Gap {
         /// The first offset that is gone.
@@ -54,7 +61,7 @@ pub enum Notice {
     InPartition {
         /// The partition of those offsets.
         partition: u32,
-        /// [`Notice::Failed`], [`Notice::LeaseLost`] or [`Notice::Gap`].
+        /// [`Notice::Failed`], [`Notice::LeaseLost`], [`Notice::TimedOut`] or [`Notice::Gap`].
         notice: Box<Notice>,
     },
     /// The broker can't read some jobs of the queue. They wait until a copy heals them, or the topic is repaired.
@@ -74,6 +81,9 @@ impl fmt::Display for Notice {
         match self {
             Notice::Failed { offset, reason } => write!(f, "offset {offset} failed: {}", reason.escape_debug()),
             Notice::LeaseLost { offset, error } => write!(f, "offset {offset} may run again: {error}"),
+            Notice::TimedOut { offset } => {
+                write!(f, "offset {offset} has timed out; a handler can't be stopped, so it runs until it returns")
+            }
             Notice::Gap { first, next } => {
                 write!(f, "offsets {first} to {} were removed before they were delivered", next.saturating_sub(1))
             }

@@ -9,6 +9,7 @@ use crate::error::Error;
 use crate::transaction::Transaction;
 use crate::wire::Message;
 use std::ops::ControlFlow;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::thread;
 use std::time::Duration;
@@ -42,7 +43,7 @@ pub trait Policy: Send {
     ///
     /// # Errors
     /// The job's reason of failure.
-    fn handle(&mut self, job: Self::Job, is_lease_lost: &AtomicBool) -> Result<Transaction, String>;
+    fn handle(&mut self, job: Self::Job, is_lease_lost: &Arc<AtomicBool>) -> Result<Transaction, String>;
 
     /// How to give back a job that has failed in this delivery.
     ///
@@ -74,6 +75,8 @@ pub struct Reservation {
     pub wait_ms: u64,
     /// The duration of the lease, and of each extension.
     pub lease_ms: u64,
+    /// The timeout of the queue.
+    pub timeout: Option<Duration>,
 }
 
 /// Why a round has had no job.
@@ -94,6 +97,8 @@ pub struct GiveBack {
     pub delay_ms: u64,
     /// A broker without settings of queues refuses a reason.
     pub with_reason: bool,
+    /// The job becomes a dead letter at once.
+    pub is_final: bool,
 }
 
 /// How a delivery has ended.
@@ -103,6 +108,10 @@ pub enum Settled {
     Confirmed,
     /// The job comes again, or becomes a dead letter.
     GivenBack,
+    /// The job has become a dead letter.
+    Rejected,
+    /// The timeout of the queue has taken the job away.
+    TimedOut,
     /// The lease was lost while the job ran.
     LeaseLost(Error),
     /// The job has run to its end, but the request that says so has failed.

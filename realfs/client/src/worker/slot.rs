@@ -11,10 +11,14 @@ use crate::history::Fingerprint;
 use crate::transaction::Transaction;
 use crate::wire::Delivered;
 use std::any::Any;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
+
+/// The broker may notice a timeout a little later than the worker.
+const AFTER_TIMEOUT: Duration = Duration::from_millis(50);
 
 /// What the slots of a worker share.
 pub(super) struct Plan {
@@ -56,6 +60,8 @@ struct Reserved<'a, J> {
     job: J,
     deliveries: u64,
     lease: Lease<'a>,
+    /// When the timeout of the queue ends it.
+    deadline: Option<Instant>,
 }
 
 impl<'a, P: Policy> Slot<'a, P> {
@@ -99,17 +105,24 @@ impl<'a, P: Policy> Slot<'a, P> {
         let job = self.policy.accept(origin.log(), &message);
         let (deliveries, fingerprint) = (message.deliveries().unwrap_or(1), Fingerprint::of(&message));
         let lease = Lease::new(&self.client, origin, queue, fingerprint, reservation.lease_ms);
-        Ok(Reserved { job, deliveries, lease })
+        let deadline = reservation.timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+        Ok(Reserved { job, deliveries, lease, deadline })
     }
 
     /// Runs the job on another thread, so that this one can extend the lease, and survives a panic.
-    fn run(&mut self, Reserved { job, deliveries, mut lease }: Reserved<'a, P::Job>) -> Settled {
+    fn run(&mut self, Reserved { job, deliveries, mut lease, deadline }: Reserved<'a, P::Job>) -> Settled {
         let (plan, origin, offset) = (self.plan, lease.origin().clone(), lease.offset());
         let report = |notice| (plan.report)(&origin.locate(notice));
-        let is_lost = AtomicBool::new(false);
-        let note_loss = |error: &Error| {
+        let is_lost = Arc::new(AtomicBool::new(false));
+        let note_loss = |error: Error| {
             is_lost.store(true, Ordering::Relaxed);
+            // The broker's clock began to run a little earlier.
+            if error.is(Code::NotReserved) && deadline.is_some_and(|at| Instant::now() + AFTER_TIMEOUT >= at) {
+                report(Notice::TimedOut { offset });
+                return None;
+            }
             report(Notice::LeaseLost { offset, error: error.clone() });
+            Some(error)
         };
         let (kept, handled) = thread::scope(|scope| {
             let (running, ended) = channel();
@@ -117,14 +130,14 @@ impl<'a, P: Policy> Slot<'a, P> {
                 let _running = running;
                 self.policy.handle(job, &is_lost)
             });
-            let kept = Self::keep_lease(&mut self.client, plan, &mut lease, &ended).inspect_err(note_loss);
+            let kept = Self::keep_lease(&mut self.client, plan, &mut lease, deadline, &ended).map_err(note_loss);
             (kept, thread.join().unwrap_or_else(|panic| Err(text_of(&*panic))))
         });
         if let Err(reason) = &handled {
             report(Notice::Failed { offset, reason: reason.clone() });
         }
         let settled = match (kept, handled) {
-            (Err(error), _) => return Settled::LeaseLost(error),
+            (Err(error), _) => return error.map_or(Settled::TimedOut, Settled::LeaseLost),
             (Ok(()), Err(reason)) => self.give_back(&mut lease, deliveries, &reason),
             (Ok(()), Ok(results)) => match self.settle(&mut lease, |lease, client| lease.confirm(client, &results)) {
                 Err(error) if is_fault_of(&results, &error) => {
@@ -135,14 +148,23 @@ impl<'a, P: Policy> Slot<'a, P> {
                 confirmed => confirmed.map(|()| Settled::Confirmed),
             },
         };
-        settled.inspect_err(note_loss).unwrap_or_else(Settled::Unrecorded)
+        settled.unwrap_or_else(|error| note_loss(error).map_or(Settled::TimedOut, Settled::Unrecorded))
     }
 
-    /// Extends the lease until the sender of `ended` is dropped.
-    fn keep_lease(client: &mut Client, plan: &Plan, lease: &mut Lease<'_>, ended: &Receiver<()>) -> Result<(), Error> {
+    /// Extends the lease until the sender of `ended` is dropped. It also tries that at the deadline, and less and less
+    /// often after it, because the broker decides and the timeout may have changed.
+    fn keep_lease(
+        client: &mut Client,
+        plan: &Plan,
+        lease: &mut Lease<'_>,
+        deadline: Option<Instant>,
+        ended: &Receiver<()>,
+    ) -> Result<(), Error> {
+        let distance = |at: Instant| at.saturating_duration_since(Instant::now()).max(at.elapsed()).max(AFTER_TIMEOUT);
         let interval = lease.extension_interval();
         let (mut pause, mut failures) = (interval, Failures::default());
-        while ended.recv_timeout(pause) == Err(RecvTimeoutError::Timeout) {
+        while ended.recv_timeout(deadline.map_or(pause, |at| pause.min(distance(at)))) == Err(RecvTimeoutError::Timeout)
+        {
             match lease.extend(client) {
                 Ok(()) => (pause, failures) = (interval, Failures::default()),
                 Err(error) if P::REPEATS_EXTENSIONS && is_temporary(&error) => {
@@ -155,7 +177,19 @@ impl<'a, P: Policy> Slot<'a, P> {
     }
 
     fn give_back(&mut self, lease: &mut Lease<'_>, deliveries: u64, reason: &str) -> Result<Settled, Error> {
-        let GiveBack { delay_ms, with_reason } = self.policy.give_back(&mut self.client, deliveries)?;
+        let GiveBack { delay_ms, with_reason, is_final } = self.policy.give_back(&mut self.client, deliveries)?;
+        if is_final {
+            match self.settle(lease, |lease, client| lease.reject(client, reason)) {
+                // The broker is too old, or the job is a dead letter already.
+                Err(error) if error.is(Code::BadRequest) => {
+                    (self.plan.report)(&Notice::Failed {
+                        offset: lease.offset(),
+                        reason: format!("{error}; it is retried"),
+                    });
+                }
+                rejected => return rejected.map(|()| Settled::Rejected),
+            }
+        }
         self.settle(lease, |lease, client| lease.fail(client, delay_ms, with_reason.then_some(reason)))?;
         Ok(Settled::GivenBack)
     }

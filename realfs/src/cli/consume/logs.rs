@@ -23,6 +23,8 @@ pub(super) struct Log {
     pub(super) partition: u32,
     /// The offset after what was read. `None`: it has not begun.
     pub(super) position: Option<u64>,
+    /// It was added to its topic while the command ran.
+    pub(super) is_new: bool,
 }
 
 impl Logs {
@@ -43,11 +45,11 @@ impl Logs {
         }
         if let Some(from) = from {
             let log = from.log(&self.topic, &partitions::logs(client, &self.topic)?)?.clone();
-            self.all.push(Log { name: log.name, partition: log.partition, position: Some(from.offset) });
+            self.all.push(Log { name: log.name, partition: log.partition, position: Some(from.offset), is_new: false });
             self.is_fixed = true;
         } else if has_group && client.has_partitions()? {
             // The broker takes the partitions in turn.
-            self.all.push(Log { name: self.topic.clone(), partition: 0, position: None });
+            self.all.push(Log { name: self.topic.clone(), partition: 0, position: None, is_new: false });
         } else {
             self.look_for_more(client)?;
         }
@@ -86,7 +88,7 @@ impl Logs {
         }
         for log in logs {
             if self.all.iter().all(|known| known.name != log.name) {
-                self.all.push(Log { name: log.name, partition: log.partition, position: None });
+                self.all.push(Log { name: log.name, partition: log.partition, position: None, is_new: known > 0 });
             }
         }
         self.idle.0 = 0;

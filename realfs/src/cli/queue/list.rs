@@ -1,23 +1,28 @@
 //! `plimsoll queue list`: the work queues of a topic, and their counts.
 
+use super::super::connection::Connection;
 use super::super::escape;
-use super::super::failure::Failure;
+use super::super::failure::{Failure, complain};
 use super::super::held_back::HeldBack;
 use super::super::partitions::{Owners, Served, merge_rows};
 use super::super::place::Listing;
 use super::super::table::{Column, Table, When};
-use plimsoll_client::QueueStatus;
+use super::super::{hints, time};
+use plimsoll_client::{Client, Delivered, Failed, QueueStatus};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Only reading them tells the queue of dead letters, so a count ends at this number.
+const FAILED_MAX: u64 = 10_000;
 
 /// List the work queues of a topic, and how many messages are in which state
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
-ready: can be reserved now. reserved: a consumer has them. delayed: given back, and can be reserved later. \
-dying: being moved to the dead letters. waiting: how many consumers wait for a message. If there are any: \
-scheduled, published for later and not due; blocked, behind another message of their key. --wide adds: confirmed, \
-all below this offset are done; next, the first offset that was never reserved; damaged, messages that \
-can't be read; journal, its size in bytes.
+ready: jobs that wait for a worker. running: a worker has them. retrying: they wait for their next delivery. failed: \
+dead letters that were neither retried nor discarded; ? if you may not read them. waiting: idle workers. If there are \
+any: scheduled, jobs that are not due; blocked, jobs behind another one of their key; longest, the time of the oldest \
+running job. --wide adds: open-from, no job below this offset waits or runs; next, the first offset that was never \
+delivered; damaged, messages that can't be read; journal, its size in bytes.
 
 A row has the sums of all partitions, and says `paused` if one of them is. --json has an object for each partition.")]
 pub(super) struct Args {
@@ -31,24 +36,31 @@ pub(super) struct Args {
 struct Row {
     topic: String,
     queue: QueueStatus,
+    /// `None`: the dead letters can't be read.
+    failed: Option<u64>,
     /// How many partitions it sums up.
     partitions: usize,
 }
 
-const QUEUES: [Column<Row>; 13] = [
+const QUEUES: [Column<Row>; 14] = [
     ("topic", When::Always, |row| row.topic.clone()),
     ("queue", When::Always, |row| row.queue.group.clone()),
-    ("confirmed", When::Wide, |row| row.queue.confirmed.to_string()),
+    ("open-from", When::Wide, |row| row.queue.confirmed.to_string()),
     ("next", When::Wide, |row| row.queue.next.to_string()),
     ("ready", When::Always, |row| row.queue.ready.to_string()),
-    ("reserved", When::Always, |row| row.queue.reserved.to_string()),
-    ("delayed", When::Always, |row| row.queue.delayed.to_string()),
-    ("dying", When::Always, |row| row.queue.dying.to_string()),
+    ("running", When::Always, |row| row.queue.reserved.to_string()),
+    ("retrying", When::Always, |row| row.queue.delayed.to_string()),
+    ("failed", When::Always, |row| match row.failed {
+        None => "?".to_owned(),
+        Some(count @ FAILED_MAX..) => format!("{count}+"),
+        Some(count) => count.to_string(),
+    }),
     ("damaged", When::IfAny, |row| row.queue.damaged.to_string()),
     ("waiting", When::Always, |row| if row.queue.paused { "paused".into() } else { row.queue.waiting.to_string() }),
     ("journal", When::Wide, |row| row.queue.journal_bytes.to_string()),
     ("scheduled", When::IfAny, |row| row.queue.scheduled.to_string()),
     ("blocked", When::IfAny, |row| row.queue.blocked.to_string()),
+    ("longest", When::IfAny, |row| super::text((row.queue.reserved > 0).then(|| time::span(row.queue.longest_ms)))),
 ];
 
 pub(super) fn list(args: &Args) -> Result<(), Failure> {
@@ -60,15 +72,22 @@ pub(super) fn list(args: &Args) -> Result<(), Failure> {
             true => Owners::default(),
             false => Owners::ask(client, logs.iter().map(String::as_str))?,
         };
+        let all_logs = client.topics()?.into_iter().collect();
+        let mut failed_jobs = FailedJobs { connection: &at.connection, all_logs, client: None };
         let mut rows = Vec::new();
         let mut log_counts = BTreeMap::<&str, usize>::new();
         for log in logs {
             let topic = owners.topic_of(log);
             *log_counts.entry(topic).or_default() += 1;
             for queue in client.queues(Some(log))? {
-                rows.push(Row { topic: topic.to_owned(), queue, partitions: 1 });
+                let failed = failed_jobs.count(log, &queue);
+                rows.push(Row { topic: topic.to_owned(), queue, failed, partitions: 1 });
             }
         }
+        if rows.is_empty() && !all {
+            hints::tell_of_queues_elsewhere(client, "queue list", &at.topic, None);
+        }
+        rows.iter().filter(|row| row.queue.slow > 0).for_each(warn_of_slow_jobs);
         if shown.json {
             writeln!(out, "{}", escape::json(&rows.iter().map(object).collect::<Value>()))?;
         } else {
@@ -85,7 +104,49 @@ pub(super) fn list(args: &Args) -> Result<(), Failure> {
     })
 }
 
-fn add(row: &mut Row, Row { queue, partitions, .. }: Row) {
+/// Counts the failed jobs of queues.
+struct FailedJobs<'a> {
+    connection: &'a Connection,
+    all_logs: BTreeSet<String>,
+    /// With partitions a name stands for other logs than in the list, so this is a connection of its own.
+    client: Option<Client>,
+}
+
+impl FailedJobs<'_> {
+    /// Those of one log, with the jobs that are just becoming dead letters.
+    fn count(&mut self, log: &str, queue: &QueueStatus) -> Option<u64> {
+        // The first partition also has the letters from before its topic has grown.
+        let (before_growth, mut count) = (log.strip_suffix("#0"), queue.dying);
+        for origin in [Some(log), before_growth].into_iter().flatten() {
+            let mut from = self.all_logs.contains(&format!("{origin}.dead")).then_some(0);
+            while let Some(first) = from.take().filter(|_| count < FAILED_MAX) {
+                if self.client.is_none() {
+                    self.client = Some(self.connection.connect().ok()?.with_partitions());
+                }
+                let (client, which) = (self.client.as_mut()?, Failed::of(&queue.group));
+                let letters = match origin == log {
+                    true => client.failed(Some(origin), &which, first, 1000),
+                    false => client.failed_in_own_log(Some(origin), &which, first, 1000, false),
+                };
+                for letter in letters.ok()?.iter() {
+                    if let Delivered::Message(letter) = letter {
+                        (count, from) = (count + 1, Some(letter.offset + 1));
+                    }
+                }
+            }
+        }
+        Some(count)
+    }
+}
+
+fn warn_of_slow_jobs(Row { topic, queue, .. }: &Row) {
+    let (name, longest) = (&queue.group, time::span(queue.longest_ms));
+    let advice = "`plimsoll queue pending` names it, and `queue alter --timeout` ends such jobs";
+    complain("queue list", format_args!("a job of {name} in {topic} may hang: it has run for {longest}; {advice}"));
+}
+
+fn add(row: &mut Row, Row { queue, failed, partitions, .. }: Row) {
+    row.failed = row.failed.zip(failed).map(|(sum, count)| sum + count);
     row.partitions += partitions;
     let sum = &mut row.queue;
     sum.confirmed += queue.confirmed;
@@ -100,10 +161,11 @@ fn add(row: &mut Row, Row { queue, partitions, .. }: Row) {
     sum.blocked += queue.blocked;
     // A worker of the whole topic waits in every partition.
     sum.waiting = sum.waiting.max(queue.waiting);
+    sum.longest_ms = sum.longest_ms.max(queue.longest_ms);
     sum.paused |= queue.paused;
 }
 
-fn object(Row { topic, queue, .. }: &Row) -> Value {
+fn object(Row { topic, queue, failed, .. }: &Row) -> Value {
     json!({
         "queue": queue.group,
         "confirmed": queue.confirmed,
@@ -122,5 +184,8 @@ fn object(Row { topic, queue, .. }: &Row) -> Value {
         "scheduled": queue.scheduled,
         "blocked": queue.blocked,
         "topic": topic,
+        "failed": failed,
+        "longest_ms": queue.longest_ms,
+        "slow": queue.slow,
     })
 }

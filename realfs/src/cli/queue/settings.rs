@@ -223,7 +223,9 @@ pub(super) fn show(args: &ShowArgs) -> Result<(), Failure> {
         return say(escape::json(&json!({ "topic": at.topic, "queue": group, "settings": settings })));
     }
     let mut table = Table::new(&["setting", "value"]);
-    for (name, value) in held {
+    // The broker lists a timeout only if there is one.
+    let timeout = held.iter().all(|(name, _)| name != "timeout-ms").then(|| ("timeout-ms".to_owned(), "0".to_owned()));
+    for (name, value) in held.into_iter().chain(timeout) {
         table.row(match QUEUE_SETTINGS.iter().find(|row| row.name == name) {
             Some(row) => [row.flag.to_owned(), for_people(row, &value)],
             None => [name, value],

@@ -39,7 +39,7 @@ impl Settings {
         self.0.iter().find(|(known, _)| known == name)?.1.parse().ok()
     }
 
-    fn time(&self, name: &str) -> Option<Duration> {
+    pub(super) fn time(&self, name: &str) -> Option<Duration> {
         self.number(name).filter(|ms| *ms > 0).map(Duration::from_millis)
     }
 }

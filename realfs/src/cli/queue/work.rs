@@ -7,6 +7,7 @@ use super::super::exec::{Runner, Task};
 use super::super::failure::{Failure, complain, exit_code, messages, output};
 use super::super::first_use;
 use super::super::held_back::HeldBack;
+use super::super::hints;
 use super::super::partitions::Served;
 use super::super::place::Place;
 use super::super::seek::seek_to;
@@ -21,7 +22,7 @@ use std::ops::ControlFlow;
 use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Mutex, Once};
+use std::sync::{Arc, Mutex, Once};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -53,6 +54,9 @@ A message that is given back can be reserved again after a delay, which doubles 
 error are kept as its error. After as many deliveries as the setting max-deliveries of the queue or the topic says, it goes to the dead \
 letters: see `plimsoll queue failed`. After a crash or a lost connection a command may run again for the same message.
 
+If the queue has a timeout, the broker takes the message away after that time, and counts the delivery as failed. The command and its \
+children get SIGTERM and SIGKILL in the same way.
+
 At the first SIGTERM or SIGINT the worker reserves nothing more, waits for the running commands, and confirms their messages. At the second \
 one the commands get SIGTERM, and nothing is tried again.
 
@@ -73,6 +77,9 @@ pub(super) struct Args {
     /// End the command's input with a newline, if the message has none. Without one, `while read line` skips the last line
     #[arg(long, requires = "exec")]
     newline: bool,
+    /// At these exit codes the message becomes a dead letter at once, without retries
+    #[arg(long, value_name = "CODES", value_delimiter = ',', value_parser = clap::value_parser!(i32).range(1..=125))]
+    reject_on: Vec<i32>,
     /// How many commands run at the same time
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=1000))]
     jobs: u16,
@@ -140,6 +147,8 @@ struct Shared {
     dead: AtomicU64,
     /// Messages whose lease was lost. Another worker processes them.
     lost: AtomicU64,
+    /// Messages that the timeout of the queue has taken away.
+    timed_out: AtomicU64,
     /// Messages whose confirmation got no reply.
     unknown: AtomicU64,
     /// Messages that were delayed when the last slot stopped waiting.
@@ -187,6 +196,7 @@ pub(super) fn run(args: Args) -> i32 {
         given_back: AtomicU64::new(0),
         dead: AtomicU64::new(0),
         lost: AtomicU64::new(0),
+        timed_out: AtomicU64::new(0),
         unknown: AtomicU64::new(0),
         delayed: AtomicU64::new(0),
     };
@@ -220,22 +230,23 @@ fn print_gap(notice: &Notice) {
 }
 
 fn summary(args: &Args, shared: &Shared, has_failed: bool) -> Result<(), Failure> {
-    let Shared { confirmed, given_back, dead, lost, unknown, .. } = shared;
-    let counts = [confirmed, given_back, dead, lost, unknown].map(|count| count.load(Ordering::Acquire));
+    let Shared { confirmed, given_back, dead, timed_out, lost, unknown, .. } = shared;
+    let counts = [confirmed, given_back, dead, timed_out, lost, unknown].map(|count| count.load(Ordering::Acquire));
     let delayed = shared.delayed.load(Ordering::Acquire);
     // The summary already accounts for those that this worker gave back.
     if delayed > given_back.load(Ordering::Acquire) {
         complain("queue work", format_args!("{} still delayed; run again later, or raise --wait", messages(delayed)));
     }
     // If the command fails before the first message, print only the error.
-    if args.json || (has_failed && counts == [0; 5]) {
+    if args.json || (has_failed && counts == [0; 6]) {
         return Ok(());
     }
-    let [confirmed, given_back, dead, lost, unknown] = counts;
+    let [confirmed, given_back, dead, timed_out, lost, unknown] = counts;
     let mut out = output();
     write!(out, "{confirmed} confirmed, {given_back} given back")?;
     for (count, what) in [
         (dead, if dead == 1 { "dead letter" } else { "dead letters" }),
+        (timed_out, "timed out"),
         (lost, "lost to others while the command ran"),
         (unknown, "of unknown outcome"),
     ] {
@@ -289,6 +300,7 @@ impl Policy for CommandPolicy<'_> {
         let is_missing = self.read_settings(client)?;
         if is_missing {
             if *no_create {
+                hints::tell_of_queues_elsewhere(client, "queue work", &at.topic, Some(group));
                 return Err(first_use::no_queue(client, &at.topic, group));
             }
             self.create_queue(client, from.unwrap_or(SeekTo::Start))?;
@@ -300,7 +312,8 @@ impl Policy for CommandPolicy<'_> {
             complain("queue work", notice);
         }
         let wait = wait.map_or(WAIT_STEP, |wait| wait.min(WAIT_STEP));
-        Ok(Some(Reservation { wait_ms: ms(wait), lease_ms: ms(terms.lease(&self.settings)) }))
+        let (lease_ms, timeout) = (ms(terms.lease(&self.settings)), self.settings.time("timeout-ms"));
+        Ok(Some(Reservation { wait_ms: ms(wait), lease_ms, timeout }))
     }
 
     fn on_no_job(&mut self, client: &mut Client, why: NoJob<Failure>) -> Result<ControlFlow<()>, Failure> {
@@ -328,7 +341,7 @@ impl Policy for CommandPolicy<'_> {
         Task::new(&self.args.at.topic, log, Some(&self.args.group), message)
     }
 
-    fn handle(&mut self, task: Task, is_lease_lost: &AtomicBool) -> Result<Transaction, String> {
+    fn handle(&mut self, task: Task, is_lease_lost: &Arc<AtomicBool>) -> Result<Transaction, String> {
         let begun = Instant::now();
         let tick =
             || if is_lease_lost.load(Ordering::Relaxed) { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
@@ -359,10 +372,12 @@ impl Policy for CommandPolicy<'_> {
         }
         // If a command can't be run twice, the message may be the cause. The delay lets the next worker get past it.
         let is_delayed = status.is_ok() || deliveries > 1;
+        let is_final =
+            matches!(status, Ok(status) if status.code().is_some_and(|it| self.args.reject_on.contains(&it)));
         // The command may have run for long. If the queue is gone, the next request says so.
         self.read_settings(client)?;
         let delay_ms = if is_delayed { ms(self.args.terms.delay(&self.settings, deliveries)) } else { 0 };
-        Ok(GiveBack { delay_ms, with_reason: !self.is_broker_old })
+        Ok(GiveBack { delay_ms, with_reason: !self.is_broker_old, is_final })
     }
 
     /// A confirmation waits for room on the broker's disk. If the lease ended, another worker would do the work again.
@@ -385,7 +400,12 @@ impl Policy for CommandPolicy<'_> {
         let error = match (settled, run.status) {
             (Settled::LeaseLost(error), _) | (Settled::Unrecorded(error), Ok(_)) => Some(error),
             (_, Err(failure)) => return Err(failure),
-            (Settled::Confirmed | Settled::GivenBack, Ok(_)) => None,
+            (Settled::TimedOut, Ok(_)) => {
+                let (name, deliveries) = (run.task.name.describe(), run.task.deliveries);
+                complain("queue work", format_args!("{name}, delivery {deliveries}: timed out"));
+                None
+            }
+            (Settled::Confirmed | Settled::GivenBack | Settled::Rejected, Ok(_)) => None,
         };
         match error {
             Some(error) if error.is(Code::NotReserved) => {
@@ -419,7 +439,10 @@ impl<'a> CommandPolicy<'a> {
     /// Of several slots only one finds the queue new, so that is told once.
     fn create_queue(&self, client: &mut Client, from: SeekTo) -> Result<(), Error> {
         match client.create_queue(self.topic(), &self.args.group, from, &[])? {
-            true => first_use::tell_of_queue(client, &self.args.at.topic, &self.args.group),
+            true => {
+                hints::tell_of_queues_elsewhere(client, "queue work", &self.args.at.topic, Some(&self.args.group));
+                first_use::tell_of_queue(client, &self.args.at.topic, &self.args.group)
+            }
             false => Ok(()),
         }
     }
@@ -555,6 +578,8 @@ impl<'a> CommandPolicy<'a> {
             Settled::Confirmed => ("confirmed", &self.shared.confirmed),
             Settled::GivenBack if self.is_last_delivery(client, task) => ("dead letter", &self.shared.dead),
             Settled::GivenBack => ("given back", &self.shared.given_back),
+            Settled::Rejected => ("dead letter", &self.shared.dead),
+            Settled::TimedOut => ("timed out", &self.shared.timed_out),
             Settled::Unrecorded(error) if status.is_some() && (error.is_indeterminate() || error.is(Code::Halted)) => {
                 ("unknown", &self.shared.unknown)
             }

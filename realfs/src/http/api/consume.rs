@@ -390,6 +390,10 @@ struct PendingMessage {
     state: State,
     consumer: Option<String>,
     left_ms: Option<u64>,
+    /// How long its consumer has had it
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    running_ms: Option<u64>,
     /// The last reason that a consumer has given for a failure
     error: Option<String>,
 }
@@ -428,6 +432,7 @@ pub(super) async fn pending(call: Call) -> Result<Json<PendingMessages>, Refusal
             state,
             consumer,
             left_ms,
+            running_ms: message.running_ms,
             error: message.error,
         }
     });

@@ -16,6 +16,7 @@ mod follow;
 mod form;
 mod groups;
 mod job_list;
+mod jobs;
 mod kafka_transactions;
 mod level;
 mod openapi;
@@ -85,6 +86,9 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         .routes(routes!(consume::pending))
         .routes(routes!(scheduled::list))
         .routes(routes!(scheduled::cancel))
+        .routes(routes!(jobs::show))
+        .routes(routes!(jobs::reject))
+        .routes(routes!(jobs::promote))
         .routes(routes!(failed::list))
         .routes(routes!(failed::retry))
         .routes(routes!(failed::discard))
@@ -110,6 +114,7 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         cursor::Cursor, follow::Next, position::Position, read::Found, groups::AlteredGroup, groups::Groups,
         queues::CreatedQueue, queues::ShownQueue, queues::QueueSettings, due::AtMs, due::DelayMs,
         scheduled::Cancelled, scheduled::ScheduledMessages, failed::Discarded, failed::Retried,
+        jobs::JobSteps, jobs::Promoted, jobs::Rejected,
         transaction::AckPart, transaction::ConfirmPart, transaction::Part, transaction::PublishPart, transaction::Transacted,
         kafka_transactions::AbortedKafkaTransaction, kafka_transactions::KafkaTransactions,
     ))

@@ -7,6 +7,7 @@
  * @property {string | null} key
  * @property {[string, string][]} headers
  * @property {string} value Only its beginning, if it is long.
+ * @property {string} [hex] The same bytes, if the value is no text.
  * @property {number} bytes
  * @property {boolean} tombstone Its value is null.
  * @property {number[]} null_headers The indexes of the headers whose value is null.

@@ -181,6 +181,7 @@ function joinConsumer(topic, shares, all) {
   }
   // A worker of the whole topic waits in every partition.
   metrics.waiting_consumers = Math.max(...each.map((one) => one.waiting_consumers));
+  metrics.longest_running_seconds = Math.max(...each.map((one) => one.longest_running_seconds));
   const lag = jobs(metrics).ready, hasWork = lag + metrics.reserved_messages + metrics.delayed_messages > 0;
   const isServed = metrics.reserved_messages + metrics.waiting_consumers > 0;
   return { ...common, name: queue, isQueue: true, lag, age: hasWork ? common.age : 0, isServed };

@@ -4,6 +4,7 @@ import { sentence } from "./api.js";
 import { button, el, entered, field, form, note, show, table } from "./dom.js";
 
 const PAGE = 20;
+const ANY_CASE = "ignore-case";
 
 /** @typedef {Record<string, string>} Filter What was entered into the form. */
 /** @typedef {Record<string, number>} Cursor For each log that is not finished, the offset at which it continues. */
@@ -27,17 +28,24 @@ export async function inTurn(partitions, cursor, load) {
   };
 }
 
+/** Puts a search into the address, so that it can be shared. @param {Filter} filter @param {boolean} ignoresCase */
+function writeAddress(filter, ignoresCase) {
+  const query = String(new URLSearchParams(ignoresCase ? { ...filter, [ANY_CASE]: "yes" } : filter));
+  history.replaceState(null, "", location.hash.split("?")[0] + (query && `?${query}`));
+}
+
 /**
  * @template T
  * @param {object} list
- * @param {(filter: Filter, from: Cursor | undefined, max: number) => Promise<Part<T>>} list.load
+ * @param {(filter: Filter, from: Cursor | undefined, max: number, ignoresCase: boolean) => Promise<Part<T>>} list.load
  *   Gets some rows, and where the next ones are. `from` is such a place, or undefined for the first page.
  * @param {import("./dom.js").Column<T>[]} list.columns
  * @param {string} list.empty What to say if there are no rows and nothing is searched for.
  * @param {(Node | null)[]} [list.fields] More fields than the key and the text.
  * @param {(filter: Filter) => Node[]} [list.actions] Buttons for all rows that the filter finds.
+ * @param {boolean} [list.canIgnoreCase] Its filter can have `ignore_case`.
  */
-export function pagedList({ load, columns, empty, fields = [], actions = () => [] }) {
+export function pagedList({ load, columns, empty, fields = [], actions = () => [], canIgnoreCase = false }) {
   const result = el("div"), told = el("span", { class: "soft", role: "status" }), buttons = el("span", { class: "actions" });
   /** @type {Filter} */
   let filter = {};
@@ -46,8 +54,15 @@ export function pagedList({ load, columns, empty, fields = [], actions = () => [
   let run = 0, isLoading = false, isStopped = false;
   const isFiltered = () => Object.keys(filter).length > 0;
   const stop = button("Stop", "stop", () => { isStopped = true; }, { hidden: true });
-  const search = form(() => { filter = entered(search); turn([undefined]); },
-    field("With text", "text", { type: "search" }), field("With key", "key", { type: "search" }), fields, el("button", { type: "submit" }, "Search"), stop, told, buttons);
+  const ignoresCase = el("input", { type: "checkbox" });
+  const search = form(() => { filter = entered(search); writeAddress(filter, ignoresCase.checked); turn([undefined]); },
+    field("With text", "text", { type: "search" }), field("With key", "key", { type: "search" }), fields,
+    canIgnoreCase ? el("label", { class: "inline" }, ignoresCase, "Ignore case") : null, el("button", { type: "submit" }, "Search"), stop, told, buttons);
+  for (const [name, value] of new URLSearchParams(location.hash.split("?")[1])) {
+    const input = search.elements.namedItem(name);
+    if (name === ANY_CASE) ignoresCase.checked = true;
+    else if (input instanceof HTMLInputElement || input instanceof HTMLSelectElement) input.value = value;
+  }
   filter = entered(search);
 
   /** Asks until the page is full. @param {number} mine */
@@ -57,7 +72,7 @@ export function pagedList({ load, columns, empty, fields = [], actions = () => [
     /** @type {Cursor | null | undefined} */
     let next = starts.at(-1);
     do {
-      const part = await load(filter, next, PAGE - rows.length);
+      const part = await load(filter, next, PAGE - rows.length, canIgnoreCase && ignoresCase.checked);
       rows.push(...part.rows);
       next = part.next;
       if (mine === run && next !== null && rows.length < PAGE && isFiltered()) {
@@ -109,7 +124,11 @@ export function pagedList({ load, columns, empty, fields = [], actions = () => [
     reload();
   }
 
+  /** Whether it shows the newest rows, and would only look at those again. */
+  const isAtEnd = () => starts.length === 1 && !isLoading && Object.keys(filter).every((name) => name === "partition");
+  const refresh = () => { if (isAtEnd()) reload(); };
+
   const onChange = () => { if (result.isConnected) reload(); else removeEventListener("changed", onChange); };
   addEventListener("changed", onChange);
-  return { nodes: [search, result], follow };
+  return { nodes: [search, result], follow, refresh };
 }

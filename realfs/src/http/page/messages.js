@@ -8,6 +8,8 @@ import { count, moment, position } from "./format.js";
 import { pagedList } from "./list.js";
 import { shown } from "./value.js";
 
+const LIVE_MS = 1000;
+
 /** @typedef {import("./api.js").Message & import("./api.js").Located} Row */
 
 /** @param {import("./broker.js").Topic} topic @returns {import("./dom.js").Column<Row>} */
@@ -21,10 +23,10 @@ function nameColumn({ name, isPartitioned }) {
 /** @param {import("./broker.js").Topic} topic @param {string} [only] The partition that is chosen at first. */
 export function messageList(topic, only) {
   const indexes = [...new Set(topic.partitions.map(({ index }) => String(index)))].map((index) => [index, index]);
-  return pagedList({
-    async load({ key, text, offset, time, partition }, cursor, max) {
+  const list = pagedList({
+    async load({ key, text, offset, time, partition }, cursor, max, ignoresCase) {
       const part = await api("browse", {
-        topic: topic.name, partition: partition && Number(partition), key, text, cursor, max,
+        topic: topic.name, partition: partition && Number(partition), key, text, cursor, max, ignore_case: ignoresCase,
         from: Number(offset ?? 0), time_ms: time && new Date(time).getTime(),
         newest_first: !(key || text || offset || time),
       });
@@ -35,6 +37,7 @@ export function messageList(topic, only) {
       field("From offset", "offset", { type: "number", min: 0 }),
       field("From time", "time", { type: "datetime-local", step: 1 }),
     ],
+    canIgnoreCase: true,
     empty: "This topic has no messages.",
     columns: [
       { ...nameColumn(topic), kind: "tight" },
@@ -46,4 +49,11 @@ export function messageList(topic, only) {
       },
     ],
   });
+  const isLive = el("input", { type: "checkbox", name: "live" });
+  const live = el("label", { class: "inline", title: "Shows new messages as they come, on the first page and without a search" }, isLive, "Live");
+  const timer = setInterval(() => {
+    if (!live.isConnected) clearInterval(timer);
+    else if (isLive.checked && !document.hidden) list.refresh();
+  }, LIVE_MS);
+  return { ...list, nodes: [live, ...list.nodes] };
 }

@@ -1,12 +1,13 @@
 // Asks for /console.json again and again, and shows the view that the address names: the overview, #groups,
-// #transactions, #topic/<name>/<tab>/<partition>, #queue/<topic>/<name>/<tab>, #group/<topic>/<name> or
-// #kafka/<group>.
+// #transactions, #topic/<name>/<tab>/<partition>, #queue/<topic>/<name>/<tab>, #group/<topic>/<name>,
+// #job/<topic>/<name> or #kafka/<group>. A list adds its search after a question mark.
 
 import { broker, isInternal, learn } from "./broker.js";
 import { byId } from "./dom.js";
 import { bytes, many } from "./format.js";
 import { kafkaGroupView, orderedGroupView } from "./group.js";
 import { groupsView } from "./groups.js";
+import { jobView } from "./job.js";
 import { overview } from "./overview.js";
 import { queueView } from "./queue.js";
 import { topicView } from "./topic.js";
@@ -23,7 +24,7 @@ let view = null;
 
 function place() {
   try {
-    return location.hash.slice(1).split("/").map(decodeURIComponent);
+    return location.hash.slice(1).split("?")[0].split("/").map(decodeURIComponent);
   } catch {
     return [];
   }
@@ -37,6 +38,7 @@ function viewAt([kind, first, second, third]) {
   // Metrics and alerts name partitions, so a link may too.
   const owner = broker.owners.get(first), topic = owner?.topic ?? first;
   if (kind === "queue" && second) return queueView(topic, second, third);
+  if (kind === "job" && second) return jobView(topic, second);
   if (kind === "group" && second) return orderedGroupView(topic, second);
   if (kind === "topic" && topic) return topicView(topic, second, topic === first ? third : String(owner?.index));
   return overview();
@@ -45,7 +47,7 @@ function viewAt([kind, first, second, third]) {
 function open() {
   if (!broker.status.state) return;
   const parts = place(), wasOnTab = document.activeElement?.closest(".tabs");
-  const isAboutGroups = ["groups", "group", "kafka", "queue"].includes(parts[0]);
+  const isAboutGroups = ["groups", "group", "job", "kafka", "queue"].includes(parts[0]);
   byId("to-groups").ariaCurrent = String(isAboutGroups);
   byId("to-topics").ariaCurrent = String(!isAboutGroups);
   view = viewAt(parts);

@@ -87,11 +87,16 @@ function* ofConsumer(one, where = `${one.topic} / ${one.name}`) {
   const lasts = (one.age ?? Infinity) >= GRACE_SECONDS, isOld = (one.age ?? 0) >= OLD_SECONDS;
   const damaged = one.metrics.damaged_messages;
   if (damaged) yield { ...about, href: `${href}/scheduled`, level: "bad", what: "Damaged", text: `${many(damaged, "job")} can't be read: see plimsoll repair.` };
+  const { slow_messages: slow, longest_running_seconds: longest } = one.metrics;
+  if (slow) {
+    const text = `${many(slow, "job")} may hang: one has run for ${duration(longest)}. A timeout of the queue would end it.`;
+    yield { ...about, href: `${href}/running`, level: "bad", what: "Slow job", text };
+  }
   if (one.metrics.paused) yield { ...about, level: "warn", what: "Paused", text };
   else if (one.isQueue && one.metrics.ready_messages && !one.isServed && lasts) yield { ...about, level: "bad", what: "No consumer", text };
   else if (one.lag >= LAG && (lasts || !one.isServed)) yield { ...about, level: "warn", what: "Lag", text: one.isServed ? text : `${text} No consumer is connected.` };
   else if (isOld && one.lag) yield { ...about, level: "warn", what: "Old messages", text };
-  else if (isOld && one.isQueue) {
+  else if (isOld && one.isQueue && !slow) {
     const tab = `${href}/${one.metrics.reserved_messages ? "running" : "scheduled"}`;
     yield { ...about, href: tab, level: "warn", what: "Old messages", text: `A job is not done after ${age(one)}.` };
   }

@@ -6,6 +6,7 @@ import { address, button, confirmed, el, facts, heading, named, show, trail } fr
 import { failedIn, failedList, failedVersion } from "./failed.js";
 import { age, count, duration, many, moment, position } from "./format.js";
 import { deleteButton, extendButton, pauseButton } from "./group-actions.js";
+import { jobLink, jobSearch, waitingActions } from "./job.js";
 import { inTurn, pagedList } from "./list.js";
 import { shown } from "./value.js";
 
@@ -16,6 +17,9 @@ import { shown } from "./value.js";
  * @property {number} deliveries
  * @property {number | null} ms Until it is due, or until its lease ends.
  * @property {string | null} [peer]
+ * @property {number | null} [running_ms]
+ * @property {boolean} [slow]
+ * @property {string | null} [error]
  * @property {import("./api.js").Message} [message] Missing if it can't be read.
  */
 
@@ -24,15 +28,16 @@ import { shown } from "./value.js";
 const TABS = { ready: "Ready", scheduled: "Scheduled", running: "Running", failed: "Failed" };
 
 /** @param {Job} job */
-function state({ state, ms, peer, deliveries }) {
+function state({ state, ms, peer, deliveries, running_ms: runningMs, slow, error }) {
   const left = duration((ms ?? 0) / 1000);
   const [text, more] = {
     ready: ["ready"], blocked: ["waits for its key"], dying: ["has failed"],
     scheduled: [`due in ${left}`, moment(Date.now() + (ms ?? 0)).slice(0, -3)],
     delayed: [`retry in ${left}`],
-    reserved: [peer ?? "", `lease ends in ${left}`],
+    reserved: [peer ?? "", `running for ${duration((runningMs ?? 0) / 1000)}`],
   }[state];
-  return [text, el("p", { class: "headers" }, [more, deliveries && many(deliveries, "delivery", "deliveries")].filter(Boolean).join(" · "))];
+  const notes = [more, deliveries && many(deliveries, "delivery", "deliveries")].filter(Boolean).join(" · ");
+  return [text, slow ? el("span", { class: "pill" }, "slow") : null, el("p", { class: "headers", title: error ?? false }, notes)];
 }
 
 /** @param {Job & import("./api.js").Located} job */
@@ -52,16 +57,11 @@ function action(queue, job) {
       },
     }));
   }
-  if (state !== "scheduled" && state !== "delayed") return null;
-  return button("Cancel", `cancel ${name}`, () => confirmed({
-    title: `Cancel job ${name}?`, yes: "Cancel the job", danger: true,
-    body: [`${queue} will never deliver this job. Other queues and groups of the topic still get it.`],
-    act: async () => {
-      const { cancelled } = await api("cancel", chosen);
-      return cancelled ? `Job ${name} was cancelled.` : "Too late: the job is running, or is done.";
-    },
-  }));
+  return state === "scheduled" || state === "delayed" ? waitingActions(job.log, queue, job) : null;
 }
+
+/** @param {{name: string, value: string, is_time: boolean}} setting @returns {[string, string]} */
+const shownSetting = ({ name, value, is_time: isTime }) => [name, value === "0" ? "off" : isTime ? duration(Number(value) / 1000) : value];
 
 /** @param {string} topic @param {string} name */
 const findQueue = (topic, name) => broker.topics.get(topic)?.consumers.find((one) => one.isQueue && one.name === name);
@@ -80,12 +80,12 @@ function scopeNote(queue) {
 
 /** @param {string} topic @param {string} queue @param {JobTab} tab */
 const jobList = (topic, queue, tab) => pagedList({
-  load: (filter, cursor, max) => inTurn(partitionsWithJobs(topic, queue, tab), cursor, async (log, from) => {
-    const part = await api("jobs", { topic: log, queue, state: tab, ...filter, from, max });
+  load: (filter, cursor, max, ignoresCase) => inTurn(partitionsWithJobs(topic, queue, tab), cursor, async (log, from) => {
+    const part = await api("jobs", { topic: log, queue, state: tab, ...filter, from, max, ignore_case: ignoresCase });
     return { rows: /** @type {Job[]} */ (part.jobs), next: part.next };
   }),
   columns: [
-    { head: "Job", kind: "tight", cell: (job) => position(job) },
+    { head: "Job", kind: "tight", cell: (job) => jobLink(topic, job) },
     { head: "Published", kind: "tight", cell: (job) => moment(job.message?.time_ms ?? null) },
     { head: "Key", kind: "label", cell: (job) => named(job.message?.key ?? "–") },
     { head: "Message", kind: "body", cell: messageOf },
@@ -93,12 +93,23 @@ const jobList = (topic, queue, tab) => pagedList({
     { head: "", kind: "buttons", cell: (job) => action(queue, job) },
   ],
   empty: `No job is ${tab}.`,
+  canIgnoreCase: true,
 });
 
 /** @param {string} topic @param {string} name @param {string} [wanted] @returns {import("./dom.js").View} */
 export function queueView(topic, name, wanted = "ready") {
   const tab = Object.hasOwn(TABS, wanted) ? wanted : "ready", head = el("div");
   const list = tab === "failed" ? failedList(topic, name) : jobList(topic, name, /** @type {JobTab} */ (tab));
+  /** @type {[string, string][]} */
+  let settings = [];
+
+  async function readSettings() {
+    const log = findQueue(topic, name)?.shares[0].partition.log;
+    // If the broker does not answer, the head of the page says so.
+    const answer = log && await api("queue", { topic: log, queue: name }).catch(() => null);
+    if (answer) settings = answer.settings.map(shownSetting);
+    drawHead();
+  }
 
   function drawHead() {
     const queue = findQueue(topic, name);
@@ -112,6 +123,7 @@ export function queueView(topic, name, wanted = "ready") {
     show(head, [
       heading([name, paused], pauseButton(queue), deleteButton(queue)),
       facts([["oldest", age(queue)], ["idle consumers", count(queue.metrics.waiting_consumers)], ["failed ever", count(queue.metrics.dead_letters_total)]]),
+      el("div", { class: "soft" }, settings.length ? facts(settings) : null),
       scopeNote(queue),
       el("nav", { class: "tabs" }, tabs),
     ]);
@@ -119,7 +131,8 @@ export function queueView(topic, name, wanted = "ready") {
 
   function update() {
     drawHead();
+    readSettings();
     list.follow(tab === "failed" ? failedVersion(topic) : broker.status);
   }
-  return { nodes: [trail(named(topic, address("topic", topic)), named(name)), head, ...list.nodes], update };
+  return { nodes: [trail(named(topic, address("topic", topic)), named(name)), head, ...list.nodes, jobSearch(topic)], update };
 }

@@ -4,7 +4,7 @@ import { api, sentence } from "./api.js";
 import { isBrokersOwn } from "./broker.js";
 import { address, button, choice, confirmed, el, entered, field, note, questionForm, show, table } from "./dom.js";
 
-/** @typedef {{name: string, value: string, origin: string, help: string, words: string[], syntax: string}} Setting */
+/** @typedef {{name: string, label: string, value: string, origin: string, help: string, words: string[], syntax: string}} Setting */
 
 const REMOVES = "Messages that the new value removes can't be restored.";
 /** For the settings whose change can't be undone. @type {Record<string, string>} */
@@ -37,7 +37,7 @@ export const createButton = () => button("Create topic", "create", () => {
 }, { class: "main" });
 
 /** @param {string} topic @param {Setting} setting */
-function askToChange(topic, { name, value, help, words, syntax }) {
+function askToChange(topic, { name, label, value, help, words, syntax }) {
   const options = [...words, "default"].map((word) => [word, word]);
   const input = words.length ? choice("Value", "value", options, value) : field("Value", "value", { value });
   const fields = questionForm(input);
@@ -45,11 +45,11 @@ function askToChange(topic, { name, value, help, words, syntax }) {
     .replace("N", "a number").replaceAll("|", ", ");
   const hint = note(`Enter ${examples}${name === "partitions" ? "" : ", or default for the broker's value"}.`);
   confirmed({
-    title: `Change ${name} of ${topic}`, yes: "Save", danger: name in WARNINGS,
+    title: `Change ${label} of ${topic}`, yes: "Save", danger: name in WARNINGS,
     body: [help, fields, words.length ? "" : hint, WARNINGS[name]].filter(Boolean),
     act: async () => {
       await api("alter-topic", { topic, settings: { [name]: entered(fields).value ?? "" } });
-      return `${name} was changed.`;
+      return `${label} was changed.`;
     },
   });
 }
@@ -74,11 +74,11 @@ export function settingsTab(topic) {
   const list = el("div"), isFixed = isBrokersOwn(topic);
   /** @param {Setting} one */
   const edit = (one) => button("Edit", `edit ${one.name} ${one.value}`, () => askToChange(topic, one), {
-    "aria-label": `Edit ${one.name}`, disabled: isFixed,
+    "aria-label": `Edit ${one.label}`, disabled: isFixed,
   });
   /** @type {import("./dom.js").Column<Setting>[]} */
   const columns = [
-    { head: "Setting", kind: "tight", cell: (one) => one.name },
+    { head: "Setting", kind: "tight", cell: (one) => one.label },
     { head: "Value", kind: "tight", cell: (one) => el(one.origin === "topic" ? "b" : "span", null, one.value) },
     { head: "From", kind: "tight soft", cell: (one) => one.origin },
     { head: "Meaning", kind: "body soft", cell: (one) => one.help },

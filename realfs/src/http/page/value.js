@@ -1,4 +1,4 @@
-// Shows a message: its value as formatted JSON, or else as text, with its key and headers.
+// Shows a message: its value as formatted JSON, as text or in hexadecimal, with its key and headers.
 
 import { api, sentence } from "./api.js";
 import { button, el, toast } from "./dom.js";
@@ -33,7 +33,19 @@ function isShort(tokens, at) {
   return false;
 }
 
-/** Moves only white space. JSON.stringify would round large numbers, reorder keys and drop double ones. @param {string} text */
+/** A string of JSON with its \u escapes as letters. Those that can't be seen stay escaped. @param {string} token */
+function decoded(token) {
+  if (!token.includes("\\")) return token;
+  try {
+    const escaped = (/** @type {string} */ text) => text.split("").map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`).join("");
+    return JSON.stringify(JSON.parse(token)).replace(/[\p{C}\p{Zl}\p{Zp}]/gu, escaped);
+  } catch {
+    // It was cut off.
+    return token;
+  }
+}
+
+/** Moves only white space, and decodes strings. JSON.stringify would round large numbers, reorder keys and drop double ones. @param {string} text */
 function formatted(text) {
   const tokens = text.match(TOKEN) ?? [];
   /** @type {boolean[]} For each object or array that is open: whether it is short. */
@@ -44,14 +56,44 @@ function formatted(text) {
     if (token === "}" || token === "]") return gap(open.pop()) + token;
     if (token === ",") return token + gap();
     if (token === ":") return ": ";
-    if (text.length > COLOURED) return token;
-    return el("span", { class: tokens[at + 1] === ":" ? "key" : token.startsWith('"') ? "string" : "literal" }, token);
+    if (text.length > COLOURED) return decoded(token);
+    return el("span", { class: tokens[at + 1] === ":" ? "key" : token.startsWith('"') ? "string" : "literal" }, decoded(token));
   });
   return text.length > COLOURED ? [parts.join("")] : parts;
 }
 
-/** @param {string} text @param {boolean} isCut */
-const value = (text, isCut) => el("pre", null, isJson(text, isCut) ? formatted(text) : text, isCut ? " …" : null);
+/** @param {string} hex */
+const bytesOf = (hex) => Uint8Array.from(hex.match(/../g) ?? [], (pair) => parseInt(pair, 16));
+
+/** Lines of 16 bytes, each with its position and its letters. @param {string} hex */
+const dump = (hex) => (hex.match(/.{1,32}/g) ?? []).map((line, at) => {
+  const letters = String.fromCharCode(...bytesOf(line).map((byte) => (byte >= 32 && byte < 127 ? byte : 46)));
+  return `${(at * 16).toString(16).padStart(6, "0")}  ${line.replace(/../g, "$& ").padEnd(49)}${letters}`;
+}).join("\n");
+
+/** @param {import("./api.js").Message} message @param {boolean} isCut */
+function value({ value: text, hex }, isCut) {
+  if (hex) return el("pre", { class: "hex" }, dump(hex), isCut ? " …" : null);
+  return el("pre", null, isJson(text, isCut) ? formatted(text) : text, isCut ? " …" : null);
+}
+
+/** @param {string} topic @param {number} offset @returns {Promise<import("./api.js").Message>} */
+async function wholeMessage(topic, offset) {
+  const [found] = (await api("messages", { topic, from: offset, max: 1, whole: true })).messages;
+  if (found?.offset !== offset) throw new Error("The message is gone.");
+  return found;
+}
+
+/** @param {string} topic @param {number} offset */
+const downloadButton = (topic, offset) => button("Download", `download ${topic} ${offset}`, async () => {
+  try {
+    const href = URL.createObjectURL(new Blob([bytesOf((await wholeMessage(topic, offset)).hex ?? "")]));
+    el("a", { href, download: `${topic}-${offset}.bin` }).click();
+    URL.revokeObjectURL(href);
+  } catch (error) {
+    toast(sentence(error));
+  }
+});
 
 /** A null value and an empty one mean different things. @param {import("./api.js").Message} message */
 function withoutValue({ tombstone }) {
@@ -67,9 +109,7 @@ export function shown(topic, message, isHidden = () => false) {
   const isCut = message.bytes > SHOWN_BYTES;
   const whole = button(`Show all ${bytes(message.bytes)}`, `whole ${topic} ${message.offset}`, async () => {
     try {
-      const [found] = (await api("messages", { topic, from: message.offset, max: 1, whole: true })).messages;
-      if (found?.offset !== message.offset) return toast("The message is gone.");
-      node.firstElementChild?.replaceWith(value(found.value, false));
+      node.firstElementChild?.replaceWith(value(await wholeMessage(topic, message.offset), false));
       node.firstElementChild?.classList.add("whole");
       whole.remove();
     } catch (error) {
@@ -79,7 +119,8 @@ export function shown(topic, message, isHidden = () => false) {
   const headers = message.headers.flatMap(([name, text], at) => (isHidden(name) ? []
     : el("span", null, `${name}: `, message.null_headers.includes(at) ? el("i", null, "null") : text)));
   const node = el("div", { class: "message", "data-own": `${topic} ${message.offset}` },
-    message.bytes ? value(message.value, isCut) : withoutValue(message),
-    headers.length ? el("p", { class: "headers" }, headers) : null, isCut ? whole : null);
+    message.bytes ? value(message, isCut) : withoutValue(message),
+    headers.length ? el("p", { class: "headers" }, headers) : null, isCut ? whole : null,
+    message.hex ? downloadButton(topic, message.offset) : null);
   return node;
 }

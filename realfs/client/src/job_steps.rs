@@ -1,0 +1,129 @@
+//! What has become of a job.
+
+use crate::client::requests;
+use crate::position::Position;
+use crate::wire::{Fields, Word};
+
+/// What has become of one message of a job in one work queue. A failed job that was retried has a step for each
+/// message, and the last one tells its present state.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct JobStep {
+    /// Where the message is.
+    pub position: Position,
+    /// The work queue.
+    pub queue: String,
+    /// Whether that queue is paused.
+    pub is_paused: bool,
+    /// Its state there.
+    pub state: JobState,
+    /// When it was published, in milliseconds since 1970. `None`: it is no longer in the log.
+    pub time_ms: Option<i64>,
+    /// When it is due if it is scheduled, or when it has failed, in milliseconds since 1970.
+    pub at_ms: Option<i64>,
+    /// How often it was delivered. The broker forgets that when it is done.
+    pub deliveries: Option<u64>,
+    /// If it is running: the address or the name of its worker.
+    pub worker: Option<String>,
+    /// If it is running: for how many milliseconds.
+    pub running_ms: Option<u64>,
+    /// It has run far longer than the other jobs of its queue.
+    pub is_slow: bool,
+    /// If it is retrying: in how many milliseconds.
+    pub due_ms: Option<u64>,
+    /// Why it has failed last.
+    pub error: Option<String>,
+    /// If it has failed: the header `dead-reason` of its dead letter.
+    pub reason: Option<String>,
+    /// Its dead letter was retried or discarded.
+    pub is_settled: bool,
+    /// The position of its retry, while the topic remembers that.
+    pub retry: Option<Position>,
+}
+
+/// The state of a job in one work queue.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum JobState {
+    /// It was published for later, and is not due.
+    Scheduled,
+    /// It waits for an earlier job of its key, or for its transaction or its copies.
+    Blocked,
+    /// It waits for a worker.
+    Ready,
+    /// A worker has it.
+    Running,
+    /// A delivery has failed, and it waits for the next one.
+    Retrying,
+    /// A worker has confirmed it, or the queue was reset to after it.
+    Done,
+    /// It was cancelled.
+    Cancelled,
+    /// It has become a dead letter.
+    Failed,
+    /// The queue begins after it.
+    Skipped,
+    /// It is no longer known, because the job or dead letters were removed.
+    Unknown,
+}
+
+const WORDS: [(JobState, &str); 10] = [
+    (JobState::Scheduled, "scheduled"),
+    (JobState::Blocked, "blocked"),
+    (JobState::Ready, "ready"),
+    (JobState::Running, "running"),
+    (JobState::Retrying, "retrying"),
+    (JobState::Done, "done"),
+    (JobState::Cancelled, "cancelled"),
+    (JobState::Failed, "failed"),
+    (JobState::Skipped, "skipped"),
+    (JobState::Unknown, "unknown"),
+];
+
+impl JobState {
+    /// Its word in the protocol, such as `running`.
+    pub fn as_str(self) -> &'static str {
+        WORDS.iter().find(|(state, _)| *state == self).map_or("unknown", |(_, word)| word)
+    }
+}
+
+requests! {
+    /// What has become of the job at this position, queue by queue.
+    fn job(topic: Option<&str>, job: Position) -> Vec<JobStep> {
+        list("JOB", topic, &[Word::Text(&job.to_string())], "JOB ", step)
+    }
+
+    /// The same for the job that was published with this text as its id. It is empty if the topic does not remember the
+    /// id, which it does only for its dedup window.
+    fn job_with_id(topic: Option<&str>, id: &str) -> Vec<JobStep> {
+        list("JOB", topic, &[Word::Text(&id_word(id))], "JOB ", step)
+    }
+}
+
+/// Every byte is encoded, so that a text such as `7:12` is not taken for two numbers.
+fn id_word(id: &str) -> String {
+    id.bytes().fold("id=".to_owned(), |word, byte| word + &format!("%{byte:02X}"))
+}
+
+fn step(rest: &[u8]) -> Option<JobStep> {
+    let fields = Fields(rest);
+    let (partition, word) = (fields.partition()?, fields.get("state")?);
+    let time = |name| fields.number(name).and_then(|ms| i64::try_from(ms).ok());
+    Some(JobStep {
+        position: Position::new(partition, fields.number("offset")?),
+        queue: fields.text("queue")?,
+        is_paused: fields.get("paused").is_some(),
+        state: WORDS.iter().find(|(_, known)| known.as_bytes() == word).map_or(JobState::Unknown, |(state, _)| *state),
+        time_ms: time("time"),
+        at_ms: time("at"),
+        deliveries: fields.number("deliveries"),
+        worker: fields.text("peer"),
+        running_ms: fields.number("runningMs"),
+        is_slow: fields.get("slow").is_some(),
+        due_ms: fields.number("dueMs"),
+        error: fields.text("error"),
+        reason: fields.text("reason"),
+        is_settled: fields.get("letter") == Some(b"closed"),
+        retry: fields.number("retry").map(|offset| Position::new(partition, offset)),
+    })
+}

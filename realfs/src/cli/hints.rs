@@ -1,0 +1,53 @@
+//! Says on standard error what was probably meant. These are only hints, so errors are ignored.
+
+use super::escape;
+use super::failure::{Failure, complain};
+use plimsoll_client::{Client, KAFKA_GROUP_PREFIX};
+use plimsoll_core::engine::format::layout;
+
+/// So many logs are asked, and so many topics named.
+const LOGS_MAX: usize = 200;
+const NAMES_MAX: usize = 3;
+
+/// For a command that has found no work queue, or none of this name, in the topic that it takes if none is named.
+pub(super) fn tell_of_queues_elsewhere(client: &mut Client, verb: &str, topic: &str, name: Option<&str>) {
+    let has_it = |client: &mut Client, log: &str| {
+        client.queues(Some(log)).is_ok_and(|all| all.iter().any(|queue| name.is_none_or(|name| queue.group == name)))
+    };
+    let what = name.map_or("work queues".to_owned(), |name| format!("a work queue {name}"));
+    tell(client, verb, topic, &what, has_it);
+}
+
+pub(super) fn tell_of_groups_elsewhere(client: &mut Client, verb: &str, topic: &str) {
+    tell(client, verb, topic, "groups", |client, log| client.groups(Some(log)).is_ok_and(|all| !all.is_empty()));
+}
+
+fn tell(client: &mut Client, verb: &str, topic: &str, what: &str, has_it: impl Fn(&mut Client, &str) -> bool) {
+    if topic != layout::DEFAULT_TOPIC {
+        return;
+    }
+    let mut found = Vec::new();
+    for log in client.topics().unwrap_or_default().into_iter().take(LOGS_MAX) {
+        let is_partition = |(_, index): &(&str, &str)| index.parse::<u32>().is_ok();
+        let owner = log.rsplit_once('#').filter(is_partition).map_or(log.as_str(), |(owner, _)| owner);
+        let word = escape::shell_word(&format!("@{owner}")).to_string();
+        let is_candidate = owner != topic && !layout::is_of_dead_letters(&log) && !found.contains(&word);
+        if is_candidate && found.len() < NAMES_MAX && has_it(client, &log) {
+            found.push(word);
+        }
+    }
+    if !found.is_empty() {
+        complain(verb, format_args!("this is the topic {topic}; for {what} elsewhere, add {}", found.join(" or ")));
+    }
+}
+
+/// The work queue that a name such as `kafka:billing` stands for, if that is a share group.
+pub(super) fn queue_of_share_group<'a>(client: &mut Client, topic: &str, group: &'a str) -> Option<&'a str> {
+    let name = group.strip_prefix(KAFKA_GROUP_PREFIX)?;
+    client.queues(Some(topic)).ok()?.iter().any(|queue| queue.group == name).then_some(name)
+}
+
+/// The refusal of a verb that was given a share group as if it were another of Kafka's groups.
+pub(super) fn is_a_work_queue(group: &str, queue: &str, advice: &str) -> Failure {
+    Failure::Refused(format!("{group} is the work queue {queue}, because a share group is one; {advice}"))
+}

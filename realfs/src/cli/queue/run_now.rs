@@ -1,0 +1,59 @@
+//! `plimsoll queue run`: lets jobs run that wait for a time.
+
+use super::super::failure::{Failure, complain, say};
+use super::super::partitions;
+use super::super::place::Place;
+use super::super::positions::MessageRange;
+use plimsoll_client::{Code, JobState, Position};
+
+/// Let jobs run now that are scheduled, or wait for a retry
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+Examples:
+  plimsoll queue run mails 0:1207 @orders
+
+The jobs become ready in this work queue only. With --order key they still wait for earlier jobs of their keys.
+
+Exit codes: 0 all are ready now, 1 at least one did not wait for a time, 2 usage, 6 cannot connect, 7 outcome unknown.")]
+pub(super) struct Args {
+    /// The work queue
+    group: String,
+    /// The jobs, as `pub` or `queue scheduled` printed them, or ranges such as 2:17-20
+    #[arg(required = true)]
+    jobs: Vec<MessageRange>,
+    #[command(flatten)]
+    at: Place,
+}
+
+/// Returns how many of the jobs did not wait for a time.
+pub(super) fn run_now(Args { group, jobs, at }: &Args) -> Result<usize, Failure> {
+    let mut client = at.connection.connect()?;
+    let logs = partitions::logs(&mut client, &at.topic)?;
+    // A wrong name is found before anything is changed.
+    let names = jobs.iter().flat_map(MessageRange::names);
+    let jobs = names.map(|job| Ok((job, job.log(&at.topic, &logs)?))).collect::<Result<Vec<_>, Failure>>()?;
+    let mut refused = 0;
+    for (job, log) in jobs {
+        let why = match client.promote(Some(&log.name), group, job.offset) {
+            Ok(true) => {
+                say(format_args!("{job} is due now in {group}"))?;
+                continue;
+            }
+            Ok(false) => {
+                let steps = client.job(Some(&at.topic), Position::new(log.partition, job.offset)).unwrap_or_default();
+                match steps.iter().find(|step| step.queue == *group).map(|step| step.state) {
+                    Some(JobState::Failed) => "it has failed; `plimsoll queue retry` runs it again".to_owned(),
+                    None | Some(JobState::Unknown) => "it does not wait for a time".to_owned(),
+                    Some(state) => format!("it is {}", state.as_str()),
+                }
+            }
+            Err(error) if error.is(Code::OutOfRange) => {
+                "the topic has no such message yet, or it waits for an open transaction".to_owned()
+            }
+            Err(error) => return Err(error.into()),
+        };
+        complain("queue run", format_args!("{job} was NOT changed in {group}: {why}"));
+        refused += 1;
+    }
+    Ok(refused)
+}

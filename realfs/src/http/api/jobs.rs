@@ -1,0 +1,173 @@
+//! One job: what has become of it, failing it for good, and letting it run now.
+
+use super::call::Call;
+use super::fields::{Consumer, Offset, present};
+use super::openapi::Json;
+use super::position::{Position, Target};
+use crate::http::answer::Refusal;
+use crate::http::body::Object;
+use hyper::StatusCode;
+use plimsoll_client::{self as client, JobStep};
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+struct JobName {
+    /// The job, as its publish has returned it
+    #[param(value_type = Position, required = false)]
+    position: Option<Position>,
+    /// Instead of the position: the text with which it was published as its id, while the topic remembers that
+    #[param(required = false, nullable = false)]
+    id: Option<String>,
+}
+
+#[derive(Serialize, ToSchema)]
+pub(super) struct JobSteps {
+    /// Queue by queue. The retry of a failed job follows it
+    steps: Vec<Step>,
+}
+
+#[derive(Serialize, ToSchema)]
+struct Step {
+    position: Position,
+    queue: String,
+    /// scheduled, blocked, ready, running, retrying, done, cancelled, failed, skipped or unknown
+    state: &'static str,
+    /// Whether the queue is paused
+    paused: bool,
+    /// When it was published, milliseconds since 1970. Null: it is no longer in the log
+    time_ms: Option<i64>,
+    /// When it is due if it is scheduled, or when it has failed
+    at_ms: Option<i64>,
+    deliveries: Option<u64>,
+    /// Who has it, if it is running
+    consumer: Option<String>,
+    running_ms: Option<u64>,
+    /// It has run far longer than the other jobs of its queue
+    slow: bool,
+    /// The time until its next delivery, if it is retrying
+    due_ms: Option<u64>,
+    error: Option<String>,
+    /// The header dead-reason of its dead letter
+    reason: Option<String>,
+    /// Its dead letter was retried or discarded
+    settled: bool,
+    /// The position of its retry
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    retry: Option<Position>,
+}
+
+impl From<JobStep> for Step {
+    fn from(step: JobStep) -> Step {
+        let position = |position: client::Position| Position::new(position.partition, position.offset);
+        Step {
+            position: position(step.position),
+            queue: step.queue,
+            state: step.state.as_str(),
+            paused: step.is_paused,
+            time_ms: step.time_ms,
+            at_ms: step.at_ms,
+            deliveries: step.deliveries,
+            consumer: step.worker,
+            running_ms: step.running_ms,
+            slow: step.is_slow,
+            due_ms: step.due_ms,
+            error: step.error,
+            reason: step.reason,
+            settled: step.is_settled,
+            retry: step.retry.map(position),
+        }
+    }
+}
+
+/// Tell what has become of a job, in each work queue of its topic
+#[utoipa::path(get, path = "/v1/topics/{topic}/job", operation_id = "showJob", params(JobName))]
+pub(super) async fn show(call: Call) -> Result<Json<JobSteps>, Refusal> {
+    let name: JobName = call.query_from(&["id", "position"])?;
+    let steps = match (name.position, name.id) {
+        (Some(position), None) => call.client().await?.job(call.topic(), position.0).await?,
+        (None, Some(id)) if !id.is_empty() => call.client().await?.job_with_id(call.topic(), &id).await?,
+        _ => return Err(Refusal::invalid("position", "give either this or an id")),
+    };
+    if steps.is_empty() {
+        let sentence = "no work queue has that job, or the topic no longer remembers its id; name it by its position";
+        return Err(Refusal::new(StatusCode::NOT_FOUND, sentence));
+    }
+    Ok(Json::new(&JobSteps { steps: steps.into_iter().map(Step::from).collect() }))
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Reject {
+    #[serde(default)]
+    consumer: Consumer,
+    /// The message
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = Position)]
+    position: Option<Position>,
+    /// Instead of the position, in a topic with one partition
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = Offset)]
+    offset: Option<u64>,
+    /// Why it has failed. The dead letter keeps 1,024 bytes of it
+    #[serde(default)]
+    reason: String,
+}
+
+#[derive(Serialize, ToSchema)]
+pub(super) struct Rejected {
+    /// Its offset
+    rejected: u64,
+}
+
+/// Make a reserved message a dead letter at once, without retries
+#[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/reject", request_body = Reject)]
+pub(super) async fn reject(call: Call) -> Result<Json<Rejected>, Refusal> {
+    let Object(Reject { consumer, position, offset, reason }) = call.body()?;
+    let target = Target::new(offset, position, "")?;
+    let mut client = call.consumer(&consumer).await?;
+    match target {
+        Target::Offset(offset) => client.reject(call.topic(), call.group(), offset, &reason).await?,
+        Target::Position(job) => client.reject_job(call.topic(), call.group(), job, &reason).await?,
+    }
+    Ok(Json::new(&Rejected { rejected: target.offset() }))
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Promote {
+    /// The message
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = Position)]
+    position: Option<Position>,
+    /// Instead of the position, in a topic with one partition
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = Offset)]
+    offset: Option<u64>,
+}
+
+#[derive(Serialize, ToSchema)]
+pub(super) struct Promoted {
+    /// Its offset. If it did not wait for a time, the status is 409
+    promoted: u64,
+}
+
+/// Let a message run now that is scheduled, or waits for a retry
+#[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/promote", request_body = Promote)]
+pub(super) async fn promote(call: Call) -> Result<Json<Promoted>, Refusal> {
+    let Object(Promote { position, offset }) = call.body()?;
+    let target = Target::new(offset, position, "")?;
+    let mut client = call.client().await?;
+    let has_waited = match target {
+        Target::Offset(offset) => client.promote(call.topic(), call.group(), offset).await?,
+        Target::Position(job) => client.promote_job(call.topic(), call.group(), job).await?,
+    };
+    if !has_waited {
+        let sentence = "nothing was changed: the job does not wait for a time; GET the topic's job tells its state";
+        return Err(Refusal::new(StatusCode::CONFLICT, sentence));
+    }
+    Ok(Json::new(&Promoted { promoted: target.offset() }))
+}

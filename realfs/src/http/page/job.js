@@ -1,0 +1,164 @@
+// The page of one job, which tells what has become of it in each work queue, and the search for it.
+
+import { api, sentence } from "./api.js";
+import { broker, isInternal } from "./broker.js";
+import { address, button, choice, confirmed, el, entered, field, form, heading, named, note, show, table, trail } from "./dom.js";
+import { count, duration, many, moment, position } from "./format.js";
+import { shown } from "./value.js";
+
+/**
+ * @typedef {object} Step One message of a job in one queue.
+ * @property {string} job
+ * @property {number} partition
+ * @property {number} offset
+ * @property {string} queue
+ * @property {boolean} paused
+ * @property {string} state
+ * @property {number | null} time_ms
+ * @property {number | null} at_ms
+ * @property {number | null} deliveries
+ * @property {string | null} worker
+ * @property {number | null} running_ms
+ * @property {boolean} slow
+ * @property {number | null} due_ms
+ * @property {string | null} error
+ * @property {string | null} reason
+ * @property {boolean} settled
+ * @property {string | null} retry
+ */
+
+/** A search by key shows so many of the newest jobs. */
+const FOUND_MAX = 10;
+const IS_POSITION = /^\d+:\d+$/;
+
+/** @param {string} topic @param {{partition: number, offset: number}} job */
+export const jobLink = (topic, job) => el("a", { href: address("job", topic, position(job)) }, position(job));
+
+/** @param {string} [topic] Without one, the form offers all topics that have work queues. @param {string} [name] */
+export function jobSearch(topic, name = "") {
+  const withQueues = [...broker.topics.values()].filter((one) => !isInternal(one.name) && one.consumers.some(({ isQueue }) => isQueue));
+  if (!topic && !withQueues.length) return null;
+  const search = form(() => {
+    const filled = entered(search);
+    if (filled.job?.trim()) location.hash = address("job", topic ?? filled.topic, filled.job.trim());
+  }, topic ? null : choice("Topic", "topic", withQueues.map((one) => [one.name, one.name])),
+  field("Job", "job", { type: "search", placeholder: "id, key or 0:17", value: name }), el("button", { type: "submit" }, "Find job"));
+  return search;
+}
+
+/** The buttons for a job that waits for a time. @param {string} log @param {string} queue @param {{partition: number, offset: number}} job */
+export function waitingActions(log, queue, job) {
+  const name = position(job), chosen = { topic: log, queue, offsets: [job.offset] };
+  return [
+    button("Run now", `run ${queue} ${name}`, () => confirmed({
+      title: `Run job ${name} now?`, yes: "Run now",
+      body: [`${queue} delivers this job as soon as a worker is free. Other queues of the topic keep its time.`],
+      act: async () => ((await api("promote", chosen)).promoted ? `Job ${name} is due now.` : "The job no longer waits for a time."),
+    })),
+    button("Cancel", `cancel ${name}`, () => confirmed({
+      title: `Cancel job ${name}?`, yes: "Cancel the job", danger: true,
+      body: [`${queue} will never deliver this job. Other queues and groups of the topic still get it.`],
+      act: async () => ((await api("cancel", chosen)).cancelled ? `Job ${name} was cancelled.` : "Too late: the job is running, or is done."),
+    })),
+  ];
+}
+
+/** @param {Step} step */
+function details(step) {
+  const settled = step.retry ? `retried as ${step.retry}` : step.settled && "discarded, or retried long ago";
+  /** @type {Record<string, unknown[]>} */
+  const byState = {
+    scheduled: [`due at ${moment(step.at_ms)}`],
+    blocked: ["waits for an earlier job of its key, its transaction or its copies"],
+    running: [`on ${step.worker}`, step.running_ms !== null && `for ${duration(step.running_ms / 1000)}`, step.slow && "far longer than others"],
+    retrying: [`in ${duration((step.due_ms ?? 0) / 1000)}`],
+    failed: [step.at_ms && `at ${moment(step.at_ms)}`, settled],
+    skipped: ["the queue begins after it"],
+    unknown: [step.time_ms === null ? "no longer known: the job was removed" : "no longer known: it is not waiting, but records were removed"],
+  };
+  const waits = ["scheduled", "blocked", "ready", "retrying"].includes(step.state);
+  const parts = [...(byState[step.state] ?? []), waits && step.paused && "the queue is paused", step.deliveries && many(step.deliveries, "delivery", "deliveries")];
+  const error = step.error ?? step.reason;
+  return [parts.filter(Boolean).join(" · "), error ? el("pre", { class: "error" }, error) : null];
+}
+
+/** @param {string} topic @param {number} index */
+const logOf = (topic, index) => broker.topics.get(topic)?.partitions.find((one) => one.index === index)?.log ?? topic;
+
+/** @param {string} topic @returns {import("./dom.js").Column<Step>[]} */
+const columns = (topic) => [
+  { head: "Queue", kind: "tight", cell: (step) => named(step.queue, address("queue", topic, step.queue, step.state === "failed" ? "failed" : "ready")) },
+  { head: "Job", kind: "tight", cell: (step) => step.job },
+  { head: "State", kind: "tight", cell: (step) => el("span", { class: (step.state === "failed" && !step.settled) || step.slow ? "pill" : "pill quiet" }, step.state) },
+  { head: "Details", kind: "body", cell: details },
+  {
+    head: "", kind: "buttons",
+    cell: (step) => (step.state === "scheduled" || step.state === "retrying" ? waitingActions(logOf(topic, step.partition), step.queue, step) : null),
+  },
+];
+
+/** @param {string} topic @param {string} name A position, an id or a key. @returns {import("./dom.js").View} */
+export function jobView(topic, name) {
+  const result = el("div"), told = el("span", { class: "soft", role: "status" });
+  let isStopped = false, isLoading = false;
+  const stop = button("Stop", "stop", () => { isStopped = true; }, { hidden: true });
+  /** @type {{partition: number, offset: number, node: Node}[] | null} */
+  let found = null;
+
+  /** Reads the topic from its end, for a key or for an id that it no longer remembers. */
+  async function scan() {
+    const messages = [];
+    let cursor;
+    stop.hidden = false;
+    do {
+      const part = await api("browse", { topic, job: name, newest_first: true, cursor, max: FOUND_MAX - messages.length });
+      messages.push(...part.messages.filter((/** @type {{damage?: string}} */ one) => !one.damage));
+      cursor = part.next;
+      told.textContent = `Searching, ${count(part.left)} to go …`;
+    } while (cursor && messages.length < FOUND_MAX && !isStopped && result.isConnected);
+    stop.hidden = true;
+    told.textContent = cursor ? "Older jobs were not searched." : "";
+    return messages.reverse();
+  }
+
+  /** @param {{partition: number, offset: number}} job */
+  async function withMessage({ partition, offset }) {
+    const log = logOf(topic, partition), [message] = (await api("messages", { topic: log, from: offset, max: 1 })).messages;
+    if (message?.offset !== offset) return { partition, offset, node: note("Its message is no longer in the log.") };
+    const about = note([`Published ${moment(message.time_ms)}`, message.key !== null && `key ${message.key}`].filter(Boolean).join(" · "));
+    return { partition, offset, node: el("div", null, about, shown(log, message)) };
+  }
+
+  async function find() {
+    /** @type {Step[]} */
+    const steps = (await api("job", { topic, [IS_POSITION.test(name) ? "position" : "id"]: name })).steps;
+    const retries = new Set(steps.map((step) => step.retry)), firsts = new Map(steps.filter((step) => !retries.has(step.job)).map((step) => [step.job, step]));
+    return Promise.all((steps.length ? [...firsts.values()] : await scan()).map(withMessage));
+  }
+
+  async function load() {
+    found ??= await find();
+    const nodes = [], seen = new Set();
+    for (const job of found) {
+      // A retry has the key of its job, and is among that job's steps already.
+      if (seen.has(position(job))) continue;
+      /** @type {Step[]} */
+      const steps = (await api("job", { topic, position: position(job) })).steps;
+      steps.forEach((step) => seen.add(step.job));
+      const message = el("div", { "data-own": position(job) });
+      if (!job.node.isConnected) message.append(job.node);
+      nodes.push(el("section", null, el("h2", null, `Job ${position(job)}`), table(columns(topic), steps), message));
+    }
+    return nodes.length ? nodes : [note("No job of this topic has this id or key, or it was removed.")];
+  }
+
+  async function update() {
+    if (isLoading) return;
+    isLoading = true;
+    show(result, await load().catch((error) => [el("p", { class: "error" }, sentence(error))]));
+    isLoading = false;
+  }
+
+  const head = [trail(named(topic, address("topic", topic)), named(name)), heading([name]), jobSearch(topic, name)];
+  return { nodes: [...head, el("p", null, told, " ", stop), result], update };
+}

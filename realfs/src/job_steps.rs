@@ -1,0 +1,26 @@
+//! The state of a job as JSON, for the command line and the page.
+
+use plimsoll_client::JobStep;
+use serde_json::{Value, json};
+
+pub(crate) fn object(step: &JobStep) -> Value {
+    json!({
+        "job": step.position.to_string(),
+        "partition": step.position.partition,
+        "offset": step.position.offset,
+        "queue": step.queue,
+        "paused": step.is_paused,
+        "state": step.state.as_str(),
+        "time_ms": step.time_ms,
+        "at_ms": step.at_ms,
+        "deliveries": step.deliveries,
+        "worker": step.worker,
+        "running_ms": step.running_ms,
+        "slow": step.is_slow,
+        "due_ms": step.due_ms,
+        "error": step.error,
+        "reason": step.reason,
+        "settled": step.is_settled,
+        "retry": step.retry.map(|position| position.to_string()),
+    })
+}
