@@ -518,7 +518,10 @@ fn a_command_works_on_each_message_of_a_queue() {
     assert!(error.contains("offset 1, delivery 2: exit status: 1"), "{error}");
 
     let (_, out, _) = broker.run(&["queue", "list", "--topic", "orders"]);
-    assert!(out.starts_with("topic   queue  ready  reserved  delayed  dying  waiting\norders  q          0 "), "{out}");
+    assert!(
+        out.starts_with("topic   queue  ready  running  retrying  failed  waiting\norders  q          0 "),
+        "{out}"
+    );
     let (code, out, _) = broker.run(&["queue", "redrive", "--topic", "orders", "--dry-run"]);
     let letter = "dead=0 group=q offset=1 deliveries=2 reason=aborted key=b value=\"two\"\n";
     assert_eq!((code, out), (0, format!("{letter}1 dead letter would come back to orders\n")));

@@ -365,7 +365,7 @@ fn a_start_delivers_again_when_the_copies_are_complete() {
     assert!(machine.run_until(Machine::is_ready));
     let client = machine.connect();
     for request in ["READ @t 1 9\n", "FETCH @t g 9 0\n"] {
-        assert_eq!(machine.ask(client, request), "END 0\n");
+        assert!(machine.ask(client, request).starts_with("ERR STARTING "));
     }
     // It was delivered before.
     assert_eq!(machine.ask(client, "RESERVE @t q 9 0 60000\n"), "MSG 0 a\nEND 1\n");

@@ -586,6 +586,7 @@ fn a_job_is_said_to_be_done_only_if_it_can_have_no_dead_letter() {
 #[test]
 fn a_job_that_runs_far_longer_than_the_others_is_named() {
     let mut shop = Shop::new(small_with(&[]));
+    shop.expect("ENABLE run-times", "ENABLED run-times");
     ["quick", "hangs"].into_iter().for_each(|value| shop.publish("key=k", value));
     shop.expect("RESERVE @t q 2 0 60000", "… END 2");
     shop.expect("CONFIRM @t q 0", "CONFIRMED 1");

@@ -35,7 +35,14 @@ fn commands_on_the_default_topic_say_what_was_probably_meant() {
     {
         assert_eq!(says(&broker, words, &[]).1, "", "{words}");
     }
-    for words in ["queue list", "groups", "job x", "queue work parcels --wait 0s --exec true"] {
+    for words in [
+        "queue list",
+        "groups",
+        "job x",
+        "queue failed",
+        "queue retry --all",
+        "queue work parcels --wait 0s --exec true",
+    ] {
         let (_, told) = says(&broker, words, &[]);
         assert!(told.contains("this is the topic default") && told.contains("@orders"), "{words}: {told}");
     }

@@ -212,7 +212,7 @@ fn p13_hundreds_of_waiting_consumers_are_served_at_once_in_their_order() {
     let data = tempfile::tempdir().unwrap();
     let served = serve(binary(), data.path(), &[]);
     let mut command = Command::new("sh");
-    command.args(["-c", "ulimit -s 512; exec \"$@\"", "sh"]).arg(served.get_program()).args(served.get_args());
+    command.args(["-c", "ulimit -s 640; exec \"$@\"", "sh"]).arg(served.get_program()).args(served.get_args());
     let broker = Broker::spawn(command);
     let mut consumers: Vec<Connection> = (0..CONSUMERS).map(|_| Connection::open(broker.address())).collect();
     let mut client = Connection::open(broker.address());

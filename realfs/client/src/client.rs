@@ -119,6 +119,12 @@ macro_rules! client {
                 self.0.ask_for_partitions();
             }
 
+            /// Makes `queues` and `pending` tell how long jobs have run. It costs no round trip, and changes nothing
+            /// with an older broker. No publish may be in flight.
+            pub fn enable_run_times(&mut self) {
+                self.0.ask_for_run_times();
+            }
+
             /// Tells the broker that the clients with this random number run their jobs in one process. A job that may
             /// have killed such a process then runs alone before it is given up. No publish may be in flight.
             pub fn join_worker(&mut self, worker: u64) {

@@ -45,7 +45,7 @@ pub struct QueueStatus {
     pub scheduled: u64,
     /// Messages that wait for another one of their key.
     pub blocked: u64,
-    /// How long the oldest running job has run, in milliseconds.
+    /// How long the oldest running job has run, in milliseconds. This and `slow` need `enable_run_times`.
     pub longest_ms: u64,
     /// The jobs that have run far longer than the others.
     pub slow: u64,
@@ -67,7 +67,8 @@ pub struct PendingStatus {
     pub state: PendingState,
     /// The last reason that a consumer has given for a failure.
     pub error: Option<String>,
-    /// If a consumer has it: for how many milliseconds. Extending the lease does not change that.
+    /// If a consumer has it: for how many milliseconds. Extending the lease does not change that. This and
+    /// `is_slow` need `enable_run_times`.
     pub running_ms: Option<u64>,
     /// It has run far longer than the other jobs of its queue.
     pub is_slow: bool,

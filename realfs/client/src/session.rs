@@ -38,6 +38,8 @@ pub(crate) struct Session<T> {
     wants_causes: bool,
     /// Each connection asks that the name of a topic covers all its partitions.
     pub(crate) wants_partitions: bool,
+    /// Each connection asks how long jobs have run.
+    wants_run_times: bool,
     /// Each connection tells the broker that it belongs to this worker.
     worker: Option<u64>,
     /// How many connections were made.
@@ -82,6 +84,7 @@ impl<T: Transport> Session<T> {
             has_met_an_ending_broker: false,
             wants_causes: false,
             wants_partitions: false,
+            wants_run_times: false,
             worker: None,
             connections: 0,
             failovers: 0,
@@ -127,6 +130,9 @@ impl<T: Transport> Session<T> {
         if self.wants_partitions {
             connection.enable("partitions");
         }
+        if self.wants_run_times {
+            connection.enable("run-times");
+        }
         if let Some(worker) = self.worker {
             connection.enable(&format!("worker={worker}"));
         }
@@ -142,6 +148,12 @@ impl<T: Transport> Session<T> {
     pub(crate) fn ask_for_partitions(&mut self) {
         if !std::mem::replace(&mut self.wants_partitions, true) {
             self.enable("partitions");
+        }
+    }
+
+    pub(crate) fn ask_for_run_times(&mut self) {
+        if !std::mem::replace(&mut self.wants_run_times, true) {
+            self.enable("run-times");
         }
     }
 

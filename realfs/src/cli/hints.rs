@@ -18,6 +18,13 @@ pub(super) fn tell_of_queues_elsewhere(client: &mut Client, verb: &str, topic: &
     tell(client, verb, topic, &what, has_it);
 }
 
+/// For a command that would find nothing to do, and so look as if all were well.
+pub(super) fn tell_if_without_queues(client: &mut Client, verb: &str, topic: &str) {
+    if topic == layout::DEFAULT_TOPIC && client.queues(Some(topic)).is_ok_and(|queues| queues.is_empty()) {
+        tell_of_queues_elsewhere(client, verb, topic, None);
+    }
+}
+
 pub(super) fn tell_of_groups_elsewhere(client: &mut Client, verb: &str, topic: &str) {
     tell(client, verb, topic, "groups", |client, log| client.groups(Some(log)).is_ok_and(|all| !all.is_empty()));
 }

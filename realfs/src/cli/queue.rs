@@ -188,6 +188,7 @@ pub(super) fn brief(error: &str) -> String {
 fn pending(PendingArgs { group, paging }: &PendingArgs) -> Result<(), Failure> {
     paging.shown.print("queue pending", &paging.at.connection, |client, out| {
         let logs = partitions::logs(client, &paging.at.topic)?;
+        client.enable_run_times();
         let mut columns = PENDING;
         if needs_positions(&paging.at.topic, &logs) {
             columns[0] = paging::job_column();
@@ -278,9 +279,14 @@ fn delete(DeleteArgs { group, yes, at }: &DeleteArgs) -> Result<(), Failure> {
         hints::tell_of_queues_elsewhere(&mut client, "queue delete", topic, Some(group));
         return Err(error.into());
     }
+    let mut own = client.queues(Some(topic))?;
+    own.retain(|queue| queue.group == *group);
+    if own.iter().any(|queue| queue.waiting + queue.reserved > 0) {
+        let risk = "one that may create it does so again, and then runs all jobs of the topic once more";
+        complain("queue delete", format_args!("warning: {group} has workers; stop them, because {risk}"));
+    }
     if !yes {
-        let own = client.queues(Some(topic))?.into_iter().filter(|queue| queue.group == *group);
-        let jobs: u64 = own.map(|it| it.ready + it.reserved + it.delayed + it.scheduled + it.blocked).sum();
+        let jobs: u64 = own.iter().map(|it| it.ready + it.reserved + it.delayed + it.scheduled + it.blocked).sum();
         let what = format!("this deletes work queue {group} of topic {topic}; jobs that it has not finished: {jobs}");
         return Err(Failure::Usage(format!("{what}; confirm with --yes")));
     }

@@ -82,6 +82,7 @@ impl Search {
             Tab::Scheduled => client.scheduled(topic, &self.queue, self.from, max)?,
             Tab::Running => Vec::new(),
         };
+        client.enable_run_times();
         let pending = client.pending(topic, &self.queue, self.from, max)?;
         let lasts = [waiting.get(AT_ONCE - 1).map(|job| job.offset), pending.get(AT_ONCE - 1).map(|job| job.offset)];
         let next = lasts.into_iter().flatten().min().map(|last| last + 1);

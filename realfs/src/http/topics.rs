@@ -37,8 +37,7 @@ pub(super) async fn settings(call: PageCall) -> Result<Value, Refusal> {
         let row = definition(&name)?;
         settings.push(json!({
             "name": name,
-            // Two settings share the flag `--flush`.
-            "label": if row.flag == "flush" { row.name } else { row.flag },
+            "label": label(row),
             "value": value.parse().map(|number| row.unit.show(number)).unwrap_or(value),
             "origin": origin,
             "help": row.help,
@@ -87,10 +86,15 @@ impl Change {
                 UNSET => Ok(UNSET.to_owned()),
                 text => values::number(row.unit, &row.range(), text).map(|number| row.show(number)),
             };
-            settings.push((row.name, value.map_err(|reason| Refusal::invalid(name, &reason))?));
+            settings.push((row.name, value.map_err(|reason| Refusal::invalid(label(row), &reason))?));
         }
         Ok(settings)
     }
+}
+
+/// What people read: the name of its flag, unless two settings share that.
+fn label(row: &Definition) -> &'static str {
+    if row.flag == "flush" { row.name } else { row.flag }
 }
 
 fn definition(name: &str) -> Result<&'static Definition, Refusal> {

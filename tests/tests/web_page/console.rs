@@ -259,7 +259,7 @@ fn the_page_creates_fills_changes_and_deletes_a_topic() {
     choose(&mut browser, "Compact", "yes");
     browser.fill("Keep messages for", "a week");
     browser.click("Create");
-    browser.wait_for_text("retain-ms: ");
+    browser.wait_for_text("retain-age: ");
     browser.picture("create");
     fits(&mut browser);
     browser.fill("Keep messages for", "7d");
@@ -276,7 +276,7 @@ fn the_page_creates_fills_changes_and_deletes_a_topic() {
     browser.wait_for_text("trace id: <i>é=1</i>");
     let empty = Publication { key: Some(b"ben"), ..Publication::new(b"") };
     client.store(Some("users"), Level::Durable, &empty).unwrap();
-    click_on(&mut browser, "[type=checkbox]");
+    click_on(&mut browser, "[name=tombstone]");
     browser.click("Publish");
     browser.wait_for_text("Enter the key that the tombstone deletes.");
     browser.fill("Key, if it has one", "anna");
@@ -288,10 +288,10 @@ fn the_page_creates_fills_changes_and_deletes_a_topic() {
     fits(&mut browser);
 
     browser.click("Settings");
-    browser.wait_for_text("retain-ms\t7d\ttopic");
+    browser.wait_for_text("retain-age\t7d\ttopic");
     browser.picture("settings");
     fits(&mut browser);
-    for (name, value) in [("retain-ms", "default"), ("retain-bytes", "1 GiB"), ("partitions", "3")] {
+    for (name, value) in [("retain-age", "default"), ("retain-bytes", "1 GiB"), ("partitions", "3")] {
         click_on(&mut browser, &format!("[aria-label='Edit {name}']"));
         if name == "partitions" {
             browser.wait_for_text("a tombstone no longer removes the old value");

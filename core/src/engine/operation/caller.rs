@@ -65,6 +65,8 @@ pub(crate) struct Usage {
     pub(crate) queues: BTreeSet<LogKey>,
     /// The connections with the same number belong to one process, so one job can end them all.
     pub(crate) worker: Option<u64>,
+    /// It has asked that lists tell how long jobs have run.
+    pub(crate) wants_run_times: bool,
 }
 
 impl Usage {

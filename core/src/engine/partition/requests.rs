@@ -14,7 +14,7 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names;
 use crate::engine::log::memory::NEW_LOG_BYTES;
 use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome};
-use crate::engine::protocol::{GroupCommand, LogCommand, QueueCommand, Reply, Request, SeekTo};
+use crate::engine::protocol::{GroupCommand, LogCommand, QueueCommand, QueueReport, Reply, Request, SeekTo};
 use crate::engine::queue_settings::QueueSettings;
 use crate::engine::settings::Change;
 use crate::engine::units::Offset;
@@ -51,7 +51,13 @@ impl Partition {
             LogCommand::Status => done(Reply::Status(Box::new(self.status(cx)))),
             LogCommand::Describe => self.reads.describe(cx, &self.topic, op),
             LogCommand::Groups => done(Reply::Groups(self.group_status())),
-            LogCommand::Queues => done(Reply::Queues(self.queue_status(cx).collect())),
+            LogCommand::Queues if op.caller.usage().wants_run_times => {
+                done(Reply::Queues(self.queue_status(cx).collect()))
+            }
+            LogCommand::Queues => {
+                let plain = |queue: &Queue| QueueReport { status: queue.status(cx, &self.topic), ..Default::default() };
+                done(Reply::Queues(self.queues.by_name().map(plain).collect()))
+            }
             LogCommand::Find { time_ms } => Ok(self.reads.find(cx, &self.topic, op, time_ms)),
             LogCommand::Purge { before } | LogCommand::Trim { before } => self.purge(cx, op, Offset(before)),
             LogCommand::CountContents { with_queues } => {

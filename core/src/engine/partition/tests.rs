@@ -7,6 +7,7 @@ use crate::engine::event::Now;
 use crate::engine::io::{Owner, poll};
 use crate::engine::log::{LogStorage, Parts, create};
 use crate::engine::operation::{CallerControl, HandlerResult, Output, Principal};
+use crate::engine::protocol::QueueStatus;
 use crate::engine::protocol::{Attributes, Body, Content, Reply, Request, command};
 use crate::engine::settings::{Setting, Settings};
 use crate::engine::testing::Files;

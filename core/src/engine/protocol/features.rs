@@ -11,6 +11,7 @@ pub(super) const DUPLICATES: &str = "duplicates";
 pub(super) const TRANSACTIONS: &str = "transactions";
 pub(super) const CAUSES: &str = "causes";
 pub(super) const PARTITIONS: &str = "partitions";
+pub(super) const RUN_TIMES: &str = "run-times";
 /// It is followed by `=` and a number.
 pub(super) const WORKER: &str = "worker";
 
@@ -24,6 +25,8 @@ pub struct Features {
     /// The name of a topic stands for all its partitions, and replies tell the partition. Only the line protocol has
     /// it.
     pub(crate) partitions: bool,
+    /// `QUEUES` and `PENDING` tell how long jobs have run.
+    pub(crate) run_times: bool,
     /// The number that all connections of one worker share.
     pub(crate) worker: Option<u64>,
 }
@@ -51,6 +54,7 @@ impl Features {
         self.duplicates |= enabled.contains(&DUPLICATES);
         self.causes |= enabled.contains(&CAUSES);
         self.partitions |= enabled.contains(&PARTITIONS);
+        self.run_times |= enabled.contains(&RUN_TIMES);
         Ok(enabled)
     }
 }

@@ -6,10 +6,10 @@
 //!
 //! The queue is asked before the dead letters are read, because it finishes a failed job only when its letter is durable.
 
-use super::data::jobs::{JobInQueue, Letters, PendingJob, Stage};
+use super::data::jobs::{Failure, JobInQueue, JobState, JobStep, Letters, Stage};
 use super::failed::{REDRIVE_QUEUE, job_offset, noted};
 use super::script::{Client, Order, Script};
-use super::{Item, PartitionList, PartitionName, PendingState, ReadFrom, Reply, TopicRef, command, name_of};
+use super::{Item, PartitionList, PartitionName, ReadFrom, Reply, TopicRef, command, name_of};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::message::Message;
 use crate::engine::format::{layout, names};
@@ -35,45 +35,6 @@ pub(super) enum JobName {
     /// `None`: the topic must have only one partition.
     Position(Option<u32>, u64),
     Id((u64, u32)),
-}
-
-/// One message of a job in one queue. A job that was retried has several.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct JobStep {
-    pub(crate) partition: u32,
-    pub(crate) offset: u64,
-    /// Escaped.
-    pub(crate) queue: String,
-    pub(crate) is_paused: bool,
-    /// When it was published. `None`: it is no longer in the log.
-    pub(crate) time_ms: Option<i64>,
-    pub(crate) state: JobState,
-}
-
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum JobState {
-    Skipped,
-    Scheduled { at_ms: i64 },
-    Blocked,
-    Ready,
-    Pending(PendingJob),
-    Done,
-    Cancelled,
-    Failed(Failure),
-    Unknown,
-}
-
-/// What the dead letter of a job says.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Failure {
-    pub(crate) at_ms: i64,
-    pub(crate) deliveries: String,
-    pub(crate) reason: String,
-    pub(crate) error: Option<String>,
-    /// Whether the letter was neither retried nor discarded.
-    pub(crate) is_open: bool,
-    /// The offset of its retry.
-    pub(crate) retry: Option<u64>,
 }
 
 /// What the log has at the offset of a job.
@@ -254,7 +215,7 @@ impl<'a> Place<'a> {
                 // Letters are removed from the oldest on, so the job's would still be there.
                 reaches_back |= letter.producer == Some((letters.producer, 0)) || Some(letter.timestamp_ms) < time_ms;
                 match letter.producer.filter(|(producer, _)| *producer == letters.producer) {
-                    Some(id) if is_of_job => found = Some((dead, at, id, Failure::of(letter))),
+                    Some(id) if is_of_job => found = Some((dead, at, id, failure_of(letter))),
                     Some((_, sequence)) => count += u32::from(sequence < letters.stored),
                     // An earlier queue of this name has given it up, or this one before a repair.
                     None => is_in_doubt |= is_of_job,
@@ -315,46 +276,14 @@ async fn each_letter(
     Ok(!has_gap)
 }
 
-impl Failure {
-    fn of(letter: &Message<'_>) -> Failure {
-        let text = |what| noted(letter, what).map(|bytes| String::from_utf8_lossy(bytes).into_owned());
-        Failure {
-            at_ms: letter.timestamp_ms,
-            deliveries: text("deliveries").unwrap_or_default(),
-            reason: text("reason").unwrap_or_default(),
-            error: text("error"),
-            is_open: true,
-            retry: None,
-        }
-    }
-}
-
-impl JobState {
-    /// The word for it in replies.
-    pub(crate) fn word(&self) -> &'static str {
-        match self {
-            JobState::Skipped => "skipped",
-            JobState::Scheduled { .. } => "scheduled",
-            JobState::Blocked => "blocked",
-            JobState::Ready => "ready",
-            JobState::Pending(pending) => match pending.status.state {
-                PendingState::Reserved { .. } => "running",
-                PendingState::Ready { due_ms: 0 } => "ready",
-                PendingState::Ready { .. } => "retrying",
-                PendingState::Dying => "failed",
-            },
-            JobState::Done => "done",
-            JobState::Cancelled => "cancelled",
-            JobState::Failed(_) => "failed",
-            JobState::Unknown => "unknown",
-        }
-    }
-
-    fn error_bytes(&self) -> usize {
-        match self {
-            JobState::Pending(pending) => pending.status.error.as_ref().map_or(0, String::len),
-            JobState::Failed(failure) => failure.error.as_ref().map_or(0, String::len),
-            _ => 0,
-        }
+fn failure_of(letter: &Message<'_>) -> Failure {
+    let text = |what| noted(letter, what).map(|bytes| String::from_utf8_lossy(bytes).into_owned());
+    Failure {
+        at_ms: letter.timestamp_ms,
+        deliveries: text("deliveries").unwrap_or_default(),
+        reason: text("reason").unwrap_or_default(),
+        error: text("error"),
+        is_open: true,
+        retry: None,
     }
 }

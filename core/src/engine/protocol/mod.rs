@@ -31,7 +31,7 @@ pub(crate) use crate::engine::format::transactional_id::ProducerEpoch;
 pub(crate) use data::arguments::name_of;
 pub use data::arguments::{Awaited, Claim, ReadFrom, SeekTo, Ticket, WaitingKind};
 pub(crate) use data::group_type::GroupType;
-pub(crate) use data::jobs::{JobInQueue, Letters, PendingJob, QueueReport, RunTime, Stage};
+pub(crate) use data::jobs::{JobInQueue, JobState, JobStep, Letters, PendingJob, QueueReport, RunTime, Stage};
 pub(crate) use data::kafka_groups::{
     AssignedPartitions, Commit, GroupCommits, GroupOffset, GroupReport, GroupState, GroupView, JoinGroup, JoinResult,
     MemberIdentity, MemberView, SyncResult,
@@ -56,7 +56,6 @@ pub(crate) use data::topics::{
 pub use failed::REDRIVE_QUEUE;
 pub use features::Features;
 pub use input::{Body, BodyReader, Input};
-pub(crate) use job_story::JobStep;
 pub(crate) use kafka::subscribed_topics;
 pub use level::{ByLevel, LEVELS, Level};
 pub(crate) use messages::{Isolation, StoredItem};

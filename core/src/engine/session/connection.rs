@@ -321,6 +321,7 @@ impl Session {
         let features = self.codec.as_ref().map(|codec| codec.features()).unwrap_or_default();
         self.knows_partitions = features.partitions;
         self.caller.usage().worker = features.worker;
+        self.caller.usage().wants_run_times = features.run_times;
         let number = self.replies.open(None);
         self.replies.answer_with(number, reply);
     }

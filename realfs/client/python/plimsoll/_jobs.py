@@ -50,8 +50,6 @@ class Pending(Located):
     partition: int | None = field(default=None, repr=False)
     """As in `Published`."""
     _log: str | None = field(default=None, repr=False, compare=False)
-    running_ms: int | None = field(default=None, repr=False, compare=False)
-    """If it is reserved: how long its consumer has had it."""
 
     def _locate(self) -> tuple[Log, int]:
         return Log(self.partition, self._log), self.offset
@@ -241,7 +239,6 @@ def _pending(text: str) -> Pending:
         left_ms=_number(found.get("leftMs")),
         due_ms=_number(found.get("dueMs")),
         partition=_number(found.get("partition")),
-        running_ms=_number(found.get("runningMs")),
     )
 
 

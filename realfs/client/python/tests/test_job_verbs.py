@@ -1,6 +1,7 @@
 """The timeout of a queue, jobs that fail for good or run early, and what has become of a job."""
 
 import time
+from datetime import timedelta
 
 from plimsoll import AsyncWorker, Refused, Reject, should_stop
 
@@ -45,7 +46,7 @@ class Threads(WorkerCase):
 
     def test_a_scheduled_job_runs_when_it_is_promoted(self):
         self.client.create_queue("q")
-        job = self.client.publish("x", delay_ms=86_400_000)
+        job = self.client.publish("x", delay=timedelta(days=1))
         self.assertEqual(self.states(job), ["scheduled"])
         self.assertEqual([self.client.promote("q", job), self.client.promote("q", job)], [True, False])
         self.work(lambda _: None)

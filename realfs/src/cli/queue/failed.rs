@@ -1,6 +1,7 @@
 //! `plimsoll queue failed`, `retry` and `discard`: the dead letters that nobody has dealt with.
 
 use super::super::failure::{Failure, complain, say};
+use super::super::hints;
 use super::super::partitions::Log;
 use super::super::place::Place;
 use super::super::positions::MessageName;
@@ -111,6 +112,7 @@ fn cut_for_preview(value: &mut Vec<u8>) {
 pub(super) fn list(ListArgs { filter, paging }: &ListArgs) -> Result<(), Failure> {
     paging.shown.print("queue failed", &paging.at.connection, |client, out| {
         client.enable_partitions();
+        hints::tell_if_without_queues(client, "queue failed", &paging.at.topic);
         let sources = Source::all(client, &paging.at.topic)?;
         let mut columns = COLUMNS.to_vec();
         if !paging.shown.wide {
@@ -174,6 +176,7 @@ pub(super) fn settle(args: &SettleArgs, retries: bool) -> Result<(), Failure> {
         }
     }
     let mut client = args.at.connection.connect()?.with_partitions();
+    hints::tell_if_without_queues(&mut client, verb, &args.at.topic);
     let (topic, which) = (Some(args.at.topic.as_str()), args.filter.which());
     if !letters.is_empty()
         && !args.letters

@@ -8,12 +8,14 @@ use super::super::partitions::{Owners, Served, merge_rows};
 use super::super::place::Listing;
 use super::super::table::{Column, Table, When};
 use super::super::{hints, time};
-use plimsoll_client::{Client, Delivered, Failed, QueueStatus};
+use plimsoll_client::{Batch, Client, Delivered, Error, Failed, QueueStatus};
+use plimsoll_core::engine::format::layout;
 use serde_json::{Value, json};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// Only reading them tells the queue of dead letters, so a count ends at this number.
 const FAILED_MAX: u64 = 10_000;
+const PAGE: u64 = 1000;
 
 /// List the work queues of a topic, and how many messages are in which state
 #[derive(clap::Args, Debug)]
@@ -72,15 +74,15 @@ pub(super) fn list(args: &Args) -> Result<(), Failure> {
             true => Owners::default(),
             false => Owners::ask(client, logs.iter().map(String::as_str))?,
         };
-        let all_logs = client.topics()?.into_iter().collect();
-        let mut failed_jobs = FailedJobs { connection: &at.connection, all_logs, client: None };
+        client.enable_run_times();
+        let mut failed_jobs = FailedJobs { connection: &at.connection, with_partitions: None };
         let mut rows = Vec::new();
         let mut log_counts = BTreeMap::<&str, usize>::new();
         for log in logs {
             let topic = owners.topic_of(log);
             *log_counts.entry(topic).or_default() += 1;
             for queue in client.queues(Some(log))? {
-                let failed = failed_jobs.count(log, &queue);
+                let failed = failed_jobs.count(client, log, &queue);
                 rows.push(Row { topic: topic.to_owned(), queue, failed, partitions: 1 });
             }
         }
@@ -107,36 +109,56 @@ pub(super) fn list(args: &Args) -> Result<(), Failure> {
 /// Counts the failed jobs of queues.
 struct FailedJobs<'a> {
     connection: &'a Connection,
-    all_logs: BTreeSet<String>,
     /// With partitions a name stands for other logs than in the list, so this is a connection of its own.
-    client: Option<Client>,
+    with_partitions: Option<Client>,
 }
 
 impl FailedJobs<'_> {
     /// Those of one log, with the jobs that are just becoming dead letters.
-    fn count(&mut self, log: &str, queue: &QueueStatus) -> Option<u64> {
+    fn count(&mut self, client: &mut Client, log: &str, queue: &QueueStatus) -> Option<u64> {
+        if layout::is_of_dead_letters(log) {
+            return Some(0);
+        }
+        let which = Failed::of(&queue.group);
+        let mut count =
+            queue.dying + count_pages(|from| Ok(Page::of(&client.failed(Some(log), &which, from, PAGE)?)))?;
         // The first partition also has the letters from before its topic has grown.
-        let (before_growth, mut count) = (log.strip_suffix("#0"), queue.dying);
-        for origin in [Some(log), before_growth].into_iter().flatten() {
-            let mut from = self.all_logs.contains(&format!("{origin}.dead")).then_some(0);
-            while let Some(first) = from.take().filter(|_| count < FAILED_MAX) {
-                if self.client.is_none() {
-                    self.client = Some(self.connection.connect().ok()?.with_partitions());
-                }
-                let (client, which) = (self.client.as_mut()?, Failed::of(&queue.group));
-                let letters = match origin == log {
-                    true => client.failed(Some(origin), &which, first, 1000),
-                    false => client.failed_in_own_log(Some(origin), &which, first, 1000, false),
-                };
-                for letter in letters.ok()?.iter() {
-                    if let Delivered::Message(letter) = letter {
-                        (count, from) = (count + 1, Some(letter.offset + 1));
-                    }
-                }
+        if let Some(topic) = log.strip_suffix("#0") {
+            if self.with_partitions.is_none() {
+                self.with_partitions = Some(self.connection.connect().ok()?.with_partitions());
             }
+            let client = self.with_partitions.as_mut()?;
+            count +=
+                count_pages(|from| Ok(Page::of(&client.failed_in_own_log(Some(topic), &which, from, PAGE, false)?)))?;
         }
         Some(count)
     }
+}
+
+/// How many letters a page has, and the offset of the last one.
+struct Page {
+    count: u64,
+    last: u64,
+}
+
+impl Page {
+    fn of(letters: &Batch<'_>) -> Page {
+        let offsets =
+            letters.iter().filter_map(|it| if let Delivered::Message(it) = it { Some(it.offset) } else { None });
+        Page { count: letters.messages(), last: offsets.last().unwrap_or(0) }
+    }
+}
+
+fn count_pages(mut read_from: impl FnMut(u64) -> Result<Page, Error>) -> Option<u64> {
+    let (mut count, mut from) = (0, 0);
+    while count < FAILED_MAX {
+        let page = read_from(from).ok()?;
+        if page.count == 0 {
+            break;
+        }
+        (count, from) = (count + page.count, page.last + 1);
+    }
+    Some(count)
 }
 
 fn warn_of_slow_jobs(Row { topic, queue, .. }: &Row) {

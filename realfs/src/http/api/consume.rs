@@ -390,7 +390,7 @@ struct PendingMessage {
     state: State,
     consumer: Option<String>,
     left_ms: Option<u64>,
-    /// How long its consumer has had it
+    /// With `partitions`: how long its consumer has had it
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     running_ms: Option<u64>,
@@ -432,7 +432,7 @@ pub(super) async fn pending(call: Call) -> Result<Json<PendingMessages>, Refusal
             state,
             consumer,
             left_ms,
-            running_ms: message.running_ms,
+            running_ms: scope.show(message.running_ms).flatten(),
             error: message.error,
         }
     });

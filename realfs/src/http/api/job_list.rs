@@ -35,6 +35,7 @@ pub(super) trait Listed: Sized {
 
 impl Listed for PendingStatus {
     async fn list(client: &mut AsyncClient, log: &str, queue: &str, from: u64, max: u64) -> Result<Vec<Self>, Error> {
+        client.enable_run_times();
         client.pending(Some(log), queue, from, max).await
     }
 }

@@ -437,7 +437,9 @@ impl Queue {
             }
             (connection, name)
         };
-        self.share.list(from, filter, cx.now(), shown).take(max as usize).collect()
+        let wants_run_times = op.caller.usage().wants_run_times;
+        let jobs = self.share.list(from, filter, cx.now(), shown).take(max as usize);
+        jobs.map(|job| PendingJob { run: job.run.filter(|_| wants_run_times), ..job }).collect()
     }
 
     pub(super) fn consumers(&self, cx: &Context, op: &Operation) -> Vec<ConsumerStatus> {

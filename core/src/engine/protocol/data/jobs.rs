@@ -1,6 +1,6 @@
 //! What has become of jobs, and how long they run.
 
-use super::status::{PendingStatus, QueueStatus};
+use super::status::{PendingState, PendingStatus, QueueStatus};
 use alloc::string::String;
 
 /// One work queue. [`QueueStatus`] is closed, because it was released.
@@ -67,4 +67,73 @@ pub(crate) struct Letters {
     pub(crate) producer: u64,
     /// All below this number were stored.
     pub(crate) stored: u32,
+}
+
+/// One message of a job in one queue. A job that was retried has several.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct JobStep {
+    pub(crate) partition: u32,
+    pub(crate) offset: u64,
+    /// Escaped.
+    pub(crate) queue: String,
+    pub(crate) is_paused: bool,
+    /// When it was published. `None`: it is no longer in the log.
+    pub(crate) time_ms: Option<i64>,
+    pub(crate) state: JobState,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum JobState {
+    Skipped,
+    Scheduled { at_ms: i64 },
+    Blocked,
+    Ready,
+    Pending(PendingJob),
+    Done,
+    Cancelled,
+    Failed(Failure),
+    Unknown,
+}
+
+/// What the dead letter of a job says.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Failure {
+    pub(crate) at_ms: i64,
+    pub(crate) deliveries: String,
+    pub(crate) reason: String,
+    pub(crate) error: Option<String>,
+    /// Whether the letter was neither retried nor discarded.
+    pub(crate) is_open: bool,
+    /// The offset of its retry.
+    pub(crate) retry: Option<u64>,
+}
+
+impl JobState {
+    /// The word for it in replies.
+    pub(crate) fn word(&self) -> &'static str {
+        match self {
+            JobState::Skipped => "skipped",
+            JobState::Scheduled { .. } => "scheduled",
+            JobState::Blocked => "blocked",
+            JobState::Ready => "ready",
+            JobState::Pending(pending) => match pending.status.state {
+                PendingState::Reserved { .. } => "running",
+                PendingState::Ready { due_ms: 0 } => "ready",
+                PendingState::Ready { .. } => "retrying",
+                PendingState::Dying => "failed",
+            },
+            JobState::Done => "done",
+            JobState::Cancelled => "cancelled",
+            JobState::Failed(_) => "failed",
+            JobState::Unknown => "unknown",
+        }
+    }
+
+    pub(crate) fn error_bytes(&self) -> usize {
+        match self {
+            JobState::Pending(pending) => pending.status.error.as_ref().map_or(0, String::len),
+            JobState::Failed(failure) => failure.error.as_ref().map_or(0, String::len),
+            _ => 0,
+        }
+    }
 }

@@ -6,7 +6,7 @@ use crate::engine::format::layout;
 use crate::engine::format::message::{Message, Nulls};
 use crate::engine::metric::{Decimal, Histogram, Value};
 use crate::engine::protocol::{
-    Codec, Label, PartitionList, PendingJob, QueueReport, RunTime, SettingValue, TopicStatus,
+    Codec, JobState, JobStep, Label, PartitionList, PendingJob, QueueReport, RunTime, SettingValue, TopicStatus,
 };
 use crate::engine::protocol::{Item, LEVELS, Level, PendingState, Reply, WaitingState, percent};
 use crate::engine::settings::Origin;
@@ -140,7 +140,7 @@ pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
         Reply::Stolen { offset } => number(out, "STOLEN ", *offset),
         Reply::Rejected { offset } => number(out, "REJECTED ", *offset),
         Reply::Promoted { count } => number(out, "PROMOTED ", *count),
-        Reply::JobSteps(steps) => return super::job_story::write(out, steps),
+        Reply::JobSteps(steps) => return job_steps(out, steps),
         Reply::Cancelled { count } => number(out, "CANCELLED ", *count),
         Reply::Retried { count } => number(out, "RETRIED ", *count),
         Reply::Dropped { count } => number(out, "DROPPED ", *count),
@@ -274,7 +274,48 @@ pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
     out.push(b'\n');
 }
 
-pub(super) fn run_time(out: &mut Vec<u8>, run: Option<RunTime>) {
+fn job_steps(out: &mut Vec<u8>, steps: &[JobStep]) {
+    for step in steps {
+        number(out, "JOB offset=", step.offset);
+        number(out, " partition=", step.partition);
+        text(out, " queue=", &step.queue);
+        text(out, " state=", step.state.word());
+        step.time_ms.into_iter().for_each(|time_ms| number(out, " time=", time_ms));
+        job_details(out, &step.state);
+        if step.is_paused {
+            text(out, " paused=", "yes");
+        }
+        out.push(b'\n');
+    }
+    encode_end(out, steps.len() as u64);
+}
+
+fn job_details(out: &mut Vec<u8>, state: &JobState) {
+    match state {
+        JobState::Scheduled { at_ms } => number(out, " at=", *at_ms),
+        JobState::Pending(pending) => {
+            number(out, " deliveries=", pending.status.deliveries);
+            match &pending.status.state {
+                PendingState::Reserved { peer, .. } => escaped(out, " peer=", peer),
+                PendingState::Ready { due_ms: due_ms @ 1.. } => number(out, " dueMs=", *due_ms),
+                PendingState::Ready { .. } | PendingState::Dying => {}
+            }
+            run_time(out, pending.run);
+            pending.status.error.iter().for_each(|error| escaped(out, " error=", error));
+        }
+        JobState::Failed(failure) => {
+            number(out, " at=", failure.at_ms);
+            escaped(out, " deliveries=", &failure.deliveries);
+            escaped(out, " reason=", &failure.reason);
+            text(out, " letter=", if failure.is_open { "open" } else { "closed" });
+            failure.retry.into_iter().for_each(|offset| number(out, " retry=", offset));
+            failure.error.iter().for_each(|error| escaped(out, " error=", error));
+        }
+        _ => {}
+    }
+}
+
+fn run_time(out: &mut Vec<u8>, run: Option<RunTime>) {
     let Some(run) = run else { return };
     number(out, " runningMs=", run.ms);
     if run.is_slow {

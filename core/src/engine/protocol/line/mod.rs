@@ -43,7 +43,9 @@ pub(crate) use words::parse_number;
 pub use words::{LINE_BYTES_BESIDE_PAYLOAD, SKIPPED_BYTES_MAX};
 
 use crate::engine::error::{Code, ErrorKind, RequestError};
-use crate::engine::protocol::features::{CAUSES, DUPLICATES, ENABLE, Features, PARTITIONS, TRANSACTIONS, WORKER};
+use crate::engine::protocol::features::{
+    CAUSES, DUPLICATES, ENABLE, Features, PARTITIONS, RUN_TIMES, TRANSACTIONS, WORKER,
+};
 use crate::engine::protocol::{
     Attributes, Body, Codec, Content, Form, Input, Level, Limits, Next, Publish, Reply, Request, Transaction,
 };
@@ -317,7 +319,7 @@ impl LineCodec {
             return Some(Next::Refused(no_quiet()));
         }
         if verb.eq_ignore_ascii_case(ENABLE.as_bytes()) {
-            let offered = [DUPLICATES, TRANSACTIONS, CAUSES, PARTITIONS, WORKER];
+            let offered = [DUPLICATES, TRANSACTIONS, CAUSES, PARTITIONS, RUN_TIMES, WORKER];
             let enabled = self.features.enable(&offered, rest.split(|byte| *byte == b' '));
             return Some(enabled.map_or_else(Next::Refused, |names| Next::Answered(encode::enabled(&names))));
         }
