@@ -34,7 +34,8 @@ use std::{fmt, io, panic, thread};
 /// leases. A lost connection ends its own lease, unless you set [`Options::consumer`].
 ///
 /// If the queue has a `timeout-ms`, the broker takes a job away after that time. The handler learns that from
-/// [`Delivery::should_stop`], and occupies its slot until it returns. An error of the type [`Reject`] fails a job for good.
+/// [`Delivery::should_stop`], and occupies its slot until it returns. An error of the type [`Reject`] fails a job for
+/// good.
 ///
 /// It takes jobs from all partitions of its topic in turn, also from those that are added while it runs.
 ///

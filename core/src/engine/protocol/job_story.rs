@@ -4,7 +4,8 @@
 //! has failed if it has a dead letter, and is done if it certainly has none. A retry has the id of its letter, so the
 //! dedup window finds it.
 //!
-//! The queue is asked before the dead letters are read, because it finishes a failed job only when its letter is durable.
+//! The queue is asked before the dead letters are read, because it finishes a failed job only when its letter is
+//! durable.
 
 use super::data::jobs::{Failure, JobInQueue, JobState, JobStep, Letters, Stage};
 use super::failed::{REDRIVE_QUEUE, job_offset, noted};

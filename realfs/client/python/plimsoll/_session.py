@@ -70,7 +70,8 @@ class Session:
                 return (yield from self.result(call))
             except Refused as refused:
                 if refused.code == "BAD_NAME" and not self._options.partitions:
-                    refused.args = (f"{refused}; to use all partitions of a topic, create the client with partitions=True",)
+                    cure = "to use all partitions of a topic, create the client with partitions=True"
+                    refused.args = (f"{refused}; {cure}",)
                 if refused.code != "STARTING" or time.monotonic() > deadline:
                     raise
             except BaseException:

@@ -264,7 +264,7 @@ class Slot:
         return has_lease and await self._tell(job, lambda: self._commit(job, transaction))
 
     def _until_extension(self) -> float:
-        """There is one at the deadline, and more after it, because the broker decides and the timeout may have changed."""
+        """There is one at the deadline, and more after it: the broker decides, and the timeout may have changed."""
         return min(self._lease_ms / 3000, max(abs(self._deadline - time.monotonic()), AFTER_TIMEOUT))
 
     async def _reject(self, job: Message, reason: str) -> None:

@@ -23,7 +23,8 @@ pub enum Notice {
         error: Error,
     },
     /// The job has run for longer than the timeout of its queue, so it counts as failed. The worker can't stop the
-    /// handler, whose slot takes no other job until it returns: see [`Delivery::should_stop`](crate::Delivery::should_stop).
+    /// handler, whose slot takes no other job until it returns: see
+    /// [`Delivery::should_stop`](crate::Delivery::should_stop).
     #[non_exhaustive]
     TimedOut {
         /// The job.

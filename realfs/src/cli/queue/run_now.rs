@@ -14,7 +14,8 @@ Examples:
 
 The jobs become ready in this work queue only. With --order key they still wait for earlier jobs of their keys.
 
-Exit codes: 0 all are ready now, 1 at least one did not wait for a time, 2 usage, 6 cannot connect, 7 outcome unknown.")]
+Exit codes: 0 all are ready now, 1 at least one did not wait for a time, 2 usage, 6 cannot connect, \
+7 outcome unknown.")]
 pub(super) struct Args {
     /// The work queue
     group: String,

@@ -54,8 +54,8 @@ A message that is given back can be reserved again after a delay, which doubles 
 error are kept as its error. After as many deliveries as the setting max-deliveries of the queue or the topic says, it goes to the dead \
 letters: see `plimsoll queue failed`. After a crash or a lost connection a command may run again for the same message.
 
-If the queue has a timeout, the broker takes the message away after that time, and counts the delivery as failed. The command and its \
-children get SIGTERM and SIGKILL in the same way.
+If the queue has a timeout, the broker takes the message away after that time, and counts the delivery as failed. \
+The command and its children get SIGTERM and SIGKILL in the same way.
 
 At the first SIGTERM or SIGINT the worker reserves nothing more, waits for the running commands, and confirms their messages. At the second \
 one the commands get SIGTERM, and nothing is tried again.
