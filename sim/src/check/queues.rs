@@ -219,7 +219,10 @@ fn objection(history: &History, sent: &Sent, op: QueueOp, job: Job, disk: &SimDi
     if entry.retry_for.is_some_and(|other| other != queue) {
         return Some("although it is the retry of another queue".into());
     }
-    if message.due_ms > Some(history.wall_max_ms) && !known.promoted.contains(&(queue, offset)) {
+    // The retry of a promoted job is the same message at another offset.
+    let is_of_this_message = |at: &u64| known.entries.get(at).is_some_and(|other| other.message == entry.message);
+    let is_promoted = known.promoted.iter().any(|(by, at)| *by == queue && is_of_this_message(at));
+    if message.due_ms > Some(history.wall_max_ms) && !is_promoted {
         return Some("before it is due".into());
     }
     if let Some(lease) = lease(history, job, sent.moment)

@@ -204,14 +204,17 @@ impl Queue {
         self.journal.flush(cx, &self.share);
         // Otherwise the letter would have the error of an earlier delivery.
         let error = error.unwrap_or("rejected by its worker");
-        let note = Extension::Notes { page: 0..0, entries: Vec::new(), errors: Vec::from([(offset.0, error)]) };
-        let mut appended = self.journal.append(cx, &note.encode());
-        if let Appended::At(_) = appended {
-            self.share.note_error(offset, error);
-            let dying = Dying { sequence: self.share.died() as u32, reason: Reason::Aborted };
-            appended = self.journal.append(cx, &journal::encode_dying(offset.0, dying));
+        // A request that has waited for room comes here again. Its note would fill each new segment, for ever.
+        if self.share.errors().get(&offset.0).is_none_or(|noted| **noted != *error) {
+            let note = Extension::Notes { page: 0..0, entries: Vec::new(), errors: Vec::from([(offset.0, error)]) };
+            match self.journal.append(cx, &note.encode()) {
+                Appended::At(_) => self.share.note_error(offset, error),
+                Appended::Later => return Ok(self.journal.wait_for_room(cx)),
+                Appended::Full => return Err(self.no_room_for("the failure", "nothing was rejected")),
+            }
         }
-        match appended {
+        let dying = Dying { sequence: self.share.died() as u32, reason: Reason::Aborted };
+        match self.journal.append(cx, &journal::encode_dying(offset.0, dying)) {
             Appended::At(at) => {
                 self.share.give_up(offset, Reason::Aborted);
                 cx.outbox.push(op.id, Output::Held(Reply::Rejected { offset: offset.0 }));
