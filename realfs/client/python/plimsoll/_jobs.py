@@ -129,6 +129,8 @@ def job_steps(topic: str | None, job: Job | str | int | None, id: str | None) ->
         name = "id=" + "".join(f"%{byte:02X}" for byte in check.data("id", id))
     elif isinstance(job, int):
         name = str(check.integer("job", job))
+    elif isinstance(job, Located) and not isinstance(job, Message) and job._locate()[0].partition is None:
+        name = str(job._locate()[1])
     else:
         name = str(_job_name(job))
     return ask_list("JOB", topic, [name], "JOB ", _step)

@@ -112,7 +112,6 @@ fn cut_for_preview(value: &mut Vec<u8>) {
 pub(super) fn list(ListArgs { filter, paging }: &ListArgs) -> Result<(), Failure> {
     paging.shown.print("queue failed", &paging.at.connection, |client, out| {
         client.enable_partitions();
-        hints::tell_if_without_queues(client, "queue failed", &paging.at.topic);
         let sources = Source::all(client, &paging.at.topic)?;
         let mut columns = COLUMNS.to_vec();
         if !paging.shown.wide {
@@ -127,14 +126,20 @@ pub(super) fn list(ListArgs { filter, paging }: &ListArgs) -> Result<(), Failure
         }
         let logs: Vec<Log> =
             sources.iter().map(|source| Log { name: source.name.clone(), partition: source.partition }).collect();
+        let mut is_empty = true;
         paging.print(out, filter.group.as_deref().unwrap_or("*"), &columns, &logs, |log, from, max| {
             let source = sources.iter().find(|source| source.name == log.name).expect("each log is of a source");
             let mut letters = source.failed(client, &filter.which(), from, max)?;
             if !paging.shown.json {
                 letters.iter_mut().for_each(|letter| cut_for_preview(&mut letter.value));
             }
+            is_empty &= letters.is_empty();
             Ok(letters)
-        })
+        })?;
+        if is_empty {
+            hints::tell_if_without_queues(client, "queue failed", &paging.at.topic);
+        }
+        Ok(())
     })
 }
 
@@ -176,7 +181,6 @@ pub(super) fn settle(args: &SettleArgs, retries: bool) -> Result<(), Failure> {
         }
     }
     let mut client = args.at.connection.connect()?.with_partitions();
-    hints::tell_if_without_queues(&mut client, verb, &args.at.topic);
     let (topic, which) = (Some(args.at.topic.as_str()), args.filter.which());
     if !letters.is_empty()
         && !args.letters
@@ -204,6 +208,9 @@ pub(super) fn settle(args: &SettleArgs, retries: bool) -> Result<(), Failure> {
     match args.json {
         true => say(json!({ done: count }))?,
         false => say(format_args!("{count} dead letter{} {done}", if count == 1 { "" } else { "s" }))?,
+    }
+    if count == 0 {
+        hints::tell_if_without_queues(&mut client, verb, &args.at.topic);
     }
     let asked = args.jobs.iter().collect::<BTreeSet<_>>().len() as u64;
     if count < asked {
