@@ -175,6 +175,24 @@ fn p11_the_old_offset_stays_when_there_is_no_space_for_the_new_one() {
     assert_eq!(h.ask(c, b"ACK g 1\n"), "ACKED 2\n");
 }
 
+/// A repair gives a partition the settings of the others, so theirs must not stay outdated.
+#[test]
+fn p3_all_partitions_store_their_settings_when_there_is_room_again() {
+    let mut h = started(plain());
+    let c = h.connect();
+    assert_eq!(h.ask(c, b"CREATE @t partitions=3\n"), "CREATED t\n");
+    let is_copy =
+        |effect: &Effect, path: &str| matches!(effect, Effect::Create { .. }) && path.contains("%232/topic.toml");
+    h.fail_next(is_copy, IoErrorKind::NoSpace);
+    assert_eq!(h.ask(c, b"ALTER @t dedup-texts=108974\n"), "ALTERED t\n");
+    h.advance_ms(60_000);
+    let files = h.disk.files();
+    for folder in ["t", "t%231", "t%232"] {
+        let toml = String::from_utf8_lossy(&files[&format!("topics/{folder}/topic.toml")]).into_owned();
+        assert!(toml.contains("108974"), "{folder}: {toml}");
+    }
+}
+
 #[test]
 fn a_topic_can_be_created_after_it_failed_for_lack_of_space_or_descriptors() {
     for kind in [IoErrorKind::NoSpace, IoErrorKind::TooManyFiles] {

@@ -82,6 +82,7 @@ impl Broker {
                 self.coordinator.queues_changed();
             }
             Notice::SpaceFreed => {
+                catalogue.space_freed();
                 cx.notify(Notice::Wake(Cause::Capacity));
                 cx.notify(Notice::Room);
             }
@@ -95,7 +96,7 @@ impl Broker {
             Notice::TopicCreated(folder) => self.topic_created(&folder),
             Notice::Altered(folder) => catalogue.settings_changed(cx, partitions, &folder),
             Notice::SettingsStored(partition, result) => catalogue.settings_stored(cx, partitions, partition, result),
-            Notice::SettingsCopied => catalogue.settings_copied(),
+            Notice::SettingsCopied { partition, is_stored } => catalogue.settings_copied(partition, is_stored),
             Notice::TopicDeleted(topic, groups) => self.coordinator.topic_deleted(cx, &topic, &groups),
             Notice::Sealed => self.lifecycle.sealed(),
 

@@ -73,7 +73,7 @@ pub(crate) enum Notice {
     /// A partition has stored the settings that the catalogue has given it, or has found no room.
     SettingsStored(PartitionId, Result<(), RequestError>),
     /// The same for its copy of the settings of its topic.
-    SettingsCopied,
+    SettingsCopied { partition: PartitionId, is_stored: bool },
     /// The topic with this escaped name, and with these groups of Kafka's, has lost its name.
     TopicDeleted(Arc<str>, Vec<Arc<str>>),
     /// A log was anchored for the last time.

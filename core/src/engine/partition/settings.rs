@@ -174,7 +174,9 @@ impl Alterations {
         }
         match (operation, result, &alteration) {
             (None, _, Alteration::Pause { .. }) => {}
-            (_, _, Alteration::CopyOfSettings) => cx.notify(Notice::SettingsCopied),
+            (_, _, Alteration::CopyOfSettings) => {
+                cx.notify(Notice::SettingsCopied { partition: topic.id(), is_stored })
+            }
             (None, result, _) => cx.notify(Notice::SettingsStored(topic.id(), result)),
             (Some(operation), Err(error), _) => cx.outbox.refuse(operation, error),
             (

@@ -65,6 +65,8 @@ pub(super) struct Catalogue {
     /// The partitions that have to store the settings of their topic, and how many are doing that.
     to_copy: BTreeSet<PartitionId>,
     copying: usize,
+    /// Those that have to do it when space is freed.
+    to_copy_with_room: BTreeSet<PartitionId>,
     deleting: BTreeMap<String, Deletion>,
     /// The partitions in which a work queue is being deleted.
     deleting_queues: BTreeSet<PartitionId>,
@@ -99,6 +101,7 @@ impl Catalogue {
             dead_letter_changes: Vec::new(),
             to_copy: BTreeSet::new(),
             copying: 0,
+            to_copy_with_room: BTreeSet::new(),
             deleting: BTreeMap::new(),
             deleting_queues: BTreeSet::new(),
             tasks: Tasks::new(Home::Catalogue),

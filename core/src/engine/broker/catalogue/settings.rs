@@ -1,7 +1,7 @@
 //! The settings of a topic with several partitions.
 //!
-//! The partitions follow partition 0 at once, and store their copies afterwards. If a crash or a full disk comes
-//! between, the next start writes them.
+//! The partitions follow partition 0 at once, and store their copies afterwards. A repair relies on those copies. So
+//! they are written again when a full disk has room, and by the next start if a crash comes between.
 
 use super::{Catalogue, logs_at_once};
 use crate::engine::context::Context;
@@ -38,8 +38,18 @@ impl Catalogue {
     }
 
     /// [`Partition::store_copy_of_settings`] has ended.
-    pub(in crate::engine::broker) fn settings_copied(&mut self) {
+    pub(in crate::engine::broker) fn settings_copied(&mut self, id: PartitionId, is_stored: bool) {
         self.copying -= 1;
+        if !is_stored {
+            // The others would find no room either.
+            self.to_copy_with_room.append(&mut self.to_copy);
+            self.to_copy_with_room.insert(id);
+        }
+    }
+
+    /// The copies of settings that have found no room are tried again.
+    pub(in crate::engine::broker) fn space_freed(&mut self) {
+        self.to_copy.append(&mut self.to_copy_with_room);
     }
 
     /// [`Partition::store_settings`] has ended.
