@@ -221,7 +221,7 @@ fn objection(history: &History, sent: &Sent, op: QueueOp, job: Job, disk: &SimDi
     }
     // The retry of a promoted job is the same message at another offset.
     let is_of_this_message = |at: &u64| known.entries.get(at).is_some_and(|other| other.message == entry.message);
-    let is_promoted = known.promoted.iter().any(|(by, at)| *by == queue && is_of_this_message(at));
+    let is_promoted = known.promoted.values().any(|(by, at)| *by == queue && is_of_this_message(at));
     if message.due_ms > Some(history.wall_max_ms) && !is_promoted {
         return Some("before it is due".into());
     }
@@ -340,16 +340,17 @@ pub(crate) fn dead_letters(history: &History, log: usize, disk: &SimDisk) -> Che
             return broken("P16", format!("offset {offset} of {name} has two dead letters of {}", queue.name()));
         }
         let has_expired = known.expiring.contains(&queue) && letter.header("dead-reason") == Some("too-old");
+        let is_given_up = known.given_up.values().any(|job| *job == (queue, offset));
         let is_early = matches!(letter.header("dead-deliveries"), Some("0" | "1"))
             && !known.shared.contains(&queue)
-            && !known.given_up.contains(&(queue, offset))
+            && !is_given_up
             && !has_expired;
         if is_early || letter.header("dead-reason") == Some("restarted") {
             return broken("P15", format!("a job of {name} is given up, and not for its own failures: {letter:?}"));
         }
         let has_reason = match letter.header("dead-error") {
             Some("rejected by a share consumer") => known.shared.contains(&queue),
-            Some(error) if known.given_up.contains(&(queue, offset)) => error == format!("of-{offset}"),
+            Some(error) if is_given_up => error == format!("of-{offset}"),
             _ if known.rejected.contains_key(&(queue, offset)) && !known.may_be_reset(queue) => false,
             Some(error) => error == format!("of-{offset}"),
             None => known.shared.contains(&queue),

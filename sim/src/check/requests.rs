@@ -227,7 +227,7 @@ fn begin(history: &mut History, operation: &Operation, moment: Moment) {
                 LogOp::Purge { before } => known.purged_below = known.purged_below.max(before),
                 LogOp::Queue(queue, QueueOp::Expire { .. }) => _ = known.expiring.insert(queue),
                 LogOp::Queue(_, QueueOp::Retry) => known.has_retries = true,
-                LogOp::Queue(queue, QueueOp::Promote { offset }) => _ = known.promoted.insert((queue, offset)),
+                LogOp::Queue(queue, QueueOp::Promote { offset }) => _ = known.promoted.insert(moment, (queue, offset)),
                 LogOp::Queue(queue, QueueOp::Timeout { after_ms }) => {
                     let shortest_ms = history.timeouts_ms.entry(queue).or_insert(after_ms);
                     *shortest_ms = after_ms.min(*shortest_ms);
@@ -293,6 +293,10 @@ fn answered_one(
             Outcome::Refused(_) | Outcome::Delivered(_) => cells.withdraw(cell, sent.moment),
             _ => {}
         }
+    }
+    if let (Operation::Log(log, _), Outcome::Refused(_)) = (operation, outcome) {
+        history.logs[*log].promoted.remove(&sent.moment);
+        history.logs[*log].given_up.remove(&sent.moment);
     }
     if let Outcome::Assigned(logs) = outcome {
         topic_groups::assigned(history, sent, logs);

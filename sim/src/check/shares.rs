@@ -37,7 +37,7 @@ pub(super) fn sent(history: &mut History, sent: &Sent, operation: &Operation) {
                 QueueOp::Cancel { offset } => _ = known.cancelled.entry((queue, offset)).or_insert(Moment::MAX),
                 QueueOp::Reject { offset } => {
                     known.leases.remove(&(queue, offset));
-                    known.given_up.extend(sent.call.share.is_none().then_some((queue, offset)));
+                    known.given_up.extend(sent.call.share.is_none().then_some((sent.moment, (queue, offset))));
                 }
                 QueueOp::Reset { to } => {
                     known.resets.insert(sent.moment, queue);

@@ -169,10 +169,10 @@ pub(crate) struct Log {
     pub(crate) finished: BTreeSet<(Queue, usize)>,
     /// The jobs that somebody has tried to cancel, each since when that is certain. `Moment::MAX`: it is not.
     pub(crate) cancelled: BTreeMap<(Queue, u64), Moment>,
-    /// The jobs that somebody has tried to make due.
-    pub(crate) promoted: BTreeSet<(Queue, u64)>,
-    /// The jobs that a worker has tried to reject, with a reason.
-    pub(crate) given_up: BTreeSet<(Queue, u64)>,
+    /// The job of each PROMOTE that was not refused, by the moment at which that was sent.
+    pub(crate) promoted: BTreeMap<Moment, (Queue, u64)>,
+    /// The same for REJECT, which has a reason.
+    pub(crate) given_up: BTreeMap<Moment, (Queue, u64)>,
     /// The jobs that a consumer has rejected, each since when.
     pub(crate) rejected: BTreeMap<(Queue, u64), Moment>,
     /// The queues that share consumers have used. These can't say why a job has failed.
