@@ -551,6 +551,7 @@ fn p15_a_promoted_job_keeps_its_place_behind_its_key_and_survives_restarts() {
     shop.expect("RESERVE @t q 9 0 60000", "MSG 1 now | END 1");
     shop.expect("PROMOTE @t q 0", "PROMOTED 1");
     shop.expect("PROMOTE @t q 0", "PROMOTED 0");
+    shop.expect("JOB @t 0", "… queue=q state=blocked … behind=1 | END 2");
     shop.restart();
     shop.expect("JOB @t 0", "… queue=other state=scheduled … queue=q state=blocked …");
     shop.expect("RESERVE @t q 9 0 60000", "MSG 1 now | END 1");
@@ -574,6 +575,7 @@ fn a_job_is_said_to_be_done_only_if_it_can_have_no_dead_letter() {
     shop.restart();
     shop.expect("JOB @t id=first", "… queue=late state=skipped … queue=q state=done …");
     shop.expect("JOB @t id=second", "… state=failed … letter=closed retry=3 | JOB offset=3 … state=ready …");
+    shop.expect("JOB @t 0 id=second", "SEARCHED next=4 left=0 found=1 retries= | END 1");
     shop.expect("JOB @t 0:2", "… queue=q state=cancelled …");
     shop.expect("JOB @t id=fourth", "END 0");
     shop.expect("JOB @t 4", "ERR OUT_OF_RANGE …");
@@ -596,4 +598,60 @@ fn a_job_that_runs_far_longer_than_the_others_is_named() {
     shop.h.advance_ms(21_000);
     shop.expect("QUEUES @t", "… longestMs=610… slow=1 …");
     shop.expect("PENDING @t q", "… slow=yes …");
+}
+
+#[test]
+fn a_job_that_a_move_has_skipped_is_not_said_to_be_done() {
+    let mut shop = Shop::new(small_with(&[]));
+    shop.expect("OPEN @t q start", "OPENED 0 new");
+    ["runs", "is-skipped", "waits"].into_iter().for_each(|value| shop.publish("key=k", value));
+    shop.expect("RESERVE @t q 1 0 60000", "MSG 0 runs | END 1");
+    shop.expect("CONFIRM @t q 0", "CONFIRMED 1");
+    let set_id = |shop: &mut Shop, id: &str| {
+        let redis = shop.h.connect();
+        assert_eq!(shop.h.ask(redis, &crate::streams::resp(&format!("XGROUP SETID t q {id}"))), "+OK\r\n");
+    };
+    set_id(&mut shop, "1-1");
+    for _ in 0..2 {
+        for (job, state) in ["done", "unknown", "ready"].into_iter().enumerate() {
+            shop.expect(&format!("JOB @t {job}"), &format!("… state={state} …"));
+        }
+        shop.restart();
+    }
+    set_id(&mut shop, "0-1");
+    shop.expect("RESERVE @t q 1 0 60000", "MSG 1 is-skipped | END 1");
+    shop.expect("CONFIRM @t q 1", "CONFIRMED 1");
+    shop.expect("JOB @t 1", "… state=done …");
+}
+
+#[test]
+fn a_search_finds_keys_and_ids_and_says_where_it_has_ended() {
+    let mut shop = Shop::new(small_with(&[]));
+    shop.expect("OPEN @t q start", "OPENED 0 new");
+    for attributes in ["key=anna id=7:1", "key=ben id=7%3A1", "key=anna id=order-3"] {
+        shop.publish(attributes, "x");
+    }
+    for (words, found) in [
+        ("0 key=anna", "0,2"),
+        ("0:1 key=anna", "2"),
+        ("0 key=ben id=order-3", "1,2"),
+        ("0 id=7%3A1", "0,1"),
+        ("0 id=7:1", "0"),
+        ("0 key=carl", ""),
+    ] {
+        shop.expect(&format!("JOB @t {words}"), &format!("SEARCHED next=3 left=0 found={found} retries= | END 1"));
+    }
+    shop.expect("JOB @t id=7%3A1", "JOB offset=1 … JOB offset=0 … END 2");
+    shop.expect("JOB @t 0 key=a key=b", "ERR BAD_REQUEST …");
+}
+
+#[test]
+fn a_worker_between_two_jobs_is_listed_only_on_request() {
+    let mut shop = Shop::new(small_with(&[]));
+    shop.publish("key=k", "x");
+    shop.expect("RESERVE @t q 1 0 60000", "MSG 0 x | END 1");
+    shop.expect("CONFIRM @t q 0", "CONFIRMED 1");
+    shop.expect("CONSUMERS @t q", "END 0");
+    shop.expect("ENABLE run-times", "ENABLED run-times");
+    shop.expect("CONSUMERS @t q", "CONSUMER … reserved=0 … END 1");
 }

@@ -420,3 +420,11 @@ fn p13_a_fetch_acquires_jobs_in_at_most_16_partitions() {
     let response = k.call("ShareFetch", body);
     assert_eq!(response.partitions().filter(|partition| !partition.list("acquired").is_empty()).count(), 16);
 }
+
+#[test]
+fn other_protocols_list_the_members_of_a_share_group() {
+    let mut k = with_jobs(plain(), "", 1);
+    Member::join(&mut k, "a");
+    k.expect("KAFKAGROUPS g share", "KAFKAGROUP name=g state=Stable … members=1 …MEMBER id=a client=…END 1");
+    k.expect("KAFKAGROUPS other share", "ERR NO_GROUP …");
+}

@@ -5,6 +5,8 @@
 //! - A confirmation that ends with [`MARK`] is a cancellation.
 //! - A `take` with only empty runs lists all cancellations: [`Cancellations::forgotten_below`], and then the first
 //!   offset and the end of each range. It follows the last page of a checkpoint.
+//! - In that list a range that ends before it begins is [`Cancellations::skipped`], reversed. It has no offsets, so
+//!   earlier releases ignore it.
 //!
 //! They matter only after a reset has moved the queue back before one of them. That reset needs a format feature.
 
@@ -25,15 +27,32 @@ pub(crate) struct Cancellations {
     ranges: BTreeMap<u64, u64>,
     /// Cancellations below this offset may be missing.
     pub(crate) forgotten_below: u64,
+    /// A move of the queue may have passed these jobs before they were done. One range covers all moves.
+    pub(crate) skipped: Range<u64>,
 }
 
 impl Cancellations {
     pub(crate) fn from_list(ranges: Vec<Range<u64>>, forgotten_below: u64) -> Cancellations {
-        let mut cancellations = Cancellations { ranges: BTreeMap::new(), forgotten_below };
+        let mut cancellations = Cancellations { forgotten_below, ..Cancellations::default() };
         for range in ranges {
+            cancellations.add_skipped(range.end..range.start);
             cancellations.insert(range);
         }
         cancellations
+    }
+
+    /// What [`Cancellations::from_list`] reads.
+    pub(crate) fn list(&self) -> Vec<Range<u64>> {
+        let reversed = (!self.skipped.is_empty()).then_some(self.skipped.end..self.skipped.start);
+        self.ranges().chain(reversed).collect()
+    }
+
+    pub(crate) fn add_skipped(&mut self, jobs: Range<u64>) {
+        if self.skipped.is_empty() && !jobs.is_empty() {
+            self.skipped = jobs;
+        } else if !jobs.is_empty() {
+            self.skipped = self.skipped.start.min(jobs.start)..self.skipped.end.max(jobs.end);
+        }
     }
 
     pub(crate) fn ranges(&self) -> impl ExactSizeIterator<Item = Range<u64>> {
@@ -46,7 +65,8 @@ impl Cancellations {
 
     /// About the size of the list in the journal. 0: none is needed.
     pub(crate) fn stored_bytes(&self) -> u64 {
-        (self.ranges.len() as u64 + u64::from(self.forgotten_below > 0)) * RANGE_BYTES
+        let others = u64::from(self.forgotten_below > 0) + u64::from(!self.skipped.is_empty());
+        (self.ranges.len() as u64 + others) * RANGE_BYTES
     }
 
     /// No job from this offset on is cancelled.
@@ -80,6 +100,9 @@ impl Cancellations {
         if self.forgotten_below <= start {
             self.forgotten_below = 0;
         }
+        if self.skipped.end <= start {
+            self.skipped = 0..0;
+        }
     }
 
     pub(crate) fn forget_oldest(&mut self) {
@@ -103,6 +126,15 @@ mod tests {
     use super::*;
     use alloc::collections::BTreeSet;
     use proptest::prelude::*;
+
+    #[test]
+    fn skipped_jobs_are_in_the_list_and_are_not_cancelled() {
+        let mut cancellations = Cancellations::from_list(Vec::from([1..2, 4..5]), 0);
+        cancellations.add_skipped(7..9);
+        cancellations.add_skipped(3..6);
+        let read = Cancellations::from_list(cancellations.list(), 0);
+        assert_eq!((&read, read.skipped.clone(), read.end()), (&cancellations, 3..9, 5));
+    }
 
     proptest! {
         #[test]

@@ -44,7 +44,7 @@ pub enum Extension<'a> {
     Take(Vec<Run>),
     /// All jobs that the queue knows to be cancelled.
     Cancellations {
-        /// Their offsets.
+        /// Their offsets. A range that ends before it begins stands for jobs that a move has skipped.
         ranges: Vec<Range<u64>>,
         /// Cancellations below this offset may be missing.
         forgotten_below: u64,
@@ -138,7 +138,7 @@ pub(crate) fn encode_page(backlog: &Index, errors: &Errors, from: u64, entries_m
 }
 
 pub(crate) fn encode_cancellations(all: &Cancellations) -> Vec<u8> {
-    Extension::Cancellations { ranges: all.ranges().collect(), forgotten_below: all.forgotten_below }.encode()
+    Extension::Cancellations { ranges: all.list(), forgotten_below: all.forgotten_below }.encode()
 }
 
 /// The state that all frames of a journal add up to.

@@ -9,11 +9,14 @@
 
 use super::data::jobs::{Failure, JobInQueue, JobState, JobStep, Letters, Stage};
 use super::failed::{REDRIVE_QUEUE, job_offset, noted};
+use super::job_search::Wanted;
 use super::script::{Client, Order, Script};
 use super::{Item, PartitionList, PartitionName, ReadFrom, Reply, TopicRef, command, name_of};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::message::Message;
+use crate::engine::format::producers::Id;
 use crate::engine::format::{layout, names};
+use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -31,11 +34,16 @@ pub(super) struct JobQuery {
     pub(super) job: JobName,
 }
 
-#[derive(Clone, Copy)]
 pub(super) enum JobName {
-    /// `None`: the topic must have only one partition.
-    Position(Option<u32>, u64),
-    Id((u64, u32)),
+    Position {
+        /// `None`: the topic must have only one partition.
+        partition: Option<u32>,
+        offset: u64,
+        /// Instead of telling of that job, it looks for these from there on.
+        search: Option<Wanted>,
+    },
+    /// Any of them.
+    Ids(Vec<Id>),
 }
 
 /// What the log has at the offset of a job.
@@ -62,37 +70,42 @@ impl JobQuery {
     pub(super) fn script(self, encode: impl FnOnce(&mut Vec<u8>, Result<Reply, RequestError>) + 'static) -> Script {
         Script::new(Order::Alone, async move |client| {
             let mut out = Vec::new();
-            encode(&mut out, self.run(&client).await.map(Reply::JobSteps));
+            encode(&mut out, self.run(&client).await);
             out
         })
     }
 
-    async fn run(self, client: &Client) -> Result<Vec<JobStep>, RequestError> {
+    async fn run(self, client: &Client) -> Result<Reply, RequestError> {
         let PartitionList { logs, .. } = client.call(command::Partitions { topic: self.topic.clone() }).await?;
         let (name, mut steps) = (name_of(&self.topic), Vec::new());
         let place = |partition| Place::of(name, partition);
         match self.job {
-            JobName::Position(None, offset) if logs.len() > 1 => {
+            JobName::Position { partition: None, offset, .. } if logs.len() > 1 => {
                 let message = format!("topic {name} has several partitions; name the job as in 0:{offset}");
                 return Err(RequestError::new(Code::BadName, message));
             }
-            JobName::Position(index, offset) => {
+            JobName::Position { partition: index, offset, search } => {
                 let partition = logs.iter().find(|log| index.is_none_or(|index| index == log.index));
                 let missing = || format!("{name} has no partition {}", index.unwrap_or(0));
                 let partition = partition.ok_or_else(|| RequestError::new(Code::NoTopic, missing()))?;
+                if let Some(wanted) = search {
+                    let searched = wanted.search(client, place(partition).topic(), offset).await?;
+                    return Ok(Reply::Searched(Box::new(searched)));
+                }
                 place(partition).follow(client, offset, &mut steps).await?;
             }
-            JobName::Id(id) => {
-                for partition in &logs {
-                    let place = place(partition);
-                    let offsets = client.call(command::FindId { topic: place.topic(), id }).await?;
-                    for offset in offsets.take(BATCH_MAX as usize) {
-                        place.follow(client, offset, &mut steps).await?;
+            JobName::Ids(ids) => {
+                for place in logs.iter().map(place) {
+                    for &id in &ids {
+                        let offsets = client.call(command::FindId { topic: place.topic(), id }).await?;
+                        for offset in offsets.take(BATCH_MAX as usize) {
+                            place.follow(client, offset, &mut steps).await?;
+                        }
                     }
                 }
             }
         }
-        Ok(steps)
+        Ok(Reply::JobSteps(steps))
     }
 }
 
@@ -190,7 +203,8 @@ impl<'a> Place<'a> {
             (_, Stored::Removed) => JobState::Unknown,
             (Stage::Pending(pending), _) => JobState::Pending(pending),
             (Stage::Scheduled { at_ms }, _) => JobState::Scheduled { at_ms },
-            (Stage::Blocked, _) | (Stage::Unseen, Stored::Invisible) => JobState::Blocked,
+            (Stage::Blocked { behind }, _) => JobState::Blocked { behind },
+            (Stage::Unseen, Stored::Invisible) => JobState::Blocked { behind: None },
             (Stage::Unseen, &Stored::Message { due_ms: Some(at_ms), .. }) if at_ms > client.wall_ms() as i64 => {
                 JobState::Scheduled { at_ms }
             }

@@ -26,6 +26,7 @@ const DELETE_BATCHES_MAX: usize = 16;
 /// Names of topics are escaped, and those of groups are not.
 pub(super) enum GroupRequest {
     List { topic: Option<String>, group: Option<Arc<str>> },
+    DescribeShare { group: Arc<str> },
     Reset { topic: String, group: Arc<str>, to: Target },
     Delete { group: Arc<str> },
 }
@@ -77,6 +78,7 @@ impl GroupRequest {
             let mut out = Vec::new();
             let result = match self {
                 GroupRequest::List { topic, group } => list(&client, topic, group, &mut out, &encode).await,
+                GroupRequest::DescribeShare { group } => describe_share(&client, &group, &mut out, &encode).await,
                 GroupRequest::Reset { topic, group, to } => reset(&client, &topic, &group, to).await,
                 GroupRequest::Delete { group } => delete(&client, &group).await,
             };
@@ -126,6 +128,22 @@ async fn list(
         }
     }
     Ok(Response::End(count))
+}
+
+/// Only its members. It has no commits, and its progress is that of its work queues.
+async fn describe_share(
+    client: &Client,
+    group: &Arc<str>,
+    out: &mut Vec<u8>,
+    encode: &dyn Fn(&mut Vec<u8>, &Response),
+) -> Result<Response, RequestError> {
+    let view = ask_group(client, group, command::DescribeGroup { group: group.clone() }).await?;
+    if view.group_type != GroupType::Share || view.state == GroupState::Dead {
+        return Err(refusal(Code::NoGroup, format!("there is no share group {}", names::escape(group))));
+    }
+    let assigned = alloc::vec![Vec::new(); view.members.len()];
+    encode(out, &Response::Group(Report { view, assigned, offsets: Vec::new(), owners: BTreeMap::new() }));
+    Ok(Response::End(1))
 }
 
 async fn report(client: &Client, group: &Arc<str>, scope: Option<&Scope>) -> Result<Report, RequestError> {

@@ -8,6 +8,7 @@ mod data;
 mod failed;
 mod features;
 mod input;
+mod job_search;
 mod job_story;
 mod kafka;
 mod kafka_groups;
@@ -31,7 +32,9 @@ pub(crate) use crate::engine::format::transactional_id::ProducerEpoch;
 pub(crate) use data::arguments::name_of;
 pub use data::arguments::{Awaited, Claim, ReadFrom, SeekTo, Ticket, WaitingKind};
 pub(crate) use data::group_type::GroupType;
-pub(crate) use data::jobs::{JobInQueue, JobState, JobStep, Letters, PendingJob, QueueReport, RunTime, Stage};
+pub(crate) use data::jobs::{
+    JobInQueue, JobState, JobStep, Letters, PendingJob, QueueReport, RunTime, Searched, Stage,
+};
 pub(crate) use data::kafka_groups::{
     AssignedPartitions, Commit, GroupCommits, GroupOffset, GroupReport, GroupState, GroupView, JoinGroup, JoinResult,
     MemberIdentity, MemberView, SyncResult,

@@ -13,8 +13,8 @@ use crate::engine::protocol::{
     Appended, Cluster, ConsumerStatus, Contents, Description, FoundOffset, GrantedRights, GroupCommits, GroupReport,
     GroupStatus, GroupView, HeartbeatResult, Hello, JobInQueue, JobStep, Level, Messages, PartitionList, PartitionName,
     PendingJob, ProduceRules, ProducerEpoch, ProducerView, QueueProgress, QueueReport, QueueScope, ScrubStatus,
-    SessionView, SettingValue, Slice, SyncResult, TopicConfigs, TopicStatus, TransactionPage, TransactionView,
-    WaitingState,
+    Searched, SessionView, SettingValue, Slice, SyncResult, TopicConfigs, TopicStatus, TransactionPage,
+    TransactionView, WaitingState,
 };
 use crate::engine::queue_settings::QueueSettings;
 use crate::engine::scram::Challenge;
@@ -201,6 +201,8 @@ pub(crate) enum Reply {
     },
     /// A line `JOB …` for each.
     JobSteps(Vec<JobStep>),
+    /// A list with the line `SEARCHED …`.
+    Searched(Box<Searched>),
     /// `STOLEN <offset>`.
     Stolen {
         offset: u64,

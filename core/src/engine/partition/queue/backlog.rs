@@ -109,6 +109,11 @@ impl Backlog {
         }
     }
 
+    /// The first message of this one's key, which must be finished before the others are delivered.
+    pub(super) fn first_of_key(&self, offset: Offset) -> Option<Offset> {
+        Some(self.keys.get(&self.index.get(offset.0)?.key)?.first)
+    }
+
     /// Adds a message, or moves one that has become due.
     pub(super) fn add(&mut self, entry: Entry) {
         self.index.insert(entry);

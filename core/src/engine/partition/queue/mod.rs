@@ -448,8 +448,23 @@ impl Queue {
         if op.is_for_streams {
             list = self.members.complete(cx.now(), list);
             list.iter_mut().for_each(|consumer| op.caller.shorten(&mut consumer.name));
+        } else if op.caller.usage().wants_run_times {
+            list.extend(self.idle_consumers(cx));
         }
         list
+    }
+
+    /// Those that are connected, and have finished all jobs that they got from this queue.
+    fn idle_consumers(&self, cx: &Context) -> Vec<ConsumerStatus> {
+        cx.io.spend(self.callers.len() as u64 * meter::PENDING);
+        let mut idle = Vec::new();
+        for consumer in BTreeSet::from_iter(self.callers.values().map(Caller::consumer)) {
+            if self.share.reserved_by(&consumer) == 0 {
+                let (connection, name) = self.shown(&consumer);
+                idle.push(ConsumerStatus { name, connection, ..ConsumerStatus::default() });
+            }
+        }
+        idle
     }
 
     /// A consumer as lists show it: the number of its connection, or 0, and its address or name.

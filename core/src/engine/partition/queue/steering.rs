@@ -62,12 +62,23 @@ impl Queue {
         to: Offset,
         kept_below: Offset,
     ) -> Result<Option<Offset>, RequestError> {
+        // This comes first, so after a crash no skipped job looks done.
+        let mut noted = self.share.cancellations().clone();
+        noted.add_skipped(self.share.floor().max(topic.log.start()).0..to.0);
+        if noted.skipped != self.share.cancellations().skipped {
+            if self.append_for_move(cx, &encode_cancellations(&noted))?.is_none() {
+                return Ok(None);
+            }
+            self.share.change_cancellations(|cancellations| *cancellations = noted);
+        }
         cx.io.spend(self.share.pending() * meter::PENDING);
         let mut state = self.share.checkpoint(cx.io.now());
         state.pending.retain(|offset, _| *offset < kept_below.0);
         state.next = to.0;
         let Some(at) = self.append_for_move(cx, &encode_checkpoint(&state))? else { return Ok(None) };
         self.share.move_to(to, kept_below);
+        self.share
+            .change_cancellations(|cancellations| cancellations.skipped.end = cancellations.skipped.end.min(to.0));
         // Retention and packing must spare at once what is to be delivered again.
         self.journal.unconfirm_from(self.share.floor());
         self.journal.confirmed_below(self.share.floor(), at);

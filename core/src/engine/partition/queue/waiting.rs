@@ -123,14 +123,15 @@ impl Queue {
             (Some(_), _) if self.share.may_be_deferred(job) && !is_cancelled => Stage::Unseen,
             (Some(pending), _) if !is_cancelled => Stage::Pending(pending),
             (_, Some(WaitingState::Scheduled { at_ms })) => Stage::Scheduled { at_ms },
-            (_, Some(WaitingState::Blocked)) => Stage::Blocked,
+            (_, Some(WaitingState::Blocked)) => Stage::Blocked { behind: backlog.first_of_key(job).map(|it| it.0) },
             (_, Some(WaitingState::Ready)) => Stage::Ready,
             _ if job >= self.share.next() && !is_cancelled => Stage::Unseen,
             _ if job.0 < self.toml.begins && !is_cancelled => Stage::Skipped,
             _ => {
                 let producer = dead_letters::producer(&self.journal);
+                let is_in_doubt = job.0 < cancellations.forgotten_below || cancellations.skipped.contains(&job.0);
                 Stage::Finished {
-                    is_cancelled: (is_cancelled || job.0 >= cancellations.forgotten_below).then_some(is_cancelled),
+                    is_cancelled: (is_cancelled || !is_in_doubt).then_some(is_cancelled),
                     letters: self.share.letters_to_search(job).map(|stored| Letters { producer, stored }),
                 }
             }

@@ -2,6 +2,7 @@
 
 use super::status::{PendingState, PendingStatus, QueueStatus};
 use alloc::string::String;
+use alloc::vec::Vec;
 
 /// One work queue. [`QueueStatus`] is closed, because it was released.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -49,12 +50,16 @@ pub(crate) enum Stage {
     Scheduled {
         at_ms: i64,
     },
-    Blocked,
+    Blocked {
+        /// The job of its key that comes first.
+        behind: Option<u64>,
+    },
     Ready,
     Pending(PendingJob),
     /// It is not delivered any more.
     Finished {
-        /// The retry of a failed job counts as its cancellation. `None`: the queue has forgotten that.
+        /// The retry of a failed job counts as its cancellation. `None`: the queue has forgotten that, or was moved
+        /// past the job.
         is_cancelled: Option<bool>,
         /// `None`: it has certainly not become a dead letter.
         letters: Option<Letters>,
@@ -86,13 +91,25 @@ pub(crate) struct JobStep {
 pub(crate) enum JobState {
     Skipped,
     Scheduled { at_ms: i64 },
-    Blocked,
+    Blocked { behind: Option<u64> },
     Ready,
     Pending(PendingJob),
     Done,
     Cancelled,
     Failed(Failure),
     Unknown,
+}
+
+/// The result of one request of a search in a partition.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Searched {
+    /// The first offset that was not read.
+    pub(crate) next: u64,
+    /// How many offsets remain to be read.
+    pub(crate) left: u64,
+    pub(crate) found: Vec<u64>,
+    /// Those that are the retries of failed jobs. They are not in `found`.
+    pub(crate) retries: Vec<u64>,
 }
 
 /// What the dead letter of a job says.
@@ -114,7 +131,7 @@ impl JobState {
         match self {
             JobState::Skipped => "skipped",
             JobState::Scheduled { .. } => "scheduled",
-            JobState::Blocked => "blocked",
+            JobState::Blocked { .. } => "blocked",
             JobState::Ready => "ready",
             JobState::Pending(pending) => match pending.status.state {
                 PendingState::Reserved { .. } => "running",

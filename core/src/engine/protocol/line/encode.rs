@@ -141,6 +141,15 @@ pub(crate) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
         Reply::Rejected { offset } => number(out, "REJECTED ", *offset),
         Reply::Promoted { count } => number(out, "PROMOTED ", *count),
         Reply::JobSteps(steps) => return job_steps(out, steps),
+        Reply::Searched(searched) => {
+            number(out, "SEARCHED next=", searched.next);
+            number(out, " left=", searched.left);
+            for (name, offsets) in [(" found=", &searched.found), (" retries=", &searched.retries)] {
+                text(out, name, &Vec::from_iter(offsets.iter().map(u64::to_string)).join(","));
+            }
+            out.push(b'\n');
+            return encode_end(out, 1);
+        }
         Reply::Cancelled { count } => number(out, "CANCELLED ", *count),
         Reply::Retried { count } => number(out, "RETRIED ", *count),
         Reply::Dropped { count } => number(out, "DROPPED ", *count),
@@ -293,6 +302,7 @@ fn job_steps(out: &mut Vec<u8>, steps: &[JobStep]) {
 fn job_details(out: &mut Vec<u8>, state: &JobState) {
     match state {
         JobState::Scheduled { at_ms } => number(out, " at=", *at_ms),
+        JobState::Blocked { behind: Some(first) } => number(out, " behind=", *first),
         JobState::Pending(pending) => {
             number(out, " deliveries=", pending.status.deliveries);
             match &pending.status.state {

@@ -16,7 +16,7 @@ use alloc::vec::Vec;
 const POSITIONS_MAX: usize = 1024;
 
 pub(super) static VERBS: [Verb; 3] = [
-    Verb { name: "KAFKAGROUPS", usage: "KAFKAGROUPS [@topic] [<group>]" },
+    Verb { name: "KAFKAGROUPS", usage: "KAFKAGROUPS [@topic] [<group>]|<group> share" },
     Verb {
         name: "KAFKARESET",
         usage: "KAFKARESET @topic <group> start|end|time=<ms since 1970>|<offset>|<partition>:<offset>…",
@@ -31,10 +31,13 @@ pub(in crate::engine::protocol) fn read(name: &[u8], rest: &[u8]) -> Option<Resu
 
 fn command(words: &mut Words<'_>) -> Result<GroupRequest, RequestError> {
     let command = match words.verb.name {
-        "KAFKAGROUPS" => GroupRequest::List {
-            topic: if words.is_at_topic() { Some(words.named_topic()?) } else { None },
-            group: if words.clone().next().is_some() { Some(group(words)?) } else { None },
-        },
+        "KAFKAGROUPS" => {
+            let topic = if words.is_at_topic() { Some(words.named_topic()?) } else { None };
+            match if words.clone().next().is_some() { Some(group(words)?) } else { None } {
+                Some(group) if topic.is_none() && words.takes("share") => GroupRequest::DescribeShare { group },
+                group => GroupRequest::List { topic, group },
+            }
+        }
         "KAFKARESET" => GroupRequest::Reset { topic: words.named_topic()?, group: group(words)?, to: target(words)? },
         _ => GroupRequest::Delete { group: group(words)? },
     };

@@ -172,6 +172,7 @@ impl Dialect {
             Reply::Queues(_)
             | Reply::Pending(_)
             | Reply::JobSteps(_)
+            | Reply::Searched(_)
             | Reply::Waiting(_)
             | Reply::Consumers(_)
             | Reply::Groups(_)
