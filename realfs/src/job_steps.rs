@@ -13,6 +13,7 @@ pub(crate) fn object(step: &JobStep) -> Value {
         "state": step.state.as_str(),
         "time_ms": step.time_ms,
         "at_ms": step.at_ms,
+        "behind": step.behind.map(|position| position.to_string()),
         "deliveries": step.deliveries,
         "worker": step.worker,
         "running_ms": step.running_ms,

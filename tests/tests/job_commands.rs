@@ -91,3 +91,52 @@ fn a_right_is_granted_and_revoked_without_the_password() {
     assert_eq!(fs::read_to_string(&file).unwrap(), "shop $hash publish=orders consume=kafka%3Abilling,refunds\n");
     assert!(String::from_utf8(user("list").stdout).unwrap().contains("consume=kafka:billing,refunds"));
 }
+
+#[test]
+fn a_job_is_found_by_an_old_id_by_its_key_and_by_the_id_of_its_entry() {
+    let data = tempfile::tempdir().unwrap();
+    let broker = Broker::start(data.path(), &[]);
+    for words in ["topic create t --dedup-texts 1", "queue create q @t"] {
+        assert_eq!(says(&broker, words, &[]).1, "", "{words}");
+    }
+    for id in ["old", "newer", "newest"] {
+        says(&broker, "pub @t x --key anna --id", &[id]);
+    }
+    let found = |name: &str| {
+        let (out, told) = says(&broker, &format!("job @t {name}"), &[]);
+        (out.lines().skip(1).map(|line| &line[..3]).collect::<Vec<_>>().join(" "), told)
+    };
+    assert_eq!(found("old"), ("0:0".into(), String::new()));
+    assert_eq!(found("1-1").0, "0:1");
+    let (jobs, told) = found("anna --last 2");
+    assert!(jobs == "0:1 0:2" && told.contains("1 older"), "{jobs}: {told}");
+}
+
+#[test]
+fn what_cannot_be_done_with_jobs_is_explained() {
+    let data = tempfile::tempdir().unwrap();
+    let broker = Broker::start(data.path(), &[]);
+    for words in ["pub x", "queue work q --count 1 --reject-on 1 --exec false", "queue failed", "queue delete q --yes"]
+    {
+        says(&broker, words, &[]);
+    }
+    assert!(says(&broker, "queue retry --all", &[]).1.contains("dead letters of q were left"));
+    assert!(says(&broker, "queue work q --exec true --timeout 5s", &[]).1.contains("queue alter QUEUE --timeout"));
+}
+
+#[test]
+fn a_blocked_job_names_the_one_before_it_and_a_retry_hides_no_newer_job() {
+    let data = tempfile::tempdir().unwrap();
+    let broker = Broker::start(data.path(), &[]);
+    for words in [
+        "topic create t --partitions 2",
+        "queue create ship @t --order key",
+        "pub @t first second --key 4711",
+        "queue work charge @t --count 1 --reject-on 1 --exec false",
+        "queue retry charge --all @t",
+    ] {
+        says(&broker, words, &[]);
+    }
+    let (out, _) = says(&broker, "job 4711 @t --last 1 --queue ship", &[]);
+    assert!(out.contains(":1  ship   blocked") && out.contains(":0, which has its key"), "{out}");
+}

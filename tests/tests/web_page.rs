@@ -483,7 +483,7 @@ fn the_page_shows_damage_and_the_messages_beside_it() {
     browser.picture("damage");
     fits(&mut browser);
     browser.click("mails / send");
-    browser.wait_for_text("Scheduled 1");
+    browser.wait_for_text("Retrying 1");
     browser.wait_for_text("It is gone or damaged");
     browser.click("mails");
     browser.wait_for(&rows_are((0..8).rev()));

@@ -1,7 +1,10 @@
 //! What has become of a job.
 
 use crate::client::requests;
+use crate::error::Error;
 use crate::position::Position;
+use crate::session::Session;
+use crate::transport::Transport;
 use crate::wire::{Fields, Word};
 
 /// What has become of one message of a job in one work queue. A failed job that was retried has a step for each
@@ -21,6 +24,8 @@ pub struct JobStep {
     pub time_ms: Option<i64>,
     /// When it is due if it is scheduled, or when it has failed, in milliseconds since 1970.
     pub at_ms: Option<i64>,
+    /// If it is blocked by its key: the job that must be finished first.
+    pub behind: Option<Position>,
     /// How often it was delivered. The broker forgets that when it is done.
     pub deliveries: Option<u64>,
     /// If it is running: the address or the name of its worker.
@@ -55,7 +60,7 @@ pub enum JobState {
     Running,
     /// A delivery has failed, and it waits for the next one.
     Retrying,
-    /// A worker has confirmed it, or the queue was reset to after it.
+    /// A worker has confirmed it.
     Done,
     /// It was cancelled.
     Cancelled,
@@ -63,7 +68,7 @@ pub enum JobState {
     Failed,
     /// The queue begins after it.
     Skipped,
-    /// It is no longer known, because the job or dead letters were removed.
+    /// It is no longer known, because the job or dead letters were removed, or the queue was moved past it.
     Unknown,
 }
 
@@ -90,18 +95,24 @@ impl JobState {
 requests! {
     /// What has become of the job at this position, queue by queue.
     fn job(topic: Option<&str>, job: Position) -> Vec<JobStep> {
-        list("JOB", topic, &[Word::Text(&job.to_string())], "JOB ", step)
+        job_steps(topic, &job.to_string())
     }
 
-    /// The same for the job that was published with this text as its id. It is empty if the topic does not remember the
-    /// id, which it does only for its dedup window.
+    /// The same for the job that was published with this id: a text, or two numbers such as `7:1200`. It is empty if
+    /// the id has left the topic's dedup window. Then `search_jobs` finds the job.
     fn job_with_id(topic: Option<&str>, id: &str) -> Vec<JobStep> {
-        list("JOB", topic, &[Word::Text(&id_word(id))], "JOB ", step)
+        job_steps(topic, &id_word(id))
     }
 }
 
-/// Every byte is encoded, so that a text such as `7:12` is not taken for two numbers.
-fn id_word(id: &str) -> String {
+impl<T: Transport> Session<T> {
+    pub(crate) async fn job_steps(&mut self, topic: Option<&str>, job: &str) -> Result<Vec<JobStep>, Error> {
+        self.list("JOB", topic, &[Word::Text(job)], "JOB ", step).await
+    }
+}
+
+/// Every byte is encoded, so that `7:12` is looked for both as a text and as two numbers.
+pub(crate) fn id_word(id: &str) -> String {
     id.bytes().fold("id=".to_owned(), |word, byte| word + &format!("%{byte:02X}"))
 }
 
@@ -116,6 +127,7 @@ fn step(rest: &[u8]) -> Option<JobStep> {
         state: WORDS.iter().find(|(_, known)| known.as_bytes() == word).map_or(JobState::Unknown, |(state, _)| *state),
         time_ms: time("time"),
         at_ms: time("at"),
+        behind: fields.number("behind").map(|offset| Position::new(partition, offset)),
         deliveries: fields.number("deliveries"),
         worker: fields.text("peer"),
         running_ms: fields.number("runningMs"),

@@ -88,6 +88,11 @@ requests! {
         kafka_group(group)
     }
 
+    /// The members of a share group, without their partitions. Fails with [`Code::NoGroup`] if it is none.
+    fn share_group_members(group: &str) -> Vec<KafkaMember> {
+        share_group_members(group)
+    }
+
     /// Moves one of Kafka's groups in all partitions of a topic, or in none. Returns where it continues. Fails with
     /// [`Code::GroupBusy`] while it has members. A time is compared with those that the producers have given.
     /// As with `seek`, a group that does not exist is created.
@@ -118,6 +123,11 @@ impl<T: Transport> Session<T> {
     async fn kafka_group(&mut self, group: &str) -> Result<KafkaGroup, Error> {
         let mut groups = self.list_kafka_groups(None, &[Word::Name(group)]).await?;
         groups.pop().ok_or_else(|| unexpected("KAFKAGROUP", b"END 0"))
+    }
+
+    async fn share_group_members(&mut self, group: &str) -> Result<Vec<KafkaMember>, Error> {
+        let groups = self.list_kafka_groups(None, &[Word::Name(group), Word::Text("share")]).await?;
+        Ok(groups.into_iter().flat_map(|group| group.members).collect())
     }
 
     async fn reset_kafka_group_to(

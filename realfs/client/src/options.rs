@@ -18,7 +18,8 @@ pub struct Options {
     pub start_timeout: Duration,
     /// For how long the client tries to connect, at first and again after a lost connection. Default: one attempt.
     pub reconnect_for: Duration,
-    /// Is called with the reason when the client begins to wait and try again, because it can't connect. Default: nothing.
+    /// Is called with the reason when the client begins to wait and try again, because it can't connect, or because the
+    /// broker has been starting for 5 s. Default: nothing.
     pub on_wait: Option<fn(&Error)>,
     /// Who the client is, if the broker wants to know. Default: nobody.
     pub login: Option<Login>,

@@ -1,10 +1,13 @@
 //! Work queues: the broker leases each message to one consumer at a time.
 
 use crate::client::requests;
+use crate::error::Error;
 use crate::jobs::reason_word;
 use crate::level::Level;
 use crate::place::SeekTo;
 use crate::position::Position;
+use crate::session::Session;
+use crate::transport::Transport;
 use crate::wire::{Batch, Fields, Word, first_number, number_and_level, parse_number};
 
 /// One work queue, in one partition.
@@ -72,6 +75,18 @@ pub struct PendingStatus {
     pub running_ms: Option<u64>,
     /// It has run far longer than the other jobs of its queue.
     pub is_slow: bool,
+}
+
+/// A consumer of a work queue, in one partition.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct WorkerStatus {
+    /// Its name, or else its address.
+    pub name: String,
+    /// The number of its connection, or 0 if it has a name.
+    pub connection: u64,
+    /// How many jobs it has.
+    pub running: u64,
 }
 
 impl PendingStatus {
@@ -209,6 +224,12 @@ requests! {
         ask("PROMOTE", topic, &[Word::Name(group), Word::Number(offset)], "PROMOTED ", is_positive)
     }
 
+    /// The consumers that have jobs of a work queue. After `enable_run_times` it also lists those that have had one,
+    /// and are still connected.
+    fn workers(topic: Option<&str>, group: &str) -> Vec<WorkerStatus> {
+        workers(topic, group)
+    }
+
     /// Extends a lease: it now ends `lease_ms` from now.
     fn extend(topic: Option<&str>, group: &str, offset: u64, lease_ms: u64) -> () {
         ask("EXTEND", topic, &[Word::Name(group), Word::Number(offset), Word::Number(lease_ms)], "EXTENDED ", is(offset))
@@ -233,6 +254,20 @@ requests! {
     /// After `with_partitions`, `from` and `max` hold for each partition. So page through each by its own name.
     fn pending(topic: Option<&str>, group: &str, from: u64, max: u64) -> Vec<PendingStatus> {
         list("PENDING", topic, &[Word::Name(group), Word::Number(from), Word::Number(max)], "PENDING ", pending_message)
+    }
+}
+
+impl<T: Transport> Session<T> {
+    async fn workers(&mut self, topic: Option<&str>, group: &str) -> Result<Vec<WorkerStatus>, Error> {
+        let worker = |rest: &[u8]| {
+            let fields = Fields(rest);
+            let (connection, running) = (fields.number("connection")?, fields.number("reserved")?);
+            Some(WorkerStatus { name: fields.text("name")?, connection, running })
+        };
+        let mut workers = self.list("CONSUMERS", topic, &[Word::Name(group)], "CONSUMER ", worker).await?;
+        // This one stands for the jobs that were given back.
+        workers.retain(|worker| worker.name != "(none)" || worker.connection > 0);
+        Ok(workers)
     }
 }
 

@@ -16,6 +16,8 @@ use std::time::{Duration, Instant};
 
 /// The pause before a request is sent again to a broker that is starting.
 const STARTING_PAUSE: Duration = Duration::from_millis(200);
+/// A longer wait for a starting broker is reported.
+const STARTING_SILENCE: Duration = Duration::from_secs(5);
 pub(crate) const DEFAULT_TOPIC: &str = "default";
 /// After a pause of this length the client checks its connection before it sends. A busy client saves that system call.
 const IDLE: Duration = Duration::from_millis(5);
@@ -42,6 +44,8 @@ pub(crate) struct Session<T> {
     wants_run_times: bool,
     /// Each connection tells the broker that it belongs to this worker.
     worker: Option<u64>,
+    /// The deadline of the last request whose wait for a starting broker was reported.
+    told_of_start: Option<Instant>,
     /// How many connections were made.
     pub(crate) connections: u64,
     /// How many of them went to another address than the one before.
@@ -85,6 +89,7 @@ impl<T: Transport> Session<T> {
             wants_causes: false,
             wants_partitions: false,
             wants_run_times: false,
+            told_of_start: None,
             worker: None,
             connections: 0,
             failovers: 0,
@@ -369,6 +374,12 @@ impl<T: Transport> Session<T> {
             self.backoff = Backoff::default();
         }
         let is_starting = matches!(reply, Err(error) if error.is(Code::Starting)) && Instant::now() < deadline;
+        let has_waited = Instant::now() + self.options.start_timeout >= deadline + STARTING_SILENCE;
+        if let (Err(error), Some(tell)) = (reply, self.options.on_wait.filter(|_| is_starting && has_waited))
+            && self.told_of_start.replace(deadline) != Some(deadline)
+        {
+            tell(error);
+        }
         if is_starting {
             T::sleep(STARTING_PAUSE).await;
         }

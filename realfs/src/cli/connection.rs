@@ -89,7 +89,8 @@ const FIND_PRIMARY_PATIENCE: Duration = Duration::from_secs(10);
 const TAKEOVER_PATIENCE: Duration = Duration::from_secs(60);
 
 fn report_wait(error: &Error) {
-    let _ = writeln!(io::stderr(), "plimsoll: {}; trying again (--connect-for)", one_line(&error.to_string()));
+    let flag = if error.is(plimsoll_client::Code::Starting) { "" } else { " (--connect-for)" };
+    let _ = writeln!(io::stderr(), "plimsoll: {}; trying again{flag}", one_line(&error.to_string()));
 }
 
 fn timeout(text: &str) -> Result<Duration, String> {

@@ -100,6 +100,7 @@ fn advice(verb: &str, error: &Error) -> &'static str {
         (Some(Code::Denied), _, Some("retry")) => {
             "; this command needs the rights to publish to TOPIC and to consume TOPIC.dead"
         }
+        (Some(Code::Denied), ..) if verb == "job" => "; this command needs the rights to consume TOPIC and TOPIC.dead",
         (Some(Code::WrongKind), ..) => {
             "; `plimsoll queue work` takes a work queue, and `plimsoll consume` any other group"
         }

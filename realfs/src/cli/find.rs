@@ -58,7 +58,7 @@ pub(crate) struct Args {
 
 /// `7:1200` can be two numbers or a text, so both are looked for.
 #[derive(Clone, Debug)]
-pub(super) struct WantedId {
+struct WantedId {
     text: String,
     hash: Id,
     numbers: Option<Id>,
@@ -73,16 +73,8 @@ fn wanted_id(text: &str) -> Result<WantedId, String> {
     Ok(WantedId { text: text.to_owned(), hash: id_of_text(text.as_bytes()), numbers })
 }
 
-impl std::str::FromStr for WantedId {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<WantedId, String> {
-        wanted_id(text)
-    }
-}
-
 impl WantedId {
-    pub(super) fn is_of(&self, message: &Message<'_>) -> bool {
+    fn is_of(&self, message: &Message<'_>) -> bool {
         message.id().is_some_and(|id| id == self.hash || Some(id) == self.numbers)
     }
 }

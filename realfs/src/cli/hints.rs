@@ -2,12 +2,14 @@
 
 use super::escape;
 use super::failure::{Failure, complain};
-use plimsoll_client::{Client, KAFKA_GROUP_PREFIX};
+use plimsoll_client::{Client, Delivered, Failed, KAFKA_GROUP_PREFIX};
 use plimsoll_core::engine::format::layout;
+use std::collections::BTreeSet;
 
 /// So many logs are asked, and so many topics named.
 const LOGS_MAX: usize = 200;
 const NAMES_MAX: usize = 3;
+const LETTERS_MAX: u64 = 1000;
 
 /// For a command that has found no work queue, or none of this name, in the topic that it takes if none is named.
 pub(super) fn tell_of_queues_elsewhere(client: &mut Client, verb: &str, topic: &str, name: Option<&str>) {
@@ -22,6 +24,23 @@ pub(super) fn tell_of_queues_elsewhere(client: &mut Client, verb: &str, topic: &
 pub(super) fn tell_if_without_queues(client: &mut Client, verb: &str, topic: &str) {
     if topic == layout::DEFAULT_TOPIC && client.queues(Some(topic)).is_ok_and(|queues| queues.is_empty()) {
         tell_of_queues_elsewhere(client, verb, topic, None);
+    }
+}
+
+/// For a retry of all queues, which leaves these letters alone. `client` has enabled partitions.
+pub(super) fn tell_of_letters_without_queue(client: &mut Client, verb: &str, topic: &str, which: &Failed<'_>) {
+    let Ok(queues) = client.queues(Some(topic)) else { return };
+    let Ok(letters) = client.failed(Some(topic), which, 0, LETTERS_MAX) else { return };
+    let mut gone = BTreeSet::new();
+    for delivered in letters.iter() {
+        let Delivered::Message(letter) = delivered else { continue };
+        let queue = letter.decoded_headers().filter(|(name, _)| **name == *b"dead-group").last();
+        gone.extend(queue.map(|(_, name)| String::from_utf8_lossy(&name).into_owned()));
+    }
+    gone.retain(|name| queues.iter().all(|queue| queue.group != *name));
+    for name in gone.iter().take(NAMES_MAX) {
+        let advice = "create it again with --from end, or use `queue redrive` or `queue discard`";
+        complain(verb, format_args!("dead letters of {name} were left, because that work queue is gone; {advice}"));
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::escape;
 use super::failure::{Failure, complain, exit_code, output};
-use super::find::WantedId;
+use super::held_back::HeldBack;
 use super::hints;
 use super::partitions::{self, Log};
 use super::place::Place;
@@ -13,10 +13,9 @@ use super::table::Table;
 use super::time;
 use crate::exit;
 use crate::job_steps::object;
-use plimsoll_client::{Client, Code, Delivered, JobState, JobStep, Message, Position};
-use std::collections::VecDeque;
+use plimsoll_client::{Client, Code, FoundJobs, JobSearch, JobState, JobStep, Position};
+use std::cmp::Ordering;
 use std::io::Write;
-use std::ops::ControlFlow;
 
 /// Tell what has become of a job
 #[derive(clap::Args, Debug)]
@@ -29,15 +28,15 @@ Examples:
   plimsoll job --key customer-17 @orders --last 3
 
 For each work queue it prints one of: scheduled, blocked, ready, running, retrying, done, cancelled, failed, skipped \
-(the queue begins after it), or unknown (the job or its dead letter was removed). If a failed job was retried, the \
-next row is its retry.
+(the queue begins after it), or unknown (the job or its dead letter was removed, or the queue was moved past it). \
+If a failed job was retried, the next row is its retry.
 
 A position, or an id that the topic still remembers, is found at once. For anything else the topic is read.
 
 Exit codes: 0 found, whatever its state, 8 nothing found, 1 the broker answered ERR, 2 usage, 6 cannot connect."
 )]
 pub(crate) struct Args {
-    /// A position such as 2:17, an offset, or else an id or a key
+    /// A position such as 2:17, an offset, what XADD has returned, or else an id or a key
     job: Option<String>,
     /// The id with which it was published. Use this for an id that looks like a position
     #[arg(long, value_name = "ID")]
@@ -45,7 +44,7 @@ pub(crate) struct Args {
     /// Its key
     #[arg(long, value_name = "KEY")]
     key: Option<String>,
-    /// Of several jobs that are found in a partition, show so many of the newest
+    /// Of several jobs that are found in a partition, show so many of the newest, and as many retries
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u16).range(1..))]
     last: u16,
     /// Only this work queue
@@ -77,7 +76,9 @@ fn show(args: &Args) -> Result<bool, Failure> {
     steps.retain(|step| args.queue.as_ref().is_none_or(|queue| step.queue == *queue));
     match &args.queue {
         _ if !is_found => complain("job", format_args!("topic {topic} has no such job, or it was removed")),
-        Some(queue) if steps.is_empty() => complain("job", format_args!("no work queue {queue} gets that job")),
+        Some(queue) if steps.is_empty() => {
+            complain("job", format_args!("no work queue {queue} gets that job; leave out --queue to see those that do"))
+        }
         _ => {}
     }
     let mut out = output();
@@ -97,78 +98,76 @@ fn show(args: &Args) -> Result<bool, Failure> {
 fn find(client: &mut Client, args: &Args) -> Result<Vec<JobStep>, Failure> {
     let topic = args.at.topic.as_str();
     let logs = partitions::logs(client, topic)?;
-    if let Some(name) = args.job.as_ref().and_then(|job| job.parse::<MessageName>().ok()) {
+    let name = args.job.as_ref().and_then(|job| job.parse::<MessageName>().ok());
+    // A number that can't be an offset here is probably the number of an order.
+    if let Some(name) = name.filter(|name| name.partition.is_some() || !partitions::needs_positions(topic, &logs)) {
         let position = Position::new(name.log(topic, &logs)?.partition, name.offset);
-        return match client.job(Some(topic), position) {
-            Err(error) if error.is(Code::OutOfRange) => {
-                complain(
-                    "job",
-                    format_args!("{name} is taken for a position; write --id or --key if it is one of those"),
-                );
-                Ok(Vec::new())
-            }
-            steps => Ok(steps?),
-        };
-    }
-    let (id, key) = (args.id.as_ref().or(args.job.as_ref()), args.key.as_ref().or(args.job.as_ref()));
-    let wanted = id.map(|id| id.parse::<WantedId>()).transpose().map_err(Failure::Usage)?;
-    let mut steps = id.map_or(Ok(Vec::new()), |id| client.job_with_id(Some(topic), id))?;
-    if steps.is_empty() {
-        let is_wanted = |message: &Message<'_>| {
-            let has_key = key.is_some_and(|key| message.key().is_some_and(|own| *own == *key.as_bytes()));
-            has_key || wanted.as_ref().is_some_and(|id| id.is_of(message))
-        };
-        for position in scan(client, logs, args.last.into(), is_wanted)? {
-            // A retry has the key of its job, and is among that job's steps already.
-            if steps.iter().all(|step| step.position != position) {
-                steps.extend(client.job(Some(topic), position)?);
-            }
+        match client.job(Some(topic), position) {
+            Err(error) if error.is(Code::OutOfRange) => {}
+            steps => return Ok(steps?),
         }
     }
-    Ok(steps)
+    let (id, key) = (args.id.as_ref().or(args.job.as_ref()), args.key.as_ref().or(args.job.as_ref()));
+    if id.is_some_and(|id| id.is_empty()) {
+        return Err(Failure::Usage("the id is empty; write a text, like order-17".to_owned()));
+    }
+    let steps = id.map_or(Ok(Vec::new()), |id| client.job_with_id(Some(topic), id))?;
+    if !steps.is_empty() {
+        return Ok(steps);
+    }
+    if let (Some(offset), [log]) = (args.job.as_deref().and_then(offset_in_redis_id), &logs[..])
+        && offset < client.status(Some(topic))?.durable
+    {
+        complain("job", format_args!("this is the stream's entry at offset {offset}; for others, use --id or --key"));
+        return Ok(client.job(Some(topic), Position::new(log.partition, offset))?);
+    }
+    let mut wanted = JobSearch::new().last(args.last.into());
+    if let Some(id) = id {
+        wanted = wanted.id(id);
+    }
+    if let Some(key) = key {
+        wanted = wanted.key(key.as_bytes());
+    }
+    search(client, topic, logs, wanted)
 }
 
-/// The positions of the last `max` messages of each log that are wanted.
-fn scan(
-    client: &mut Client,
-    logs: Vec<Log>,
-    max: usize,
-    is_wanted: impl Fn(&Message<'_>) -> bool,
-) -> Result<Vec<Position>, Failure> {
+/// `XADD` returns `17-1` for the offset 17.
+fn offset_in_redis_id(name: &str) -> Option<u64> {
+    name.strip_suffix("-1")?.parse().ok()
+}
+
+fn search(client: &mut Client, topic: &str, logs: Vec<Log>, wanted: JobSearch<'_>) -> Result<Vec<JobStep>, Failure> {
     let [start, end] = ["start", "end"].map(|word| word.parse::<Bound>().expect("it is a place"));
-    let mut scans = Scan::plan(client, logs, start, end)?;
+    let scans = Scan::plan(client, logs, start, end)?;
     let progress = progress::begin("job", Unit::Messages, scans.iter().map(Scan::size).sum());
-    let (mut found, mut left_out) = (Vec::new(), 0);
-    for scan in &mut scans {
-        let mut newest = VecDeque::new();
-        _ = scan.run(client, &progress, |delivered| {
-            if let Delivered::Message(message) = delivered
-                && is_wanted(&message)
-            {
-                newest.push_back(message.position());
-                if newest.len() > max {
-                    newest.pop_front();
-                    left_out += 1;
-                }
-            }
-            Ok(ControlFlow::Continue(()))
-        })?;
-        found.extend(newest);
-    }
+    let show_progress = |reached: Position| {
+        let read_of = |scan: &Scan| match scan.log.partition.cmp(&reached.partition) {
+            Ordering::Less => scan.size(),
+            Ordering::Equal => reached.offset.saturating_sub(scan.offsets.start).min(scan.size()),
+            Ordering::Greater => 0,
+        };
+        progress.set_position(scans.iter().map(read_of).sum());
+    };
+    let found = client.search_jobs(Some(topic), wanted.on_progress(&show_progress));
     progress.finish_and_clear();
+    let FoundJobs { steps, left_out, .. } = found?;
     if left_out > 0 {
         complain("job", format_args!("{left_out} older ones are left out; raise --last to see them"));
     }
-    Ok(found)
+    if steps.is_empty() {
+        HeldBack::new("job", Some(topic)).tell(client);
+    }
+    Ok(steps)
 }
 
 fn details(step: &JobStep) -> String {
     let mut parts = Vec::new();
     match step.state {
         JobState::Scheduled => parts.extend(step.at_ms.map(|at_ms| format!("due at {}", time::show(at_ms)))),
-        JobState::Blocked => {
-            parts.push("waits for an earlier job of its key, its transaction or its copies".to_owned())
-        }
+        JobState::Blocked => parts.push(match step.behind {
+            Some(first) => format!("waits for {first}, which has its key"),
+            None => "waits for a transaction or for copies".to_owned(),
+        }),
         JobState::Running => {
             parts.extend(step.worker.as_ref().map(|worker| format!("on {worker}")));
             parts.extend(step.running_ms.map(|ms| format!("for {}", time::span(ms))));
@@ -179,13 +178,15 @@ fn details(step: &JobStep) -> String {
             parts.extend(step.at_ms.map(|at_ms| format!("at {}", time::show(at_ms))));
             match step.retry {
                 Some(retry) => parts.push(format!("retried as {retry}")),
-                None if step.is_settled => parts.push("discarded, or retried long ago".to_owned()),
+                None if step.is_settled => parts.push("discarded, or its retry is forgotten".to_owned()),
                 None => {}
             }
         }
         JobState::Skipped => parts.push("the queue begins after it".to_owned()),
         JobState::Unknown if step.time_ms.is_none() => parts.push("no longer known: the job was removed".to_owned()),
-        JobState::Unknown => parts.push("no longer known: it is not waiting, but records were removed".to_owned()),
+        JobState::Unknown => {
+            parts.push("no longer known: the queue was moved past it, or records were removed".to_owned())
+        }
         _ => {}
     }
     let waits = matches!(step.state, JobState::Scheduled | JobState::Blocked | JobState::Ready | JobState::Retrying);

@@ -7,6 +7,7 @@ use super::answer::{Done, Refusal};
 use super::api::{Actions, Scope, Settlement, Targets};
 use super::messages::{self, FOUND_MAX, SEARCHING};
 use super::page_call::PageCall;
+use super::search::Filter;
 use plimsoll_client::{AsyncClient, Batch, Delivered, Error, Failed, Message};
 use plimsoll_core::engine::effect::FieldValue;
 use serde::Deserialize;
@@ -15,6 +16,7 @@ use std::time::Instant;
 
 /// So many offsets fit into the line of a request, however small the broker's limits are.
 const AT_ONCE: u64 = 100;
+const SEARCHED_AT_ONCE: u64 = 1000;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -26,8 +28,10 @@ struct Chosen {
     own_log: bool,
     queue: Option<String>,
     key: Option<String>,
-    /// A part of the value or of the error.
+    /// A part of the value, the key, the headers or the error.
     text: Option<String>,
+    #[serde(default)]
+    ignore_case: bool,
     #[serde(default)]
     from: u64,
     /// Only those below this offset. So a job that fails after the person has seen the number is left alone.
@@ -48,13 +52,16 @@ impl Chosen {
         }
     }
 
+    /// The broker's search for a text decodes nothing, so [`Chosen::filter`] does that search.
     fn which(&self) -> Failed<'_> {
-        let Chosen { queue, key, text, .. } = self;
-        Failed {
-            queue: queue.as_deref(),
-            key: key.as_deref().map(str::as_bytes),
-            text: text.as_deref().map(str::as_bytes),
+        Failed { queue: self.queue.as_deref(), key: self.key.as_deref().map(str::as_bytes), text: None }
+    }
+
+    fn filter(&self) -> Result<Filter<'_>, Refusal> {
+        if self.text.as_deref() == Some("") {
+            return Err(Refusal::invalid("text", "is empty, and every letter has the empty text"));
         }
+        Ok(Filter::new(None, self.text.as_deref(), self.ignore_case))
     }
 
     fn letters<'a>(&self, batch: &'a Batch<'_>) -> impl Iterator<Item = Message<'a>> {
@@ -74,13 +81,12 @@ impl Chosen {
             if begun.elapsed() > SEARCHING {
                 return Ok(Walked { count, end: from, next: Some(from) });
             }
-            let offsets = self.next_offsets(actions, from).await?;
-            let Some(last) = offsets.last() else { break };
+            let (offsets, Some(last)) = self.next_offsets(actions, from).await? else { break };
             from = last + 1;
-            count += match settlement {
+            count += match settlement.filter(|_| !offsets.is_empty()) {
                 None => offsets.len() as u64,
                 Some(settlement) => {
-                    let (which, only) = (Failed { key: None, text: None, ..self.which() }, Targets::Offsets(offsets));
+                    let (which, only) = (Failed { key: None, ..self.which() }, Targets::Offsets(offsets));
                     actions.settle_failed(settlement, self.scope(), &self.topic, &which, Some(&only)).await?
                 }
             };
@@ -88,10 +94,12 @@ impl Chosen {
         Ok(Walked { count, end: from, next: None })
     }
 
-    async fn next_offsets(&self, actions: Actions<'_>, from: u64) -> Result<Vec<u64>, Refusal> {
-        let mut client = actions.client(self.scope()).await?;
+    /// The offsets of some chosen letters, and that of the last letter that was read.
+    async fn next_offsets(&self, actions: Actions<'_>, from: u64) -> Result<(Vec<u64>, Option<u64>), Refusal> {
+        let (mut client, filter) = (actions.client(self.scope()).await?, self.filter()?);
         let batch = self.read(&mut client, from, AT_ONCE).await?;
-        Ok(self.letters(&batch).map(|letter| letter.offset).collect())
+        let chosen = self.letters(&batch).filter(|letter| filter.matches_letter(letter)).map(|letter| letter.offset);
+        Ok((chosen.collect(), self.letters(&batch).last().map(|letter| letter.offset)))
     }
 }
 
@@ -105,11 +113,18 @@ struct Walked {
 /// `/api/failed`.
 pub(super) async fn list(call: PageCall) -> Result<Value, Refusal> {
     let chosen: Chosen = call.body()?;
-    let max = chosen.max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX) as u64;
+    let (max, filter) = (chosen.max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX), chosen.filter()?);
     let mut client = call.actions().client(chosen.scope()).await?;
-    let batch = chosen.read(&mut client, chosen.from, max).await?;
-    let letters: Vec<Value> = chosen.letters(&batch).map(|letter| messages::shown(&letter, false)).collect();
-    let next = chosen.letters(&batch).last().map(|letter| letter.offset + 1);
+    let read_max = if chosen.text.is_some() { SEARCHED_AT_ONCE } else { max as u64 };
+    let batch = chosen.read(&mut client, chosen.from, read_max).await?;
+    let (mut letters, mut next) = (Vec::new(), None);
+    for letter in chosen.letters(&batch) {
+        next = Some(letter.offset + 1);
+        letters.extend(filter.matches_letter(&letter).then(|| messages::shown(&letter, false)));
+        if letters.len() == max {
+            break;
+        }
+    }
     Ok(json!({ "messages": letters, "next": next }))
 }
 

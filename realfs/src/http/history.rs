@@ -1,6 +1,7 @@
 //! The last hour, for the charts of the page. It is sampled also while no page is open, and kept only in memory.
 //!
-//! An hour has about 150 samples of 16 bytes for each topic, and METRICS lists a limited number of topics.
+//! An hour has about 150 samples of 16 bytes for each topic and work queue, and METRICS lists a limited number of
+//! those.
 
 use super::access::Access;
 use crate::ages::{number, value};
@@ -20,6 +21,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(30);
 
 /// The values of a [`Point`]: three rates in messages a second, and the lag of the consumer that is furthest behind.
 const NAMES: [&str; 4] = ["published", "delivered", "failed", "lag"];
+/// The same for a work queue: its jobs by their states, and how many fail in a second.
+const NAMES_OF_QUEUE: [&str; 4] = ["ready", "running", "retrying", "failed"];
 type Point = [f32; 4];
 
 /// The topic of each log that is one of several partitions.
@@ -40,6 +43,13 @@ struct Topic {
     points: VecDeque<Point>,
 }
 
+#[derive(Default)]
+struct Queue {
+    dead_letters: u64,
+    /// As those of a topic.
+    points: VecDeque<Point>,
+}
+
 /// The broker as a whole.
 struct Sample {
     at: Instant,
@@ -54,6 +64,8 @@ struct Samples {
     last: Option<(Instant, (f64, f64))>,
     all: VecDeque<Sample>,
     topics: BTreeMap<String, Topic>,
+    /// By topic and name.
+    queues: BTreeMap<(String, String), Queue>,
 }
 
 pub(super) struct History(Arc<Mutex<Samples>>);
@@ -76,9 +88,14 @@ impl History {
         Ok(history)
     }
 
-    /// The history of the broker, and of those of these topics that it knows.
-    pub(super) fn write(&self, topics: &[String]) -> Value {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).write(Instant::now(), topics)
+    /// The history of the broker, and of those of these topics that it knows. `queue`: a topic and a name.
+    pub(super) fn write(&self, topics: &[String], queue: Option<&(String, String)>) -> Value {
+        let samples = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut written = samples.write(Instant::now(), topics);
+        if let Some(queue) = queue.and_then(|name| samples.queues.get(name)) {
+            written["queue"] = series(NAMES_OF_QUEUE, queue.points.iter()).into();
+        }
+        written
     }
 }
 
@@ -115,24 +132,55 @@ impl Samples {
             self.all.push_back(Sample { at: now, sum, force_seconds });
         }
         self.all.retain(|sample| now - sample.at <= KEPT);
-        for topic in self.topics.values_mut() {
-            topic.points.drain(..topic.points.len().saturating_sub(self.all.len()));
+        self.add_queues(last.map(|(at, _)| now - at), all, owners);
+        let of_queues = self.queues.values_mut().map(|queue| &mut queue.points);
+        for points in self.topics.values_mut().map(|topic| &mut topic.points).chain(of_queues) {
+            points.drain(..points.len().saturating_sub(self.all.len()));
+        }
+    }
+
+    /// `elapsed`: since the last reading, if there was one.
+    fn add_queues(&mut self, elapsed: Option<Duration>, all: &[Measured], owners: &Owners) {
+        let mut before = std::mem::take(&mut self.queues);
+        for (name, [ready, running, retrying, dead_letters]) in readings_of_queues(all, owners) {
+            let mut queue = before.remove(&name).unwrap_or(Queue { dead_letters, ..Queue::default() });
+            if let Some(elapsed) = elapsed {
+                let failing = dead_letters.saturating_sub(queue.dead_letters) as f32 / elapsed.as_secs_f32();
+                queue.points.push_back([ready as f32, running as f32, retrying as f32, failing]);
+            }
+            self.queues.insert(name, Queue { dead_letters, ..queue });
         }
     }
 
     /// Times are seconds before now, so the clock of the browser does not matter.
     fn write(&self, now: Instant, topics: &[String]) -> Value {
         let ago: Vec<f64> = self.all.iter().map(|sample| (now - sample.at).as_millis() as f64 / 1000.0).collect();
-        let mut all = series(self.all.iter().map(|sample| &sample.sum));
+        let mut all = series(NAMES, self.all.iter().map(|sample| &sample.sum));
         all.insert("force_seconds".into(), self.all.iter().map(|sample| sample.force_seconds).collect());
-        let of_topic = |name: &String| Some((name.clone(), series(self.topics.get(name)?.points.iter()).into()));
+        let of_topic = |name: &String| Some((name.clone(), series(NAMES, self.topics.get(name)?.points.iter()).into()));
         json!({ "seconds_ago": ago, "all": all, "topics": topics.iter().filter_map(of_topic).collect::<Map<_, _>>() })
     }
 }
 
-fn series<'a>(points: impl Iterator<Item = &'a Point> + Clone) -> Map<String, Value> {
+fn series<'a>(names: [&str; 4], points: impl Iterator<Item = &'a Point> + Clone) -> Map<String, Value> {
     let values = |n: usize| points.clone().map(|point| (f64::from(point[n]) * 1000.0).round() / 1000.0).collect();
-    NAMES.iter().enumerate().map(|(n, name)| (name.to_string(), values(n))).collect()
+    names.iter().enumerate().map(|(n, name)| (name.to_string(), values(n))).collect()
+}
+
+/// For each work queue the sums of its partitions, as the page's tabs count them, and its dead letters.
+fn readings_of_queues(all: &[Measured], owners: &Owners) -> BTreeMap<(String, String), [u64; 4]> {
+    let mut readings = BTreeMap::<_, [u64; 4]>::new();
+    for of in all {
+        let (Some(log), Some(queue)) = (value(of, "topic"), value(of, "queue")) else { continue };
+        let topic = owners.get(log).map_or(log, String::as_str);
+        let (sums, get) =
+            (readings.entry((topic.into(), queue.into())).or_default(), |name| number(of, name).unwrap_or(0));
+        sums[0] += get("ready_messages") + get("held_back_messages");
+        sums[1] += get("reserved_messages") + get("dying_messages");
+        sums[2] += get("delayed_messages") + get("damaged_messages");
+        sums[3] += get("dead_letters_total");
+    }
+    readings
 }
 
 /// A reading for each log, and for each topic of several partitions.
@@ -192,5 +240,6 @@ mod tests {
         assert_eq!(written["all"]["lag"], json!(vec![7.0; 121]));
         assert_eq!(written["topics"]["new"]["published"], json!([1.0, 0.0]));
         assert!(written["topics"]["old"].is_null());
+        assert_eq!(samples.queues[&("orders".into(), "billing".into())].points, [[5.0, 0.0, 0.0, 0.0]; 121]);
     }
 }

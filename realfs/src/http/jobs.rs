@@ -1,4 +1,4 @@
-//! The jobs of a work queue that are ready, scheduled or running, each with its message.
+//! The jobs of a work queue that are ready, blocked, scheduled, running or retrying, each with its message.
 
 use super::answer::{Asked, Done, Refusal};
 use super::api::{Scope, Targets};
@@ -9,7 +9,6 @@ use super::{Gateway, body};
 use crate::{clock, job_steps};
 use plimsoll_client::{Client, Code, Delivered, Error, PendingState, PendingStatus, Waiting};
 use plimsoll_core::engine::effect::FieldValue;
-use plimsoll_core::engine::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::Instant;
@@ -21,8 +20,10 @@ const AT_ONCE: usize = 1000;
 #[serde(rename_all = "lowercase")]
 enum Tab {
     Ready,
+    Blocked,
     Scheduled,
     Running,
+    Retrying,
 }
 
 #[derive(Deserialize)]
@@ -56,7 +57,7 @@ pub(super) fn list(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
             next = Some(offset);
             break;
         }
-        match may_read.then(|| search.message(&mut client, offset)) {
+        match may_read.then(|| search.message(&mut client, offset, job["error"].as_str())) {
             Some(Ok(Some(message))) => job["message"] = message,
             // A removed message, which the queue drops when it gets there.
             Some(Ok(None)) if job["state"] == "ready" && job["deliveries"] == 0 => continue,
@@ -78,29 +79,29 @@ impl Search {
     fn jobs(&self, client: &mut Client) -> Result<(Vec<Job>, Option<u64>), Error> {
         let (topic, max) = (Some(self.topic.as_str()), AT_ONCE as u64);
         let waiting = match self.state {
-            Tab::Ready => client.due(topic, &self.queue, self.from, max)?,
+            Tab::Ready | Tab::Blocked => client.due(topic, &self.queue, self.from, max)?,
             Tab::Scheduled => client.scheduled(topic, &self.queue, self.from, max)?,
-            Tab::Running => Vec::new(),
+            Tab::Running | Tab::Retrying => Vec::new(),
         };
         client.enable_run_times();
         let pending = client.pending(topic, &self.queue, self.from, max)?;
         let lasts = [waiting.get(AT_ONCE - 1).map(|job| job.offset), pending.get(AT_ONCE - 1).map(|job| job.offset)];
         let next = lasts.into_iter().flatten().min().map(|last| last + 1);
         let delivered = pending.iter().map(delivered).filter_map(|(tab, job)| (tab == self.state).then_some(job));
-        let mut jobs: Vec<Job> = waiting.iter().map(never_delivered).chain(delivered).collect();
+        let is_of_tab = |job: &&Waiting| job.is_blocked == (self.state == Tab::Blocked);
+        let mut jobs: Vec<Job> = waiting.iter().filter(is_of_tab).map(never_delivered).chain(delivered).collect();
         jobs.retain(|(offset, _)| next.is_none_or(|next| *offset < next));
         jobs.sort_by_key(|(offset, _)| *offset);
         jobs.dedup_by_key(|(offset, _)| *offset);
         Ok((jobs, next))
     }
 
-    /// The message, if it is still there and is searched for.
-    fn message(&self, client: &mut Client, offset: u64) -> Result<Option<Value>, Error> {
+    /// The message, if it is still there and is searched for. The text may also be in the job's last error.
+    fn message(&self, client: &mut Client, offset: u64, error: Option<&str>) -> Result<Option<Value>, Error> {
+        let filter = Filter::new(self.key.as_deref(), self.text.as_deref(), self.ignore_case);
         Ok(client.read(Some(&self.topic), offset, 1, true)?.iter().find_map(|delivered| match delivered {
-            Delivered::Message(message) if message.offset == offset => {
-                Filter::new(self.key.as_deref(), self.text.as_deref(), self.ignore_case)
-                    .matches(&message)
-                    .then(|| messages::shown(&message, false))
+            Delivered::Message(message) if message.offset == offset && filter.matches_job(&message, error) => {
+                Some(messages::shown(&message, false))
             }
             _ => None,
         }))
@@ -120,7 +121,7 @@ fn never_delivered(job: &Waiting) -> Job {
 fn delivered(job: &PendingStatus) -> (Tab, Job) {
     let tab = match job.state {
         PendingState::Ready { due_ms: 0 } => Tab::Ready,
-        PendingState::Ready { .. } => Tab::Scheduled,
+        PendingState::Ready { .. } => Tab::Retrying,
         PendingState::Reserved { .. } | PendingState::Dying => Tab::Running,
     };
     let mut row = shown(job);
@@ -158,24 +159,6 @@ pub(super) fn steps(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> 
         _ => return Err(Refusal::invalid("position", "write a position such as 0:17, or give an id")),
     };
     Ok(json!({ "steps": steps.iter().map(job_steps::object).collect::<Value>() }))
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct QueueName {
-    topic: String,
-    queue: String,
-}
-
-/// `/api/queue`: its settings, each under the name of its flag.
-pub(super) fn describe_queue(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
-    let QueueName { topic, queue } = body::parse(&asked.body)?;
-    let held = gateway.access.connect(&asked.caller)?.configure(Some(&topic), &queue, &[])?;
-    let shown = |row: &QueueDefinition| {
-        let value = held.iter().find(|(name, _)| name == row.name).map_or("0", |(_, value)| value);
-        json!({ "name": row.flag, "value": value, "is_time": row.name.ends_with("-ms"), "help": row.help })
-    };
-    Ok(json!({ "settings": QUEUE_SETTINGS.iter().map(shown).collect::<Value>() }))
 }
 
 /// Lets jobs run now that wait for a time.

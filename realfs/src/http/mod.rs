@@ -47,6 +47,7 @@ mod operations;
 mod page_call;
 mod process;
 mod prometheus;
+mod queue;
 mod routes;
 mod search;
 mod server;

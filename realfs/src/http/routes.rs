@@ -6,7 +6,7 @@ use super::measures::{Detail, Taken};
 use super::page_call::PageCall;
 use super::{
     Gateway, api, body, browse, failed, jobs, kafka_groups, kafka_transactions, messages, operations, prometheus,
-    status, topics,
+    queue, status, topics,
 };
 use axum::extract::State;
 use axum::routing::{MethodFilter, MethodRouter, any};
@@ -45,6 +45,7 @@ const SCRIPTS: &[(&str, &str)] = &[
     ("/topic.js", include_str!("page/topic.js")),
     ("/transactions.js", include_str!("page/transactions.js")),
     ("/value.js", include_str!("page/value.js")),
+    ("/workers.js", include_str!("page/workers.js")),
 ];
 
 pub(super) fn router(gateway: Gateway) -> Router {
@@ -68,7 +69,8 @@ pub(super) fn router(gateway: Gateway) -> Router {
         .route("/api/history", answers(history))
         .route("/api/jobs", answers(jobs::list))
         .route("/api/job", answers(jobs::steps))
-        .route("/api/queue", answers(jobs::describe_queue))
+        .route("/api/queue", answers(queue::settings))
+        .route("/api/workers", answers(queue::workers))
         .route("/api/promote", changes(jobs::promote))
         .route("/api/failed", api_answers(failed::list))
         .route("/api/count-failed", api_answers(failed::count))
@@ -208,13 +210,15 @@ fn console_json(gateway: &Gateway, asked: &Asked) -> Result<Answer, Refusal> {
 #[serde(deny_unknown_fields)]
 struct Topics {
     topics: BTreeSet<String>,
+    /// A topic, and the name of one of its work queues.
+    queue: Option<(String, String)>,
 }
 
 /// The last hour, if the caller may see what is measured.
 fn history(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
-    let Topics { topics } = body::parse(&asked.body)?;
+    let Topics { topics, queue } = body::parse(&asked.body)?;
     gateway.access.connect(&asked.caller)?.metrics()?;
-    Ok(gateway.history.write(&Vec::from_iter(topics)))
+    Ok(gateway.history.write(&Vec::from_iter(topics), queue.as_ref()))
 }
 
 /// What is measured, if the caller may see it.

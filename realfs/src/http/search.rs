@@ -18,13 +18,34 @@ impl<'a> Filter<'a> {
     }
 
     pub(super) fn matches(&self, message: &Message<'_>) -> bool {
-        let has_key = |key: &str| message.key().is_some_and(|own| *own == *key.as_bytes());
+        self.matches_with(message, |text, name, value| self.is_in(text, name) || self.is_in(text, value))
+    }
+
+    pub(super) fn matches_job(&self, message: &Message<'_>, error: Option<&str>) -> bool {
+        let is_in_error =
+            self.text.as_deref().zip(error).is_some_and(|(text, error)| self.is_in(text, error.as_bytes()));
+        self.matches(message) || (is_in_error && self.has_key(message))
+    }
+
+    /// Of what the broker has added, only the error counts. Every letter has words such as `time` in the rest.
+    pub(super) fn matches_letter(&self, letter: &Message<'_>) -> bool {
+        self.matches_with(letter, |text, name, value| match name.strip_prefix(b"dead-") {
+            Some(what) => what == b"error" && self.is_in(text, value),
+            None => self.is_in(text, name) || self.is_in(text, value),
+        })
+    }
+
+    fn matches_with(&self, message: &Message<'_>, is_in_header: impl Fn(&str, &[u8], &[u8]) -> bool) -> bool {
         let has_text = |text: &str| {
             self.is_in(text, message.value)
                 || message.key().is_some_and(|key| self.is_in(text, &key))
-                || message.decoded_headers().any(|(name, value)| self.is_in(text, &name) || self.is_in(text, &value))
+                || message.decoded_headers().any(|(name, value)| is_in_header(text, &name, &value))
         };
-        self.key.is_none_or(has_key) && self.text.as_deref().is_none_or(has_text)
+        self.has_key(message) && self.text.as_deref().is_none_or(has_text)
+    }
+
+    fn has_key(&self, message: &Message<'_>) -> bool {
+        self.key.is_none_or(|key| message.key().is_some_and(|own| *own == *key.as_bytes()))
     }
 
     fn is_in(&self, text: &str, bytes: &[u8]) -> bool {

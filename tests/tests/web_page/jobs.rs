@@ -39,7 +39,10 @@ fn the_api_finds_promotes_and_rejects_a_job() {
         request(&page, &line, &[("Content-Type", "application/json")], body).0
     };
     assert_eq!(["position=0:0", "id=order-158", "id=order-159"].map(state), ["failed", "running", "scheduled"]);
-    assert_eq!(request(&page, "GET /v1/topics/orders/job?id=other", &[], "").0, 404);
+    assert_eq!(["key=anna", "key=anna&last=1"].map(state), ["failed", "running"]);
+    for query in ["id=other", "id=other&search=true", "key=ben"] {
+        assert_eq!(request(&page, &format!("GET /v1/topics/orders/job?{query}"), &[], "").0, 404, "{query}");
+    }
     assert_eq!([post("promote", r#"{"position": "0:2"}"#), post("promote", r#"{"offset": 2}"#)], [200, 409]);
     assert_eq!([post("reserve", "{}"), post("reject", r#"{"offset": 2, "reason": "no"}"#)], [200, 200]);
     assert_eq!(state("id=order-159"), "failed");
@@ -69,7 +72,18 @@ fn the_page_finds_a_job_and_runs_it_now() {
     browser.value("location.hash = '#queue/orders/bill/running'");
     browser.wait_for_text("running for");
     browser.wait_for_text("timeout 10 min");
+    browser.wait_for("document.querySelectorAll('.charts .line').length === 4");
+    browser.wait_for("[...document.querySelectorAll('table')].at(-1).innerText.includes('127.0.0.1')");
     browser.picture("running");
+    fits(&mut browser);
+
+    // Every letter has the header dead-time.
+    browser.value("location.hash = '#queue/orders/bill/failed?text=time'");
+    browser.wait_for_text("Nothing was found.");
+    browser.value("location.hash = '#queue/orders/bill/failed?text=CARD&ignore-case=yes'");
+    browser.click("Retry all found");
+    browser.click("Retry 1");
+    browser.wait_for_text("1 job is retried.");
     assert!(browser.errors().is_empty(), "{:?}", browser.errors());
 }
 

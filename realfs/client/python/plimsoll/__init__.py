@@ -13,7 +13,16 @@
 from ._arguments import NULL
 from ._asynchronous import AsyncClient
 from ._client import Client
-from ._errors import CannotConnect, ConnectionLost, Diverged, LevelNotReached, PlimsollError, Refused, Reject, Unpublished
+from ._errors import (
+    CannotConnect,
+    ConnectionLost,
+    Diverged,
+    LevelNotReached,
+    PlimsollError,
+    Refused,
+    Reject,
+    Unpublished,
+)
 from ._jobs import JobStep, Pending, Waiting
 from ._kafka_transactions import KafkaTransaction, KafkaTransactionPartition
 from ._position import Position

@@ -11,7 +11,7 @@ from . import _kafka_transactions as kafka_transactions
 from . import _partitions as partitions
 from . import _requests as requests
 from ._base import BaseClient
-from ._jobs import Job, JobStep, Page, Pending, Selection, Waiting, cancel, discard, job_steps, retry
+from ._jobs import Job, JobName, JobStep, Page, Pending, Selection, Waiting, cancel, discard, retry
 from ._kafka_transactions import KafkaTransaction
 from ._outcomes import AsyncOutcomes
 from ._position import Location, Position
@@ -200,10 +200,18 @@ class AsyncClient(BaseClient[TaskDriver]):
         return await self._ask(requests.promote(topic, queue, offset))
 
     async def job(
-        self, job: Job | str | int | None = None, *, id: str | None = None, topic: str | None = None
+        self,
+        job: Job | str | int | None = None,
+        *,
+        id: Id | None = None,
+        key: Text | None = None,
+        topic: str | None = None,
+        search: bool = False,
+        last: int = 20,
     ) -> list[JobStep]:
         """As `Client.job`."""
-        return await self._ask(job_steps(topic, job, id))
+        name = JobName(job, id, key, search, last)
+        return await self._driver.run(partitions.job(self._engine, topic, name))
 
     async def extend(self, queue: str, offset: Location, lease_ms: Lease, *, topic: str | None = None) -> None:
         """Keeps a reserved message for so long from now on."""

@@ -11,7 +11,7 @@ from . import _kafka_transactions as kafka_transactions
 from . import _partitions as partitions
 from . import _requests as requests
 from ._base import BaseClient
-from ._jobs import Job, JobStep, Page, Pending, Selection, Waiting, cancel, discard, job_steps, retry
+from ._jobs import Job, JobName, JobStep, Page, Pending, Selection, Waiting, cancel, discard, retry
 from ._kafka_transactions import KafkaTransaction
 from ._outcomes import Outcomes
 from ._position import Location, Position
@@ -278,13 +278,21 @@ class Client(BaseClient[ThreadDriver]):
         return self._ask(requests.promote(topic, queue, offset))
 
     def job(
-        self, job: Job | str | int | None = None, *, id: str | None = None, topic: str | None = None
+        self,
+        job: Job | str | int | None = None,
+        *,
+        id: Id | None = None,
+        key: Text | None = None,
+        topic: str | None = None,
+        search: bool = False,
+        last: int = 20,
     ) -> list[JobStep]:
-        """What has become of a job, queue by queue. Pass what `publish` has returned, its position, or its `id`.
+        """What has become of a job, queue by queue. Pass what `publish` has returned, its position, `id` or `key`.
 
-        For an id that the topic no longer remembers, the list is empty.
+        For a key the broker reads the whole topic, and the list has the `last` jobs of each partition. For an id that
+        the topic no longer remembers it does so only with `search=True`. Otherwise the list is empty.
         """
-        return self._ask(job_steps(topic, job, id))
+        return self._driver.run(partitions.job(self._engine, topic, JobName(job, id, key, search, last)))
 
     def extend(self, queue: str, offset: Location, lease_ms: Lease, *, topic: str | None = None) -> None:
         """Keeps a reserved message for so long from now on."""

@@ -9,7 +9,7 @@ from urllib.parse import quote_from_bytes
 
 from . import _arguments as check
 from ._position import Located, Location, Log, Position, by_log
-from ._protocol import Buffer, Message, Request, Text, ask, ask_list, ask_messages, fields
+from ._protocol import Buffer, Id, Message, Request, Text, ask, ask_list, ask_messages, fields, id_words
 
 Job = Union[Position, Located]
 
@@ -84,6 +84,8 @@ class JobStep:
     """Its dead letter was retried or discarded."""
     retry: Position | None
     """The position of its retry, while the topic remembers that."""
+    behind: Position | None = None
+    """If it is blocked by its key: the job that must be finished first."""
 
 
 class FailedJob(Message):
@@ -104,6 +106,16 @@ class Page(NamedTuple):
     max: int
 
 
+class JobName(NamedTuple):
+    """The arguments that name a job."""
+
+    job: Job | str | int | None
+    id: Id | None
+    key: Text | None
+    search: bool
+    last: int
+
+
 class Selection(NamedTuple):
     """The arguments that choose failed jobs."""
 
@@ -121,12 +133,23 @@ def pending(topic: str | None, queue: str, first: int, max: int) -> Request[list
     return ask_list("PENDING", topic, [_queue(queue), *_page(first, max)], "PENDING ", _pending)
 
 
-def job_steps(topic: str | None, job: Job | str | int | None, id: str | None) -> Request[list[JobStep]]:
-    if (job is None) == (id is None):
-        raise ValueError("name the job either by its position or with id=")
+class Searched(NamedTuple):
+    """The reply to one request of a search."""
+
+    next: int
+    left: int
+    found: list[int]
+    retries: list[int]
+
+
+def search(topic: str | None, first: Position, key: Text | None, id: Id | None) -> Request[list[Searched]]:
+    words = [str(first), *_filters(key, None), *id_words(id)]
+    return ask_list("JOB", topic, words, "SEARCHED ", _searched)
+
+
+def job_steps(topic: str | None, job: Job | str | int | None, id: Id | None = None) -> Request[list[JobStep]]:
     if id is not None:
-        # Every byte is encoded, so that a text such as 7:12 is not taken for two numbers.
-        name = "id=" + "".join(f"%{byte:02X}" for byte in check.data("id", id))
+        [name] = id_words(id)
     elif isinstance(job, int):
         name = str(check.integer("job", job))
     elif isinstance(job, Located) and not isinstance(job, Message) and job._locate()[0].partition is None:
@@ -244,6 +267,12 @@ def _pending(text: str) -> Pending:
     )
 
 
+def _searched(text: str) -> Searched:
+    found = fields(text)
+    jobs, retries = ([int(offset) for offset in found[name].split(",") if offset] for name in ("found", "retries"))
+    return Searched(next=int(found["next"]), left=int(found["left"]), found=jobs, retries=retries)
+
+
 def _step(text: str) -> JobStep:
     found = fields(text)
     partition, retry = int(found["partition"]), _number(found.get("retry"))
@@ -263,4 +292,5 @@ def _step(text: str) -> JobStep:
         reason=found.get("reason"),
         is_settled=found.get("letter") == "closed",
         retry=None if retry is None else Position(partition, retry),
+        behind=Position(partition, int(found["behind"])) if "behind" in found else None,
     )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Callable, TypeVar
@@ -11,7 +12,7 @@ from . import _jobs as jobs
 from . import _requests as requests
 from ._engine import Engine
 from ._errors import Refused
-from ._jobs import FailedJob, Page, Pending, Waiting
+from ._jobs import FailedJob, JobName, JobStep, Page, Pending, Waiting
 from ._position import Position
 from ._protocol import Message, Request, Text, topic_name
 from ._requests import Offsets, Partition
@@ -67,6 +68,31 @@ def failed(
     else:
         letters = yield from engine.ask(whole)
     return [letter if letter.partition is None else FailedJob(**vars(letter)) for letter in letters]
+
+
+def job(engine: Engine, topic: str | None, name: JobName) -> Steps[list[JobStep]]:
+    if [name.job, name.id, name.key].count(None) != 2:
+        raise ValueError("name the job by exactly one of its position, id= and key=")
+    last = check.integer("last", name.last, 1)
+    steps: list[JobStep] = []
+    if name.key is None:
+        steps = yield from engine.ask(jobs.job_steps(topic, name.job, name.id))
+        if steps or name.id is None or not name.search:
+            return steps
+    for partition in (yield from listed(engine, topic)):
+        newest: deque[int] = deque(maxlen=last)
+        newest_retries: deque[int] = deque(maxlen=last)
+        first, left = 0, 1
+        while left:
+            request = jobs.search(topic, Position(partition.number, first), name.key, name.id)
+            [(first, left, found, retries)] = yield from engine.ask(request)
+            newest.extend(found)
+            newest_retries.extend(retries)
+        for position in [Position(partition.number, offset) for offset in [*newest, *newest_retries]]:
+            # A retry is mostly among the steps of its job already.
+            if all(step.position != position for step in steps):
+                steps += yield from engine.ask(jobs.job_steps(topic, position))
+    return steps
 
 
 def _covered(engine: Engine, topic: str | None) -> Steps[list[Partition]]:

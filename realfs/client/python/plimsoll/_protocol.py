@@ -344,7 +344,7 @@ def publish(topic: str | None, level: Level, message: Publication | Value, id: I
         if id is not None:
             raise ValueError("a message has an id of its own, and publish_all has a producer; give only one of them")
         id = own
-    return _publish("PUBN", topic, as_level(level), [len(value), *attributes, *_id(id)], value, id is not None)
+    return _publish("PUBN", topic, as_level(level), [len(value), *attributes, *id_words(id)], value, id is not None)
 
 
 def publish_batch(topic: str | None, level: Level, messages: Sequence[Publication | Value], id: Id | None) -> Request[Published]:
@@ -356,14 +356,15 @@ def publish_batch(topic: str | None, level: Level, messages: Sequence[Publicatio
     for attributes, value in map(_encode, messages):
         for part in (" ".join(attributes).encode(), value):
             body += len(part).to_bytes(4, "big") + part
-    return _publish("PUBB", topic, as_level(level), [len(messages), len(body), *_id(id), "META"], bytes(body), id is not None)
+    words = [len(messages), len(body), *id_words(id), "META"]
+    return _publish("PUBB", topic, as_level(level), words, bytes(body), id is not None)
 
 
 def _own_id(message: Publication | Value) -> Id | None:
     return message.id if isinstance(message, Publication) else None
 
 
-def _id(id: Id | None) -> list[str]:
+def id_words(id: Id | None) -> list[str]:
     if id is None:
         return []
     id = check.publish_id(id)

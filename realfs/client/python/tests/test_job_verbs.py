@@ -52,6 +52,18 @@ class Threads(WorkerCase):
         self.work(lambda _: None)
         wait_until(lambda: self.states(job) == ["done"])
 
+    def test_a_job_is_found_by_its_key_or_an_old_id(self):
+        self.client.create("old", dedup_texts=1)
+        self.client.create_queue("q", topic="old")
+        for id in ["first", "second", "third", (7, 1)]:
+            self.client.publish("x", topic="old", key="anna", id=id)
+
+        def offsets(**name):
+            return [step.position.offset for step in self.client.job(topic="old", **name)]
+
+        self.assertEqual([offsets(id="first"), offsets(id="first", search=True), offsets(id=(7, 1))], [[], [0], [3]])
+        self.assertEqual([offsets(key="anna", last=2), offsets(key="ben")], [[2, 3], []])
+
     def test_a_topic_with_partitions_names_the_cure(self):
         self.client.create("wide", partitions=2)
         with self.assertRaisesRegex(Refused, "partitions=True"):

@@ -212,6 +212,9 @@ pub(super) fn settle(args: &SettleArgs, retries: bool) -> Result<(), Failure> {
     if count == 0 {
         hints::tell_if_without_queues(&mut client, verb, &args.at.topic);
     }
+    if retries && args.jobs.is_empty() && which.queue.is_none() {
+        hints::tell_of_letters_without_queue(&mut client, verb, &args.at.topic, &which);
+    }
     let asked = args.jobs.iter().collect::<BTreeSet<_>>().len() as u64;
     if count < asked {
         let advice = "name jobs that `plimsoll queue failed` lists for this queue, by its first column";

@@ -1,9 +1,9 @@
 //! `plimsoll queue run`: lets jobs run that wait for a time.
 
 use super::super::failure::{Failure, complain, say};
-use super::super::partitions;
 use super::super::place::Place;
 use super::super::positions::MessageRange;
+use super::super::{hints, partitions};
 use plimsoll_client::{Code, JobState, Position};
 
 /// Let jobs run now that are scheduled, or wait for a retry
@@ -29,6 +29,7 @@ pub(super) struct Args {
 /// Returns how many of the jobs did not wait for a time.
 pub(super) fn run_now(Args { group, jobs, at }: &Args) -> Result<usize, Failure> {
     let mut client = at.connection.connect()?;
+    hints::tell_if_without_queues(&mut client, "queue run", &at.topic);
     let logs = partitions::logs(&mut client, &at.topic)?;
     // A wrong name is found before anything is changed.
     let names = jobs.iter().flat_map(MessageRange::names);

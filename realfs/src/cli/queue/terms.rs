@@ -21,6 +21,12 @@ pub(super) struct Terms {
     /// The longest delay. The delay doubles with each delivery [default: with the queue's retry its retry-max, or 5m]
     #[arg(long, value_name = "TIME", value_parser = values::duration)]
     delay_max: Option<Duration>,
+    #[arg(long = "timeout", hide = true, value_name = "TIME", value_parser = no_timeout)]
+    _timeout: Option<String>,
+}
+
+fn no_timeout(_: &str) -> Result<String, &'static str> {
+    Err("the timeout is a setting of the queue; set it with `plimsoll queue alter QUEUE --timeout TIME`")
 }
 
 fn lease(text: &str) -> Result<Duration, String> {
@@ -79,7 +85,7 @@ mod tests {
             (Some(0), None, "50", 1),
             (Some(0), None, "0", 0),
         ] {
-            let terms = Terms { lease: None, delay: time(delay), delay_max: time(delay_max) };
+            let terms = Terms { lease: None, delay: time(delay), delay_max: time(delay_max), _timeout: None };
             assert_eq!(terms.delay(&queue(retry), 3).as_millis(), third, "{terms:?} {retry}");
             assert_eq!((terms.lease(&queue(retry)), terms.lease(&Settings::default())), (LEASE_MIN, LEASE));
         }

@@ -7,7 +7,7 @@ use super::position::{Position, Target};
 use crate::http::answer::Refusal;
 use crate::http::body::Object;
 use hyper::StatusCode;
-use plimsoll_client::{self as client, JobStep};
+use plimsoll_client::{self as client, JobSearch, JobStep};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
@@ -18,9 +18,18 @@ struct JobName {
     /// The job, as its publish has returned it
     #[param(value_type = Position, required = false)]
     position: Option<Position>,
-    /// Instead of the position: the text with which it was published as its id, while the topic remembers that
+    /// Instead of the position: the id with which it was published
     #[param(required = false, nullable = false)]
     id: Option<String>,
+    /// Instead of the position: its key. The whole topic is read for that
+    #[param(required = false, nullable = false)]
+    key: Option<String>,
+    /// Read the whole topic for an id that it no longer remembers
+    #[param(value_type = bool, required = false, default = false)]
+    search: Option<String>,
+    /// Of the jobs that are found by reading, so many of the newest in each partition
+    #[param(required = false, nullable = false, default = 20, minimum = 1, maximum = 255)]
+    last: Option<u8>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -41,6 +50,10 @@ struct Step {
     time_ms: Option<i64>,
     /// When it is due if it is scheduled, or when it has failed
     at_ms: Option<i64>,
+    /// If it is blocked by its key: the job that must be finished first
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    behind: Option<Position>,
     deliveries: Option<u64>,
     /// Who has it, if it is running
     consumer: Option<String>,
@@ -70,6 +83,7 @@ impl From<JobStep> for Step {
             paused: step.is_paused,
             time_ms: step.time_ms,
             at_ms: step.at_ms,
+            behind: step.behind.map(position),
             deliveries: step.deliveries,
             consumer: step.worker,
             running_ms: step.running_ms,
@@ -86,15 +100,31 @@ impl From<JobStep> for Step {
 /// Tell what has become of a job, in each work queue of its topic
 #[utoipa::path(get, path = "/v1/topics/{topic}/job", operation_id = "showJob", params(JobName))]
 pub(super) async fn show(call: Call) -> Result<Json<JobSteps>, Refusal> {
-    let name: JobName = call.query_from(&["id", "position"])?;
-    let steps = match (name.position, name.id) {
-        (Some(position), None) => call.client().await?.job(call.topic(), position.0).await?,
-        (None, Some(id)) if !id.is_empty() => call.client().await?.job_with_id(call.topic(), &id).await?,
-        _ => return Err(Refusal::invalid("position", "give either this or an id")),
+    let JobName { position, id, key, search, last } = call.query_from(&["id", "key", "search"])?;
+    let Ok(search) = search.map_or(Ok(false), |word| word.parse()) else {
+        return Err(Refusal::invalid("search", "send true or false"));
+    };
+    if id.as_deref() == Some("") {
+        return Err(Refusal::invalid("id", "is empty"));
+    }
+    let advice =
+        if id.is_some() && !search { "; if the topic no longer remembers its id, add search=true" } else { "" };
+    if last == Some(0) {
+        return Err(Refusal::invalid("last", "must be at least 1"));
+    }
+    let (mut client, topic) = (call.client().await?, call.topic());
+    let wanted = last.map_or(JobSearch::new(), |last| JobSearch::new().last(last.into()));
+    let steps = match (position, id, key) {
+        (Some(position), None, None) => client.job(topic, position.0).await?,
+        (None, Some(id), None) => match client.job_with_id(topic, &id).await? {
+            steps if steps.is_empty() && search => client.search_jobs(topic, wanted.id(&id)).await?.steps,
+            steps => steps,
+        },
+        (None, None, Some(key)) => client.search_jobs(topic, wanted.key(key.as_bytes())).await?.steps,
+        _ => return Err(Refusal::invalid("position", "give either this, an id or a key")),
     };
     if steps.is_empty() {
-        let sentence = "no work queue has that job, or the topic no longer remembers its id; name it by its position";
-        return Err(Refusal::new(StatusCode::NOT_FOUND, sentence));
+        return Err(Refusal::new(StatusCode::NOT_FOUND, &format!("no work queue has that job{advice}")));
     }
     Ok(Json::new(&JobSteps { steps: steps.into_iter().map(Step::from).collect() }))
 }

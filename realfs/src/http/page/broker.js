@@ -104,9 +104,11 @@ export function groupBy(all, keyOf) {
 
 /** How many jobs each tab of a work queue has. A damaged one waits for its next attempt. @param {Metrics} queue */
 export const jobs = (queue) => ({
-  ready: queue.ready_messages + queue.blocked_messages + queue.held_back_messages,
-  scheduled: queue.scheduled_messages + queue.delayed_messages + queue.damaged_messages,
+  ready: queue.ready_messages + queue.held_back_messages,
+  blocked: queue.blocked_messages,
+  scheduled: queue.scheduled_messages,
   running: queue.reserved_messages + queue.dying_messages,
+  retrying: queue.delayed_messages + queue.damaged_messages,
 });
 
 /** The topic whose failed jobs this one holds, if it is still there. @param {string} name */
@@ -182,7 +184,8 @@ function joinConsumer(topic, shares, all) {
   // A worker of the whole topic waits in every partition.
   metrics.waiting_consumers = Math.max(...each.map((one) => one.waiting_consumers));
   metrics.longest_running_seconds = Math.max(...each.map((one) => one.longest_running_seconds));
-  const lag = jobs(metrics).ready, hasWork = lag + metrics.reserved_messages + metrics.delayed_messages > 0;
+  const lag = jobs(metrics).ready + jobs(metrics).blocked;
+  const hasWork = lag + metrics.reserved_messages + metrics.delayed_messages > 0;
   const isServed = metrics.reserved_messages + metrics.waiting_consumers > 0;
   return { ...common, name: queue, isQueue: true, lag, age: hasWork ? common.age : 0, isServed };
 }

@@ -1,7 +1,7 @@
 // The last hour, from /api/history, as charts.
 
 import { api } from "./api.js";
-import { perSecond } from "./broker.js";
+import { jobs, perSecond } from "./broker.js";
 import { el, svg } from "./dom.js";
 import { count, duration, rate } from "./format.js";
 
@@ -11,17 +11,22 @@ import { count, duration, rate } from "./format.js";
 const FRESH_MS = 5000;
 const WIDTH = 300, HEIGHT = 60;
 
-/** @type {{seconds_ago: number[], all: Record<string, Series>, topics: Record<string, Record<string, Series>>}} */
+/** @typedef {Record<string, Series>} Named */
+/** @type {{seconds_ago: number[], all: Named, topics: Record<string, Named>, queue?: Named}} */
 let past = { seconds_ago: [], all: {}, topics: {} };
 let asked = { names: "", at: -Infinity }, isAsking = false;
 
-/** Gets the history of the broker and of these topics, in one request, unless it is fresh. @param {string[]} topics @param {() => void} then */
-export async function recall(topics, then) {
-  const names = JSON.stringify([...topics].sort());
+/**
+ * Gets the history of the broker and of these topics, in one request, unless it is fresh.
+ * @param {string[]} topics @param {() => void} then @param {[string, string]} [queue] A topic and a name.
+ */
+export async function recall(topics, then, queue) {
+  const names = JSON.stringify([[...topics].sort(), queue]);
   if (isAsking || (names === asked.names && performance.now() - asked.at < FRESH_MS)) return;
+  if (names !== asked.names) delete past.queue;
   [isAsking, asked] = [true, { names, at: performance.now() }];
   // If the broker does not answer, the head of the page says so.
-  past = await api("history", { topics }).catch(() => past);
+  past = await api("history", { topics, queue }).catch(() => past);
   isAsking = false;
   then();
 }
@@ -80,5 +85,16 @@ export function charts(topics, of) {
     chart("Lag", "lag", series(of, "lag"), topics.reduce((sum, topic) => sum + topic.lag, 0), count),
     ofRate("Failing", "failed"),
     of ? null : chart("Time of a force", "force", forces, forces.at(-1) ?? null, duration),
+  ];
+}
+
+/** Of the queue that was recalled last. @param {import("./broker.js").Consumer} queue */
+export function queueCharts(queue) {
+  const now = jobs(queue.metrics), failed = past.queue?.failed ?? [];
+  return [
+    chart("Ready", "lag", past.queue?.ready ?? [], now.ready, count),
+    chart("Running", "delivered", past.queue?.running ?? [], now.running, count),
+    chart("Retrying", "failed", past.queue?.retrying ?? [], now.retrying, count),
+    chart("Failing", "failed", failed, failed.at(-1) ?? null, (value) => `${rate(value)}/s`),
   ];
 }

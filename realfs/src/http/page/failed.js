@@ -9,7 +9,7 @@ import { shown } from "./value.js";
 
 /** @typedef {import("./api.js").Message & import("./api.js").Located} Letter */
 /** @typedef {{log: string, from?: number, end?: number}} Range Offsets in a log of dead letters. */
-/** @typedef {{queue?: string, key?: string, text?: string}} Filter */
+/** @typedef {{queue?: string, key?: string, text?: string, ignore_case?: boolean}} Filter */
 /** @typedef {Filter & {ranges: Range[]}} Chosen */
 
 /** The logs of dead letters in which failed jobs of a topic wait. @param {string} topic */
@@ -98,6 +98,12 @@ export function jobName(letter) {
   return offset ? position({ partition: letter.partition, offset: Number(offset) }) : "–";
 }
 
+/** @param {string} topic @param {Letter} letter */
+function linkToJob(topic, letter) {
+  const name = jobName(letter);
+  return name === "–" ? name : el("a", { href: address("job", topic, name) }, name);
+}
+
 /** @param {Letter} letter */
 function failure(letter) {
   const error = noted(letter, "error"), deliveries = noted(letter, "deliveries");
@@ -109,7 +115,7 @@ function failure(letter) {
 export function failedList(topic, queue) {
   /** @type {import("./dom.js").Column<Letter>[]} */
   const columns = [
-    { head: "Job", kind: "tight", cell: jobName },
+    { head: "Job", kind: "tight", cell: (letter) => linkToJob(topic, letter) },
     { head: "Queue", kind: "label", cell: (letter) => { const name = noted(letter, "group"); return name ? named(name, address("queue", topic, name, "failed")) : "–"; } },
     { head: "Key", kind: "label", cell: (letter) => named(letter.key ?? "–") },
     { head: "Message", kind: "body", cell: (letter) => shown(letter.log, letter, (name) => name.startsWith("dead-")) },
@@ -123,16 +129,17 @@ export function failedList(topic, queue) {
     } },
   ];
   return pagedList({
-    load: (filter, cursor, max) => inTurn(deadLogs(topic), cursor, async (log, from) => {
+    load: (entered, cursor, max, anyCase) => inTurn(deadLogs(topic), cursor, async (log, from) => {
+      const filter = { ...entered, ignore_case: anyCase };
       // One more than is shown tells whether there is a next page.
       /** @type {{messages: import("./api.js").Message[], next: number | null}} */
       const { messages, next } = await api("failed", { ...source(log), queue, ...filter, from, max: max + 1 });
       return { rows: messages.slice(0, max), next: messages[max]?.offset ?? next };
     }),
     columns: columns.filter(({ head }) => !queue || head !== "Queue"),
-    actions: (filter) => [
-      forAll("Retry", topic, { queue, ...filter }, askToRetry),
-      forAll("Discard", topic, { queue, ...filter }, askToDiscard),
+    actions: (filter, anyCase) => [
+      forAll("Retry", topic, { queue, ...filter, ignore_case: anyCase }, askToRetry),
+      forAll("Discard", topic, { queue, ...filter, ignore_case: anyCase }, askToDiscard),
     ],
     empty: "No failed job waits for a retry.",
   });

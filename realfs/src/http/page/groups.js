@@ -21,7 +21,8 @@ export function topicLinks(topics) {
 function failedCell({ consumers: [queue] }, redraw) {
   if (!queue?.isQueue) return "–";
   const failed = failedIn(queue.topic, queue.name, redraw);
-  return failed === "0" ? failed : el("a", { class: "pill", href: address("queue", queue.topic, queue.name, "failed") }, failed);
+  const href = address("queue", queue.topic, queue.name, "failed");
+  return failed === "0" ? failed : el("a", { class: "pill", href }, failed);
 }
 
 /** @param {() => void} redraw @returns {import("./dom.js").Column<Group>[]} */
@@ -35,7 +36,10 @@ const columns = (redraw) => [
   { head: "State", cell: (one) => groupState(one.consumers[0] ?? one) },
   { head: "Lag", kind: "number", cell: (one) => count(one.lag) },
   { head: "Oldest", kind: "number", cell: age },
-  { head: "Running", kind: "number", cell: ({ consumers: [one] }) => (one?.isQueue ? count(jobs(one.metrics).running) : "–") },
+  {
+    head: "Running", kind: "number",
+    cell: ({ consumers: [one] }) => (one?.isQueue ? count(jobs(one.metrics).running) : "–"),
+  },
   { head: "Failed", kind: "number", cell: (one) => failedCell(one, redraw) },
 ];
 

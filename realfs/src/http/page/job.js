@@ -2,7 +2,9 @@
 
 import { api, sentence } from "./api.js";
 import { broker, isInternal } from "./broker.js";
-import { address, button, choice, confirmed, el, entered, field, form, heading, named, note, show, table, trail } from "./dom.js";
+import {
+  address, button, choice, confirmed, el, entered, field, form, heading, named, note, show, table, trail,
+} from "./dom.js";
 import { count, duration, many, moment, position } from "./format.js";
 import { shown } from "./value.js";
 
@@ -16,6 +18,7 @@ import { shown } from "./value.js";
  * @property {string} state
  * @property {number | null} time_ms
  * @property {number | null} at_ms
+ * @property {string | null} behind
  * @property {number | null} deliveries
  * @property {string | null} worker
  * @property {number | null} running_ms
@@ -36,48 +39,65 @@ export const jobLink = (topic, job) => el("a", { href: address("job", topic, pos
 
 /** @param {string} [topic] Without one, the form offers all topics that have work queues. @param {string} [name] */
 export function jobSearch(topic, name = "") {
-  const withQueues = [...broker.topics.values()].filter((one) => !isInternal(one.name) && one.consumers.some(({ isQueue }) => isQueue));
+  const visible = [...broker.topics.values()].filter((one) => !isInternal(one.name));
+  const withQueues = visible.filter((one) => one.consumers.some(({ isQueue }) => isQueue));
   if (!topic && !withQueues.length) return null;
   const search = form(() => {
     const filled = entered(search);
     if (filled.job?.trim()) location.hash = address("job", topic ?? filled.topic, filled.job.trim());
   }, topic ? null : choice("Topic", "topic", withQueues.map((one) => [one.name, one.name])),
-  field("Job", "job", { type: "search", placeholder: "id, key or 0:17", value: name }), el("button", { type: "submit" }, "Find job"));
+  field("Job", "job", { type: "search", placeholder: "id, key or 0:17", value: name }),
+  el("button", { type: "submit" }, "Find job"));
   return search;
 }
 
-/** The buttons for a job that waits for a time. @param {string} log @param {string} queue @param {{partition: number, offset: number}} job */
+/**
+ * The buttons for a job that waits for a time.
+ * @param {string} log @param {string} queue @param {{partition: number, offset: number}} job
+ */
 export function waitingActions(log, queue, job) {
   const name = position(job), chosen = { topic: log, queue, offsets: [job.offset] };
   return [
     button("Run now", `run ${queue} ${name}`, () => confirmed({
       title: `Run job ${name} now?`, yes: "Run now",
       body: [`${queue} delivers this job as soon as a worker is free. Other queues of the topic keep its time.`],
-      act: async () => ((await api("promote", chosen)).promoted ? `Job ${name} is due now.` : "The job no longer waits for a time."),
+      act: async () => {
+        const { promoted } = await api("promote", chosen);
+        return promoted ? `Job ${name} is due now.` : "The job no longer waits for a time.";
+      },
     })),
     button("Cancel", `cancel ${name}`, () => confirmed({
       title: `Cancel job ${name}?`, yes: "Cancel the job", danger: true,
       body: [`${queue} will never deliver this job. Other queues and groups of the topic still get it.`],
-      act: async () => ((await api("cancel", chosen)).cancelled ? `Job ${name} was cancelled.` : "Too late: the job is running, or is done."),
+      act: async () => {
+        const { cancelled } = await api("cancel", chosen);
+        return cancelled ? `Job ${name} was cancelled.` : "Too late: the job is running, or is done.";
+      },
     })),
   ];
 }
 
 /** @param {Step} step */
 function details(step) {
-  const settled = step.retry ? `retried as ${step.retry}` : step.settled && "discarded, or retried long ago";
+  const settled = step.retry ? `retried as ${step.retry}` : step.settled && "discarded, or its retry is forgotten";
+  const isRemoved = step.time_ms === null;
+  const whyUnknown = isRemoved ? "the job was removed" : "the queue was moved past it, or records were removed";
   /** @type {Record<string, unknown[]>} */
   const byState = {
     scheduled: [`due at ${moment(step.at_ms)}`],
-    blocked: ["waits for an earlier job of its key, its transaction or its copies"],
-    running: [`on ${step.worker}`, step.running_ms !== null && `for ${duration(step.running_ms / 1000)}`, step.slow && "far longer than others"],
+    blocked: [step.behind ? `waits for ${step.behind}, which has its key` : "waits for a transaction or for copies"],
+    running: [
+      `on ${step.worker}`, step.running_ms !== null && `for ${duration(step.running_ms / 1000)}`,
+      step.slow && "far longer than others",
+    ],
     retrying: [`in ${duration((step.due_ms ?? 0) / 1000)}`],
     failed: [step.at_ms && `at ${moment(step.at_ms)}`, settled],
     skipped: ["the queue begins after it"],
-    unknown: [step.time_ms === null ? "no longer known: the job was removed" : "no longer known: it is not waiting, but records were removed"],
+    unknown: [`no longer known: ${whyUnknown}`],
   };
   const waits = ["scheduled", "blocked", "ready", "retrying"].includes(step.state);
-  const parts = [...(byState[step.state] ?? []), waits && step.paused && "the queue is paused", step.deliveries && many(step.deliveries, "delivery", "deliveries")];
+  const deliveries = step.deliveries && many(step.deliveries, "delivery", "deliveries");
+  const parts = [...(byState[step.state] ?? []), waits && step.paused && "the queue is paused", deliveries];
   const error = step.error ?? step.reason;
   return [parts.filter(Boolean).join(" · "), error ? el("pre", { class: "error" }, error) : null];
 }
@@ -85,16 +105,26 @@ function details(step) {
 /** @param {string} topic @param {number} index */
 const logOf = (topic, index) => broker.topics.get(topic)?.partitions.find((one) => one.index === index)?.log ?? topic;
 
+/** @param {Step} step */
+function statePill({ state, settled, slow }) {
+  const needsAttention = (state === "failed" && !settled) || slow;
+  return el("span", { class: needsAttention ? "pill" : "pill quiet" }, state);
+}
+
+/** @param {string} topic @param {Step} step */
+function actions(topic, step) {
+  const waits = step.state === "scheduled" || step.state === "retrying";
+  return waits ? waitingActions(logOf(topic, step.partition), step.queue, step) : null;
+}
+
 /** @param {string} topic @returns {import("./dom.js").Column<Step>[]} */
 const columns = (topic) => [
-  { head: "Queue", kind: "tight", cell: (step) => named(step.queue, address("queue", topic, step.queue, step.state === "failed" ? "failed" : "ready")) },
+  // A state without a tab leads to the first one.
+  { head: "Queue", kind: "tight", cell: (step) => named(step.queue, address("queue", topic, step.queue, step.state)) },
   { head: "Job", kind: "tight", cell: (step) => step.job },
-  { head: "State", kind: "tight", cell: (step) => el("span", { class: (step.state === "failed" && !step.settled) || step.slow ? "pill" : "pill quiet" }, step.state) },
+  { head: "State", kind: "tight", cell: statePill },
   { head: "Details", kind: "body", cell: details },
-  {
-    head: "", kind: "buttons",
-    cell: (step) => (step.state === "scheduled" || step.state === "retrying" ? waitingActions(logOf(topic, step.partition), step.queue, step) : null),
-  },
+  { head: "", kind: "buttons", cell: (step) => actions(topic, step) },
 ];
 
 /** @param {string} topic @param {string} name A position, an id or a key. @returns {import("./dom.js").View} */
@@ -111,7 +141,8 @@ export function jobView(topic, name) {
     let cursor;
     stop.hidden = false;
     do {
-      const part = await api("browse", { topic, job: name, newest_first: true, cursor, max: FOUND_MAX - messages.length });
+      const max = FOUND_MAX - messages.length;
+      const part = await api("browse", { topic, job: name, newest_first: true, cursor, max });
       messages.push(...part.messages.filter((/** @type {{damage?: string}} */ one) => !one.damage));
       cursor = part.next;
       told.textContent = `Searching, ${count(part.left)} to go …`;
@@ -123,16 +154,18 @@ export function jobView(topic, name) {
 
   /** @param {{partition: number, offset: number}} job */
   async function withMessage({ partition, offset }) {
-    const log = logOf(topic, partition), [message] = (await api("messages", { topic: log, from: offset, max: 1 })).messages;
+    const log = logOf(topic, partition);
+    const [message] = (await api("messages", { topic: log, from: offset, max: 1 })).messages;
     if (message?.offset !== offset) return { partition, offset, node: note("Its message is no longer in the log.") };
-    const about = note([`Published ${moment(message.time_ms)}`, message.key !== null && `key ${message.key}`].filter(Boolean).join(" · "));
+    const about = note(`Published ${moment(message.time_ms)}${message.key === null ? "" : ` · key ${message.key}`}`);
     return { partition, offset, node: el("div", null, about, shown(log, message)) };
   }
 
   async function find() {
     /** @type {Step[]} */
     const steps = (await api("job", { topic, [IS_POSITION.test(name) ? "position" : "id"]: name })).steps;
-    const retries = new Set(steps.map((step) => step.retry)), firsts = new Map(steps.filter((step) => !retries.has(step.job)).map((step) => [step.job, step]));
+    const retries = new Set(steps.map((step) => step.retry));
+    const firsts = new Map(steps.filter((step) => !retries.has(step.job)).map((step) => [step.job, step]));
     return Promise.all((steps.length ? [...firsts.values()] : await scan()).map(withMessage));
   }
 

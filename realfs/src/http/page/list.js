@@ -42,10 +42,9 @@ function writeAddress(filter, ignoresCase) {
  * @param {import("./dom.js").Column<T>[]} list.columns
  * @param {string} list.empty What to say if there are no rows and nothing is searched for.
  * @param {(Node | null)[]} [list.fields] More fields than the key and the text.
- * @param {(filter: Filter) => Node[]} [list.actions] Buttons for all rows that the filter finds.
- * @param {boolean} [list.canIgnoreCase] Its filter can have `ignore_case`.
+ * @param {(filter: Filter, ignoresCase: boolean) => Node[]} [list.actions] Buttons for all rows that the filter finds.
  */
-export function pagedList({ load, columns, empty, fields = [], actions = () => [], canIgnoreCase = false }) {
+export function pagedList({ load, columns, empty, fields = [], actions = () => [] }) {
   const result = el("div"), told = el("span", { class: "soft", role: "status" }), buttons = el("span", { class: "actions" });
   /** @type {Filter} */
   let filter = {};
@@ -55,15 +54,23 @@ export function pagedList({ load, columns, empty, fields = [], actions = () => [
   const isFiltered = () => Object.keys(filter).length > 0;
   const stop = button("Stop", "stop", () => { isStopped = true; }, { hidden: true });
   const ignoresCase = el("input", { type: "checkbox" });
-  const search = form(() => { filter = entered(search); writeAddress(filter, ignoresCase.checked); turn([undefined]); },
+  /** As the box was at the last search. The buttons must act on what that has found. */
+  let isAnyCase = false;
+  function submit() {
+    [filter, isAnyCase] = [entered(search), ignoresCase.checked];
+    writeAddress(filter, isAnyCase);
+    turn([undefined]);
+  }
+  const search = form(submit,
     field("With text", "text", { type: "search" }), field("With key", "key", { type: "search" }), fields,
-    canIgnoreCase ? el("label", { class: "inline" }, ignoresCase, "Ignore case") : null, el("button", { type: "submit" }, "Search"), stop, told, buttons);
+    el("label", { class: "inline" }, ignoresCase, "Ignore case"),
+    el("button", { type: "submit" }, "Search"), stop, told, buttons);
   for (const [name, value] of new URLSearchParams(location.hash.split("?")[1])) {
     const input = search.elements.namedItem(name);
     if (name === ANY_CASE) ignoresCase.checked = true;
     else if (input instanceof HTMLInputElement || input instanceof HTMLSelectElement) input.value = value;
   }
-  filter = entered(search);
+  [filter, isAnyCase] = [entered(search), ignoresCase.checked];
 
   /** Asks until the page is full. @param {number} mine */
   async function gather(mine) {
@@ -72,7 +79,7 @@ export function pagedList({ load, columns, empty, fields = [], actions = () => [
     /** @type {Cursor | null | undefined} */
     let next = starts.at(-1);
     do {
-      const part = await load(filter, next, PAGE - rows.length, canIgnoreCase && ignoresCase.checked);
+      const part = await load(filter, next, PAGE - rows.length, isAnyCase);
       rows.push(...part.rows);
       next = part.next;
       if (mine === run && next !== null && rows.length < PAGE && isFiltered()) {
@@ -92,7 +99,7 @@ export function pagedList({ load, columns, empty, fields = [], actions = () => [
         disabled: next === null,
       }));
     show(result, [rows.length ? table(columns, rows) : note(none), starts.length > 1 || next !== null ? pager : null]);
-    show(buttons, rows.length ? actions(filter) : []);
+    show(buttons, rows.length ? actions(filter, isAnyCase) : []);
   }
 
   /** Loads the page again. That ends a search that is still running. */

@@ -37,7 +37,6 @@ export function messageList(topic, only) {
       field("From offset", "offset", { type: "number", min: 0 }),
       field("From time", "time", { type: "datetime-local", step: 1 }),
     ],
-    canIgnoreCase: true,
     empty: "This topic has no messages.",
     columns: [
       { ...nameColumn(topic), kind: "tight" },
@@ -50,7 +49,8 @@ export function messageList(topic, only) {
     ],
   });
   const isLive = el("input", { type: "checkbox", name: "live" });
-  const live = el("label", { class: "inline", title: "Shows new messages as they come, on the first page and without a search" }, isLive, "Live");
+  const title = "Shows new messages as they come, on the first page and without a search";
+  const live = el("label", { class: "inline", title }, isLive, "Live");
   const timer = setInterval(() => {
     if (!live.isConnected) clearInterval(timer);
     else if (isLive.checked && !document.hidden) list.refresh();

@@ -86,10 +86,14 @@ function* ofConsumer(one, where = `${one.topic} / ${one.name}`) {
   const text = `${waits}.${one.age ? ` Oldest: ${age(one)}.` : ""}`;
   const lasts = (one.age ?? Infinity) >= GRACE_SECONDS, isOld = (one.age ?? 0) >= OLD_SECONDS;
   const damaged = one.metrics.damaged_messages;
-  if (damaged) yield { ...about, href: `${href}/scheduled`, level: "bad", what: "Damaged", text: `${many(damaged, "job")} can't be read: see plimsoll repair.` };
+  if (damaged) {
+    const text = `${many(damaged, "job")} can't be read: see plimsoll repair.`;
+    yield { ...about, href: `${href}/retrying`, level: "bad", what: "Damaged", text };
+  }
   const { slow_messages: slow, longest_running_seconds: longest } = one.metrics;
   if (slow) {
-    const text = `${many(slow, "job")} may hang: one has run for ${duration(longest)}. A timeout of the queue would end it.`;
+    const cure = "A timeout of the queue would end it.";
+    const text = `${many(slow, "job")} may hang: one has run for ${duration(longest)}. ${cure}`;
     yield { ...about, href: `${href}/running`, level: "bad", what: "Slow job", text };
   }
   if (one.metrics.paused) yield { ...about, level: "warn", what: "Paused", text };
@@ -97,7 +101,7 @@ function* ofConsumer(one, where = `${one.topic} / ${one.name}`) {
   else if (one.lag >= LAG && (lasts || !one.isServed)) yield { ...about, level: "warn", what: "Lag", text: one.isServed ? text : `${text} No consumer is connected.` };
   else if (isOld && one.lag) yield { ...about, level: "warn", what: "Old messages", text };
   else if (isOld && one.isQueue && !slow) {
-    const tab = `${href}/${one.metrics.reserved_messages ? "running" : "scheduled"}`;
+    const tab = `${href}/${one.metrics.reserved_messages ? "running" : "retrying"}`;
     yield { ...about, href: tab, level: "warn", what: "Old messages", text: `A job is not done after ${age(one)}.` };
   }
 }

@@ -8,7 +8,9 @@ import { count, position } from "./format.js";
 export function publisher(topic) {
   const submit = el("button", { type: "submit" }, "Publish"), failure = el("p", { class: "error", role: "alert" });
   const value = el("textarea", { name: "value", required: true }), headers = el("div", { class: "full" });
-  const tombstone = el("input", { type: "checkbox", name: "tombstone", onchange: () => { value.disabled = tombstone.checked; } });
+  const tombstone = el("input", {
+    type: "checkbox", name: "tombstone", onchange: () => { value.disabled = tombstone.checked; },
+  });
   const partitions = [["", "by key"], ...topic.partitions.map(({ log, index }) => [log, String(index)])];
   const fields = form(publish,
     el("label", { class: "full" }, "Message", value), headers, field("Key, if it has one", "key"),

@@ -1,7 +1,8 @@
-// The page of a work queue, with the tabs ready, scheduled, running and failed.
+// The page of a work queue, with a tab for each state of its jobs.
 
 import { api } from "./api.js";
 import { broker, jobs } from "./broker.js";
+import { queueCharts, recall } from "./charts.js";
 import { address, button, confirmed, el, facts, heading, named, show, trail } from "./dom.js";
 import { failedIn, failedList, failedVersion } from "./failed.js";
 import { age, count, duration, many, moment, position } from "./format.js";
@@ -9,6 +10,7 @@ import { deleteButton, extendButton, pauseButton } from "./group-actions.js";
 import { jobLink, jobSearch, waitingActions } from "./job.js";
 import { inTurn, pagedList } from "./list.js";
 import { shown } from "./value.js";
+import { workerList } from "./workers.js";
 
 /**
  * @typedef {object} Job
@@ -23,9 +25,12 @@ import { shown } from "./value.js";
  * @property {import("./api.js").Message} [message] Missing if it can't be read.
  */
 
-/** @typedef {"ready" | "scheduled" | "running"} JobTab */
+/** @typedef {"ready" | "blocked" | "scheduled" | "running" | "retrying"} JobTab */
 
-const TABS = { ready: "Ready", scheduled: "Scheduled", running: "Running", failed: "Failed" };
+const TABS = {
+  ready: "Ready", blocked: "Blocked", scheduled: "Scheduled",
+  running: "Running", retrying: "Retrying", failed: "Failed",
+};
 
 /** @param {Job} job */
 function state({ state, ms, peer, deliveries, running_ms: runningMs, slow, error }) {
@@ -37,7 +42,8 @@ function state({ state, ms, peer, deliveries, running_ms: runningMs, slow, error
     reserved: [peer ?? "", `running for ${duration((runningMs ?? 0) / 1000)}`],
   }[state];
   const notes = [more, deliveries && many(deliveries, "delivery", "deliveries")].filter(Boolean).join(" · ");
-  return [text, slow ? el("span", { class: "pill" }, "slow") : null, el("p", { class: "headers", title: error ?? false }, notes)];
+  const warning = slow ? el("span", { class: "pill" }, "slow") : null;
+  return [text, warning, el("p", { class: "headers", title: error ?? false }, notes)];
 }
 
 /** @param {Job & import("./api.js").Located} job */
@@ -61,7 +67,10 @@ function action(queue, job) {
 }
 
 /** @param {{name: string, value: string, is_time: boolean}} setting @returns {[string, string]} */
-const shownSetting = ({ name, value, is_time: isTime }) => [name, value === "0" ? "off" : isTime ? duration(Number(value) / 1000) : value];
+function shownSetting({ name, value, is_time: isTime }) {
+  if (value === "0") return [name, "off"];
+  return [name, isTime ? duration(Number(value) / 1000) : value];
+}
 
 /** @param {string} topic @param {string} name */
 const findQueue = (topic, name) => broker.topics.get(topic)?.consumers.find((one) => one.isQueue && one.name === name);
@@ -78,10 +87,15 @@ function scopeNote(queue) {
   return own < all ? el("p", null, `It gets jobs from only ${own} of ${all} partitions. `, extendButton(queue)) : null;
 }
 
+/** @type {import("./dom.js").Column<Job>} */
+const ERROR_COLUMN = {
+  head: "Last error", kind: "body", cell: (job) => (job.error ? el("pre", { class: "error" }, job.error) : "–"),
+};
+
 /** @param {string} topic @param {string} queue @param {JobTab} tab */
 const jobList = (topic, queue, tab) => pagedList({
-  load: (filter, cursor, max, ignoresCase) => inTurn(partitionsWithJobs(topic, queue, tab), cursor, async (log, from) => {
-    const part = await api("jobs", { topic: log, queue, state: tab, ...filter, from, max, ignore_case: ignoresCase });
+  load: (filter, cursor, max, anyCase) => inTurn(partitionsWithJobs(topic, queue, tab), cursor, async (log, from) => {
+    const part = await api("jobs", { topic: log, queue, state: tab, ...filter, from, max, ignore_case: anyCase });
     return { rows: /** @type {Job[]} */ (part.jobs), next: part.next };
   }),
   columns: [
@@ -89,11 +103,11 @@ const jobList = (topic, queue, tab) => pagedList({
     { head: "Published", kind: "tight", cell: (job) => moment(job.message?.time_ms ?? null) },
     { head: "Key", kind: "label", cell: (job) => named(job.message?.key ?? "–") },
     { head: "Message", kind: "body", cell: messageOf },
-    { head: tab === "running" ? "Consumer" : "State", kind: "tight", cell: (job) => el("div", null, state(job)) },
+    ...(tab === "retrying" ? [ERROR_COLUMN] : []),
+    { head: tab === "running" ? "Worker" : "State", kind: "tight", cell: (job) => el("div", null, state(job)) },
     { head: "", kind: "buttons", cell: (job) => action(queue, job) },
   ],
   empty: `No job is ${tab}.`,
-  canIgnoreCase: true,
 });
 
 /** @param {string} topic @param {string} name @param {string} [wanted] @returns {import("./dom.js").View} */
@@ -102,6 +116,7 @@ export function queueView(topic, name, wanted = "ready") {
   const list = tab === "failed" ? failedList(topic, name) : jobList(topic, name, /** @type {JobTab} */ (tab));
   /** @type {[string, string][]} */
   let settings = [];
+  const workers = workerList(topic, name);
 
   async function readSettings() {
     const log = findQueue(topic, name)?.shares[0].partition.log;
@@ -117,22 +132,35 @@ export function queueView(topic, name, wanted = "ready") {
     const counts = Object.entries(jobs(queue.metrics)).map(([key, number]) => [key, count(number)]);
     const numbers = Object.fromEntries(counts);
     numbers.failed = failedIn(topic, name, drawHead);
-    const tabs = Object.entries(TABS).map(([key, text]) => el("a", { href: address("queue", topic, name, key), "data-key": key, "aria-current": key === tab && "page" },
-      text, " ", el("span", { class: key === "failed" && numbers.failed !== "0" ? "pill" : "pill quiet" }, numbers[key])));
+    // Few queues ever have a blocked job.
+    const keys = Object.entries(TABS).filter(([key]) => key !== "blocked" || key === tab || numbers.blocked !== "0");
+    const tabs = keys.map(([key, text]) => {
+      const isLoud = key === "failed" && numbers.failed !== "0";
+      const pill = el("span", { class: isLoud ? "pill" : "pill quiet" }, numbers[key]);
+      const href = address("queue", topic, name, key);
+      return el("a", { href, "data-key": key, "aria-current": key === tab && "page" }, text, " ", pill);
+    });
     const paused = queue.metrics.paused ? el("span", { class: "pill" }, "paused") : null;
     show(head, [
       heading([name, paused], pauseButton(queue), deleteButton(queue)),
-      facts([["oldest", age(queue)], ["idle consumers", count(queue.metrics.waiting_consumers)], ["failed ever", count(queue.metrics.dead_letters_total)]]),
+      facts([
+        ["oldest", age(queue)], ["idle workers", count(queue.metrics.waiting_consumers)],
+        ["failed ever", count(queue.metrics.dead_letters_total)],
+      ]),
       el("div", { class: "soft" }, settings.length ? facts(settings) : null),
       scopeNote(queue),
+      el("div", { class: "charts" }, queueCharts(queue)),
       el("nav", { class: "tabs" }, tabs),
     ]);
   }
 
   function update() {
+    recall([], () => head.isConnected && drawHead(), [topic, name]);
     drawHead();
     readSettings();
+    if (findQueue(topic, name)) workers.update();
     list.follow(tab === "failed" ? failedVersion(topic) : broker.status);
   }
-  return { nodes: [trail(named(topic, address("topic", topic)), named(name)), head, ...list.nodes, jobSearch(topic)], update };
+  const path = trail(named(topic, address("topic", topic)), named(name));
+  return { nodes: [path, head, ...list.nodes, workers.node, el("h2", null, "Find a job"), jobSearch(topic)], update };
 }

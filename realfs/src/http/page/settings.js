@@ -4,7 +4,11 @@ import { api, sentence } from "./api.js";
 import { isBrokersOwn } from "./broker.js";
 import { address, button, choice, confirmed, el, entered, field, note, questionForm, show, table } from "./dom.js";
 
-/** @typedef {{name: string, label: string, value: string, origin: string, help: string, words: string[], syntax: string}} Setting */
+/**
+ * @typedef {{
+ *   name: string, label: string, value: string, origin: string, help: string, words: string[], syntax: string,
+ * }} Setting
+ */
 
 const REMOVES = "Messages that the new value removes can't be restored.";
 /** For the settings whose change can't be undone. @type {Record<string, string>} */

@@ -58,11 +58,14 @@ function queueTable(queues, redraw) {
     head, kind: "number",
     cell: (one) => el("a", { href: address("queue", one.topic, one.name, head.toLowerCase()), class: head === "Failed" && number(one) !== "0" && "pill" }, number(one)),
   });
+  const blocked = (/** @type {Consumer} */ one) => count(jobs(one.metrics).blocked);
   return table([
     { head: "Work queue", cell: (one) => named(one.name, address("queue", one.topic, one.name)) },
     tab("Ready", (one) => count(jobs(one.metrics).ready)),
+    ...(queues.some((one) => one.metrics.blocked_messages) ? [tab("Blocked", blocked)] : []),
     tab("Scheduled", (one) => count(jobs(one.metrics).scheduled)),
     tab("Running", (one) => count(jobs(one.metrics).running)),
+    tab("Retrying", (one) => count(jobs(one.metrics).retrying)),
     tab("Failed", (one) => failedIn(one.topic, one.name, redraw)), ...LAST_COLUMNS,
   ], queues);
 }

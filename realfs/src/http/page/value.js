@@ -37,7 +37,8 @@ function isShort(tokens, at) {
 function decoded(token) {
   if (!token.includes("\\")) return token;
   try {
-    const escaped = (/** @type {string} */ text) => text.split("").map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`).join("");
+    const escapedUnit = (/** @type {string} */ unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+    const escaped = (/** @type {string} */ text) => text.split("").map(escapedUnit).join("");
     return JSON.stringify(JSON.parse(token)).replace(/[\p{C}\p{Zl}\p{Zp}]/gu, escaped);
   } catch {
     // It was cut off.
@@ -45,7 +46,11 @@ function decoded(token) {
   }
 }
 
-/** Moves only white space, and decodes strings. JSON.stringify would round large numbers, reorder keys and drop double ones. @param {string} text */
+/**
+ * Moves only white space, and decodes strings. JSON.stringify would round large numbers, reorder keys and drop double
+ * ones.
+ * @param {string} text
+ */
 function formatted(text) {
   const tokens = text.match(TOKEN) ?? [];
   /** @type {boolean[]} For each object or array that is open: whether it is short. */
@@ -57,7 +62,8 @@ function formatted(text) {
     if (token === ",") return token + gap();
     if (token === ":") return ": ";
     if (text.length > COLOURED) return decoded(token);
-    return el("span", { class: tokens[at + 1] === ":" ? "key" : token.startsWith('"') ? "string" : "literal" }, decoded(token));
+    const kind = tokens[at + 1] === ":" ? "key" : token.startsWith('"') ? "string" : "literal";
+    return el("span", { class: kind }, decoded(token));
   });
   return text.length > COLOURED ? [parts.join("")] : parts;
 }

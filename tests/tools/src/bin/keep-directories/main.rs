@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 
 /// Requests whose replies are the same before and after the end of the broker. The ids of removed messages are still
 /// known (P16).
-const LASTING: [&str; 35] = [
+const LASTING: [&str; 39] = [
     "READ 0 100 META",
     "SETTINGS @orders",
     "READ @orders 0 100 META",
@@ -44,6 +44,10 @@ const LASTING: [&str; 35] = [
     "CONFIGURE @mails send",
     "WAITING @mails send scheduled",
     "FAILED @mails send 0 10",
+    "CONFIGURE @reports render",
+    "WAITING @reports render due",
+    "JOB @reports 0",
+    "JOB @reports 1",
     "READ @invoices 0 100 META",
     "GROUPS @clicks#0",
     "GROUPS @clicks#2",
@@ -162,6 +166,7 @@ fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
         lasting.extend(about_members);
     }
     write_mails(&mut client);
+    write_reports(&mut client);
     write_transaction(&mut client);
     let before = answers(&mut client, &lasting);
     if setup != Setup::Single {
@@ -328,6 +333,14 @@ fn write_mails(client: &mut Connection) {
         wait_for(client, "FAILED @mails send 0 10", &format!("key={key}"));
     }
     say(client, "RETRY @mails send all key=anna");
+}
+
+/// A work queue with a timeout. One job is rejected, and one is promoted.
+fn write_reports(client: &mut Connection) {
+    say(client, "CREATE @reports\nOPEN @reports render start timeout-ms=3600000\nPUB @reports DURABLE broken");
+    say(client, "RESERVE @reports render 1 10000 default\nREJECT @reports render 0 reason=no%20template");
+    wait_for(client, "FAILED @reports render 0 10", "broken");
+    say(client, "PUBN @reports DURABLE 6 at=4000000000000\nyearly\nPROMOTE @reports render 1");
 }
 
 /// It comes last, so that only the commit log has forced its message and its acknowledgement.
