@@ -142,14 +142,22 @@ class Searched(NamedTuple):
     retries: list[int]
 
 
+def _id_word(id: Id) -> str:
+    """Unlike a publish, a lookup also takes a text id as bytes, as the header or key of a message gives it."""
+    if isinstance(id, (tuple, list)):
+        return id_words(id)[0]
+    # Every byte is encoded, so that a text such as 7:12 is not taken for two numbers.
+    return "id=" + "".join(f"%{byte:02X}" for byte in check.data("id", id))
+
+
 def search(topic: str | None, first: Position, key: Text | None, id: Id | None) -> Request[list[Searched]]:
-    words = [str(first), *_filters(key, None), *id_words(id)]
+    words = [str(first), *_filters(key, None), *([] if id is None else [_id_word(id)])]
     return ask_list("JOB", topic, words, "SEARCHED ", _searched)
 
 
 def job_steps(topic: str | None, job: Job | str | int | None, id: Id | None = None) -> Request[list[JobStep]]:
     if id is not None:
-        [name] = id_words(id)
+        name = _id_word(id)
     elif isinstance(job, int):
         name = str(check.integer("job", job))
     elif isinstance(job, Located) and not isinstance(job, Message) and job._locate()[0].partition is None:

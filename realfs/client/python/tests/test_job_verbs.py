@@ -26,6 +26,7 @@ class Threads(WorkerCase):
         self.assertEqual((step.state, step.deliveries, step.error), ("failed", 1, "no such address"))
         self.client.retry("q")
         wait_until(lambda: self.states(0) == ["failed", "done"])
+        self.assertEqual(self.client.job(id=b"mail-1"), self.client.job(id="mail-1"))
         self.assertEqual(self.client.job(id="other"), [])
 
     def test_a_handler_is_told_of_its_timeout(self):
