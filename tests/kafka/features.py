@@ -265,6 +265,19 @@ def test_client_certificates() -> None:
     equal(broker.read("orders"), {0: "paid"})
 
 
+def test_common_names() -> None:
+    certificate("ca")
+    for name in ("shop", "billing"):
+        certificate(name, "DNS:host.example", "-CA", "ca.pem", "-CAkey", "ca.key")
+    broker = secured("--tls-client-ca", "ca.pem", "--tls-common-name", "on")
+    tls = at(broker, {"security.protocol": "SSL", "ssl.ca.location": "broker.pem"})
+
+    def user(name: str) -> Settings:
+        return {**tls, "ssl.certificate.location": f"{name}.pem", "ssl.key.location": f"{name}.key"}
+
+    check_rights(broker, user)
+
+
 def test_compaction() -> None:
     check_compaction("none", "64KiB")
 

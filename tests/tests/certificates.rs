@@ -244,3 +244,35 @@ fn a_key_of_another_certificate_is_named() {
         assert!(said.contains("the key other.key does not belong to the certificate broker.pem"), "{said}");
     }
 }
+
+#[test]
+fn a_user_in_the_common_name_needs_a_setting_which_the_broker_names() {
+    let setup = Setup::new();
+    setup.certify("ca", "");
+    setup.certify("shop", &format!("{LEAF} -addext subjectAltName=DNS:host.example -CA ca.pem -CAkey ca.key"));
+    fs::write(setup.path("users"), "shop $hash publish=default\n").unwrap();
+    let flags = ["--users", "users", "--tls-client-ca", "ca.pem"];
+    let publish = "pub a --ca broker.pem --client-cert shop.pem --client-key shop.key";
+    let broker = setup.serve(&flags);
+    setup.expect(&broker, publish, "DENIED");
+    assert!(broker.wait_for_line("WARN the client at 127.0.0.1:").contains("--tls-common-name on"));
+    assert!(broker.stop().success());
+    setup.expect(&setup.serve(&[&flags[..], &["--tls-common-name", "on"]].concat()), publish, "offset 0");
+}
+
+#[test]
+fn tls_12_needs_a_setting_which_the_broker_names_once() {
+    let setup = Setup::new();
+    let shakes_hands = |broker: &Broker| {
+        let said = setup.run("openssl", &format!("s_client -brief -tls1_2 -connect {}", broker.address()));
+        said.contains("Protocol version: TLSv1.2")
+    };
+    let broker = setup.serve(&[]);
+    assert!(!shakes_hands(&broker) && !shakes_hands(&broker));
+    broker.wait_for_line("WARN the client at 127.0.0.1:");
+    assert_eq!(broker.lines().iter().filter(|line| line.contains("--tls-min-version 1.2")).count(), 1);
+    assert!(broker.stop().success());
+    let broker = setup.serve(&["--tls-min-version", "1.2"]);
+    assert!(shakes_hands(&broker));
+    setup.expect(&broker, "pub a --ca broker.pem", "offset 0");
+}

@@ -77,7 +77,7 @@ fn defaults() -> ProcessOptions {
 }
 
 /// What the broker does not know: paths, addresses, threads.
-fn of_process() -> [Setting; 21] {
+fn of_process() -> [Setting; 23] {
     [
         text(
             "data",
@@ -242,6 +242,21 @@ fn of_process() -> [Setting; 21] {
              its certificate has",
             |options| &mut options.tls_client_authorities,
             |options| &options.tls_client_authorities,
+        ),
+        number(
+            "tls-common-name",
+            "With --tls-client-ca: the CN of a client's certificate names its user, if its DNS name does not. Turn it \
+             on only if those CAs check the CN",
+            (Unit::Words(&["off", "on"]), 0..=1),
+            |options| options.trusts_common_name.into(),
+            |options, number| options.trusts_common_name = number == 1,
+        ),
+        number(
+            "tls-min-version",
+            "The oldest version of TLS that clients may use",
+            (Unit::Words(&["1.3", "1.2"]), 0..=1),
+            |options| options.allows_tls_12.into(),
+            |options, number| options.allows_tls_12 = number == 1,
         ),
         number(
             "insecure",
@@ -604,6 +619,7 @@ fn scalar(value: &DeValue<'_>) -> Option<String> {
     match value {
         DeValue::String(text) => Some(text.to_string()),
         DeValue::Integer(number) => Some(number.to_string()),
+        DeValue::Float(number) => Some(number.to_string()),
         DeValue::Boolean(on) => Some(on.to_string()),
         _ => None,
     }

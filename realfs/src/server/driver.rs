@@ -16,6 +16,7 @@ use super::copies::Storage;
 use super::descriptors::{self, Shares};
 use super::directory::Directory;
 use super::entrance::{Connected, Entrance};
+use super::handshake::{Names, Refusal, ToldRefusals};
 use super::link::{Heard, Link};
 use super::listener::{Listener, NewClient};
 use super::local::{Connector, LocalClient};
@@ -121,6 +122,7 @@ pub(super) struct Driver<'a> {
     tls: Option<ServerTls>,
     /// The connections before this one were accepted with earlier CAs.
     tls_since: ConnectionId,
+    told_refusals: ToldRefusals,
     /// The options of the start. They name the files that are read again at SIGHUP.
     options: ProcessOptions,
     /// Connections whose TLS handshake has begun, and when it must be finished, in order.
@@ -203,6 +205,7 @@ impl<'a> Driver<'a> {
             listeners,
             tls,
             tls_since: ConnectionId(0),
+            told_refusals: ToldRefusals::default(),
             options,
             handshakes: VecDeque::new(),
             local,
@@ -490,15 +493,13 @@ impl<'a> Driver<'a> {
                 self.backend.waiting.received(&mut connection.turn, bytes.len());
             }
             if connection.has_finished_handshake() {
-                let name = connection.stream().certified_name();
+                let names = Names::of(connection.stream().certificates());
                 if id < self.tls_since && self.cut_if_untrusted(id) {
                     continue;
                 }
                 self.backend.flush_later(id);
                 self.advertise_name(id);
-                if let Some(name) = name {
-                    self.tell(Event::Identified { connection: id, name });
-                }
+                self.identify(id, names);
             }
             match received {
                 Received::Bytes(bytes) => {
@@ -510,11 +511,39 @@ impl<'a> Driver<'a> {
                 Received::End => self.tell(Event::InputEnded { connection: id }),
                 Received::Plaintext => self.close(id, true),
                 Received::Nothing => {}
+                Received::Refused(refusal) => {
+                    self.tell_of_refusal(id, refusal);
+                    self.backend.cut(id);
+                }
                 Received::Broken => self.backend.cut(id),
             }
             self.backend.receive_later(id);
         }
         self.tell_untold();
+    }
+
+    /// Tells the broker the name that a client's certificate proves.
+    #[cold]
+    fn identify(&mut self, id: ConnectionId, Names { dns, common }: Names) {
+        let users = self.broker.config().users.as_ref();
+        let is_user =
+            |name: &Option<String>| users.zip(name.as_ref()).is_some_and(|(all, name)| all.get(name).is_some());
+        let needs_common_name = !is_user(&dns) && is_user(&common);
+        if needs_common_name && !self.options.trusts_common_name {
+            self.tell_of_refusal(id, Refusal::OnlyCommonName);
+        }
+        if let Some(name) = if needs_common_name && self.options.trusts_common_name { common } else { dns } {
+            self.tell(Event::Identified { connection: id, name });
+        }
+    }
+
+    #[cold]
+    fn tell_of_refusal(&mut self, id: ConnectionId, refusal: Refusal) {
+        if self.told_refusals.note(refusal, monotonic_ns()) {
+            let peer = self.backend.connections.get_mut(&id).and_then(|connection| connection.stream().tls_peer());
+            let client = peer.map_or("a client".to_owned(), |peer| format!("the client at {peer}"));
+            self.backend.log.warn(format!("{client} {}", refusal.sentence()));
+        }
     }
 
     /// After a TLS handshake, replaces the IP address that the client would be told by a host name.
@@ -710,7 +739,8 @@ impl<'a> Driver<'a> {
     fn cut_if_untrusted(&mut self, id: ConnectionId) -> bool {
         let (Some(tls), Some(connection)) = (&self.tls, self.backend.connections.get_mut(&id)) else { return false };
         let Err(error) = tls.verify(connection.stream().certificates()) else { return false };
-        let name = connection.stream().certified_name().unwrap_or_else(|| "(unknown)".to_owned());
+        let Names { dns, common } = Names::of(connection.stream().certificates());
+        let name = dns.or(common.filter(|_| self.options.trusts_common_name)).unwrap_or_else(|| "(unknown)".to_owned());
         let fields = [("action", "CERTIFICATE_REFUSED".to_owned()), ("user", name), ("reason", error.to_string())];
         self.backend
             .log

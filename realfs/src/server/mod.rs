@@ -13,6 +13,7 @@ mod directory;
 pub mod disk;
 mod driver;
 mod entrance;
+mod handshake;
 #[cfg(feature = "inject")]
 mod inject;
 mod link;

@@ -1,6 +1,7 @@
 //! Client connections: receiving bytes and sending replies. This file doesn't know what the bytes mean.
 
 use super::disk::Disk;
+use super::handshake::Refusal;
 use super::plaintext;
 use super::socket::Socket;
 use super::waiting::Turn;
@@ -81,6 +82,8 @@ pub(crate) enum Received {
     End,
     /// The client does not speak TLS on a TLS port, and was told so.
     Plaintext,
+    /// Its TLS handshake has failed.
+    Refused(Refusal),
     /// The connection is broken.
     Broken,
 }
@@ -164,7 +167,7 @@ impl Connection {
                 Received::Nothing
             }
             Err(error) if error.kind() == ErrorKind::Interrupted => Received::Nothing,
-            Err(_) => Received::Broken,
+            Err(error) => Refusal::of(&error).map_or(Received::Broken, Received::Refused),
         }
     }
 

@@ -75,6 +75,9 @@ pub(crate) struct ProcessOptions {
     pub(crate) pair: Option<String>,
     /// Where the other machine of the pair connects. `None`: beside the port of the clients.
     pub(crate) pair_listen: Option<String>,
+    pub(crate) allows_tls_12: bool,
+    /// The CN of a client's certificate can name its user.
+    pub(crate) trusts_common_name: bool,
 }
 
 impl From<ServeOptions> for ProcessOptions {
@@ -102,6 +105,8 @@ impl From<ServeOptions> for ProcessOptions {
             require_data: false,
             pair: None,
             pair_listen: None,
+            allows_tls_12: false,
+            trusts_common_name: false,
         }
     }
 }

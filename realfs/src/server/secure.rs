@@ -9,6 +9,7 @@ use plimsoll_core::engine::access::Users;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::ClientCertVerifier;
+use rustls::version::{TLS12, TLS13};
 use rustls::{RootCertStore, ServerConfig};
 use std::fs;
 use std::io::ErrorKind;
@@ -62,7 +63,7 @@ pub(super) fn read(options: &ProcessOptions) -> Result<Secured, String> {
     let mut warnings = readable
         .map(|path| format!("everybody on this machine can read the secrets in {path}; run chmod 600 {path}"))
         .collect();
-    let tls = tls.map(|files| server_tls(&files, &mut warnings)).transpose()?;
+    let tls = tls.map(|files| server_tls(&files, options.allows_tls_12, &mut warnings)).transpose()?;
     Ok(Secured { users, tls, warnings })
 }
 
@@ -106,7 +107,7 @@ fn read_pem(what: &str, path: &Path) -> Result<Pem, String> {
     Ok(Pem::new(shown.to_string(), &zeroize::Zeroizing::new(text)))
 }
 
-fn server_tls(files: &TlsFiles, warnings: &mut Vec<String>) -> Result<ServerTls, String> {
+fn server_tls(files: &TlsFiles, allows_tls_12: bool, warnings: &mut Vec<String>) -> Result<ServerTls, String> {
     let shown = files.certificate.display();
     let unusable = |error: rustls::Error| format!("the certificate {shown} can't be used: {error}");
     let (client_authorities, verifier) = match files.client_authorities.as_deref() {
@@ -124,8 +125,9 @@ fn server_tls(files: &TlsFiles, warnings: &mut Vec<String>) -> Result<ServerTls,
             "{shown} is a CA certificate (CA:TRUE), which the command line and the Rust client refuse; make it with -addext basicConstraints=critical,CA:FALSE"
         ));
     }
+    let versions = Vec::from_iter([&TLS13].into_iter().chain(allows_tls_12.then_some(&TLS12)));
     let config = ServerConfig::builder_with_provider(provider())
-        .with_protocol_versions(&[&rustls::version::TLS13])
+        .with_protocol_versions(&versions)
         .map_err(unusable)?
         .with_client_cert_verifier(verifier.clone().unwrap_or_else(WebPkiClientVerifier::no_client_auth))
         .with_single_cert(chain.clone(), read_pem("key", &files.key)?.private_key()?)

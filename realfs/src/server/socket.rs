@@ -110,10 +110,9 @@ impl Socket {
         }
     }
 
-    /// The name of the user in the client's certificate.
-    pub(crate) fn certified_name(&self) -> Option<String> {
-        let certificate = webpki::EndEntityCert::try_from(self.certificates().first()?).ok()?;
-        certificate.valid_dns_names().next().map(str::to_owned)
+    /// The address of a client that uses TLS.
+    pub(crate) fn tls_peer(&self) -> Option<SocketAddr> {
+        if let Socket::Tls(tls) = self { tls.socket().peer_addr().ok() } else { None }
     }
 
     fn source(&mut self) -> &mut dyn Source {
