@@ -3,6 +3,7 @@
 //! A field is `name:type`. `name@3:type` exists from version 3 on, and `name@0-2:type` only in those versions. `*type` is an array, and
 //! `[ … ]` an array of structures. A type that ends in `?` can be null. A number that ends in `-` is -1 if a request does not give it.
 //! `{ … }` is one structure, and `{? … }` one that can be null. Only responses have them.
+//! `tags` are the tagged fields at the end of a response, as bytes by their numbers. Without it there must be none.
 
 use std::ops::RangeInclusive;
 use std::sync::LazyLock;
@@ -65,7 +66,7 @@ const ASSIGNED: &str = "throttle:i32 error:i16 message:str? member:str? epoch:i3
     assignment:{? topics:[ id:uuid partitions:*i32 ] }";
 
 #[rustfmt::skip]
-static TABLE: [Row; 48] = [
+static TABLE: [Row; 54] = [
     ("Produce", 0, 0, 9, 9,
         "transaction@3:str? acks:i16- timeout:i32 topics:[ name:str partitions:[ index:i32 records:bytes ] ]",
         "topics:[ name:str partitions:[ index:i32 error:i16 offset:i64 time@2:i64 start@5:i64 errors@8:[ index:i32 message:str? ]
@@ -76,8 +77,8 @@ static TABLE: [Row; 48] = [
          forgotten@7:[ name@0-12:str id@13:uuid partitions:*i32 ] rack@11:str",
         "throttle:i32 error@7:i16 session@7:i32 topics:[ name@0-12:str id@13:uuid partitions:[ index:i32 error:i16 end:i64 stable:i64
          start@5:i64 aborted:[ producer:i64 first:i64 ] replica@11:i32 records:bytes ] ]"),
-    ("ListOffsets", 2, 1, 7, 6,
-        "replica:i32- isolation@2:i8 topics:[ name:str partitions:[ index:i32 epoch@4:i32- time:i64 ] ]",
+    ("ListOffsets", 2, 1, 11, 6,
+        "replica:i32- isolation@2:i8 topics:[ name:str partitions:[ index:i32 epoch@4:i32- time:i64 ] ] timeout@10:i32",
         "throttle@2:i32 topics:[ name:str partitions:[ index:i32 error:i16 time:i64 offset:i64 epoch@4:i32 ] ]"),
     ("Metadata", 3, 0, 12, 9,
         "topics:[ id@10:uuid name:str ] creates@4:i8 of_cluster@8-10:i8 of_topics@8:i8",
@@ -116,7 +117,8 @@ static TABLE: [Row; 48] = [
     ("ListGroups", 16, 0, 5, 3,
         "states@4:*str types@5:*str", "throttle@1:i32 error:i16 groups:[ group:str kind:str state@4:str type@5:str ]"),
     ("SaslHandshake", 17, 0, 1, 99, "mechanism:str", "error:i16 mechanisms:*str"),
-    ("ApiVersions", 18, 0, 4, 3, "software@3:str version@3:str", "error:i16 apis:[ key:i16 first:i16 last:i16 ] throttle@1:i32"),
+    ("ApiVersions", 18, 0, 4, 3, "software@3:str version@3:str",
+        "error:i16 apis:[ key:i16 first:i16 last:i16 ] throttle@1:i32 features@3:tags"),
     ("CreateTopics", 19, 2, 7, 5,
         "topics:[ name:str count:i32- replicas:i16- assignments:[ index:i32 nodes:*i32 ] configs:[ config:str value:str? ] ] timeout:i32
          checks:i8",
@@ -162,11 +164,31 @@ static TABLE: [Row; 48] = [
         "topics:[ name:str count:i32 assignments:[ nodes:*i32 ] ] timeout:i32 checks:i8",
         "throttle:i32 topics:[ name:str error:i16 message:str? ]"),
     ("DeleteGroups", 42, 0, 2, 2, "groups:*str", "throttle:i32 groups:[ group:str error:i16 ]"),
+    ("ElectLeaders", 43, 0, 2, 2, "kind@1:i8 topics:[ name:str partitions:*i32 ] timeout:i32",
+        "throttle:i32 error@1:i16 topics:[ name:str partitions:[ index:i32 error:i16 message:str? ] ]"),
     ("IncrementalAlterConfigs", 44, 0, 1, 1,
         "resources:[ kind:i8 name:str configs:[ config:str operation:i8 value:str? ] ] checks:i8", ALTERED),
+    ("AlterPartitionReassignments", 45, 0, 1, 0,
+        "timeout:i32 changes_factor@1:i8 topics:[ name:str partitions:[ index:i32 nodes:*i32 ] ]",
+        "throttle:i32 changes_factor@1:i8 error:i16 message:str?
+         topics:[ name:str partitions:[ index:i32 error:i16 message:str? ] ]"),
+    ("ListPartitionReassignments", 46, 0, 0, 0, "timeout:i32 topics:[ name:str partitions:*i32 ]",
+        "throttle:i32 error:i16 message:str?
+         topics:[ name:str partitions:[ index:i32 nodes:*i32 adding:*i32 removing:*i32 ] ]"),
     ("OffsetDelete", 47, 0, 0, 99,
         "group:str topics:[ name:str partitions:[ index:i32 ] ]",
         "error:i16 throttle:i32 topics:[ name:str partitions:[ index:i32 error:i16 ] ]"),
+    ("DescribeClientQuotas", 48, 0, 1, 1, "components:[ entity:str matching:i8 name:str? ] strict:i8",
+        "throttle:i32 error:i16 message:str?
+         entries:[ entities:[ entity:str name:str? ] values:[ key:str bits:i64 ] ]"),
+    ("AlterClientQuotas", 49, 0, 1, 1,
+        "entries:[ entities:[ entity:str name:str? ] changes:[ key:str bits:i64 removes:i8 ] ] checks:i8",
+        "throttle:i32 entries:[ error:i16 message:str? entities:[ entity:str name:str? ] ]"),
+    ("DescribeQuorum", 55, 0, 2, 0, "topics:[ name:str partitions:[ index:i32 ] ]",
+        "error:i16 message@2:str? topics:[ name:str partitions:[ index:i32 error:i16 message@2:str? leader:i32 epoch:i32
+         end:i64 voters:[ node:i32 directory@2:uuid end:i64 fetched@1:i64 caught_up@1:i64 ]
+         observers:[ node:i32 directory@2:uuid end:i64 fetched@1:i64 caught_up@1:i64 ] ] ]
+         nodes@2:[ node:i32 listeners:[ name:str host:str port:i16 ] ]"),
     ("DescribeCluster", 60, 0, 2, 0,
         "operations:i8 endpoint@1:i8 fenced@2:i8",
         "throttle:i32 error:i16 message:str? endpoint@1:i8 cluster:str controller:i32

@@ -156,6 +156,10 @@ impl Form {
     fn fields(self, rest: &mut &[u8], fields: &[Field]) -> Option<Value> {
         let mut all = Map::new();
         for field in fields.iter().filter(|field| field.versions.contains(&self.version)) {
+            if field.kind == "tags" {
+                all.insert(field.name.into(), tags(rest)?);
+                return Some(Value::Object(all));
+            }
             all.insert(field.name.into(), self.value(rest, field.kind, &field.fields)?);
         }
         self.no_tags(rest).map(|()| Value::Object(all))
@@ -183,4 +187,13 @@ impl Form {
             None => (0..length).map(|_| self.fields(rest, fields)).collect(),
         }
     }
+}
+
+fn tags(rest: &mut &[u8]) -> Option<Value> {
+    let mut all = Map::new();
+    for _ in 0..varint(rest)? {
+        let (tag, length) = (varint(rest)?, varint(rest)?);
+        all.insert(tag.to_string(), from_bytes(rest.split_off(..length as usize)?));
+    }
+    Some(Value::Object(all))
 }

@@ -29,10 +29,7 @@ def entries(outcome: str, reason: Reason, words: str, *tests: str) -> dict[str, 
 
 FRANZ_GO = {
     **entries("FAIL", Reason.REFUSED, "OAuth", "TestOAuthAuth"),
-    **entries(
-        "FAIL", Reason.REFUSED, "__consumer_offsets",
-        "Test848RegexBrokerResolves", "TestConsumeRegex", "TestConsumeRegexShareSkipsInternal",
-    ),
+    **entries("FAIL", Reason.REFUSED, "__consumer_offsets", "Test848RegexBrokerResolves"),
     **entries(
         "SKIP", Reason.AS_ON_KAFKA, "the broker advertises Produce 2",
         "TestIssueProduceBrokerTooOldFailsRecords",
@@ -45,12 +42,6 @@ KAFKA_GO = {
     ),
     **entries("FAIL", Reason.REFUSED, "ACLs", "TestClientCreateACLs", "TestClientDeleteACLs", "TestClientDescribeACLs"),
     **entries("FAIL", Reason.REFUSED, "quotas", "TestClientAlterClientQuotas"),
-    **entries("FAIL", Reason.REFUSED, "leader election", "TestClientElectLeaders"),
-    **entries(
-        "FAIL", Reason.REFUSED, "reassignment",
-        "TestClientAlterPartitionReassignments", "TestClientAlterPartitionReassignmentsMultiTopics",
-        "TestClientListPartitionReassignments",
-    ),
     **entries(
         "FAIL", Reason.REFUSED, "SCRAM credentials",
         "TestAlterUserScramCredentials", "TestDescribeUserScramCredentials",

@@ -6,8 +6,11 @@ use super::{Broker, Ended, kafka, paired};
 use crate::engine::budget::meter;
 use crate::engine::coordinator::NotDone;
 use crate::engine::error::Code;
+use crate::engine::format::layout;
 use crate::engine::format::names;
+use crate::engine::kafka_configs;
 use crate::engine::log::create::new_log_id;
+use crate::engine::log::defaults;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, ReplyAt, Wait};
 use crate::engine::partition::{Read, Source};
 use crate::engine::protocol::{Awaited, BrokerCommand, Hello, Level, ReadFrom, Reply, TopicRef, command, name_of};
@@ -52,6 +55,15 @@ impl Broker {
                     primary.describe(cx, op.id.connection, &mut cluster);
                 }
                 Ok(Outcome::Done(Reply::Cluster(Box::new(cluster))))
+            }
+            BrokerCommand::DescribeBroker => {
+                Ok(Outcome::Done(Reply::BrokerConfigs(kafka_configs::of_broker(&cx.config))))
+            }
+            BrokerCommand::EnsureCommits if partitions.named(layout::KAFKA_COMMITS).is_some() => {
+                Ok(Outcome::Done(Reply::Done))
+            }
+            BrokerCommand::EnsureCommits => {
+                catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, defaults::of_commits(), "")
             }
             BrokerCommand::SwitchOver => self.paired().switch_over(),
             BrokerCommand::CompleteDeadLetters { topic } => {

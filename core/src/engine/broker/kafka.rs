@@ -1,6 +1,7 @@
 //! Runs the commands for Kafka's topics, partitions, groups and transactions.
 
 use super::catalogue::Catalogue;
+use super::consumer_offsets;
 use crate::engine::access::Right;
 use crate::engine::budget::meter;
 use crate::engine::commit_log::CommitLog;
@@ -49,6 +50,9 @@ impl KafkaCommands<'_> {
                 })
             }
             KafkaTopicCommand::EnsureTopic => partitions.topic(topic).map(|_| Reply::Done)?,
+            KafkaTopicCommand::GetProduceRules if consumer_offsets::is_alias(partitions, topic) => {
+                return Err(consumer_offsets::read_only());
+            }
             KafkaTopicCommand::GetProduceRules => {
                 Reply::ProduceRules(Box::new(partitions.topic(topic).map(|first| first.produce_rules(cx))))
             }
@@ -61,6 +65,9 @@ impl KafkaCommands<'_> {
         place: &TopicPartition,
         command: &PartitionCommand,
     ) -> HandlerResult {
+        if consumer_offsets::is_alias(self.partitions, &place.topic) {
+            return self.run_in_commits(op, place.index, command);
+        }
         let KafkaCommands { cx, partitions, coordinator, .. } = self;
         match command {
             PartitionCommand::Append { publish: batch, options } => {
@@ -97,6 +104,22 @@ impl KafkaCommands<'_> {
                 coordinator.transaction_in(cx, partitions, &op.caller, place, *producer).or_else(NotDone::into_result)
             }
         }
+    }
+
+    /// Runs a command for `__consumer_offsets`.
+    #[cold]
+    fn run_in_commits(self, op: &Operation, index: u32, command: &PartitionCommand) -> HandlerResult {
+        let mut command = command.clone();
+        match &mut command {
+            PartitionCommand::ReadSlice { expected, .. } | PartitionCommand::Locate { expected, .. } => {
+                *expected = consumer_offsets::of_commits(*expected);
+            }
+            PartitionCommand::ListProducers | PartitionCommand::FindTransaction { .. } => {}
+            PartitionCommand::Append { .. } | PartitionCommand::DeleteRecords { .. } => {
+                return Err(consumer_offsets::read_only());
+            }
+        }
+        self.run_in_partition(op, &TopicPartition { topic: layout::KAFKA_COMMITS.into(), index }, &command)
     }
 
     pub(super) fn run_for_group(self, op: &Operation, name: &Arc<str>, command: &KafkaGroupCommand) -> HandlerResult {
@@ -186,12 +209,8 @@ pub(super) fn cluster(cx: &Context, partitions: &Partitions, op: &Operation, nam
             let sentence = format!("{} has no right for the topic {name}", op.caller.principal().name());
             return Err(RequestError::new(Code::Denied, sentence));
         }
-        let first = partitions.topic(name)?;
-        Ok(TopicView {
-            id: first.kafka_topic_id(),
-            partitions: partitions.count_for_kafka(name)?,
-            may_consume: may(Right::Consume, name),
-        })
+        let (id, partitions) = consumer_offsets::describe(partitions, name)?;
+        Ok(TopicView { id, partitions, may_consume: may(Right::Consume, name) })
     };
     let all: Vec<Arc<str>> = match names {
         Some(names) => names.to_vec(),
@@ -216,5 +235,8 @@ pub(super) fn cluster_id(partitions: &Partitions) -> u128 {
 pub(super) fn topic_names(partitions: &Partitions) -> impl Iterator<Item = &str> {
     let served = partitions.by_name().filter(|it| it.index() == 0).map(Partition::topic_name);
     let damaged = partitions.quarantined().keys().map(|name| &name[..]);
-    served.chain(damaged.filter(|name| partitions.topics().topic_of(name) == *name))
+    let own = served.chain(damaged.filter(|name| partitions.topics().topic_of(name) == *name));
+    let has_alias = consumer_offsets::is_alias(partitions, layout::CONSUMER_OFFSETS);
+    let alias = partitions.named(layout::KAFKA_COMMITS).filter(|_| has_alias).map(|_| layout::CONSUMER_OFFSETS);
+    own.filter(move |name| !has_alias || *name != layout::CONSUMER_OFFSETS).chain(alias)
 }

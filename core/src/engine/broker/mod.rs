@@ -9,6 +9,7 @@
 mod budget;
 mod capacity;
 mod catalogue;
+mod consumer_offsets;
 mod dead_letters;
 mod dispatch;
 mod global;

@@ -103,8 +103,8 @@ fn topics(partitions: &Partitions) -> Topics {
         ..Topics::default()
     };
     for name in kafka::topic_names(partitions) {
-        let known = partitions.topic(name).ok().zip(partitions.count_for_kafka(name).ok());
-        let row = known.map(|(first, partitions)| TopicRow { id: first.kafka_topic_id(), partitions });
+        let known = super::consumer_offsets::describe(partitions, name).ok();
+        let row = known.map(|(id, partitions)| TopicRow { id, partitions });
         topics.rows.insert(name.into(), row);
     }
     topics

@@ -47,6 +47,8 @@ pub(crate) const STAGED_LIST: &str = "topics/.staged.tmp";
 pub const COMMIT_LOG: &str = ".commit";
 /// The topic in which the offsets are stored that Kafka's groups commit.
 pub const KAFKA_COMMITS: &str = "__kafka_commits";
+/// The name under which Kafka's clients read those offsets in Kafka's format. It has no folder.
+pub(crate) const CONSUMER_OFFSETS: &str = "__consumer_offsets";
 /// The directory with a file for each copy that does not count until the operator accepts it.
 pub(crate) const HELD: &str = "held";
 /// In an object store: the sign of life of the broker that uses it.

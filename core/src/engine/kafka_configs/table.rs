@@ -10,6 +10,7 @@ pub(super) const MAX_COMPACTION_LAG: &str = "max.compaction.lag.ms";
 pub(super) const MAX_DECOMPRESSED_BYTES: &str = "max.decompressed.message.bytes";
 pub(super) const MAX_MESSAGE_BYTES: &str = "max.message.bytes";
 pub(super) const MIN_COMPACTION_LAG: &str = "min.compaction.lag.ms";
+pub(crate) const MIN_INSYNC_REPLICAS: &str = "min.insync.replicas";
 pub(super) const TIMESTAMP_AFTER_MAX: &str = "message.timestamp.after.max.ms";
 pub(super) const TIMESTAMP_BEFORE_MAX: &str = "message.timestamp.before.max.ms";
 pub(super) const COMPRESSION_TYPE: &str = "compression.type";
@@ -53,7 +54,7 @@ pub(super) static CONFIGS: &[Definition] = &[
     stored(TIMESTAMP_TYPE, Values::Word(&["CreateTime", LOG_APPEND_TIME]), "CreateTime"),
     stored("min.cleanable.dirty.ratio", Values::Ratio, "0.5"),
     mapped(MIN_COMPACTION_LAG, long(0), Setting::CompactLagMs, Mapping::Number),
-    stored("min.insync.replicas", int(1), "1"),
+    stored(MIN_INSYNC_REPLICAS, int(1), "1"),
     stored("preallocate", Values::Boolean, "false"),
     stored("remote.copy.lag.bytes", long(-1), "-1"),
     stored("remote.copy.lag.ms", long(-1), "0"),

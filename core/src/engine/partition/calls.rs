@@ -112,6 +112,7 @@ impl Partition {
             reply_bytes_max,
             delivered: self.commits.delivered.clone(),
             uses_append_time: rules.uses_append_time,
+            has_commits: self.name() == crate::engine::format::layout::KAFKA_COMMITS,
         };
         if offset >= limit || bytes_max == 0 {
             return Ok(Outcome::Done(Reply::Slice(Box::new(slice))));

@@ -239,6 +239,7 @@ pub(crate) enum Reply {
 
     // ---- Kafka's groups ----
     KafkaGroups(Vec<GroupView>),
+    BrokerConfigs(Vec<crate::engine::kafka_configs::BrokerConfig>),
     KafkaGroup(Box<GroupView>),
     MemberIdRequired(String),
     Assignment(Box<SyncResult>),

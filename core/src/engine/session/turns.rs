@@ -187,6 +187,7 @@ impl Turn {
             Request::Broker { command } => matches!(
                 command,
                 BrokerCommand::DescribeCluster { .. }
+                    | BrokerCommand::DescribeBroker
                     | BrokerCommand::CompleteDeadLetters { .. }
                     | BrokerCommand::NewProducerId
                     | BrokerCommand::Topics

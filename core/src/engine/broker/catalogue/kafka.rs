@@ -2,7 +2,7 @@
 
 use super::growth::lacks_partition;
 use super::{CREATION_BYTES, Catalogue, settings_of_new};
-use crate::engine::broker::capacity;
+use crate::engine::broker::{capacity, consumer_offsets};
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
@@ -31,8 +31,13 @@ impl Catalogue {
         command: &ConfigCommand,
     ) -> HandlerResult {
         cx.io.spend(CONFIGS_WORK);
+        let is_alias = consumer_offsets::is_alias(partitions, name);
         match command {
-            ConfigCommand::DescribeConfigs => Ok(described(cx, name, &partitions.topic(name)?.config())),
+            ConfigCommand::DescribeConfigs => {
+                let name = if is_alias { layout::KAFKA_COMMITS } else { name };
+                Ok(described(cx, name, &partitions.topic(name)?.config()))
+            }
+            _ if is_alias => Err(consumer_offsets::read_only()),
             _ if name == layout::KAFKA_COMMITS => Err(only_for_commits()),
             ConfigCommand::CreateWithConfigs { count, change, dry_run } => {
                 let mut config = config_of_new(cx, name, *count, change).map_err(RequestError::invalid_config)?;

@@ -163,6 +163,8 @@ pub(crate) struct Slice {
     pub(crate) delivered: DeliveryCounter,
     /// The topic has `message.timestamp.type=LogAppendTime`.
     pub(crate) uses_append_time: bool,
+    /// It is from the log of commits.
+    pub(crate) has_commits: bool,
 }
 
 impl Slice {

@@ -1,7 +1,7 @@
 //! What several responses say about the cluster, which is one broker, or a pair.
 
 use super::prelude::*;
-use crate::engine::protocol::{Cluster, Node};
+use crate::engine::protocol::{Cluster, Node, TopicView};
 use alloc::format;
 
 /// Where clients reach the broker.
@@ -33,4 +33,13 @@ impl Endpoint<'_> {
 
 pub(super) fn cluster_id(cluster: &Cluster) -> String {
     format!("{:032x}", cluster.id)
+}
+
+/// Fails unless the topic is there, and has this partition.
+pub(super) fn check_partition(topic: &Outcome<TopicView>, index: i32) -> Outcome {
+    let count = topic.as_ref().map_err(Failure::clone)?.partitions;
+    match u32::try_from(index) {
+        Ok(index) if index < count => Ok(()),
+        _ => Err(Failure::new(UNKNOWN_TOPIC_OR_PARTITION, format!("there is no partition {index}"))),
+    }
 }

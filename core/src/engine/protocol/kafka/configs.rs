@@ -37,7 +37,7 @@ pub(super) async fn of_topic(exchange: &Exchange, name: &str) -> Outcome<Vec<Des
 pub(super) fn unknown_resource() -> Failure {
     Failure::new(
         INVALID_REQUEST,
-        "only topics and groups have configs here; plimsoll config show lists the settings of the broker",
+        "only topics, groups and the broker have configs here; plimsoll config show lists the settings of the broker",
     )
 }
 
@@ -69,6 +69,14 @@ pub(super) async fn alter(exchange: &Exchange, resource: ResourceChange<'_>, val
     if resource.resource_type == GROUP {
         let edits = edits_of(exchange, resource.alterations).await?;
         return group_configs::alter(exchange, resource.name, edits, resource.replaces_all, validate_only).await;
+    }
+    if resource.resource_type == BROKER {
+        // No config of the broker was set in this way, so there is none to delete. Tools remove throttles so.
+        if resource.alterations.iter().all(|alteration| alteration.operation == DELETE) {
+            return Ok(());
+        }
+        let advice = "change the setting where the broker starts, and send it SIGHUP; see plimsoll config show";
+        return Err(Failure::new(INVALID_REQUEST, format!("clients can't change the configs of the broker; {advice}")));
     }
     if resource.resource_type != TOPIC {
         return Err(unknown_resource());

@@ -132,6 +132,16 @@ macro_rules! decode_numbers {
 // A UUID is a `u128`.
 decode_numbers!(i8, i16, i32, i64, u128);
 
+/// The bits of a `float64`. The broker never uses its value.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(in crate::engine::protocol) struct Float64(pub(super) i64);
+
+impl Decode for Float64 {
+    fn decode(reader: &mut Reader) -> Option<Self> {
+        reader.read().map(Float64)
+    }
+}
+
 impl Decode for bool {
     fn decode(reader: &mut Reader) -> Option<Self> {
         Some(reader.read::<i8>()? != 0)

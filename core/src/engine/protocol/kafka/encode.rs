@@ -196,7 +196,13 @@ macro_rules! encode_numbers {
 }
 
 // A UUID is a `u128`.
-encode_numbers!(i8, i16, i32, i64, u128);
+encode_numbers!(i8, i16, u16, i32, i64, u128);
+
+impl Encode for super::decode::Float64 {
+    fn encode(&self, writer: &mut Writer) {
+        self.0.encode(writer);
+    }
+}
 
 impl Encode for bool {
     fn encode(&self, writer: &mut Writer) {

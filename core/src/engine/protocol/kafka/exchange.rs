@@ -82,6 +82,7 @@ pub(super) struct Connection {
     pub(super) redirected: BTreeMap<(TopicPartition, u64), u32>,
     /// Its client has said so in ApiVersions.
     pub(super) is_librdkafka: bool,
+    pub(super) is_java: bool,
     pub(super) suspect: Option<SuspectedProducer>,
     /// No further request is run.
     pub(super) is_ended: bool,

@@ -10,6 +10,7 @@ mod authorized;
 mod cluster;
 mod commits;
 mod configs;
+mod consumer_offsets;
 mod dead_letters;
 mod decode;
 mod descriptions;

@@ -1,6 +1,6 @@
 //! Fills any request or response with drawn values, for `requests/tests.rs`.
 
-use super::decode::SharedBytes;
+use super::decode::{Float64, SharedBytes};
 use super::encode::{Encode, InPlace, Streamed, Writer};
 use alloc::boxed::Box;
 use alloc::format;
@@ -118,8 +118,16 @@ sample_scalars! {
     bool: |random| random & 1 == 1,
     i8: |random| random as i8,
     i16: |random| random as i16,
+    u16: |random| random as u16,
     i32: |random| random as i32,
     i64: |random| random as i64,
+}
+
+impl Sample for Float64 {
+    fn sample(sampler: &mut Sampler) -> Self {
+        sampler.note("1.5");
+        Float64(0x3ff8 << 48)
+    }
 }
 
 impl Sample for u128 {

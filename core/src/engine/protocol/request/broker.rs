@@ -5,6 +5,7 @@
 use super::table::commands;
 use crate::engine::access::Right::{Manage, Observe};
 use crate::engine::format::features::FrameFeatures;
+use crate::engine::kafka_configs::BrokerConfig;
 use crate::engine::protocol::{
     Awaited, Cluster, GroupView, Level, Messages, ReadFrom, Reply, TopicRef, TopicStatus, TransactionPage, Watcher,
 };
@@ -49,6 +50,13 @@ commands! {
     /// Describes the broker, and the topics with these escaped names, or all.
     DescribeCluster { topics: Option<Vec<Arc<str>>> }
         verb "TOPICS", needs None, returns Cluster { Reply::Cluster(cluster) => *cluster };
+
+    /// The broker's settings, in Kafka's terms.
+    DescribeBroker
+        verb "TOPICS", needs None, returns Vec<BrokerConfig> { Reply::BrokerConfigs(configs) => configs };
+
+    /// Creates the log of commits if it is missing, so that a client can wait for the first commit.
+    EnsureCommits verb "TOPICS", needs None;
 
     /// Creates the missing logs of a topic such as `orders.dead`, or of all such topics, if it has any log.
     CompleteDeadLetters { topic: Option<Arc<str>> } verb "TOPICS", needs None;

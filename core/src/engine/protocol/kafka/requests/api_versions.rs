@@ -6,6 +6,10 @@ use crate::engine::protocol::kafka::prelude::*;
 pub(super) const API: Api =
     Api { key: 18, versions: 0..=4, flexible_from: Some(3), handle: |exchange| Box::pin(handle(exchange)) };
 
+/// The features of Kafka's that tools ask for, all at level 1. At a higher level of `transaction.version`, producers
+/// would expect a new epoch for each transaction.
+const FEATURES: [&str; 3] = ["group.version", "share.version", "transaction.version"];
+
 request! {
     struct ApiVersionsRequest {
         client_software_name: String [3..],
@@ -18,6 +22,23 @@ response! {
         error_code: i16,
         api_keys: &'a [ApiVersion],
         throttle_time_ms: i32 [1..],
+        supported_features: &'a [SupportedFeature<'a>] [3.., tag 0],
+        finalized_features_epoch: i64 [3.., tag 1] = -1,
+        finalized_features: &'a [FinalizedFeature<'a>] [3.., tag 2],
+    }
+
+    #[derive(PartialEq)]
+    struct SupportedFeature<'a> {
+        name: &'a str,
+        min_version: i16,
+        max_version: i16,
+    }
+
+    #[derive(PartialEq)]
+    struct FinalizedFeature<'a> {
+        name: &'a str,
+        max_version_level: i16,
+        min_version_level: i16,
     }
 
     struct ApiVersion {
@@ -35,11 +56,19 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         let connection = &mut *exchange.connection.borrow_mut();
         (connection.is_librdkafka, connection.suspect) = (true, Some(SuspectedProducer::Unnamed));
     }
+    exchange.connection.borrow_mut().is_java = name == "apache-kafka-java";
     let mut api_keys = Vec::new();
     for Api { key, versions, .. } in exchange.apis {
         api_keys.push(ApiVersion { api_key: *key, min_version: *versions.start(), max_version: *versions.end() });
     }
     let error_code = if exchange.version < 0 { UNSUPPORTED_VERSION } else { 0 };
-    exchange.response.write(&ApiVersionsResponse { error_code, api_keys: &api_keys, ..Default::default() });
+    exchange.response.write(&ApiVersionsResponse {
+        error_code,
+        api_keys: &api_keys,
+        supported_features: &FEATURES.map(|name| SupportedFeature { name, min_version: 1, max_version: 1 }),
+        finalized_features_epoch: 0,
+        finalized_features: &FEATURES.map(|name| FinalizedFeature { name, max_version_level: 1, min_version_level: 1 }),
+        ..Default::default()
+    });
     Some(())
 }

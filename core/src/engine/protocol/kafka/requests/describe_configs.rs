@@ -1,6 +1,9 @@
-//! DescribeConfigs reads the configs of topics and groups, and a few of the broker.
+//! DescribeConfigs reads the configs of topics and groups, and the common ones of the broker.
 
-use crate::engine::kafka_configs::{DescribedConfig, GroupConfig, GroupValues, Values};
+use crate::engine::kafka_configs::{
+    BrokerConfig, DescribedConfig, GroupConfig, GroupValues, MIN_INSYNC_REPLICAS, Values,
+};
+use crate::engine::protocol::command;
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::{configs, group_configs};
 use crate::engine::settings::Origin;
@@ -71,18 +74,20 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     exchange
         .response
         .write(&DescribeConfigsResponse { results: Streamed::new(request.resources.len()), ..Default::default() });
+    // `kafka-topics.sh` asks in this way, and reports a topic that has fewer replicas than `min.insync.replicas`.
+    let compares_replicas = exchange.connection.borrow().is_java && !request.include_synonyms;
     for ResourceRequest { resource_type, resource_name, configuration_keys: keys } in request.resources {
         exchange.next_entry().await;
         let mut described = match resource_type {
             configs::TOPIC => {
-                configs::of_topic(exchange, &resource_name).await.map(|all| all.into_iter().map(of_topic).collect())
+                let all = configs::of_topic(exchange, &resource_name).await;
+                all.map(|all| all.into_iter().map(|config| of_topic(config, compares_replicas)).collect())
             }
             configs::GROUP => group_configs::own_values(exchange, &resource_name).await.map(of_group),
-            // Tools look for these before they offer to do something.
-            configs::BROKER => Ok(Vec::from([
-                of_broker("default.replication.factor", INT, "1"),
-                of_broker("delete.topic.enable", BOOLEAN, "true"),
-            ])),
+            configs::BROKER => {
+                let all = exchange.command(command::DescribeBroker {}).await;
+                all.map(|all| all.into_iter().map(of_broker).collect())
+            }
             _ => Err(configs::unknown_resource()),
         };
         if let Ok(entries) = &mut described {
@@ -124,16 +129,23 @@ struct Entry {
     values: Vec<(String, Origin)>,
 }
 
-fn of_topic(config: DescribedConfig) -> Entry {
-    let config_type = match config.definition.values {
+/// `compares_replicas`: its client gets the `min.insync.replicas` that takes effect, and not the one that was set.
+fn of_topic(mut config: DescribedConfig, compares_replicas: bool) -> Entry {
+    if compares_replicas && config.definition.name == MIN_INSYNC_REPLICAS {
+        config.values[0].0 = "1".into();
+    }
+    Entry { name: config.definition.name, config_type: type_of(config.definition.values), values: config.values }
+}
+
+fn type_of(values: Values) -> i8 {
+    match values {
         Values::Boolean => BOOLEAN,
         Values::Word(_) | Values::Version => STRING,
         Values::Int { .. } | Values::GzipLevel => INT,
         Values::Long { .. } => LONG,
         Values::Ratio => DOUBLE,
         Values::Policies | Values::Replicas => LIST,
-    };
-    Entry { name: config.definition.name, config_type, values: config.values }
+    }
 }
 
 fn of_group(mut own_values: BTreeMap<String, String>) -> Vec<Entry> {
@@ -151,6 +163,6 @@ fn of_group(mut own_values: BTreeMap<String, String>) -> Vec<Entry> {
     entries
 }
 
-fn of_broker(name: &'static str, config_type: i8, value: &str) -> Entry {
-    Entry { name, config_type, values: Vec::from([(value.into(), Origin::Default)]) }
+fn of_broker(BrokerConfig { name, values, value, origin }: BrokerConfig) -> Entry {
+    Entry { name, config_type: type_of(values), values: Vec::from([(value, origin)]) }
 }

@@ -8,13 +8,22 @@ use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::transactions::isolation;
 
 pub(super) const API: Api =
-    Api { key: 2, versions: 1..=7, flexible_from: Some(6), handle: |exchange| Box::pin(handle(exchange)) };
+    Api { key: 2, versions: 1..=11, flexible_from: Some(6), handle: |exchange| Box::pin(handle(exchange)) };
+
+/// The times that stand for a place.
+const END: i64 = -1;
+const START: i64 = -2;
+const LATEST_TIME: i64 = -3;
+const LOCAL_START: i64 = -4;
+const LAST_TIERED: i64 = -5;
+const FIRST_TO_UPLOAD: i64 = -6;
 
 request! {
     struct ListOffsetsRequest {
         replica_id: i32,
         isolation_level: i8 [2..],
         topics: Vec<TopicRequest>,
+        timeout_ms: i32 [10..],
     }
 
     struct TopicRequest {
@@ -60,13 +69,17 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         for &PartitionRequest { partition_index, current_leader_epoch, timestamp } in partitions {
             exchange.next_entry().await;
             let query = match timestamp {
-                -1 => OffsetQuery::End,
-                -2 => OffsetQuery::Start,
-                -3 => OffsetQuery::Latest,
+                END => OffsetQuery::End,
+                START | LOCAL_START | LAST_TIERED | FIRST_TO_UPLOAD => OffsetQuery::Start,
+                LATEST_TIME => OffsetQuery::Latest,
                 time_ms => OffsetQuery::Time(time_ms),
             };
-            let located =
+            let mut located =
                 locate(exchange, place(&escaped, partition_index), current_leader_epoch, query, isolation).await;
+            // There is no tiered storage.
+            if [LAST_TIERED, FIRST_TO_UPLOAD].contains(&timestamp) {
+                (located.offset, located.leader_epoch) = (-1, -1);
+            }
             exchange.response.write(&PartitionResponse {
                 partition_index,
                 error_code: located.error_code,

@@ -115,7 +115,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             error_code: view.error_code(),
             name: (exchange.version < 12 || unknown_id == 0).then_some(&name),
             topic_id,
-            is_internal: name == layout::KAFKA_COMMITS,
+            is_internal: [layout::KAFKA_COMMITS, layout::CONSUMER_OFFSETS].contains(&&*name),
             partitions: Streamed::new(partitions as usize),
             topic_authorized_operations,
         });
@@ -156,6 +156,10 @@ async fn find_all(exchange: &Exchange, wanted: Vec<TopicRequest>, creates: bool)
 async fn find_or_create(exchange: &Exchange, name: &str, creates: bool) -> Outcome<TopicView> {
     dead_letters::complete(exchange, name).await;
     let found = match exchange.topic(name).await {
+        // Kafka has it as soon as any client has looked for a coordinator, so clients don't ask for its creation.
+        Err(failure) if failure.code == UNKNOWN_TOPIC_OR_PARTITION && name == layout::CONSUMER_OFFSETS => {
+            exchange.command(command::EnsureCommits {}).await.and(exchange.topic(name).await)
+        }
         Err(failure) if creates && failure.code == UNKNOWN_TOPIC_OR_PARTITION && name != layout::KAFKA_COMMITS => {
             match exchange.command(command::EnsureTopic { topic: new_topic(name)? }).await {
                 // It goes on asking until somebody else has created the topic.

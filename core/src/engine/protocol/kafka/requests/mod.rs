@@ -2,7 +2,9 @@
 
 mod add_offsets_to_txn;
 mod add_partitions_to_txn;
+mod alter_client_quotas;
 mod alter_configs;
+mod alter_partition_reassignments;
 mod alter_share_group_offsets;
 mod api_versions;
 mod consumer_group_describe;
@@ -14,13 +16,16 @@ mod delete_records;
 mod delete_share_group_offsets;
 mod delete_topics;
 mod describe_acls;
+mod describe_client_quotas;
 mod describe_cluster;
 mod describe_configs;
 mod describe_groups;
 mod describe_log_dirs;
 mod describe_producers;
+mod describe_quorum;
 mod describe_share_group_offsets;
 mod describe_transactions;
+mod elect_leaders;
 mod end_txn;
 mod fetch;
 mod find_coordinator;
@@ -32,6 +37,7 @@ mod leave_group;
 mod list_config_resources;
 mod list_groups;
 mod list_offsets;
+mod list_partition_reassignments;
 mod list_transactions;
 mod metadata;
 mod offset_commit;
@@ -91,8 +97,14 @@ pub(super) static APIS: &[Api] = &[
     sasl_authenticate::API,
     create_partitions::API,
     delete_groups::API,
+    elect_leaders::API,
     incremental_alter_configs::API,
+    alter_partition_reassignments::API,
+    list_partition_reassignments::API,
     offset_delete::API,
+    describe_client_quotas::API,
+    alter_client_quotas::API,
+    describe_quorum::API,
     describe_cluster::API,
     describe_producers::API,
     describe_transactions::API,
@@ -149,10 +161,12 @@ pub(super) fn redirection(key: i16) -> Redirection {
         incremental_alter_configs::API,
         describe_log_dirs::API,
     ];
+    const FOR_CONTROLLER: [Api; 4] =
+        [create_topics::API, delete_topics::API, create_partitions::API, alter_partition_reassignments::API];
     let is_among = |apis: &[Api]| apis.iter().any(|api| api.key == key);
     if is_among(&FOR_COORDINATOR) {
         Redirection::Code(NOT_COORDINATOR)
-    } else if is_among(&[create_topics::API, delete_topics::API, create_partitions::API]) {
+    } else if is_among(&FOR_CONTROLLER) {
         Redirection::Code(NOT_CONTROLLER)
     } else if is_among(&WITHOUT_CODE) {
         Redirection::NoResponse

@@ -25,8 +25,8 @@ use kafka_protocol::protocol::{Decodable, Request};
 
 const SEEDS: u64 = 16;
 /// The judge lacks the last version of these requests, and the fields that it adds. The simulator's client has them.
-const NEWER_THAN_JUDGE: [i16; 3] =
-    [share_fetch::API.key, share_acknowledge::API.key, describe_share_group_offsets::API.key];
+const NEWER_THAN_JUDGE: [i16; 4] =
+    [list_offsets::API.key, share_fetch::API.key, share_acknowledge::API.key, describe_share_group_offsets::API.key];
 const NEWER_FIELDS: [&str; 4] = [".share_acquire_mode", ".is_renew_ack", ".acquisition_lock_timeout_ms", ".lag"];
 
 #[test]
@@ -70,6 +70,12 @@ fn kafka_protocol_agrees_with_every_version_of_every_message() {
         create_partitions: CreatePartitionsRequest, CreatePartitionsResponse;
         delete_groups: DeleteGroupsRequest, DeleteGroupsResponse;
         incremental_alter_configs: IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse;
+        elect_leaders: ElectLeadersRequest, ElectLeadersResponse;
+        alter_partition_reassignments: AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse;
+        list_partition_reassignments: ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse;
+        describe_client_quotas: DescribeClientQuotasRequest, DescribeClientQuotasResponse;
+        alter_client_quotas: AlterClientQuotasRequest, AlterClientQuotasResponse;
+        describe_quorum: DescribeQuorumRequest, DescribeQuorumResponse;
         offset_delete: OffsetDeleteRequest, OffsetDeleteResponse;
         describe_cluster: DescribeClusterRequest, DescribeClusterResponse;
         describe_producers: DescribeProducersRequest, DescribeProducersResponse;

@@ -1,6 +1,8 @@
 //! What a fetch asks of the broker: the names of topics, which partitions have changed, and their records.
 
 use super::messages::TOPIC_IDS_FROM;
+use crate::engine::format::layout;
+use crate::engine::protocol::kafka::consumer_offsets;
 use crate::engine::protocol::kafka::exchange::{place, topic};
 use crate::engine::protocol::kafka::fetch_set::{FetchSet, Marks, Slot};
 use crate::engine::protocol::kafka::prelude::*;
@@ -68,7 +70,10 @@ pub(super) async fn slice(
     if [UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION].contains(&result.error_code()) {
         exchange.connection.borrow_mut().has_outdated_topics = true;
     }
-    let slice = result?;
+    let mut slice = result?;
+    if slice.has_commits && name.is_ok_and(|name| &*name == layout::CONSUMER_OFFSETS) {
+        consumer_offsets::translate(exchange, &mut slice, offset).await?;
+    }
     let marks = Marks {
         log_start: slice.start,
         last_stable: slice.stable.max(slice.start),

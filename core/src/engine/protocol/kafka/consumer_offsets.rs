@@ -1,0 +1,95 @@
+//! The records of `__consumer_offsets`, which lag monitors read. Each is derived from a commit when it is fetched.
+//!
+//! A key has version 1 of Kafka's `OffsetCommitKey`, and a value version 3 of its `OffsetCommitValue`. The other
+//! messages in the log of commits are left out, as if compaction had removed them.
+
+use super::prelude::*;
+use crate::engine::budget::meter;
+use crate::engine::format::frame::{self, Salt};
+use crate::engine::format::group_commit::{self, GroupCommit};
+use crate::engine::format::message::{Batch, Head, Nulls};
+use crate::engine::format::names;
+use crate::engine::protocol::{Item, Messages, Slice, command};
+use alloc::collections::BTreeMap;
+use alloc::sync::Arc;
+use bytes::{BufMut, Bytes};
+
+const KEY_VERSION: i16 = 1;
+const VALUE_VERSION: i16 = 3;
+
+/// A commit for a partition, or its deletion.
+struct Stored {
+    offset: u64,
+    time_ms: i64,
+    partition: u32,
+    commit: GroupCommit,
+}
+
+/// Replaces the messages of a slice of the log of commits, which was read `from` this offset. The client gets only the
+/// commits whose group and topic it may see.
+pub(super) async fn translate(exchange: &Exchange, slice: &mut Slice, from: u64) -> Outcome {
+    let (mut commits, read_bytes) = (Vec::new(), slice.messages.stored_bytes());
+    core::mem::take(&mut slice.messages).for_each(|item| {
+        if let Item::Message { offset, message, .. } = item
+            && let Some(commit) = GroupCommit::parse(&message)
+            && let Some(partition) = commit.key.partition
+        {
+            commits.push(Stored { offset, time_ms: message.timestamp_ms, partition, commit });
+        }
+    });
+    exchange.client.set_memory_usage(exchange.memory() + 2 * read_bytes + size_of_val(&commits[..]));
+    exchange.client.pause(meter::bytes(read_bytes)).await;
+    let (mut visible, mut messages) = (BTreeMap::new(), Messages::default());
+    for stored in commits {
+        exchange.next_entry().await;
+        let key = &stored.commit.key;
+        if may_see(exchange, &mut visible, group_commit::shown_name(&key.group).into()).await?
+            && may_see(exchange, &mut visible, key.topic.clone()).await?
+        {
+            messages.push_frames(frame_of(&stored), stored.offset..stored.offset + 1);
+        }
+    }
+    if messages.is_empty() && slice.next > from {
+        messages.push_gap(from..slice.next);
+    }
+    slice.messages = messages;
+    slice.unfiltered_bytes = read_bytes as u64;
+    Ok(())
+}
+
+/// `known` has the answers so far, by escaped name.
+async fn may_see(exchange: &Exchange, known: &mut BTreeMap<Arc<str>, bool>, name: Arc<str>) -> Outcome<bool> {
+    if let Some(answer) = known.get(&name) {
+        return Ok(*answer);
+    }
+    let answer = exchange.command(command::ListRights { topic: name.clone() }).await?.observe;
+    known.insert(name, answer);
+    Ok(answer)
+}
+
+fn frame_of(Stored { offset, time_ms, partition, commit }: &Stored) -> Bytes {
+    let (mut key, mut value) = (Vec::new(), Vec::new());
+    key.put_i16(KEY_VERSION);
+    put_string(&mut key, commit.key.group.as_bytes());
+    put_string(&mut key, names::unescape(&commit.key.topic).as_bytes());
+    key.put_u32(*partition);
+    if let Some(committed) = &commit.value {
+        value.put_i16(VALUE_VERSION);
+        value.put_i64(committed.offset);
+        // A commit does not keep its leader epoch.
+        value.put_i32(-1);
+        put_string(&mut value, &committed.metadata);
+        value.put_i64(*time_ms);
+    }
+    let (head, nulls) = (Head { key: Some(&key), ..Head::default() }, Nulls { value: value.is_empty(), ..Nulls::NONE });
+    let (mut batch, mut frame) = (Batch::default(), Vec::new());
+    batch.push_with_nulls(&head, &nulls, value.len(), |out| out.extend_from_slice(&value));
+    let (kind_byte, body) = batch.single();
+    frame::encode(&mut frame, Salt(0), *offset, *offset, kind_byte, *time_ms, |out| out.extend_from_slice(body));
+    frame.into()
+}
+
+fn put_string(out: &mut Vec<u8>, text: &[u8]) {
+    out.put_i16(text.len() as i16);
+    out.extend_from_slice(text);
+}

@@ -1,0 +1,126 @@
+"""Everyday calls of Kafka's shell tools, one by one, here and against a real Kafka."""
+
+from __future__ import annotations
+
+import json
+import re
+import subprocess
+from pathlib import Path
+from typing import NamedTuple
+
+import kafka_servers
+import packages
+from harness import Broker
+from tools import CLASSES
+
+
+class Call(NamedTuple):
+    command: str
+    # What it prints, as a regular expression, and its exit status.
+    prints: str = ""
+    status: int = 0
+
+
+class Differs(NamedTuple):
+    """A call that ends otherwise than with Kafka."""
+
+    reason: str
+    here: Call
+
+
+NO_ACLS = "users and rights are only in the file of users"
+NO_CHANGE = "the broker has no quotas, and takes its settings from where it is started"
+PLAN = "--reassignment-json-file"
+FORMATTER = "org.apache.kafka.tools.consumer.OffsetsMessageFormatter"
+
+# Later calls rely on earlier ones.
+CALLS: list[Call | Differs] = [
+    Call("topics --create --topic t --partitions 2 --replication-factor 1 --config min.insync.replicas=2", "Created"),
+    Call("topics --describe --topic t", r"PartitionCount: 2\s+ReplicationFactor: 1"),
+    Call("topics --describe --under-replicated-partitions", r"\A\Z"),
+    Call("topics --describe --unavailable-partitions", r"\A\Z"),
+    Differs(
+        "Kafka lists the topic, although it takes acks=all",
+        Call("topics --describe --under-min-isr-partitions", r"\A\Z"),
+    ),
+    Call("configs --describe --topic t", "min.insync.replicas=2"),
+    Call("console-producer --topic t"),
+    Call("console-consumer --topic t --group g --from-beginning --max-messages 1", "hello"),
+    Call("consumer-groups --describe --group g", r"g +t +0"),
+    Call("topics --list", "__consumer_offsets"),
+    Call(
+        f"console-consumer --topic __consumer_offsets --from-beginning --timeout-ms 5000 --formatter {FORMATTER}",
+        r'"group":"g","topic":"t","partition":0\}.*"offset":[01],',
+    ),
+    Call("get-offsets --topic t --time max-timestamp", r"t:[01]:0"),
+    Call("get-offsets --topic t --time earliest-local", "t:0:0\nt:1:0"),
+    Call("get-offsets --topic t --time latest-tiered", r"\A\Z"),
+    Call("get-offsets --topic t --time earliest-pending-upload", r"\A\Z"),
+    Call("delete-records --offset-json-file records.json", r"t-0\s+low_watermark: 0"),
+    Call("reassign-partitions --list", "No partition reassignments found"),
+    Call("reassign-partitions --generate --topics-to-move-json-file topics.json --broker-list 1", "Proposed"),
+    Call(f"reassign-partitions --execute {PLAN} same.json", "Successfully started"),
+    Call(f"reassign-partitions --verify {PLAN} same.json", "t-0 is completed"),
+    Call(f"reassign-partitions --cancel {PLAN} same.json", "None of the specified"),
+    Call(f"reassign-partitions --execute {PLAN} three.json", "Unknown broker id [23]", 1),
+    Call("leader-election --election-type preferred --all-topic-partitions"),
+    Call("leader-election --election-type preferred --topic t --partition 0", "Valid replica already elected"),
+    Call("leader-election --election-type unclean --topic t --partition 7", "UnknownTopicOrPartition", 1),
+    Call("configs --describe --broker 1 --all", r"(?s)auto.create.topics.enable=true.*num.partitions=1 "),
+    Call("configs --describe --broker 1", "Dynamic configs for broker 1"),
+    Call("configs --describe --entity-type brokers --entity-default"),
+    Call("configs --describe --entity-type clients", r"\A\Z"),
+    Call("configs --describe --entity-type ips", r"\A\Z"),
+    Call("features describe", r"transaction.version\s+SupportedMinVersion"),
+    Call("metadata-quorum describe --status", r"LeaderId:\s+1\n"),
+    Call("metadata-quorum describe --replication", "Leader"),
+    Call("cluster cluster-id", r"Cluster ID: \S+"),
+    Call("cluster list-endpoints", "127.0.0.1"),
+    Call("broker-api-versions", r"ListOffsets\(2\): \d to 11"),
+    Call("log-dirs --describe --topic-list t", '"partition":"t-0"'),
+    Call("groups --list", r"g +Classic"),
+    Call("transactions list", "TransactionalId"),
+    Call("client-metrics --list", r"\A\s*\Z"),
+    Call("acls --list", "SecurityDisabledException", 1),
+    Differs(NO_CHANGE, Call("configs --alter --broker 1 --add-config log.retention.ms=1000000", "config show", 1)),
+    Differs(NO_CHANGE, Call("configs --alter --client c --add-config producer_byte_rate=1000", "has no quotas", 1)),
+    Differs(NO_ACLS, Call("configs --describe --entity-type users", "DESCRIBE_USER_SCRAM_CREDENTIALS", 1)),
+    Differs(NO_ACLS, Call("configs --alter --user u --add-config SCRAM-SHA-256=[password=p]", "SCRAM_CREDENTIALS", 1)),
+    Call("topics --delete --topic t"),
+]
+
+
+def test_here() -> None:
+    run(Broker().address, [call.here if isinstance(call, Differs) else call for call in CALLS])
+
+
+def test_with_kafka() -> None:
+    with kafka_servers.kafka(Path.cwd(), packages.LIGHT, {}) as server:
+        run(f"127.0.0.1:{server.port}", [call for call in CALLS if isinstance(call, Call)])
+
+
+def run(address: str, calls: list[Call]) -> None:
+    write_files()
+    wrong = []
+    for call in calls:
+        name, *arguments = call.command.split()
+        # This tool takes the address after its verb, and some others only before it.
+        at = 1 if name == "cluster" else 0
+        arguments[at:at] = ["--bootstrap-server", address]
+        command = packages.java(CLASSES[name], *arguments)
+        ended = subprocess.run(command, input="hello\n", capture_output=True, text=True, timeout=120)
+        output = ended.stdout + (ended.stderr if call.status else "")
+        if ended.returncode != call.status or not re.search(call.prints, output):
+            wrong.append(f"$ {call.command}\nstatus {ended.returncode}\n{ended.stdout[:1500]}{ended.stderr[:1500]}")
+    assert not wrong, "\n".join(wrong)
+
+
+def write_files() -> None:
+    place = {"topic": "t", "partition": 0}
+    for name, content in {
+        "records": {"partitions": [{**place, "offset": 0}]},
+        "topics": {"topics": [{"topic": "t"}]},
+        "same": {"partitions": [{**place, "replicas": [1]}]},
+        "three": {"partitions": [{**place, "replicas": [1, 2, 3]}]},
+    }.items():
+        Path(f"{name}.json").write_text(json.dumps({"version": 1, **content}))
