@@ -664,6 +664,7 @@ mod tests {
             "https://a.example",
             "a.example:9092",
             "replicated",
+            "1.2",
         ]
         .iter()
         .find_map(|text| {

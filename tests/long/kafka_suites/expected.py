@@ -29,7 +29,6 @@ def entries(outcome: str, reason: Reason, words: str, *tests: str) -> dict[str, 
 
 FRANZ_GO = {
     **entries("FAIL", Reason.REFUSED, "OAuth", "TestOAuthAuth"),
-    **entries("FAIL", Reason.REFUSED, "__consumer_offsets", "Test848RegexBrokerResolves"),
     **entries(
         "SKIP", Reason.AS_ON_KAFKA, "the broker advertises Produce 2",
         "TestIssueProduceBrokerTooOldFailsRecords",
