@@ -48,7 +48,10 @@ var stories = map[kmsg.Key]func(){
 	kmsg.ShareGroupHeartbeat: shareMembers, kmsg.ShareGroupDescribe: shareMembers,
 	kmsg.ShareFetch: deliveries, kmsg.ShareAcknowledge: deliveries, kmsg.DescribeShareGroupOffsets: shareOffsets,
 	kmsg.AlterShareGroupOffsets: shareOffsets, kmsg.DeleteShareGroupOffsets: shareOffsets,
-	kmsg.ListConfigResources: configResources,
+	kmsg.ListConfigResources: configResources, kmsg.CreateACLs: cluster, kmsg.DeleteACLs: cluster,
+	kmsg.DescribeUserSCRAMCredentials: cluster, kmsg.AlterUserSCRAMCredentials: cluster, kmsg.ElectLeaders: cluster,
+	kmsg.AlterPartitionAssignments: cluster, kmsg.ListPartitionReassignments: cluster, kmsg.DescribeQuorum: cluster,
+	kmsg.DescribeClientQuotas: cluster, kmsg.AlterClientQuotas: cluster,
 }
 
 var secondStories = map[kmsg.Key]func(){
@@ -308,12 +311,23 @@ func metadata() {
 
 func cluster() {
 	create(name)
+	acl := F{"ResourceType": "TOPIC", "ResourceName": name, "ResourcePatternType": "LITERAL", "Principal": "User:u",
+		"Host": "*", "Operation": "READ", "PermissionType": "ALLOW"}
+	quota := F{"Entity": []F{{"Type": "client-id", "Name": "c"}}, "Ops": []F{{"Key": "producer_byte_rate", "Value": 1}}}
 	ask("plain", key, map[kmsg.Key]F{
 		kmsg.FindCoordinator: {"CoordinatorKey": name, "CoordinatorKeys": []string{name, "other"}},
 		kmsg.ApiVersions:     {"ClientSoftwareName": "answers", "ClientSoftwareVersion": "1"},
 		kmsg.DescribeACLs:    {"ResourceType": "ANY", "ResourcePatternType": "ANY", "Operation": "ANY", "PermissionType": "ANY"},
 		kmsg.SASLHandshake:   {"Mechanism": "PLAIN"},
 		kmsg.DescribeLogDirs: {"Topics": []F{{"Topic": name, "Partitions": []int{1}}}},
+
+		kmsg.CreateACLs:                {"Creations": []F{acl}},
+		kmsg.DeleteACLs:                {"Filters": []F{acl}},
+		kmsg.AlterUserSCRAMCredentials: {"Deletions": []F{{"Name": "u", "Mechanism": 1}}},
+		kmsg.ElectLeaders:              {"Topics": []F{{"Topic": name, "Partitions": []int{1, 2}}}},
+		kmsg.AlterPartitionAssignments: in(name, F{"Replicas": []int{1}}),
+		kmsg.DescribeQuorum:            in("__cluster_metadata", F{}),
+		kmsg.AlterClientQuotas:         {"Entries": []F{quota}, "ValidateOnly": true},
 	}[key])
 }
 

@@ -55,6 +55,8 @@ KNOWN = [
     (r".*: \+open records removed: .*\.Offset: Kafka 0, Plimsoll 3",
      "a transaction that has lost records holds no reader back"),
     (r".*: open records removed: .*: Kafka 0, Plimsoll 90", "a transaction that has lost records does not commit"),
+    (r"\w+UserSCRAMCredentials 0: .*: Kafka (0|91), Plimsoll 54", "a broker without users takes no credentials"),
+    (r"AlterClientQuotas .*: Kafka 0, Plimsoll 42", "there are no quotas"),
     # The consumer protocol and share groups.
     (r"DescribeShareGroupOffsets .: empty share group: .*\.Partitions\.1\..*: Kafka absent, .*",
      "the reset of one partition creates the work queue in all"),

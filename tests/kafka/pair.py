@@ -19,7 +19,10 @@ import time
 from collections.abc import Collection
 from pathlib import Path
 
+import acls
 import packages
+import relay
+from acl_requests import TOPIC_DENIED
 from common import free_port
 from harness import SKIPPED, Broker, equal, plimsoll, until
 
@@ -62,6 +65,7 @@ def java(program: str, libraries: Path | None = None) -> list[str]:
 def install() -> Path:
     """The downloads could take longer than a case may."""
     commands()
+    relay.program()
     return PROGRAMS
 
 
@@ -113,6 +117,53 @@ def test_tls_and_users() -> None:
     guesser.process.kill()
     follow(pair, [client(f"{library}-{mechanism}", library, mechanism, "secret")
                   for library in ("java", "confluent-kafka") for mechanism in ("PLAIN", "SCRAM-SHA-512")])
+
+
+def test_provisioned_user() -> None:
+    """The user and its rights come from Kafka's requests, so the standby knows them only from the primary."""
+    acls.add_admin()
+    pair = Pair("--users", "../users")
+    Path("password").write_text(acls.PASSWORD)
+    pair.sign_in = ["--user", "admin", "--password-file", "password"]
+
+    def change(request: str, fields: relay.Fields) -> None:
+        results = acls.signed_in(pair.primary.address, "admin").ask(request, fields)["Results"]
+        equal({result["ErrorCode"] for result in results}, {0})
+
+    def sees_topic(machine: Machine, topic: str) -> bool:
+        response = acls.signed_in(machine.address, "shop").ask("Metadata", {"Topics": [{"Topic": topic}]})
+        return response["Topics"][0]["ErrorCode"] != TOPIC_DENIED
+
+    def signs_in(machine: Machine) -> bool:
+        with contextlib.closing(relay.Connection(machine.address)) as connection:
+            return connection.sign_in("shop", acls.PASSWORD)
+
+    revoked = acls.acl("ALLOW", "shop", "READ", "TOPIC", "bills")
+    grants = [acls.acl("ALLOW", "shop", operation, resource_type, name) for name in ("java", "confluent-kafka")
+              for operation, resource_type in [("WRITE", "TOPIC"), ("READ", "TOPIC"), ("READ", "GROUP")]]
+    pair.primary.lines("CREATE @bills")
+    change("AlterUserSCRAMCredentials", {"Upsertions": [relay.credential("shop", acls.PASSWORD)]})
+    change("CreateACLs", {"Creations": [*grants, revoked]})
+    until("the user signs in at the standby", lambda: signs_in(pair.standby), 10)
+    until("the standby knows the grant", lambda: sees_topic(pair.standby, "bills"), 10)
+    change("DeleteACLs", {"Filters": [revoked]})
+    until("the standby knows the revocation", lambda: not sees_topic(pair.standby, "bills"), 10)
+
+    all_commands, clients = commands(), []
+    for library, lines in {
+        "java": f"sasl.jaas.config={acls.java_login('shop')}",
+        "confluent-kafka": f"sasl.username=shop\nsasl.password={acls.PASSWORD}",
+    }.items():
+        settings = Path(f"{library}.properties")
+        settings.write_text(f"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\n{lines}\n")
+        clients.append(Client(pair, library, all_commands[library], pair.standby.address, str(settings)))
+    follow(pair, clients)
+    for machine in (pair.primary, pair.standby):
+        equal([sees_topic(machine, topic) for topic in ("java", "bills")], [True, False])
+
+    change("AlterUserSCRAMCredentials", {"Deletions": [{"Name": "shop", "Mechanism": relay.SHA_256}]})
+    pair.kill_primary()
+    assert not signs_in(pair.primary), "a deleted credential has come back"
 
 
 def test_admin() -> None:

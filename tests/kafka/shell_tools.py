@@ -8,9 +8,10 @@ import subprocess
 from pathlib import Path
 from typing import NamedTuple
 
+import acls
 import kafka_servers
 import packages
-from harness import Broker
+from harness import Broker, plimsoll
 from tools import CLASSES
 
 
@@ -19,6 +20,8 @@ class Call(NamedTuple):
     # What it prints, as a regular expression, and its exit status.
     prints: str = ""
     status: int = 0
+    # What it prints as errors. Some tools end with the status 0 after those.
+    warns: str = ""
 
 
 class Differs(NamedTuple):
@@ -28,7 +31,7 @@ class Differs(NamedTuple):
     here: Call
 
 
-NO_ACLS = "users and rights are only in the file of users"
+NO_USERS = "a broker without --users has no sign-in, and so takes no credentials"
 NO_CHANGE = "the broker has no quotas, and takes its settings from where it is started"
 PLAN = "--reassignment-json-file"
 FORMATTER = "org.apache.kafka.tools.consumer.OffsetsMessageFormatter"
@@ -84,9 +87,51 @@ CALLS: list[Call | Differs] = [
     Call("acls --list", "SecurityDisabledException", 1),
     Differs(NO_CHANGE, Call("configs --alter --broker 1 --add-config log.retention.ms=1000000", "config show", 1)),
     Differs(NO_CHANGE, Call("configs --alter --client c --add-config producer_byte_rate=1000", "has no quotas", 1)),
-    Differs(NO_ACLS, Call("configs --describe --entity-type users", "DESCRIBE_USER_SCRAM_CREDENTIALS", 1)),
-    Differs(NO_ACLS, Call("configs --alter --user u --add-config SCRAM-SHA-256=[password=p]", "SCRAM_CREDENTIALS", 1)),
+    Differs(NO_USERS, Call("configs --describe --entity-type users", "SecurityDisabledException", 1)),
+    Differs(NO_USERS, Call("configs --alter --user u --add-config SCRAM-SHA-256=[password=p]", "SecurityDisabled", 1)),
     Call("topics --delete --topic t"),
+]
+
+# These are for a broker with users. Each call names the settings with which it signs in.
+ADMIN, SHOP = "--command-config admin.properties", "--command-config shop.properties"
+ALLOW = f"acls {ADMIN} --add --allow-principal User:shop"
+DENY = f"acls {ADMIN} --add --deny-principal User:shop"
+REMOVE = f"acls {ADMIN} --remove --force"
+PRODUCE = f"console-producer {SHOP} --sync"
+CONSUME = f"console-consumer {SHOP} --from-beginning --max-messages 1 --timeout-ms 20000"
+PASSWORDS = f"SCRAM-SHA-256=[iterations=8192,password={acls.PASSWORD}]", f"SCRAM-SHA-512=[password={acls.PASSWORD}]"
+
+PROVISIONING = [
+    Call(f"topics {ADMIN} --create --topic orders", "Created"),
+    *(Call(f"configs {ADMIN} --alter --user shop --add-config {it}", "Completed updating") for it in PASSWORDS),
+    Call(f"{PRODUCE} --topic orders", "AuthorizationException", 1),
+    Call(f"{ALLOW} --producer --idempotent --topic orders --transactional-id shop-1", "IDEMPOTENT_WRITE"),
+    Call(f"{ALLOW} --consumer --topic ord --group shop- --resource-pattern-type prefixed", "PREFIXED"),
+    Call(f"{DENY} --deny-host 127.0.0.1 --operation Read --group shop-x", "DENY"),
+]
+# These change no rights, so they can be repeated.
+AS_PROVISIONED = [
+    Call(
+        f"configs {ADMIN} --describe --entity-type users",
+        "'shop' are (?=.*SCRAM-SHA-256=iterations=8192).*SCRAM-SHA-512=iterations=4096",
+    ),
+    Call(f"acls {ADMIN} --list", r"(?s)\A(?=.*TRANSACTIONAL_ID, name=shop-1)(.*?principal=User:shop){10}(?!.*User:)"),
+    Call(f"acls {ADMIN} --list --topic orders --resource-pattern-type match", "name=ord, patternType=PREFIXED"),
+    Call(f"{PRODUCE} --topic orders"),
+    Call(f"{CONSUME} --topic orders --group shop-1 --command-property enable.auto.commit=false", "hello"),
+    Call(f"consumer-groups {SHOP} --delete --group shop-1", "GroupAuthorizationException"),
+    Call(f"{CONSUME} --topic orders --group shop-x", r"\A\Z", warns="GroupAuthorizationException"),
+    Call(f"topics {SHOP} --list", r"\Aorders\n\Z"),
+    Call(f"acls {SHOP} --list", "ClusterAuthorizationException", 1),
+]
+REVOKING = [
+    Call(f"{REMOVE} --allow-principal User:shop --producer --topic orders"),
+    Call(f"{PRODUCE} --topic orders", "TopicAuthorizationException", 1),
+    Call(f"{REMOVE} --topic orders --resource-pattern-type match"),
+    Call(f"acls {ADMIN} --list --principal User:shop", r"(?s)\A(?!.*TOPIC).*GROUP"),
+    Call(f"configs {ADMIN} --alter --user shop --delete-config SCRAM-SHA-512", "Completed updating"),
+    Call(f"configs {ADMIN} --describe --user shop", r"are SCRAM-SHA-256=iterations=8192\n"),
+    Call(f"topics {SHOP} --list", "SaslAuthenticationException", 1),
 ]
 
 
@@ -97,6 +142,25 @@ def test_here() -> None:
 def test_with_kafka() -> None:
     with kafka_servers.kafka(Path.cwd(), packages.LIGHT, {}) as server:
         run(f"127.0.0.1:{server.port}", [call for call in CALLS if isinstance(call, Call)])
+
+
+def test_users_here() -> None:
+    acls.add_admin()
+    broker = Broker("--users", "users")
+    write_sign_ins()
+    run(broker.address, PROVISIONING + AS_PROVISIONED)
+    broker.kill()
+    broker.start()
+    listed = plimsoll("user", "list", "--users", "users", "--address", "unix:data/socket")
+    assert "admin" in listed and "shop" in listed, listed
+    run(broker.address, AS_PROVISIONED + REVOKING)
+
+
+def test_users_with_kafka() -> None:
+    with acls.kafka_with_users() as (open_address, address):
+        write_sign_ins()
+        run(open_address, [Call(f"configs --alter --user admin --add-config {PASSWORDS[1]}")])
+        run(address, PROVISIONING + AS_PROVISIONED + REVOKING)
 
 
 def run(address: str, calls: list[Call]) -> None:
@@ -110,7 +174,8 @@ def run(address: str, calls: list[Call]) -> None:
         command = packages.java(CLASSES[name], *arguments)
         ended = subprocess.run(command, input="hello\n", capture_output=True, text=True, timeout=120)
         output = ended.stdout + (ended.stderr if call.status else "")
-        if ended.returncode != call.status or not re.search(call.prints, output):
+        has_printed = re.search(call.prints, output) and re.search(call.warns, ended.stderr)
+        if ended.returncode != call.status or not has_printed:
             wrong.append(f"$ {call.command}\nstatus {ended.returncode}\n{ended.stdout[:1500]}{ended.stderr[:1500]}")
     assert not wrong, "\n".join(wrong)
 
@@ -124,3 +189,9 @@ def write_files() -> None:
         "three": {"partitions": [{**place, "replicas": [1, 2, 3]}]},
     }.items():
         Path(f"{name}.json").write_text(json.dumps({"version": 1, **content}))
+
+
+def write_sign_ins() -> None:
+    settings = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-512\n"
+    for user in ("admin", "shop"):
+        Path(f"{user}.properties").write_text(f"{settings}sasl.jaas.config={acls.java_login(user)}\n")

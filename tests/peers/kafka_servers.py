@@ -19,6 +19,15 @@ from common import await_port, free_port
 
 MIB = 1 << 20
 CLIENT_SECONDS = 600
+# Kafka computes an assignment within the heartbeat, and lets a group choose short times.
+PROMPT_GROUPS = {
+    f"group.{group_type}.{setting}": value
+    for group_type in ("consumer", "share")
+    for setting, value in [
+        ("assignment.interval.ms", 0), ("assignor.offload.enable", "false"),
+        ("min.heartbeat.interval.ms", 100), ("min.session.timeout.ms", 1000),
+    ]
+}
 
 
 class Server:
