@@ -38,6 +38,8 @@ pub enum RightV2 {
     V1(Right),
     /// Use a transactional id of Kafka's. This right names ids where the others name topics.
     Transact,
+    /// Change ACLs and SCRAM credentials with Kafka's tools. This right is only for `*`.
+    Provision,
 }
 
 impl RightV2 {
@@ -48,6 +50,7 @@ impl RightV2 {
         (RightV2::V1(Right::Manage), "manage"),
         (RightV2::V1(Right::Observe), "observe"),
         (RightV2::Transact, "transact"),
+        (RightV2::Provision, "provision"),
     ];
 
     fn to_engine(self) -> engine::Right {
@@ -57,6 +60,7 @@ impl RightV2 {
             RightV2::V1(Right::Manage) => engine::Right::Manage,
             RightV2::V1(Right::Observe) => engine::Right::Observe,
             RightV2::Transact => engine::Right::Transact,
+            RightV2::Provision => engine::Right::Provision,
         }
     }
 }
@@ -95,7 +99,7 @@ mod tests {
     #[test]
     fn a_released_right_is_the_engines_right_with_the_same_word() {
         assert!(RightV2::ALL.starts_with(&Right::ALL.map(|(right, word)| (right.into(), word))));
-        for &(right, word) in RightV2::ALL {
+        for &(right, word) in RightV2::ALL.iter().filter(|(right, _)| *right != RightV2::Provision) {
             let mut rights = Rights::default();
             rights.add(right, "orders").expect("a topic");
             assert_eq!(rights.show(), [word, "=orders"].concat());

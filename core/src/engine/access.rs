@@ -30,6 +30,8 @@ pub enum Right {
     Observe,
     /// Use a transactional id of Kafka's. This right names ids where the others name topics.
     Transact,
+    /// Change ACLs and SCRAM credentials with Kafka's tools. This right is only for `*`.
+    Provision,
 }
 
 impl Right {
@@ -40,6 +42,7 @@ impl Right {
         (Right::Manage, "manage"),
         (Right::Observe, "observe"),
         (Right::Transact, "transact"),
+        (Right::Provision, "provision"),
     ];
 
     /// The rights that name topics.
@@ -98,6 +101,9 @@ impl Rights {
     /// One sentence that says what is wrong with `topics`.
     #[doc(hidden)]
     pub fn grant(&mut self, right: Right, topics: &str) -> Result<(), String> {
+        if right == Right::Provision && topics != "*" {
+            return Err("the right provision names no topics; write provision=*".into());
+        }
         self.0[right as usize].push(Topics::parse(topics)?);
         Ok(())
     }
@@ -304,9 +310,13 @@ pub(crate) fn host(peer: &str) -> &str {
 
 /// Whether a client with this address is on the broker's machine.
 pub(crate) fn is_local(peer: &str) -> bool {
-    let host = host(peer).trim_start_matches('[').trim_end_matches(']');
     // What is no address of the network is the name of a local client.
-    host.parse::<IpAddr>().map_or(true, |address| address.to_canonical().is_loopback())
+    address_of(peer).is_none_or(|address| address.is_loopback())
+}
+
+pub(crate) fn address_of(peer: &str) -> Option<IpAddr> {
+    let host = host(peer).trim_start_matches('[').trim_end_matches(']');
+    host.parse::<IpAddr>().ok().map(|address| address.to_canonical())
 }
 
 /// The end of the address of a connection over which the broker's own process reads the metrics. It gets a place when

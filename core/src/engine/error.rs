@@ -205,6 +205,8 @@ impl From<Code> for ErrorKind {
 /// count them as refusals. `protocol/kafka/failure.rs` has their numbers, and a message for those without a sentence.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum KafkaError {
+    /// ACLs and credentials need a broker with users.
+    NoUsers,
     OutOfOrder,
     OldProducerEpoch,
     /// The topic remembers too few publishes to recognise a repeat.

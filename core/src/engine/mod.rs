@@ -5,6 +5,7 @@
 //! the facade. The table in docs/architecture.md says which file takes which decision.
 
 pub mod access;
+mod acl;
 pub mod broker;
 mod budget;
 mod commit_log;

@@ -19,13 +19,24 @@ const SALT_BYTES: usize = 16;
 pub(crate) type SaltedPasswords = ([u8; 32], [u8; 64]);
 
 /// The hash function of a mechanism.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Algorithm {
     Sha256,
     Sha512,
 }
 
 impl Algorithm {
+    pub(crate) const fn mechanism(self) -> &'static str {
+        match self {
+            Algorithm::Sha256 => "SCRAM-SHA-256",
+            Algorithm::Sha512 => "SCRAM-SHA-512",
+        }
+    }
+
+    pub(crate) fn of_mechanism(name: &str) -> Option<Algorithm> {
+        [Algorithm::Sha256, Algorithm::Sha512].into_iter().find(|algorithm| algorithm.mechanism() == name)
+    }
+
     fn hash(self, message: &[u8]) -> Zeroizing<Vec<u8>> {
         Zeroizing::new(match self {
             Algorithm::Sha256 => hmac_sha256::Hash::hash(message).to_vec(),
@@ -44,7 +55,7 @@ impl Algorithm {
 /// What a client needs to compute its proof.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Challenge {
-    pub(crate) salt: [u8; SALT_BYTES],
+    pub(crate) salt: Vec<u8>,
     pub(crate) iterations: NonZeroU32,
     /// The broker's part of the nonce.
     pub(crate) nonce: u128,
@@ -102,6 +113,18 @@ impl Keys {
             server: algorithm.hmac(salted_password, b"Server Key"),
         }
     }
+
+    fn verify(&self, Proof { algorithm, auth_message, client_proof }: &Proof) -> Option<Vec<u8>> {
+        let mut client_key = algorithm.hmac(&self.stored, auth_message.as_bytes());
+        if client_proof.len() != client_key.len() {
+            return None;
+        }
+        for (byte, mask) in client_key.iter_mut().zip(client_proof) {
+            *byte ^= mask;
+        }
+        let is_right = bool::from(algorithm.hash(&client_key).ct_eq(&self.stored));
+        is_right.then(|| algorithm.hmac(&self.server, auth_message.as_bytes()).to_vec())
+    }
 }
 
 impl Verifier {
@@ -154,25 +177,70 @@ impl Verifier {
     /// `unique` must never repeat. It need not be secret, because the nonce is keyed with the seed.
     pub(crate) fn challenge(&self, unique: &[u8]) -> Challenge {
         let nonce = u128::from_be_bytes(self.seed.derive(b"nonce:", unique));
-        Challenge { salt: self.salt, iterations: self.iterations, nonce }
+        Challenge { salt: self.salt.into(), iterations: self.iterations, nonce }
     }
 
     /// If the proof is right, returns the signature with which the broker proves that it has the verifier.
     pub(crate) fn verify(&self, proof: &Proof) -> Option<Vec<u8>> {
-        let Proof { algorithm, auth_message, client_proof } = proof;
-        let keys = match algorithm {
-            Algorithm::Sha256 => &self.sha256,
-            Algorithm::Sha512 => &self.sha512,
-        };
-        let mut client_key = algorithm.hmac(&keys.stored, auth_message.as_bytes());
-        if client_proof.len() != client_key.len() {
-            return None;
+        match proof.algorithm {
+            Algorithm::Sha256 => self.sha256.verify(proof),
+            Algorithm::Sha512 => self.sha512.verify(proof),
         }
-        for (byte, mask) in client_key.iter_mut().zip(client_proof) {
-            *byte ^= mask;
+    }
+}
+
+/// What Kafka's tools store of a password, for one mechanism. It is never printed.
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct Credential {
+    pub(crate) algorithm: Algorithm,
+    pub(crate) iterations: NonZeroU32,
+    pub(crate) salt: Vec<u8>,
+    keys: Keys,
+}
+
+impl Credential {
+    /// The bounds of the iterations are Kafka's.
+    pub(crate) fn new(
+        algorithm: Algorithm,
+        iterations: i32,
+        salt: &[u8],
+        salted_password: &[u8],
+    ) -> Result<Credential, &'static str> {
+        let iterations = NonZeroU32::new(iterations as u32).filter(|count| (4096..=16384).contains(&count.get()));
+        let iterations = iterations.ok_or("the iterations must be 4096 to 16384")?;
+        if !(1..=256).contains(&salt.len()) {
+            return Err("the salt must have 1 to 256 bytes");
         }
-        let is_right = bool::from(algorithm.hash(&client_key).ct_eq(&keys.stored));
-        is_right.then(|| algorithm.hmac(&keys.server, auth_message.as_bytes()).to_vec())
+        if salted_password.len() != algorithm.hash(&[]).len() {
+            return Err("the salted password must be as long as the mechanism's hash");
+        }
+        Ok(Credential { algorithm, iterations, salt: salt.into(), keys: Keys::new(algorithm, salted_password) })
+    }
+
+    /// The iterations, and then the salt and the keys in base64, with colons between them.
+    pub(crate) fn render(&self) -> String {
+        let [salt, stored, server] =
+            [&self.salt[..], &self.keys.stored, &self.keys.server].map(|field| BASE64_STANDARD.encode(field));
+        alloc::format!("{}:{salt}:{stored}:{server}", self.iterations)
+    }
+
+    /// Reads what [`Credential::render`] writes.
+    pub(crate) fn parse(algorithm: Algorithm, text: &str) -> Option<Credential> {
+        let [iterations, salt, stored, server] = text.split(':').collect::<Vec<_>>()[..] else { return None };
+        let decode = |field| BASE64_STANDARD.decode(field).ok();
+        let keys = Keys { stored: decode(stored)?.into(), server: decode(server)?.into() };
+        Some(Credential { algorithm, iterations: iterations.parse().ok()?, salt: decode(salt)?, keys })
+    }
+
+    /// As [`Verifier::verify`].
+    pub(crate) fn verify(&self, proof: &Proof) -> Option<Vec<u8>> {
+        self.keys.verify(proof)
+    }
+}
+
+impl fmt::Debug for Credential {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Credential(…)")
     }
 }
 

@@ -31,6 +31,11 @@ pub(crate) struct Connection {
 }
 
 impl Connection {
+    /// For a command that needs the broker only on request.
+    pub(crate) fn new(address: String, security: Security) -> Connection {
+        Connection { address, connect_for: None, reply_timeout: None, security }
+    }
+
     /// Connects with the default options.
     pub(crate) fn connect(&self) -> Result<Client, Failure> {
         self.connect_with(Options::default())

@@ -26,6 +26,7 @@ mod partitions;
 mod place;
 mod positions;
 mod progress;
+mod provisioned;
 mod publish;
 mod queue;
 mod record;

@@ -317,7 +317,11 @@ fn folder_of(dir: &Path, topic: &str) -> String {
     let exists = |folder: &str| dir.join(layout::topic(folder)).exists();
     let of_name = names::folder(&names::escape(topic)).into_owned();
     // A missing partition is printed by its folder too.
-    if layout::is_topic_name(topic) && (exists(topic) || !exists(&of_name)) { topic.to_owned() } else { of_name }
+    if (layout::is_topic_name(topic) || topic == layout::KAFKA_ACCESS) && (exists(topic) || !exists(&of_name)) {
+        topic.to_owned()
+    } else {
+        of_name
+    }
 }
 
 /// What it means that records of the commit log are lost.
@@ -355,7 +359,7 @@ fn print_hurt(out: &mut impl Write, hurt: &Hurt, losses: &Losses) -> io::Result<
     let lost_count = lost.end - lost.start;
     let (lost_count, what) = match (&hurt.topic, &hurt.queue) {
         (_, Some(_)) => (lost_count, "operation"),
-        (Some(topic), _) if topic != layout::KAFKA_COMMITS => (losses.messages_in(topic, lost), "message"),
+        (Some(topic), _) if !layout::has_brokers_state(topic) => (losses.messages_in(topic, lost), "message"),
         _ => (lost_count, "record"),
     };
     if !lost.is_empty() {

@@ -1,7 +1,9 @@
 //! `plimsoll user`: writes the file of users.
 
-use super::connection::topic_name;
+use super::connection::{self, Connection, Security, topic_name};
+use super::escape;
 use super::failure::{Failure, complain, exit_code, output};
+use super::provisioned;
 use super::table::Table;
 use crate::escape::readable_names;
 use crate::owner::{Owner, keep_access};
@@ -32,7 +34,7 @@ Examples:
   plimsoll user grant shop --users users --consume refunds
   plimsoll user revoke shop --users users --publish 'bills.*'
   plimsoll user password shop --users users
-  plimsoll user list --users users
+  plimsoll user list --users users --address unix:data/socket
   plimsoll user remove shop --users users")]
 pub(crate) struct Args {
     #[command(subcommand)]
@@ -51,7 +53,7 @@ enum Verb {
     Password(PasswordArgs),
     /// Remove a user
     Remove(RemoveArgs),
-    /// List the users and their rights
+    /// List the users and their rights. With --address, also those that Kafka's tools have made, with their ACLs
     List(ListArgs),
 }
 
@@ -102,11 +104,15 @@ struct RightFlags {
     /// Transactional ids that its Kafka producers may use, written like topics: billing-*
     #[arg(long, value_name = "IDS", value_delimiter = ',')]
     transact: Vec<String>,
+    /// It may change ACLs and SCRAM credentials with Kafka's tools, and so give other users any access
+    #[arg(long)]
+    provision: bool,
 }
 
 impl RightFlags {
     fn rights(&self) -> Result<Rights, Failure> {
         let mut rights = Rights::default();
+        let provision = Vec::from_iter(self.provision.then(|| "*".to_owned()));
         // The length lets the compiler find a right that has no flag.
         let given: [(Right, _); Right::ALL.len()] = [
             (Right::Publish, &self.publish),
@@ -114,6 +120,7 @@ impl RightFlags {
             (Right::Manage, &self.manage),
             (Right::Observe, &self.observe),
             (Right::Transact, &self.transact),
+            (Right::Provision, &provision),
         ];
         for (right, topics) in given {
             topics.iter().try_for_each(|topics| rights.grant(right, topics)).map_err(Failure::Usage)?;
@@ -155,6 +162,11 @@ struct ListArgs {
     json: bool,
     #[command(flatten)]
     at: Place,
+    /// The broker that has the users of Kafka's tools: host, host:port, or unix:/path
+    #[arg(long, value_name = "ADDR", env = "PLIMSOLL_ADDRESS", value_parser = connection::address)]
+    address: Option<String>,
+    #[command(flatten)]
+    security: Security,
 }
 
 /// Adds, changes, removes or lists.
@@ -291,12 +303,18 @@ fn tell(users: &Path, name: &str, what: &str) -> Result<(), Failure> {
 
 fn list(args: &ListArgs) -> Result<(), Failure> {
     let users = parse(&args.at.users, &read(&args.at.users)?)?;
+    let connection = args.address.clone().map(|address| Connection::new(address, args.security.clone()));
+    let asked = connection.map_or(Ok(Vec::new()), |connection| Ok(connection.connect()?.kafka_users()?));
+    let of_kafka = asked.as_deref().unwrap_or_default();
     let mut out = output();
     if args.json {
-        let users = users.iter().map(
-            |user| json!({ "user": user.name, "rights": user.rights.show(), "scram": users.has_scram(&user.name) }),
-        );
-        writeln!(out, "{}", serde_json::Value::from(users.collect::<Vec<_>>()))?;
+        let mut all = Vec::new();
+        for user in users.iter() {
+            let scram = users.has_scram(&user.name);
+            all.push(json!({ "user": user.name, "rights": user.rights.show(), "scram": scram, "source": "file" }));
+        }
+        all.extend(of_kafka.iter().map(provisioned::object));
+        writeln!(out, "{}", escape::json(&serde_json::Value::from(all)))?;
     } else {
         let mut table = Table::new(&["user", "rights", "scram"]);
         for user in users.iter() {
@@ -304,8 +322,18 @@ fn list(args: &ListArgs) -> Result<(), Failure> {
             table.row([user.name.clone(), readable_names(&user.rights.show()), scram.to_owned()]);
         }
         table.print(&mut out)?;
+        provisioned::print(&mut out, of_kafka)?;
     }
-    Ok(out.flush()?)
+    out.flush()?;
+    for user in of_kafka.iter().filter(|user| users.get(&user.name).is_some()) {
+        let name = &user.name;
+        complain(
+            "user list",
+            format_args!("warning: {name} is in the file, so what Kafka's tools gave it does not hold"),
+        );
+    }
+    // The users of the file are shown even if the broker can't be asked.
+    asked.map(drop)
 }
 
 /// Asks for a new password on the terminal, or reads it from standard input.

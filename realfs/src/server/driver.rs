@@ -525,14 +525,13 @@ impl<'a> Driver<'a> {
     /// Tells the broker the name that a client's certificate proves.
     #[cold]
     fn identify(&mut self, id: ConnectionId, Names { dns, common }: Names) {
-        let users = self.broker.config().users.as_ref();
-        let is_user =
-            |name: &Option<String>| users.zip(name.as_ref()).is_some_and(|(all, name)| all.get(name).is_some());
-        let needs_common_name = !is_user(&dns) && is_user(&common);
-        if needs_common_name && !self.options.trusts_common_name {
+        let is_user = |name: &Option<String>| name.as_ref().is_some_and(|name| self.broker.has_user(name));
+        let common = common.filter(|_| !is_user(&dns));
+        if is_user(&common) && !self.options.trusts_common_name {
             self.tell_of_refusal(id, Refusal::OnlyCommonName);
         }
-        if let Some(name) = if needs_common_name && self.options.trusts_common_name { common } else { dns } {
+        // Either may name a provisioned user that the broker does not know yet.
+        for name in dns.into_iter().chain(common.filter(|_| self.options.trusts_common_name)) {
             self.tell(Event::Identified { connection: id, name });
         }
     }

@@ -2,7 +2,7 @@
 
 use super::listing::{Content, Listing};
 use super::metrics::{List, OfBroker};
-use super::{Broker, Ended, kafka, paired};
+use super::{Broker, Ended, kafka, paired, provisioning};
 use crate::engine::budget::meter;
 use crate::engine::coordinator::NotDone;
 use crate::engine::error::Code;
@@ -65,6 +65,17 @@ impl Broker {
             BrokerCommand::EnsureCommits => {
                 catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, defaults::of_commits(), "")
             }
+            BrokerCommand::CheckAcl { .. } => Ok(Outcome::Done(Reply::Done)),
+            BrokerCommand::ListOperations { resource, name } => {
+                Ok(Outcome::Done(Reply::Operations(provisioning::authorized_operations(cx, op, *resource, name))))
+            }
+            BrokerCommand::ListProvisioned => self.list_provisioned(),
+            BrokerCommand::CheckProvision { user } => {
+                provisioning::check_usable(cx)?;
+                user.iter().try_for_each(|user| provisioning::check_user(cx, user))?;
+                Ok(Outcome::Done(Reply::Done))
+            }
+            BrokerCommand::Provision { changes } => self.provision(op, changes),
             BrokerCommand::SwitchOver => self.paired().switch_over(),
             BrokerCommand::CompleteDeadLetters { topic } => {
                 Ok(catalogue.complete_dead_letters(cx, partitions, op, topic.as_deref()))
@@ -76,7 +87,7 @@ impl Broker {
             BrokerCommand::EnableFeatures { features } => maintenance.enable_features(cx, *features),
             BrokerCommand::ListKafkaGroups => coordinator.list(cx, partitions, op),
             BrokerCommand::ListTransactions { only_open, with_blockers, after } => coordinator
-                .list_transactions(cx, partitions, &op.caller, *only_open, *with_blockers, after.as_deref())
+                .list_transactions(cx, partitions, op, *only_open, *with_blockers, after.as_deref())
                 .or_else(NotDone::into_result),
         }
     }

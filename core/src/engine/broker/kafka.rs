@@ -15,8 +15,8 @@ use crate::engine::log::defaults;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
 use crate::engine::partition::{NotPublished, Partition, Partitions, Publisher};
 use crate::engine::protocol::{
-    Cluster, ExpectedLeader, GrantedRights, KafkaGroupCommand, KafkaTopicCommand, Node, PartitionCommand, Reply,
-    TopicPartition, TopicView, TransactionCommand, command,
+    Cluster, ExpectedLeader, KafkaGroupCommand, KafkaTopicCommand, Node, PartitionCommand, Reply, TopicPartition,
+    TopicView, TransactionCommand, command,
 };
 use crate::engine::session::{audit_kafka_group, audit_request, audit_transaction_abort};
 use crate::engine::units::Offset;
@@ -36,19 +36,10 @@ pub(super) struct KafkaCommands<'a> {
 }
 
 impl KafkaCommands<'_> {
-    pub(super) fn run_for_topic(self, op: &Operation, topic: &str, command: &KafkaTopicCommand) -> HandlerResult {
+    pub(super) fn run_for_topic(self, topic: &str, command: &KafkaTopicCommand) -> HandlerResult {
         let KafkaCommands { cx, partitions, .. } = self;
         Ok(Outcome::Done(match command {
             KafkaTopicCommand::Authorize { .. } => Reply::Done,
-            KafkaTopicCommand::ListRights => {
-                let may = |right| cx.allows(&op.caller, right, topic);
-                Reply::Rights(GrantedRights {
-                    publish: may(Right::Publish),
-                    consume: may(Right::Consume),
-                    manage: may(Right::Manage),
-                    observe: may(Right::Observe),
-                })
-            }
             KafkaTopicCommand::EnsureTopic => partitions.topic(topic).map(|_| Reply::Done)?,
             KafkaTopicCommand::GetProduceRules if consumer_offsets::is_alias(partitions, topic) => {
                 return Err(consumer_offsets::read_only());
@@ -101,7 +92,7 @@ impl KafkaCommands<'_> {
             }
             PartitionCommand::ListProducers => Ok(Outcome::Done(Reply::Producers(partitions.at(place)?.producers(cx)))),
             PartitionCommand::FindTransaction { producer } => {
-                coordinator.transaction_in(cx, partitions, &op.caller, place, *producer).or_else(NotDone::into_result)
+                coordinator.transaction_in(cx, partitions, op, place, *producer).or_else(NotDone::into_result)
             }
         }
     }
@@ -202,7 +193,7 @@ fn check_leader(partitions: &Partitions, place: &TopicPartition, expected: Expec
 }
 
 pub(super) fn cluster(cx: &Context, partitions: &Partitions, op: &Operation, names: Option<&[Arc<str>]>) -> Cluster {
-    let may = |right, name: &str| cx.allows(&op.caller, right, name);
+    let may = |right, name: &str| cx.allows(op, right, name);
     let view = |name: &Arc<str>| {
         // It is the same whether the topic exists or not (P14).
         if !may(Right::Observe, name) {
@@ -238,5 +229,6 @@ pub(super) fn topic_names(partitions: &Partitions) -> impl Iterator<Item = &str>
     let own = served.chain(damaged.filter(|name| partitions.topics().topic_of(name) == *name));
     let has_alias = consumer_offsets::is_alias(partitions, layout::CONSUMER_OFFSETS);
     let alias = partitions.named(layout::KAFKA_COMMITS).filter(|_| has_alias).map(|_| layout::CONSUMER_OFFSETS);
-    own.filter(move |name| !has_alias || *name != layout::CONSUMER_OFFSETS).chain(alias)
+    own.filter(move |name| *name != layout::KAFKA_ACCESS && (!has_alias || *name != layout::CONSUMER_OFFSETS))
+        .chain(alias)
 }

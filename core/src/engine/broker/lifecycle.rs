@@ -1,6 +1,7 @@
 //! Start, new settings, clean stop and halt of the broker. Recovery is in `recovery/`.
 
 use super::metrics::StartResult;
+use super::provisioning::{self, Loaded};
 use super::{Broker, Ended, paired};
 use crate::engine::config::{Config, Reload};
 use crate::engine::context::Phase;
@@ -43,7 +44,7 @@ const TAKEOVER_WAIT_MS: u64 = 15_000;
 const BEQUEST_MS_MAX: u64 = 200;
 
 /// The result of recovery.
-pub(super) type Recovery = Result<(Started, Option<Rc<Recorder>>, Origin), Halt>;
+pub(super) type Recovery = Result<(Started, Option<Rc<Recorder>>, Origin, Loaded), Halt>;
 
 /// A new configuration. See [`Event::Reconfigure`](crate::engine::event::Event::Reconfigure).
 pub(super) struct Wanted {
@@ -121,7 +122,8 @@ impl Broker {
             } else if started.has_damaged {
                 origin.next_repair = next_repair(&io).await;
             }
-            Ok((started, recorder, origin))
+            let provisioned = provisioning::load_at_start(&io, &started).await;
+            Ok((started, recorder, origin, provisioned))
         };
         self.tasks.spawn(cx, None, |io| async move { Ended::Start(Box::new(recover(io).await)) });
     }
@@ -145,7 +147,7 @@ impl Broker {
 
     pub(super) fn started(&mut self, recovery: Recovery) {
         let Broker { cx, lifecycle, partitions, maintenance, replication, .. } = self;
-        let (started, recorder, origin) = match recovery {
+        let (started, recorder, origin, provisioned) = match recovery {
             Ok(recovered) => recovered,
             Err(halt) => return cx.halt_with(halt),
         };
@@ -188,6 +190,7 @@ impl Broker {
         let copies = replication.as_ref().map(Replication::copies);
         maintenance.started(cx, partitions, copies, (started.ballast, started.reserve_bytes));
         maintenance.watch_omitted_copies(cx, started.omitted_copies);
+        self.provisioned_loaded(provisioned);
         self.paired().prepare_heartbeat();
         if let Some(replication) = &mut self.replication {
             let reserve_bytes = self.maintenance.reserve_bytes(&self.cx);

@@ -10,6 +10,7 @@ use crate::engine::budget::memory::{Memory, Use};
 use crate::engine::budget::meter;
 use crate::engine::budget::permits::{Lane, Permit, Waiter};
 use crate::engine::context::Context;
+use crate::engine::format::layout;
 use crate::engine::io::Io;
 use crate::engine::operation::{Operation, Output};
 use crate::engine::partition::Partitions;
@@ -82,13 +83,13 @@ impl Listing {
     }
 
     fn add(&mut self, cx: &mut Context, partitions: &Partitions, names: &[String]) {
+        let names = Vec::from_iter(names.iter().filter(|name| *name != layout::KAFKA_ACCESS));
         let served = names.iter().filter_map(|name| partitions.named(name));
         let part = match &mut self.content {
             Content::Topics(count) => {
                 let mut topics: Vec<TopicStatus> = names.iter().map(|name| status(cx, partitions, name)).collect();
-                topics.retain(|status| {
-                    cx.allows(&self.op.caller, Right::Observe, partitions.topics().topic_of(&status.topic))
-                });
+                topics
+                    .retain(|status| cx.allows(&self.op, Right::Observe, partitions.topics().topic_of(&status.topic)));
                 *count += topics.len() as u64;
                 if self.op.knows_partitions {
                     let sets: Vec<_> = topics.iter().map(|status| partitions.set_of(&status.topic)).collect();

@@ -19,6 +19,7 @@ mod listing;
 pub mod metrics;
 mod paired;
 mod partitioned;
+mod provisioning;
 mod reprieves;
 mod routing;
 mod waits;
@@ -89,6 +90,8 @@ enum Ended {
     Start(Box<Recovery>),
     /// A list has let others have their turns.
     Pause(Box<Listing>),
+    /// Another attempt to read the provisioned users.
+    Provisioned(Box<provisioning::Loaded>),
 }
 
 impl Broker {
@@ -167,6 +170,15 @@ impl Broker {
     pub fn link(&mut self) -> (Option<&LinkTarget>, Option<Vec<u8>>) {
         let Some(link) = self.pair.as_mut().map(Pair::link) else { return (None, None) };
         (link.target.as_ref(), link.outbox.take())
+    }
+
+    /// Whether the file of users or Kafka's tools have a user of this name.
+    pub fn has_user(&self, name: &str) -> bool {
+        let Context { config, provisioned, .. } = &self.cx;
+        config
+            .users
+            .as_ref()
+            .is_some_and(|users| users.get(name).is_some() || provisioned.registry().user(name).is_some())
     }
 
     /// `None`: the broker is in no pair.

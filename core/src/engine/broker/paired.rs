@@ -29,10 +29,16 @@ impl Paired<'_> {
     pub(super) fn link_event(self, event: LinkEvent) {
         let Paired { cx, pair, replication, sessions, partitions, coordinator } = self;
         match (pair, replication) {
-            (Some(Pair::Standby(standby)), _) if !cx.has_ended() => standby.link_event(cx, event),
+            (Some(Pair::Standby(standby)), _) if !cx.has_ended() => {
+                let before = (cx.provisioned.standing(), cx.provisioned.registry().digest());
+                standby.link_event(cx, event);
+                if before != (cx.provisioned.standing(), cx.provisioned.registry().digest()) {
+                    sessions.update_provisioned(cx);
+                }
+            }
             (Some(Pair::Primary(primary)), Some(replication)) if !cx.has_ended() => {
                 let (health, leader_epoch) = (replication.health(cx), partitions.storage().leader_epoch());
-                for connection in primary.link_event(cx, event, health, leader_epoch, || topics(partitions)) {
+                for connection in primary.link_event(cx, event, health, leader_epoch, |cx| topics(cx, partitions)) {
                     // A share consumer's jobs would go to others.
                     if !coordinator.has_jobs(partitions, connection) {
                         sessions.close(connection);
@@ -96,10 +102,11 @@ pub(super) fn primary(pair: &mut Option<Pair>) -> Option<&mut Primary> {
     if let Some(Pair::Primary(primary)) = pair { Some(primary) } else { None }
 }
 
-fn topics(partitions: &Partitions) -> Topics {
+fn topics(cx: &Context, partitions: &Partitions) -> Topics {
     let mut topics = Topics {
         cluster_id: kafka::cluster_id(partitions),
         leader_epoch: partitions.storage().leader_epoch(),
+        provisioned: cx.provisioned.registry().clone(),
         ..Topics::default()
     };
     for name in kafka::topic_names(partitions) {

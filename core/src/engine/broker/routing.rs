@@ -27,7 +27,7 @@ impl Broker {
     /// Runs an operation, for the first time or after a wait.
     #[inline]
     pub(super) fn run(&mut self, op: &Operation, request: &Request) {
-        let authorized = self.sessions.authorize(&mut self.cx, self.partitions.topics(), &op.caller, request);
+        let authorized = self.sessions.authorize(&mut self.cx, self.partitions.topics(), op, request);
         let outcome = match (authorized, request) {
             (Err(denial), _) => Err(denial),
             (Ok(()), Request::Publish(publish)) => self.publish(op, publish),
@@ -106,7 +106,7 @@ impl Broker {
                 {
                     return creation;
                 }
-                self.kafka().run_for_topic(op, topic, command)
+                self.kafka().run_for_topic(topic, command)
             }
             Request::Config { topic, command } => catalogue.run(cx, partitions, op, topic, command),
             Request::Partition { place, command } => {
@@ -309,7 +309,7 @@ impl Broker {
     fn create_if_allowed(&mut self, op: &Operation, name: &str, settings: Settings) -> HandlerResult {
         let Broker { cx, sessions, partitions, catalogue, .. } = self;
         let create = command::Create { topic: Some(name.into()), settings: Box::default() };
-        sessions.authorize(cx, partitions.topics(), &op.caller, &create.into())?;
+        sessions.authorize(cx, partitions.topics(), op, &create.into())?;
         catalogue.begin_topic(cx, partitions, name, settings, op.caller.address())
     }
 

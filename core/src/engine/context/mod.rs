@@ -9,6 +9,7 @@ pub(crate) mod tasks;
 pub(crate) mod timers;
 
 use crate::engine::access::Right;
+use crate::engine::acl::Provisioned;
 use crate::engine::budget::account::InUse;
 use crate::engine::budget::limits::{Limit, Limits};
 use crate::engine::budget::memory::{Memory, Use};
@@ -21,7 +22,7 @@ use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::names;
 use crate::engine::io::{Io, LogKey, PartitionId, Progress};
 use crate::engine::log::Trouble;
-use crate::engine::operation::{Caller, Outbox, ReplyAt};
+use crate::engine::operation::{Operation, Outbox, ReplyAt};
 use crate::engine::protocol::Level;
 use crate::engine::units::Instant;
 use alloc::collections::BTreeSet;
@@ -50,6 +51,7 @@ pub(crate) enum Phase {
 pub(crate) struct Context {
     pub(crate) io: Io,
     pub(crate) config: Rc<Config>,
+    pub(crate) provisioned: Provisioned,
     pub(crate) memory: Memory,
     /// Whether a message can reach the level `REPLICATED`.
     pub(crate) has_copies: bool,
@@ -89,6 +91,7 @@ impl Context {
             io,
             message_bytes_max: config.payload_bytes_max,
             config: Rc::new(config),
+            provisioned: Provisioned::new(&memory),
             memory,
             has_copies: false,
             draining_until: None,
@@ -210,9 +213,19 @@ impl Context {
         self.config.fetch_bytes_max.min(left.max(REPLY_BYTES_MIN))
     }
 
-    /// Whether a client has a right. Without users everybody has.
-    pub(crate) fn allows(&self, caller: &Caller, right: Right, name: &str) -> bool {
-        self.config.users.is_none() || caller.may(right, name)
+    /// Whether a client has a right for the topic with this escaped name. Without users everybody has.
+    pub(crate) fn allows(&self, op: &Operation, right: Right, topic: &str) -> bool {
+        self.config.users.is_none() || op.has_right(right, topic)
+    }
+
+    /// The name of Kafka's group is not escaped.
+    pub(crate) fn may_see_group(&self, op: &Operation, group: &str) -> bool {
+        self.config.users.is_none() || op.may_see_group(group)
+    }
+
+    /// The transactional id is not escaped.
+    pub(crate) fn may_see_transactions(&self, op: &Operation, id: &str) -> bool {
+        self.config.users.is_none() || op.may_see_transactions(id)
     }
 
     // ---- levels ----

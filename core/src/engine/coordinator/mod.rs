@@ -198,6 +198,11 @@ impl Coordinator {
         self.version += 1;
     }
 
+    /// Some user may now consume other topics.
+    pub(crate) fn rights_changed(&mut self) {
+        self.version += 1;
+    }
+
     pub(crate) fn disconnected(&mut self, cx: &mut Context, partitions: &mut Partitions, connection: ConnectionId) {
         self.share_sessions.disconnected(cx, partitions, connection);
     }
@@ -257,6 +262,7 @@ impl Coordinator {
             KafkaGroupCommand::ModernHeartbeat { heartbeat } => {
                 return self.member_heartbeat(cx, partitions, op, name, heartbeat).map_err(NotPublished::Refused);
             }
+            KafkaGroupCommand::AuthorizeManager => Ok(Some(Reply::Done)),
             KafkaGroupCommand::GetRecord => {
                 Ok(Some(Reply::GroupRecord(Box::new(self.records.current(cx, partitions, name)))))
             }
@@ -308,7 +314,7 @@ impl Coordinator {
                 });
                 if assigns && synced.is_ok() {
                     let mut topics = topics.clone();
-                    topics.retain(|topic, _| cx.allows(&op.caller, Right::Consume, topic));
+                    topics.retain(|topic, _| cx.allows(op, Right::Consume, topic));
                     self.store.set_assigned(cx, partitions, name, topics);
                 }
                 synced

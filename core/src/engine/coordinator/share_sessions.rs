@@ -302,7 +302,7 @@ impl SessionCall<'_> {
     ) -> Result<&'p mut Partition, Option<RequestError>> {
         cx.io.spend(meter::REQUEST);
         let queue = self.record.queues.get(&topic_id).ok_or(None)?;
-        if !cx.allows(&self.op.caller, Right::Consume, &queue.topic) {
+        if !cx.allows(self.op, Right::Consume, &queue.topic) {
             let message = format!("{} may not consume this topic", self.op.caller.principal().name());
             return Err(Some(RequestError::new(Code::Denied, message)));
         }

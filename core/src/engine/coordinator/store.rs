@@ -222,9 +222,8 @@ impl Store {
         op: &Operation,
         group: &Arc<str>,
     ) -> Reply {
-        let may_see = |partitions: &Partitions, name: &str| {
-            cx.allows(&op.caller, Right::Observe, partitions.topics().topic_of(name))
-        };
+        let may_see =
+            |partitions: &Partitions, name: &str| cx.allows(op, Right::Observe, partitions.topics().topic_of(name));
         let (mut commits, mut unreadable) = (Vec::new(), Vec::new());
         for key in self.index.of_group(group).filter(|key| key.partition.is_some()) {
             if !may_see(partitions, &key.topic) {
@@ -285,7 +284,7 @@ impl Store {
         let mut offsets = Vec::new();
         for topic in self.topics_of(cx, group) {
             if only.is_some_and(|only| only != topic)
-                || !cx.allows(&op.caller, Right::Observe, partitions.topics().topic_of(topic))
+                || !cx.allows(op, Right::Observe, partitions.topics().topic_of(topic))
             {
                 continue;
             }

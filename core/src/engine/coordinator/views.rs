@@ -2,11 +2,9 @@
 
 use super::Coordinator;
 use super::modern::ModernGroup;
-use crate::engine::access::Right;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::KafkaError;
-use crate::engine::format::group_commit::shown_name;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
 use crate::engine::partition::Partitions;
 use crate::engine::protocol::{GroupState, GroupType, GroupView, Reply};
@@ -50,7 +48,7 @@ impl Coordinator {
         names.extend(self.store.index.groups().chain(self.emptied.names()).map(|name| &**name));
         names.extend(self.records.groups());
         cx.io.spend(names.len() as u64 * meter::TOPIC);
-        names.retain(|name| cx.allows(&op.caller, Right::Observe, &shown_name(name)));
+        names.retain(|name| cx.may_see_group(op, name));
         Ok(Outcome::Done(Reply::KafkaGroups(names.into_iter().map(|name| self.view(name, false)).collect())))
     }
 }

@@ -86,7 +86,7 @@ fn only_here(taken: &str) -> String {
     let mut topics: Vec<String> = taken
         .lines()
         .filter_map(|line| line.split_once(' '))
-        .filter(|(_, topic)| *topic != layout::KAFKA_COMMITS)
+        .filter(|(_, topic)| !layout::has_brokers_state(topic))
         .map(|(next, topic)| format!("{topic} from offset {next}"))
         .collect();
     let more = topics.len().saturating_sub(NAMED_MAX);

@@ -2,8 +2,8 @@
 //! tail, so `plimsoll.toml` and `copies.toml` list its feature first (`maintenance/features.rs`).
 //!
 //! A directory gets a feature with its first such frame, and keeps it. To add one, give it a constant, a row in
-//! [`NAMES`], and an arm in [`FrameFeatures::of`]. `queue-resets` and `promoted-jobs` have no frames of their own,
-//! and are listed in the same way.
+//! [`NAMES`], and an arm in [`FrameFeatures::of`]. `queue-resets`, `promoted-jobs` and `kafka-access` have no
+//! frames of their own, and are listed in the same way.
 
 use super::frame::{Frame, Kind};
 
@@ -11,12 +11,13 @@ use super::frame::{Frame, Kind};
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct FrameFeatures(u8);
 
-const NAMES: [(FrameFeatures, &str); 5] = [
+const NAMES: [(FrameFeatures, &str); 6] = [
     (FrameFeatures::RECORD_BATCHES, "record-batches"),
     (FrameFeatures::KAFKA_TRANSACTIONS, "kafka-transactions"),
     (FrameFeatures::QUEUE_RESETS, "queue-resets"),
     (FrameFeatures::BATCH_GAPS, "gapped-batches"),
     (FrameFeatures::PROMOTED_JOBS, "promoted-jobs"),
+    (FrameFeatures::KAFKA_ACCESS, "kafka-access"),
 ];
 
 impl FrameFeatures {
@@ -31,6 +32,8 @@ impl FrameFeatures {
     pub(crate) const BATCH_GAPS: FrameFeatures = FrameFeatures(8);
     /// A scheduled job was made due before its time.
     pub(crate) const PROMOTED_JOBS: FrameFeatures = FrameFeatures(16);
+    /// The log of ACLs and SCRAM credentials.
+    pub(crate) const KAFKA_ACCESS: FrameFeatures = FrameFeatures(32);
 
     /// What a directory with this frame must list.
     pub(crate) fn of(frame: &Frame<'_>) -> FrameFeatures {

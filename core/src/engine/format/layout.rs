@@ -47,6 +47,8 @@ pub(crate) const STAGED_LIST: &str = "topics/.staged.tmp";
 pub const COMMIT_LOG: &str = ".commit";
 /// The topic in which the offsets are stored that Kafka's groups commit.
 pub const KAFKA_COMMITS: &str = "__kafka_commits";
+/// The log with the ACLs and SCRAM credentials that Kafka's tools have made. No topic can have this name.
+pub const KAFKA_ACCESS: &str = ".access";
 /// The name under which Kafka's clients read those offsets in Kafka's format. It has no folder.
 pub(crate) const CONSUMER_OFFSETS: &str = "__consumer_offsets";
 /// The directory with a file for each copy that does not count until the operator accepts it.
@@ -387,9 +389,14 @@ pub fn is_topic_name(name: &str) -> bool {
     is_folder(name)
 }
 
-/// Whether a directory of this name in [`TOPICS`] has a log: that of a topic, or the commit log.
+/// Whether a directory of this name in [`TOPICS`] has a log: that of a topic, the commit log, or that of ACLs.
 pub fn is_log_name(name: &str) -> bool {
-    name == COMMIT_LOG || is_topic_name(name)
+    name == COMMIT_LOG || name == KAFKA_ACCESS || is_topic_name(name)
+}
+
+/// Whether this is one of the compacted logs in which the broker keeps its own state. Clients store nothing there.
+pub fn has_brokers_state(name: &str) -> bool {
+    name == KAFKA_COMMITS || name == KAFKA_ACCESS
 }
 
 /// Whether this can be the [`folder`] of a group.

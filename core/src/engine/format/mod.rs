@@ -4,6 +4,7 @@
 //! This code only encodes and decodes. `log` writes the files, and [`recovery`](crate::engine::recovery) reads
 //! them at the start.
 
+pub(crate) mod access_record;
 pub(crate) mod alive;
 pub mod backlog;
 mod batch_head;

@@ -400,5 +400,5 @@ impl Source {
 }
 
 fn is_internal(dir: &str) -> bool {
-    [layout::COMMIT_LOG, layout::KAFKA_COMMITS].iter().any(|name| dir == layout::topic(name))
+    [layout::COMMIT_LOG, layout::KAFKA_COMMITS, layout::KAFKA_ACCESS].iter().any(|name| dir == layout::topic(name))
 }

@@ -211,8 +211,9 @@ impl LogHandle {
 impl Log {
     /// Whether it has the progress of consumers: it is a journal, or has the commits of Kafka's groups.
     /// Consuming makes room, so such a log may exceed the total capacity, and use the space of the ballast (P11).
+    /// So may the log of ACLs, because a revocation can't wait.
     pub(super) fn stores_progress(&self) -> bool {
-        !self.key().is_of_topic() || self.identity.name == layout::KAFKA_COMMITS
+        !self.key().is_of_topic() || layout::has_brokers_state(&self.identity.name)
     }
 
     /// Updates the size. Must be called when segments have grown (`come`) or were removed (`gone`), and when the marks

@@ -20,7 +20,7 @@ pub(crate) fn policy(name: &str, own: &Settings, config: &Config) -> Policy {
 
 /// What holds for the topic of this name where it was told nothing.
 pub(crate) fn of_topic(name: &str, config: &Config) -> Settings {
-    if name == layout::KAFKA_COMMITS {
+    if layout::has_brokers_state(name) {
         let mut defaults = config.topic_defaults;
         for (row, value) in of_commits().iter() {
             defaults.set(row.setting, Some(value));

@@ -147,7 +147,7 @@ impl Log {
 
     /// Only the broker reads the log of Kafka's commits.
     fn waits_for_store(&self) -> bool {
-        self.storage.is_in_pair.get() && self.identity.dir.rsplit('/').next() != Some(layout::KAFKA_COMMITS)
+        self.storage.is_in_pair.get() && !self.identity.dir.rsplit('/').next().is_some_and(layout::has_brokers_state)
     }
 
     /// Whether readers wait until the store has a marker.

@@ -397,7 +397,7 @@ impl Replication {
         // Another broker has taken over, or is about to. It has everything that was answered REPLICATED. Before the
         // store has everything, the broker does not know what that is.
         let was_complete = self.copies.borrow_mut().get_mut(id).state == State::Member;
-        for partition in partitions.by_name().filter(|it| was_complete && it.full_name() != layout::KAFKA_COMMITS) {
+        for partition in partitions.by_name().filter(|it| was_complete && !layout::has_brokers_state(it.full_name())) {
             let (replicated, durable) = (partition.log().mark(Level::Replicated), partition.log().durable());
             if replicated < durable {
                 let fields = [

@@ -3,7 +3,8 @@
 //! Everybody can read a [`Caller`]. Only its session has the [`CallerControl`] that changes it.
 
 use super::consumer::Consumer;
-use crate::engine::access::{Right, User, Users, host};
+use crate::engine::access::{User, Users, host};
+use crate::engine::acl::ProvisionedUser;
 use crate::engine::effect::ConnectionId;
 use crate::engine::io::{LogKey, PartitionId};
 use crate::engine::log::LastBatchId;
@@ -25,7 +26,10 @@ pub(crate) enum Principal {
     Unknown,
     /// It may do everything.
     Operator,
+    /// A user of the file.
     User(Arc<User>),
+    /// Only in Kafka's protocol.
+    Provisioned(Arc<ProvisionedUser>),
 }
 
 impl Principal {
@@ -35,6 +39,7 @@ impl Principal {
             Principal::Unknown => "(unknown)",
             Principal::Operator => "(operator)",
             Principal::User(user) => &user.name,
+            Principal::Provisioned(user) => &user.name,
         }
     }
 
@@ -130,14 +135,6 @@ impl Caller {
         self.0.principal.borrow()
     }
 
-    /// Whether it has a right, if it was allowed to ask.
-    pub(crate) fn may(&self, right: Right, topic: &str) -> bool {
-        match &*self.principal() {
-            Principal::User(user) => user.rights.permit(right, topic),
-            Principal::Unknown | Principal::Operator => true,
-        }
-    }
-
     /// Who consumes when it sends a request.
     pub(crate) fn consumer(&self) -> Consumer {
         self.0.name.borrow().clone().map_or(Consumer::Connection(self.connection()), Consumer::Named)
@@ -146,8 +143,8 @@ impl Caller {
     /// The consumer that it means by a name.
     pub(crate) fn full_name(&self, name: &str) -> Rc<str> {
         match &*self.principal() {
-            Principal::User(user) => Rc::from(format!("{}/{name}", user.name)),
-            _ => Rc::from(name),
+            Principal::Unknown | Principal::Operator => Rc::from(name),
+            user => Rc::from(format!("{}/{name}", user.name())),
         }
     }
 

@@ -8,6 +8,7 @@ mod caller;
 mod consumer;
 mod outbox;
 mod paced_read;
+mod rights;
 mod waiters;
 
 pub(crate) use caller::{Block, Caller, CallerControl, Principal};
@@ -15,6 +16,7 @@ pub(crate) use consumer::Consumer;
 pub(crate) use outbox::{Outbox, Output, ReplyAt};
 pub(crate) use waiters::{Cause, Waiters};
 
+use crate::engine::acl::Needs;
 use crate::engine::config::Config;
 use crate::engine::error::RequestError;
 use crate::engine::protocol::{Reply, Request, Ticket};
@@ -40,6 +42,8 @@ pub(crate) struct Operation {
     pub(crate) knows_partitions: bool,
     /// It was passed to one partition, but takes the messages of any (`partition/rotation.rs`).
     pub(crate) is_in_rotation: bool,
+    /// What ACLs must allow, if its caller is a provisioned user. Only requests of Kafka's have any.
+    pub(crate) needs: Needs,
 }
 
 /// What has become of an operation after one attempt.

@@ -2,6 +2,8 @@
 //!
 //! It is lines of a name and a value. The two can be of different versions, so an unknown line is passed over.
 
+use crate::engine::acl::Registry;
+use crate::engine::format::access_record::{self, Record};
 use crate::engine::protocol::TopicView;
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -68,6 +70,8 @@ pub(crate) struct Topics {
     pub(crate) leader_epoch: u32,
     /// By their escaped names. `None`: it is not served, because it is damaged.
     pub(crate) rows: BTreeMap<Arc<str>, Option<TopicRow>>,
+    /// The standby signs them in, and tells them of the topics that they may see.
+    pub(crate) provisioned: Registry,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -90,13 +94,16 @@ impl Message {
         text += &format!("topics-version {}\nfeatures {}\n", self.topics_version, self.features.join(" "));
         text += &format!("stalled-ms {}\ntakeovers {}\n", self.stalled_ms, self.takeovers);
         text.extend(self.uploaded_bytes.map(|bytes| format!("uploaded-bytes {bytes}\n")));
-        if let Some(Topics { cluster_id, leader_epoch, rows }) = &self.topics {
+        if let Some(Topics { cluster_id, leader_epoch, rows, provisioned }) = &self.topics {
             text += &format!("cluster {cluster_id} {leader_epoch}\n");
             for (name, row) in rows {
                 text += &match row {
                     Some(TopicRow { id, partitions }) => format!("topic {name} {id} {partitions}\n"),
                     None => format!("topic {name}\n"),
                 };
+            }
+            for Record { key, value } in provisioned.contents().iter().map(Record::of) {
+                text += &format!("provisioned {value} {key}\n");
             }
         }
         text.into_bytes()
@@ -120,7 +127,7 @@ impl Message {
                 "uploaded-bytes" => message.uploaded_bytes = Some(value.parse().ok()?),
                 "cluster" => {
                     let (cluster_id, leader_epoch) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
-                    message.topics = Some(Topics { cluster_id, leader_epoch, rows: BTreeMap::new() });
+                    message.topics = Some(Topics { cluster_id, leader_epoch, ..Topics::default() });
                 }
                 "topic" => {
                     let name = words.next()?.into();
@@ -129,6 +136,10 @@ impl Message {
                         None => None,
                     };
                     message.topics.as_mut()?.rows.insert(name, row);
+                }
+                "provisioned" => {
+                    let (value, key) = value.split_once(' ')?;
+                    message.topics.as_mut()?.provisioned.apply(&access_record::parse(key, value)?);
                 }
                 _ => {}
             }
@@ -144,6 +155,8 @@ mod tests {
     #[test]
     fn a_message_comes_back_also_with_lines_of_a_later_version() {
         let rows = [("a".into(), Some(TopicRow { id: u128::MAX, partitions: 3 })), ("b".into(), None)].into();
+        let mut provisioned = Registry::default();
+        provisioned.apply(&access_record::parse("acl shop Allow Read Topic Literal a%20b *", "1").expect("an ACL"));
         let message = Message {
             state: State::Released,
             address: "[::1]:7717".into(),
@@ -155,7 +168,7 @@ mod tests {
             stalled_ms: 4,
             uploaded_bytes: Some(5),
             takeovers: 6,
-            topics: Some(Topics { cluster_id: 7, leader_epoch: 8, rows }),
+            topics: Some(Topics { cluster_id: 7, leader_epoch: 8, rows, provisioned }),
         };
         assert_eq!(Message::parse(&[&message.render()[..], b"later 1\n"].concat()), Some(message));
         assert_eq!(Message::parse(&Message::default().render()), Some(Message::default()));

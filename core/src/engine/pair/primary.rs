@@ -117,7 +117,7 @@ impl Primary {
         event: LinkEvent,
         health: Health,
         leader_epoch: u32,
-        topics: impl FnOnce() -> Topics,
+        topics: impl FnOnce(&Context) -> Topics,
     ) -> BTreeSet<ConnectionId> {
         let Some(standby) = self.link.take_in(cx.now(), event) else { return BTreeSet::new() };
         self.health = health;
@@ -138,7 +138,7 @@ impl Primary {
             stalled_ms: health.stalled_ms,
             uploaded_bytes: health.is_store_complete.then_some(health.uploaded_bytes),
             takeovers: self.takeovers,
-            topics: (has_started && standby.topics_version != topics_version).then(topics),
+            topics: (has_started && standby.topics_version != topics_version).then(|| topics(cx)),
             ..Message::default()
         });
         if cx.is_serving() {

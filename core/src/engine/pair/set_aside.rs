@@ -103,7 +103,8 @@ async fn find(io: &Io, taken: &Taken) -> IoResult<(Vec<OnlyHere>, BTreeSet<Strin
     let may_hide_any = topic_file::has_staged_heal(&format) || found.commit_log().is_some_and(is_damaged);
     let mut needed = Vec::new();
     // Kafka's commits name offsets of this directory, so nobody imports them.
-    for log in found.topics.iter().filter(|log| ![layout::COMMIT_LOG, layout::KAFKA_COMMITS].contains(&&log.name[..])) {
+    for log in found.topics.iter().filter(|log| log.name != layout::COMMIT_LOG && !layout::has_brokers_state(&log.name))
+    {
         let first = taken.first_lacked(own.as_ref(), &log.toml.log_id).max(log.start);
         // Nobody knows where a damaged log ends, so its export has to show that.
         let end = if may_hide_any || is_damaged(log) { log.end.max(log.line).max(first + 1) } else { log.end };

@@ -208,7 +208,8 @@ impl Standby {
         }
         if let Some(message) = self.link.take_in(cx.now(), event).filter(|_| self.own_set.is_none()) {
             self.watch.heard(message.state);
-            if let Some(topics) = message.topics {
+            if let Some(mut topics) = message.topics {
+                cx.provisioned.set(Ok(core::mem::take(&mut topics.provisioned)));
                 self.topics = Some((message.topics_version, topics));
             }
             if self.topics.as_ref().is_some_and(|(version, _)| *version == message.topics_version) {
@@ -574,7 +575,7 @@ impl Standby {
         else {
             return if may_wait { wait(FIND_PRIMARY_MS) } else { Err(unknown()) };
         };
-        let may = |right, name: &str| cx.allows(&op.caller, right, name);
+        let may = |right, name: &str| cx.allows(op, right, name);
         let view = |name: &Arc<str>| match topics.rows.get(name) {
             // It is the same whether the topic exists or not (P14).
             _ if !may(Right::Observe, name) => {

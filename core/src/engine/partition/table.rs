@@ -145,7 +145,9 @@ impl Partitions {
 
     /// The number of topics.
     pub(crate) fn len(&self) -> usize {
-        self.by_id.len() - usize::from(self.commit_log.is_some())
+        self.by_id.len()
+            - usize::from(self.commit_log.is_some())
+            - usize::from(self.named(layout::KAFKA_ACCESS).is_some())
     }
 
     pub(crate) fn commit_log(&self) -> Option<&Partition> {

@@ -40,8 +40,8 @@ pub(crate) use data::kafka_groups::{
     MemberIdentity, MemberView, SyncResult,
 };
 pub(crate) use data::kafka_topics::{
-    AppendOptions, Appended, Cluster, DeliveryCounter, DryRun, ExpectedLeader, FoundOffset, GrantedRights, Node,
-    OffsetQuery, ProduceRules, ProducerView, Slice, SliceLimits, TopicConfigs, TopicPartition, TopicView,
+    AppendOptions, Appended, Cluster, DeliveryCounter, DryRun, ExpectedLeader, FoundOffset, Node, OffsetQuery,
+    ProduceRules, ProducerView, Slice, SliceLimits, TopicConfigs, TopicPartition, TopicView,
 };
 pub(crate) use data::kafka_transactions::{SuspectedProducer, TransactionPage, TransactionState, TransactionView};
 pub(crate) use data::modern_groups::{

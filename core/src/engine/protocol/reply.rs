@@ -3,6 +3,7 @@
 //! The tables in `request/` say which reply each command has. `line/encode.rs` and `redis/encode.rs` write those that
 //! have a line here. Only scripts read the others. Large results are boxed, because every result is moved.
 
+use crate::engine::acl::Registry;
 use crate::engine::effect::FileRange;
 use crate::engine::error::RequestError;
 use crate::engine::format::features::FrameFeatures;
@@ -10,11 +11,11 @@ use crate::engine::format::frame::Salt;
 use crate::engine::format::group_record::GroupRecord;
 use crate::engine::metric::Measured;
 use crate::engine::protocol::{
-    Appended, Cluster, ConsumerStatus, Contents, Description, FoundOffset, GrantedRights, GroupCommits, GroupReport,
-    GroupStatus, GroupView, HeartbeatResult, Hello, JobInQueue, JobStep, Level, Messages, PartitionList, PartitionName,
-    PendingJob, ProduceRules, ProducerEpoch, ProducerView, QueueProgress, QueueReport, QueueScope, ScrubStatus,
-    Searched, SessionView, SettingValue, Slice, SyncResult, TopicConfigs, TopicStatus, TransactionPage,
-    TransactionView, WaitingState,
+    Appended, Cluster, ConsumerStatus, Contents, Description, FoundOffset, GroupCommits, GroupReport, GroupStatus,
+    GroupView, HeartbeatResult, Hello, JobInQueue, JobStep, Level, Messages, PartitionList, PartitionName, PendingJob,
+    ProduceRules, ProducerEpoch, ProducerView, QueueProgress, QueueReport, QueueScope, ScrubStatus, Searched,
+    SessionView, SettingValue, Slice, SyncResult, TopicConfigs, TopicStatus, TransactionPage, TransactionView,
+    WaitingState,
 };
 use crate::engine::queue_settings::QueueSettings;
 use crate::engine::scram::Challenge;
@@ -75,7 +76,9 @@ pub(crate) enum Reply {
         address: String,
     },
     Cluster(Box<Cluster>),
-    Rights(GrantedRights),
+    /// A bit for each authorized operation.
+    Operations(i32),
+    Provisioned(Box<Registry>),
     NeedsFeatures(FrameFeatures),
 
     // ---- publishing ----

@@ -4,6 +4,7 @@
 //! them is checked on its own. A crash between two of them is the same as a crash between two requests of any client.
 
 use super::{Command, Label, Reply, Request};
+use crate::engine::acl::Needs;
 use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::event::Now;
 use alloc::boxed::Box;
@@ -21,6 +22,7 @@ pub struct Script {
     future: Pin<Box<dyn Future<Output = Vec<u8>>>>,
     client: Client,
     order: Order,
+    needs: Needs,
 }
 
 /// How a script is ordered among the other requests of its connection.
@@ -185,11 +187,20 @@ impl Script {
     pub(crate) fn new(order: Order, run: impl AsyncFnOnce(Client) -> Vec<u8> + 'static) -> Script {
         let client = Client::default();
         let its = client.clone();
-        Script { future: Box::pin(async move { run(its).await }), client, order }
+        Script { future: Box::pin(async move { run(its).await }), client, order, needs: Needs::default() }
     }
 
     pub(crate) fn order(&self) -> Order {
         self.order
+    }
+
+    /// Says what ACLs must allow for each of its operations.
+    pub(crate) fn needing(self, needs: Needs) -> Script {
+        Script { needs, ..self }
+    }
+
+    pub(crate) fn needs(&self) -> Needs {
+        self.needs
     }
 
     pub(crate) fn delays_stop(&self) -> bool {

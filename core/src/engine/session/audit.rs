@@ -2,14 +2,15 @@
 //!
 //! A refusal is the same whether the topic exists or not (P14), because it comes before the topic is looked for.
 
-use super::rights::{self, Missing};
+use super::rights::{self, Grants, Missing};
 use crate::engine::access::{Right, Users, host};
+use crate::engine::acl::{Change, show_host};
 use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::FieldValue;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::{group_commit, layout, names};
-use crate::engine::operation::{Caller, Principal};
+use crate::engine::operation::{Caller, Operation, Principal};
 use crate::engine::protocol::{
     GroupCommand, KafkaGroupCommand, LogCommand, QueueCommand, RecordChange, Request, SeekTo, TopicCommand, name_of,
 };
@@ -39,13 +40,15 @@ impl Refusals {
         &mut self,
         cx: &mut Context,
         topics: &Topics,
-        caller: &Caller,
+        op: &Operation,
         request: &Request,
     ) -> Result<(), RequestError> {
+        let caller = &op.caller;
         let principal = caller.principal();
         let checked = match &*principal {
             Principal::Operator => Ok(()),
-            Principal::User(user) => rights::check(topics, request, &user.rights),
+            Principal::User(user) => rights::check(topics, request, &Grants::Rights(&user.rights)),
+            Principal::Provisioned(user) => rights::check_acls(topics, request, user, op),
             Principal::Unknown => rights::check_unknown(request),
         };
         let Err(missing) = checked else { return Ok(()) };
@@ -88,6 +91,12 @@ fn denial(user: &str, verb: &str, missing: Missing<'_>) -> RequestError {
     let word = |right: Right| Right::ALL[right as usize].1;
     let (right, object, scope) = match missing {
         Missing::SignIn => return RequestError::new(Code::Denied, "sign in first, with AUTH <user> <password>"),
+        Missing::Acl { operation, resource, name } => {
+            let (operation, name) = (operation.map_or("this", |operation| operation.name()), name.escape_debug());
+            let message = format!("no ACL allows {user} {operation} for the {} {name}", resource.name());
+            return RequestError::new(Code::Denied, message);
+        }
+        Missing::AllTopics(Right::Provision) => ("provision", String::new(), String::new()),
         Missing::Topic(right, topic) => (word(right), format!(" for the topic {topic}"), String::new()),
         Missing::AllTopics(right) => (word(right), String::new(), " for all topics".into()),
         Missing::KafkaGroup(right, group) => {
@@ -213,6 +222,31 @@ pub(crate) fn audit_transaction_abort(cx: &Context, caller: &Caller, id: &str) {
         ("user", text(caller.principal().name())),
         ("peer", text(caller.peer())),
     ];
+    cx.report("AUDIT", fields);
+}
+
+/// Tells the operator who has changed an ACL or a credential.
+pub(crate) fn audit_provisioning(cx: &Context, caller: &Caller, change: &Change) {
+    let action = match change {
+        Change::AddAcl(_) => "ACL_ADDED",
+        Change::RemoveAcl(_) => "ACL_REMOVED",
+        Change::SetCredential { .. } => "SCRAM_SET",
+        Change::RemoveCredential { .. } => "SCRAM_REMOVED",
+    };
+    let mut fields = Vec::from([("action", text(action)), ("principal", text(change.user()))]);
+    match change {
+        Change::AddAcl(acl) | Change::RemoveAcl(acl) => fields.extend([
+            ("permission", text(acl.rule.permission.name())),
+            ("operation", text(acl.rule.operation.name())),
+            ("resource", text(acl.resource.name())),
+            ("pattern", text(acl.pattern.name())),
+            ("name", text(&acl.name)),
+            ("host", text(&show_host(acl.rule.host))),
+        ]),
+        Change::SetCredential { credential, .. } => fields.push(("mechanism", text(credential.algorithm.mechanism()))),
+        Change::RemoveCredential { algorithm, .. } => fields.push(("mechanism", text(algorithm.mechanism()))),
+    }
+    fields.extend([("user", text(caller.principal().name())), ("peer", text(caller.peer()))]);
     cx.report("AUDIT", fields);
 }
 

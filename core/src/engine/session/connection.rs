@@ -1,11 +1,14 @@
 //! The session of one connection: its input, its codec, its replies, and its flow control (P13, P14).
 
+use super::acls::Proofs;
 use super::replies::Replies;
 use super::scripts::{self, Scripts};
 use crate::engine::access::Identity;
+use crate::engine::acl::Needs;
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::Use;
 use crate::engine::config::Config;
+use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{Effect, FileId};
@@ -60,6 +63,7 @@ pub(super) struct Session {
     pub(super) caller: CallerControl,
     /// What its connection tells about it, without AUTH.
     pub(super) identity: Identity,
+    pub(super) proofs: Box<Proofs>,
     /// It is on one of the lists of turns.
     pub(super) has_turn: bool,
     /// It has enabled the feature `partitions`.
@@ -89,6 +93,7 @@ impl Session {
         let mut session = Session {
             caller,
             identity,
+            proofs: Box::default(),
             has_turn: false,
             knows_partitions: false,
             input: Input::default(),
@@ -122,6 +127,26 @@ impl Session {
     /// See [`Codec::finds_primary`].
     pub(super) fn finds_primary(&self) -> bool {
         self.codec.as_ref().is_some_and(|codec| codec.finds_primary())
+    }
+
+    /// Only Kafka's protocol finds the primary.
+    pub(super) fn speaks_kafka(&self) -> bool {
+        self.finds_primary()
+    }
+
+    /// Its rights have changed, so the codec drops what it keeps about the partitions that it could read.
+    pub(super) fn forget_readable(&mut self, cx: &Context) {
+        self.codec.iter_mut().for_each(|codec| codec.set_traits(traits(cx)));
+    }
+
+    /// Its user is gone, or has another password. It is closed after the replies to what it had sent.
+    pub(super) fn sign_out(&mut self, cx: &mut Context) {
+        self.close();
+        let refusal = RequestError::new(Code::Denied, "the user was removed or has another password");
+        for waiting in self.caller.waiting() {
+            cx.notify(Notice::Refuse(waiting, refusal.clone()));
+        }
+        self.caller.set_principal(Principal::Unknown);
     }
 
     /// Whether nothing ties it to this broker: each request that has begun has its whole reply.
@@ -198,6 +223,9 @@ impl Session {
             && let Some(first) = self.input.first_piece().first()
         {
             self.codec.insert(codec_for(*first, self.limits, self.caller.connection())).set_traits(traits(cx));
+            if self.speaks_kafka() {
+                self.use_certificate(cx);
+            }
         }
     }
 
@@ -217,8 +245,14 @@ impl Session {
             is_for_streams,
             knows_partitions: self.knows_partitions,
             is_in_rotation: false,
+            needs: Needs::default(),
             delayed_since: None,
         }
+    }
+
+    /// Those of the script that has made the last operation.
+    pub(super) fn needs_of_script(&self) -> Needs {
+        self.scripts.needs
     }
 
     /// Gives a place among the replies to the script that was just decoded.

@@ -12,8 +12,9 @@
 //! | `scripts.rs` | its commands that take several requests |
 //! | `pacing.rs` | when those have to wait for memory |
 //! | `turns.rs` | who is served next, and how a turn makes operations of its input |
-//! | `sign_in.rs`, `rights.rs`, `audit.rs` | users |
+//! | `sign_in.rs`, `rights.rs`, `acls.rs`, `audit.rs` | users |
 
+mod acls;
 mod audit;
 mod connection;
 mod inheritance;
@@ -25,13 +26,13 @@ mod scripts;
 mod sign_in;
 mod turns;
 
-pub(crate) use audit::{audit_configs, audit_kafka_group, audit_request, audit_transaction_abort};
+pub(crate) use audit::{audit_configs, audit_kafka_group, audit_provisioning, audit_request, audit_transaction_abort};
 pub use inheritance::InheritedClients;
 
 use crate::engine::access::{self, Identity, Users};
+use crate::engine::acl::Standing;
 use crate::engine::budget::limits::Limit;
 use crate::engine::budget::memory::Use;
-use crate::engine::context::notice::Notice;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{ConnectionId, Effect, FileId, ReplyPart};
 use crate::engine::error::{Code, ErrorKind, RequestError};
@@ -118,7 +119,7 @@ impl Sessions {
     // ---- events of connections ----
 
     pub(crate) fn connected(&mut self, cx: &mut Context, connection: ConnectionId, peer: String, identity: Identity) {
-        let newcomer = Newcomer { connection, peer, identity, reached: String::new() };
+        let newcomer = Newcomer { connection, peer, identity, certified: Vec::new(), reached: String::new() };
         if self.check_place(cx, &newcomer).is_ok() {
             self.admit(cx, newcomer);
         } else if let Some(oldest) = self.newcomers.add(cx, newcomer) {
@@ -126,11 +127,13 @@ impl Sessions {
         }
     }
 
-    fn admit(&mut self, cx: &mut Context, Newcomer { connection, peer, identity, reached }: Newcomer) {
+    fn admit(&mut self, cx: &mut Context, newcomer: Newcomer) {
+        let Newcomer { connection, peer, identity, certified, reached } = newcomer;
         self.connections += 1;
         let caller = CallerControl::new(connection, peer, sign_in::principal(cx, &identity));
         caller.set_reached(reached);
         let mut session = Session::new(cx, caller, identity);
+        session.proofs.certified = certified;
         session.arm(cx);
         self.by_id.insert(connection, Box::new(session));
     }
@@ -195,14 +198,22 @@ impl Sessions {
         }
     }
 
-    /// A client has proved its name by a certificate.
+    /// A client has proved a name by its certificate. One that is no user of the file may be a provisioned one.
     pub(crate) fn identified(&mut self, cx: &Context, id: ConnectionId, name: &str) {
-        let Some(user) = sign_in::user(cx, name) else { return };
+        let user = sign_in::user(cx, name);
         if let Some(session) = self.by_id.get_mut(&id) {
-            session.caller.set_principal(Principal::User(user));
-            session.identity = Identity::Named(name.into());
+            match user {
+                Some(user) => {
+                    session.caller.set_principal(Principal::User(user));
+                    session.identity = Identity::Named(name.into());
+                }
+                None => session.proofs.certified.push(name.into()),
+            }
         } else if let Some(newcomer) = self.newcomers.get_mut(id) {
-            newcomer.identity = Identity::Named(name.into());
+            match user {
+                Some(_) => newcomer.identity = Identity::Named(name.into()),
+                None => newcomer.certified.push(name.into()),
+            }
         }
     }
 
@@ -325,18 +336,19 @@ impl Sessions {
         &mut self,
         cx: &mut Context,
         topics: &Topics,
-        caller: &Caller,
+        op: &Operation,
         request: &Request,
     ) -> Result<(), RequestError> {
         if cx.config.users.is_none() {
             return Ok(());
         }
+        let caller = &op.caller;
         if cx.memory.is_tight(Use::State) {
             let principal = caller.principal();
             cx.memory.set_user(principal.is_among_others(cx.config.users.as_ref()).then(|| principal.name()));
         }
         let mut authorize = |request| {
-            self.refusals.authorize(cx, topics, caller, request).map_err(|denial| match *caller.principal() {
+            self.refusals.authorize(cx, topics, op, request).map_err(|denial| match *caller.principal() {
                 Principal::Unknown => RequestError::new(ErrorKind::SignInRequired, denial.sentence),
                 _ => denial,
             })
@@ -364,8 +376,9 @@ impl Sessions {
                 self.sign_ins.push(cx, SignIn { op: op.clone(), name: user.clone() }, credential);
                 return Ok(Outcome::BLOCKING);
             }
-            SessionCommand::BeginScram { user } => {
-                let Some(challenge) = sign_in::challenge(cx, user) else {
+            SessionCommand::BeginScram { user, algorithm } => {
+                session.proofs.has_early_challenge = cx.provisioned.standing() == Standing::Unknown;
+                let Some(challenge) = sign_in::challenge(cx, user, *algorithm) else {
                     // The client would check the broker's signature, which needs the verifier.
                     let reason = "this broker has no users, so connect without SASL, or start it with --users";
                     return Err(self.refuse_sign_in(cx, op, user, reason));
@@ -446,8 +459,9 @@ impl Sessions {
         let Some((SignIn { op, name }, verdict)) = self.sign_ins.resume(cx, task) else { return };
         let Some(session) = self.by_id.get_mut(&op.id.connection) else { return };
         match verdict {
-            Verdict::Accepted { user, signature } => {
-                session.caller.set_principal(Principal::User(user));
+            Verdict::Accepted { principal, credential, signature } => {
+                session.caller.set_principal(principal);
+                session.proofs.credential = credential;
                 // A name belongs to the user who has given it.
                 session.caller.set_name(None);
                 let reply = match signature {
@@ -455,6 +469,14 @@ impl Sessions {
                     None => Reply::Authenticated { user: name },
                 };
                 cx.outbox.answer(op.id, reply);
+            }
+            // The password may be right. A client would give up if it were told otherwise.
+            Verdict::Refused(_) if session.proofs.has_early_challenge => {
+                session.close();
+                if sign_in::user(cx, &name).is_some() {
+                    self.refusals.count(cx, &op.caller, &name, "AUTH");
+                }
+                cx.outbox.refuse(op.id, RequestError::new(Code::Starting, "not all users are known yet; try again"));
             }
             Verdict::Refused(reason) => {
                 let refusal = self.refuse_sign_in(cx, &op, &name, reason);
@@ -496,17 +518,12 @@ impl Sessions {
             let verifier_before = users_before.and_then(|before| before.verifier(&was.name));
             let keeps_verifier = verifier_before.is_none() || verifier_before == users.verifier(&was.name);
             let user = users.get(&was.name).filter(|is| is.hash == was.hash && keeps_verifier).cloned();
-            if user.is_none() {
-                session.close();
-                let refusal = RequestError::new(Code::Denied, "the user was removed or has another password");
-                session
-                    .caller
-                    .waiting()
-                    .into_iter()
-                    .for_each(|waiting| cx.notify(Notice::Refuse(waiting, refusal.clone())));
+            match user {
+                Some(user) => session.caller.set_principal(Principal::User(user)),
+                None => session.sign_out(cx),
             }
-            session.caller.set_principal(user.map_or(Principal::Unknown, Principal::User));
         }
+        self.update_provisioned(cx);
     }
 
     // ---- limits ----

@@ -11,6 +11,7 @@ use crate::engine::effect::ConnectionId;
 use crate::engine::units::Instant;
 use alloc::collections::VecDeque;
 use alloc::string::String;
+use alloc::vec::Vec;
 
 /// How many can wait, and for how long. Each takes a socket.
 const NEWCOMERS_MAX: usize = 128;
@@ -21,6 +22,8 @@ pub(super) struct Newcomer {
     pub(super) connection: ConnectionId,
     pub(super) peer: String,
     pub(super) identity: Identity,
+    /// See [`Proofs::certified`](super::acls::Proofs::certified).
+    pub(super) certified: Vec<String>,
     /// The address under which it has reached the broker.
     pub(super) reached: String,
 }

@@ -1,6 +1,7 @@
 //! The [`Script`]s of one session. A script has one reply. Its operations have the number of that, with their index in the high bits.
 
 use super::pacing::Pacing;
+use crate::engine::acl::Needs;
 use crate::engine::budget::memory::Memory;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::{ErrorKind, RequestError};
@@ -44,6 +45,8 @@ pub(super) struct Scripts {
     /// What all of them keep.
     bytes: u64,
     pacing: Option<Box<Pacing>>,
+    /// Those of the script that has gone on last.
+    pub(super) needs: Needs,
 }
 
 struct Running {
@@ -169,6 +172,7 @@ impl Scripts {
         let Running { script, is_ready, .. } = self.running.get_mut(&number).expect("it has not ended");
         self.bytes -= script.bytes();
         let step = script.advance(now);
+        self.needs = script.needs();
         *is_ready = matches!(step, Step::Run(1.., _) | Step::Pause(_) | Step::Need(..));
         self.operations += usize::from(matches!(step, Step::Run(..)));
         if let Step::Done(_) = step {

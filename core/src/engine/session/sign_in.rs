@@ -4,7 +4,9 @@
 //! only one password is checked at a time, addresses take turns, and there is a pause after a wrong password.
 //! A proof of SCRAM is cheap to check, but waits in the same queue, because it is a guess at the password too.
 
+use super::acls::provisioned;
 use crate::engine::access::{Identity, User, host};
+use crate::engine::acl::Standing;
 use crate::engine::budget::meter;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
@@ -12,7 +14,7 @@ use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{Effect, FieldValue, Outcome};
 use crate::engine::io::{Home, TaskId};
 use crate::engine::operation::{Operation, Principal};
-use crate::engine::scram::{Challenge, Proof};
+use crate::engine::scram::{self, Algorithm, Challenge, Proof};
 use crate::engine::secret::Secret;
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::format;
@@ -34,6 +36,9 @@ const WRONG: &str = "the user or the password is wrong";
 /// If any user lacks a verifier, everybody gets this. To say it only to such a user would reveal that it exists.
 const WRONG_OR_NO_VERIFIER: &str = "the user or the password is wrong, or the user has no SCRAM verifier yet: then use \
                                     PLAIN, or have the password set again with `plimsoll user password`";
+
+const WRONG_OR_DAMAGED: &str = "the user or the password is wrong, or Kafka's tools have made the user: those users \
+                                are damaged, see the broker's output";
 
 /// The clients that want to sign in.
 pub(super) struct SignIns {
@@ -69,7 +74,9 @@ enum Evidence {
 pub(super) enum Verdict {
     /// Only SCRAM has a signature.
     Accepted {
-        user: Arc<User>,
+        principal: Principal,
+        /// That of a provisioned user.
+        credential: Option<scram::Credential>,
         signature: Option<Vec<u8>>,
     },
     Refused(&'static str),
@@ -141,7 +148,9 @@ impl SignIns {
         let (sign_in, evidence) = self.tasks.resume(task)?;
         let verdict = match evidence {
             Evidence::Hash(matched) => match user(cx, &sign_in.name) {
-                Some(user) if matched.as_ref() == Some(&user.hash) => Verdict::Accepted { user, signature: None },
+                Some(user) if matched.as_ref() == Some(&user.hash) => {
+                    Verdict::Accepted { principal: Principal::User(user), credential: None, signature: None }
+                }
                 _ => Verdict::Refused(WRONG),
             },
             Evidence::Scram(proof) => self.verify(cx, &sign_in.name, &proof),
@@ -156,10 +165,17 @@ impl SignIns {
 
     fn verify(&mut self, cx: &Context, name: &str, proof: &Proof) -> Verdict {
         let Some(users) = &cx.config.users else { return Verdict::Refused(WRONG) };
+        if let Some(user) = provisioned(cx, name)
+            && let Some(credential) = user.credential(proof.algorithm)
+            && let signature @ Some(_) = credential.verify(proof)
+        {
+            let principal = Principal::Provisioned(user.clone());
+            return Verdict::Accepted { principal, credential: Some(credential.clone()), signature };
+        }
         let signature = users.verifier_or_decoy(name).verify(proof);
         if let Some(user) = users.get(name) {
             if signature.is_some() {
-                return Verdict::Accepted { user: user.clone(), signature };
+                return Verdict::Accepted { principal: Principal::User(user.clone()), credential: None, signature };
             }
             if !users.has_scram(name) && self.warned.insert(name.into()) {
                 let message = format!(
@@ -169,7 +185,11 @@ impl SignIns {
                 cx.report("WARN", [("message", FieldValue::Text(message))]);
             }
         }
-        Verdict::Refused(if users.all_have_scram() { WRONG } else { WRONG_OR_NO_VERIFIER })
+        Verdict::Refused(match cx.provisioned.standing() {
+            Standing::Unreadable | Standing::Incomplete => WRONG_OR_DAMAGED,
+            _ if users.all_have_scram() => WRONG,
+            _ => WRONG_OR_NO_VERIFIER,
+        })
     }
 
     pub(super) fn forget_warnings(&mut self) {
@@ -178,12 +198,16 @@ impl SignIns {
 }
 
 /// Begins a sign-in with SCRAM, whether the user exists or not. `None`: the broker has no users.
-pub(super) fn challenge(cx: &Context, name: &str) -> Option<Challenge> {
+pub(super) fn challenge(cx: &Context, name: &str, algorithm: Algorithm) -> Option<Challenge> {
     cx.io.spend(SCRAM_WORK);
     // If a nonce came again, a recorded proof would sign in. The counter differs within a start, and the entropy
     // between starts. The time is for a process that is resumed twice from one image.
     let unique = [&cx.config.entropy[..], &cx.io.unique().to_be_bytes(), &cx.io.now().wall_ms.to_be_bytes()].concat();
-    Some(cx.config.users.as_ref()?.verifier_or_decoy(name).challenge(&unique))
+    let mut challenge = cx.config.users.as_ref()?.verifier_or_decoy(name).challenge(&unique);
+    if let Some(credential) = provisioned(cx, name).and_then(|user| user.credential(algorithm)) {
+        (challenge.salt, challenge.iterations) = (credential.salt.clone(), credential.iterations);
+    }
+    Some(challenge)
 }
 
 pub(super) fn user(cx: &Context, name: &str) -> Option<Arc<User>> {

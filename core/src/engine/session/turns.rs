@@ -110,7 +110,9 @@ impl Turn {
             (self.next, self.work) = (Next::Request(request), meter::REQUEST);
             return match self.admit(cx, session, id, !session.knows_partitions) {
                 // A script names single logs, also if the name of one stands for more.
-                Step::Run(op) => Step::Run(Operation { knows_partitions: false, ..op }),
+                Step::Run(op) => {
+                    Step::Run(Operation { knows_partitions: false, needs: session.needs_of_script(), ..op })
+                }
                 refused => refused,
             };
         }
@@ -188,6 +190,8 @@ impl Turn {
                 command,
                 BrokerCommand::DescribeCluster { .. }
                     | BrokerCommand::DescribeBroker
+                    | BrokerCommand::CheckAcl { .. }
+                    | BrokerCommand::ListOperations { .. }
                     | BrokerCommand::CompleteDeadLetters { .. }
                     | BrokerCommand::NewProducerId
                     | BrokerCommand::Topics

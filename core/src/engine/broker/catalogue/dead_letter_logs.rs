@@ -57,7 +57,7 @@ impl Catalogue {
                     .filter(|it| partitions.named(it).is_some()),
             );
         }
-        topics.retain(|name| cx.allows(&op.caller, Right::Observe, name));
+        topics.retain(|name| cx.allows(op, Right::Observe, name));
         let missing = topics.into_iter().flat_map(|name| missing_logs(cx, partitions, name));
         for log in Vec::from_iter(missing.take(logs_at_once(cx))) {
             let Ok(wait) = self.begin_dead_letter_log(cx, partitions, &log, op.caller.address()) else { break };

@@ -298,7 +298,7 @@ impl Catalogue {
         }
         // Kafka's groups must be able to make their first commit at these limits too, because consuming makes room
         // (P11).
-        let is_limited = name != layout::KAFKA_COMMITS;
+        let is_limited = !layout::has_brokers_state(name);
         if !is_limited {
             self.admit_logs(cx, partitions, 1)?;
         } else if !self.make_room(cx, partitions, 1, maker)? {

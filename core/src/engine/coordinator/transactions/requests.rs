@@ -52,7 +52,7 @@ impl Coordinator {
         match command {
             TransactionCommand::AuthorizeId => return Ok(Outcome::Done(Reply::Done)),
             TransactionCommand::DescribeTransaction => {
-                let view = self.transactions.view(call.cx, call.storage.partitions, &op.caller, id);
+                let view = self.transactions.view(call.cx, call.storage.partitions, op, id);
                 return Ok(Outcome::Done(Reply::Transaction(Box::new(view.ok_or(KafkaError::NoTransactionalId)?))));
             }
             // Kafka answers CONCURRENT_TRANSACTIONS here, which costs the client a backoff.

@@ -8,10 +8,8 @@ use crate::engine::context::Context;
 use crate::engine::coordinator::Coordinator;
 use crate::engine::error::KafkaError;
 use crate::engine::format::features::FrameFeatures;
-use crate::engine::format::group_commit::shown_name;
-use crate::engine::format::names;
 use crate::engine::format::transactional_id::{ProducerEpoch, Stage};
-use crate::engine::operation::{Caller, Outcome};
+use crate::engine::operation::{Operation, Outcome};
 use crate::engine::partition::Partitions;
 use crate::engine::protocol::{Reply, TopicPartition, TransactionPage, TransactionState, TransactionView};
 use alloc::boxed::Box;
@@ -57,7 +55,7 @@ impl Coordinator {
         &mut self,
         cx: &mut Context,
         partitions: &mut Partitions,
-        caller: &Caller,
+        op: &Operation,
         only_open: bool,
         with_blockers: bool,
         after: Option<&str>,
@@ -77,14 +75,13 @@ impl Coordinator {
         for id in rest {
             cx.io.spend(meter::TOPIC);
             items += 1;
-            let may_see =
-                cx.allows(caller, Right::Transact, &names::escape(id)) || cx.allows(caller, Right::Observe, "");
+            let may_see = cx.may_see_transactions(op, id);
             if (may_see || with_blockers)
-                && let Some(view) = self.transactions.view(cx, partitions, caller, id)
+                && let Some(view) = self.transactions.view(cx, partitions, op, id)
             {
                 items += view.partitions.len() + view.groups.len();
                 let mut with_records = view.partitions.iter().filter(|(_, first_offset)| first_offset.is_some());
-                if may_see || with_records.any(|(place, _)| cx.allows(caller, Right::Consume, &place.topic)) {
+                if may_see || with_records.any(|(place, _)| cx.allows(op, Right::Consume, &place.topic)) {
                     page.push(view);
                 }
             }
@@ -101,7 +98,7 @@ impl Coordinator {
         &mut self,
         cx: &mut Context,
         partitions: &mut Partitions,
-        caller: &Caller,
+        op: &Operation,
         place: &TopicPartition,
         producer: ProducerEpoch,
     ) -> Result<Outcome, NotDone> {
@@ -116,7 +113,7 @@ impl Coordinator {
         if state.producer != producer {
             return Err(KafkaError::OldProducerEpoch.into());
         }
-        let view = self.transactions.view(cx, partitions, caller, id).expect("just found");
+        let view = self.transactions.view(cx, partitions, op, id).expect("just found");
         Ok(Outcome::Done(Reply::Transaction(Box::new(view))))
     }
 }
@@ -132,7 +129,7 @@ impl Transactions {
         &self,
         cx: &Context,
         partitions: &mut Partitions,
-        caller: &Caller,
+        op: &Operation,
         id: &Arc<str>,
     ) -> Option<TransactionView> {
         let entry = self.ids.get(id)?;
@@ -148,13 +145,13 @@ impl Transactions {
         let mut places = Vec::new();
         for place in partitions_of(&shown.parts) {
             cx.io.spend(meter::TOPIC);
-            if cx.allows(caller, Right::Observe, &place.topic) {
+            if cx.allows(op, Right::Observe, &place.topic) {
                 let log = partitions.at(&place).ok().map(|partition| partition.log());
                 let open = log.and_then(|log| log.open_transaction(shown.transaction()));
                 places.push((place, open.map(|open| open.first_offset)));
             }
         }
-        let groups = shown.parts.groups.keys().filter(|group| cx.allows(caller, Right::Observe, &shown_name(group)));
+        let groups = shown.parts.groups.keys().filter(|group| cx.may_see_group(op, group));
         let began_ms = (shown.stage != Stage::Empty).then_some(shown.began_ms);
         Some(TransactionView {
             id: id.clone(),

@@ -52,14 +52,6 @@ pub(crate) struct TopicView {
     pub(crate) may_consume: bool,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct GrantedRights {
-    pub(crate) publish: bool,
-    pub(crate) consume: bool,
-    pub(crate) manage: bool,
-    pub(crate) observe: bool,
-}
-
 /// A request that only validates.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct DryRun {

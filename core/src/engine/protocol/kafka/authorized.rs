@@ -1,52 +1,46 @@
-//! A user's rights as Kafka's *authorized operations*: a set with one bit for each operation of its ACLs.
+//! What a user may do, as Kafka's *authorized operations*: a set with one bit for each operation of its ACLs.
 
 use super::prelude::*;
-use crate::engine::format::{group_commit, names};
-use crate::engine::protocol::{GrantedRights, command};
+use crate::engine::acl::{AclOperation, CLUSTER, Resource};
+use crate::engine::protocol::command;
 
 /// The client has not asked for them.
 pub(super) const OMITTED: i32 = i32::MIN;
 
-const READ: i32 = 1 << 3;
-const WRITE: i32 = 1 << 4;
-const CREATE: i32 = 1 << 5;
-const DELETE: i32 = 1 << 6;
-const ALTER: i32 = 1 << 7;
-const DESCRIBE: i32 = 1 << 8;
-const CLUSTER_ACTION: i32 = 1 << 9;
-const DESCRIBE_CONFIGS: i32 = 1 << 10;
-const ALTER_CONFIGS: i32 = 1 << 11;
-const IDEMPOTENT_WRITE: i32 = 1 << 12;
-
-/// They don't depend on whether the topic exists (P14).
 pub(super) async fn for_topic(exchange: &Exchange, name: &str) -> i32 {
-    let rights = rights(exchange, &names::escape(name)).await;
-    only_if(rights.observe, DESCRIBE | DESCRIBE_CONFIGS)
-        | only_if(rights.consume, READ)
-        | only_if(rights.publish, WRITE)
-        | only_if(rights.manage, CREATE | DELETE | ALTER | ALTER_CONFIGS)
+    operations(exchange, Resource::Topic, name).await.unwrap_or_default()
 }
 
 pub(super) async fn for_group(exchange: &Exchange, group: &str) -> i32 {
-    let rights = rights(exchange, &group_commit::shown_name(group)).await;
-    only_if(rights.observe, DESCRIBE | DESCRIBE_CONFIGS)
-        | only_if(rights.consume, READ)
-        | only_if(rights.manage, DELETE | ALTER_CONFIGS)
+    operations(exchange, Resource::Group, group).await.unwrap_or_default()
 }
 
-/// Every user may describe the cluster, and get a producer id.
+/// Only a client that may describe the cluster is told.
 pub(super) async fn for_cluster(exchange: &Exchange) -> i32 {
-    let rights = rights(exchange, "").await;
-    DESCRIBE
-        | DESCRIBE_CONFIGS
-        | IDEMPOTENT_WRITE
-        | only_if(rights.manage, CREATE | ALTER | ALTER_CONFIGS | CLUSTER_ACTION)
+    let bits = operations(exchange, Resource::Cluster, CLUSTER).await.unwrap_or_default();
+    if bits & AclOperation::Describe.bit() != 0 { bits } else { 0 }
 }
 
-async fn rights(exchange: &Exchange, name: &str) -> GrantedRights {
-    exchange.command(command::ListRights { topic: name.into() }).await.unwrap_or_default()
+/// The name is not escaped.
+pub(super) async fn operations(exchange: &Exchange, resource: Resource, name: &str) -> Outcome<i32> {
+    exchange.command(command::ListOperations { resource, name: name.into() }).await
 }
 
-fn only_if(has_right: bool, operations: i32) -> i32 {
-    if has_right { operations } else { 0 }
+/// Fails if the client is a provisioned user that lacks this operation. The users of the file need no right for it.
+pub(super) async fn check_acl(exchange: &Exchange, operation: AclOperation, resource: Resource, name: &str) -> Outcome {
+    let code = match resource {
+        Resource::Topic => TOPIC_AUTHORIZATION_FAILED,
+        Resource::Group => GROUP_AUTHORIZATION_FAILED,
+        Resource::Cluster => CLUSTER_AUTHORIZATION_FAILED,
+        Resource::TransactionalId => TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+    };
+    match exchange.command(command::CheckAcl { operation, resource, name: name.into() }).await {
+        Err(failure) if failure.code == TOPIC_AUTHORIZATION_FAILED => Err(Failure { code, ..failure }),
+        // A broker that does not serve refuses the next command too, with the code that its request expects.
+        _ => Ok(()),
+    }
+}
+
+pub(super) async fn check_cluster(exchange: &Exchange, operation: AclOperation) -> Outcome {
+    check_acl(exchange, operation, Resource::Cluster, CLUSTER).await
 }

@@ -1,7 +1,9 @@
 //! What the requests about committed offsets share.
 
+use super::authorized::check_acl;
 use super::groups::group_command;
 use super::prelude::*;
+use crate::engine::acl::{AclOperation, Resource};
 use crate::engine::format::names;
 use crate::engine::protocol::{Commit, GroupCommits, TopicPartition, TopicView, command};
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -11,6 +13,7 @@ const METADATA_BYTES_MAX: usize = 4096;
 
 /// The escaped name and the state of a topic that exists, and that the client may consume.
 pub(super) async fn consumable_topic(exchange: &Exchange, name: &str) -> Outcome<(Arc<str>, TopicView)> {
+    check_acl(exchange, AclOperation::Read, Resource::Topic, name).await?;
     let (escaped, view) = exchange.topic(name).await.map_err(Failure::at_coordinator)?;
     if view.may_consume { Ok((escaped, view)) } else { Err(Failure::new(TOPIC_AUTHORIZATION_FAILED, "")) }
 }

@@ -1,9 +1,11 @@
 //! What the requests about the configs share. `kafka_configs/` has the configs themselves.
 
+use super::authorized::{check_acl, check_cluster};
 use super::duplicates::{self, Occurrence};
 use super::group_configs;
 use super::prelude::*;
 use crate::engine::access::Right;
+use crate::engine::acl::{AclOperation, Resource};
 use crate::engine::kafka_configs::{ConfigChange, DescribedConfig, Edit};
 use crate::engine::protocol::command;
 use crate::engine::settings::{Origin, SETTINGS, Setting};
@@ -30,6 +32,7 @@ pub(super) fn source(origin: Origin) -> i8 {
 }
 
 pub(super) async fn of_topic(exchange: &Exchange, name: &str) -> Outcome<Vec<DescribedConfig>> {
+    check_acl(exchange, AclOperation::DescribeConfigs, Resource::Topic, name).await?;
     let (escaped, _) = exchange.topic(name).await?;
     Ok(exchange.command(command::DescribeConfigs { topic: escaped }).await?.configs)
 }
@@ -71,6 +74,7 @@ pub(super) async fn alter(exchange: &Exchange, resource: ResourceChange<'_>, val
         return group_configs::alter(exchange, resource.name, edits, resource.replaces_all, validate_only).await;
     }
     if resource.resource_type == BROKER {
+        check_cluster(exchange, AclOperation::AlterConfigs).await?;
         // No config of the broker was set in this way, so there is none to delete. Tools remove throttles so.
         if resource.alterations.iter().all(|alteration| alteration.operation == DELETE) {
             return Ok(());

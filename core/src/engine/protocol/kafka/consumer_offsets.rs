@@ -3,13 +3,15 @@
 //! A key has version 1 of Kafka's `OffsetCommitKey`, and a value version 3 of its `OffsetCommitValue`. The other
 //! messages in the log of commits are left out, as if compaction had removed them.
 
+use super::authorized;
 use super::prelude::*;
+use crate::engine::acl::{AclOperation, Resource};
 use crate::engine::budget::meter;
 use crate::engine::format::frame::{self, Salt};
-use crate::engine::format::group_commit::{self, GroupCommit};
+use crate::engine::format::group_commit::GroupCommit;
 use crate::engine::format::message::{Batch, Head, Nulls};
 use crate::engine::format::names;
-use crate::engine::protocol::{Item, Messages, Slice, command};
+use crate::engine::protocol::{Item, Messages, Slice};
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use bytes::{BufMut, Bytes};
@@ -43,8 +45,8 @@ pub(super) async fn translate(exchange: &Exchange, slice: &mut Slice, from: u64)
     for stored in commits {
         exchange.next_entry().await;
         let key = &stored.commit.key;
-        if may_see(exchange, &mut visible, group_commit::shown_name(&key.group).into()).await?
-            && may_see(exchange, &mut visible, key.topic.clone()).await?
+        if may_see(exchange, &mut visible, Resource::Group, key.group.clone()).await?
+            && may_see(exchange, &mut visible, Resource::Topic, names::unescape(&key.topic).into()).await?
         {
             messages.push_frames(frame_of(&stored), stored.offset..stored.offset + 1);
         }
@@ -57,13 +59,18 @@ pub(super) async fn translate(exchange: &Exchange, slice: &mut Slice, from: u64)
     Ok(())
 }
 
-/// `known` has the answers so far, by escaped name.
-async fn may_see(exchange: &Exchange, known: &mut BTreeMap<Arc<str>, bool>, name: Arc<str>) -> Outcome<bool> {
-    if let Some(answer) = known.get(&name) {
+/// `known` has the answers so far.
+async fn may_see(
+    exchange: &Exchange,
+    known: &mut BTreeMap<(Resource, Arc<str>), bool>,
+    resource: Resource,
+    name: Arc<str>,
+) -> Outcome<bool> {
+    if let Some(answer) = known.get(&(resource, name.clone())) {
         return Ok(*answer);
     }
-    let answer = exchange.command(command::ListRights { topic: name.clone() }).await?.observe;
-    known.insert(name, answer);
+    let answer = authorized::operations(exchange, resource, &name).await? & AclOperation::Describe.bit() != 0;
+    known.insert((resource, name), answer);
     Ok(answer)
 }
 

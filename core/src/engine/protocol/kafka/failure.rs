@@ -12,6 +12,7 @@ pub(super) const CORRUPT_MESSAGE: i16 = 2;
 pub(super) const UNKNOWN_TOPIC_OR_PARTITION: i16 = 3;
 pub(super) const LEADER_NOT_AVAILABLE: i16 = 5;
 pub(super) const NOT_LEADER_OR_FOLLOWER: i16 = 6;
+pub(super) const REQUEST_TIMED_OUT: i16 = 7;
 pub(super) const MESSAGE_TOO_LARGE: i16 = 10;
 pub(super) const OFFSET_METADATA_TOO_LARGE: i16 = 12;
 pub(super) const NETWORK_EXCEPTION: i16 = 13;
@@ -71,6 +72,9 @@ pub(super) const GROUP_SUBSCRIBED_TO_TOPIC: i16 = 86;
 pub(super) const INVALID_RECORD: i16 = 87;
 pub(super) const UNSTABLE_OFFSET_COMMIT: i16 = 88;
 pub(super) const PRODUCER_FENCED: i16 = 90;
+pub(super) const RESOURCE_NOT_FOUND: i16 = 91;
+pub(super) const DUPLICATE_RESOURCE: i16 = 92;
+pub(super) const UNACCEPTABLE_CREDENTIAL: i16 = 93;
 pub(super) const UNKNOWN_TOPIC_ID: i16 = 100;
 pub(super) const TRANSACTIONAL_ID_NOT_FOUND: i16 = 105;
 pub(super) const FETCH_SESSION_TOPIC_ID_ERROR: i16 = 106;
@@ -160,6 +164,7 @@ impl Failure {
 
     pub(super) fn of(refusal: KafkaError) -> Failure {
         let (code, message) = match refusal {
+            KafkaError::NoUsers => (SECURITY_DISABLED, "this broker has no users; start it with --users"),
             KafkaError::OutOfOrder => (OUT_OF_ORDER_SEQUENCE_NUMBER, "an earlier batch of this producer is missing"),
             KafkaError::OldProducerEpoch => (INVALID_PRODUCER_EPOCH, "this producer has a later epoch"),
             KafkaError::NoDedup => {

@@ -1,8 +1,6 @@
 //! What the requests about groups share. `coordinator/` decides.
 
 use super::prelude::*;
-use crate::engine::access::Right;
-use crate::engine::format::group_commit::shown_name;
 use crate::engine::format::group_record::GroupRecord;
 use crate::engine::protocol::{Command, GroupState, GroupView, Reply, Request, StoreWait, command};
 use alloc::format;
@@ -43,7 +41,7 @@ pub(super) async fn record_of(exchange: &Exchange, group: &str) -> Outcome<Group
 
 /// Fails unless the client has the right `manage` for a group.
 pub(super) async fn authorize_manager(exchange: &Exchange, group: &str) -> Outcome {
-    exchange.call(command::Authorize { right: Right::Manage, topic: shown_name(group).into() }, Failure::of_group).await
+    exchange.call(command::AuthorizeManager { group: group.into() }, Failure::of_group).await
 }
 
 /// For an id that a member of a modern group chooses.

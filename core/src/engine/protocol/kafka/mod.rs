@@ -28,6 +28,7 @@ mod offsets;
 mod pattern;
 mod prelude;
 mod produced;
+mod provisioning;
 mod records;
 mod requests;
 #[cfg(test)]
@@ -193,12 +194,13 @@ impl KafkaCodec {
         if key != API_VERSIONS {
             response.tagged_fields(&[]);
         }
-        Some(Script::new(if key == PRODUCE { Order::Pipelined } else { Order::Alone }, async move |client| {
+        let script = Script::new(if key == PRODUCE { Order::Pipelined } else { Order::Alone }, async move |client| {
             let mut exchange = new_exchange(client, version, client_id, request, response);
             exchange.redirection = is_standby.then(|| requests::redirection(key));
             let ran = (api.handle)(&mut exchange).await.filter(|()| !exchange.drops_response.get());
             finish(exchange, ran).await
-        }))
+        });
+        Some(script.needing(requests::needs_of(key)))
     }
 }
 

@@ -69,7 +69,7 @@ async fn plain(exchange: &Exchange, token: &[u8]) -> Result<String, SignInError>
 async fn scram_first(exchange: &Exchange, algorithm: Algorithm, token: &[u8]) -> Result<String, SignInError> {
     let first = ClientFirst::parse(token).map_err(|reason| invalid(NO_USER, reason))?;
     check_user(exchange, first.user)?;
-    let challenge = exchange.client.call(command::BeginScram { user: first.user.into() }).await?;
+    let challenge = exchange.client.call(command::BeginScram { user: first.user.into(), algorithm }).await?;
     let (answer, conversation) = first.answer(algorithm, &challenge);
     exchange.connection.borrow_mut().replace_sasl(Sasl::ScramFinal(Box::new(conversation)));
     Ok(answer)

@@ -49,7 +49,8 @@ impl<'a> ClientFirst<'a> {
     /// The broker's first message, and what it must remember until the client's last.
     pub(super) fn answer(&self, algorithm: Algorithm, challenge: &Challenge) -> (String, Conversation) {
         let nonce = format!("{}{:032x}", self.nonce, challenge.nonce);
-        let server_first = format!("r={nonce},s={},i={}", BASE64_STANDARD.encode(challenge.salt), challenge.iterations);
+        let server_first =
+            format!("r={nonce},s={},i={}", BASE64_STANDARD.encode(&challenge.salt), challenge.iterations);
         let conversation = Conversation {
             algorithm,
             user: self.user.into(),

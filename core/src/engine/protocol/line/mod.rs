@@ -17,6 +17,7 @@ mod fan_out;
 mod job_story;
 mod kafka_groups;
 mod kafka_transactions;
+mod kafka_users;
 pub(super) mod names;
 mod positions;
 mod publish;
@@ -348,6 +349,9 @@ impl LineCodec {
                 let with_cause = self.features.causes;
                 Next::Script(command.script(move |out, response| kafka_transactions::write(out, response, with_cause)))
             }));
+        }
+        if let Some(script) = kafka_users::read(verb, rest, self.features.causes) {
+            return Some(script.map_or_else(Next::Refused, Next::Script));
         }
         let may_have_positions = self.features.partitions && rest.contains(&b':');
         Some(match if may_have_positions { positions::request(verb, rest) } else { verbs::request(verb, rest) } {

@@ -3,7 +3,7 @@
 
 use super::quote::quoted;
 use super::words::{Verb, Words};
-use super::{failed, job_story, kafka_groups, kafka_transactions, publish, transaction};
+use super::{failed, job_story, kafka_groups, kafka_transactions, kafka_users, publish, transaction};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::protocol::features::ENABLE;
 use crate::engine::protocol::{Claim, Level, Request, SeekTo, WaitingKind, command};
@@ -289,6 +289,7 @@ pub(super) fn all() -> impl Iterator<Item = &'static Verb> {
         .chain([&job_story::VERB])
         .chain(&kafka_groups::VERBS)
         .chain(&kafka_transactions::VERBS)
+        .chain([&kafka_users::VERB])
 }
 
 fn unknown_verb(verb: &[u8]) -> RequestError {

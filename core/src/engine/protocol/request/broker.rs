@@ -3,12 +3,14 @@
 //! The right of a row is needed for all topics. A list that needs none has only what the client may see.
 
 use super::table::commands;
-use crate::engine::access::Right::{Manage, Observe};
+use crate::engine::access::Right::{self, Manage, Observe};
+use crate::engine::acl::{AclOperation, Change, Registry, Resource};
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::kafka_configs::BrokerConfig;
 use crate::engine::protocol::{
     Awaited, Cluster, GroupView, Level, Messages, ReadFrom, Reply, TopicRef, TopicStatus, TransactionPage, Watcher,
 };
+use alloc::rc::Rc;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -67,6 +69,22 @@ commands! {
     /// Waits until frames with these features may be stored. The script must first check the client's right to store
     /// them.
     EnableFeatures { features: FrameFeatures } verb "PUB", needs None;
+
+    /// Does nothing but check an ACL of a provisioned user. The name is not escaped.
+    CheckAcl { operation: AclOperation, resource: Resource, name: Arc<str> } verb "TOPICS", needs None;
+
+    /// The client's own authorized operations for a resource. The name is not escaped.
+    ListOperations { resource: Resource, name: Arc<str> }
+        verb "TOPICS", needs None, returns i32 { Reply::Operations(bits) => bits };
+
+    /// The provisioned users. The right `provision` is enough too.
+    ListProvisioned verb "KAFKAUSERS", needs Observe, returns Registry { Reply::Provisioned(registry) => *registry };
+
+    /// Fails if the client can't change ACLs and credentials now, or those of this user.
+    CheckProvision { user: Option<Arc<str>> } verb "PROVISION", needs Right::Provision;
+
+    /// All changes take effect, or none.
+    Provision { changes: Rc<[Change]> } verb "PROVISION", needs Right::Provision;
 
     /// Lists Kafka's groups, without their members.
     ListKafkaGroups verb "GROUP", needs None, returns Vec<GroupView> { Reply::KafkaGroups(groups) => groups };

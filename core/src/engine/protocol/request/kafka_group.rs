@@ -22,6 +22,9 @@ use bytes::Bytes;
 commands! {
     KafkaGroupCommand for Request::KafkaGroup { group: Arc<str> };
 
+    /// Does nothing but check the right.
+    AuthorizeManager verb "ALTER", needs Manage;
+
     Join { join: JoinGroup }
         verb "GROUP", needs Consume,
         returns JoinResult {

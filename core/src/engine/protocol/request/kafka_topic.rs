@@ -7,9 +7,8 @@ use crate::engine::access::Right::{Consume, Manage, Observe};
 use crate::engine::error::RequestError;
 use crate::engine::kafka_configs::ConfigChange;
 use crate::engine::protocol::{
-    AppendOptions, Appended, DryRun, ExpectedLeader, FoundOffset, GrantedRights, Isolation, OffsetQuery, ProduceRules,
-    ProducerEpoch, ProducerView, Publish, Reply, Slice, SliceLimits, TopicConfigs, TopicPartition, TransactionView,
-    Watch,
+    AppendOptions, Appended, DryRun, ExpectedLeader, FoundOffset, Isolation, OffsetQuery, ProduceRules, ProducerEpoch,
+    ProducerView, Publish, Reply, Slice, SliceLimits, TopicConfigs, TopicPartition, TransactionView, Watch,
 };
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -19,9 +18,6 @@ commands! {
 
     /// Does nothing but check a right. The topic need not exist.
     Authorize { right: Right } verb "ALTER", needs *right;
-
-    /// The client's own rights for the topic. For the empty name: those that it has for all topics.
-    ListRights verb "TOPICS", needs None, returns GrantedRights { Reply::Rights(rights) => rights };
 
     /// Creates a missing topic as an XADD would. With `--auto-create on`, the right to publish is enough.
     EnsureTopic verb "CREATE", needs Manage;

@@ -2,7 +2,7 @@
 
 use super::table::commands;
 use crate::engine::protocol::Reply;
-use crate::engine::scram::{Challenge, Proof};
+use crate::engine::scram::{Algorithm, Challenge, Proof};
 use crate::engine::secret::Secret;
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -14,7 +14,7 @@ commands! {
     Auth { user: String, password: Secret } verb "AUTH", needs None;
 
     /// Begins to sign in with SCRAM.
-    BeginScram { user: String }
+    BeginScram { user: String, algorithm: Algorithm }
         verb "AUTH", needs None, returns Challenge { Reply::ScramChallenge(challenge) => *challenge };
 
     /// The codec has checked that the proof is for this connection's challenge. The result is the broker's signature.

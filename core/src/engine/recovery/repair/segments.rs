@@ -33,6 +33,8 @@ use alloc::vec::Vec;
 use core::ops::Range;
 
 const BELOW_COMMIT_LOG: &str = "below-commit-log";
+const LOST_ACLS: &str = "ACLs or SCRAM credentials of Kafka's tools may be lost, and then none of them holds; if the \
+                         broker says so at its start, create them all again";
 const LOST_COMMITS: &str = "commits of Kafka's groups are lost, so they can process messages again, also with \
                             transactions; retain-consumed waits for the groups that plimsoll status names after the \
                             start; set their offsets, or delete them";
@@ -184,7 +186,7 @@ pub(super) async fn replay(
 fn has_client_messages(log: &LogName, frame: &Frame<'_>) -> bool {
     let has_messages = |frame: &Frame<'_>| frame.kind.has_messages() && frame.marker().is_none();
     if log.topic != layout::COMMIT_LOG {
-        return has_messages(frame) && log.topic != layout::KAFKA_COMMITS;
+        return has_messages(frame) && !layout::has_brokers_state(&log.topic);
     }
     let Some(entries) = commit_record::parse(frame) else { return has_messages(frame) };
     entries.iter().any(|entry| match entry {
@@ -369,9 +371,9 @@ impl Segments<'_> {
         for lost in parts {
             let durable = lost.end.min(self.durable_end).saturating_sub(lost.start);
             let (file, mut note) = (file.clone(), core::mem::take(&mut note));
-            if self.log.name == LogName::topic(layout::KAFKA_COMMITS) && !lost.is_empty() {
+            if self.log.name.queue.is_none() && layout::has_brokers_state(&self.log.name.topic) && !lost.is_empty() {
                 note += if note.is_empty() { "" } else { "; " };
-                note += LOST_COMMITS;
+                note += if self.log.name.topic == layout::KAFKA_ACCESS { LOST_ACLS } else { LOST_COMMITS };
             }
             self.plan
                 .hurt(&self.log.name, Hurt { file, reason, position, bytes, lost, durable, note, ..Hurt::default() });

@@ -81,7 +81,7 @@ fn removing_nothing() -> Settings {
 }
 
 pub(super) fn is_brokers_own(log: &LogName) -> bool {
-    log.queue.is_none() && [layout::KAFKA_COMMITS, layout::COMMIT_LOG].contains(&&log.topic[..])
+    log.queue.is_none() && (log.topic == layout::COMMIT_LOG || layout::has_brokers_state(&log.topic))
 }
 
 /// Whether the damaged file of a partition still shows which consumers are paused. Their line, if there is one, is the

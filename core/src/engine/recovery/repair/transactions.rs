@@ -184,7 +184,7 @@ impl Transactions {
 
     /// Adds a log whose segments were read. `end`: where its own files end after the repair.
     pub(super) fn add(&mut self, tracker: Tracker<'_>, found: &[Found], end: u64, lost: &[Hurt]) {
-        if !lost.is_empty() && tracker.log.name.topic != layout::KAFKA_COMMITS {
+        if !lost.is_empty() && !layout::has_brokers_state(&tracker.log.name.topic) {
             self.losses.push(tracker.evidence(found, lost));
         }
         let Tracker { log, stored, next, unmarked, mut lost_end, .. } = tracker;

@@ -1,6 +1,8 @@
 //! AlterClientQuotas refuses to set a quota, because none would be enforced. To remove one changes nothing.
 
 use super::describe_client_quotas::Entity;
+use crate::engine::acl::AclOperation;
+use crate::engine::protocol::kafka::authorized::check_cluster;
 use crate::engine::protocol::kafka::decode::Float64;
 use crate::engine::protocol::kafka::prelude::*;
 
@@ -47,14 +49,18 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: AlterClientQuotasRequest = exchange.request.read()?;
+    let allowed = check_cluster(exchange, AclOperation::AlterConfigs).await;
     let entries = Streamed::new(request.entries.len());
     exchange.response.write(&AlterClientQuotasResponse { entries, ..Default::default() });
     for EntryRequest { entity, ops } in &request.entries {
         exchange.next_entry().await;
-        let sets_one = ops.iter().any(|change| !change.remove);
+        let mut result = allowed.clone();
+        if ops.iter().any(|change| !change.remove) {
+            result = result.and(Err(Failure::new(INVALID_REQUEST, REFUSAL)));
+        }
         exchange.response.write(&EntryResponse {
-            error_code: if sets_one { INVALID_REQUEST } else { 0 },
-            error_message: sets_one.then_some(REFUSAL),
+            error_code: result.error_code(),
+            error_message: result.error_message(),
             entity: Streamed::new(entity.len()),
         });
         for EntityRequest { entity_type, entity_name } in entity {

@@ -3,6 +3,8 @@
 //! It is offered because tools that lack it delete and create a topic to change its replication factor.
 
 use crate::engine::access::Right;
+use crate::engine::acl::AclOperation;
+use crate::engine::protocol::kafka::authorized::check_cluster;
 use crate::engine::protocol::kafka::cluster::check_partition;
 use crate::engine::protocol::kafka::prelude::*;
 use alloc::format;
@@ -52,12 +54,14 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: AlterPartitionReassignmentsRequest = exchange.request.read()?;
+    let allowed = check_cluster(exchange, AclOperation::Alter).await;
     let leader = exchange.cluster(Some(Vec::new())).await.map(|cluster| cluster.leader.id);
+    let overall = leader.clone().and(allowed.clone());
     let topics = if leader.is_ok() { &request.topics[..] } else { &[] };
     exchange.response.write(&AlterPartitionReassignmentsResponse {
         allow_replication_factor_change: request.allow_replication_factor_change,
-        error_code: leader.error_code(),
-        error_message: leader.error_message(),
+        error_code: overall.error_code(),
+        error_message: overall.error_message(),
         responses: Streamed::new(topics.len()),
         ..Default::default()
     });
@@ -67,7 +71,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         format!("a partition has one replica, on broker {leader}; set the replication factor to 1"),
     );
     for TopicRequest { name, partitions } in topics {
-        let topic = match exchange.authorize(Right::Manage, name).await {
+        let topic = match allowed.clone().and(exchange.authorize(Right::Manage, name).await) {
             Ok(_) => exchange.topic(name).await.map(|(_, view)| view),
             Err(failure) => Err(failure),
         };

@@ -2,7 +2,9 @@
 //! broker.
 
 use crate::engine::access::Right;
+use crate::engine::acl::{AclOperation, Resource};
 use crate::engine::kafka_configs::{ConfigChange, DescribedConfig, Edit};
+use crate::engine::protocol::kafka::authorized::check_acl;
 use crate::engine::protocol::kafka::configs;
 use crate::engine::protocol::kafka::duplicates::{self, Occurrence};
 use crate::engine::protocol::kafka::exchange::new_topic;
@@ -103,7 +105,10 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             if let Some(dry_run) = &mut dry_run {
                 dry_run.earlier_partitions += created.partitions as usize;
             }
-            for config in &created.configs {
+            response.topic_id = created.id;
+            let may_describe = check_acl(exchange, AclOperation::DescribeConfigs, Resource::Topic, &new.name).await;
+            response.topic_config_error_code = may_describe.error_code();
+            for config in created.configs.iter().filter(|_| may_describe.is_ok()) {
                 let (value, origin) = &config.values[0];
                 configs.push(ConfigResponse {
                     name: config.definition.name,
@@ -112,7 +117,6 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
                     ..Default::default()
                 });
             }
-            response.topic_id = created.id;
             response.num_partitions = created.partitions as i32;
             response.replication_factor = 1;
             response.configs = &configs;

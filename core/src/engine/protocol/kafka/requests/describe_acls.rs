@@ -1,38 +1,30 @@
-//! DescribeAcls is answered as by a Kafka without an authorizer, which tools expect.
+//! DescribeAcls lists the ACLs that a filter matches, by resource.
 
+use crate::engine::acl::show_host;
 use crate::engine::protocol::kafka::prelude::*;
+use crate::engine::protocol::kafka::provisioning::{AclFilter, list_acls};
 
 pub(super) const API: Api =
-    Api { key: 29, versions: 1..=2, flexible_from: Some(2), handle: |exchange| Box::pin(handle(exchange)) };
+    Api { key: 29, versions: 1..=3, flexible_from: Some(2), handle: |exchange| Box::pin(handle(exchange)) };
 
-request! {
-    struct DescribeAclsRequest {
-        resource_type_filter: i8,
-        resource_name_filter: Option<String>,
-        pattern_type_filter: i8,
-        principal_filter: Option<String>,
-        host_filter: Option<String>,
-        operation: i8,
-        permission_type: i8,
-    }
-}
+pub(super) type DescribeAclsRequest = AclFilter;
 
 response! {
     struct DescribeAclsResponse<'a> {
         throttle_time_ms: i32,
         error_code: i16,
         error_message: Option<&'a str>,
-        resources: &'a [Resource<'a>],
+        resources: Streamed<Resource<'a>>,
     }
 
     struct Resource<'a> {
         resource_type: i8,
         resource_name: &'a str,
         pattern_type: i8,
-        acls: &'a [Acl<'a>],
+        acls: Streamed<AclResponse<'a>>,
     }
 
-    struct Acl<'a> {
+    struct AclResponse<'a> {
         principal: &'a str,
         host: &'a str,
         operation: i8,
@@ -41,11 +33,33 @@ response! {
 }
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
-    let _: DescribeAclsRequest = exchange.request.read()?;
+    let filter: DescribeAclsRequest = exchange.request.read()?;
+    let mut listed = list_acls(exchange).await.and_then(|acls| filter.check().map(|()| acls));
+    let mut acls = listed.as_mut().map(core::mem::take).unwrap_or_default();
+    acls.retain(|acl| filter.matches(acl));
+    let by_resource = acls.chunk_by(|a, b| (a.resource, a.pattern, &a.name) == (b.resource, b.pattern, &b.name));
     exchange.response.write(&DescribeAclsResponse {
-        error_code: SECURITY_DISABLED,
-        error_message: Some("Plimsoll has no ACLs; rights are in its file of users (plimsoll user --help)"),
+        error_code: listed.error_code(),
+        error_message: listed.error_message(),
+        resources: Streamed::new(by_resource.clone().count()),
         ..Default::default()
     });
+    for acls in by_resource {
+        exchange.response.write(&Resource {
+            resource_type: acls[0].resource as i8,
+            resource_name: &acls[0].name,
+            pattern_type: acls[0].pattern as i8,
+            acls: Streamed::new(acls.len()),
+        });
+        for acl in acls {
+            exchange.next_entry().await;
+            exchange.response.write(&AclResponse {
+                principal: &acl.principal(),
+                host: &show_host(acl.rule.host),
+                operation: acl.rule.operation as i8,
+                permission_type: acl.rule.permission as i8,
+            });
+        }
+    }
     Some(())
 }

@@ -1,5 +1,7 @@
 //! DescribeClientQuotas lists none, because there are none.
 
+use crate::engine::acl::AclOperation;
+use crate::engine::protocol::kafka::authorized::check_cluster;
 use crate::engine::protocol::kafka::decode::Float64;
 use crate::engine::protocol::kafka::prelude::*;
 
@@ -45,6 +47,7 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let _: DescribeClientQuotasRequest = exchange.request.read()?;
-    exchange.response.write(&DescribeClientQuotasResponse::default());
+    let error_code = check_cluster(exchange, AclOperation::DescribeConfigs).await.error_code();
+    exchange.response.write(&DescribeClientQuotasResponse { error_code, ..Default::default() });
     Some(())
 }

@@ -1,9 +1,11 @@
 //! DescribeConfigs reads the configs of topics and groups, and the common ones of the broker.
 
+use crate::engine::acl::AclOperation;
 use crate::engine::kafka_configs::{
     BrokerConfig, DescribedConfig, GroupConfig, GroupValues, MIN_INSYNC_REPLICAS, Values,
 };
 use crate::engine::protocol::command;
+use crate::engine::protocol::kafka::authorized::check_cluster;
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::{configs, group_configs};
 use crate::engine::settings::Origin;
@@ -85,7 +87,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             }
             configs::GROUP => group_configs::own_values(exchange, &resource_name).await.map(of_group),
             configs::BROKER => {
-                let all = exchange.command(command::DescribeBroker {}).await;
+                let allowed = check_cluster(exchange, AclOperation::DescribeConfigs).await;
+                let all = allowed.and(exchange.command(command::DescribeBroker {}).await);
                 all.map(|all| all.into_iter().map(of_broker).collect())
             }
             _ => Err(configs::unknown_resource()),

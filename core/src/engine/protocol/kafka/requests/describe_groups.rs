@@ -47,12 +47,13 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     let groups = BTreeSet::from_iter(request.groups);
     exchange.response.write(&DescribeGroupsResponse { groups: Streamed::new(groups.len()), ..Default::default() });
     for group_id in &groups {
-        let authorized_operations = if request.include_authorized_operations {
+        let described = group_command(exchange, command::DescribeGroup { group: group_id.as_str().into() }).await;
+        let is_shown = described.error_code() != GROUP_AUTHORIZATION_FAILED;
+        let authorized_operations = if request.include_authorized_operations && is_shown {
             authorized::for_group(exchange, group_id).await
         } else {
             authorized::OMITTED
         };
-        let described = group_command(exchange, command::DescribeGroup { group: group_id.as_str().into() }).await;
         let Ok(view) = &described else {
             exchange.response.write(&Group {
                 error_code: described.error_code(),

@@ -1,7 +1,9 @@
 //! DescribeLogDirs reports the size of each partition. It does not reveal the path of the data directory.
 
+use crate::engine::acl::AclOperation;
 use crate::engine::format::names;
 use crate::engine::protocol::command;
+use crate::engine::protocol::kafka::authorized::check_cluster;
 use crate::engine::protocol::kafka::dead_letters;
 use crate::engine::protocol::kafka::prelude::*;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -48,6 +50,11 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: DescribeLogDirsRequest = exchange.request.read()?;
+    // These versions have no place for the error.
+    if check_cluster(exchange, AclOperation::Describe).await.is_err() {
+        exchange.response.write(&DescribeLogDirsResponse::default());
+        return Some(());
+    }
     let wants_all = request.topics.is_none();
     let mut wanted: BTreeMap<String, BTreeSet<i32>> = BTreeMap::new();
     for topic in request.topics.unwrap_or_default() {

@@ -1,6 +1,8 @@
 //! DescribeQuorum names the broker that serves as the only voter, and a standby as an observer. There is no log of
 //! metadata, so all offsets are 0.
 
+use crate::engine::acl::AclOperation;
+use crate::engine::protocol::kafka::authorized::check_cluster;
 use crate::engine::protocol::kafka::cluster::Endpoint;
 use crate::engine::protocol::kafka::prelude::*;
 
@@ -71,6 +73,10 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let _: DescribeQuorumRequest = exchange.request.read()?;
+    if let Err(failure) = check_cluster(exchange, AclOperation::Describe).await {
+        exchange.response.write(&DescribeQuorumResponse { error_code: failure.code, ..Default::default() });
+        return Some(());
+    }
     let cluster = exchange.cluster(Some(Vec::new())).await.ok()?;
     let Endpoint { node_id, host, port } = Endpoint::of(&cluster);
     let now_ms = exchange.client.wall_ms() as i64;

@@ -1,5 +1,7 @@
 //! ElectLeaders finds no election needed: the only replica of a partition is its leader.
 
+use crate::engine::acl::AclOperation;
+use crate::engine::protocol::kafka::authorized::check_cluster;
 use crate::engine::protocol::kafka::cluster::check_partition;
 use crate::engine::protocol::kafka::prelude::*;
 
@@ -41,12 +43,17 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: ElectLeadersRequest = exchange.request.read()?;
+    let allowed = check_cluster(exchange, AclOperation::Alter).await;
     let topics = request.topic_partitions.unwrap_or_default();
     let replica_election_results = Streamed::new(topics.len());
-    exchange.response.write(&ElectLeadersResponse { replica_election_results, ..Default::default() });
+    exchange.response.write(&ElectLeadersResponse {
+        error_code: allowed.error_code(),
+        replica_election_results,
+        ..Default::default()
+    });
     let not_needed = Failure::new(ELECTION_NOT_NEEDED, "the partition's only replica is its leader");
     for TopicRequest { topic, partitions } in &topics {
-        let view = exchange.topic(topic).await.map(|(_, view)| view);
+        let view = allowed.clone().and(exchange.topic(topic).await).map(|(_, view)| view);
         exchange.response.write(&TopicResponse { topic, partition_result: Streamed::new(partitions.len()) });
         for &partition_id in partitions {
             exchange.next_entry().await;

@@ -1,6 +1,9 @@
 //! FindCoordinator names the broker that coordinates a group or a transactional id, which is always the one that
 //! serves.
 
+use crate::engine::acl::{AclOperation, Resource};
+use crate::engine::protocol::Cluster;
+use crate::engine::protocol::kafka::authorized::check_acl;
 use crate::engine::protocol::kafka::cluster::Endpoint;
 use crate::engine::protocol::kafka::prelude::*;
 
@@ -51,11 +54,13 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         }),
         _ => Err(Failure::new(INVALID_REQUEST, "the key must be the id of a group or a transactional id")),
     };
-    let Endpoint { node_id, host, port } = cluster.as_ref().map_or(Endpoint::NONE, Endpoint::of);
-    let (error_code, error_message) = (cluster.error_code(), cluster.error_message());
+    let resource = if request.key_type == GROUP { Resource::Group } else { Resource::TransactionalId };
+    let only =
+        if exchange.version < 4 { find(exchange, &cluster, resource, &request.key).await } else { Ok(Endpoint::NONE) };
+    let Endpoint { node_id, host, port } = *only.as_ref().unwrap_or(&Endpoint::NONE);
     exchange.response.write(&FindCoordinatorResponse {
-        error_code,
-        error_message,
+        error_code: only.error_code(),
+        error_message: only.error_message(),
         node_id,
         host,
         port,
@@ -64,7 +69,21 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     });
     for key in &request.coordinator_keys {
         exchange.next_entry().await;
+        let found = find(exchange, &cluster, resource, key).await;
+        let Endpoint { node_id, host, port } = *found.as_ref().unwrap_or(&Endpoint::NONE);
+        let (error_code, error_message) = (found.error_code(), found.error_message());
         exchange.response.write(&Coordinator { key, node_id, host, port, error_code, error_message });
     }
     Some(())
+}
+
+async fn find<'a>(
+    exchange: &Exchange,
+    cluster: &'a Outcome<Cluster>,
+    resource: Resource,
+    key: &str,
+) -> Outcome<Endpoint<'a>> {
+    let cluster = cluster.as_ref().map_err(Failure::clone)?;
+    check_acl(exchange, AclOperation::Describe, resource, key).await?;
+    Ok(Endpoint::of(cluster))
 }

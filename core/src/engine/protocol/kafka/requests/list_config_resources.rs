@@ -1,6 +1,8 @@
 //! ListConfigResources lists what has configs. With it, tools find a group that has configs but no members yet.
 
+use crate::engine::acl::AclOperation;
 use crate::engine::format::names;
+use crate::engine::protocol::kafka::authorized::check_cluster;
 use crate::engine::protocol::kafka::cluster::Endpoint;
 use crate::engine::protocol::kafka::configs::{BROKER, GROUP, TOPIC};
 use crate::engine::protocol::kafka::groups::{all_groups, record_of};
@@ -50,6 +52,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 async fn list(exchange: &mut Exchange, types: &[i8]) -> Outcome<Vec<(i8, String)>> {
+    check_cluster(exchange, AclOperation::DescribeConfigs).await?;
     if !types.iter().all(|it| [TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP].contains(it)) {
         return Err(Failure::new(UNSUPPORTED_VERSION, ""));
     }

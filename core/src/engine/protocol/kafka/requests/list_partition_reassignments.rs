@@ -1,5 +1,7 @@
 //! ListPartitionReassignments lists none, because no partition is ever moved.
 
+use crate::engine::acl::AclOperation;
+use crate::engine::protocol::kafka::authorized::check_cluster;
 use crate::engine::protocol::kafka::prelude::*;
 
 pub(super) const API: Api =
@@ -40,6 +42,7 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let _: ListPartitionReassignmentsRequest = exchange.request.read()?;
-    exchange.response.write(&ListPartitionReassignmentsResponse::default());
+    let error_code = check_cluster(exchange, AclOperation::Describe).await.error_code();
+    exchange.response.write(&ListPartitionReassignmentsResponse { error_code, ..Default::default() });
     Some(())
 }

@@ -105,7 +105,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     });
     for ((name, unknown_id), view) in topics {
         exchange.next_entry().await;
-        let topic_authorized_operations = if request.include_topic_authorized_operations && unknown_id == 0 {
+        let is_shown = unknown_id == 0 && view.error_code() != TOPIC_AUTHORIZATION_FAILED;
+        let topic_authorized_operations = if request.include_topic_authorized_operations && is_shown {
             authorized::for_topic(exchange, &name).await
         } else {
             authorized::OMITTED

@@ -6,11 +6,14 @@ mod alter_client_quotas;
 mod alter_configs;
 mod alter_partition_reassignments;
 mod alter_share_group_offsets;
+mod alter_user_scram_credentials;
 mod api_versions;
 mod consumer_group_describe;
 mod consumer_group_heartbeat;
+mod create_acls;
 mod create_partitions;
 mod create_topics;
+mod delete_acls;
 mod delete_groups;
 mod delete_records;
 mod delete_share_group_offsets;
@@ -25,6 +28,7 @@ mod describe_producers;
 mod describe_quorum;
 mod describe_share_group_offsets;
 mod describe_transactions;
+mod describe_user_scram_credentials;
 mod elect_leaders;
 mod end_txn;
 mod fetch;
@@ -44,6 +48,7 @@ mod offset_commit;
 mod offset_delete;
 mod offset_fetch;
 mod offset_for_leader_epoch;
+mod operations;
 mod produce;
 mod sasl_authenticate;
 mod sasl_handshake;
@@ -56,6 +61,8 @@ mod sync_group;
 mod tests;
 mod txn_offset_commit;
 mod write_txn_markers;
+
+pub(super) use operations::needs_of;
 
 use super::exchange::{Api, Redirection};
 use super::failure::{NOT_CONTROLLER, NOT_COORDINATOR};
@@ -91,6 +98,8 @@ pub(super) static APIS: &[Api] = &[
     write_txn_markers::API,
     txn_offset_commit::API,
     describe_acls::API,
+    create_acls::API,
+    delete_acls::API,
     describe_configs::API,
     alter_configs::API,
     describe_log_dirs::API,
@@ -104,6 +113,8 @@ pub(super) static APIS: &[Api] = &[
     offset_delete::API,
     describe_client_quotas::API,
     alter_client_quotas::API,
+    describe_user_scram_credentials::API,
+    alter_user_scram_credentials::API,
     describe_quorum::API,
     describe_cluster::API,
     describe_producers::API,

@@ -1,5 +1,7 @@
 //! OffsetCommit stores where a group continues in some partitions.
 
+use crate::engine::acl::{AclOperation, Resource};
+use crate::engine::protocol::kafka::authorized::check_acl;
 use crate::engine::protocol::kafka::commits::{consumable_topic, existing_partition, new_commit, store_commits};
 use crate::engine::protocol::kafka::groups::group_command;
 use crate::engine::protocol::kafka::prelude::*;
@@ -65,8 +67,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         exchange
             .response
             .write(&TopicResponse { name: &topic.name, partitions: Streamed::new(topic.partitions.len()) });
-        for (partition, refusal) in topic.partitions.iter().zip(&mut refusals) {
-            let error_code = refusal.unwrap_or(stored.error_code());
+        for partition in &topic.partitions {
+            let error_code = refusals.next().flatten().unwrap_or(stored.error_code());
             exchange.response.write(&PartitionResponse { partition_index: partition.partition_index, error_code });
         }
     }
@@ -75,6 +77,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 
 /// For each partition, `refusals` gets the code with which that one was refused.
 async fn store(exchange: &Exchange, request: &OffsetCommitRequest, refusals: &mut Vec<Option<i16>>) -> Outcome {
+    check_acl(exchange, AclOperation::Read, Resource::Group, &request.group_id).await?;
     let mut commits = Vec::new();
     for topic in &request.topics {
         let found = consumable_topic(exchange, &topic.name).await;

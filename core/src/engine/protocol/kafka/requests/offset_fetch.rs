@@ -3,6 +3,7 @@
 //! No leader epoch is returned. A commit is never safer than the messages before it, so a takeover can't leave one
 //! after the end of the log.
 
+use crate::engine::access::Right;
 use crate::engine::protocol::kafka::commits::{Committed, committed};
 use crate::engine::protocol::kafka::groups::group_command;
 use crate::engine::protocol::kafka::prelude::*;
@@ -96,11 +97,15 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         }
         for (name, indexes) in partitions {
             exchange.response.write(&TopicResponse { name: &name, partitions: Streamed::new(indexes.len()) });
+            // Told of no commit, a consumer would begin at the start or the end.
+            let denial = exchange.authorize(Right::Observe, &name).await.err();
+            let denial = denial.filter(|failure| failure.code == TOPIC_AUTHORIZATION_FAILED);
             for partition_index in indexes {
                 exchange.next_entry().await;
                 let found = known
                     .as_ref()
                     .map_err(Failure::clone)
+                    .and_then(|known| denial.clone().map_or(Ok(known), Err))
                     .and_then(|known| known.get(&name, partition_index, request.require_stable));
                 let commit = found.clone().unwrap_or_default();
                 exchange.response.write(&PartitionResponse {

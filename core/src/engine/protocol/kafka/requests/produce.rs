@@ -193,7 +193,12 @@ async fn target<'a>(
     transactional_id: Option<&'a Outcome<Arc<str>>>,
 ) -> Outcome<Target<'a>> {
     exchange.next_entry().await;
-    let rules = exchange.command(command::GetProduceRules { topic: escaped.clone()? }).await?;
+    let rules = exchange.command(command::GetProduceRules { topic: escaped.clone()? }).await;
+    // If the client may use neither, Kafka names the id.
+    let rules = rules.map_err(|failure| match transactional_id {
+        Some(Err(of_id)) if failure.code == TOPIC_AUTHORIZATION_FAILED => of_id.clone(),
+        _ => failure,
+    })?;
     Ok(Target { level: level.clone()?, rules: rules.map_err(Failure::of_topic), transactional_id })
 }
 

@@ -63,6 +63,8 @@ fn kafka_protocol_agrees_with_every_version_of_every_message() {
         write_txn_markers: WriteTxnMarkersRequest, WriteTxnMarkersResponse;
         txn_offset_commit: TxnOffsetCommitRequest, TxnOffsetCommitResponse;
         describe_acls: DescribeAclsRequest, DescribeAclsResponse;
+        create_acls: CreateAclsRequest, CreateAclsResponse;
+        delete_acls: DeleteAclsRequest, DeleteAclsResponse;
         describe_configs: DescribeConfigsRequest, DescribeConfigsResponse;
         alter_configs: AlterConfigsRequest, AlterConfigsResponse;
         describe_log_dirs: DescribeLogDirsRequest, DescribeLogDirsResponse;
@@ -75,6 +77,8 @@ fn kafka_protocol_agrees_with_every_version_of_every_message() {
         list_partition_reassignments: ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse;
         describe_client_quotas: DescribeClientQuotasRequest, DescribeClientQuotasResponse;
         alter_client_quotas: AlterClientQuotasRequest, AlterClientQuotasResponse;
+        describe_user_scram_credentials: DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse;
+        alter_user_scram_credentials: AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse;
         describe_quorum: DescribeQuorumRequest, DescribeQuorumResponse;
         offset_delete: OffsetDeleteRequest, OffsetDeleteResponse;
         describe_cluster: DescribeClusterRequest, DescribeClusterResponse;

@@ -1,5 +1,7 @@
 //! TxnOffsetCommit gives a transaction the offsets that its commit stores for a group.
 
+use crate::engine::acl::{AclOperation, Resource};
+use crate::engine::protocol::kafka::authorized::check_acl;
 use crate::engine::protocol::kafka::commits::{consumable_topic, existing_partition, new_commit, store_commits};
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::transactions::{authorized_id, code_or_close, coordinate, group_name};
@@ -74,6 +76,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 async fn store(exchange: &Exchange, request: &TxnOffsetCommitRequest, refusals: &mut Vec<Option<i16>>) -> Outcome {
     let id = authorized_id(exchange, &request.transactional_id).await?;
     let group = group_name(&request.group_id)?;
+    check_acl(exchange, AclOperation::Read, Resource::Group, &request.group_id).await?;
     let mut commits = Vec::new();
     for topic in &request.topics {
         let found = consumable_topic(exchange, &topic.name).await;

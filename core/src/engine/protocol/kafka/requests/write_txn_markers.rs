@@ -3,6 +3,8 @@
 //! Kafka writes any marker that it is asked for, and so can tear a transaction. Here the whole transaction is aborted,
 //! and its producer is fenced. Only that producer can commit it (P24).
 
+use crate::engine::acl::AclOperation;
+use crate::engine::protocol::kafka::authorized::check_cluster;
 use crate::engine::protocol::kafka::exchange::{place, topic};
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::transactions::coordinate;
@@ -83,6 +85,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 async fn abort(exchange: &Exchange, marker: &MarkerRequest, place: Outcome<TopicPartition>) -> Outcome {
+    check_cluster(exchange, AclOperation::Alter).await?;
     if marker.transaction_result {
         return Err(Failure::new(INVALID_REQUEST, ""));
     }

@@ -1,0 +1,168 @@
+//! All provisioned users, and the changes to them.
+
+use super::{Acl, Permission, ProvisionedUser};
+use crate::engine::budget::account::Part;
+use crate::engine::budget::memory::{Memory, Use};
+use crate::engine::format::access_record::Record;
+use crate::engine::scram::{Algorithm, Credential};
+use alloc::collections::BTreeMap;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+/// The most ACLs and credentials together, and the most bytes of their records. So one batch can remove them all.
+pub(crate) const ENTRIES_MAX: usize = 20_000;
+const RECORD_BYTES_MAX: usize = 3 << 20;
+/// The memory for an entry and for a user, beside their texts (P13).
+const ENTRY_BYTES: usize = 256;
+const USER_BYTES: usize = 2048;
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Change {
+    AddAcl(Acl),
+    RemoveAcl(Acl),
+    SetCredential { user: Arc<str>, credential: Credential },
+    RemoveCredential { user: Arc<str>, algorithm: Algorithm },
+}
+
+impl Change {
+    pub(crate) fn user(&self) -> &Arc<str> {
+        match self {
+            Change::AddAcl(Acl { user, .. }) | Change::RemoveAcl(Acl { user, .. }) => user,
+            Change::SetCredential { user, .. } | Change::RemoveCredential { user, .. } => user,
+        }
+    }
+
+    pub(crate) fn is_removal(&self) -> bool {
+        matches!(self, Change::RemoveAcl(_) | Change::RemoveCredential { .. })
+    }
+
+    pub(crate) fn is_revocation(&self) -> bool {
+        self.is_removal() || matches!(self, Change::AddAcl(acl) if acl.rule.permission == Permission::Deny)
+    }
+}
+
+/// The users that have an ACL or a credential. A clone shares them.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Registry {
+    users: BTreeMap<Arc<str>, Arc<ProvisionedUser>>,
+    /// The sum of the hashes of all entries, so it does not depend on the order of the changes.
+    digest: u128,
+    entries: usize,
+    record_bytes: usize,
+}
+
+impl Registry {
+    pub(crate) fn user(&self, name: &str) -> Option<&Arc<ProvisionedUser>> {
+        self.users.get(name)
+    }
+
+    /// Sorted by name.
+    pub(crate) fn users(&self) -> impl Iterator<Item = &Arc<ProvisionedUser>> {
+        self.users.values()
+    }
+
+    pub(crate) fn digest(&self) -> u128 {
+        self.digest
+    }
+
+    pub(crate) fn entries(&self) -> usize {
+        self.entries
+    }
+
+    pub(crate) fn is_over_limit(&self) -> bool {
+        self.entries > ENTRIES_MAX || self.record_bytes > RECORD_BYTES_MAX
+    }
+
+    pub(crate) fn memory(&self) -> u64 {
+        (self.users.len() * USER_BYTES + self.entries * ENTRY_BYTES + self.record_bytes) as u64
+    }
+
+    /// The changes that make this of an empty registry.
+    pub(crate) fn contents(&self) -> Vec<Change> {
+        let mut changes = Vec::with_capacity(self.entries);
+        for user in self.users() {
+            changes.extend(user.acls().into_iter().map(Change::AddAcl));
+            for credential in &user.credentials {
+                changes.push(Change::SetCredential { user: user.name.clone(), credential: credential.clone() });
+            }
+        }
+        changes
+    }
+
+    /// Returns whether anything has changed.
+    pub(crate) fn apply(&mut self, change: &Change) -> bool {
+        let name = change.user();
+        let user = self.users.entry(name.clone()).or_insert_with(|| Arc::new(ProvisionedUser::new(name.clone())));
+        let user = Arc::make_mut(user);
+        let mut take_credential = |algorithm| {
+            let index = user.credentials.iter().position(|credential| credential.algorithm == algorithm)?;
+            Some(Change::SetCredential { user: name.clone(), credential: user.credentials.remove(index) })
+        };
+        let (removed, is_added) = match change {
+            Change::RemoveCredential { algorithm, .. } => (take_credential(*algorithm), false),
+            Change::SetCredential { credential, .. } => {
+                let replaced = take_credential(credential.algorithm);
+                user.credentials.push(credential.clone());
+                user.credentials.sort_by_key(|credential| credential.algorithm);
+                (replaced, true)
+            }
+            Change::AddAcl(acl) => (None, user.add(acl)),
+            Change::RemoveAcl(acl) => (user.remove(acl).then(|| Change::AddAcl(acl.clone())), false),
+        };
+        if user.is_empty() {
+            self.users.remove(name);
+        }
+        if let Some(record) = removed.as_ref().map(Record::of) {
+            self.digest = self.digest.wrapping_sub(record.hash());
+            self.entries -= 1;
+            self.record_bytes -= record.len();
+        }
+        if is_added {
+            let record = Record::of(change);
+            self.digest = self.digest.wrapping_add(record.hash());
+            self.entries += 1;
+            self.record_bytes += record.len();
+        }
+        is_added || removed.is_some()
+    }
+}
+
+/// What the broker knows of the stored users.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Standing {
+    /// It is starting, or is a standby that has not heard its primary.
+    Unknown,
+    Intact,
+    /// Their log is damaged, and may yet be healed.
+    Unreadable,
+    /// A repair has given up a part of their log. The next change begins anew.
+    Incomplete,
+}
+
+/// The users by which the broker goes now. There are none unless they are [`Standing::Intact`].
+pub(crate) struct Provisioned {
+    registry: Registry,
+    standing: Standing,
+    memory: Part,
+}
+
+impl Provisioned {
+    pub(crate) fn new(memory: &Memory) -> Provisioned {
+        Provisioned { registry: Registry::default(), standing: Standing::Unknown, memory: memory.part(Use::State) }
+    }
+
+    pub(crate) fn registry(&self) -> &Registry {
+        &self.registry
+    }
+
+    pub(crate) fn standing(&self) -> Standing {
+        self.standing
+    }
+
+    /// Takes the users, or the reason why there are none.
+    pub(crate) fn set(&mut self, found: Result<Registry, Standing>) {
+        self.standing = found.as_ref().err().copied().unwrap_or(Standing::Intact);
+        self.registry = found.unwrap_or_default();
+        self.memory.set(self.registry.memory());
+    }
+}

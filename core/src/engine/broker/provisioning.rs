@@ -1,0 +1,242 @@
+//! Stores and loads the provisioned users (`acl/`). They are the messages of a compacted log that no client can name
+//! (`format/access_record.rs`), so recovery, repair, backups and copies treat them as any others.
+//!
+//! What is on disk if the power fails:
+//!
+//! 1. The format lists the feature `kafka-access`, so no earlier version opens the directory.
+//! 2. The log is created. Before that no change was answered.
+//! 3. All changes of a request are one batch: it is there as a whole, or not at all (P2).
+//! 4. The client gets its reply when the batch is durable, and with copies when it is replicated.
+//!
+//! A change holds from step 3 on, so that a revocation does not wait for the disk. A request that changes nothing still
+//! appends a digest: it may repeat one that has not reached its level.
+
+use super::kafka::not_published;
+use super::{Broker, Ended, paired};
+use crate::engine::access::Right;
+use crate::engine::acl::{AclOperation, Change, ENTRIES_MAX, Registry, Resource, Standing};
+use crate::engine::budget::meter;
+use crate::engine::budget::reserve::Addition;
+use crate::engine::context::Context;
+use crate::engine::context::notice::Notice;
+use crate::engine::effect::FieldValue;
+use crate::engine::error::{Code, KafkaError, RequestError};
+use crate::engine::format::access_record::{Record, Replay};
+use crate::engine::format::features::FrameFeatures;
+use crate::engine::format::layout::KAFKA_ACCESS;
+use crate::engine::format::message::Batch;
+use crate::engine::format::{group_commit, names};
+use crate::engine::io::Io;
+use crate::engine::log::read::{self, Wanted};
+use crate::engine::log::{LogHandle, defaults};
+use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Principal};
+use crate::engine::partition::Publisher;
+use crate::engine::protocol::{Content, Item, Level, Publish, Reply};
+use crate::engine::recovery::start::Started;
+use crate::engine::session::audit_provisioning;
+use alloc::boxed::Box;
+use alloc::format;
+use alloc::vec::Vec;
+
+const READ_BYTES: u64 = 256 << 10;
+/// A read error may pass, and a copy may heal damage.
+const RETRY_NS: u64 = 1_000_000_000;
+
+const UNREADABLE: &str = "the ACLs and SCRAM credentials of Kafka's tools are damaged, so none holds; unless a copy \
+                          heals them, stop the broker and run plimsoll repair";
+const INCOMPLETE: &str = "a repair has lost some of the ACLs and SCRAM credentials of Kafka's tools, so none holds; \
+                          create them all again";
+
+/// The stored users, or the reason why there are none.
+pub(super) type Loaded = Result<Registry, Standing>;
+
+/// Part of the start, so that no request is decided without them.
+pub(super) async fn load_at_start(io: &Io, started: &Started) -> Loaded {
+    if started.quarantined.iter().any(|damaged| damaged.topic == KAFKA_ACCESS) {
+        return Err(Standing::Unreadable);
+    }
+    match started.logs.iter().find(|found| found.topic == KAFKA_ACCESS) {
+        Some(found) => load(io, &found.log).await,
+        None => Ok(Registry::default()),
+    }
+}
+
+async fn load(io: &Io, log: &LogHandle) -> Loaded {
+    let (mut replay, next, limit) = (Replay::default(), log.start().0, log.durable().0);
+    let mut wanted = Wanted { next, limit, messages_max: u64::MAX, bytes_max: io.scaled(READ_BYTES), hint: None };
+    while wanted.next < limit {
+        let delivered = read::deliver(io.clone(), log.clone(), wanted.clone()).await;
+        if delivered.damage.is_some() {
+            return Err(Standing::Unreadable);
+        }
+        io.spend(delivered.count * meter::TOPIC);
+        delivered.messages.for_each(|item| {
+            if let Item::Message { offset, message, .. } = item {
+                replay.take_message(offset, &message);
+            }
+        });
+        for run in delivered.lost {
+            replay.take_lost_run(run.end);
+        }
+        (wanted.next, wanted.hint) = (delivered.next, delivered.hint);
+    }
+    replay.finish().ok_or(Standing::Incomplete)
+}
+
+impl Broker {
+    /// Goes by what was read. If that has failed, reads again soon.
+    pub(super) fn provisioned_loaded(&mut self, loaded: Loaded) {
+        let standing = loaded.as_ref().err().copied();
+        if standing != Some(self.cx.provisioned.standing()) {
+            if let Some(standing) = standing {
+                let message = if standing == Standing::Unreadable { UNREADABLE } else { INCOMPLETE };
+                self.cx.report("WARN", [("message", FieldValue::Text(message.into()))]);
+                self.cx.notify(Notice::Damaged);
+            }
+            self.set_provisioned(loaded);
+        }
+        if standing == Some(Standing::Unreadable)
+            && let Some(partition) = self.partitions.named(KAFKA_ACCESS).filter(|_| self.cx.is_serving())
+        {
+            let log = partition.log().clone();
+            self.tasks.spawn(&mut self.cx, log.in_use(), |io| async move {
+                io.sleep(RETRY_NS).await;
+                Ended::Provisioned(Box::new(load(&io, &log).await))
+            });
+        }
+    }
+
+    fn set_provisioned(&mut self, loaded: Loaded) {
+        self.cx.provisioned.set(loaded);
+        self.sessions.update_provisioned(&mut self.cx);
+        self.coordinator.rights_changed();
+        if let Some(primary) = paired::primary(&mut self.pair) {
+            primary.topics_changed();
+        }
+    }
+
+    /// Answers when all that it tells is durable.
+    pub(super) fn list_provisioned(&mut self) -> HandlerResult {
+        check_usable(&self.cx)?;
+        if let Some(partition) = self.partitions.named(KAFKA_ACCESS)
+            && partition.log().durable() < partition.log().next()
+        {
+            return Ok(Outcome::wait([Cause::Durable(partition.id())]));
+        }
+        let registry = self.cx.provisioned.registry();
+        self.cx.io.spend(registry.entries() as u64 * meter::PENDING);
+        Ok(Outcome::Done(Reply::Provisioned(Box::new(registry.clone()))))
+    }
+
+    pub(super) fn provision(&mut self, op: &Operation, changes: &[Change]) -> HandlerResult {
+        let Broker { cx, partitions, catalogue, maintenance, .. } = self;
+        for change in changes.iter().filter(|change| !change.is_removal()) {
+            check_user(cx, change.user())?;
+        }
+        check_usable(cx)?;
+        // The ballast is for what can't wait (P11).
+        if partitions.storage().disk.is_full() && !changes.iter().all(Change::is_revocation) {
+            return Err(RequestError::new(Code::DiskFull, "the disk is full, so rights can only be taken away now"));
+        }
+        if changes.is_empty() && partitions.named(KAFKA_ACCESS).is_none() {
+            return Ok(Outcome::Done(Reply::Done));
+        }
+        if let wait @ Outcome::Wait(_) = maintenance.enable_features(cx, FrameFeatures::KAFKA_ACCESS)? {
+            return Ok(wait);
+        }
+        let Some(partition) = partitions.named(KAFKA_ACCESS) else {
+            return catalogue.begin_creation(cx, partitions, KAFKA_ACCESS, defaults::of_commits(), "");
+        };
+
+        let (mut registry, mut batch) = (cx.provisioned.registry().clone(), Batch::default());
+        cx.io.spend(registry.entries() as u64 * meter::PENDING + changes.len() as u64 * meter::TOPIC);
+        if cx.provisioned.standing() == Standing::Incomplete {
+            Record::reset().push_to(&mut batch);
+        }
+        let mut effective = Vec::new();
+        for change in changes {
+            if registry.apply(change) {
+                Record::of(change).push_to(&mut batch);
+                effective.push(change);
+            }
+        }
+        Record::digest(&registry).push_to(&mut batch);
+        check_room(cx, &registry)?;
+
+        let level = if cx.has_copies { Level::Replicated } else { Level::Durable };
+        let publish = Publish { topic: None, level, id: None, content: Content::Batch(batch) };
+        let (id, appended) = (partition.id(), partition.append(cx, op, &publish, Publisher::Broker));
+        let outcome = appended.or_else(|why| not_published(cx, partitions, id, why))?;
+        if matches!(outcome, Outcome::Pending) {
+            for change in effective {
+                audit_provisioning(cx, &op.caller, change);
+            }
+            self.set_provisioned(Ok(registry));
+        }
+        Ok(outcome)
+    }
+}
+
+/// Fails if ACLs can't be listed or changed now.
+pub(super) fn check_usable(cx: &Context) -> Result<(), RequestError> {
+    if cx.config.users.is_none() {
+        return Err(KafkaError::NoUsers.into());
+    }
+    if cx.provisioned.standing() == Standing::Unreadable {
+        return Err(RequestError::new(Code::Corrupt, UNREADABLE));
+    }
+    Ok(())
+}
+
+/// Fails if this user can't be provisioned.
+pub(super) fn check_user(cx: &Context, name: &str) -> Result<(), RequestError> {
+    if cx.config.users.as_ref().is_some_and(|users| users.get(name).is_some()) {
+        let message = format!("{name} is in the broker's file of users, so only plimsoll user can change it");
+        return Err(RequestError::new(Code::BadName, message));
+    }
+    Ok(())
+}
+
+fn check_room(cx: &Context, next: &Registry) -> Result<(), RequestError> {
+    let bytes = cx.provisioned.registry().memory();
+    if next.memory() <= bytes {
+        return Ok(());
+    }
+    if next.is_over_limit() {
+        let message =
+            format!("there can be {ENTRIES_MAX} ACLs and credentials, in 3 MiB; use prefixes, or delete some");
+        return Err(RequestError::new(Code::TooLarge, message));
+    }
+    cx.memory.admit(Addition { object: format_args!("acls"), bytes, added_bytes: next.memory() - bytes }).map(drop)
+}
+
+/// Kafka's *authorized operations* for the resource with this unescaped name. They don't depend on whether it exists
+/// (P14).
+pub(super) fn authorized_operations(cx: &Context, op: &Operation, resource: Resource, name: &str) -> i32 {
+    use AclOperation::*;
+    let has_right = |operation| {
+        let right = match (resource, operation) {
+            (Resource::Cluster, Describe | DescribeConfigs | IdempotentWrite) => return true,
+            (_, Describe | DescribeConfigs) => Right::Observe,
+            (_, Read) => Right::Consume,
+            (_, Write) => Right::Publish,
+            _ => Right::Manage,
+        };
+        match resource {
+            Resource::Cluster => cx.allows(op, right, ""),
+            Resource::Group => cx.allows(op, right, &group_commit::shown_name(name)),
+            _ => cx.allows(op, right, &names::escape(name)),
+        }
+    };
+    let mut bits = 0;
+    for &operation in resource.operations() {
+        let is_authorized = match &*op.caller.principal() {
+            Principal::Provisioned(user) => user.may(operation, resource, name, op.caller.peer()),
+            _ => has_right(operation),
+        };
+        if is_authorized {
+            bits |= operation.bit();
+        }
+    }
+    bits
+}
