@@ -31,6 +31,7 @@ mod group_commit;
 mod groups;
 mod jobs;
 mod kafka;
+mod kafka_acls;
 mod kafka_admin;
 mod kafka_admission;
 mod kafka_client;

@@ -107,6 +107,7 @@ pub(super) fn promise_of(cell: Cell) -> &'static str {
         | Cell::Setting
         | Cell::KafkaConfig
         | Cell::QueueSetting(_)
+        | Cell::Access(_)
         | Cell::Paused(_) => "P3",
         Cell::Committed(_) | Cell::Subscribed(_) => "P5",
         Cell::QueueExists(_) | Cell::Done(..) | Cell::AllDone(_) => "P15",
@@ -123,7 +124,7 @@ pub(crate) fn stored_value(history: &History, number: usize, cell: Cell, disk: &
     let of_topic = || image::settings(&log.dir(), disk).filter(|toml| toml.log_id == log.id);
     let of_queue = |queue: Queue| image::settings(&layout::queue(&log.dir(), &queue.escaped()), disk);
     let value = match cell {
-        Cell::Subscribed(_) | Cell::AllDone(_) => return None,
+        Cell::Subscribed(_) | Cell::AllDone(_) | Cell::Access(_) => return None,
         Cell::Exists => of_topic().map(|_| YES),
         Cell::Partitions => of_topic().map(|toml| toml.partitions_if_first().unwrap_or(1) as i64),
         Cell::Setting => of_topic().and_then(|toml| toml.settings.get(Setting::DedupTexts)).map(|value| value as i64),

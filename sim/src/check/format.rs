@@ -10,6 +10,7 @@ use plimsoll_core::engine::format::layout;
 
 /// `name`: what the disk is called in the error. `durable`: the layer that would outlast a crash.
 pub(crate) fn features_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {
+    access_is_listed(name, disk, durable)?;
     batches_are_listed(name, disk, durable)?;
     is_listed(name, disk, durable, "\"kafka-transactions\"", |frame| frame.transaction().is_some())
 }
@@ -22,6 +23,16 @@ pub(crate) fn batches_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> 
 /// The same for batches with gaps. Only the rename of a segment brings them.
 pub(crate) fn gaps_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {
     is_listed(name, disk, durable, "\"gapped-batches\"", |frame| frame.kind.is_batch() && frame.removed_offsets() > 0)
+}
+
+/// The same for ACLs and credentials. An older release would take their log for a topic, and serve its verifiers.
+pub(crate) fn access_is_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {
+    if !lists(disk, durable, "\"kafka-access\"")
+        && StoredLog::new(Layer::Cache, layout::KAFKA_ACCESS).has_frame(disk, |_| true)
+    {
+        return broken("P1", format!("{name} has ACLs or credentials, and does not list \"kafka-access\""));
+    }
+    Ok(())
 }
 
 pub(crate) fn lists(disk: &SimDisk, durable: Layer, feature: &str) -> bool {

@@ -18,6 +18,8 @@
 //! | P11, P13, P14: each refusal has a cause | `refusals.rs` |
 //! | P12, P20: what may be removed, and that it stays away | `removal.rs` |
 //! | P12: a group of a whole topic is in each partition | `topic_groups.rs` |
+//! | P5, P14: the records of `__consumer_offsets` | `consumer_offsets.rs` |
+//! | P14: ACLs and SCRAM credentials | `access.rs` |
 //! | P15: work queues and dead letters | `queues.rs` |
 //! | P15: acknowledgements and resets of share groups | `shares.rs` |
 //! | P19: a primary that returns keeps what only it has | `set_aside.rs` |
@@ -30,8 +32,10 @@
 //! `requests.rs` enters each request and reply into the history, and calls these. They count each obligation, and skip
 //! one only for a reason from [`crate::excuse`].
 
+pub(crate) mod access;
 mod atomicity;
 pub(crate) mod clean_mark;
+pub(crate) mod consumer_offsets;
 pub(crate) mod durability;
 pub(crate) mod effects;
 mod epochs;

@@ -2,7 +2,7 @@
 //!
 //! What was in doubt is decided then, so the history goes on from what is really there.
 
-use super::{atomicity, durability, offsets, queues, removal, topics, transactions};
+use super::{access, atomicity, durability, offsets, queues, removal, topics, transactions};
 use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::feature::Feature;
@@ -65,6 +65,7 @@ impl Dropped {
 pub(crate) fn started(history: &mut History, disk: &SimDisk, survival: Survival) -> Result<Vec<Dropped>, Broken> {
     let mut start = Start { history, disk, survival, dropped: Vec::new() };
     start.judge().map_err(|broken| Broken { promise: survival.promise.unwrap_or(broken.promise), ..broken })?;
+    access::started(start.history, survival);
     atomicity::judge(start.history, disk)?;
     transactions::are_whole(start.history, disk)?;
     start.history.process.is_ready = true;

@@ -27,9 +27,10 @@ pub(crate) use transacting::LONG_TIMEOUT_MS;
 use client::Client;
 use codec::Codec;
 
-/// The file of users. A guest has no right to any topic or group of the world.
-pub(crate) const USERS: &str =
-    "worker $secret publish=* consume=* manage=* observe=* transact=*\nguest $secret publish=elsewhere";
+/// The file of users. A guest has no right to any topic or group of the world. A monitor sees one of each.
+pub(crate) const USERS: &str = "worker $secret publish=* consume=* manage=* observe=* transact=*
+guest $secret publish=elsewhere
+monitor $secret consume=__consumer_offsets observe=orders,kafka%3Aassigned";
 
 /// The name of each client in tapes, its protocol, and whether it has rights.
 const ROSTER: [(&str, &dyn Codec, bool); 12] = [

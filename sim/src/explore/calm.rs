@@ -37,6 +37,7 @@ impl World {
                 })?;
             }
         }
+        self.provisioning_resumes()?;
         self.consumers_resume()?;
         self.transactions_end()?;
         self.all_partitions_get_owners()?;
@@ -72,6 +73,7 @@ impl World {
         self.copies_are_equal()?;
         self.stranded_messages_are_safe()?;
         self.lose_power_in_calm()?;
+        self.check_access_after_start()?;
         self.resident_returns()
     }
 

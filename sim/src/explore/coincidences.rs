@@ -185,7 +185,7 @@ impl World {
     }
 
     /// All copies are complete before and afterwards.
-    fn without_other_faults(&mut self, happen: fn(&mut World) -> Flow) -> Flow {
+    pub(super) fn without_other_faults(&mut self, happen: fn(&mut World) -> Flow) -> Flow {
         self.recover_fully()?;
         self.is_calm = true;
         // The checkers read the disk when a broker is ready, so that must have healed all of it.
@@ -197,7 +197,7 @@ impl World {
         Ok(())
     }
 
-    fn hinder(&mut self, copy: CopyId, condition: Condition) {
+    pub(super) fn hinder(&mut self, copy: CopyId, condition: Condition) {
         let name = self.machine.name_of(copy);
         self.strike(Hazard::BrokenCopy, format_args!("{name} is left behind"));
         self.machine.set_condition(copy, condition);

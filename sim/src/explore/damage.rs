@@ -23,6 +23,7 @@ use serde_json::json;
 enum Victim {
     Segment,
     KafkaCommits,
+    KafkaAccess,
     GroupOffset,
     Journal(Queue),
     SettingsOfCommits,
@@ -148,9 +149,10 @@ impl World {
                     }
                 }
             }
-            Victim::SettingsOfTopic | Victim::SettingsOfCommits => {}
+            Victim::SettingsOfTopic | Victim::SettingsOfCommits | Victim::KafkaAccess => {}
         }
         self.heal_or_repair(log)?;
+        self.check_access_after_damage(victim == Victim::KafkaAccess && !is_one_bit)?;
         if victim == Victim::SettingsOfTopic && !is_one_bit {
             self.set_retention_again(log, &toml)?;
         }
@@ -261,7 +263,8 @@ impl World {
         let rare = [Victim::GroupOffset, Victim::SettingsOfCommits, Victim::SettingsOfQueue, Victim::SettingsOfTopic];
         let usual = [Victim::Segment, Victim::Segment, Victim::Segment, Victim::KafkaCommits, Victim::KafkaCommits];
         let queues = Queue::ALL.into_iter().filter(|queue| *queue != Queue::Shared || self.history.has_share_members);
-        self.dice.pick("file", &[&usual[..], &rare, &Vec::from_iter(queues.map(Victim::Journal))].concat())
+        let access = vec![Victim::KafkaAccess; if self.history.access.is_used { 8 } else { 0 }];
+        self.dice.pick("file", &[&usual[..], &rare, &Vec::from_iter(queues.map(Victim::Journal)), &access].concat())
     }
 
     /// Flips one bit, or two in different bytes of one frame or file. `None`: the primary has no such file.
@@ -276,6 +279,7 @@ impl World {
         let path = match victim {
             Victim::Segment => segment(&known.folder())?,
             Victim::KafkaCommits => segment(layout::KAFKA_COMMITS)?,
+            Victim::KafkaAccess => segment(layout::KAFKA_ACCESS)?,
             Victim::Journal(queue) => segment(&layout::queue(&known.folder(), &queue.escaped()))?,
             Victim::GroupOffset => layout::group_offset(&known.dir(), Group::Ordered.name()),
             Victim::SettingsOfTopic => layout::log_toml(&known.dir()),

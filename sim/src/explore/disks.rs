@@ -1,6 +1,7 @@
 //! Disks that fill up, hang, fail, are missing, and are lost (P11, P18).
 
 use super::havoc::is_kept_aside;
+use super::provisioning;
 use super::state::{Copies, End, Flow, MILLIS, Order, World, fail};
 use crate::check::format;
 use crate::check::survival::{self, Survival};
@@ -254,10 +255,18 @@ impl World {
     /// See `check/format.rs`.
     pub(super) fn features_are_listed(&self, place: CopyId) -> Flow {
         let has_transactions = !self.history.kafka.all.is_empty();
-        if (self.history.has_compression || has_transactions)
+        if (self.history.has_compression || has_transactions || self.history.access.is_used)
             && self.history.excuses.must_check("P1", self.history.unhealed_damage())
         {
-            let check = if has_transactions { format::features_are_listed } else { format::batches_are_listed };
+            let check = |name: &str, disk: &SimDisk, durable: Layer| {
+                if has_transactions {
+                    return format::features_are_listed(name, disk, durable);
+                }
+                if self.history.access.is_used {
+                    format::access_is_listed(name, disk, durable)?;
+                }
+                if self.history.has_compression { format::batches_are_listed(name, disk, durable) } else { Ok(()) }
+            };
             let name = self.machine.name_of(place);
             if place == self.machine.store_id() {
                 self.machine.inspect_store(|stored| check(&name, stored, Layer::Cache))?;
@@ -292,8 +301,9 @@ impl World {
         history
             .transactions
             .extend(self.history.open.values().map(|it| it.call.clone()).filter(|it| it.is_transaction));
-        match survival::started(&mut history, alone.disk(CopyId(0)), survival) {
-            Ok(_) => Ok(()),
+        let started = survival::started(&mut history, alone.disk(CopyId(0)), survival);
+        match started.and_then(|_| provisioning::has_all_entries(&mut history, &mut alone)) {
+            Ok(()) => Ok(()),
             Err(Broken { promise, what }) => fail(promise, format!("on {name} alone: {what}")),
         }
     }

@@ -11,6 +11,7 @@
 //! | what happens to disks and machines | `disks.rs`, `takeover.rs`, `backup.rs`, `damage.rs`, `havoc/` |
 //! | two machines that look after each other | `pair.rs`, `partner.rs` |
 //! | what clients do in several steps | `episodes.rs`, `groups.rs`, `resident.rs`, `transactions.rs` |
+//! | ACLs, SCRAM credentials, and a reader of `__consumer_offsets` | `provisioning.rs`, `monitor.rs` |
 //! | malformed requests | `malformed.rs` |
 //! | interrupted recoveries, `verify` and `repair`, on a copy of the disk | `audit.rs` |
 //! | how some runs end | `review.rs`, `pressure.rs`, `detection.rs` |
@@ -32,12 +33,14 @@ mod episodes;
 mod groups;
 mod havoc;
 mod malformed;
+mod monitor;
 mod network;
 mod pair;
 mod partner;
 mod plan;
 mod pressure;
 mod process;
+mod provisioning;
 mod resident;
 mod review;
 mod schedule;

@@ -6,12 +6,9 @@ use crate::excuse::Excuse;
 use crate::feature::Feature;
 use crate::history::call::{Call, LogOp, Operation, Outcome, SESSION_MS};
 use crate::kafka::scram;
-use crate::kafka::wire::{self, Parts};
-use crate::machine::Machine;
 use crate::trace::{Kind, Lane};
 use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::effect::ConnectionId;
-use serde_json::{Value, json};
 
 /// How long a reply may take beyond the waits that the request and the settings name (P22).
 const REPLY_MS: u64 = 5000;
@@ -85,7 +82,7 @@ impl World {
         let greeting = client.codec.greeting(user);
         let has_scram = |user: &&str| self.machine.config.users.as_ref().is_some_and(|users| users.has_scram(user));
         if let Some(user) = user.filter(has_scram).filter(|_| client.codec.protocol() == Feature::Kafka) {
-            if sign_in_with_scram(&mut self.machine, connection, user).is_none() {
+            if scram::sign_in(&mut self.machine, connection, user, scram::PASSWORD).is_err() {
                 return self.judge_failed_sign_in(number, connection);
             }
             self.history.count("sign-ins with SCRAM");
@@ -112,6 +109,7 @@ impl World {
         for number in 0..self.clients.len() {
             self.disconnect(number);
         }
+        self.disconnect_provisioning();
     }
 
     /// Takes what the broker has printed and answered. Call it after each event, before any disk does more.
@@ -125,7 +123,7 @@ impl World {
         for number in 0..self.clients.len() {
             while self.receive(number)? {}
         }
-        Ok(())
+        self.administrators_receive()
     }
 
     /// Returns whether the client has got a reply.
@@ -220,14 +218,4 @@ impl World {
         }
         Ok(())
     }
-}
-
-fn sign_in_with_scram(machine: &mut Machine, connection: ConnectionId, user: &str) -> Option<()> {
-    let mut exchange = |name: &str, body: Value| {
-        machine.send_bytes(connection, &wire::request(wire::api(name), 1, 0, &body));
-        let (_, response) = wire::take(machine.received(connection)?)?;
-        (response.int("error") == 0).then(|| response.text("secret").to_owned())
-    };
-    exchange("SaslHandshake", json!({"mechanism": "SCRAM-SHA-256"}))?;
-    scram::sign_in(user, |token| exchange("SaslAuthenticate", json!({"secret": token})))
 }

@@ -3,6 +3,7 @@
 use super::coverage::{Phase, Sequences};
 use super::havoc::Extent;
 use super::plan::{Plan, Preset};
+use super::provisioning::Provisioning;
 use crate::check::survival::{Dropped, Survival};
 use crate::clients::{self, client::Client};
 use crate::dice::Dice;
@@ -67,6 +68,7 @@ pub(super) struct World {
     pub(super) partner: Option<Partner>,
     pub(super) backup: Option<Backup>,
     pub(super) resident: Option<Resident>,
+    pub(super) provisioning: Provisioning,
     pub(super) process: Process,
     pub(super) copies: Copies,
     /// What the next process must have, if that does not follow from its directory.
@@ -243,6 +245,7 @@ impl World {
             partner: None,
             backup: None,
             resident: None,
+            provisioning: Provisioning::default(),
             process: Process::default(),
             copies: Copies::default(),
             expected: Some(Survival::DURABLE),

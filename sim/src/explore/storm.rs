@@ -78,6 +78,10 @@ const INCIDENTS: &[Incident] = &[
     incident("a stranger", |it| it.plan.with(Feature::Users, 10), World::stranger_is_refused),
     incident("a scrub", |_| 4, World::begin_scrub),
     incident("a pair", |it| it.plan.pair_weight, World::live_as_pair),
+    incident("an administrator", |it| it.plan.with(Feature::Users, 160), World::administrator_acts),
+    incident("a provisioned user", |it| it.plan.with(Feature::Users, 100), World::provisioned_user_acts),
+    incident("a revocation before a fault", |it| it.plan.with(Feature::Users, 12), World::revocation_meets_fault),
+    incident("a lag monitor", World::weight_of_monitor, World::monitor_reads),
 ];
 
 impl World {
@@ -103,6 +107,7 @@ impl World {
                 continue;
             }
             self.serve()?;
+            self.check_access_after_start()?;
             self.tend_topics()?;
         }
         Ok(())

@@ -1,5 +1,6 @@
 //! What the clients of all protocols have sent and were told. [`crate::check`] judges by it, and keeps it up to date.
 
+pub(crate) mod access;
 pub(crate) mod call;
 mod excuses;
 mod fates;
@@ -52,6 +53,7 @@ pub(crate) struct History {
     /// What the leaders have given to each member.
     pub(crate) assignments: BTreeMap<Membership, Vec<usize>>,
     pub(crate) members: Members,
+    pub(crate) access: access::Access,
     /// A share consumer has tried to join the group of [`Queue::Shared`], which can then create that in any topic.
     pub(crate) has_share_members: bool,
     /// The logs that were assigned to a member of a share group, each since when. Its sessions can read these.

@@ -1,6 +1,7 @@
 //! Everything that clients can change, apart from messages, is a number in a *cell*. The history keeps all writes to
 //! it. A reader may see a write unless a later one had been answered before the reader began.
 
+use super::access::Entry;
 use super::call::{Group, Moment, Queue};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,6 +31,8 @@ pub(crate) enum Cell {
     Done(Queue, u64),
     /// A write to this counts as one to each `Done` of the queue.
     AllDone(Queue),
+    /// An ACL or a credential. It belongs to no log.
+    Access(Entry),
 }
 
 impl Cell {

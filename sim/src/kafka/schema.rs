@@ -66,7 +66,7 @@ const ASSIGNED: &str = "throttle:i32 error:i16 message:str? member:str? epoch:i3
     assignment:{? topics:[ id:uuid partitions:*i32 ] }";
 
 #[rustfmt::skip]
-static TABLE: [Row; 54] = [
+static TABLE: [Row; 58] = [
     ("Produce", 0, 0, 9, 9,
         "transaction@3:str? acks:i16- timeout:i32 topics:[ name:str partitions:[ index:i32 records:bytes ] ]",
         "topics:[ name:str partitions:[ index:i32 error:i16 offset:i64 time@2:i64 start@5:i64 errors@8:[ index:i32 message:str? ]
@@ -147,10 +147,17 @@ static TABLE: [Row; 54] = [
         "transaction:str group:str producer:i64 epoch:i16 generation@3:i32- member@3:str instance@3:str?
          topics:[ name:str partitions:[ index:i32 offset:i64 epoch@2:i32- metadata:str? ] ]",
         "throttle:i32 topics:[ name:str partitions:[ index:i32 error:i16 ] ]"),
-    ("DescribeAcls", 29, 1, 2, 2,
+    ("DescribeAcls", 29, 1, 3, 2,
         "kind:i8 name:str? pattern:i8 principal:str? host:str? operation:i8 permission:i8",
         "throttle:i32 error:i16 message:str? resources:[ kind:i8 name:str pattern:i8
          acls:[ principal:str host:str operation:i8 permission:i8 ] ]"),
+    ("CreateAcls", 30, 1, 3, 2,
+        "acls:[ kind:i8 name:str pattern:i8 principal:str host:str operation:i8 permission:i8 ]",
+        "throttle:i32 results:[ error:i16 message:str? ]"),
+    ("DeleteAcls", 31, 1, 3, 2,
+        "acls:[ kind:i8 name:str? pattern:i8 principal:str? host:str? operation:i8 permission:i8 ]",
+        "throttle:i32 results:[ error:i16 message:str? acls:[ error:i16 message:str? kind:i8 name:str pattern:i8
+         principal:str host:str operation:i8 permission:i8 ] ]"),
     ("DescribeConfigs", 32, 1, 4, 4,
         "resources:[ kind:i8 name:str keys:*str ] synonyms:i8 documentation@3:i8",
         "throttle:i32 resources:[ error:i16 message:str? kind:i8 name:str configs:[ config:str value:str? read_only:i8 source:i8 secret:i8
@@ -184,6 +191,13 @@ static TABLE: [Row; 54] = [
     ("AlterClientQuotas", 49, 0, 1, 1,
         "entries:[ entities:[ entity:str name:str? ] changes:[ key:str bits:i64 removes:i8 ] ] checks:i8",
         "throttle:i32 entries:[ error:i16 message:str? entities:[ entity:str name:str? ] ]"),
+    ("DescribeUserScramCredentials", 50, 0, 0, 0, "users:[? user:str ]",
+        "throttle:i32 error:i16 message:str?
+         results:[ user:str error:i16 message:str? credentials:[ mechanism:i8 iterations:i32 ] ]"),
+    ("AlterUserScramCredentials", 51, 0, 0, 0,
+        "deletions:[ user:str mechanism:i8 ]
+         upsertions:[ user:str mechanism:i8 iterations:i32 salt:bytes salted:bytes ]",
+        "throttle:i32 results:[ user:str error:i16 message:str? ]"),
     ("DescribeQuorum", 55, 0, 2, 0, "topics:[ name:str partitions:[ index:i32 ] ]",
         "error:i16 message@2:str? topics:[ name:str partitions:[ index:i32 error:i16 message@2:str? leader:i32 epoch:i32
          end:i64 voters:[ node:i32 directory@2:uuid end:i64 fetched@1:i64 caught_up@1:i64 ]

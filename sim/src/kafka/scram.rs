@@ -1,11 +1,16 @@
 //! A client's side of SCRAM-SHA-256 (RFC 7677). One HMAC stands for PBKDF2, which the broker never runs.
 
+use super::wire::{self, Parts};
+use crate::machine::Machine;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use hmac_sha256::{HMAC, Hash};
+use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::access::{User, Users};
+use serde_json::{Value, json};
 
-/// That of every simulated user.
-const PASSWORD: &str = "secret";
+/// That of every user in the simulated file.
+pub(crate) const PASSWORD: &str = "secret";
 
 /// Lets all users sign in with SCRAM too.
 pub(crate) fn add_credentials(users: &mut Users) {
@@ -15,12 +20,48 @@ pub(crate) fn add_credentials(users: &mut Users) {
     }
 }
 
+/// Why a client is not signed in.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Failure {
+    /// The broker has answered with an error, or has not proved itself.
+    Refused,
+    /// It has not answered.
+    Silence,
+}
+
+/// Opens a connection for a client that has not signed in.
+pub fn connect(machine: &mut Machine) -> ConnectionId {
+    machine.connect_as(Identity::Unknown)
+}
+
+/// Signs in on a new connection. That needs no disk, so each step is answered at once.
+///
+/// # Errors
+/// The client is not signed in.
+pub fn sign_in(machine: &mut Machine, connection: ConnectionId, user: &str, password: &str) -> Result<(), Failure> {
+    let mut failure = Failure::Refused;
+    let mut exchange = |name: &str, body: Value| {
+        machine.last_words = None;
+        machine.send_bytes(connection, &wire::request(wire::api(name), 1, 0, &body));
+        let mut last_words = machine.last_words.take().unwrap_or_default();
+        let Some((_, response)) = wire::take(machine.received(connection).unwrap_or(&mut last_words)) else {
+            failure = Failure::Silence;
+            return None;
+        };
+        (response.int("error") == 0).then(|| response.text("secret").to_owned())
+    };
+    let proved = exchange("SaslHandshake", json!({"mechanism": "SCRAM-SHA-256"}))
+        .and_then(|_| prove(user, password, |token| exchange("SaslAuthenticate", json!({"secret": token}))));
+    proved.ok_or(failure)
+}
+
 /// `exchange` sends a token, and returns the broker's. `None`: the broker refuses, or does not prove itself.
-pub(crate) fn sign_in(user: &str, mut exchange: impl FnMut(String) -> Option<String>) -> Option<()> {
+fn prove(user: &str, password: &str, mut exchange: impl FnMut(String) -> Option<String>) -> Option<()> {
     let first = format!("n={user},r=nonce");
     let challenge = exchange(format!("n,,{first}"))?;
     let attribute = |prefix: &str| challenge.split(',').find_map(|it| it.strip_prefix(prefix));
-    let salted = HMAC::mac(BASE64_STANDARD.decode(attribute("s=")?).ok()?, PASSWORD);
+    let salted = HMAC::mac(BASE64_STANDARD.decode(attribute("s=")?).ok()?, password);
     let last = format!("c=biws,r={}", attribute("r=")?);
     let signed = format!("{first},{challenge},{last}");
     let client_key = HMAC::mac("Client Key", salted);

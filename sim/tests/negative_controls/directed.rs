@@ -1,6 +1,7 @@
 //! Bugs that seeds find too rarely. Each has a story, which returns whether the broker has done right.
 
 use crate::queues;
+use plimsoll_core::access::Users;
 use plimsoll_core::config::{Config, ConfigV2};
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::{ConnectionId, CopyId, Effect, EffectId};
@@ -8,6 +9,7 @@ use plimsoll_core::planted::Planted;
 use plimsoll_sim::batch;
 use plimsoll_sim::copies::{Condition, Machine, Reach, Store};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};
+use plimsoll_sim::kafka::acls::{self, ALL, ALLOW, DENY, LITERAL};
 use plimsoll_sim::kafka::codes::FENCED_MEMBER_EPOCH;
 use plimsoll_sim::kafka::wire::{self, Parts};
 use plimsoll_sim::mutant::Mutant;
@@ -16,7 +18,7 @@ use serde_json::{Value, json};
 
 type Story = fn(Option<Planted>) -> bool;
 
-pub(super) const STORIES: [(Planted, Story); 18] = [
+pub(super) const STORIES: [(Planted, Story); 20] = [
     (Planted::KafkaConfigsNotStored, an_answered_config_survives_a_power_loss),
     (Planted::CleanWithoutCopies, a_stop_waits_for_a_copy_that_is_behind),
     (Planted::RunTooOld, an_old_image_is_refused),
@@ -35,6 +37,8 @@ pub(super) const STORIES: [(Planted, Story); 18] = [
     (Planted::XaddHidesItsLevel, an_entry_that_no_copy_has_gets_no_id),
     (Planted::PastLocksRunWhileReplicating, a_slow_copy_does_not_shorten_a_lock),
     (Planted::PastLostCopyWaitsMinute, a_copy_that_comes_back_just_after_an_attempt_counts_in_time),
+    (Planted::AccessIgnoresDigest, |planted| a_repair_that_loses_a_deny_grants_nothing(planted, false)),
+    (Planted::AccessIgnoresLostRun, |planted| a_repair_that_loses_a_deny_grants_nothing(planted, true)),
 ];
 
 #[test]
@@ -301,4 +305,32 @@ fn a_slow_copy_does_not_shorten_a_lock(planted: Option<Planted>) -> bool {
     assert_eq!(only_partition(response(&mut machine)).list("acquired")[0].int("first"), 1);
     send(&mut machine, "ShareAcknowledge", body(2, Some(1)));
     only_partition(response(&mut machine)).int("error") == 0
+}
+
+/// `is_last`: no digest follows the lost one.
+fn a_repair_that_loses_a_deny_grants_nothing(planted: Option<Planted>, is_last: bool) -> bool {
+    let users = Some(Users::parse("admin $secret provision=*").expect("a valid file"));
+    let config = Config { planted, users, ballast_bytes: 0, ..Config::default() };
+    let mut machine = Machine::new(config, Needed::Majority, 1, &Options::new(&POSIX));
+    let exchange = |machine: &mut Machine, request: &[u8]| -> Value {
+        let operator = machine.connect();
+        machine.send_bytes(operator, request);
+        wait(machine, 1);
+        wire::take(machine.received(operator).expect("it is connected")).expect("a response").1
+    };
+    assert!(starts(&mut machine));
+    let entries = [(ALLOW, "*"), (DENY, "secrets"), (ALLOW, "orders")];
+    for (permission, name) in &entries[..if is_last { 2 } else { 3 }] {
+        let create = acls::create(&[acls::acl("app", *permission, ALL, LITERAL, name)]);
+        assert_eq!(acls::error(&exchange(&mut machine, &create)), 0);
+    }
+    machine.stop();
+    machine.run_until(|machine| !machine.is_running());
+    let (disk, path) = (&mut machine.directories[0].disk, "topics/.access/log/00000000000000000000.log");
+    let segment = disk.read_file(path).expect("a segment");
+    let position = segment.windows(7).position(|word| word == b"secrets").expect("the DENY");
+    Vandal::new(disk).flip(path, position as u64, 0xff);
+    assert!(matches!(machine.repair(CopyId(0), &[], u64::MAX), Some(Ok(_))));
+    assert!(starts(&mut machine));
+    acls::described(&exchange(&mut machine, &acls::describe())).is_empty()
 }

@@ -47,6 +47,7 @@ impl World {
             for log in self.history.live_logs() {
                 isolation::read_outcomes(&mut self.history, log, disk)?;
             }
+            self.damage_has_granted_nothing()?;
         }
         if copies.is_empty() {
             return Ok(());
@@ -108,7 +109,14 @@ impl World {
                 survival::nothing_is_stale(&self.history, log, self.disk(), first_new)?;
             }
         }
-        Ok(())
+        self.damage_has_granted_nothing()
+    }
+
+    /// A file of the log of ACLs must have been hit, or one of the commit log, which has its newest records.
+    fn damage_has_granted_nothing(&mut self) -> Flow {
+        let dirs = [layout::KAFKA_ACCESS, layout::COMMIT_LOG].map(layout::topic);
+        let was_hit = self.extent().hits.keys().any(|path| dirs.iter().any(|dir| layout::is_in(path, dir)));
+        self.check_access_after_damage(was_hit)
     }
 
     fn repair_with(&mut self, copies: &[CopyId]) {

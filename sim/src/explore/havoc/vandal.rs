@@ -138,7 +138,7 @@ impl World {
             None if dir == layout::topic(layout::DEFAULT_TOPIC) => {
                 self.machine.config.topic_defaults.get(Setting::Compact).is_some()
             }
-            None => dir == layout::topic(layout::KAFKA_COMMITS),
+            None => dir == layout::topic(layout::KAFKA_COMMITS) || dir == layout::topic(layout::KAFKA_ACCESS),
         }
     }
 

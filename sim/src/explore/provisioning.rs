@@ -1,0 +1,405 @@
+//! Two administrators change and describe the ACLs and the credential of a user, who tries what it may do.
+
+use super::state::{Flow, World, fail};
+use crate::check::access::{self, PROMISE};
+use crate::excuse::Excuse;
+use crate::feature::Hazard;
+use crate::history::History;
+use crate::history::access::Entry;
+use crate::history::call::Moment;
+use crate::history::register::{NONE, YES};
+use crate::kafka::acls;
+use crate::kafka::codes::{KAFKA_STORAGE_ERROR, REQUEST_TIMED_OUT, RESOURCE_NOT_FOUND, TOPIC_AUTHORIZATION_FAILED};
+use crate::kafka::scram::{self, Failure};
+use crate::kafka::wire::{self, Parts};
+use crate::machine::{Condition, Machine};
+use crate::promise::{Broken, Check, broken};
+use plimsoll_core::engine::copies::Needed;
+use plimsoll_core::engine::effect::ConnectionId;
+use serde_json::{Value, json};
+
+const USER: &str = "app";
+/// The ACLs are for this topic, which always exists.
+const TOPIC: &str = "default";
+/// The values of [`Entry::Credential`].
+const PASSWORDS: [i64; 2] = [1, 2];
+
+/// The clients. They lose their connections when all others do.
+#[derive(Default)]
+pub(super) struct Provisioning {
+    /// Each administrator has at most one request without a response.
+    open: [Option<Open>; 2],
+    /// The error in the last response to one of them.
+    last_error: Option<i64>,
+    /// The user's connection, with the password that has opened it.
+    session: Option<(ConnectionId, i64)>,
+    /// When the last process had started whose entries were checked.
+    checked_start: Moment,
+}
+
+#[derive(Clone, Copy)]
+struct Open {
+    connection: ConnectionId,
+    request: Request,
+    sent: Moment,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Request {
+    DescribeAcls,
+    DescribeCredentials,
+    Create(Entry),
+    Delete(Entry),
+    DeleteAllAcls,
+    SetPassword(i64),
+}
+
+const DESCRIBES: [Request; 2] = [Request::DescribeAcls, Request::DescribeCredentials];
+
+const REQUESTS: [(Request, u32); 12] = [
+    (Request::DescribeAcls, 3),
+    (Request::DescribeCredentials, 2),
+    (Request::Create(Entry::AllowLiteral), 3),
+    (Request::Create(Entry::AllowPrefixed), 2),
+    (Request::Create(Entry::Deny), 2),
+    (Request::Delete(Entry::AllowLiteral), 2),
+    (Request::Delete(Entry::AllowPrefixed), 2),
+    (Request::Delete(Entry::Deny), 3),
+    (Request::Delete(Entry::Credential), 1),
+    (Request::DeleteAllAcls, 1),
+    (Request::SetPassword(PASSWORDS[0]), 4),
+    (Request::SetPassword(PASSWORDS[1]), 1),
+];
+
+const REVOCATIONS: [Request; 5] = [
+    Request::Delete(Entry::AllowLiteral),
+    Request::Create(Entry::Deny),
+    Request::Delete(Entry::Credential),
+    Request::SetPassword(PASSWORDS[1]),
+    Request::DeleteAllAcls,
+];
+
+/// After these the user may describe the topic.
+const GRANTS: [Request; 3] =
+    [Request::SetPassword(PASSWORDS[0]), Request::Create(Entry::AllowLiteral), Request::Delete(Entry::Deny)];
+
+impl World {
+    pub(super) fn administrator_acts(&mut self) -> Flow {
+        let request = self.dice.weighted("sends", &REQUESTS);
+        self.administer(request)?;
+        self.pause()
+    }
+
+    pub(super) fn provisioned_user_acts(&mut self) -> Flow {
+        if !self.history.access.is_used {
+            return Ok(());
+        }
+        let password = self.dice.pick("password", &[PASSWORDS[0], PASSWORDS[0], PASSWORDS[1]]);
+        self.user_tries(password)
+    }
+
+    /// The power fails or the primary is lost right after a revocation is answered, while the copies may hang.
+    pub(super) fn revocation_meets_fault(&mut self) -> Flow {
+        if self.machine.config.users.is_none() {
+            return Ok(());
+        }
+        self.without_other_faults(|world| {
+            for grant in GRANTS {
+                world.administer_and_wait(grant)?;
+            }
+            world.user_tries(PASSWORDS[0])?;
+            let loses_primary = world.dice.percent("the primary is lost", 60 * u32::from(world.plan.has_copies()));
+            if loses_primary && world.dice.percent("the copies hang", 70) {
+                for copy in world.other_places() {
+                    world.hinder(copy, Condition::Hangs);
+                }
+            }
+            let revocation = world.dice.pick("revocation", &REVOCATIONS);
+            // A repeat has nothing to write, and must wait all the same.
+            for _ in 0..world.dice.pick("attempts", &[1, 2]) {
+                world.administer_and_wait(revocation)?;
+            }
+            if loses_primary && world.plan.directories > 1 && world.plan.needed == Needed::Majority {
+                world.crash(Hazard::Kill);
+                world.replace_disk(world.primary())?;
+            } else if loses_primary && world.plan.has_store {
+                world.take_over()?;
+            } else {
+                world.crash(Hazard::PowerLoss);
+            }
+            world.serve()?;
+            world.check_access_after_start()
+        })
+    }
+
+    /// Otherwise the next change would hide what a start has lost.
+    pub(super) fn check_access_after_start(&mut self) -> Flow {
+        let started = self.history.process.started;
+        if !self.history.access.is_used || std::mem::replace(&mut self.provisioning.checked_start, started) == started {
+            return Ok(());
+        }
+        self.user_tries(PASSWORDS[0])?;
+        for request in DESCRIBES {
+            self.administer(request)?;
+        }
+        self.until_quiet(None)?;
+        self.serve()
+    }
+
+    /// When the faults have stopped, changes succeed again (P22), and have their effect.
+    pub(super) fn provisioning_resumes(&mut self) -> Flow {
+        if !self.history.access.is_used {
+            return Ok(());
+        }
+        for request in DESCRIBES.into_iter().chain(GRANTS).chain([Request::Create(Entry::Deny)]) {
+            self.eventually(|world| {
+                let error = world.administer_and_wait(request)?;
+                Ok((error != Some(0)).then(|| format!("{request:?} is answered {error:?}")))
+            })?;
+            self.user_tries(PASSWORDS[0])?;
+        }
+        Ok(())
+    }
+
+    /// The first process after damage is ready. `may_be_lost`: records of the entries may be destroyed.
+    pub(super) fn check_access_after_damage(&mut self, may_be_lost: bool) -> Flow {
+        if !self.history.access.is_used {
+            return Ok(());
+        }
+        self.disconnect_provisioning();
+        let (sent, operator, mut values) = (self.history.tick(), self.machine.connect(), Vec::new());
+        for request in DESCRIBES {
+            // A broker halts if it meets damage that it has not seen at its start.
+            let Some(response) = self.exchange(operator, &request.encode())? else { return Ok(()) };
+            match acls::error(&response) {
+                0 => values.extend(request.values_in(&response)?),
+                KAFKA_STORAGE_ERROR if may_be_lost => {}
+                _ => return fail(PROMISE, format!("after damage {request:?} is answered {response}")),
+            }
+        }
+        self.machine.disconnect(operator);
+        if may_be_lost && values.iter().all(|(_, value)| *value == NONE) {
+            self.history.count("ACLs lost to damage");
+            access::all_are_lost(&mut self.history);
+        }
+        access::described(&mut self.history, &values, sent)?;
+        self.user_tries(PASSWORDS[0])
+    }
+
+    pub(super) fn disconnect_provisioning(&mut self) {
+        for open in std::mem::take(&mut self.provisioning.open).into_iter().flatten() {
+            self.machine.disconnect(open.connection);
+        }
+        if let Some((connection, _)) = self.provisioning.session.take() {
+            self.machine.disconnect(connection);
+        }
+    }
+
+    pub(super) fn administrators_receive(&mut self) -> Flow {
+        for number in 0..self.provisioning.open.len() {
+            let Some(open) = self.provisioning.open[number] else { continue };
+            let Some(received) = self.machine.received(open.connection) else {
+                self.provisioning.open[number] = None;
+                self.judge_silence("an administrator")?;
+                continue;
+            };
+            if let Some((_, response)) = wire::take(received) {
+                self.provisioning.open[number] = None;
+                self.machine.disconnect(open.connection);
+                self.judge_response(open, &response)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Sends a request of Kafka's, and waits for the response. `None`: the connection is closed.
+    pub(super) fn exchange(&mut self, connection: ConnectionId, request: &[u8]) -> Flow<Option<Value>> {
+        self.machine.send_bytes(connection, request);
+        self.observe()?;
+        self.expect("a request is answered", |world| world.machine.has_reply(connection))?;
+        Ok(self.machine.received(connection).and_then(wire::take).map(|(_, response)| response))
+    }
+
+    /// Does nothing if both administrators wait.
+    fn administer(&mut self, request: Request) -> Flow {
+        let Some(number) = self.provisioning.open.iter().position(Option::is_none) else { return Ok(()) };
+        if self.machine.config.users.is_none() || !self.is_serving() {
+            return Ok(());
+        }
+        let (connection, sent) = (self.machine.connect(), self.history.tick());
+        self.note(format_args!("an administrator sends {request:?}"));
+        for (entry, value) in request.writes() {
+            self.history.access.begin(entry, value, sent);
+        }
+        self.provisioning.open[number] = Some(Open { connection, request, sent });
+        self.machine.send_bytes(connection, &request.encode());
+        self.observe()
+    }
+
+    /// Returns the error in the response, if there is a response.
+    fn administer_and_wait(&mut self, request: Request) -> Flow<Option<i64>> {
+        let are_idle = |world: &World| world.provisioning.open.iter().all(Option::is_none);
+        self.expect("the administrators are answered", are_idle)?;
+        self.provisioning.last_error = None;
+        self.administer(request)?;
+        self.expect("an administrator is answered", are_idle)?;
+        Ok(self.provisioning.last_error)
+    }
+
+    fn judge_response(&mut self, Open { request, sent, .. }: Open, response: &Value) -> Flow {
+        self.note(format_args!("{request:?} is answered {response}"));
+        let error = match acls::error(response) {
+            _ if response.is_null() => return fail("P14", format!("the response to {request:?} is malformed")),
+            RESOURCE_NOT_FOUND if request == Request::Delete(Entry::Credential) => 0,
+            error => error,
+        };
+        self.provisioning.last_error = Some(error);
+        let (now, process) = (self.history.tick(), self.history.process);
+        if error == 0 {
+            for (entry, value) in request.writes() {
+                self.history.access.succeed(entry, value, sent, now);
+                self.history.count("changes of ACLs and credentials");
+            }
+            return Ok(access::described(&mut self.history, &request.values_in(response)?, sent)?);
+        }
+        for (entry, value) in request.writes() {
+            self.history.access.fail(entry, value, sent, now);
+        }
+        let is_disturbed =
+            process.was_full || process.had_io_error || process.is_stopping || self.process.lacked_memory;
+        let has_cause = match error {
+            REQUEST_TIMED_OUT => self.plan.has_copies() && !DESCRIBES.contains(&request),
+            KAFKA_STORAGE_ERROR => is_disturbed || self.history.is_damaged,
+            _ => false,
+        };
+        self.history.excuses.check("P14");
+        if has_cause { Ok(()) } else { fail("P14", format!("nothing has failed, and {request:?} gets {response}")) }
+    }
+
+    /// The user keeps its connection for as long as the broker does. Otherwise it signs in with this password.
+    fn user_tries(&mut self, password: i64) -> Flow {
+        if !self.is_serving() {
+            return Ok(());
+        }
+        let sent = self.history.tick();
+        self.provisioning.session.take_if(|(connection, _)| self.machine.received(*connection).is_none());
+        if self.provisioning.session.is_none() {
+            self.user_signs_in(password, sent)?;
+        }
+        let Some((connection, password)) = self.provisioning.session else { return Ok(()) };
+        let metadata = wire::request(wire::api("Metadata"), 12, 0, &json!({"topics": [{"name": TOPIC}]}));
+        let Some(response) = self.exchange(connection, &metadata)? else { return Ok(()) };
+        let Some(topic) = response.list("topics").first() else {
+            return fail("P14", format!("Metadata is answered {response}"));
+        };
+        let is_allowed = topic.int("error") != TOPIC_AUTHORIZATION_FAILED;
+        self.note(format_args!("{USER} may describe the topic: {is_allowed}"));
+        self.history.count(if is_allowed { "requests that ACLs allow" } else { "requests that ACLs deny" });
+        access::authenticated(&self.history, password, true, sent)?;
+        Ok(access::authorized(&self.history, is_allowed, sent)?)
+    }
+
+    fn user_signs_in(&mut self, password: i64, sent: Moment) -> Flow {
+        let connection = scram::connect(&mut self.machine);
+        let result = scram::sign_in(&mut self.machine, connection, USER, &password.to_string());
+        self.note(format_args!("{USER} signs in with password {password}: {result:?}"));
+        if result.is_ok() {
+            self.provisioning.session = Some((connection, password));
+        } else {
+            self.machine.disconnect(connection);
+        }
+        self.observe()?;
+        if result == Err(Failure::Silence) {
+            return self.judge_silence(USER);
+        }
+        Ok(access::authenticated(&self.history, password, result.is_ok(), sent)?)
+    }
+
+    /// The broker has closed a connection without a response.
+    fn judge_silence(&mut self, who: &str) -> Flow {
+        let process = self.history.process;
+        let is_ending = !self.machine.is_running() || process.is_stopping || process.had_io_error;
+        // A Kafka client is made to ask for Metadata again when a standby comes.
+        let is_expected = is_ending || self.partner.is_some();
+        let excuse = Excuse::EvictedClient.when(self.process.evicts_clients || self.process.lacked_memory);
+        if !is_expected && self.history.excuses.must_check("P14", excuse) {
+            return fail("P14", format!("the broker closes the connection of {who}"));
+        }
+        Ok(())
+    }
+}
+
+/// A broker beside the world is ready, and describes the entries that had to survive.
+pub(super) fn has_all_entries(history: &mut History, machine: &mut Machine) -> Check {
+    if !history.access.is_used {
+        return Ok(());
+    }
+    let (sent, operator) = (history.tick(), machine.connect());
+    for request in DESCRIBES {
+        machine.send_bytes(operator, &request.encode());
+        machine.run_until(|machine| machine.has_reply(operator));
+        match machine.received(operator).and_then(wire::take) {
+            Some((_, response)) if acls::error(&response) == 0 => {
+                access::described(history, &request.values_in(&response)?, sent)?;
+            }
+            response => return broken(PROMISE, format!("{request:?} is answered {response:?}")),
+        }
+    }
+    Ok(())
+}
+
+impl Request {
+    fn encode(self) -> Vec<u8> {
+        match self {
+            Request::DescribeAcls => acls::describe(),
+            Request::DescribeCredentials => acls::describe_credentials(),
+            Request::Create(entry) => acls::create(&[acl_of(entry)]),
+            Request::Delete(Entry::Credential) => acls::delete_password(USER),
+            Request::Delete(entry) => acls::delete(&[acl_of(entry)]),
+            Request::DeleteAllAcls => acls::delete(&[acls::any()]),
+            // Describe shows only the iterations, so they tell the passwords apart.
+            Request::SetPassword(value) => acls::set_password(USER, &value.to_string(), acls::ITERATIONS_MIN + value),
+        }
+    }
+
+    fn writes(self) -> Vec<(Entry, i64)> {
+        match self {
+            Request::DescribeAcls | Request::DescribeCredentials => Vec::new(),
+            Request::Create(entry) => vec![(entry, YES)],
+            Request::Delete(entry) => vec![(entry, NONE)],
+            Request::DeleteAllAcls => Entry::ACLS.map(|entry| (entry, NONE)).into(),
+            Request::SetPassword(value) => vec![(Entry::Credential, value)],
+        }
+    }
+
+    /// The values that a response without an error describes.
+    fn values_in(self, response: &Value) -> Result<Vec<(Entry, i64)>, Broken> {
+        let (values, count) = match self {
+            Request::DescribeAcls => {
+                let listed = acls::described(response);
+                let value = |entry| if listed.contains(&acl_of(entry)) { YES } else { NONE };
+                (Entry::ACLS.map(|entry| (entry, value(entry))).to_vec(), listed.len())
+            }
+            Request::DescribeCredentials => {
+                let own = response.list("results").iter().filter(|result| result.text("user") == USER);
+                let listed = Vec::from_iter(own.flat_map(|result| result.list("credentials")));
+                let value = listed.first().map_or(NONE, |it| it.int("iterations") - acls::ITERATIONS_MIN);
+                (vec![(Entry::Credential, value)], listed.len())
+            }
+            _ => return Ok(Vec::new()),
+        };
+        if values.iter().filter(|(_, value)| *value != NONE).count() != count {
+            return broken(PROMISE, format!("{self:?} shows something that nobody has created: {response}"));
+        }
+        Ok(values)
+    }
+}
+
+fn acl_of(entry: Entry) -> Value {
+    match entry {
+        Entry::AllowLiteral => acls::acl(USER, acls::ALLOW, acls::DESCRIBE, acls::LITERAL, TOPIC),
+        Entry::AllowPrefixed => acls::acl(USER, acls::ALLOW, acls::READ, acls::PREFIXED, &TOPIC[..3]),
+        Entry::Deny => acls::acl(USER, acls::DENY, acls::ALL, acls::PREFIXED, &TOPIC[..1]),
+        Entry::Credential => unreachable!("a credential is no ACL"),
+    }
+}
