@@ -646,6 +646,18 @@ fn a_search_finds_keys_and_ids_and_says_where_it_has_ended() {
 }
 
 #[test]
+fn a_search_lists_retries_apart_from_jobs() {
+    let mut shop = Shop::new(small_with(&[]));
+    shop.expect("OPEN @t q start max-deliveries=1", "OPENED 0 new");
+    for key in ["key=anna", "key=ben", "key=anna"] {
+        shop.fail(key, "fails");
+    }
+    shop.expect("RETRY @t q all", "RETRIED 3");
+    shop.expect("JOB @t 0 key=anna", "SEARCHED next=6 left=0 found=0,2 retries=3,5 | END 1");
+    shop.expect("JOB @t 3 key=ben", "SEARCHED next=6 left=0 found= retries=4 | END 1");
+}
+
+#[test]
 fn a_worker_between_two_jobs_is_listed_only_on_request() {
     let mut shop = Shop::new(small_with(&[]));
     shop.publish("key=k", "x");

@@ -1,7 +1,9 @@
 //! The commands around jobs that docs/work-queues.md does not show, with the real program.
 
 use plimsoll_tests::broker::{Broker, run};
-use std::fs;
+use std::io::{self, BufRead, BufReader, Write};
+use std::net::{Shutdown, TcpListener, TcpStream};
+use std::{fs, thread};
 
 /// Standard output and standard error of a command, whose words have spaces between them.
 fn says(broker: &Broker, words: &str, more: &[&str]) -> (String, String) {
@@ -110,6 +112,62 @@ fn a_job_is_found_by_an_old_id_by_its_key_and_by_the_id_of_its_entry() {
     assert_eq!(found("1-1").0, "0:1");
     let (jobs, told) = found("anna --last 2");
     assert!(jobs == "0:1 0:2" && told.contains("1 older"), "{jobs}: {told}");
+}
+
+#[test]
+fn an_id_or_a_key_comes_before_the_id_of_an_entry() {
+    let data = tempfile::tempdir().unwrap();
+    let broker = Broker::start(data.path(), &[]);
+    for words in ["topic create t --dedup-texts 1", "queue create q @t"] {
+        assert_eq!(says(&broker, words, &[]).1, "", "{words}");
+    }
+    for attribute in ["--key 1-1", "--id 2-1", "--id newer", "--id 0-1"] {
+        says(&broker, &format!("pub @t x {attribute}"), &[]);
+    }
+    for (name, job) in [("1-1", "0:0"), ("2-1", "0:1"), ("0-1", "0:3")] {
+        let (out, told) = says(&broker, "job @t", &[name]);
+        let jobs: Vec<&str> = out.lines().skip(1).map(|line| &line[..3]).collect();
+        assert_eq!((jobs, told.as_str()), (vec![job], ""), "{name}");
+    }
+}
+
+/// Passes one connection on, and makes the broker refuse a search as 0.6.19 does: it has one word too many.
+fn proxy_without_search(listener: &TcpListener, broker: &str) {
+    let (client, broker) = (listener.accept().unwrap().0, TcpStream::connect(broker).unwrap());
+    thread::scope(|scope| {
+        scope.spawn(|| io::copy(&mut &broker, &mut &client));
+        for line in BufReader::new(&client).lines().map_while(Result::ok) {
+            let is_search = line.starts_with("JOB ") && line.split(' ').count() > 3;
+            writeln!(&broker, "{line}{}", if is_search { " unknown" } else { "" }).unwrap();
+        }
+        _ = broker.shutdown(Shutdown::Both);
+    });
+}
+
+#[test]
+fn a_search_with_an_older_broker_says_to_upgrade_it() {
+    let data = tempfile::tempdir().unwrap();
+    let broker = Broker::start(data.path(), &[]);
+    for words in ["topic create t", "queue create q @t", "pub @t x --key anna --id order-1"] {
+        says(&broker, words, &[]);
+    }
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let (proxy, address) = (listener.local_addr().unwrap().to_string(), broker.address());
+    let job = |name: &str| {
+        let output = thread::scope(|scope| {
+            scope.spawn(|| proxy_without_search(&listener, address));
+            run(["job", "@t", name, "--address", &proxy])
+        });
+        (output.status.code(), String::from_utf8(output.stderr).unwrap())
+    };
+    let advice = "plimsoll job: this broker is too old to search by key, or by an id outside the dedup window; \
+                  upgrade it to 0.6.20 or later\n";
+    for name in ["anna", "--key=anna", "--id=other", "0-1"] {
+        assert_eq!(job(name), (Some(1), advice.to_owned()), "{name}");
+    }
+    for name in ["order-1", "0:0"] {
+        assert_eq!(job(name), (Some(0), String::new()), "{name}");
+    }
 }
 
 #[test]

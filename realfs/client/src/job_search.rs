@@ -75,14 +75,25 @@ requests! {
     fn search_jobs(topic: Option<&str>, search: JobSearch<'_>) -> FoundJobs {
         search_jobs(topic, search)
     }
+
+    /// One request of `search_jobs`, for the broker's web page.
+    #[doc(hidden)]
+    fn search_jobs_from(topic: Option<&str>, from: Position, search: &JobSearch<'_>) -> Searched {
+        search_from(topic, from, search)
+    }
 }
 
 /// The reply to one request.
-struct Searched {
-    next: u64,
-    left: u64,
-    found: Vec<u64>,
-    retries: Vec<u64>,
+#[derive(Debug)]
+pub struct Searched {
+    /// The offset at which the search goes on.
+    pub next: u64,
+    /// How many offsets of the partition are not searched yet.
+    pub left: u64,
+    /// The offsets of the jobs that match.
+    pub found: Vec<u64>,
+    /// The offsets of the retries that match.
+    pub retries: Vec<u64>,
 }
 
 impl<T: Transport> Session<T> {

@@ -213,6 +213,8 @@ pub use client::Client;
 pub use commit::Committed;
 pub use error::{BrokerError, Code, Error};
 pub use failover::addresses;
+#[doc(hidden)]
+pub use job_search::Searched;
 pub use job_search::{FoundJobs, JobSearch};
 pub use job_steps::{JobState, JobStep};
 pub use jobs::{Failed, Redriven, Waiting};

@@ -373,17 +373,24 @@ impl<T: Transport> Session<T> {
         if reply.is_ok() {
             self.backoff = Backoff::default();
         }
-        let is_starting = matches!(reply, Err(error) if error.is(Code::Starting)) && Instant::now() < deadline;
-        let has_waited = Instant::now() + self.options.start_timeout >= deadline + STARTING_SILENCE;
-        if let (Err(error), Some(tell)) = (reply, self.options.on_wait.filter(|_| is_starting && has_waited))
-            && self.told_of_start.replace(deadline) != Some(deadline)
+        let error = match reply {
+            Err(error) if error.is(Code::Starting) => error,
+            _ => return false,
+        };
+        let now = Instant::now();
+        if now >= deadline {
+            return false;
+        }
+        let waited = self.options.start_timeout.saturating_sub(deadline - now);
+        if waited >= STARTING_SILENCE
+            && self.told_of_start != Some(deadline)
+            && let Some(tell) = self.options.on_wait
         {
+            self.told_of_start = Some(deadline);
             tell(error);
         }
-        if is_starting {
-            T::sleep(STARTING_PAUSE).await;
-        }
-        is_starting
+        T::sleep(STARTING_PAUSE).await;
+        true
     }
 
     /// Sends a request and receives its reply: a line that begins with `start` for each entry, and `END <count>`.

@@ -9,8 +9,9 @@ use super::wire::{BatchParser, Progress, encode_publish, publish_reply};
 use super::*;
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
+use std::sync::Mutex;
 use std::thread::{self, JoinHandle};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// What the scripted broker does next.
 enum Step {
@@ -156,6 +157,34 @@ fn a_request_to_a_broker_that_is_starting_is_sent_again() {
     assert_eq!(client.topics().unwrap().len(), 0);
     assert_eq!(client.read(Some("t"), 0, 1, false).unwrap().messages(), 1);
     assert!(client.ping().unwrap_err().is(Code::Starting));
+    thread.join().unwrap();
+}
+
+#[test]
+fn a_long_wait_for_a_broker_that_is_starting_is_reported_once_for_each_request() {
+    static NOTICES: Mutex<Vec<String>> = Mutex::new(Vec::new());
+    let (address, thread) = broker(vec![Silence]);
+    let start_timeout = Duration::from_secs(3600);
+    let on_wait = |error: &Error| NOTICES.lock().unwrap().push(error.to_string());
+    let options = Options { start_timeout, on_wait: Some(on_wait), ..Options::default() };
+    let mut client = Client::connect(&address, options).unwrap();
+    let starting = BrokerError { code: "STARTING".into(), sentence: "1 of 2 topics are read".into() };
+    let starting: Result<(), Error> = Err(Error::Broker(starting));
+    let mut notices_after_reply = |deadline: Instant| {
+        assert!(transport::now(client.0.is_starting(&starting, deadline)));
+        NOTICES.lock().unwrap().len()
+    };
+
+    // The deadline tells the client when a request has begun, so the test need not wait.
+    let not_waited = Instant::now() + 2 * start_timeout;
+    let waited_5_s = Instant::now() + start_timeout - Duration::from_secs(5);
+    let other_request = waited_5_s - Duration::from_secs(1);
+    assert_eq!(notices_after_reply(not_waited), 0);
+    assert_eq!(notices_after_reply(waited_5_s), 1);
+    assert_eq!(notices_after_reply(waited_5_s), 1);
+    assert_eq!(notices_after_reply(other_request), 2);
+    assert_eq!(NOTICES.lock().unwrap()[0], "STARTING 1 of 2 topics are read");
+    drop(client);
     thread.join().unwrap();
 }
 

@@ -36,7 +36,7 @@ A position, or an id that the topic still remembers, is found at once. For anyth
 Exit codes: 0 found, whatever its state, 8 nothing found, 1 the broker answered ERR, 2 usage, 6 cannot connect."
 )]
 pub(crate) struct Args {
-    /// A position such as 2:17, an offset, what XADD has returned, or else an id or a key
+    /// A position such as 2:17, an offset, or else an id, a key or what XADD has returned
     job: Option<String>,
     /// The id with which it was published. Use this for an id that looks like a position
     #[arg(long, value_name = "ID")]
@@ -115,12 +115,6 @@ fn find(client: &mut Client, args: &Args) -> Result<Vec<JobStep>, Failure> {
     if !steps.is_empty() {
         return Ok(steps);
     }
-    if let (Some(offset), [log]) = (args.job.as_deref().and_then(offset_in_redis_id), &logs[..])
-        && offset < client.status(Some(topic))?.durable
-    {
-        complain("job", format_args!("this is the stream's entry at offset {offset}; for others, use --id or --key"));
-        return Ok(client.job(Some(topic), Position::new(log.partition, offset))?);
-    }
     let mut wanted = JobSearch::new().last(args.last.into());
     if let Some(id) = id {
         wanted = wanted.id(id);
@@ -128,7 +122,16 @@ fn find(client: &mut Client, args: &Args) -> Result<Vec<JobStep>, Failure> {
     if let Some(key) = key {
         wanted = wanted.key(key.as_bytes());
     }
-    search(client, topic, logs, wanted)
+    let steps = search(client, topic, logs.clone(), wanted)?;
+    // This comes last, because an id or a key can have the same shape.
+    if steps.is_empty()
+        && let (Some(offset), [log]) = (args.job.as_deref().and_then(offset_in_redis_id), &logs[..])
+        && offset < client.status(Some(topic))?.durable
+    {
+        complain("job", format_args!("no job has that id or key; this is the stream's entry at offset {offset}"));
+        return Ok(client.job(Some(topic), Position::new(log.partition, offset))?);
+    }
+    Ok(steps)
 }
 
 /// `XADD` returns `17-1` for the offset 17.
@@ -150,6 +153,11 @@ fn search(client: &mut Client, topic: &str, logs: Vec<Log>, wanted: JobSearch<'_
     };
     let found = client.search_jobs(Some(topic), wanted.on_progress(&show_progress));
     progress.finish_and_clear();
+    // A broker before 0.6.20 takes the key and the id for a syntax error.
+    if found.as_ref().is_err_and(|error| error.is(Code::BadRequest)) {
+        let message = "this broker is too old to search by key, or by an id outside the dedup window";
+        return Err(Failure::Refused(format!("{message}; upgrade it to 0.6.20 or later")));
+    }
     let FoundJobs { steps, left_out, .. } = found?;
     if left_out > 0 {
         complain("job", format_args!("{left_out} older ones are left out; raise --last to see them"));

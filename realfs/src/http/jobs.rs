@@ -7,7 +7,9 @@ use super::page_call::PageCall;
 use super::search::Filter;
 use super::{Gateway, body};
 use crate::{clock, job_steps};
-use plimsoll_client::{Client, Code, Delivered, Error, PendingState, PendingStatus, Waiting};
+use plimsoll_client::{
+    Client, Code, Delivered, Error, JobSearch, PendingState, PendingStatus, Position, Searched, Waiting,
+};
 use plimsoll_core::engine::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -32,6 +34,9 @@ struct Search {
     topic: String,
     queue: String,
     state: Tab,
+    /// Without this, `ready` also lists the blocked jobs, and `scheduled` the retrying ones.
+    #[serde(default)]
+    exact_state: bool,
     #[serde(default)]
     from: u64,
     key: Option<String>,
@@ -87,13 +92,23 @@ impl Search {
         let pending = client.pending(topic, &self.queue, self.from, max)?;
         let lasts = [waiting.get(AT_ONCE - 1).map(|job| job.offset), pending.get(AT_ONCE - 1).map(|job| job.offset)];
         let next = lasts.into_iter().flatten().min().map(|last| last + 1);
-        let delivered = pending.iter().map(delivered).filter_map(|(tab, job)| (tab == self.state).then_some(job));
-        let is_of_tab = |job: &&Waiting| job.is_blocked == (self.state == Tab::Blocked);
-        let mut jobs: Vec<Job> = waiting.iter().filter(is_of_tab).map(never_delivered).chain(delivered).collect();
+        let mut jobs = Vec::new();
+        for (tab, job) in waiting.iter().map(never_delivered).chain(pending.iter().map(delivered)) {
+            if self.lists(tab) {
+                jobs.push(job);
+            }
+        }
         jobs.retain(|(offset, _)| next.is_none_or(|next| *offset < next));
         jobs.sort_by_key(|(offset, _)| *offset);
         jobs.dedup_by_key(|(offset, _)| *offset);
         Ok((jobs, next))
+    }
+
+    fn lists(&self, tab: Tab) -> bool {
+        match (self.state, tab) {
+            (Tab::Ready, Tab::Blocked) | (Tab::Scheduled, Tab::Retrying) => !self.exact_state,
+            _ => tab == self.state,
+        }
     }
 
     /// The message, if it is still there and is searched for. The text may also be in the job's last error.
@@ -108,14 +123,14 @@ impl Search {
     }
 }
 
-fn never_delivered(job: &Waiting) -> Job {
-    let now_ms = clock::now_ms();
-    let state = match job.at_ms {
-        Some(_) => "scheduled",
-        None if job.is_blocked => "blocked",
-        None => "ready",
+fn never_delivered(job: &Waiting) -> (Tab, Job) {
+    let (tab, state) = match job.at_ms {
+        Some(_) => (Tab::Scheduled, "scheduled"),
+        None if job.is_blocked => (Tab::Blocked, "blocked"),
+        None => (Tab::Ready, "ready"),
     };
-    (job.offset, json!({ "state": state, "deliveries": 0, "ms": job.at_ms.map(|at_ms| (at_ms - now_ms).max(0)) }))
+    let ms = job.at_ms.map(|at_ms| (at_ms - clock::now_ms()).max(0));
+    (tab, (job.offset, json!({ "state": state, "deliveries": 0, "ms": ms })))
 }
 
 fn delivered(job: &PendingStatus) -> (Tab, Job) {
@@ -159,6 +174,28 @@ pub(super) fn steps(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> 
         _ => return Err(Refusal::invalid("position", "write a position such as 0:17, or give an id")),
     };
     Ok(json!({ "steps": steps.iter().map(job_steps::object).collect::<Value>() }))
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct SearchPart {
+    topic: String,
+    /// An id or a key.
+    name: String,
+    partition: u32,
+    from: u64,
+}
+
+/// `/api/search-jobs`: one request of the broker's search, so that the page can show progress and can stop.
+pub(super) fn search(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
+    let SearchPart { topic, name, partition, from } = body::parse(&asked.body)?;
+    let mut client = gateway.access.connect(&asked.caller)?;
+    let wanted = JobSearch::new().id(&name).key(name.as_bytes());
+    let Searched { found, retries, next, left } =
+        client.search_jobs_from(Some(&topic), Position::new(partition, from), &wanted)?;
+    // The page knows only the partitions that are served and measured, and must not skip the others.
+    let partitions = client.partition_list(&topic)?.len();
+    Ok(json!({ "found": found, "retries": retries, "next": next, "left": left, "partitions": partitions }))
 }
 
 /// Lets jobs run now that wait for a time.

@@ -69,6 +69,7 @@ pub(super) fn router(gateway: Gateway) -> Router {
         .route("/api/history", answers(history))
         .route("/api/jobs", answers(jobs::list))
         .route("/api/job", answers(jobs::steps))
+        .route("/api/search-jobs", answers(jobs::search))
         .route("/api/queue", answers(queue::settings))
         .route("/api/workers", answers(queue::workers))
         .route("/api/promote", changes(jobs::promote))

@@ -30,7 +30,7 @@ import { shown } from "./value.js";
  * @property {string | null} retry
  */
 
-/** A search by key shows so many of the newest jobs. */
+/** A search by key shows so many of the newest jobs of each partition, and as many retries. */
 const FOUND_MAX = 10;
 const IS_POSITION = /^\d+:\d+$/;
 
@@ -135,21 +135,36 @@ export function jobView(topic, name) {
   /** @type {{partition: number, offset: number, node: Node}[] | null} */
   let found = null;
 
-  /** Reads the topic from its end, for a key or for an id that it no longer remembers. */
-  async function scan() {
-    const messages = [];
-    let cursor;
+  /** Has the broker search the topic, for a key or for an id that it no longer remembers. */
+  async function search() {
+    const jobs = [];
+    let partitions = 1, leftOut = 0;
     stop.hidden = false;
-    do {
-      const max = FOUND_MAX - messages.length;
-      const part = await api("browse", { topic, job: name, newest_first: true, cursor, max });
-      messages.push(...part.messages.filter((/** @type {{damage?: string}} */ one) => !one.damage));
-      cursor = part.next;
-      told.textContent = `Searching, ${count(part.left)} to go …`;
-    } while (cursor && messages.length < FOUND_MAX && !isStopped && result.isConnected);
-    stop.hidden = true;
-    told.textContent = cursor ? "Older jobs were not searched." : "";
-    return messages.reverse();
+    try {
+      for (let partition = 0; partition < partitions; partition++) {
+        const offsets = [], retries = [];
+        let from = 0;
+        while (!isStopped && result.isConnected) {
+          const part = await api("search-jobs", { topic, name, partition, from });
+          partitions = part.partitions;
+          offsets.push(...part.found);
+          retries.push(...part.retries);
+          leftOut += offsets.splice(0, offsets.length - FOUND_MAX).length;
+          retries.splice(0, retries.length - FOUND_MAX);
+          const where = partitions > 1 ? ` partition ${partition}` : "";
+          told.textContent = `Searching${where}, ${count(part.left)} to go …`;
+          if (part.left === 0) break;
+          from = part.next;
+        }
+        for (const offset of [...offsets, ...retries]) jobs.push({ partition, offset });
+      }
+    } finally {
+      stop.hidden = true;
+      told.textContent = "";
+    }
+    if (isStopped) told.textContent = "The search was stopped, so newer jobs may be missing.";
+    else if (leftOut) told.textContent = `${many(leftOut, "older job is", "older jobs are")} left out.`;
+    return jobs;
   }
 
   /** @param {{partition: number, offset: number}} job */
@@ -166,7 +181,7 @@ export function jobView(topic, name) {
     const steps = (await api("job", { topic, [IS_POSITION.test(name) ? "position" : "id"]: name })).steps;
     const retries = new Set(steps.map((step) => step.retry));
     const firsts = new Map(steps.filter((step) => !retries.has(step.job)).map((step) => [step.job, step]));
-    return Promise.all((steps.length ? [...firsts.values()] : await scan()).map(withMessage));
+    return Promise.all((steps.length ? [...firsts.values()] : await search()).map(withMessage));
   }
 
   async function load() {

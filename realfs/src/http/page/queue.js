@@ -95,7 +95,8 @@ const ERROR_COLUMN = {
 /** @param {string} topic @param {string} queue @param {JobTab} tab */
 const jobList = (topic, queue, tab) => pagedList({
   load: (filter, cursor, max, anyCase) => inTurn(partitionsWithJobs(topic, queue, tab), cursor, async (log, from) => {
-    const part = await api("jobs", { topic: log, queue, state: tab, ...filter, from, max, ignore_case: anyCase });
+    const wanted = { state: tab, exact_state: true, ...filter, ignore_case: anyCase };
+    const part = await api("jobs", { topic: log, queue, ...wanted, from, max });
     return { rows: /** @type {Job[]} */ (part.jobs), next: part.next };
   }),
   columns: [

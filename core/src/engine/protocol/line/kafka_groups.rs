@@ -33,7 +33,8 @@ fn command(words: &mut Words<'_>) -> Result<GroupRequest, RequestError> {
     let command = match words.verb.name {
         "KAFKAGROUPS" => {
             let topic = if words.is_at_topic() { Some(words.named_topic()?) } else { None };
-            match if words.clone().next().is_some() { Some(group(words)?) } else { None } {
+            let group = if words.clone().next().is_some() { Some(group(words)?) } else { None };
+            match group {
                 Some(group) if topic.is_none() && words.takes("share") => GroupRequest::DescribeShare { group },
                 group => GroupRequest::List { topic, group },
             }
