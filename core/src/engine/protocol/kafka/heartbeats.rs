@@ -1,11 +1,13 @@
 //! What the heartbeats of the consumer protocol and of share groups have in common.
 
+use super::authorized::check_acl;
 use super::dead_letters;
 use super::groups::{await_stored, check_id, group_command};
 use super::pattern::Pattern;
 use super::prelude::*;
 use super::share_queues;
 use crate::engine::access::Right;
+use crate::engine::acl::{AclOperation, Resource};
 use crate::engine::budget::meter;
 use crate::engine::error::Code;
 use crate::engine::format::consumer_group::{SubscribedTopic, SubscribedTopics, Subscription};
@@ -104,6 +106,8 @@ async fn topics_of(exchange: &mut Exchange, subscription: &Subscription) -> Outc
         exchange.kept_bytes += TOPIC_BYTES + name.len();
         let Ok(escaped) = super::exchange::topic(name) else { continue };
         dead_letters::complete(exchange, name).await;
+        // Read implies it, but an ACL can still deny it.
+        check_acl(exchange, AclOperation::Describe, Resource::Topic, name).await?;
         match exchange.cluster(Some(Vec::from([escaped]))).await?.topics.remove(0) {
             (name, Ok(view)) if view.may_consume => {
                 topics.insert(view.id, SubscribedTopic { name, partitions: view.partitions });

@@ -1,8 +1,10 @@
 //! DeleteTopics deletes topics by name or by id.
 
+use crate::engine::acl::{AclOperation, Resource};
 use crate::engine::budget::meter;
 use crate::engine::format::names;
 use crate::engine::protocol::command;
+use crate::engine::protocol::kafka::authorized::check_acl;
 use crate::engine::protocol::kafka::duplicates::{self, Occurrence};
 use crate::engine::protocol::kafka::exchange::topic;
 use crate::engine::protocol::kafka::prelude::*;
@@ -50,9 +52,10 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     exchange.response.write(&DeleteTopicsResponse { responses: Streamed::new(topics.len()), ..Default::default() });
     for (TopicRequest { name, topic_id }, occurrence) in topics.into_iter().zip(occurrences) {
         exchange.next_entry().await;
+        let is_named = name.is_some();
         let name = name.or_else(|| Some(names::unescape(by_id.as_ref().ok()?.get(&topic_id)?).into()));
         let deleted = match (&name, &by_id) {
-            (Some(name), _) => delete(exchange, name, occurrence).await,
+            (Some(name), _) => delete(exchange, name, is_named, occurrence).await,
             (None, Ok(_)) => Err(Failure::new(UNKNOWN_TOPIC_ID, "no topic has this id")),
             (None, Err(failure)) => Err(failure.clone()),
         };
@@ -66,8 +69,12 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn delete(exchange: &Exchange, name: &str, occurrence: Occurrence) -> Outcome {
+async fn delete(exchange: &Exchange, name: &str, is_named: bool, occurrence: Occurrence) -> Outcome {
     occurrence.check("topic")?;
+    // Delete implies it, but an ACL can still deny it. Kafka asks for it only if the request has the name.
+    if is_named {
+        check_acl(exchange, AclOperation::Describe, Resource::Topic, name).await?;
+    }
     // Even for a missing topic the broker looks up several names (P13).
     exchange.client.pause(meter::TOPIC).await;
     let request = command::DeleteTopic { topic: Some((*topic(name)?).into()), covers_dead_letters: true };
