@@ -228,6 +228,20 @@ fn a_revocation_holds_at_once_and_is_not_answered_while_copies_are_lacking() {
 }
 
 #[test]
+fn a_revocation_does_not_wait_for_an_earlier_change_that_the_disk_has_not_taken() {
+    for revocation in [acls::delete(&[allow_prefix()]), acls::delete_password("app")] {
+        let mut machine = provisioned(config(), 1);
+        machine.directories[0].condition = Condition::Hangs;
+        for request in [acls::set_password("other", "new", ITERATIONS_MIN), revocation] {
+            let operator = machine.connect();
+            machine.send_bytes(operator, &request);
+            assert_eq!(machine.take_replies(operator).as_deref(), Some(""));
+        }
+        assert!(!rights(&mut machine).contains(&"app sees default".into()));
+    }
+}
+
+#[test]
 fn p7_no_flipped_byte_grants_a_right_before_or_after_a_repair() {
     let mut whole = provisioned(config(), 1);
     whole.stop();

@@ -61,6 +61,24 @@ fn a_lag_monitor_sees_commits_and_their_deletion_also_if_it_comes_first() {
 }
 
 #[test]
+fn a_monitor_can_commit_how_far_it_has_read() {
+    for has_empty_topic in [false, true] {
+        let mut k = with_topic();
+        if has_empty_topic {
+            k.expect("CREATE @__consumer_offsets", "CREATED __consumer_offsets");
+        }
+        commit(&mut k, "billing", ("t", 0), 7);
+        assert_eq!(k.commit(OFFSETS, json!({"offset": 2})), 0);
+        k.restart();
+        assert_eq!(k.committed(OFFSETS), Ok(2));
+        let mut deletion = at(OFFSETS, json!({}));
+        deletion["group"] = "g".into();
+        assert_eq!(only_partition(&k.call("OffsetDelete", deletion)).int("error"), 0);
+        assert_eq!(k.committed(OFFSETS), Ok(-1));
+    }
+}
+
+#[test]
 fn kafkas_clients_cannot_change_the_topic_of_offsets() {
     let mut k = with_topic();
     let create = json!({"topics": [{"name": OFFSETS.0}]});
@@ -82,6 +100,7 @@ fn a_topic_of_that_name_stays_as_it_is_once_a_user_has_filled_it() {
     assert_eq!(k.append(OFFSETS, &[record("k", Some("too"))]), 1);
     let values = k.read(OFFSETS, 0).into_iter().map(|(_, record)| record.value.unwrap());
     assert_eq!(Vec::from_iter(values), [&b"mine"[..], b"too"]);
+    assert_eq!(metadata(&mut k, OFFSETS.0).int("internal"), 0);
 }
 
 #[test]

@@ -292,6 +292,14 @@ fn a_pattern_follows_topics_that_come_grow_and_go() {
 }
 
 #[test]
+fn a_pattern_leaves_out_the_log_of_commits_under_both_names() {
+    let (mut k, a) = with_owner(Member::new("a").with("names", json!([])).with("pattern", "t"));
+    let mut a = a.with("pattern", "__.*");
+    assert_eq!(a.beat(&mut k), Ok(0));
+    assert_eq!(a.with("names", json!(["__consumer_offsets"])).beat(&mut k), Ok(1));
+}
+
+#[test]
 fn p14_a_member_gets_only_topics_that_it_may_consume() {
     let mut k = Kafka::new(plain());
     k.expect("CREATE @t\nCREATE @u", "CREATED t | CREATED u");

@@ -23,6 +23,7 @@ GROUPS = [*NAMES, MISSING, *CONSUMER_GROUPS, *SHARE_GROUPS]
 TRANSACTIONAL_IDS = [*NAMES, MISSING]
 
 UNKNOWN_TOPIC, LEADER_NOT_AVAILABLE, INVALID_REQUEST, INVALID_RECORD_STATE = 3, 5, 42, 121
+FETCH_SESSION_ID_NOT_FOUND, UNKNOWN_TOPIC_ID = 70, 100
 TOPIC_DENIED, GROUP_DENIED, CLUSTER_DENIED, TRANSACTIONAL_ID_DENIED = 29, 30, 31, 53
 DENIALS = {TOPIC_DENIED, GROUP_DENIED, CLUSTER_DENIED, TRANSACTIONAL_ID_DENIED}
 # A leader or a coordinator is not ready, or the last transaction has not ended yet.
@@ -58,6 +59,10 @@ class FetchSession:
         topics = side.partitions(NAMES, PartitionMaxBytes=200) if self.epoch == 0 else {}
         fields = {"MaxBytes": 1 << 20, "SessionID": self.id, "SessionEpoch": self.epoch, **topics}
         response = side.ask("Fetch", fields, self.connection)
+        # Plimsoll ends the session when the user's ACLs change. A client then begins a new one.
+        if response["ErrorCode"] == FETCH_SESSION_ID_NOT_FOUND and self.epoch != 0:
+            self.id = self.epoch = 0
+            return self.fetch(side)
         self.id, self.epoch = response["SessionID"], self.epoch + 1
         return response
 
@@ -201,6 +206,17 @@ class Visit:
         label = f"effect of {self.outcomes[-1].label}"
         self.outcomes.append(Outcome(label, f"{name} {fields}", self.side.facts(self.side.ask(name, fields))))
 
+    def may_describe(self, topic: str) -> bool:
+        response = self.side.ask("Metadata", {"Topics": [{"Topic": topic}]}, self.user)
+        return TOPIC_DENIED not in error_codes(self.side.facts(response))
+
+    def hidden_ids_are_denied(self, facts: dict[str, Any]) -> None:
+        """Intended: Plimsoll does not tell that an id exists if the user may not describe its topic."""
+        for path, value in facts.items():
+            for topic in [*NAMES, NEW]:
+                if value == UNKNOWN_TOPIC_ID and f"[id of {topic}]" in path and not self.may_describe(topic):
+                    facts[path] = TOPIC_DENIED
+
     def some(self, names: list[str]) -> list[str]:
         return self.random.sample(names, self.random.randint(1, len(names)))
 
@@ -213,8 +229,8 @@ class Visit:
         self.ask("Metadata, by name", {"Topics": named, **operations}, oldest=4)
         self.ask("Metadata, with the cluster's operations", {"Topics": named, **operations}, oldest=8, newest=10)
         self.ask("Metadata, all", {"Topics": None, **operations}, oldest=1)
-        ids = [{"TopicID": self.side.topic_ids[topic]} for topic in self.some_topics()]
-        self.ask("Metadata, by id", {"Topics": ids, **operations}, oldest=12)
+        ids = [{"TopicID": self.side.topic_ids[topic]} for topic in [*self.some(NAMES), MISSING]]
+        self.hidden_ids_are_denied(self.ask("Metadata, by id", {"Topics": ids, **operations}, oldest=12))
         for label, coordinator_type, keys in [("group", 0, GROUPS), ("transaction", 1, TRANSACTIONAL_IDS)]:
             fields = {"CoordinatorType": coordinator_type, "CoordinatorKey": self.random.choice(keys)}
             self.ask(f"FindCoordinator, {label}", {**fields, "CoordinatorKeys": keys}, oldest=1)
@@ -227,8 +243,10 @@ class Visit:
         self.ask("Produce, idempotent", {**acks, **side.partitions(self.some(NAMES), Records=records)}, oldest=3)
         fetch = {"MaxBytes": 1 << 20, "SessionEpoch": -1}
         self.ask("Fetch, by name", {**fetch, **side.partitions(self.some_topics(), PartitionMaxBytes=200)}, 4, 12)
-        self.ask("Fetch, by id", {**fetch, **side.partitions(self.some_topics(), PartitionMaxBytes=200)}, oldest=13)
+        by_id = {**fetch, **side.partitions([*self.some(NAMES), MISSING], PartitionMaxBytes=200)}
+        self.hidden_ids_are_denied(self.ask("Fetch, by id", by_id, oldest=13))
         self.outcomes.append(Outcome("Fetch, in a session", "", side.facts(self.session.fetch(side))))
+        self.hidden_ids_are_denied(self.outcomes[-1].facts)
         self.ask("ListOffsets", side.partitions(self.some_topics(), by_id=False, Timestamp=-1), oldest=1)
         self.ask("OffsetForLeaderEpoch", {"ReplicaID": -1, **side.partitions(self.some_topics(), by_id=False)})
         self.ask("DeleteRecords", side.partitions(self.some_topics(), by_id=False, Offset=0))
@@ -251,7 +269,7 @@ class Visit:
         self.ask("DescribeGroups", {"Groups": [*NAMES, MISSING], "IncludeAuthorizedOperations": True})
         self.ask("ListGroups", {})
         leave = {**member, "Members": [{"MemberID": join["MemberID"]}]}
-        self.ask("LeaveGroup", leave)
+        keep_only_denial(self.ask("LeaveGroup", leave))
         self.effect("DescribeGroups", {"Groups": [group]})
         side.ask("LeaveGroup", leave)
 
@@ -304,19 +322,23 @@ class Visit:
         self.ask("CreateTopics, only checks", {**creation(self.some_topics()), "ValidateOnly": True})
         grown = [{"Topic": topic, "Count": 2} for topic in self.some_topics()]
         self.ask("CreatePartitions", {"Topics": grown, "ValidateOnly": True, "TimeoutMillis": 30000})
-        self.ask("DeleteTopics, missing", deletion(MISSING))
+        facts = self.ask("DeleteTopics, missing", deletion(MISSING))
+        # Intended: Plimsoll checks Delete before it looks for the topic, and Kafka afterwards. Nothing is deleted.
+        if self.may_describe(MISSING) and facts[f"Topics[{MISSING}].ErrorCode"] == TOPIC_DENIED:
+            facts[f"Topics[{MISSING}].ErrorCode"] = UNKNOWN_TOPIC
         self.ask("CreateTopics", creation([NEW]))
         self.effect("CreateTopics", creation([NEW]))
         side.await_topic(NEW)
         if self.random.choice([False, True]):
             self.ask("DeleteTopics", deletion(NEW))
         else:
-            self.ask("DeleteTopics", {"Topics": [{"TopicID": side.topic_ids[NEW]}], "TimeoutMillis": 30000}, oldest=6)
+            by_id = {"Topics": [{"TopicID": side.topic_ids[NEW]}], "TimeoutMillis": 30000}
+            self.hidden_ids_are_denied(self.ask("DeleteTopics", by_id, oldest=6))
         self.effect("DeleteTopics", deletion(NEW))
 
     def automatic_topic(self) -> None:
         side, topics = self.side, {"Topics": [{"Topic": AUTOMATIC}]}
-        may_describe = TOPIC_DENIED not in error_codes(side.facts(side.ask("Metadata", topics, self.user)))
+        may_describe = self.may_describe(AUTOMATIC)
         facts = self.ask("Metadata, creating", {**topics, "AllowAutoTopicCreation": True})
         code = facts[f"Topics[{AUTOMATIC}].ErrorCode"]
         # Intended: Kafka creates the topic after its response, and names the reason if the user may not create it.
@@ -416,7 +438,8 @@ class Visit:
                "Principal": "User:other", "Host": "*", "Operation": "ALL", "PermissionType": "ALLOW"}
         self.ask("CreateACLs", {"Creations": [acl]})
         self.ask("DeleteACLs", {"Filters": [acl]})
-        self.ask("DescribeUserSCRAMCredentials", {"Users": [{"Name": name} for name in self.side.users]})
+        users = [{"Name": name} for name in self.side.users]
+        keep_only_denial(self.ask("DescribeUserSCRAMCredentials", {"Users": users}))
         self.ask("AlterUserSCRAMCredentials", {"Upsertions": [credential("other", "secret")]})
 
 
@@ -450,6 +473,13 @@ def keep_only_errors(facts: dict[str, Any]) -> None:
     """For a response that may leave out a partition without news."""
     for path, value in list(facts.items()):
         if path != "ErrorCode" and value in (0, "listed"):
+            del facts[path]
+
+
+def keep_only_denial(facts: dict[str, Any]) -> None:
+    """If the whole request is denied, clients ignore its entries, and the brokers list different ones."""
+    if facts["ErrorCode"] in DENIALS:
+        for path in facts.keys() - {"ErrorCode"}:
             del facts[path]
 
 

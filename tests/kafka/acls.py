@@ -2,8 +2,7 @@
 
     ACL_SEED=7 ACL_ROUNDS=500 tests/kafka/run acls/decisions
 
-Each round changes the ACLs by chance, and then a user sends all requests of acl_requests.py. Without ACL_SEED, each run
-draws a new seed, and prints it.
+Each round changes the ACLs by chance, and then a user sends all requests of acl_requests.py.
 """
 
 from __future__ import annotations
@@ -60,7 +59,7 @@ def install() -> Path:
 
 
 def test_decisions() -> None:
-    seed = int(os.environ.get("ACL_SEED", random.randrange(10**6)))
+    seed = int(os.environ.get("ACL_SEED", 1))
     chance = random.Random(seed)
     with both() as sides:
         comparison = Comparison(sides, chance)

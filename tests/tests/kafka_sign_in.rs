@@ -12,10 +12,10 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::sync::Arc;
 
-const METADATA: u8 = 3;
+pub(crate) const METADATA: u8 = 3;
 const SASL_HANDSHAKE: u8 = 17;
 
-fn connect(broker: &Broker) -> TcpStream {
+pub(crate) fn connect(broker: &Broker) -> TcpStream {
     let stream = TcpStream::connect(broker.address()).unwrap();
     stream.set_read_timeout(Some(PATIENCE)).unwrap();
     stream
@@ -32,12 +32,12 @@ fn exchange(stream: &mut (impl Read + Write), frame: &[u8]) -> Option<Vec<u8>> {
 }
 
 /// The body of the response to a request of version 0.
-fn call(stream: &mut (impl Read + Write), key: u8, body: &[u8]) -> Vec<u8> {
+pub(crate) fn call(stream: &mut (impl Read + Write), key: u8, body: &[u8]) -> Vec<u8> {
     exchange(stream, &[&[0, key][..], &[0; 8], body].concat()).unwrap().split_off(4)
 }
 
 /// Signs in as `shop`, with another implementation of the hashes than the broker's. Returns the nonce if that succeeds.
-fn scram(broker: &Broker, bits: usize, password: &str) -> Option<String> {
+pub(crate) fn scram(broker: &Broker, bits: usize, password: &str) -> Option<String> {
     let (derivation, algorithm) = match bits {
         256 => (pbkdf2::PBKDF2_HMAC_SHA256, hmac::HMAC_SHA256),
         _ => (pbkdf2::PBKDF2_HMAC_SHA512, hmac::HMAC_SHA512),

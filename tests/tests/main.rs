@@ -42,6 +42,7 @@ mod preflight;
 mod printed_lines;
 mod profile;
 mod protocol;
+mod provisioned_users;
 mod queues;
 mod reconnecting;
 mod refused_start;

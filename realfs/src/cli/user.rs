@@ -11,6 +11,7 @@ use crate::server::USERS_BYTES_MAX;
 use crate::{calls, text};
 use argon2::password_hash::SaltString;
 use argon2::{Argon2, PasswordHasher};
+use plimsoll_client::KafkaUser;
 use plimsoll_core::engine::access::{Right, Rights, User, Users, is_user_name};
 use plimsoll_core::engine::secret::Secret;
 use ring::pbkdf2;
@@ -162,8 +163,8 @@ struct ListArgs {
     json: bool,
     #[command(flatten)]
     at: Place,
-    /// The broker that has the users of Kafka's tools: host, host:port, or unix:/path
-    #[arg(long, value_name = "ADDR", env = "PLIMSOLL_ADDRESS", value_parser = connection::address)]
+    /// The broker that has the users of Kafka's tools: host, host:port, or unix:/path. By default PLIMSOLL_ADDRESS
+    #[arg(long, value_name = "ADDR", value_parser = connection::address)]
     address: Option<String>,
     #[command(flatten)]
     security: Security,
@@ -303,15 +304,21 @@ fn tell(users: &Path, name: &str, what: &str) -> Result<(), Failure> {
 
 fn list(args: &ListArgs) -> Result<(), Failure> {
     let users = parse(&args.at.users, &read(&args.at.users)?)?;
-    let connection = args.address.clone().map(|address| Connection::new(address, args.security.clone()));
-    let asked = connection.map_or(Ok(Vec::new()), |connection| Ok(connection.connect()?.kafka_users()?));
+    // A broker that nobody has named for this command is asked only if somebody in the file can have made users.
+    let has_provisioner = users.iter().any(|user| user.rights.permit(Right::Provision, ""));
+    let of_environment = std::env::var("PLIMSOLL_ADDRESS").ok().and_then(|text| connection::address(&text).ok());
+    let address = args.address.clone().or(of_environment.filter(|_| has_provisioner));
+    let asked = match &address {
+        Some(address) => ask_for_provisioned(address, &args.security),
+        None => Ok(Vec::new()),
+    };
     let of_kafka = asked.as_deref().unwrap_or_default();
     let mut out = output();
     if args.json {
         let mut all = Vec::new();
         for user in users.iter() {
             let scram = users.has_scram(&user.name);
-            all.push(json!({ "user": user.name, "rights": user.rights.show(), "scram": scram, "source": "file" }));
+            all.push(json!({ "user": user.name, "rights": user.rights.show(), "scram": scram }));
         }
         all.extend(of_kafka.iter().map(provisioned::object));
         writeln!(out, "{}", escape::json(&serde_json::Value::from(all)))?;
@@ -332,8 +339,15 @@ fn list(args: &ListArgs) -> Result<(), Failure> {
             format_args!("warning: {name} is in the file, so what Kafka's tools gave it does not hold"),
         );
     }
+    if address.is_none() && has_provisioner {
+        complain("user list", format_args!("to see the users that Kafka's tools have made too, add --address"));
+    }
     // The users of the file are shown even if the broker can't be asked.
     asked.map(drop)
+}
+
+fn ask_for_provisioned(address: &str, security: &Security) -> Result<Vec<KafkaUser>, Failure> {
+    Ok(Connection::new(address.to_owned(), security.clone()).connect()?.kafka_users()?)
 }
 
 /// Asks for a new password on the terminal, or reads it from standard input.

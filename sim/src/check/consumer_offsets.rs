@@ -6,12 +6,17 @@ use crate::history::call::Group;
 use crate::history::register::Cell;
 use crate::kafka::records::Record;
 use crate::promise::{Check, broken};
+use std::collections::BTreeMap;
+
+/// The offset for each group, topic and partition.
+pub(crate) type Commits = BTreeMap<(String, String, usize), i64>;
 
 /// What the user `monitor` may observe.
 const VISIBLE: (Group, &str) = (Group::Assigned, "orders");
 
-/// `is_monitor`: the reader is that user. Otherwise it may see everything.
-pub(crate) fn judge(history: &History, record: &Record, is_monitor: bool) -> Check {
+/// Judges a record, and applies it to what its reader knows. `is_monitor`: the reader is that user. Otherwise it may see
+/// everything.
+pub(crate) fn take(history: &History, commits: &mut Commits, record: &Record, is_monitor: bool) -> Check {
     let Some(Commit { group, topic, partition, offset }) = Commit::parse(record) else {
         return broken("P5", format!("__consumer_offsets has the malformed {record:?}"));
     };
@@ -20,8 +25,13 @@ pub(crate) fn judge(history: &History, record: &Record, is_monitor: bool) -> Che
     if is_monitor && (group, topic) != (VISIBLE.0.name(), VISIBLE.1) {
         return broken("P14", format!("a monitor without the rights sees the commit of {name}"));
     }
+    let place = (group.into(), topic.into(), partition);
     // The broker writes tombstones by itself too, for a deleted topic.
-    let Some(offset) = offset else { return Ok(()) };
+    let Some(offset) = offset else {
+        commits.remove(&place);
+        return Ok(());
+    };
+    commits.insert(place, offset);
     history.excuses.check("P5");
     let known = [Group::Members, Group::Assigned].into_iter().find(|known| known.name() == group);
     for log in &history.logs {

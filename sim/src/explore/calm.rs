@@ -74,7 +74,8 @@ impl World {
         self.stranded_messages_are_safe()?;
         self.lose_power_in_calm()?;
         self.check_access_after_start()?;
-        self.resident_returns()
+        self.resident_returns()?;
+        self.monitor_catches_up()
     }
 
     fn consumers_resume(&mut self) -> Flow {

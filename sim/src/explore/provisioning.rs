@@ -254,7 +254,7 @@ impl World {
             error => error,
         };
         self.provisioning.last_error = Some(error);
-        let (now, process) = (self.history.tick(), self.history.process);
+        let now = self.history.tick();
         if error == 0 {
             for (entry, value) in request.writes() {
                 self.history.access.succeed(entry, value, sent, now);
@@ -265,15 +265,20 @@ impl World {
         for (entry, value) in request.writes() {
             self.history.access.fail(entry, value, sent, now);
         }
-        let is_disturbed =
-            process.was_full || process.had_io_error || process.is_stopping || self.process.lacked_memory;
         let has_cause = match error {
             REQUEST_TIMED_OUT => self.plan.has_copies() && !DESCRIBES.contains(&request),
-            KAFKA_STORAGE_ERROR => is_disturbed || self.history.is_damaged,
+            KAFKA_STORAGE_ERROR => self.is_disturbed(),
             _ => false,
         };
         self.history.excuses.check("P14");
         if has_cause { Ok(()) } else { fail("P14", format!("nothing has failed, and {request:?} gets {response}")) }
+    }
+
+    /// Whether this process has a reason for `KAFKA_STORAGE_ERROR`.
+    pub(super) fn is_disturbed(&self) -> bool {
+        let process = self.history.process;
+        let has_failed = process.was_full || process.had_io_error || self.process.lacked_memory;
+        has_failed || process.is_stopping || self.history.is_damaged
     }
 
     /// The user keeps its connection for as long as the broker does. Otherwise it signs in with this password.
@@ -316,7 +321,7 @@ impl World {
     }
 
     /// The broker has closed a connection without a response.
-    fn judge_silence(&mut self, who: &str) -> Flow {
+    pub(super) fn judge_silence(&mut self, who: &str) -> Flow {
         let process = self.history.process;
         let is_ending = !self.machine.is_running() || process.is_stopping || process.had_io_error;
         // A Kafka client is made to ask for Metadata again when a standby comes.

@@ -69,7 +69,7 @@ impl Broker {
             BrokerCommand::ListOperations { resource, name } => {
                 Ok(Outcome::Done(Reply::Operations(provisioning::authorized_operations(cx, op, *resource, name))))
             }
-            BrokerCommand::ListProvisioned => self.list_provisioned(),
+            BrokerCommand::ListProvisioned { is_durable } => self.list_provisioned(*is_durable),
             BrokerCommand::CheckProvision { user } => {
                 provisioning::check_usable(cx)?;
                 user.iter().try_for_each(|user| provisioning::check_user(cx, user))?;

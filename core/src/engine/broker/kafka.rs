@@ -16,7 +16,7 @@ use crate::engine::operation::{HandlerResult, Operation, Outcome};
 use crate::engine::partition::{NotPublished, Partition, Partitions, Publisher};
 use crate::engine::protocol::{
     Cluster, ExpectedLeader, KafkaGroupCommand, KafkaTopicCommand, Node, PartitionCommand, Reply, TopicPartition,
-    TopicView, TransactionCommand, command,
+    TransactionCommand, command,
 };
 use crate::engine::session::{audit_kafka_group, audit_request, audit_transaction_abort};
 use crate::engine::units::Offset;
@@ -41,7 +41,7 @@ impl KafkaCommands<'_> {
         Ok(Outcome::Done(match command {
             KafkaTopicCommand::Authorize { .. } => Reply::Done,
             KafkaTopicCommand::EnsureTopic => partitions.topic(topic).map(|_| Reply::Done)?,
-            KafkaTopicCommand::GetProduceRules if consumer_offsets::is_alias(partitions, topic) => {
+            KafkaTopicCommand::GetProduceRules if partitions.is_offsets_alias(topic) => {
                 return Err(consumer_offsets::read_only());
             }
             KafkaTopicCommand::GetProduceRules => {
@@ -56,7 +56,7 @@ impl KafkaCommands<'_> {
         place: &TopicPartition,
         command: &PartitionCommand,
     ) -> HandlerResult {
-        if consumer_offsets::is_alias(self.partitions, &place.topic) {
+        if self.partitions.is_offsets_alias(&place.topic) {
             return self.run_in_commits(op, place.index, command);
         }
         let KafkaCommands { cx, partitions, coordinator, .. } = self;
@@ -200,8 +200,7 @@ pub(super) fn cluster(cx: &Context, partitions: &Partitions, op: &Operation, nam
             let sentence = format!("{} has no right for the topic {name}", op.caller.principal().name());
             return Err(RequestError::new(Code::Denied, sentence));
         }
-        let (id, partitions) = consumer_offsets::describe(partitions, name)?;
-        Ok(TopicView { id, partitions, may_consume: may(Right::Consume, name) })
+        Ok(consumer_offsets::describe(partitions, name)?.view(may(Right::Consume, name)))
     };
     let all: Vec<Arc<str>> = match names {
         Some(names) => names.to_vec(),
@@ -227,7 +226,7 @@ pub(super) fn topic_names(partitions: &Partitions) -> impl Iterator<Item = &str>
     let served = partitions.by_name().filter(|it| it.index() == 0).map(Partition::topic_name);
     let damaged = partitions.quarantined().keys().map(|name| &name[..]);
     let own = served.chain(damaged.filter(|name| partitions.topics().topic_of(name) == *name));
-    let has_alias = consumer_offsets::is_alias(partitions, layout::CONSUMER_OFFSETS);
+    let has_alias = partitions.is_offsets_alias(layout::CONSUMER_OFFSETS);
     let alias = partitions.named(layout::KAFKA_COMMITS).filter(|_| has_alias).map(|_| layout::CONSUMER_OFFSETS);
     own.filter(move |name| *name != layout::KAFKA_ACCESS && (!has_alias || *name != layout::CONSUMER_OFFSETS))
         .chain(alias)

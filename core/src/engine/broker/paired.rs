@@ -8,7 +8,7 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::event::LinkEvent;
 use crate::engine::maintenance::replication::Replication;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
-use crate::engine::pair::{Pair, Primary, TopicRow, Topics};
+use crate::engine::pair::{Pair, Primary, Topics};
 use crate::engine::partition::Partitions;
 use crate::engine::protocol::{BrokerCommand, Reply, TransactionPage};
 use crate::engine::session::Sessions;
@@ -110,9 +110,7 @@ fn topics(cx: &Context, partitions: &Partitions) -> Topics {
         ..Topics::default()
     };
     for name in kafka::topic_names(partitions) {
-        let known = super::consumer_offsets::describe(partitions, name).ok();
-        let row = known.map(|(id, partitions)| TopicRow { id, partitions });
-        topics.rows.insert(name.into(), row);
+        topics.rows.insert(name.into(), super::consumer_offsets::describe(partitions, name).ok());
     }
     topics
 }

@@ -115,10 +115,11 @@ impl Broker {
         }
     }
 
-    /// Answers when all that it tells is durable.
-    pub(super) fn list_provisioned(&mut self) -> HandlerResult {
+    /// `is_durable`: answers when all that it tells is durable.
+    pub(super) fn list_provisioned(&mut self, is_durable: bool) -> HandlerResult {
         check_usable(&self.cx)?;
-        if let Some(partition) = self.partitions.named(KAFKA_ACCESS)
+        if is_durable
+            && let Some(partition) = self.partitions.named(KAFKA_ACCESS)
             && partition.log().durable() < partition.log().next()
         {
             return Ok(Outcome::wait([Cause::Durable(partition.id())]));

@@ -22,7 +22,7 @@ use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::frame::BATCH_BYTES_CEILING;
 use crate::engine::format::group_commit::{CommitKey, CommitValue, GroupCommit};
-use crate::engine::format::layout::KAFKA_COMMITS;
+use crate::engine::format::layout::{CONSUMER_OFFSETS, KAFKA_COMMITS};
 use crate::engine::format::message::Batch;
 use crate::engine::format::names;
 use crate::engine::format::transactional_id::Parts;
@@ -35,6 +35,7 @@ use crate::engine::protocol::{
     AssignedPartitions, Commit, Content, GroupCommits, GroupOffset, Level, Publish, Reply, TopicPartition,
 };
 use crate::engine::units::Offset;
+use alloc::borrow::Cow;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::format;
@@ -119,13 +120,14 @@ impl Store {
     ) -> Result<Outcome, NotPublished> {
         let (mut batch, mut topics) = (CommitBatch::default(), BTreeSet::new());
         for commit in commits {
-            let TopicPartition { topic, index } = &commit.place;
-            let partition = partitions.at(&commit.place)?;
+            let place = partitions.without_offsets_alias(&commit.place);
+            let TopicPartition { topic, index } = &*place;
+            let partition = partitions.at(&place)?;
             check_room(cx, partition, group, &commit.metadata)?;
             let key = CommitKey { group: group.clone(), topic: topic.clone(), partition: Some(*index) };
             let value = self.value_of(partition, &key, commit);
             batch.push(key, Some(value));
-            topics.insert(topic);
+            topics.insert(topic.clone());
             if batch.batch.size() > BATCH_BYTES_CEILING as usize {
                 let error = RequestError::new(Code::TooLarge, "commit fewer partitions at once");
                 return Err(NotPublished::Refused(error));
@@ -143,13 +145,13 @@ impl Store {
         cx: &mut Context,
         partitions: &mut Partitions,
         group: &Arc<str>,
-        topics: BTreeSet<&Arc<str>>,
+        topics: BTreeSet<Arc<str>>,
         announced: usize,
     ) -> Result<bool, RequestError> {
         let mut registrations = CommitBatch::default();
         for topic in topics {
             let key = CommitKey { group: group.clone(), topic: topic.clone(), partition: None };
-            let log = partitions.topic(topic)?.first_log_number();
+            let log = partitions.topic(&topic)?.first_log_number();
             let is_registered = match self.in_flight.get(&key) {
                 Some((_, value)) => value.as_ref().is_some_and(|value| value.log == log),
                 None => self.index.contains(&key),
@@ -190,7 +192,10 @@ impl Store {
         group: &Arc<str>,
         places: Option<&[TopicPartition]>,
     ) -> Result<Outcome, NotPublished> {
-        let places: Option<BTreeSet<&TopicPartition>> = places.map(BTreeSet::from_iter);
+        // An empty topic with the name of the alias can have a commit of its own.
+        let both_names = |place| [Cow::Borrowed(place), partitions.without_offsets_alias(place)];
+        let places: Option<BTreeSet<Cow<'_, TopicPartition>>> =
+            places.map(|places| places.iter().flat_map(both_names).collect());
         let topics: Option<BTreeSet<&str>> = places.as_ref().map(|all| all.iter().map(|it| &*it.topic).collect());
         let is_named = |key: &CommitKey| match key.partition {
             Some(_) => places.as_ref().is_none_or(|places| places.contains(&place_of(key))),
@@ -253,7 +258,18 @@ impl Store {
         cx.io.spend(partitions.quarantined().len() as u64 * meter::TOPIC);
         let visible = partitions.quarantined().keys().filter(|folder| may_see(partitions, folder));
         let set_aside = visible.map(|folder| names::folder(&partitions.topics().address_of(folder)).into()).collect();
-        let unstable = self.unstable_of(group).filter(|key| may_see(partitions, &key.topic)).map(place_of).collect();
+        let mut unstable: Vec<TopicPartition> =
+            self.unstable_of(group).filter(|key| may_see(partitions, &key.topic)).map(place_of).collect();
+        if partitions.is_offsets_alias(CONSUMER_OFFSETS) && may_see(partitions, CONSUMER_OFFSETS) {
+            let place = TopicPartition { topic: CONSUMER_OFFSETS.into(), index: 0 };
+            if self.unstable_of(group).any(|key| &*key.topic == KAFKA_COMMITS) {
+                unstable.push(place.clone());
+            }
+            if let Some(value) = partitions.named(KAFKA_COMMITS).and_then(|own| own.commit_of(group)) {
+                let (offset, metadata) = (value.offset, value.metadata.clone());
+                commits.push(Commit { place, offset, leader_epoch: None, metadata });
+            }
+        }
         Reply::Commits(Box::new(GroupCommits { commits, unreadable, set_aside, unstable }))
     }
 
@@ -321,14 +337,15 @@ impl Store {
         cx.io.spend(commits.len() as u64 * meter::TOPIC);
         let mut staged = BTreeMap::new();
         for commit in commits {
-            let TopicPartition { topic, index } = &commit.place;
-            let partition = partitions.at(&commit.place)?;
+            let place = partitions.without_offsets_alias(&commit.place);
+            let TopicPartition { topic, index } = &*place;
+            let partition = partitions.at(&place)?;
             check_room(cx, partition, group, &commit.metadata)?;
             let key = CommitKey { group: group.clone(), topic: topic.clone(), partition: Some(*index) };
             let value = self.value_of(partition, &key, commit);
             staged.insert(key, value);
         }
-        let topics = commits.iter().map(|commit| &commit.place.topic).collect();
+        let topics = staged.keys().map(|key| key.topic.clone()).collect();
         Ok(self.register(cx, partitions, group, topics, 0)?.then_some(staged))
     }
 
@@ -566,7 +583,7 @@ impl Store {
             cx.io.spend(topics.len() as u64 * meter::TOPIC);
             topics.retain(|topic| partitions.topic(topic).is_ok_and(|first| first.log().retains_consumed()));
             let lacks_log = !topics.is_empty() && partitions.named(KAFKA_COMMITS).is_none();
-            if lacks_log || self.register(cx, partitions, &group, topics.iter().collect(), 0) != Ok(true) {
+            if lacks_log || self.register(cx, partitions, &group, topics.iter().cloned().collect(), 0) != Ok(true) {
                 return;
             }
             self.unregistered.remove(&group);

@@ -78,11 +78,13 @@ pub(crate) struct Topics {
 pub(crate) struct TopicRow {
     pub(crate) id: u128,
     pub(crate) partitions: u32,
+    /// See [`TopicView::is_alias`].
+    pub(crate) is_alias: bool,
 }
 
 impl TopicRow {
-    pub(super) fn view(self, may_consume: bool) -> TopicView {
-        TopicView { id: self.id, partitions: self.partitions, may_consume }
+    pub(crate) fn view(self, may_consume: bool) -> TopicView {
+        TopicView { id: self.id, partitions: self.partitions, may_consume, is_alias: self.is_alias }
     }
 }
 
@@ -98,7 +100,9 @@ impl Message {
             text += &format!("cluster {cluster_id} {leader_epoch}\n");
             for (name, row) in rows {
                 text += &match row {
-                    Some(TopicRow { id, partitions }) => format!("topic {name} {id} {partitions}\n"),
+                    Some(TopicRow { id, partitions, is_alias }) => {
+                        format!("topic {name} {id} {partitions}{}\n", if *is_alias { " alias" } else { "" })
+                    }
                     None => format!("topic {name}\n"),
                 };
             }
@@ -132,7 +136,11 @@ impl Message {
                 "topic" => {
                     let name = words.next()?.into();
                     let row = match words.next() {
-                        Some(id) => Some(TopicRow { id: id.parse().ok()?, partitions: words.next()?.parse().ok()? }),
+                        Some(id) => Some(TopicRow {
+                            id: id.parse().ok()?,
+                            partitions: words.next()?.parse().ok()?,
+                            is_alias: words.next() == Some("alias"),
+                        }),
                         None => None,
                     };
                     message.topics.as_mut()?.rows.insert(name, row);
@@ -154,7 +162,8 @@ mod tests {
 
     #[test]
     fn a_message_comes_back_also_with_lines_of_a_later_version() {
-        let rows = [("a".into(), Some(TopicRow { id: u128::MAX, partitions: 3 })), ("b".into(), None)].into();
+        let row = |is_alias| Some(TopicRow { id: u128::MAX, partitions: 3, is_alias });
+        let rows = [("a".into(), row(false)), ("b".into(), None), ("c".into(), row(true))].into();
         let mut provisioned = Registry::default();
         provisioned.apply(&access_record::parse("acl shop Allow Read Topic Literal a%20b *", "1").expect("an ACL"));
         let message = Message {

@@ -19,6 +19,7 @@
 //! | `calls.rs`, `commits.rs` | what Kafka's clients need, and the offsets that their groups have committed |
 //! | `share_groups.rs` | what share groups need of work queues |
 //! | `table.rs`, `parts.rs` | all partitions, and which of them are one topic |
+//! | `offsets_alias.rs` | when `__consumer_offsets` names the log of commits |
 //! | `template.rs` | the queues and groups that new partitions get |
 
 mod calls;
@@ -30,6 +31,7 @@ mod groups;
 mod jobs;
 mod log_set;
 mod missing_queues;
+mod offsets_alias;
 mod parts;
 mod publish;
 mod queue;

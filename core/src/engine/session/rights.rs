@@ -76,7 +76,7 @@ pub(super) fn check_acls<'a>(
         Request::Broker { command: BrokerCommand::CheckAcl { operation, resource, name } } => {
             return check_one(*operation, *resource, name);
         }
-        Request::Broker { command: BrokerCommand::ListProvisioned } => {
+        Request::Broker { command: BrokerCommand::ListProvisioned { .. } } => {
             return check_one(AclOperation::Describe, Resource::Cluster, CLUSTER);
         }
         Request::Broker { command: BrokerCommand::NewProducerId } if !user.may_produce(peer) => {
@@ -129,7 +129,7 @@ pub(super) fn check<'a>(topics: &Topics, request: &'a Request, grants: &Grants<'
         Request::Broker { command: BrokerCommand::Await { awaited, .. } } => {
             awaited.iter().try_for_each(|(topic, _)| for_log(Some(Right::Consume), topic))
         }
-        Request::Broker { command: BrokerCommand::ListProvisioned }
+        Request::Broker { command: BrokerCommand::ListProvisioned { .. } }
             if for_all_topics(Some(Right::Provision)).is_ok() =>
         {
             Ok(())

@@ -31,7 +31,7 @@ impl Catalogue {
         command: &ConfigCommand,
     ) -> HandlerResult {
         cx.io.spend(CONFIGS_WORK);
-        let is_alias = consumer_offsets::is_alias(partitions, name);
+        let is_alias = partitions.is_offsets_alias(name);
         match command {
             ConfigCommand::DescribeConfigs => {
                 let name = if is_alias { layout::KAFKA_COMMITS } else { name };

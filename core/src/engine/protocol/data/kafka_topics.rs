@@ -50,6 +50,8 @@ pub(crate) struct TopicView {
     pub(crate) id: u128,
     pub(crate) partitions: u32,
     pub(crate) may_consume: bool,
+    /// It is `__consumer_offsets`, and stands for the log of commits.
+    pub(crate) is_alias: bool,
 }
 
 /// A request that only validates.

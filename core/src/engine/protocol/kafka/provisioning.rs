@@ -64,18 +64,27 @@ pub(super) fn mechanism_of(algorithm: Algorithm) -> i8 {
     MECHANISMS.iter().find(|(_, known)| *known == algorithm).expect("each has a row").0
 }
 
+/// What a list is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// It waits for earlier changes, because a client is told only what a crash can't undo.
+    Describe,
+    /// It does not wait, because a revocation must hold at once. The [`store`] that follows waits for those changes.
+    Change,
+}
+
 /// All provisioned users.
-pub(super) async fn list(exchange: &Exchange) -> Outcome<Registry> {
-    match run(exchange, command::ListProvisioned {}.into()).await? {
+pub(super) async fn list(exchange: &Exchange, purpose: Purpose) -> Outcome<Registry> {
+    match run(exchange, command::ListProvisioned { is_durable: purpose == Purpose::Describe }.into()).await? {
         Reply::Provisioned(registry) => Ok(*registry),
         _ => unreachable!("the command has no other reply"),
     }
 }
 
 /// All ACLs, sorted by their resources.
-pub(super) async fn list_acls(exchange: &mut Exchange) -> Outcome<Vec<Acl>> {
+pub(super) async fn list_acls(exchange: &mut Exchange, purpose: Purpose) -> Outcome<Vec<Acl>> {
     let mut acls = Vec::new();
-    for user in list(exchange).await?.users() {
+    for user in list(exchange, purpose).await?.users() {
         exchange.next_entry().await;
         acls.extend(user.acls());
     }

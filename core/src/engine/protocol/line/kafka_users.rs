@@ -19,7 +19,7 @@ pub(super) fn read(name: &[u8], rest: &[u8], with_cause: bool) -> Option<Result<
 fn script(with_cause: bool) -> Script {
     Script::new(Order::Alone, async move |client| {
         let mut out = Vec::new();
-        match client.call(command::ListProvisioned {}).await {
+        match client.call(command::ListProvisioned { is_durable: true }).await {
             Ok(registry) => {
                 for user in registry.users() {
                     let acls = write_user(&mut out, user);

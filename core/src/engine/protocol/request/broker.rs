@@ -78,7 +78,10 @@ commands! {
         verb "TOPICS", needs None, returns i32 { Reply::Operations(bits) => bits };
 
     /// The provisioned users. The right `provision` is enough too.
-    ListProvisioned verb "KAFKAUSERS", needs Observe, returns Registry { Reply::Provisioned(registry) => *registry };
+    ListProvisioned {
+        /// Without it the list can have changes that a crash undoes, so it is only a basis for the next change.
+        is_durable: bool,
+    } verb "KAFKAUSERS", needs Observe, returns Registry { Reply::Provisioned(registry) => *registry };
 
     /// Fails if the client can't change ACLs and credentials now, or those of this user.
     CheckProvision { user: Option<Arc<str>> } verb "PROVISION", needs Right::Provision;

@@ -7,6 +7,7 @@
 //! of the released program after a restart.
 
 mod kafka;
+mod provisioned;
 
 use kafka::Kafka;
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, serve};
@@ -90,6 +91,8 @@ fn main() {
         fs::write(&path, directory).expect("the directory is kept");
         fs::write(path.with_extension("answers"), answers).expect("the answers are kept");
     }
+    let path = plimsoll_tests::workspace().join(format!("tests/data/provisioned/{version}-stopped.files"));
+    fs::write(path, provisioned::make(&binary)).expect("the directory is kept");
 }
 
 /// Creates a data directory. Returns it as text, and the requests with their replies.

@@ -2,7 +2,7 @@
 
 use crate::engine::acl::{Change, Registry, user_of};
 use crate::engine::protocol::kafka::prelude::*;
-use crate::engine::protocol::kafka::provisioning::{algorithm_of, authorize, check_user, list, store};
+use crate::engine::protocol::kafka::provisioning::{Purpose, algorithm_of, authorize, check_user, list, store};
 use crate::engine::scram::Credential;
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -81,7 +81,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 /// Returns the outcome for each user.
 async fn alter(exchange: &Exchange, by_user: &BTreeMap<&str, Alterations<'_>>, count: usize) -> Outcome<Vec<Outcome>> {
     authorize(exchange, count).await?;
-    let registry = list(exchange).await?;
+    let registry = list(exchange, Purpose::Change).await?;
     let (mut outcomes, mut changes) = (Vec::new(), Vec::new());
     for (user, alterations) in by_user {
         exchange.next_entry().await;

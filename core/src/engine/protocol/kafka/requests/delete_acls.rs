@@ -3,7 +3,7 @@
 use crate::engine::acl::{Acl, Change, ENTRIES_MAX, show_host};
 use crate::engine::budget::meter;
 use crate::engine::protocol::kafka::prelude::*;
-use crate::engine::protocol::kafka::provisioning::{AclFilter, authorize, list_acls, store};
+use crate::engine::protocol::kafka::provisioning::{AclFilter, Purpose, authorize, list_acls, store};
 use alloc::format;
 
 pub(super) const API: Api =
@@ -72,7 +72,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 /// Returns what each filter has matched.
 async fn delete(exchange: &mut Exchange, filters: &[AclFilter]) -> Outcome<Vec<Outcome<Vec<Acl>>>> {
     authorize(exchange, filters.len()).await?;
-    let acls = list_acls(exchange).await?;
+    let acls = list_acls(exchange, Purpose::Change).await?;
     let (mut results, mut changes) = (Vec::new(), Vec::new());
     for filter in filters {
         exchange.client.pause(meter::REQUEST + acls.len() as u64 * meter::PENDING).await;

@@ -2,7 +2,7 @@
 
 use crate::engine::acl::show_host;
 use crate::engine::protocol::kafka::prelude::*;
-use crate::engine::protocol::kafka::provisioning::{AclFilter, list_acls};
+use crate::engine::protocol::kafka::provisioning::{AclFilter, Purpose, list_acls};
 
 pub(super) const API: Api =
     Api { key: 29, versions: 1..=3, flexible_from: Some(2), handle: |exchange| Box::pin(handle(exchange)) };
@@ -34,7 +34,7 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let filter: DescribeAclsRequest = exchange.request.read()?;
-    let mut listed = list_acls(exchange).await.and_then(|acls| filter.check().map(|()| acls));
+    let mut listed = list_acls(exchange, Purpose::Describe).await.and_then(|acls| filter.check().map(|()| acls));
     let mut acls = listed.as_mut().map(core::mem::take).unwrap_or_default();
     acls.retain(|acl| filter.matches(acl));
     let by_resource = acls.chunk_by(|a, b| (a.resource, a.pattern, &a.name) == (b.resource, b.pattern, &b.name));

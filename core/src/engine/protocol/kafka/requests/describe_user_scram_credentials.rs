@@ -2,7 +2,7 @@
 
 use crate::engine::protocol::kafka::duplicates::{self, Occurrence};
 use crate::engine::protocol::kafka::prelude::*;
-use crate::engine::protocol::kafka::provisioning::{list, mechanism_of};
+use crate::engine::protocol::kafka::provisioning::{Purpose, list, mechanism_of};
 
 pub(super) const API: Api =
     Api { key: 50, versions: 0..=0, flexible_from: Some(0), handle: |exchange| Box::pin(handle(exchange)) };
@@ -40,7 +40,7 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: DescribeUserScramCredentialsRequest = exchange.request.read()?;
-    let listed = list(exchange).await;
+    let listed = list(exchange, Purpose::Describe).await;
     let Ok(registry) = &listed else {
         let (error_code, error_message) = (listed.error_code(), listed.error_message());
         exchange.response.write(&DescribeUserScramCredentialsResponse {

@@ -116,7 +116,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             error_code: view.error_code(),
             name: (exchange.version < 12 || unknown_id == 0).then_some(&name),
             topic_id,
-            is_internal: [layout::KAFKA_COMMITS, layout::CONSUMER_OFFSETS].contains(&&*name),
+            is_internal: name == layout::KAFKA_COMMITS || view.as_ref().is_ok_and(|view| view.is_alias),
             partitions: Streamed::new(partitions as usize),
             topic_authorized_operations,
         });
