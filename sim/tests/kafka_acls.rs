@@ -15,6 +15,7 @@ use plimsoll_sim::kafka::codes::{KAFKA_STORAGE_ERROR, REQUEST_TIMED_OUT, TOPIC_A
 use plimsoll_sim::kafka::scram;
 use plimsoll_sim::kafka::wire::{self, Parts};
 use serde_json::{Value, json};
+use std::ops::Range;
 
 const LOG: &str = "topics/.access/log/";
 const SECOND_NS: u64 = 1_000_000_000;
@@ -124,6 +125,12 @@ fn rights(machine: &mut Machine) -> Vec<String> {
 fn segments(disk: &SimDisk) -> Vec<(String, Vec<u8>)> {
     let files = disk.tree().into_iter().filter(|(path, _)| path.starts_with(LOG) && path.ends_with(".log"));
     files.map(|(path, bytes)| (path, bytes.unwrap())).collect()
+}
+
+fn flip_bytes(machine: &mut Machine, path: &str, positions: Range<u64>) {
+    for position in positions {
+        Vandal::new(&mut machine.directories[0].disk).flip(path, position, 0xff);
+    }
 }
 
 #[test]
@@ -249,11 +256,11 @@ fn p7_no_flipped_byte_grants_a_right_before_or_after_a_repair() {
     let disk = &whole.directories[0].disk;
     let [(path, bytes)] = segments(disk).try_into().expect("one segment");
     let mut emptied = 0;
-    // A repair corrects one bit, and gives up a frame with more.
-    for (position, mask) in (0..bytes.len() as u64).flat_map(|position| [(position, 0x04), (position, 0xff)]) {
+    // A repair corrects one byte, and gives up a frame with more.
+    for (position, width) in (0..bytes.len() as u64 - 1).flat_map(|position| [(position, 1), (position, 2)]) {
         let mut machine = Machine::new(Config { serve_healthy: true, ..config() }, Needed::Majority, 1, disk.options());
         machine.directories[0].disk = disk.clone();
-        Vandal::new(&mut machine.directories[0].disk).flip(&path, position, mask);
+        flip_bytes(&mut machine, &path, position..position + width);
         if starts(&mut machine) {
             assert_eq!(rights(&mut machine), [""; 0], "byte {position}");
             for request in [acls::describe(), acls::create(&[allow_prefix()])] {
@@ -266,7 +273,7 @@ fn p7_no_flipped_byte_grants_a_right_before_or_after_a_repair() {
         if left == GRANTED {
             continue;
         }
-        assert_eq!((left, mask), (Vec::new(), 0xff), "byte {position}");
+        assert_eq!((left, width), (Vec::new(), 2), "byte {position}");
         emptied += 1;
         // The next change begins an empty state.
         assert_eq!(administer(&mut machine, &acls::set_password("app", "new", ITERATIONS_MIN)), 0);
@@ -283,7 +290,8 @@ fn compaction_does_not_hide_that_a_repair_has_lost_the_last_revocation() {
     machine.stop();
     machine.run_until(|machine| !machine.is_running());
     let (path, bytes) = segments(&machine.directories[0].disk).into_iter().rfind(|it| !it.1.is_empty()).unwrap();
-    Vandal::new(&mut machine.directories[0].disk).flip(&path, bytes.len() as u64 - 3, 0xff);
+    let end = bytes.len() as u64;
+    flip_bytes(&mut machine, &path, end - 4..end - 2);
     machine.repair(CopyId(0), &[], u64::MAX).unwrap().unwrap();
     for _ in 0..4 {
         assert!(starts(&mut machine));

@@ -4,6 +4,7 @@ use crate::common::plain;
 use crate::kafka_client::Kafka;
 use plimsoll_core::access::{Identity, Users};
 use plimsoll_core::config::Config;
+use plimsoll_sim::kafka::codes::{GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED};
 use plimsoll_sim::kafka::wire::{self, Parts};
 use serde_json::{Value, json};
 
@@ -13,6 +14,10 @@ const OPERATIONS: &str = "unknown any all read write create delete alter describ
 
 fn operations(entry: &Value) -> String {
     let (bits, names) = (entry.int("operations"), OPERATIONS.split(' '));
+    if [TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED].contains(&entry.int("error")) {
+        assert_eq!(bits, i64::from(i32::MIN), "Kafka leaves them out");
+        return String::new();
+    }
     assert_eq!(bits >> names.clone().count(), 0, "{entry}");
     Vec::from_iter(names.enumerate().filter(|(bit, _)| bits & (1 << bit) != 0).map(|(_, name)| name)).join(" ")
 }

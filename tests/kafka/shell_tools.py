@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import os
 import re
+import shlex
 import subprocess
 from pathlib import Path
 from typing import NamedTuple
@@ -154,6 +156,20 @@ def test_users_here() -> None:
     listed = plimsoll("user", "list", "--users", "users", "--address", "unix:data/socket")
     assert "admin" in listed and "shop" in listed, listed
     run(broker.address, AS_PROVISIONED + REVOKING)
+
+
+def test_example_of_the_manual() -> None:
+    acls.add_admin()
+    broker = Broker("--users", "users")
+    write_sign_ins()
+    for name in ("configs", "acls"):
+        script = Path(f"kafka-{name}.sh")
+        script.write_text(f'#!/bin/sh\nexec {shlex.join(packages.java(CLASSES[name]))} "$@"\n')
+        script.chmod(0o755)
+    variables = {**os.environ, "PATH": f"{Path.cwd()}:{os.environ['PATH']}", "PLIMSOLL_ADDRESS": broker.address}
+    subprocess.run([packages.HERE / "../../docs/examples/provision.sh"], env=variables, check=True, timeout=120)
+    listed = plimsoll("user", "list", "--users", "users", "--address", "unix:data/socket")
+    assert re.search(r"billing +SCRAM-SHA-512 +Allow Read on Group billing", listed), listed
 
 
 def test_users_with_kafka() -> None:

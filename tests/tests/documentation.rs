@@ -161,6 +161,7 @@ pages_with_commands! {
     commands_of_how_to: "docs/how-to.md",
     commands_of_http: "docs/http.md",
     commands_of_job_recipes: "docs/job-recipes.md",
+    commands_of_kafka_acls: "docs/kafka-acls.md",
     commands_of_monitoring: "docs/monitoring.md",
     commands_of_pair: "docs/pair.md",
     commands_of_partitions: "docs/partitions.md",

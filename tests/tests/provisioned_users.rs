@@ -115,7 +115,7 @@ fn p7_a_damaged_log_of_acls_is_found_and_signs_nobody_in() {
     fs::write(segment, bytes).unwrap();
     let verified = run(["verify", text(&kept.data)]);
     assert!(!verified.status.success() && printed(&verified).contains(".access"), "{}", printed(&verified));
-    succeeds(&["repair", text(&kept.data), "--yes"]);
+    succeeds(&["repair", text(&kept.data), "--in-place"]);
     let broker = kept.start(&[]);
     broker.wait_for_line("WARN a repair has lost some of the ACLs");
     assert_eq!(scram(&broker, 256, PASSWORD), None);

@@ -24,6 +24,9 @@ pub(crate) struct Args {
     /// Hunt with the preset of `run --one-disk`
     #[arg(long, conflicts_with = "preset")]
     one_disk: bool,
+    /// Give every seed users, and so ACLs
+    #[arg(long)]
+    users: bool,
     /// The first seed
     #[arg(long, default_value_t = 0)]
     seed: u64,
@@ -78,6 +81,7 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
 fn hunt(name: &str, bug: Option<Mutant>, args: &Args) -> Result<bool, String> {
     let (_, preset) = PRESETS.into_iter().find(|(name, _)| *name == args.preset).expect("clap has checked it");
     let preset = if is_on_one_disk(args.one_disk, bug) { Preset::ONE_DISK } else { preset };
+    let preset = if args.users { preset.with_users() } else { preset };
     let is_clean = |seed, bug| batch::explore_seed(seed, preset, bug, false).is_clean();
     let threads = args.threads.map_or_else(cores, usize::from);
     let batch = Batch { first: args.seed, count: args.seeds_max, threads, twice: false, mutant: bug };

@@ -25,6 +25,9 @@ pub(crate) struct Seeds {
     /// How many seeds to run
     #[arg(long, default_value_t = 1)]
     count: u64,
+    /// Give every seed users, and so ACLs
+    #[arg(long)]
+    users: bool,
     /// Print everything that happened
     #[arg(short, long)]
     verbose: bool,
@@ -53,6 +56,7 @@ impl Seeds {
     /// `command`: the one that runs this preset.
     pub(super) fn run(&self, command: &str, preset: Preset, figures: Figures) -> Result<Exit, String> {
         let batch = self.batch()?;
+        let preset = if self.users { preset.with_users() } else { preset };
         let (mut totals, mut sums, mut written) = (Totals::default(), vec![0; figures.len()], Ok(()));
         let one = |seed| (seed, explore::run(Decider::seeded(seed, false), preset, batch.mutant, self.verbose));
         let bar = super::run::progress(if self.verbose { 0 } else { batch.count });
@@ -95,7 +99,8 @@ impl Seeds {
         if *verdict != Verdict::Clean {
             let mutant = self.mutant.as_ref().map(|name| format!(" --mutant {name}")).unwrap_or_default();
             println!("FAILED seed={seed} {}: {}", verdict.promise(), verdict.words());
-            println!("  reproduce: plimsoll-sim {command} --seed {seed}{mutant} -v");
+            let users = if self.users { " --users" } else { "" };
+            println!("  reproduce: plimsoll-sim {command}{users} --seed {seed}{mutant} -v");
             totals.failures += 1;
             if totals.exit == Exit::Clean {
                 totals.exit = exit_of(verdict);

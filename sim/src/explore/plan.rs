@@ -22,11 +22,13 @@ pub struct Preset {
     hazards: &'static [Hazard],
     is_dense: bool,
     has_pair: bool,
+    has_users: bool,
 }
 
 impl Preset {
     /// The seed decides everything.
-    pub const ANY: Preset = Preset { with: &[], without: &[], hazards: &[], is_dense: false, has_pair: false };
+    pub const ANY: Preset =
+        Preset { with: &[], without: &[], hazards: &[], is_dense: false, has_pair: false, has_users: false };
     /// One disk, with all that can happen to its effects.
     pub const ONE_DISK: Preset = Preset {
         hazards: &[Hazard::PowerLoss, Hazard::Kill, Hazard::IoError],
@@ -99,6 +101,11 @@ impl Preset {
         Preset { has_pair: true, ..self }
     }
 
+    /// The same where each seed has users, and so ACLs.
+    pub const fn with_users(self) -> Preset {
+        Preset { has_users: true, ..self }
+    }
+
     const fn on_one_disk(with: &'static [Feature]) -> Preset {
         Preset { with, without: &[Feature::Copies, Feature::Store], hazards: &[Hazard::PowerLoss], ..Preset::ANY }
     }
@@ -142,6 +149,7 @@ impl Plan {
             let percent = match feature {
                 _ if preset.with.contains(feature) => 100,
                 _ if preset.without.contains(feature) => 0,
+                Feature::Users if preset.has_users => 100,
                 Feature::Line | Feature::Kafka | Feature::Takeover | Feature::Compression => 75,
                 Feature::Copies => 30,
                 Feature::Store | Feature::Users | Feature::Limits | Feature::Packing => 20,

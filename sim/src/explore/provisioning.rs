@@ -23,6 +23,8 @@ const USER: &str = "app";
 const TOPIC: &str = "default";
 /// The values of [`Entry::Credential`].
 const PASSWORDS: [i64; 2] = [1, 2];
+/// After a wrong password the broker lets everybody wait, and the other clients expect to be signed in at once.
+const SIGN_IN_PAUSE_MS: u64 = 51;
 
 /// The clients. They lose their connections when all others do.
 #[derive(Default)]
@@ -317,7 +319,11 @@ impl World {
         if result == Err(Failure::Silence) {
             return self.judge_silence(USER);
         }
-        Ok(access::authenticated(&self.history, password, result.is_ok(), sent)?)
+        access::authenticated(&self.history, password, result.is_ok(), sent)?;
+        if result.is_err() {
+            self.wait(SIGN_IN_PAUSE_MS)?;
+        }
+        Ok(())
     }
 
     /// The broker has closed a connection without a response.

@@ -329,7 +329,10 @@ fn a_repair_that_loses_a_deny_grants_nothing(planted: Option<Planted>, is_last: 
     let (disk, path) = (&mut machine.directories[0].disk, "topics/.access/log/00000000000000000000.log");
     let segment = disk.read_file(path).expect("a segment");
     let position = segment.windows(7).position(|word| word == b"secrets").expect("the DENY");
-    Vandal::new(disk).flip(path, position as u64, 0xff);
+    // A repair would correct one byte.
+    for position in [position, position + 1] {
+        Vandal::new(disk).flip(path, position as u64, 0xff);
+    }
     assert!(matches!(machine.repair(CopyId(0), &[], u64::MAX), Some(Ok(_))));
     assert!(starts(&mut machine));
     acls::described(&exchange(&mut machine, &acls::describe())).is_empty()

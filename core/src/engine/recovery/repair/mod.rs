@@ -124,7 +124,9 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
         created: unfinished.as_ref().map(|marker| marker.created.clone()).unwrap_or_default(),
     };
     let topics = originals.list(layout::TOPICS).await.map_err(told)?;
-    let mut names = topics.iter().filter(|entry| entry.is_dir && layout::is_topic_name(&entry.name)).peekable();
+    // The commit log has a repair of its own.
+    let is_surveyed = |name: &str| layout::is_log_name(name) && name != layout::COMMIT_LOG;
+    let mut names = topics.iter().filter(|entry| entry.is_dir && is_surveyed(&entry.name)).peekable();
     if names.peek().is_none() && preview.files.is_empty() {
         return Err("there are no topics in it, so this is no data directory, or only a backup can help".into());
     }

@@ -82,7 +82,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn reset_all(exchange: &Exchange, request: &AlterShareGroupOffsetsRequest) -> Outcome<Vec<TopicReset>> {
+async fn reset_all(exchange: &mut Exchange, request: &AlterShareGroupOffsetsRequest) -> Outcome<Vec<TopicReset>> {
     let group = &request.group_id;
     share_queues::queue_name(group)?;
     share_queues::check_idle(exchange, group, true).await?;
@@ -95,6 +95,8 @@ async fn reset_all(exchange: &Exchange, request: &AlterShareGroupOffsetsRequest)
             Ok((place, u64::try_from(partition.start_offset).map_err(negative)?))
         };
         let partitions = Vec::from_iter(topic.partitions.iter().map(target));
+        let name_or_message = found.as_ref().map_or_else(|failure| failure.message.len(), |(name, _)| name.len());
+        exchange.kept_bytes += size_of::<TopicReset>() + size_of_val(&partitions[..]) + name_or_message;
         let topic_id = found.as_ref().map_or(0, |(_, view)| view.id);
         if let (Ok((name, view)), true) = (found, partitions.iter().any(Outcome::is_ok)) {
             topics.insert(topic_id, SubscribedTopic { name, partitions: view.partitions });
