@@ -356,6 +356,18 @@ fn each_change_is_audited_and_needs_its_own_right() {
 }
 
 #[test]
+fn a_refusal_names_the_acl_that_is_missing() {
+    let mut machine = provisioned(config(), 1);
+    machine.wait(SECOND_NS);
+    let client = scram::connect(&mut machine);
+    scram::sign_in(&mut machine, client, "app", "new").unwrap();
+    let fetch = request("Fetch", &at(("denied", 0), json!({"offset": 0, "max": 100})));
+    assert_eq!(only_partition(&exchange(&mut machine, client, &fetch)).int("error"), TOPIC_AUTHORIZATION_FAILED);
+    let lines = Vec::from_iter(machine.reports.iter().map(ToString::to_string));
+    assert!(lines.iter().any(|line| line.ends_with(" needs=Read:Topic:denied")), "{lines:?}");
+}
+
+#[test]
 fn p11_a_full_disk_allows_a_revocation() {
     let mut machine = provisioned(Config { ballast_bytes: 64 << 10, ..config() }, 1);
     let disk = &mut machine.directories[0].disk;

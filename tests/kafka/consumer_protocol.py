@@ -37,6 +37,16 @@ def test_a_join_moves_only_what_it_must(client: str) -> None:
     equal(members.values(), sorted(sent))
 
 
+def test_with_the_high_epochs_of_copies(client: str) -> None:
+    broker, members = started(client, flags=("--copy", "copy"))
+    members.join("a")
+    members.settled(a=6)
+    members.join("b")
+    members.settled(a=3, b=3)
+    sent = consume_round(broker, members)
+    equal(members.values(), sorted(sent))
+
+
 def test_a_dead_member_stops_only_its_partitions(client: str) -> None:
     broker, members = started(client, session_ms=600_000)
     doomed = Members(broker, client)
@@ -162,8 +172,8 @@ def test_transactions_copy_once_while_members_change(client: str) -> None:
     equal(sorted(broker.read("copies").values()), sorted(sent))
 
 
-def started(client: str, session_ms: int = 45_000) -> tuple[Broker, Members]:
-    broker = Broker()
+def started(client: str, session_ms: int = 45_000, flags: tuple[str, ...] = ()) -> tuple[Broker, Members]:
+    broker = Broker(*flags)
     broker.lines(f"CREATE @t partitions={PARTITIONS}")
     configs = {"consumer.heartbeat.interval.ms": 100, "consumer.session.timeout.ms": session_ms}
     configure_group(broker.port, "g", configs)

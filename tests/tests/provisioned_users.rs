@@ -4,7 +4,7 @@
 use crate::access::{Authority, add_user, printed, text};
 use crate::kafka_sign_in::{METADATA, call, connect, scram};
 use plimsoll_client::tls::{certificates, private_key, provider};
-use plimsoll_tests::broker::{Broker, run};
+use plimsoll_tests::broker::{Broker, Connection, run};
 use plimsoll_tests::kept::unpack;
 use plimsoll_tests::{files, workspace};
 use rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned};
@@ -103,6 +103,17 @@ fn the_list_of_users_shows_provisioned_ones_and_says_which_do_not_count() {
     for part in ["Allow Read on Topic def (prefixed)", "büro 1 from 192.0.2.7", "warning: shop is in the file"] {
         assert!(listed.contains(part), "{listed}");
     }
+}
+
+#[test]
+fn the_broker_warns_of_a_plain_password_and_of_a_start_without_users() {
+    let kept = Kept::newest();
+    let broker = kept.start(&[]);
+    assert!(Connection::open(broker.address()).ask("AUTH shop secret").starts_with("ERR DENIED"));
+    broker.wait_for_line("WARN shop can't sign in with a plain password");
+    assert!(broker.stop().success());
+    Broker::start(&kept.data, &[])
+        .wait_for_line("WARN this directory has ACLs or SCRAM credentials, but without --users");
 }
 
 #[test]

@@ -293,7 +293,11 @@ fn check_user(path: &Path, name: &str) -> Result<(), Failure> {
 }
 
 fn no_user(path: &Path, name: &str) -> Failure {
-    Failure::Refused(format!("{} has no user {}", path.display(), name.escape_debug()))
+    Failure::Refused(format!(
+        "{} has no user {}; if Kafka's tools have made it, change it with those",
+        path.display(),
+        name.escape_debug()
+    ))
 }
 
 fn tell(users: &Path, name: &str, what: &str) -> Result<(), Failure> {

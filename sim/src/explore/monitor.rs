@@ -5,7 +5,7 @@ use crate::check::consumer_offsets::{self, Commits};
 use crate::clients::{KAFKA, codec_of};
 use crate::feature::Feature;
 use crate::history::call::Group;
-use crate::kafka::codes::{KAFKA_STORAGE_ERROR, OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_OR_PARTITION};
+use crate::kafka::codes::{CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR, OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_OR_PARTITION};
 use crate::kafka::wire::{self, Parts};
 use crate::kafka::{records, scram};
 use plimsoll_core::engine::effect::ConnectionId;
@@ -114,6 +114,7 @@ impl World {
             // Compaction has moved the start since the last request.
             OFFSET_OUT_OF_RANGE => part.int("start") > body["topics"][0]["partitions"][0].int("offset"),
             KAFKA_STORAGE_ERROR => self.is_disturbed(),
+            CORRUPT_MESSAGE => self.history.is_damaged || self.history.process.had_io_error,
             _ => false,
         };
         self.history.excuses.check("P14");

@@ -46,6 +46,8 @@ const UNREADABLE: &str = "the ACLs and SCRAM credentials of Kafka's tools are da
                           heals them, stop the broker and run plimsoll repair";
 const INCOMPLETE: &str = "a repair has lost some of the ACLs and SCRAM credentials of Kafka's tools, so none holds; \
                           create them all again";
+const UNUSED: &str = "this directory has ACLs or SCRAM credentials, but without --users they don't hold, and every \
+                      client may do everything";
 
 /// The stored users, or the reason why there are none.
 pub(super) type Loaded = Result<Registry, Standing>;
@@ -92,6 +94,9 @@ impl Broker {
                 let message = if standing == Standing::Unreadable { UNREADABLE } else { INCOMPLETE };
                 self.cx.report("WARN", [("message", FieldValue::Text(message.into()))]);
                 self.cx.notify(Notice::Damaged);
+            }
+            if self.cx.config.users.is_none() && loaded.as_ref().is_ok_and(|registry| registry.entries() > 0) {
+                self.cx.report("WARN", [("message", FieldValue::Text(UNUSED.into()))]);
             }
             self.set_provisioned(loaded);
         }

@@ -26,8 +26,18 @@ const REFUSALS_MAX: usize = 100;
 /// How often repeated refusals are reported.
 const REFUSALS_MS: u64 = 10_000;
 
-/// A kind of refusal: the user, the address and the verb.
-type Kind = (String, String, &'static str);
+/// So many characters of a resource's name are reported.
+const NAME_CHARS_MAX: usize = 250;
+
+/// A kind of refusal.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Kind {
+    user: String,
+    host: String,
+    verb: &'static str,
+    /// The ACL that a provisioned user lacks, such as `Read:Topic:orders`.
+    needs: Option<String>,
+}
 
 /// How many refusals of each kind were not reported. So a client that repeats a refused request can't fill the operator's
 /// log.
@@ -53,15 +63,25 @@ impl Refusals {
         };
         let Err(missing) = checked else { return Ok(()) };
         let verb = request.verb();
-        self.count(cx, caller, principal.name(), verb);
+        let needs = match missing {
+            Missing::Acl { operation: Some(operation), resource, name } => {
+                let name = String::from_iter(name.chars().take(NAME_CHARS_MAX));
+                Some(format!("{}:{}:{name}", operation.name(), resource.name()))
+            }
+            _ => None,
+        };
+        self.count_kind(cx, Kind { user: principal.name().into(), host: host(caller.peer()).into(), verb, needs });
         Err(denial(principal.name(), verb, missing))
     }
 
     /// Reports a refusal, or counts it if the same was reported lately. `user` is who the client is or wants to be.
     pub(super) fn count(&mut self, cx: &mut Context, caller: &Caller, user: &str, verb: &'static str) {
-        let mut kind = (user.into(), host(caller.peer()).into(), verb);
+        self.count_kind(cx, Kind { user: user.into(), host: host(caller.peer()).into(), verb, needs: None });
+    }
+
+    fn count_kind(&mut self, cx: &mut Context, mut kind: Kind) {
         if self.0.len() >= REFUSALS_MAX && !self.0.contains_key(&kind) {
-            kind = ("(others)".into(), "(others)".into(), "(others)");
+            kind = Kind { user: "(others)".into(), host: "(others)".into(), verb: "(others)", needs: None };
         }
         if self.0.is_empty() {
             cx.timers.set(cx.now().after_ms(REFUSALS_MS), Timer::Refusals);
@@ -116,14 +136,15 @@ fn text(text: &str) -> FieldValue {
     FieldValue::Text(text.into())
 }
 
-fn report_refusal(cx: &Context, (user, host, verb): &Kind, times: u64) {
-    let fields = [
+fn report_refusal(cx: &Context, Kind { user, host, verb, needs }: &Kind, times: u64) {
+    let mut fields = Vec::from([
         ("action", text("REFUSED")),
         ("verb", text(verb)),
         ("times", FieldValue::Number(times)),
         ("user", text(user)),
         ("peer", text(host)),
-    ];
+    ]);
+    fields.extend(needs.as_deref().map(|needs| ("needs", text(needs))));
     cx.report("AUDIT", fields);
 }
 

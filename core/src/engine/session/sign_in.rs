@@ -151,7 +151,10 @@ impl SignIns {
                 Some(user) if matched.as_ref() == Some(&user.hash) => {
                     Verdict::Accepted { principal: Principal::User(user), credential: None, signature: None }
                 }
-                _ => Verdict::Refused(WRONG),
+                _ => {
+                    self.warn_of_mechanism(cx, &sign_in.name, None);
+                    Verdict::Refused(WRONG)
+                }
             },
             Evidence::Scram(proof) => self.verify(cx, &sign_in.name, &proof),
         };
@@ -172,6 +175,7 @@ impl SignIns {
             let principal = Principal::Provisioned(user.clone());
             return Verdict::Accepted { principal, credential: Some(credential.clone()), signature };
         }
+        self.warn_of_mechanism(cx, name, Some(proof.algorithm));
         let signature = users.verifier_or_decoy(name).verify(proof);
         if let Some(user) = users.get(name) {
             if signature.is_some() {
@@ -190,6 +194,25 @@ impl SignIns {
             _ if users.all_have_scram() => WRONG,
             _ => WRONG_OR_NO_VERIFIER,
         })
+    }
+
+    /// Tells the operator if a provisioned user has no credential for this algorithm, or has sent a plain password.
+    /// Its client must not learn that the user exists.
+    fn warn_of_mechanism(&mut self, cx: &Context, name: &str, tried: Option<Algorithm>) {
+        let Some(user) = provisioned(cx, name) else { return };
+        if tried.and_then(|algorithm| user.credential(algorithm)).is_some() || self.warned.contains(name) {
+            return;
+        }
+        // Users come and go without a reload of the file.
+        self.warned.retain(|name| provisioned(cx, name).is_some() || self::user(cx, name).is_some());
+        self.warned.insert(name.into());
+        let mechanisms = Vec::from_iter(user.credentials.iter().map(|credential| credential.algorithm.mechanism()));
+        let message = format!(
+            "{name} can't sign in with {}, because Kafka's tools have given it {}; see plimsoll user list --address",
+            tried.map_or("a plain password", Algorithm::mechanism),
+            if mechanisms.is_empty() { "no credential".into() } else { format!("only {}", mechanisms.join(" and ")) },
+        );
+        cx.report("WARN", [("message", FieldValue::Text(message))]);
     }
 
     pub(super) fn forget_warnings(&mut self) {

@@ -16,6 +16,9 @@ use crate::engine::protocol::{GroupType, HeartbeatResult, MemberHeartbeat, Membe
 
 /// The memory for a topic while a subscription is resolved, beside its name (P13).
 const TOPIC_BYTES: usize = 256;
+/// librdkafka reads the member id of a response up to the next zero byte, which it expects at the start of the epoch.
+/// With this epoch or a higher one, as copies cause, it would go on with a wrong id.
+const EPOCH_WITHOUT_ZERO_BYTE: i32 = 1 << 24;
 
 response! {
     struct HeartbeatResponse<'a> {
@@ -40,6 +43,7 @@ response! {
 
 /// Runs a heartbeat that was read, and writes the response.
 pub(super) async fn respond(exchange: &mut Exchange, group: &str, heartbeat: Outcome<MemberHeartbeat>) -> Option<()> {
+    let knows_id = heartbeat.as_ref().is_ok_and(|heartbeat| !heartbeat.member.is_empty());
     let mut result = match heartbeat {
         Ok(heartbeat) => run(exchange, group, heartbeat).await,
         Err(failure) => Err(failure),
@@ -54,8 +58,9 @@ pub(super) async fn respond(exchange: &mut Exchange, group: &str, heartbeat: Out
     };
     let topics = membership.assignment.iter().flatten();
     let topics = Vec::from_iter(topics.map(|it| AssignedTopic { topic_id: it.topic_id, partitions: &it.indexes }));
+    let misreads_id = exchange.connection.borrow().is_librdkafka && membership.epoch >= EPOCH_WITHOUT_ZERO_BYTE;
     exchange.response.write(&HeartbeatResponse {
-        member_id: Some(&membership.member),
+        member_id: if misreads_id && knows_id { None } else { Some(&membership.member) },
         member_epoch: membership.epoch,
         heartbeat_interval_ms: membership.interval_ms as i32,
         assignment: membership.assignment.is_some().then_some(&Assignment { topic_partitions: &topics }),
