@@ -141,10 +141,25 @@ def build_plimsoll():
     return Path(json.loads(metadata.stdout)["target_directory"]) / "release" / "plimsoll"
 
 
-def free_port():
-    with socket.socket() as listener:
-        listener.bind(("127.0.0.1", 0))
-        return listener.getsockname()[1]
+def free_port() -> int:
+    """A port that no other test gets while this process runs, as from `lasting_port` of the Rust tests.
+
+    It is below those that outgoing connections take, so it stays free until its server starts, and during a restart.
+    """
+    for step in range(20_000):
+        port = 10_000 + (os.getpid() + step) % 20_000
+        claim = socket.socket(socket.AF_UNIX)
+        try:
+            claim.bind(f"\0plimsoll-tests-port-{port}")
+            with socket.socket() as listener:
+                listener.bind(("127.0.0.1", port))
+        except OSError:
+            claim.close()
+            continue
+        # The claim ends with the process.
+        claim.detach()
+        return port
+    raise AssertionError("no port from 10000 to 29999 is free")
 
 
 def await_port(port, server, seconds=10):

@@ -14,8 +14,8 @@ pub(crate) type Commits = BTreeMap<(String, String, usize), i64>;
 /// What the user `monitor` may observe.
 const VISIBLE: (Group, &str) = (Group::Assigned, "orders");
 
-/// Judges a record, and applies it to what its reader knows. `is_monitor`: the reader is that user. Otherwise it may see
-/// everything.
+/// Judges a record, and applies it to what its reader knows. `is_monitor`: the reader is that user. Otherwise it may
+/// see everything.
 pub(crate) fn take(history: &History, commits: &mut Commits, record: &Record, is_monitor: bool) -> Check {
     let Some(Commit { group, topic, partition, offset }) = Commit::parse(record) else {
         return broken("P5", format!("__consumer_offsets has the malformed {record:?}"));
