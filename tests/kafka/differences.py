@@ -57,6 +57,9 @@ KNOWN = [
     (r".*: open records removed: .*: Kafka 0, Plimsoll 90", "a transaction that has lost records does not commit"),
     (r"\w+UserSCRAMCredentials 0: .*: Kafka (0|91), Plimsoll 54", "a broker without users takes no credentials"),
     (r"AlterClientQuotas .*: Kafka 0, Plimsoll 42", "there are no quotas"),
+    (r"DescribeQuorum .*\.(LogEndOffset|HighWatermark): Kafka \d+, Plimsoll 0", "there is no log of metadata"),
+    (r"DescribeQuorum .*\.Last(CaughtUp|Fetch)Timestamp: Kafka \d{13}, Plimsoll \d{13}", "each broker tells its time"),
+    (r'DescribeQuorum .*\.Name: Kafka "CONTROLLER", Plimsoll "CLIENTS"', "there is no listener for controllers"),
     # The consumer protocol and share groups.
     (r"DescribeShareGroupOffsets .: empty share group: .*\.Partitions\.1\..*: Kafka absent, .*",
      "the reset of one partition creates the work queue in all"),
