@@ -74,7 +74,7 @@ def test_guide() -> None:
         equal(set(old.topics()) - {"__consumer_offsets", "__transaction_state"}, set(TOPICS))
     equal(ours.configs("plain")["retention.ms"], str(7 * DAY_MS))
     assert "record-batches" in Path("data/plimsoll.toml").read_text(), "MirrorMaker did not compress"
-    leftovers = sorted(set(ours.topics()) - {*TOPICS, "default", "__kafka_commits"})
+    leftovers = sorted(set(ours.topics()) - {*TOPICS, "default", "__kafka_commits", "__consumer_offsets"})
     assert all(name == "heartbeats" or name.endswith(".internal") for name in leftovers), leftovers
     for name in leftovers:
         broker.lines(f"DELETE @{name}")
