@@ -2,34 +2,32 @@
 //! start that may lose replicated messages may undo one. Damage may take all entries away, but never some of them:
 //! a DENY that is lost alone would grant a right.
 
-use super::survival::Survival;
 use crate::excuse::Excuse;
 use crate::history::History;
-use crate::history::access::Entry;
 use crate::history::call::Moment;
-use crate::history::register::{NONE, YES};
+use crate::history::register::{Entry, NONE, YES};
 use crate::promise::{Check, broken};
 use plimsoll_core::engine::protocol::Level;
 
 pub(crate) const PROMISE: &str = "P14";
 
 /// A broker is ready. A takeover may forget what only Describe has shown, and a restore what came after the backup.
-pub(super) fn started(history: &mut History, survival: Survival) {
+/// `before` and `level` are those of its [`Survival`](super::survival::Survival), and `excuse` covers the rest.
+pub(super) fn started(history: &mut History, before: Moment, level: Option<Level>, excuse: Excuse) {
     if !history.access.is_used {
         return;
     }
     let (ended, now) = (history.tick(), history.tick());
     history.access.end_all(ended);
-    if !survival.is_lossy() {
+    if before == Moment::MAX {
         return;
     }
     for entry in Entry::ALL {
-        let (mut values, in_copy) =
-            (history.access.possible(entry, survival.before), history.access.possible_in_copy(entry));
-        if survival.level == Some(Level::Replicated) {
+        let (mut values, in_copy) = (history.access.possible(entry, before), history.access.possible_in_copy(entry));
+        if level == Some(Level::Replicated) {
             values.retain(|value| in_copy.contains(value));
         } else if !values.is_subset(&in_copy) {
-            history.excuses.waive(PROMISE, survival.excuse(), 1);
+            history.excuses.waive(PROMISE, excuse, 1);
         }
         for value in values {
             history.access.may_be(entry, value, now);

@@ -65,7 +65,7 @@ impl Dropped {
 pub(crate) fn started(history: &mut History, disk: &SimDisk, survival: Survival) -> Result<Vec<Dropped>, Broken> {
     let mut start = Start { history, disk, survival, dropped: Vec::new() };
     start.judge().map_err(|broken| Broken { promise: survival.promise.unwrap_or(broken.promise), ..broken })?;
-    access::started(start.history, survival);
+    access::started(start.history, survival.before, survival.level, survival.excuse());
     atomicity::judge(start.history, disk)?;
     transactions::are_whole(start.history, disk)?;
     start.history.process.is_ready = true;

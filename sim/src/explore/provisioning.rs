@@ -1,60 +1,27 @@
 //! Two administrators change and describe the ACLs and the credential of a user, who tries what it may do.
 
+use super::administrators::{Open, Request, TOPIC, USER};
 use super::state::{Flow, World, fail};
 use crate::check::access::{self, PROMISE};
 use crate::excuse::Excuse;
 use crate::feature::Hazard;
 use crate::history::History;
-use crate::history::access::Entry;
 use crate::history::call::Moment;
-use crate::history::register::{NONE, YES};
+use crate::history::register::{Entry, NONE};
 use crate::kafka::acls;
 use crate::kafka::codes::{KAFKA_STORAGE_ERROR, REQUEST_TIMED_OUT, RESOURCE_NOT_FOUND, TOPIC_AUTHORIZATION_FAILED};
 use crate::kafka::scram::{self, Failure};
 use crate::kafka::wire::{self, Parts};
 use crate::machine::{Condition, Machine};
-use crate::promise::{Broken, Check, broken};
+use crate::promise::{Check, broken};
 use plimsoll_core::engine::copies::Needed;
 use plimsoll_core::engine::effect::ConnectionId;
 use serde_json::{Value, json};
 
-const USER: &str = "app";
-/// The ACLs are for this topic, which always exists.
-const TOPIC: &str = "default";
 /// The values of [`Entry::Credential`].
 const PASSWORDS: [i64; 2] = [1, 2];
 /// After a wrong password the broker lets everybody wait, and the other clients expect to be signed in at once.
 const SIGN_IN_PAUSE_MS: u64 = 51;
-
-/// The clients. They lose their connections when all others do.
-#[derive(Default)]
-pub(super) struct Provisioning {
-    /// Each administrator has at most one request without a response.
-    open: [Option<Open>; 2],
-    /// The error in the last response to one of them.
-    last_error: Option<i64>,
-    /// The user's connection, with the password that has opened it.
-    session: Option<(ConnectionId, i64)>,
-    /// When the last process had started whose entries were checked.
-    checked_start: Moment,
-}
-
-#[derive(Clone, Copy)]
-struct Open {
-    connection: ConnectionId,
-    request: Request,
-    sent: Moment,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Request {
-    DescribeAcls,
-    DescribeCredentials,
-    Create(Entry),
-    Delete(Entry),
-    DeleteAllAcls,
-    SetPassword(i64),
-}
 
 const DESCRIBES: [Request; 2] = [Request::DescribeAcls, Request::DescribeCredentials];
 
@@ -357,60 +324,4 @@ pub(super) fn has_all_entries(history: &mut History, machine: &mut Machine) -> C
         }
     }
     Ok(())
-}
-
-impl Request {
-    fn encode(self) -> Vec<u8> {
-        match self {
-            Request::DescribeAcls => acls::describe(),
-            Request::DescribeCredentials => acls::describe_credentials(),
-            Request::Create(entry) => acls::create(&[acl_of(entry)]),
-            Request::Delete(Entry::Credential) => acls::delete_password(USER),
-            Request::Delete(entry) => acls::delete(&[acl_of(entry)]),
-            Request::DeleteAllAcls => acls::delete(&[acls::any()]),
-            // Describe shows only the iterations, so they tell the passwords apart.
-            Request::SetPassword(value) => acls::set_password(USER, &value.to_string(), acls::ITERATIONS_MIN + value),
-        }
-    }
-
-    fn writes(self) -> Vec<(Entry, i64)> {
-        match self {
-            Request::DescribeAcls | Request::DescribeCredentials => Vec::new(),
-            Request::Create(entry) => vec![(entry, YES)],
-            Request::Delete(entry) => vec![(entry, NONE)],
-            Request::DeleteAllAcls => Entry::ACLS.map(|entry| (entry, NONE)).into(),
-            Request::SetPassword(value) => vec![(Entry::Credential, value)],
-        }
-    }
-
-    /// The values that a response without an error describes.
-    fn values_in(self, response: &Value) -> Result<Vec<(Entry, i64)>, Broken> {
-        let (values, count) = match self {
-            Request::DescribeAcls => {
-                let listed = acls::described(response);
-                let value = |entry| if listed.contains(&acl_of(entry)) { YES } else { NONE };
-                (Entry::ACLS.map(|entry| (entry, value(entry))).to_vec(), listed.len())
-            }
-            Request::DescribeCredentials => {
-                let own = response.list("results").iter().filter(|result| result.text("user") == USER);
-                let listed = Vec::from_iter(own.flat_map(|result| result.list("credentials")));
-                let value = listed.first().map_or(NONE, |it| it.int("iterations") - acls::ITERATIONS_MIN);
-                (vec![(Entry::Credential, value)], listed.len())
-            }
-            _ => return Ok(Vec::new()),
-        };
-        if values.iter().filter(|(_, value)| *value != NONE).count() != count {
-            return broken(PROMISE, format!("{self:?} shows something that nobody has created: {response}"));
-        }
-        Ok(values)
-    }
-}
-
-fn acl_of(entry: Entry) -> Value {
-    match entry {
-        Entry::AllowLiteral => acls::acl(USER, acls::ALLOW, acls::DESCRIBE, acls::LITERAL, TOPIC),
-        Entry::AllowPrefixed => acls::acl(USER, acls::ALLOW, acls::READ, acls::PREFIXED, &TOPIC[..3]),
-        Entry::Deny => acls::acl(USER, acls::DENY, acls::ALL, acls::PREFIXED, &TOPIC[..1]),
-        Entry::Credential => unreachable!("a credential is no ACL"),
-    }
 }

@@ -1,9 +1,9 @@
 //! Everything that exists in a run.
 
+use super::administrators::Provisioning;
 use super::coverage::{Phase, Sequences};
 use super::havoc::Extent;
 use super::plan::{Plan, Preset};
-use super::provisioning::Provisioning;
 use crate::check::survival::{Dropped, Survival};
 use crate::clients::{self, client::Client};
 use crate::dice::Dice;

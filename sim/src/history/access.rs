@@ -1,26 +1,8 @@
 //! The ACLs and the credential of the one user that is not in the file. Each is a [cell](super::register).
 
 use super::call::Moment;
-use super::register::{Cell, Cells};
+use super::register::{Cell, Cells, Entry};
 use std::collections::BTreeSet;
-
-/// What an administrator creates and deletes.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
-pub(crate) enum Entry {
-    /// Allows Describe on one topic.
-    AllowLiteral,
-    /// Allows Read, and so Describe, on a prefix of its name.
-    AllowPrefixed,
-    /// Denies everything on another prefix.
-    Deny,
-    /// Its value is the number of the password.
-    Credential,
-}
-
-impl Entry {
-    pub(crate) const ACLS: [Entry; 3] = [Entry::AllowLiteral, Entry::AllowPrefixed, Entry::Deny];
-    pub(crate) const ALL: [Entry; 4] = [Entry::AllowLiteral, Entry::AllowPrefixed, Entry::Deny, Entry::Credential];
-}
 
 #[derive(Clone, Default)]
 pub(crate) struct Access {

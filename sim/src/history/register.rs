@@ -1,7 +1,6 @@
 //! Everything that clients can change, apart from messages, is a number in a *cell*. The history keeps all writes to
 //! it. A reader may see a write unless a later one had been answered before the reader began.
 
-use super::access::Entry;
 use super::call::{Group, Moment, Queue};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,6 +32,24 @@ pub(crate) enum Cell {
     AllDone(Queue),
     /// An ACL or a credential. It belongs to no log.
     Access(Entry),
+}
+
+/// What an administrator creates and deletes.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
+pub(crate) enum Entry {
+    /// Allows Describe on one topic.
+    AllowLiteral,
+    /// Allows Read, and so Describe, on a prefix of its name.
+    AllowPrefixed,
+    /// Denies everything on another prefix.
+    Deny,
+    /// Its value is the number of the password.
+    Credential,
+}
+
+impl Entry {
+    pub(crate) const ACLS: [Entry; 3] = [Entry::AllowLiteral, Entry::AllowPrefixed, Entry::Deny];
+    pub(crate) const ALL: [Entry; 4] = [Entry::AllowLiteral, Entry::AllowPrefixed, Entry::Deny, Entry::Credential];
 }
 
 impl Cell {

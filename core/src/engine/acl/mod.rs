@@ -4,15 +4,20 @@
 //! |---|---|
 //! | this one | what an ACL is, and which ones can be enforced |
 //! | `user.rs` | decides what one user may do |
-//! | `registry.rs` | all provisioned users, and the changes to them |
+//! | `registry.rs`, `change.rs` | all provisioned users, and the changes to them |
+//! | `replay.rs` | puts them together from their log |
 //!
 //! `format/access_record.rs` has the stored form, and `broker/provisioning.rs` stores and loads it.
 //! `protocol/kafka/requests/operations.rs` says which operations each request needs.
 
+mod change;
 mod registry;
+mod replay;
 mod user;
 
-pub(crate) use registry::{Change, ENTRIES_MAX, Provisioned, Registry, Standing};
+pub(crate) use change::Change;
+pub(crate) use registry::{ENTRIES_MAX, Provisioned, Registry, Standing};
+pub(crate) use replay::Replay;
 pub(crate) use user::{Need, Needs, ProvisionedUser};
 
 use crate::engine::access::is_user_name;

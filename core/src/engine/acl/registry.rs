@@ -1,10 +1,9 @@
-//! All provisioned users, and the changes to them.
+//! All provisioned users.
 
-use super::{Acl, Permission, ProvisionedUser};
+use super::{Change, ProvisionedUser};
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::{Memory, Use};
 use crate::engine::format::access_record::Record;
-use crate::engine::scram::{Algorithm, Credential};
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -15,31 +14,6 @@ const RECORD_BYTES_MAX: usize = 3 << 20;
 /// The memory for an entry and for a user, beside their texts (P13).
 const ENTRY_BYTES: usize = 256;
 const USER_BYTES: usize = 2048;
-
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Change {
-    AddAcl(Acl),
-    RemoveAcl(Acl),
-    SetCredential { user: Arc<str>, credential: Credential },
-    RemoveCredential { user: Arc<str>, algorithm: Algorithm },
-}
-
-impl Change {
-    pub(crate) fn user(&self) -> &Arc<str> {
-        match self {
-            Change::AddAcl(Acl { user, .. }) | Change::RemoveAcl(Acl { user, .. }) => user,
-            Change::SetCredential { user, .. } | Change::RemoveCredential { user, .. } => user,
-        }
-    }
-
-    pub(crate) fn is_removal(&self) -> bool {
-        matches!(self, Change::RemoveAcl(_) | Change::RemoveCredential { .. })
-    }
-
-    pub(crate) fn is_revocation(&self) -> bool {
-        self.is_removal() || matches!(self, Change::AddAcl(acl) if acl.rule.permission == Permission::Deny)
-    }
-}
 
 /// The users that have an ACL or a credential. A clone shares them.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

@@ -203,7 +203,7 @@ impl Broker {
             Home::Broker => match self.tasks.resume(task) {
                 Some(Ended::Start(result)) => self.started(*result),
                 Some(Ended::Pause(listing)) => drop(self.list(*listing)),
-                Some(Ended::Provisioned(loaded)) => self.provisioned_loaded(*loaded),
+                Some(Ended::Provisioned(loaded)) => self.provisioning().loaded(*loaded),
                 None => {}
             },
         }

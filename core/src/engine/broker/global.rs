@@ -69,13 +69,13 @@ impl Broker {
             BrokerCommand::ListOperations { resource, name } => {
                 Ok(Outcome::Done(Reply::Operations(provisioning::authorized_operations(cx, op, *resource, name))))
             }
-            BrokerCommand::ListProvisioned { is_durable } => self.list_provisioned(*is_durable),
+            BrokerCommand::ListProvisioned { is_durable } => self.provisioning().list(*is_durable),
             BrokerCommand::CheckProvision { user } => {
                 provisioning::check_usable(cx)?;
                 user.iter().try_for_each(|user| provisioning::check_user(cx, user))?;
                 Ok(Outcome::Done(Reply::Done))
             }
-            BrokerCommand::Provision { changes } => self.provision(op, changes),
+            BrokerCommand::Provision { changes } => self.provisioning().provision(op, changes),
             BrokerCommand::SwitchOver => self.paired().switch_over(),
             BrokerCommand::CompleteDeadLetters { topic } => {
                 Ok(catalogue.complete_dead_letters(cx, partitions, op, topic.as_deref()))

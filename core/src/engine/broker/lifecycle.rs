@@ -190,7 +190,7 @@ impl Broker {
         let copies = replication.as_ref().map(Replication::copies);
         maintenance.started(cx, partitions, copies, (started.ballast, started.reserve_bytes));
         maintenance.watch_omitted_copies(cx, started.omitted_copies);
-        self.provisioned_loaded(provisioned);
+        self.provisioning().loaded(provisioned);
         self.paired().prepare_heartbeat();
         if let Some(replication) = &mut self.replication {
             let reserve_bytes = self.maintenance.reserve_bytes(&self.cx);

@@ -50,6 +50,7 @@ use dead_letters::DeadLetters;
 use lifecycle::{Lifecycle, Recovery, Wanted};
 use listing::Listing;
 use paired::Paired;
+use provisioning::Provisioning;
 use waits::Waits;
 
 /// The broker.
@@ -303,6 +304,11 @@ impl Broker {
     fn paired(&mut self) -> Paired<'_> {
         let Broker { cx, pair, replication, sessions, partitions, coordinator, .. } = self;
         Paired { cx, pair, replication, sessions, partitions, coordinator }
+    }
+
+    fn provisioning(&mut self) -> Provisioning<'_> {
+        let Broker { cx, partitions, catalogue, maintenance, coordinator, sessions, pair, tasks, .. } = self;
+        Provisioning { cx, partitions, catalogue, maintenance, coordinator, sessions, pair, tasks }
     }
 
     /// Whether a client or a task waits for its turn.

@@ -11,17 +11,20 @@
 //! A change holds from step 3 on, so that a revocation does not wait for the disk. A request that changes nothing still
 //! appends a digest: it may repeat one that has not reached its level.
 
+use super::catalogue::Catalogue;
 use super::kafka::not_published;
-use super::{Broker, Ended, paired};
+use super::{Ended, paired};
 use crate::engine::access::Right;
-use crate::engine::acl::{AclOperation, Change, ENTRIES_MAX, Registry, Resource, Standing};
+use crate::engine::acl::{AclOperation, Change, ENTRIES_MAX, Registry, Replay, Resource, Standing};
 use crate::engine::budget::meter;
 use crate::engine::budget::reserve::Addition;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
+use crate::engine::context::tasks::Tasks;
+use crate::engine::coordinator::Coordinator;
 use crate::engine::effect::FieldValue;
 use crate::engine::error::{Code, KafkaError, RequestError};
-use crate::engine::format::access_record::{Record, Replay};
+use crate::engine::format::access_record::Record;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::layout::KAFKA_ACCESS;
 use crate::engine::format::message::Batch;
@@ -29,11 +32,13 @@ use crate::engine::format::{group_commit, names};
 use crate::engine::io::Io;
 use crate::engine::log::read::{self, Wanted};
 use crate::engine::log::{LogHandle, defaults};
+use crate::engine::maintenance::Maintenance;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Principal};
-use crate::engine::partition::Publisher;
+use crate::engine::pair::Pair;
+use crate::engine::partition::{Partitions, Publisher};
 use crate::engine::protocol::{Content, Item, Level, Publish, Reply};
 use crate::engine::recovery::start::Started;
-use crate::engine::session::audit_provisioning;
+use crate::engine::session::{Sessions, audit_provisioning};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
@@ -85,9 +90,21 @@ async fn load(io: &Io, log: &LogHandle) -> Loaded {
     replay.finish().ok_or(Standing::Incomplete)
 }
 
-impl Broker {
+/// The owners that a change of the provisioned users concerns.
+pub(super) struct Provisioning<'a> {
+    pub(super) cx: &'a mut Context,
+    pub(super) partitions: &'a mut Partitions,
+    pub(super) catalogue: &'a mut Catalogue,
+    pub(super) maintenance: &'a mut Maintenance,
+    pub(super) coordinator: &'a mut Coordinator,
+    pub(super) sessions: &'a mut Sessions,
+    pub(super) pair: &'a mut Option<Pair>,
+    pub(super) tasks: &'a mut Tasks<Ended>,
+}
+
+impl Provisioning<'_> {
     /// Goes by what was read. If that has failed, reads again soon.
-    pub(super) fn provisioned_loaded(&mut self, loaded: Loaded) {
+    pub(super) fn loaded(&mut self, loaded: Loaded) {
         let standing = loaded.as_ref().err().copied();
         if standing != Some(self.cx.provisioned.standing()) {
             if let Some(standing) = standing {
@@ -98,31 +115,31 @@ impl Broker {
             if self.cx.config.users.is_none() && loaded.as_ref().is_ok_and(|registry| registry.entries() > 0) {
                 self.cx.report("WARN", [("message", FieldValue::Text(UNUSED.into()))]);
             }
-            self.set_provisioned(loaded);
+            self.set(loaded);
         }
         if standing == Some(Standing::Unreadable)
             && let Some(partition) = self.partitions.named(KAFKA_ACCESS).filter(|_| self.cx.is_serving())
         {
             let log = partition.log().clone();
-            self.tasks.spawn(&mut self.cx, log.in_use(), |io| async move {
+            self.tasks.spawn(self.cx, log.in_use(), |io| async move {
                 io.sleep(RETRY_NS).await;
                 Ended::Provisioned(Box::new(load(&io, &log).await))
             });
         }
     }
 
-    fn set_provisioned(&mut self, loaded: Loaded) {
+    fn set(&mut self, loaded: Loaded) {
         self.cx.provisioned.set(loaded);
-        self.sessions.update_provisioned(&mut self.cx);
+        self.sessions.update_provisioned(self.cx);
         self.coordinator.rights_changed();
-        if let Some(primary) = paired::primary(&mut self.pair) {
+        if let Some(primary) = paired::primary(self.pair) {
             primary.topics_changed();
         }
     }
 
     /// `is_durable`: answers when all that it tells is durable.
-    pub(super) fn list_provisioned(&mut self, is_durable: bool) -> HandlerResult {
-        check_usable(&self.cx)?;
+    pub(super) fn list(&self, is_durable: bool) -> HandlerResult {
+        check_usable(self.cx)?;
         if is_durable
             && let Some(partition) = self.partitions.named(KAFKA_ACCESS)
             && partition.log().durable() < partition.log().next()
@@ -135,7 +152,7 @@ impl Broker {
     }
 
     pub(super) fn provision(&mut self, op: &Operation, changes: &[Change]) -> HandlerResult {
-        let Broker { cx, partitions, catalogue, maintenance, .. } = self;
+        let Provisioning { cx, partitions, catalogue, maintenance, .. } = self;
         for change in changes.iter().filter(|change| !change.is_removal()) {
             check_user(cx, change.user())?;
         }
@@ -166,7 +183,7 @@ impl Broker {
                 effective.push(change);
             }
         }
-        Record::digest(&registry).push_to(&mut batch);
+        Record::digest(registry.digest()).push_to(&mut batch);
         check_room(cx, &registry)?;
 
         let level = if cx.has_copies { Level::Replicated } else { Level::Durable };
@@ -177,7 +194,7 @@ impl Broker {
             for change in effective {
                 audit_provisioning(cx, &op.caller, change);
             }
-            self.set_provisioned(Ok(registry));
+            self.set(Ok(registry));
         }
         Ok(outcome)
     }

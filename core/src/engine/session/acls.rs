@@ -5,21 +5,7 @@ use super::connection::Session;
 use crate::engine::acl::{ProvisionedUser, Standing};
 use crate::engine::context::Context;
 use crate::engine::operation::Principal;
-use crate::engine::scram::Credential;
-use alloc::string::String;
 use alloc::sync::Arc;
-use alloc::vec::Vec;
-
-/// What a client has shown that can make it a provisioned user.
-#[derive(Default)]
-pub(super) struct Proofs {
-    /// The names in its certificate that are no users of the file.
-    pub(super) certified: Vec<String>,
-    /// With this it has signed in.
-    pub(super) credential: Option<Credential>,
-    /// It got its challenge of SCRAM before the provisioned users were known, so the salt may have been a decoy.
-    pub(super) has_early_challenge: bool,
-}
 
 /// A user of the file takes the place of a provisioned one with the same name.
 pub(super) fn provisioned<'a>(cx: &'a Context, name: &str) -> Option<&'a Arc<ProvisionedUser>> {

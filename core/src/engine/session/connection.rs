@@ -1,6 +1,5 @@
 //! The session of one connection: its input, its codec, its replies, and its flow control (P13, P14).
 
-use super::acls::Proofs;
 use super::replies::Replies;
 use super::scripts::{self, Scripts};
 use crate::engine::access::Identity;
@@ -18,9 +17,11 @@ use crate::engine::protocol::{
     Codec, FanOut, Form, Input, Limits, Next, Request, Script, Step, SuspectedProducer, Ticket, Traits, codec_for,
     is_for_standby,
 };
+use crate::engine::scram::Credential;
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
 use alloc::format;
+use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use core::mem;
@@ -86,6 +87,17 @@ pub(super) struct Session {
     timer: Option<Instant>,
     /// What it takes of the memory (P13).
     memory: Part,
+}
+
+/// What a client has shown that can make it a provisioned user.
+#[derive(Default)]
+pub(super) struct Proofs {
+    /// The names in its certificate that are no users of the file.
+    pub(super) certified: Vec<String>,
+    /// With this it has signed in.
+    pub(super) credential: Option<Credential>,
+    /// It got its challenge of SCRAM before the provisioned users were known, so the salt may have been a decoy.
+    pub(super) has_early_challenge: bool,
 }
 
 impl Session {
