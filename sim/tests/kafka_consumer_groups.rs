@@ -292,11 +292,11 @@ fn a_pattern_follows_topics_that_come_grow_and_go() {
 }
 
 #[test]
-fn a_pattern_leaves_out_the_log_of_commits_under_both_names() {
+fn a_pattern_matches_the_log_of_commits_only_by_kafkas_name() {
     let (mut k, a) = with_owner(Member::new("a").with("names", json!([])).with("pattern", "t"));
-    let mut a = a.with("pattern", "__.*");
+    let mut a = a.with("pattern", "__k.*");
     assert_eq!(a.beat(&mut k), Ok(0));
-    assert_eq!(a.with("names", json!(["__consumer_offsets"])).beat(&mut k), Ok(1));
+    assert_eq!(a.with("pattern", "__.*").beat(&mut k), Ok(1));
 }
 
 #[test]

@@ -133,10 +133,7 @@ async fn topics_of(exchange: &mut Exchange, subscription: &Subscription) -> Outc
     exchange.kept_bytes += pattern.memory() + all.iter().map(|(name, _)| TOPIC_BYTES + name.len()).sum::<usize>();
     exchange.next_entry().await;
     for (name, view) in all {
-        let Some(view) = view.ok().filter(|view| view.may_consume && !view.is_alias) else { continue };
-        if *name == *layout::KAFKA_COMMITS {
-            continue;
-        }
+        let Some(view) = view.ok().filter(|view| view.may_consume && *name != *layout::KAFKA_COMMITS) else { continue };
         exchange.client.pause(pattern.work_for(&name)).await;
         if pattern.matches(&names::unescape(&name)) {
             topics.insert(view.id, SubscribedTopic { name, partitions: view.partitions });
