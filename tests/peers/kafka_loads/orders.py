@@ -1,54 +1,100 @@
-"""kcat produces JSON orders to one partition, in batches of up to 1 MB. kcat or a work queue consumes them."""
+"""batches.go produces JSON orders to one partition, in batches of up to 1 MB. It or a work queue consumes them."""
 
 from __future__ import annotations
 
 import argparse
 import functools
+import json
 import os
 import random
-import re
 import socket
+import statistics
 import sys
 import time
+from pathlib import Path
+from typing import NamedTuple
 
-from common import install
+import packages
 from kafka_loads import Rows
 from kafka_loads.partitions import client_command
 from kafka_servers import MIB, Server
 
 ORDERS_FILE = "orders.jsonl"
 QUEUE_SECONDS = 2
+# A broker is warm when the median of its last runs is above this share of that of the runs before.
+STEADY = 0.95
+WARM_UP_WINDOW, WARM_UP_RUNS_MAX, WARM_UP_READINGS = 3, 30, 5
+
+
+class Measured(NamedTuple):
+    """What batches.go prints."""
+
+    seconds: float
+    p99_ms: float
+    bytes: int
+    broker_cpu_seconds: float
+    generator_cpu_seconds: float
 
 
 def throughput(server: Server, arguments: argparse.Namespace) -> Rows:
     prepare(server, arguments.records)
-    # The first run lets the JVM compile Kafka's code for each codec.
-    for run in range(arguments.repeats + 1):
-        for codec in arguments.codecs:
+    for codec in arguments.codecs:
+        if not arguments.quick:
+            warm_up(server, codec, arguments.records)
+        for run in range(arguments.repeats):
             for row, figure in produce_and_consume(server, f"{codec}-{run}", codec, arguments.records):
-                if run > 0:
-                    yield f"{codec}, {row}", figure
+                yield f"{codec}, {row}", figure
     yield "resident MiB at most", server.peak_resident_mib()
+
+
+def warm_up(server: Server, codec: str, records: int) -> None:
+    """Runs the load until the broker's CPU time no longer falls. Before that, the JVM is compiling Kafka's code."""
+    producing: list[float] = []
+    consuming: list[float] = []
+
+    def is_steady(times: list[float]) -> bool:
+        recent, earlier = times[-WARM_UP_WINDOW:], times[-2 * WARM_UP_WINDOW:-WARM_UP_WINDOW]
+        return len(earlier) == WARM_UP_WINDOW and statistics.median(recent) > STEADY * statistics.median(earlier)
+
+    while not (is_steady(producing) and is_steady(consuming)):
+        if len(producing) == WARM_UP_RUNS_MAX:
+            sys.exit(f"the broker's CPU time still falls after {WARM_UP_RUNS_MAX} runs: {producing}, {consuming}")
+        topic = f"warm-{codec}-{len(producing)}"
+        server.run_client(client_command("create", server, [topic], 1))
+        producing.append(produce(server, topic, codec).broker_cpu_seconds)
+        # The JVM compiles what was called thousands of times, and a run has only some hundred fetches.
+        consuming.append(sum(consume(server, topic, records).broker_cpu_seconds for _ in range(WARM_UP_READINGS)))
+    print(f"{codec}: steady after {len(producing)} runs", file=sys.stderr)
+    os.sync()
 
 
 def produce_and_consume(server: Server, topic: str, codec: str, records: int) -> Rows:
     server.run_client(client_command("create", server, [topic], 1))
     disk_before, written_before = server.disk_bytes(), server.written_bytes()
-    cpu_before, begin = server.cpu_seconds(), time.monotonic()
-    produce(server, topic, codec)
-    yield "produce: messages/s", records / (time.monotonic() - begin)
-    yield "produce: broker's CPU ms", (server.cpu_seconds() - cpu_before) * 1000
+    produced = produce(server, topic, codec)
+    yield from rows_of("produce", produced, records)
     # Otherwise the kernel would write Kafka's pages during a later measurement.
     os.sync()
     stored = server.disk_bytes() - disk_before
     yield "MiB on disk", stored / MIB
     yield "bytes written for each byte on disk", (server.written_bytes() - written_before) / stored
 
-    cpu_before, begin = server.cpu_seconds(), time.monotonic()
-    fetched = consume(server, topic, records)
-    yield "consume: messages/s", records / (time.monotonic() - begin)
-    yield "consume: broker's CPU ms", (server.cpu_seconds() - cpu_before) * 1000
-    yield "MiB in fetches", fetched / MIB
+    bare = generate(server, "force", ORDERS_FILE, codec)
+    yield "produce: rate ÷ the bare loop's", bare.seconds / produced.seconds
+    yield "bare loop: messages/s", records / bare.seconds
+    yield "bare loop: CPU ms", bare.generator_cpu_seconds * 1000
+    os.sync()
+
+    consumed = consume(server, topic, records)
+    yield from rows_of("consume", consumed, records)
+    yield "MiB in fetches", consumed.bytes / MIB
+
+
+def rows_of(action: str, measured: Measured, records: int) -> Rows:
+    yield f"{action}: messages/s", records / measured.seconds
+    yield f"{action}: broker's CPU ms", measured.broker_cpu_seconds * 1000
+    yield f"{action}: generator's CPU ms", measured.generator_cpu_seconds * 1000
+    yield f"{action}: p99 of a request, ms", measured.p99_ms
 
 
 def queue(server: Server, arguments: argparse.Namespace) -> Rows:
@@ -86,30 +132,21 @@ def work(server: Server, topic_and_queue: str, orders: list[bytes]) -> int:
     return len(orders)
 
 
-def produce(server: Server, topic: str, codec: str) -> None:
-    settings = ["-X", "enable.idempotence=true", "-X", "acks=all", "-X", f"compression.codec={codec}"]
-    server.run_client(["kcat", "-P", "-b", server.address, "-t", topic, *settings, "-l", ORDERS_FILE])
+def produce(server: Server, topic: str, codec: str) -> Measured:
+    return generate(server, "produce", server.address, topic, server.process.pid, ORDERS_FILE, codec)
 
 
-def consume(server: Server, topic: str, records: int) -> int:
-    """Returns the bytes of all fetch responses."""
-    # Whenever its queue is full, librdkafka pauses for a second.
-    settings = ["-X", "queued.min.messages=10000000", "-X", "queued.max.messages.kbytes=2097151"]
-    # Before it ends, kcat waits for its last fetch.
-    settings += ["-X", "fetch.wait.max.ms=10"]
-    command = ["kcat", "-C", "-b", server.address, "-t", topic, "-o", "0", "-e", "-f", ".", "-d", "protocol"]
-    ended = server.run_client(command + settings)
-    if len(ended.stdout) != records:
-        sys.exit(f"{len(ended.stdout)} of {records} records were consumed from {topic}")
-    sizes = re.findall(r"Received FetchResponse \(v\d+, (\d+) bytes", ended.stderr)
-    if not sizes:
-        sys.exit("this kcat does not log the sizes of its responses; use one with librdkafka 2")
-    return sum(map(int, sizes))
+def consume(server: Server, topic: str, records: int) -> Measured:
+    return generate(server, "fetch", server.address, topic, server.process.pid, records)
+
+
+def generate(server: Server, *arguments: object) -> Measured:
+    program = packages.franz("batches", Path(__file__).resolve().parent)
+    return Measured(**json.loads(server.run_client([str(program), *map(str, arguments)]).stdout))
 
 
 def prepare(server: Server, records: int) -> bytes:
-    """Installs kcat, and writes and returns its input."""
-    install("kcat", ["kcat"])
+    """Writes and returns the generator's input."""
     orders = json_orders(records)
     (server.directory / ORDERS_FILE).write_bytes(orders)
     os.sync()

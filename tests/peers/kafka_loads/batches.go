@@ -1,0 +1,296 @@
+// Sends or fetches batches on one connection, and costs next to nothing meanwhile: all requests are built before the
+// clock starts, and of a response only the headers of its batches are read.
+//
+//	batches produce ADDRESS TOPIC PID FILE CODEC   sends each line of the file as a record, with acks=all
+//	batches fetch ADDRESS TOPIC PID RECORDS        reads so many records from the start
+//	batches force FILE CODEC                       writes the same batches to a file, and forces each
+//
+// PID is the broker's process. The result is a JSON object.
+package main
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"hash/crc32"
+	"io"
+	"log"
+	"net"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"syscall"
+	"time"
+	"unsafe"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	// The most bytes of records in a batch before compression, and in a fetch. These are librdkafka's defaults.
+	batchBytes, fetchBytes = 1_000_000 - 1000, 1 << 20
+	// The most that an idempotent producer may have.
+	inFlight = 5
+	// The places of a batch's fields.
+	lengthAt, crcAt, attributesAt, lastOffsetDeltaAt, headerBytes = 8, 17, 21, 23, 61
+)
+
+var codecs = map[string]kgo.CompressionCodec{
+	"gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(), "lz4": kgo.Lz4Compression(),
+	"zstd": kgo.ZstdCompression(),
+}
+
+type result struct {
+	Seconds             float64 `json:"seconds"`
+	P99Ms               float64 `json:"p99_ms"`
+	Bytes               int     `json:"bytes"`
+	BrokerCPUSeconds    float64 `json:"broker_cpu_seconds"`
+	GeneratorCPUSeconds float64 `json:"generator_cpu_seconds"`
+}
+
+func main() {
+	var measured result
+	switch arguments := os.Args[2:]; os.Args[1] {
+	case "produce":
+		measured = produce(dial(arguments[0]), arguments[1], number(arguments[2]), arguments[3], arguments[4])
+	case "fetch":
+		measured = fetch(dial(arguments[0]), arguments[1], number(arguments[2]), number(arguments[3]))
+	case "force":
+		measured = force(arguments[0], arguments[1])
+	default:
+		log.Fatalf("%s is no action", os.Args[1])
+	}
+	check(json.NewEncoder(os.Stdout).Encode(measured))
+}
+
+func produce(broker *connection, topic string, pid int, file, codec string) result {
+	producer := broker.newProducer()
+	var requests [][]byte
+	for _, batch := range buildBatches(file, codec, producer.ProducerID, producer.ProducerEpoch) {
+		partitions := []kmsg.ProduceRequestTopicPartition{{Records: batch}}
+		topics := []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: partitions}}
+		requests = append(requests, encode(&kmsg.ProduceRequest{Version: 7, Acks: -1, TimeoutMillis: 60_000, Topics: topics}))
+	}
+	// Responses are small, so the broker never waits for them to be read. But they are read at once, for their times.
+	room, sentAt := make(chan struct{}, inFlight), make(chan time.Time, inFlight)
+	clock := startClock(pid)
+	go func() {
+		for _, request := range requests {
+			room <- struct{}{}
+			sentAt <- time.Now()
+			broker.send(request)
+		}
+	}()
+	for _, request := range requests {
+		response := kmsg.ProduceResponse{Version: 7}
+		broker.receive(&response)
+		check(kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
+		clock.note(<-sentAt, len(request))
+		<-room
+	}
+	return clock.stop()
+}
+
+func fetch(broker *connection, topic string, pid, records int) result {
+	partitions := []kmsg.FetchRequestTopicPartition{{CurrentLeaderEpoch: -1, PartitionMaxBytes: fetchBytes}}
+	topics := []kmsg.FetchRequestTopic{{Topic: topic, Partitions: partitions}}
+	request := kmsg.FetchRequest{Version: 11, ReplicaID: -1, MaxBytes: 50 << 20, SessionEpoch: -1, Topics: topics}
+	clock := startClock(pid)
+	for next := &partitions[0].FetchOffset; *next < int64(records); {
+		begin, response := time.Now(), kmsg.FetchResponse{Version: request.Version}
+		broker.send(encode(&request))
+		broker.receive(&response)
+		partition := response.Topics[0].Partitions[0]
+		check(kerr.ErrorForCode(partition.ErrorCode))
+		end := endOf(partition.RecordBatches, *next)
+		if end == *next {
+			log.Fatalf("the topic %s ends at %d, not at %d", topic, end, records)
+		}
+		*next = end
+		clock.note(begin, len(partition.RecordBatches))
+	}
+	return clock.stop()
+}
+
+// endOf returns the offset after the last whole batch, and checks that no offset is missing since `from`.
+func endOf(batches []byte, from int64) int64 {
+	for len(batches) >= headerBytes {
+		size := lengthAt + 4 + int(binary.BigEndian.Uint32(batches[lengthAt:]))
+		if size > len(batches) {
+			break
+		}
+		first := int64(binary.BigEndian.Uint64(batches))
+		if first > from {
+			log.Fatalf("the offsets from %d to %d are missing", from, first)
+		}
+		from = first + int64(binary.BigEndian.Uint32(batches[lastOffsetDeltaAt:])) + 1
+		batches = batches[size:]
+	}
+	return from
+}
+
+// force is the bare loop. Its file has its space before the clock starts.
+func force(input, codec string) result {
+	batches, size := buildBatches(input, codec, 0, 0), 0
+	for _, batch := range batches {
+		size += len(batch)
+	}
+	file, err := os.CreateTemp(".", "bare-loop-")
+	check(err)
+	defer os.Remove(file.Name())
+	check(syscall.Fallocate(int(file.Fd()), 0, 0, int64(size)))
+	check(file.Sync())
+	clock := startClock(os.Getpid())
+	for _, batch := range batches {
+		begin := time.Now()
+		_, err := file.Write(batch)
+		check(err)
+		check(syscall.Fdatasync(int(file.Fd())))
+		clock.note(begin, len(batch))
+	}
+	return clock.stop()
+}
+
+func buildBatches(file, codec string, producer int64, epoch int16) [][]byte {
+	text, err := os.ReadFile(file)
+	check(err)
+	now := time.Now().UnixMilli()
+	batch := kmsg.RecordBatch{
+		PartitionLeaderEpoch: -1, Magic: 2, FirstTimestamp: now, MaxTimestamp: now, ProducerID: producer, ProducerEpoch: epoch,
+	}
+	var batches [][]byte
+	for line := range bytes.Lines(text) {
+		if len(batch.Records)+len(line) > batchBytes {
+			batches = append(batches, seal(batch, codec))
+			batch.FirstSequence += batch.NumRecords
+			batch.Records, batch.NumRecords = batch.Records[:0], 0
+		}
+		record := kmsg.Record{OffsetDelta: batch.NumRecords, Value: bytes.TrimSuffix(line, []byte("\n"))}
+		// A length of 0 takes one byte.
+		record.Length = int32(len(record.AppendTo(nil)) - 1)
+		batch.Records = record.AppendTo(batch.Records)
+		batch.NumRecords++
+	}
+	return append(batches, seal(batch, codec))
+}
+
+// seal compresses a batch, and returns its bytes.
+func seal(batch kmsg.RecordBatch, codec string) []byte {
+	if codec != "none" {
+		compressor, err := kgo.DefaultCompressor(codecs[codec])
+		check(err)
+		compressed, used := compressor.Compress(new(bytes.Buffer), batch.Records)
+		batch.Records, batch.Attributes = compressed, int16(used)
+	}
+	batch.LastOffsetDelta = batch.NumRecords - 1
+	batch.Length = int32(headerBytes - lengthAt - 4 + len(batch.Records))
+	sealed := batch.AppendTo(nil)
+	binary.BigEndian.PutUint32(sealed[crcAt:], crc32.Checksum(sealed[attributesAt:], crc32.MakeTable(crc32.Castagnoli)))
+	return sealed
+}
+
+type connection struct {
+	socket net.Conn
+	// Has the last response.
+	buffer []byte
+}
+
+func dial(address string) *connection {
+	socket, err := net.Dial("tcp", address)
+	check(err)
+	check(socket.SetDeadline(time.Now().Add(10 * time.Minute)))
+	return &connection{socket: socket, buffer: make([]byte, 4*fetchBytes)}
+}
+
+// A Kafka that has just started has no ids yet.
+func (broker *connection) newProducer() kmsg.InitProducerIDResponse {
+	for {
+		response := kmsg.InitProducerIDResponse{Version: 1}
+		broker.send(encode(&kmsg.InitProducerIDRequest{Version: 1}))
+		broker.receive(&response)
+		if err := kerr.ErrorForCode(response.ErrorCode); !kerr.IsRetriable(err) {
+			check(err)
+			return response
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+}
+
+func encode(request kmsg.Request) []byte {
+	return kmsg.NewRequestFormatter(kmsg.FormatterClientID("batches")).AppendRequest(nil, request, 0)
+}
+
+func (broker *connection) send(request []byte) {
+	_, err := broker.socket.Write(request)
+	check(err)
+}
+
+// receive knows only the versions without tagged fields. The response refers to the buffer.
+func (broker *connection) receive(response kmsg.Response) {
+	_, err := io.ReadFull(broker.socket, broker.buffer[:4])
+	check(err)
+	body := broker.buffer[:binary.BigEndian.Uint32(broker.buffer)]
+	_, err = io.ReadFull(broker.socket, body)
+	check(err)
+	// The correlation id comes first.
+	check(response.ReadFrom(body[4:]))
+}
+
+type clock struct {
+	pid               int
+	begin             time.Time
+	brokerCPU, ownCPU float64
+	times             []time.Duration
+	bytes             int
+}
+
+func startClock(pid int) *clock {
+	runtime.GC()
+	debug.SetGCPercent(-1)
+	return &clock{pid: pid, brokerCPU: cpuSeconds(pid), ownCPU: cpuSeconds(os.Getpid()), begin: time.Now()}
+}
+
+// note counts a request that has ended.
+func (clock *clock) note(begin time.Time, bytes int) {
+	clock.times = append(clock.times, time.Since(begin))
+	clock.bytes += bytes
+}
+
+func (clock *clock) stop() result {
+	measured := result{
+		Seconds:             time.Since(clock.begin).Seconds(),
+		Bytes:               clock.bytes,
+		BrokerCPUSeconds:    cpuSeconds(clock.pid) - clock.brokerCPU,
+		GeneratorCPUSeconds: cpuSeconds(os.Getpid()) - clock.ownCPU,
+	}
+	slices.Sort(clock.times)
+	measured.P99Ms = clock.times[len(clock.times)*99/100].Seconds() * 1000
+	return measured
+}
+
+// cpuSeconds returns the user and system time of all threads of a process.
+func cpuSeconds(pid int) float64 {
+	// What clock_getcpuclockid(3) returns on Linux.
+	id := ^pid<<3 | 2
+	var spec syscall.Timespec
+	if _, _, errno := syscall.Syscall(syscall.SYS_CLOCK_GETTIME, uintptr(id), uintptr(unsafe.Pointer(&spec)), 0); errno != 0 {
+		log.Fatalf("the process %d has no clock: %v", pid, errno)
+	}
+	return time.Duration(spec.Nano()).Seconds()
+}
+
+func number(text string) int {
+	value, err := strconv.Atoi(text)
+	check(err)
+	return value
+}
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
