@@ -2,6 +2,7 @@
 
 import argparse
 import contextlib
+import ctypes
 import json
 import multiprocessing
 import os
@@ -16,6 +17,8 @@ import time
 from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[2]
+# The process ids of the servers that `serving` has started, by their ports.
+SERVER_PIDS: dict[int, int] = {}
 
 
 def compare(peer, doc, package, programs, cases, name, measure, bench_arguments):
@@ -72,10 +75,19 @@ def serving(command, parent):
         try:
             if not await_port(port, server):
                 sys.exit(f"{server.args[0]} did not start")
+            SERVER_PIDS[port] = server.pid
             yield port
         finally:
             server.terminate()
             server.wait()
+
+
+def cpu_seconds(pid: int) -> float | None:
+    """User and system time of all threads, or None if the process has ended. /proc counts only in steps of 10 ms."""
+    clock = ctypes.c_int()
+    if ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)) != 0:
+        return None
+    return time.clock_gettime(clock.value)
 
 
 def redis_server(policy):

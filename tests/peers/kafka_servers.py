@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import ctypes
 import os
 import re
 import subprocess
@@ -15,7 +14,7 @@ from pathlib import Path
 
 import packages
 from broker import first_line
-from common import await_port, free_port
+from common import await_port, cpu_seconds, free_port
 
 MIB = 1 << 20
 CLIENT_SECONDS = 600
@@ -64,11 +63,10 @@ class Server:
         return (self.directory / "log").read_text()[-3000:]
 
     def cpu_seconds(self) -> float:
-        """User and system time of all threads. /proc counts in steps of 10 ms, which is too coarse for a fetch."""
-        clock = ctypes.c_int()
-        if ctypes.CDLL(None).clock_getcpuclockid(self.process.pid, ctypes.byref(clock)) != 0:
+        seconds = cpu_seconds(self.process.pid)
+        if seconds is None:
             sys.exit(f"the server has ended:\n{self.log_tail()}")
-        return time.clock_gettime(clock.value)
+        return seconds
 
     def disk_bytes(self) -> int:
         """Allocated blocks: space that is reserved ahead counts, and the holes in Kafka's indexes don't."""

@@ -16,7 +16,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 import broker
-from common import build_plimsoll, disturbance
+from common import SERVER_PIDS, build_plimsoll, cpu_seconds, disturbance
 
 # Above this share of a processor the generator is what is measured.
 BUSY = 0.9
@@ -44,6 +44,11 @@ class Figures:
     # The share of a processor that the generator has used.
     busy: float
     forces: int = 0
+    # What the server has used.
+    cpu_seconds: float = 0
+
+    def cpu_us_per_message(self) -> float:
+        return self.cpu_seconds * 1e6 / self.messages
 
 
 # Prepares a server for a row, by its port and by whether it is Plimsoll. Returns what measures it.
@@ -107,7 +112,12 @@ def compare(peer: str, start: Start, prepare: Prepare, arguments: argparse.Names
             os.sync()
             before = broker.forces(port) if is_ours else 0
             with disturbance(arguments.dir) if arguments.disturb else contextlib.nullcontext():
+                cpu_before = cpu_seconds(SERVER_PIDS[port])
                 figures = measure()
+                cpu_after = cpu_seconds(SERVER_PIDS[port])
+            if cpu_before is None or cpu_after is None:
+                sys.exit(f"{side} has ended in the row {row.name}")
+            figures = replace(figures, cpu_seconds=cpu_after - cpu_before)
             return replace(figures, forces=broker.forces(port) - before) if is_ours else figures
 
     sides = [peer, *builds]
@@ -135,6 +145,7 @@ def compare(peer: str, start: Start, prepare: Prepare, arguments: argparse.Names
 def summary(own: list[Figures], peer: list[Figures]) -> dict[str, Any]:
     """Medians. A ratio is taken within a round, because the speed of a machine changes from minute to minute."""
     ratios = [ours.per_second / theirs.per_second for ours, theirs in zip(own, peer)]
+    cpu_ratios = [ours.cpu_us_per_message() / theirs.cpu_us_per_message() for ours, theirs in zip(own, peer)]
     forces = sum(figures.forces for figures in own)
     return {
         "per_second": statistics.median(figures.per_second for figures in own),
@@ -142,6 +153,10 @@ def summary(own: list[Figures], peer: list[Figures]) -> dict[str, Any]:
         "generator_busy": statistics.median(figures.busy for figures in own),
         "ratio": statistics.median(ratios),
         "ratios": [round(ratio, 3) for ratio in ratios],
+        "range": f"{min(ratios):.2f}-{max(ratios):.2f}",
+        "cpu_us_per_message": statistics.median(figures.cpu_us_per_message() for figures in own),
+        "cpu_ratio": statistics.median(cpu_ratios),
+        "cpu_range": f"{min(cpu_ratios):.2f}-{max(cpu_ratios):.2f}",
         # No force at all means that they are of a kind which is not counted.
         "forces_per_message": forces / sum(figures.messages for figures in own) if forces else None,
     }
@@ -158,7 +173,13 @@ def print_tables(peer: str, builds: list[str], rows: list[dict[str, Any]]) -> No
 
     speed = [(peer, peer, "per_second", ".0f")]
     for side in builds:
-        speed += [(side, side, "per_second", ".0f"), ("ratio", side, "ratio", ".2f"), ("forces/msg", side, "forces_per_message", ".4f")]
-    table(f"Messages a second, and the ratio to {peer}. Medians.", speed)
+        speed += [(side, side, "per_second", ".0f"), ("ratio", side, "ratio", ".2f"), ("range", side, "range", "")]
+        speed += [("forces/msg", side, "forces_per_message", ".4f")]
+    table(f"Messages a second, and the ratio to {peer}. Medians, and the range over the rounds.", speed)
+    cpu = [(peer, peer, "cpu_us_per_message", ".1f")]
+    for side in builds:
+        cpu += [(side, side, "cpu_us_per_message", ".1f"), ("ratio", side, "cpu_ratio", ".2f")]
+        cpu += [("range", side, "cpu_range", "")]
+    table("\nThe server's CPU time for each message, in µs.", cpu)
     beside = [column for side in (peer, *builds) for column in ((side, side, "p999_us", ".0f"), ("busy", side, "generator_busy", ".0%"))]
     table("\np99.9 in µs, and the share of a processor that the generator has used.", beside)
