@@ -56,6 +56,7 @@ mod kafka_txn_log;
 mod kafka_txn_ops;
 mod kafka_txn_read;
 mod kafka_txn_wire;
+mod large_plain_batches;
 mod limits;
 mod memory;
 mod merging;

@@ -61,6 +61,8 @@ pub(crate) struct Options<'a> {
     /// If the first frame has no more bytes than this, [`Wanted::bytes_max`] does not cut it.
     pub(crate) whole_frame_bytes_max: u64,
     pub(crate) isolation: Isolation,
+    /// The reply ends before a plain batch that does not fit, unless that is its first or was read anyway.
+    pub(crate) prefers_whole_batches: bool,
     /// The reader gets markers as stored batches without offsets. Aborted records count towards its bytes.
     pub(crate) takes_markers: bool,
 }
@@ -580,7 +582,7 @@ impl Sink<'_> {
             return !self.is_full();
         }
         if frame.kind.is_batch() {
-            if needs_unpacking(frame) {
+            if needs_unpacking(frame) || self.leaves_most_of(frame) {
                 self.end_run(bytes, run);
                 return self.take_compressed(chunk, position, frame);
             }

@@ -128,8 +128,13 @@ impl Partition {
                 let decodes = decodes_zstd || batch.head.compression != Compression::Zstd;
                 decodes && !batch.head.has(flag::HAS_QUEUE_HEADER)
             };
-            let mut options =
-                read::Options { takes_compressed: None, whole_frame_bytes_max, isolation, takes_markers: true };
+            let mut options = read::Options {
+                takes_compressed: None,
+                whole_frame_bytes_max,
+                isolation,
+                prefers_whole_batches: true,
+                takes_markers: true,
+            };
             if !rules.is_uncompressed {
                 options.takes_compressed = Some(&takes);
             }

@@ -1,5 +1,5 @@
 //! How a reader takes a compressed batch: as it is stored, from the [cache](crate::engine::log::unpacked), or by
-//! unpacking it. A plain batch with gaps goes through the cache too.
+//! unpacking it. A plain batch goes through the cache too if it has gaps, or is large and taken bit by bit.
 
 use super::{Chunk, Hint, Sink, file_of};
 use crate::engine::budget::memory::Use;
@@ -19,6 +19,8 @@ use core::cell::RefCell;
 
 /// The most bytes of a piece with several messages.
 const PIECE_BYTES_MAX: u64 = 4 << 10;
+/// A plain batch of up to this size is read again for each request.
+const UNCACHED_BYTES_MAX: u64 = 4 * PIECE_BYTES_MAX;
 /// A batch of up to this size is unpacked in one turn, and needs no permit.
 const SMALL_BATCH_BYTES: u64 = 64 << 10;
 
@@ -74,10 +76,26 @@ impl Sink<'_> {
     /// Whether the reply ends before the incomplete frame in `rest`, which has `size` bytes. That saves reading a batch
     /// that won't fit. The bytes are not verified: if they are damaged, the next request finds that out.
     pub(super) fn has_no_room_for(&self, rest: &[u8], size: u64) -> bool {
-        self.options.takes_compressed.is_some()
-            && self.delivered.count > 0
-            && rest.get(HEADER_BYTES + 4) == Some(&(Kind::RecordBatch as u8))
-            && size.saturating_sub(OVERHEAD_BYTES as u64) > self.bytes_left()
+        let stays_whole = match rest.get(HEADER_BYTES + 4).copied().and_then(Kind::from_byte) {
+            Some(Kind::RecordBatch) => self.options.takes_compressed.is_some(),
+            Some(Kind::PlainBatch) => self.options.prefers_whole_batches,
+            _ => false,
+        };
+        stays_whole && self.delivered.count > 0 && size.saturating_sub(OVERHEAD_BYTES as u64) > self.bytes_left()
+    }
+
+    /// Whether the reader takes only a small part of what is left of a large plain batch. Without the cache, each of
+    /// its next requests would read and verify the whole batch again.
+    #[inline(never)]
+    pub(super) fn leaves_most_of(&self, frame: &Frame<'_>) -> bool {
+        let size = frame.size() as u64;
+        if self.options.prefers_whole_batches || self.options.takes_compressed.is_some() {
+            return false;
+        }
+        let fitting = self.bytes_left().saturating_mul(frame.count) / size;
+        let taken = fitting.min(self.messages_left()).min(self.wanted.limit - self.delivered.next).max(1);
+        let left = frame.offset + frame.count - self.delivered.next;
+        size > self.log.borrow().io.scaled(UNCACHED_BYTES_MAX) && taken < left / 2
     }
 
     /// Takes messages of the cached piece with the next offset. False if there is none.
