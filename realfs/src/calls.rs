@@ -9,7 +9,8 @@ use beneath::open_below;
 use bytes::Bytes;
 use plimsoll_core::engine::effect::{DirEntry, IoError, IoErrorKind};
 use plimsoll_core::engine::format::layout;
-use rustix::fd::{BorrowedFd, OwnedFd};
+use rustix::buffer::spare_capacity;
+use rustix::fd::{AsRawFd, BorrowedFd, OwnedFd};
 use rustix::fs::{self, AtFlags, FileType, Mode, OFlags, SeekFrom, StatxFlags};
 use rustix::io::{self, Errno, ReadWriteFlags};
 use std::io::{IoSlice, IoSliceMut};
@@ -39,9 +40,9 @@ fn relative(path: &str) -> &str {
 }
 
 pub(crate) fn list(root: BorrowedFd<'_>, dir: &str) -> Result<Vec<DirEntry>, Errno> {
-    let fd = open_dir(root, dir)?;
+    let mut listing = fs::Dir::new(open_dir(root, dir)?)?;
     let mut entries = Vec::new();
-    for entry in fs::Dir::read_from(&fd)? {
+    while let Some(entry) = listing.read() {
         let entry = entry?;
         let name = entry.file_name();
         if matches!(name.to_bytes(), b"." | b"..") {
@@ -51,7 +52,7 @@ pub(crate) fn list(root: BorrowedFd<'_>, dir: &str) -> Result<Vec<DirEntry>, Err
             FileType::Directory => true,
             FileType::RegularFile => false,
             // A link, or a file system that doesn't tell the type here. Look at the file itself.
-            _ => match fs::statat(&fd, name, AtFlags::empty()) {
+            _ => match fs::statat(listing.fd()?, name, AtFlags::empty()) {
                 Ok(stat) => FileType::from_raw_mode(stat.st_mode) == FileType::Directory,
                 Err(Errno::NOENT | Errno::LOOP) => false,
                 Err(errno) => return Err(errno),
@@ -213,28 +214,28 @@ fn take_longer() {
     }
 }
 
-/// A read that may take several system calls.
+/// A read that may take several system calls. Its buffer is not zeroed first.
 pub(crate) struct Reading {
     buffer: Vec<u8>,
-    filled: usize,
     position: u64,
+    length: usize,
 }
 
 impl Reading {
     pub(crate) fn new(position: u64, length: u32) -> Reading {
-        Reading { buffer: vec![0; length as usize], filled: 0, position }
+        Reading { buffer: Vec::with_capacity(length as usize), position, length: length as usize }
     }
 
     /// Reads from the page cache only. `None`: a part is not there and must be read from the device.
     pub(crate) fn try_cached(&mut self, fd: BorrowedFd<'_>) -> Option<Bytes> {
-        while let Some((position, rest)) = self.rest() {
+        while let Some(position) = self.next_position() {
             // After any error, also ENOSYS, EPERM and EOPNOTSUPP, the blocking read decides.
-            match io::preadv2(fd, &mut [IoSliceMut::new(rest)], position, ReadWriteFlags::NOWAIT).ok()? {
+            match append_cached(fd, &mut self.buffer, position)? {
                 // Linux 5.9 and 5.10 can return 0 before the end of the file (readv(2), BUGS). Recovery would take the rest of the
                 // segment for a torn tail, and cut it. The seek disturbs nobody: every read and write names its position.
                 0 if position < fs::seek(fd, SeekFrom::End(0)).ok()? => return None,
                 0 => break,
-                n => self.filled += n,
+                _ => {}
             }
         }
         Some(self.take())
@@ -242,29 +243,40 @@ impl Reading {
 
     /// Reads the rest, and waits for the device if necessary.
     pub(crate) fn wait_for_all(mut self, fd: BorrowedFd<'_>) -> Result<Bytes, Errno> {
-        while let Some((position, rest)) = self.rest() {
-            match again(|| io::pread(fd, &mut *rest, position))? {
-                0 => break,
-                n => self.filled += n,
+        while let Some(position) = self.next_position() {
+            if again(|| io::pread(fd, spare_capacity(&mut self.buffer), position))? == 0 {
+                break;
             }
         }
         Ok(self.take())
     }
 
-    /// The position of the next read, and its buffer. `None`: the buffer is full.
-    fn rest(&mut self) -> Option<(u64, &mut [u8])> {
-        let rest = &mut self.buffer[self.filled..];
-        (!rest.is_empty()).then_some((self.position + self.filled as u64, rest))
+    /// `None`: everything was read.
+    fn next_position(&self) -> Option<u64> {
+        (self.buffer.len() < self.length).then_some(self.position + self.buffer.len() as u64)
     }
 
     fn take(&mut self) -> Bytes {
         let mut bytes = std::mem::take(&mut self.buffer);
-        bytes.truncate(self.filled);
+        bytes.truncate(self.length);
         if bytes.len() < bytes.capacity() / 2 {
             bytes.shrink_to_fit();
         }
         bytes.into()
     }
+}
+
+/// Reads from the page cache into the spare capacity of `buffer`. Returns how many bytes, or `None` after an error.
+fn append_cached(fd: BorrowedFd<'_>, buffer: &mut Vec<u8>, position: u64) -> Option<usize> {
+    let spare = buffer.spare_capacity_mut();
+    let target = libc::iovec { iov_base: spare.as_mut_ptr().cast(), iov_len: spare.len() };
+    let position = libc::off_t::try_from(position).ok()?;
+    // SAFETY: `target` is memory that `buffer` owns. rustix has this call only for memory that is initialized.
+    let result = unsafe { libc::preadv2(fd.as_raw_fd(), &raw const target, 1, position, libc::RWF_NOWAIT) };
+    let read = usize::try_from(result).ok()?;
+    // SAFETY: the kernel has written so many bytes, and at most `iov_len`, at the start of the spare capacity.
+    unsafe { buffer.set_len(buffer.len() + read) };
+    Some(read)
 }
 
 /// Forces everything on the file system of this directory, and returns its device. Like [`force`], it is never

@@ -8,8 +8,9 @@ use super::waiting::Turn;
 use bytes::{Buf, Bytes, BytesMut};
 use mio::event::Event;
 use plimsoll_core::engine::event::RECEIVED_BYTES_MAX;
+use rustix::buffer::spare_capacity;
 use rustix::fd::OwnedFd;
-use rustix::net::sockopt;
+use rustix::net::{RecvFlags, sockopt};
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind, IoSlice, Read, Write};
 use std::sync::Arc;
@@ -41,6 +42,8 @@ pub(crate) struct Connection {
     pub(crate) reading: bool,
     /// The kernel may have input from it.
     pub(crate) readable: bool,
+    /// The last call has received all that it had room for. The next one probably will too, and then needs no copy.
+    is_streaming: bool,
     /// The client has closed its sending direction. Input that it sent before may still have to be received.
     ending: bool,
     /// All input has been received.
@@ -122,6 +125,7 @@ impl Connection {
             out: VecDeque::new(),
             reading: true,
             readable: false,
+            is_streaming: false,
             ending: false,
             input_ended: false,
             writable: true,
@@ -143,24 +147,24 @@ impl Connection {
         self.cut |= event.is_error() || (event.is_read_closed() && event.is_write_closed());
     }
 
-    /// Receives once. The bytes are copied from `scratch` into an allocation of exactly their size: otherwise a client that sends
-    /// single bytes would occupy a large buffer for each of them (P13).
+    /// Receives once. `scratch` has [`RECEIVE_BYTES`].
     pub(crate) fn receive(&mut self, scratch: &mut [u8]) -> Received {
         let read = match self.refuse_plaintext() {
             Ok(true) => return Received::Plaintext,
-            looked => looked.and_then(|_| self.stream.read(scratch)),
+            looked => looked.and_then(|_| self.read(scratch)),
         };
         match read {
-            Ok(0) => {
+            Ok(bytes) if bytes.is_empty() => {
                 self.readable = false;
                 self.input_ended = true;
                 Received::End
             }
-            Ok(n) => {
+            Ok(bytes) => {
+                self.is_streaming = bytes.len() == RECEIVE_BYTES;
                 // Fewer bytes than asked for mean that the kernel has no more now, and reports when it has (epoll(7)). But it doesn't
                 // report the end of the input a second time.
-                self.readable = n == scratch.len() || self.ending || self.stream.has_ended();
-                Received::Bytes(Bytes::copy_from_slice(&scratch[..n]))
+                self.readable = self.is_streaming || self.ending || self.stream.has_ended();
+                Received::Bytes(bytes)
             }
             Err(error) if error.kind() == ErrorKind::WouldBlock => {
                 self.readable = false;
@@ -169,6 +173,18 @@ impl Connection {
             Err(error) if error.kind() == ErrorKind::Interrupted => Received::Nothing,
             Err(error) => Refusal::of(&error).map_or(Received::Broken, Received::Refused),
         }
+    }
+
+    /// The result takes no more memory than its bytes. Otherwise a client that sends single bytes would occupy a large
+    /// buffer for each of them (P13).
+    fn read(&mut self, scratch: &mut [u8]) -> io::Result<Bytes> {
+        if !self.is_streaming || matches!(self.stream, Socket::Tls(_)) {
+            let length = self.stream.read(scratch)?;
+            return Ok(Bytes::copy_from_slice(&scratch[..length]));
+        }
+        let mut bytes = Vec::with_capacity(RECEIVE_BYTES);
+        rustix::net::recv(&self.stream, spare_capacity(&mut bytes), RecvFlags::empty())?;
+        Ok(if bytes.len() == RECEIVE_BYTES { bytes.into() } else { Bytes::copy_from_slice(&bytes) })
     }
 
     fn refuse_plaintext(&mut self) -> io::Result<bool> {
