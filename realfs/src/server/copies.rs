@@ -4,7 +4,7 @@
 //! that hangs stops nothing but its copy: neither the start nor the event loop. So does a copy in an object store.
 
 use super::Disk;
-use super::clock::now;
+use super::clock::{monotonic_ns, now};
 use super::copy_watch::{self, Found};
 use super::directory::{Directory, Unopened, named_twice};
 use super::options::ProcessOptions;
@@ -546,7 +546,10 @@ fn carry_out(mut disk: Disk, todo: &Receiver<Work>, done: &Sender<Completion>, w
     disk.set_lone(true);
     let (mut running, mut retired) = (0_u64, None);
     while running > 0 || retired.is_none() {
-        let first = if disk.fall_asleep() { todo.recv().ok() } else { None };
+        let now_ns = monotonic_ns();
+        disk.close_unused(now_ns);
+        let sleep = disk.next_closing_ns().map_or(Duration::MAX, |at_ns| Duration::from_nanos(at_ns - now_ns));
+        let first = if disk.fall_asleep() { todo.recv_timeout(sleep).ok() } else { None };
         for work in first.into_iter().chain(todo.try_iter()) {
             match work {
                 Work::Effect(id, effect) => {

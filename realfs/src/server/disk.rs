@@ -19,11 +19,14 @@
 //!   before its descriptor is closed. If that force fails, the error is kept for the next force that the broker asks for.
 //! - A file whose name was removed or was given to another file. Its path no longer leads to it.
 //!
+//! A file also loses its descriptor when it was not used for some seconds.
+//!
 //! If no file can lose its descriptor, work waits until other work frees one. It fails only if no other work is running.
 
 mod pool;
 mod released;
 mod together;
+mod unused;
 
 pub use released::Completion;
 
@@ -40,6 +43,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use together::{Force, Forced, Together};
+use unused::Unused;
 
 /// Writes up to this size run in the calling thread. Copying 256 KiB into existing pages takes about 30 µs, as long as handing the work to
 /// another thread (measured).
@@ -81,6 +85,7 @@ pub struct Disk {
     names_out: usize,
     forces: Forces,
     together: Together,
+    unused: Unused,
 }
 
 /// Work that waits for a descriptor.
@@ -189,6 +194,7 @@ enum Finished {
     Together(Vec<(Forced, Result<(), Errno>)>),
     Name { dir: String, effect: EffectId, work: NameWork, result: Result<(Outcome, Option<OwnedFd>), IoError> },
     Warm { token: u64 },
+    Unused { file: FileId, changes: u64, result: Result<(), IoError> },
 }
 
 impl Disk {
@@ -229,6 +235,7 @@ impl Disk {
             reads_out: 0,
             names_out: 0,
             forces: Forces { lone: false, deferred: None, slow: 0 },
+            unused: Unused::default(),
         })
     }
 
@@ -324,13 +331,16 @@ impl Disk {
                     self.reads_out -= 1;
                     self.warmed.push(token);
                 }
+                Finished::Unused { file, changes, result } => {
+                    self.reads_out -= 1;
+                    self.end_unused_force(file, changes, result);
+                }
             }
         }
         self.retry_waiting();
     }
 
     /// Whether the threads have work.
-    #[cfg(feature = "inject")]
     pub(crate) fn is_running(&self) -> bool {
         self.out > 0
     }

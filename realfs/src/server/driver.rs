@@ -24,6 +24,7 @@ use super::memory;
 use super::net::{self, Connection, Flushed, Received};
 use super::options::{ProcessOptions, ReloadedSettings, SettingsLoader};
 use super::passwords::Passwords;
+use super::polling::{POLL_NS, Polling};
 use super::secure::{self, ServerTls};
 use super::signals::Signals;
 use super::socket::Socket;
@@ -69,12 +70,6 @@ const ACCEPT_PAUSE_NS: u64 = 100_000_000;
 /// How often the loop tries to send to clients whose sockets are full. The kernel reports room only when a third of the buffer is
 /// free, and a slow reader may need minutes for that. It must not be taken for one that does not read.
 const RETRY_NS: u64 = 1_000_000_000;
-/// For this long after sending replies the loop polls for input without sleeping. A client that waited for its reply often sends the
-/// next request at once, and waking up takes longer than that (measured: a round trip takes 57 µs if both sides sleep, 21 µs if one
-/// side polls). The loop also doesn't go to sleep if it would have to wake up within this time.
-const POLL_NS: u64 = 50_000;
-/// So much longer it polls after replies to several connections. Their clients need more time to come back.
-const POLL_MANY_NS: u64 = 250_000;
 /// After closing a connection, the loop receives and drops the client's input for this long. If a socket is closed with unread input,
 /// the kernel discards what the client has not received yet, and with it perhaps the last reply.
 const LINGER_NS: u64 = 1_000_000_000;
@@ -141,8 +136,7 @@ pub(super) struct Driver<'a> {
     untold: Vec<Event>,
     /// Closed connections whose input is dropped, and until when.
     lingering: BTreeMap<Token, (Socket, u64)>,
-    /// Until then the loop polls for input without sleeping.
-    poll_until_ns: u64,
+    polling: Polling,
     /// When the broker was told something last, or the loop looked for events.
     told_ns: u64,
     /// When the loop looks again for events of the kernel, even if the disk has more completions.
@@ -217,7 +211,7 @@ impl<'a> Driver<'a> {
             scratch: vec![0; net::RECEIVE_BYTES],
             untold: Vec::new(),
             lingering: BTreeMap::new(),
-            poll_until_ns: 0,
+            polling: Polling::default(),
             told_ns: 0,
             look_ns: 0,
             retry_ns: None,
@@ -280,6 +274,7 @@ impl<'a> Driver<'a> {
             self.backend.waiting.advance(self.told_ns);
             self.backend.disk.set_lone(self.backend.waiting.all_wait());
             self.backend.disk.run_deferred();
+            self.backend.disk.close_unused(self.told_ns);
             if self.backend.disk.has_completions() && self.told_ns < self.look_ns {
                 continue;
             }
@@ -611,7 +606,7 @@ impl<'a> Driver<'a> {
         }
         self.tell_untold();
         if sends > 0 {
-            self.poll_until_ns = self.told_ns + POLL_NS + if sends > 1 { POLL_MANY_NS } else { 0 };
+            self.polling.replied(self.told_ns, sends);
         }
     }
 
@@ -639,7 +634,8 @@ impl<'a> Driver<'a> {
             && self.backend.to_flush.is_empty()
             && !self.backend.copies.has_completions()
             && !(self.accept && !self.stopping && self.accept_after_ns <= now_ns)
-            && now_ns >= self.poll_until_ns
+            && !self.polling.is_on(now_ns)
+            // Waking up so soon would take longer than to stay awake.
             && self.broker.next_wake().is_none_or(|at| at > now_ns + POLL_NS)
             && self.set_alarm(now_ns)?
             && self.backend.disk.fall_asleep();
@@ -648,6 +644,9 @@ impl<'a> Driver<'a> {
             Ok(()) => {}
             Err(error) if error.kind() == io::ErrorKind::Interrupted => return Ok(()),
             Err(error) => return Err(error),
+        }
+        if idle && !self.backend.disk.is_running() && !self.backend.waiting.all_wait() {
+            self.polling.slept(monotonic_ns() - now_ns);
         }
         for event in events.iter() {
             match event.token() {
@@ -769,6 +768,9 @@ impl<'a> Driver<'a> {
             also(*until);
         }
         if let Some(at) = self.retry_ns {
+            also(at);
+        }
+        if let Some(at) = self.backend.disk.next_closing_ns() {
             also(at);
         }
         if let Some(until) = self.lingering.values().map(|(_, until)| *until).min() {

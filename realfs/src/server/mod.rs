@@ -27,6 +27,7 @@ mod pair;
 mod pair_addresses;
 mod passwords;
 mod plaintext;
+mod polling;
 mod preflight;
 mod process;
 mod report;

@@ -430,3 +430,44 @@ fn of_many_forces_only_those_of_deleted_files_and_directories_fail() {
         }
     }
 }
+
+#[test]
+fn a_file_that_is_not_used_for_a_period_is_forced_and_loses_its_descriptor() {
+    let mut bench = Bench::new(100);
+    let [forced, unforced, busy, nameless] = [1, 2, 3, 4].map(|number| bench.create(number, &format!("{number}")));
+    for file in [forced, unforced, busy, nameless] {
+        bench.done(write(file, 0, b"x"));
+    }
+    bench.done(Effect::Force { file: forced });
+    bench.done(Effect::Remove { path: "4".into() });
+    bench.disk.close_unused(0);
+    bench.done(write(busy, 1, b"y"));
+    bench.disk.close_unused(unused::PERIOD_NS - 1);
+    assert_eq!(bench.disk.descriptors.open, 4);
+    bench.disk.close_unused(unused::PERIOD_NS);
+    assert!(bench.disk.files[&unforced].fd.is_some(), "it is not forced yet");
+    while bench.disk.out > 0 {
+        bench.disk.collect();
+    }
+    let open = Vec::from_iter(bench.disk.files.iter().filter(|(_, file)| file.fd.is_some()).map(|(id, _)| *id));
+    assert_eq!(open, [busy, nameless]);
+    assert_eq!(bench.disk.files[&unforced].forced, 1);
+    for file in [forced, unforced, nameless] {
+        assert_eq!(bench.done(read(file, 0, 10)), Outcome::Read(Bytes::from_static(b"x")));
+    }
+}
+
+#[test]
+fn the_error_of_forcing_an_unused_file_reaches_the_brokers_next_force() {
+    for waits_already in [false, true] {
+        let mut bench = Bench::new(100);
+        let file = bench.create(1, "a");
+        bench.done(write(file, 0, b"x"));
+        // The file is intact. So, as after an error of the device, a second force would succeed.
+        bench.disk.change(file, |file| file.forcing = true);
+        let waiting = waits_already.then(|| bench.emit(Effect::Force { file }));
+        bench.disk.end_unused_force(file, 1, Err(failure("fdatasync", "a", Errno::IO)));
+        let force = waiting.unwrap_or_else(|| bench.emit(Effect::Force { file }));
+        assert!(bench.wait(force).is_err(), "{waits_already}");
+    }
+}
