@@ -2,8 +2,10 @@
 // clock starts, and of a response only the headers of its batches are read.
 //
 //	batches produce ADDRESS TOPIC PID FILE CODEC   sends each line of the file as a record, with acks=all
+//	batches first ADDRESS PID PARTITIONS TOPIC...  sends one record to each partition, in a request of its own
 //	batches fetch ADDRESS TOPIC PID RECORDS        reads so many records from the start
 //	batches force FILE CODEC                       writes the same batches to a file, and forces each
+//	batches verify FILE CODEC                      reads them from a file, verifies each, and sends it over loopback
 //
 // PID is the broker's process. The result is a JSON object.
 package main
@@ -34,7 +36,10 @@ const (
 	// The most bytes of records in a batch before compression, and in a fetch. These are librdkafka's defaults.
 	batchBytes, fetchBytes = 1_000_000 - 1000, 1 << 20
 	// The most that an idempotent producer may have.
-	inFlight = 5
+	inFlight   = 5
+	firstBytes = 250
+	// CLOCK_THREAD_CPUTIME_ID.
+	threadClock = 3
 	// The places of a batch's fields.
 	lengthAt, crcAt, attributesAt, lastOffsetDeltaAt, headerBytes = 8, 17, 21, 23, 61
 )
@@ -57,10 +62,14 @@ func main() {
 	switch arguments := os.Args[2:]; os.Args[1] {
 	case "produce":
 		measured = produce(dial(arguments[0]), arguments[1], number(arguments[2]), arguments[3], arguments[4])
+	case "first":
+		measured = first(dial(arguments[0]), number(arguments[1]), number(arguments[2]), arguments[3:])
 	case "fetch":
 		measured = fetch(dial(arguments[0]), arguments[1], number(arguments[2]), number(arguments[3]))
 	case "force":
 		measured = force(arguments[0], arguments[1])
+	case "verify":
+		measured = verify(arguments[0], arguments[1])
 	default:
 		log.Fatalf("%s is no action", os.Args[1])
 	}
@@ -71,10 +80,33 @@ func produce(broker *connection, topic string, pid int, file, codec string) resu
 	producer := broker.newProducer()
 	var requests [][]byte
 	for _, batch := range buildBatches(file, codec, producer.ProducerID, producer.ProducerEpoch) {
-		partitions := []kmsg.ProduceRequestTopicPartition{{Records: batch}}
-		topics := []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: partitions}}
-		requests = append(requests, encode(&kmsg.ProduceRequest{Version: 7, Acks: -1, TimeoutMillis: 60_000, Topics: topics}))
+		requests = append(requests, produceRequest(topic, 0, batch))
 	}
+	return broker.sendAll(requests, pid)
+}
+
+// first sends what librdkafka would. Its value is the time 0, for timing_client.py.
+func first(broker *connection, pid, partitions int, topics []string) result {
+	producer := broker.newProducer()
+	batch := newBatch(producer.ProducerID, producer.ProducerEpoch)
+	addRecord(&batch, bytes.Repeat([]byte("0"), firstBytes))
+	var requests [][]byte
+	for _, topic := range topics {
+		for partition := range partitions {
+			broker.awaitLeader(topic, partition)
+			requests = append(requests, produceRequest(topic, partition, seal(batch, "none")))
+		}
+	}
+	return broker.sendAll(requests, pid)
+}
+
+func produceRequest(topic string, partition int, batch []byte) []byte {
+	partitions := []kmsg.ProduceRequestTopicPartition{{Partition: int32(partition), Records: batch}}
+	topics := []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: partitions}}
+	return encode(&kmsg.ProduceRequest{Version: 7, Acks: -1, TimeoutMillis: 60_000, Topics: topics})
+}
+
+func (broker *connection) sendAll(requests [][]byte, pid int) result {
 	// Responses are small, so the broker never waits for them to be read. But they are read at once, for their times.
 	room, sentAt := make(chan struct{}, inFlight), make(chan time.Time, inFlight)
 	clock := startClock(pid)
@@ -133,7 +165,7 @@ func endOf(batches []byte, from int64) int64 {
 	return from
 }
 
-// force is the bare loop. Its file has its space before the clock starts.
+// force is the bare loop for producing. Its file has its space before the clock starts.
 func force(input, codec string) result {
 	batches, size := buildBatches(input, codec, 0, 0), 0
 	for _, batch := range batches {
@@ -155,13 +187,61 @@ func force(input, codec string) result {
 	return clock.stop()
 }
 
+// verify is the bare loop for consuming: the least that a broker does if it checks what it sends. Its file is in the
+// page cache. The CPU time is that of its thread, without the receiver's.
+func verify(input, codec string) result {
+	batches := buildBatches(input, codec, 0, 0)
+	file, err := os.CreateTemp(".", "bare-loop-")
+	check(err)
+	defer os.Remove(file.Name())
+	for _, batch := range batches {
+		_, err := file.Write(batch)
+		check(err)
+	}
+	check(file.Sync())
+	_, err = file.Seek(0, io.SeekStart)
+	check(err)
+	socket, buffer, table := drainedSocket(), make([]byte, fetchBytes), crc32.MakeTable(crc32.Castagnoli)
+	runtime.LockOSThread()
+	clock, threadCPU := startClock(os.Getpid()), readClock(threadClock)
+	for _, batch := range batches {
+		begin, read := time.Now(), buffer[:len(batch)]
+		_, err := io.ReadFull(file, read)
+		check(err)
+		if crc32.Checksum(read[attributesAt:], table) != binary.BigEndian.Uint32(read[crcAt:]) {
+			log.Fatalf("%s is damaged", file.Name())
+		}
+		_, err = socket.Write(read)
+		check(err)
+		clock.note(begin, len(read))
+	}
+	measured := clock.stop()
+	measured.GeneratorCPUSeconds = readClock(threadClock) - threadCPU
+	return measured
+}
+
+// drainedSocket returns a connection over loopback whose other end reads everything.
+func drainedSocket() net.Conn {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	check(err)
+	sender, err := net.Dial("tcp", listener.Addr().String())
+	check(err)
+	receiver, err := listener.Accept()
+	check(err)
+	go func() {
+		buffer := make([]byte, fetchBytes)
+		for {
+			_, err := receiver.Read(buffer)
+			check(err)
+		}
+	}()
+	return sender
+}
+
 func buildBatches(file, codec string, producer int64, epoch int16) [][]byte {
 	text, err := os.ReadFile(file)
 	check(err)
-	now := time.Now().UnixMilli()
-	batch := kmsg.RecordBatch{
-		PartitionLeaderEpoch: -1, Magic: 2, FirstTimestamp: now, MaxTimestamp: now, ProducerID: producer, ProducerEpoch: epoch,
-	}
+	batch := newBatch(producer, epoch)
 	var batches [][]byte
 	for line := range bytes.Lines(text) {
 		if len(batch.Records)+len(line) > batchBytes {
@@ -169,13 +249,25 @@ func buildBatches(file, codec string, producer int64, epoch int16) [][]byte {
 			batch.FirstSequence += batch.NumRecords
 			batch.Records, batch.NumRecords = batch.Records[:0], 0
 		}
-		record := kmsg.Record{OffsetDelta: batch.NumRecords, Value: bytes.TrimSuffix(line, []byte("\n"))}
-		// A length of 0 takes one byte.
-		record.Length = int32(len(record.AppendTo(nil)) - 1)
-		batch.Records = record.AppendTo(batch.Records)
-		batch.NumRecords++
+		addRecord(&batch, bytes.TrimSuffix(line, []byte("\n")))
 	}
 	return append(batches, seal(batch, codec))
+}
+
+func newBatch(producer int64, epoch int16) kmsg.RecordBatch {
+	now := time.Now().UnixMilli()
+	return kmsg.RecordBatch{
+		PartitionLeaderEpoch: -1, Magic: 2, FirstTimestamp: now, MaxTimestamp: now,
+		ProducerID: producer, ProducerEpoch: epoch,
+	}
+}
+
+func addRecord(batch *kmsg.RecordBatch, value []byte) {
+	record := kmsg.Record{OffsetDelta: batch.NumRecords, Value: value}
+	// A length of 0 takes one byte.
+	record.Length = int32(len(record.AppendTo(nil)) - 1)
+	batch.Records = record.AppendTo(batch.Records)
+	batch.NumRecords++
 }
 
 // seal compresses a batch, and returns its bytes.
@@ -215,6 +307,22 @@ func (broker *connection) newProducer() kmsg.InitProducerIDResponse {
 		if err := kerr.ErrorForCode(response.ErrorCode); !kerr.IsRetriable(err) {
 			check(err)
 			return response
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+}
+
+// Kafka lists a new partition before it has created its log.
+func (broker *connection) awaitLeader(topic string, partition int) {
+	partitions := []kmsg.ListOffsetsRequestTopicPartition{{Partition: int32(partition), Timestamp: -1}}
+	topics := []kmsg.ListOffsetsRequestTopic{{Topic: topic, Partitions: partitions}}
+	for {
+		response := kmsg.ListOffsetsResponse{Version: 2}
+		broker.send(encode(&kmsg.ListOffsetsRequest{Version: 2, ReplicaID: -1, Topics: topics}))
+		broker.receive(&response)
+		if err := kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode); !kerr.IsRetriable(err) {
+			check(err)
+			return
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
@@ -275,10 +383,13 @@ func (clock *clock) stop() result {
 // cpuSeconds returns the user and system time of all threads of a process.
 func cpuSeconds(pid int) float64 {
 	// What clock_getcpuclockid(3) returns on Linux.
-	id := ^pid<<3 | 2
+	return readClock(^pid<<3 | 2)
+}
+
+func readClock(id int) float64 {
 	var spec syscall.Timespec
 	if _, _, errno := syscall.Syscall(syscall.SYS_CLOCK_GETTIME, uintptr(id), uintptr(unsafe.Pointer(&spec)), 0); errno != 0 {
-		log.Fatalf("the process %d has no clock: %v", pid, errno)
+		log.Fatalf("the clock %d can't be read: %v", id, errno)
 	}
 	return time.Duration(spec.Nano()).Seconds()
 }

@@ -4,18 +4,15 @@ from __future__ import annotations
 
 import argparse
 import functools
-import json
 import os
 import random
 import socket
 import statistics
 import sys
 import time
-from pathlib import Path
-from typing import NamedTuple
 
-import packages
 from kafka_loads import Rows
+from kafka_loads.batches import Measured, generate
 from kafka_loads.partitions import client_command
 from kafka_servers import MIB, Server
 
@@ -24,16 +21,6 @@ QUEUE_SECONDS = 2
 # A broker is warm when the median of its last runs is above this share of that of the runs before.
 STEADY = 0.95
 WARM_UP_WINDOW, WARM_UP_RUNS_MAX, WARM_UP_READINGS = 3, 30, 5
-
-
-class Measured(NamedTuple):
-    """What batches.go prints."""
-
-    seconds: float
-    p99_ms: float
-    bytes: int
-    broker_cpu_seconds: float
-    generator_cpu_seconds: float
 
 
 def throughput(server: Server, arguments: argparse.Namespace) -> Rows:
@@ -81,13 +68,15 @@ def produce_and_consume(server: Server, topic: str, codec: str, records: int) ->
 
     bare = generate(server, "force", ORDERS_FILE, codec)
     yield "produce: rate ÷ the bare loop's", bare.seconds / produced.seconds
-    yield "bare loop: messages/s", records / bare.seconds
-    yield "bare loop: CPU ms", bare.generator_cpu_seconds * 1000
+    yield "produce: bare loop's messages/s", records / bare.seconds
+    yield "produce: bare loop's CPU ms", bare.generator_cpu_seconds * 1000
     os.sync()
 
     consumed = consume(server, topic, records)
     yield from rows_of("consume", consumed, records)
     yield "MiB in fetches", consumed.bytes / MIB
+    bare = generate(server, "verify", ORDERS_FILE, codec)
+    yield "consume: bare loop's CPU ms", bare.generator_cpu_seconds * 1000
 
 
 def rows_of(action: str, measured: Measured, records: int) -> Rows:
@@ -138,11 +127,6 @@ def produce(server: Server, topic: str, codec: str) -> Measured:
 
 def consume(server: Server, topic: str, records: int) -> Measured:
     return generate(server, "fetch", server.address, topic, server.process.pid, records)
-
-
-def generate(server: Server, *arguments: object) -> Measured:
-    program = packages.franz("batches", Path(__file__).resolve().parent)
-    return Measured(**json.loads(server.run_client([str(program), *map(str, arguments)]).stdout))
 
 
 def prepare(server: Server, records: int) -> bytes:

@@ -12,9 +12,12 @@ from pathlib import Path
 
 import packages
 from kafka_loads import JAVA_CLIENT_OPTIONS, Rows
+from kafka_loads.batches import generate
 from kafka_servers import CLIENT_SECONDS, MIB, Server
 
 HERE = Path(__file__).resolve().parent
+# By then Plimsoll has brought its commit log into the partitions, and closed their files.
+IDLE_SECONDS = 70
 
 
 def delay(server: Server, arguments: argparse.Namespace) -> Rows:
@@ -31,13 +34,13 @@ def quiet(server: Server, arguments: argparse.Namespace) -> Rows:
     yield from topics.create().items()
     for consumer in arguments.consumers:
         yield from topics.trickle(consumer, arguments.rate, arguments.seconds)
-    yield from resources(server)
+    yield from resources(server, arguments)
 
 
 def scale(partitions: int, server: Server, arguments: argparse.Namespace) -> Rows:
     topics = Topics(server, partitions, arguments.topic_partitions)
     yield from topics.create().items()
-    yield from resources(server)
+    yield from resources(server, arguments)
     server.kill()
     yield "start after a kill: seconds", timed_start(server)
     server.process.terminate()
@@ -48,10 +51,11 @@ def scale(partitions: int, server: Server, arguments: argparse.Namespace) -> Row
         topics.await_deliveries(consumer)
 
 
-def resources(server: Server) -> Rows:
+def resources(server: Server, arguments: argparse.Namespace) -> Rows:
     yield "MiB on disk", server.disk_bytes() / MIB
     yield "resident MiB", server.resident_mib()
-    yield "file descriptors", server.descriptors()
+    time.sleep(0 if arguments.quick else IDLE_SECONDS)
+    yield "file descriptors when idle", server.descriptors()
 
 
 def timed_start(server: Server) -> float:
@@ -69,14 +73,18 @@ class Topics:
         self.deliveries = server.directory / "deliveries"
 
     def create(self) -> dict[str, float]:
-        """Gives each partition a message too. With thousands of them, that takes the client longer than the broker."""
+        """Gives each partition a message too. librdkafka would take longer for thousands of them than the broker."""
         self.messages = len(self.names) * self.partitions_each
         cpu_before = self.server.cpu_seconds()
-        created, populated = map(float, self.server.run_client(self.command("populate")).stdout.split())
+        seconds = float(self.server.run_client(self.command("create")).stdout)
+        cpu_seconds = self.server.cpu_seconds() - cpu_before
+        arguments = [self.server.address, self.server.process.pid, self.partitions_each, *self.names]
+        first = generate(self.server, "first", *arguments)
         return {
-            "create: seconds": created,
-            "create, with a first message: seconds": populated,
-            "create, with a first message: broker's CPU s": self.server.cpu_seconds() - cpu_before,
+            "create: seconds": seconds,
+            "create: broker's CPU s": cpu_seconds,
+            "first messages: seconds": first.seconds,
+            "first messages: broker's CPU s": first.broker_cpu_seconds,
         }
 
     def trickle(self, client: str, rate: int, seconds: float) -> Rows:

@@ -17,7 +17,7 @@ TIMEOUT_SECONDS = 300
 
 
 def main() -> None:
-    actions = {"create": create, "populate": populate, "produce": produce, "consume": consume}
+    actions = {"create": create, "produce": produce, "consume": consume}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("action", choices=actions)
     parser.add_argument("address")
@@ -30,7 +30,9 @@ def main() -> None:
 
 
 def create(arguments: argparse.Namespace) -> None:
+    """Prints how many seconds it has taken."""
     admin = AdminClient({**settings(arguments), "socket.timeout.ms": TIMEOUT_SECONDS * 1000})
+    begin = time.monotonic()
     topics = [NewTopic(name, arguments.partitions, 1) for name in arguments.topics]
     step = max(1, PARTITIONS_PER_REQUEST // arguments.partitions)
     for first in range(0, len(topics), step):
@@ -39,20 +41,6 @@ def create(arguments: argparse.Namespace) -> None:
     # Kafka's controller answers before its broker knows the topics.
     while not admin.list_topics(timeout=TIMEOUT_SECONDS).topics.keys() >= set(arguments.topics):
         time.sleep(0.05)
-
-
-def populate(arguments: argparse.Namespace) -> None:
-    """Creates the topics, publishes to each partition, and prints the seconds until each step has ended."""
-    producer = connected_producer(arguments)
-    begin = time.monotonic()
-    create(arguments)
-    print(time.monotonic() - begin)
-    for topic in arguments.topics:
-        for partition in range(arguments.partitions):
-            publish(producer, topic, partition)
-    # Otherwise librdkafka waits up to a second before it looks up new topics.
-    producer.list_topics(timeout=TIMEOUT_SECONDS)
-    producer.flush()
     print(time.monotonic() - begin)
 
 
