@@ -35,8 +35,10 @@ fn reads(k: &mut Kafka) -> usize {
 fn p13_a_worker_that_takes_one_job_at_a_time_does_not_read_the_batch_for_each() {
     let mut k = with_batches(1);
     k.expect("OPEN @default q start", "…new");
+    let worker = k.h.connect();
     for offset in 0..300 {
-        k.expect("RESERVE @default q 1 0 60000", &format!("MSG {offset} {} | END 1", value(offset)));
+        let reply = k.h.ask(worker, b"RESERVE @default q 1 0 60000\n");
+        assert_eq!(reply, format!("MSG {offset} {}\nEND 1\n", value(offset)));
     }
     let reads = reads(&mut k);
     assert!(reads <= 4, "{reads} reads");
