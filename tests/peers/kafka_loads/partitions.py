@@ -34,13 +34,15 @@ def quiet(server: Server, arguments: argparse.Namespace) -> Rows:
     yield from topics.create().items()
     for consumer in arguments.consumers:
         yield from topics.trickle(consumer, arguments.rate, arguments.seconds)
-    yield from resources(server, arguments)
+    yield from resources(server)
+    time.sleep(0 if arguments.quick else IDLE_SECONDS)
+    yield "file descriptors when idle", server.descriptors()
 
 
 def scale(partitions: int, server: Server, arguments: argparse.Namespace) -> Rows:
     topics = Topics(server, partitions, arguments.topic_partitions)
     yield from topics.create().items()
-    yield from resources(server, arguments)
+    yield from resources(server)
     server.kill()
     yield "start after a kill: seconds", timed_start(server)
     server.process.terminate()
@@ -51,11 +53,9 @@ def scale(partitions: int, server: Server, arguments: argparse.Namespace) -> Row
         topics.await_deliveries(consumer)
 
 
-def resources(server: Server, arguments: argparse.Namespace) -> Rows:
+def resources(server: Server) -> Rows:
     yield "MiB on disk", server.disk_bytes() / MIB
     yield "resident MiB", server.resident_mib()
-    time.sleep(0 if arguments.quick else IDLE_SECONDS)
-    yield "file descriptors when idle", server.descriptors()
 
 
 def timed_start(server: Server) -> float:
