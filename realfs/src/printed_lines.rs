@@ -66,7 +66,7 @@ pub(crate) const PRINTED_LINES: &[(&[&str], Urgency, &str)] = &[
          is `timeout`, `operator`, `new-producer` if another has taken its id, or `lost-records` after a restore, \
          a repair or the removal of its records."),
     (&["TRANSACTIONAL_IDS_EXPIRED ids=… first=… reason=…"], Warning,
-        "Many [transactional ids](kafka.md#transactions) have made some expire early. At most once a minute."),
+        "Many [transactional ids](memory.md#transactional-ids) have made some expire early. At most once a minute."),
     (&["PRODUCERS_FORGOTTEN producers=… reason=…"], Warning,
         "[Memory](memory.md) is short, so the producers that were silent longest are forgotten. \
          At most once a minute."),

@@ -18,11 +18,11 @@ const T: (&str, u32) = ("default", 0);
 const PLENTY: usize = 1 << 20;
 
 /// Every read goes to a file.
-fn cold() -> Config {
+pub(crate) fn cold() -> Config {
     Config { recent_bytes: 0, scrub_rate: 0, ..plain() }
 }
 
-fn value(offset: i64) -> String {
+pub(crate) fn value(offset: i64) -> String {
     format!("order-{offset}-{}", "x".repeat(200))
 }
 
@@ -46,7 +46,7 @@ fn with_batches(config: Config, codecs: &[i16], count: i64) -> Kafka {
     k
 }
 
-fn fetch(k: &mut Kafka, version: i16, offset: i64, max: usize) -> Value {
+pub(crate) fn fetch(k: &mut Kafka, version: i16, offset: i64, max: usize) -> Value {
     let mut body = at(T, json!({"offset": offset, "max": max}));
     body["max"] = json!(PLENTY);
     only_partition(&k.exchange(&wire::request(wire::api("Fetch"), version, 0, &body)))
@@ -54,7 +54,7 @@ fn fetch(k: &mut Kafka, version: i16, offset: i64, max: usize) -> Value {
 
 /// The codecs of a partition's batches, and the offsets of all records in them.
 #[track_caller]
-fn content(part: &Value) -> (Vec<i16>, Vec<i64>) {
+pub(crate) fn content(part: &Value) -> (Vec<i16>, Vec<i64>) {
     assert_eq!(part.int("error"), 0);
     let bytes = part.bytes("records");
     let fetched = records::decode(&bytes).expect("batches");
@@ -66,7 +66,7 @@ fn batches(codecs: &[i16], offsets: Range<i64>) -> (Vec<i16>, Vec<i64>) {
 }
 
 /// How many reads the broker has emitted since the last call.
-fn reads(k: &mut Kafka) -> usize {
+pub(crate) fn reads(k: &mut Kafka) -> usize {
     k.h.effects.drain(..).filter(|(_, effect)| matches!(effect, Effect::Read { .. })).count()
 }
 

@@ -1,39 +1,25 @@
-//! A large plain batch is read and verified once, however small the requests of its reader are (P7, P13).
+//! A large plain batch is read and verified once for a worker, and for a Kafka consumer whose limit it fits (P7, P13).
 
-use crate::common::plain;
-use crate::kafka_client::{Kafka, at, only_partition, record};
-use plimsoll_core::config::Config;
-use plimsoll_core::effect::Effect;
-use plimsoll_sim::kafka::records;
+use crate::compressed_reading::{cold, content, fetch, reads, value};
+use crate::kafka_client::{Kafka, record};
 use plimsoll_sim::kafka::wire::Parts;
-use serde_json::json;
 
 const T: (&str, u32) = ("default", 0);
 /// About 650 KB.
 const BATCH: i64 = 3000;
 
-fn value(offset: i64) -> String {
-    format!("order-{offset}-{}", "x".repeat(200))
-}
-
-/// Every read goes to a file.
-fn with_batches(count: i64) -> Kafka {
-    let mut k = Kafka::new(Config { recent_bytes: 0, scrub_rate: 0, ..plain() });
-    for first in (0..count).map(|index| index * BATCH) {
-        k.append(T, &Vec::from_iter((first..first + BATCH).map(|offset| record("k", Some(&value(offset))))));
+fn with_batches(batches: i64, count: i64) -> Kafka {
+    let mut k = Kafka::new(cold());
+    for first in (0..batches).map(|index| index * count) {
+        k.append(T, &Vec::from_iter((first..first + count).map(|offset| record("k", Some(&value(offset))))));
     }
     k.h.effects.clear();
     k
 }
 
-/// How many reads the broker has emitted since the last call.
-fn reads(k: &mut Kafka) -> usize {
-    k.h.effects.drain(..).filter(|(_, effect)| matches!(effect, Effect::Read { .. })).count()
-}
-
 #[test]
 fn p13_a_worker_that_takes_one_job_at_a_time_does_not_read_the_batch_for_each() {
-    let mut k = with_batches(1);
+    let mut k = with_batches(1, BATCH);
     k.expect("OPEN @default q start", "…new");
     let worker = k.h.connect();
     for offset in 0..300 {
@@ -46,21 +32,39 @@ fn p13_a_worker_that_takes_one_job_at_a_time_does_not_read_the_batch_for_each() 
 
 #[test]
 fn purged_messages_do_not_come_back_from_the_cache() {
-    let mut k = with_batches(1);
+    let mut k = with_batches(1, BATCH);
     k.expect("READ 0 1", "MSG 0 order-0-…END 1");
     k.expect("PURGE @default 7", "PURGED 7");
     k.expect("READ 0 1", "GAP 0 7 | MSG 7 order-7-…END 1");
 }
 
-#[test]
-fn p13_a_fetch_ends_before_a_batch_that_it_would_have_to_read_again() {
-    let mut k = with_batches(3);
-    for first in [0, BATCH, 2 * BATCH] {
-        let mut body = at(T, json!({"offset": first, "max": 1 << 20}));
-        body["max"] = json!(1 << 20);
-        let bytes = only_partition(&k.call("Fetch", body)).bytes("records");
-        let offsets = records::decode(&bytes).expect("batches").records.into_iter().map(|(offset, _)| offset);
-        assert!(offsets.eq(first..first + BATCH), "from {first}");
+/// Each fetch of 1 MiB must get one whole batch of `count` records, with one read.
+fn assert_fetches_read_each_batch_once(count: i64) {
+    let mut k = with_batches(3, count);
+    for first in [0, count, 2 * count] {
+        let (_, offsets) = content(&fetch(&mut k, 12, first, 1 << 20));
+        assert!(offsets.into_iter().eq(first..first + count), "from {first}");
         assert_eq!(reads(&mut k), 1, "from {first}");
     }
+}
+
+#[test]
+fn p13_a_fetch_ends_before_a_batch_that_it_would_have_to_read_again() {
+    assert_fetches_read_each_batch_once(BATCH);
+}
+
+#[test]
+fn p13_a_fetch_gets_all_of_a_batch_that_nearly_fills_it() {
+    // About 1,000,000 bytes, as librdkafka sends them.
+    assert_fetches_read_each_batch_once(4480);
+}
+
+#[test]
+fn a_fetch_is_cut_at_its_limit_although_the_whole_batch_was_read() {
+    let mut k = with_batches(1, 100);
+    let size = fetch(&mut k, 12, 0, 1 << 20).bytes("records").len();
+    for (max, count) in [(size, 100), (size - 1, 99)] {
+        assert_eq!(content(&fetch(&mut k, 12, 0, max)).1, Vec::from_iter(0..count));
+    }
+    assert_eq!(content(&fetch(&mut k, 12, 99, size)).1, [99]);
 }

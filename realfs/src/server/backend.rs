@@ -1,15 +1,16 @@
 //! Where the broker's effects go: to the disk, to connections, to standard output.
 
-use super::Disk;
 use super::copies::Copies;
+use super::memory;
 use super::net::Connection;
 use super::passwords::Passwords;
 use super::report::LogFormat;
 use super::waiting::Waiting;
+use super::{Disk, FastMap};
 use crate::exit;
 use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::effect::{ConnectionId, Effect, Effects, FieldValue, HaltKind, ReplyPart, Report};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 /// How long the process may take to send its last replies: after a clean stop, and after a halt.
 const STOP_NS: u64 = 2_000_000_000;
@@ -22,7 +23,7 @@ pub(super) struct Backend {
     pub(super) disk: Disk,
     pub(super) copies: Copies,
     pub(super) log: LogFormat,
-    pub(super) connections: BTreeMap<ConnectionId, Connection>,
+    pub(super) connections: FastMap<ConnectionId, Connection>,
     pub(super) waiting: Waiting,
     /// Connections that have something to send, or are to be closed.
     pub(super) to_flush: VecDeque<ConnectionId>,
@@ -60,7 +61,7 @@ impl Backend {
             disk,
             copies,
             log,
-            connections: BTreeMap::new(),
+            connections: FastMap::default(),
             waiting: Waiting::default(),
             to_flush: VecDeque::new(),
             to_receive: VecDeque::new(),
@@ -125,6 +126,7 @@ impl Backend {
         }
         self.ready = true;
         self.disk.started();
+        memory::release_free();
         for address in &self.addresses {
             let mut line = report.clone();
             line.fields.push(("address", FieldValue::Text(address.clone())));

@@ -30,6 +30,7 @@ mod unused;
 
 pub use released::Completion;
 
+use super::FastMap;
 use crate::calls::{self, Reading, failure};
 use bytes::Bytes;
 use plimsoll_core::effect::EffectId;
@@ -57,17 +58,21 @@ const INLINE_READ_BYTES: u32 = 1 << 20;
 /// when they are dear.
 const INLINE_FORCE: Duration = Duration::from_millis(1);
 const RECENT_FORCES: u32 = u8::BITS;
+/// With so many completions to handle, the calling thread has other work while a thread works on names.
+const BUSY_COMPLETIONS: usize = 8;
+/// With more work on names under way than this, several jobs share the waking of a thread.
+const NAMES_ALONE: usize = 4;
 
 /// The data directory, and the files that are open in it.
 pub struct Disk {
     root: Arc<OwnedFd>,
     /// The path of the data directory, for messages.
     shown: Arc<Path>,
-    files: BTreeMap<FileId, File>,
+    files: FastMap<FileId, Box<File>>,
     /// The path of every open file, in order, to find the files that a rename moves.
     names: BTreeSet<(String, FileId)>,
     /// The directories whose names are being changed.
-    dirs: BTreeMap<String, Names>,
+    dirs: FastMap<String, Names>,
     descriptors: Descriptors,
     /// Files and directories whose work waits for a descriptor.
     waiting: VecDeque<Waiting>,
@@ -216,9 +221,9 @@ impl Disk {
             together: Together::new(root.as_fd(), threads),
             root: Arc::new(root),
             shown,
-            files: BTreeMap::new(),
+            files: FastMap::default(),
             names: BTreeSet::new(),
-            dirs: BTreeMap::new(),
+            dirs: FastMap::default(),
             descriptors: Descriptors {
                 open: 0,
                 limit: descriptors.max(1),
@@ -455,7 +460,7 @@ impl Disk {
             in_idle: false,
             waiting: false,
         };
-        self.files.insert(id, file);
+        self.files.insert(id, Box::new(file));
     }
 
     fn queue_work(&mut self, id: EffectId, file: FileId, work: Work) {
@@ -910,11 +915,15 @@ impl Disk {
             Finished::Name { dir, effect, work, result }
         };
         self.names_out += usize::from(!is_force);
-        if self.together.is_starting && !is_force {
-            // A start has many such effects, and no client waits meanwhile. Handing them to a thread takes longer than doing
-            // them.
+        if is_force {
+            self.run(Class::Commit, run);
+        } else if self.together.is_starting && self.completed.len() < BUSY_COMPLETIONS {
+            // No client waits meanwhile, and handing it to a thread takes longer than doing it.
             self.out += 1;
             self.finished.push_back(run());
+        } else if self.together.is_starting || self.names_out > NAMES_ALONE {
+            self.out += 1;
+            self.pool.run_with_others(run);
         } else {
             self.run(Class::Commit, run);
         }

@@ -385,7 +385,7 @@ impl<'a> Driver<'a> {
         self.backend.copies.release();
         self.listeners.iter_mut().try_for_each(|listener| listener.deregister(self.poll.registry()))?;
         let sessions = self.broker.bequeath_clients();
-        let mut connections = Vec::from_iter(self.backend.connections.extract_if(.., |id, _| sessions.contains(*id)));
+        let mut connections = Vec::from_iter(self.backend.connections.extract_if(|id, _| sessions.contains(*id)));
         connections.iter_mut().try_for_each(|(_, connection)| self.poll.registry().deregister(connection.stream()))?;
         let connected = Connected { sessions, connections, next_connection: self.next_connection };
         Ok(Entrance { listeners: std::mem::take(&mut self.listeners), connected: Some(connected) })

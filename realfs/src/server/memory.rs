@@ -12,6 +12,15 @@ pub(crate) fn budget(configured: u64) -> u64 {
     }
 }
 
+/// Returns free memory to the system. glibc would keep most of what a start with thousands of partitions has freed.
+pub(crate) fn release_free() {
+    #[cfg(target_env = "gnu")]
+    // SAFETY: the call has no preconditions, and touches only memory that is free (malloc_trim(3)).
+    unsafe {
+        libc::malloc_trim(0);
+    }
+}
+
 /// What the process may use, in bytes. `root` is the directory that has `proc` and `sys`. `None`: the kernel doesn't say.
 fn available(root: &Path) -> Option<u64> {
     let of_machine = fs::read_to_string(root.join("proc/meminfo")).ok().and_then(|text| {

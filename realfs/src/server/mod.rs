@@ -63,3 +63,6 @@ pub(crate) use secure::{USERS_BYTES_MAX, client_tls};
 pub use start::serve;
 pub(crate) use start::serve_process;
 pub(crate) use store::is_address;
+
+/// A map without an order, for keys that no client chooses freely.
+type FastMap<K, V> = std::collections::HashMap<K, V, foldhash::fast::RandomState>;

@@ -195,7 +195,8 @@ impl Connection {
 
     /// Adds bytes to what is to be sent.
     pub(crate) fn push_bytes(&mut self, bytes: Bytes) {
-        if bytes.len() > JOIN_BYTES {
+        // Most replies are sent before the next one comes.
+        if bytes.len() > JOIN_BYTES || (self.out.is_empty() && !bytes.is_empty()) {
             self.out.push_back(Out::Bytes(bytes));
             return;
         }

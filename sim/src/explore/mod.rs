@@ -11,7 +11,7 @@
 //! | what happens to disks and machines | `disks.rs`, `takeover.rs`, `backup.rs`, `damage.rs`, `havoc/` |
 //! | two machines that look after each other | `pair.rs`, `partner.rs` |
 //! | what clients do in several steps | `episodes.rs`, `groups.rs`, `resident.rs`, `transactions.rs` |
-//! | ACLs, SCRAM credentials, and a reader of `__consumer_offsets` | `provisioning.rs`, `administrators.rs`, `monitor.rs` |
+//! | ACLs, SCRAM users, a reader of `__consumer_offsets` | `provisioning.rs`, `administrators.rs`, `monitor.rs` |
 //! | malformed requests | `malformed.rs` |
 //! | interrupted recoveries, `verify` and `repair`, on a copy of the disk | `audit.rs` |
 //! | how some runs end | `review.rs`, `pressure.rs`, `detection.rs` |

@@ -4,7 +4,7 @@
 //	batches produce ADDRESS TOPIC PID FILE CODEC   sends each line of the file as a record, with acks=all
 //	batches first ADDRESS PID PARTITIONS TOPIC...  sends one record to each partition, in a request of its own
 //	batches fetch ADDRESS TOPIC PID RECORDS        reads so many records from the start
-//	batches force FILE CODEC                       writes the same batches to a file, and forces each
+//	batches force FILE CODEC                       receives the same batches, and verifies, writes and forces each
 //	batches verify FILE CODEC                      reads them from a file, verifies each, and sends it over loopback
 //
 // PID is the broker's process. The result is a JSON object.
@@ -165,7 +165,8 @@ func endOf(batches []byte, from int64) int64 {
 	return from
 }
 
-// force is the bare loop for producing. Its file has its space before the clock starts.
+// force is the bare loop for producing. Its file has its space before the clock starts. The CPU time is that of its
+// thread, without the sender's.
 func force(input, codec string) result {
 	batches, size := buildBatches(input, codec, 0, 0), 0
 	for _, batch := range batches {
@@ -176,15 +177,36 @@ func force(input, codec string) result {
 	defer os.Remove(file.Name())
 	check(syscall.Fallocate(int(file.Fd()), 0, 0, int64(size)))
 	check(file.Sync())
-	clock := startClock(os.Getpid())
+	sender, receiver := socketPair()
+	buffer := make([]byte, fetchBytes)
+	runtime.LockOSThread()
+	clock, threadCPU := startClock(os.Getpid()), readClock(threadClock)
+	go func() {
+		for _, batch := range batches {
+			_, err := sender.Write(batch)
+			check(err)
+		}
+	}()
 	for _, batch := range batches {
-		begin := time.Now()
-		_, err := file.Write(batch)
+		begin, received := time.Now(), buffer[:len(batch)]
+		readVerified(receiver, received)
+		_, err := file.Write(received)
 		check(err)
 		check(syscall.Fdatasync(int(file.Fd())))
 		clock.note(begin, len(batch))
 	}
-	return clock.stop()
+	measured := clock.stop()
+	measured.GeneratorCPUSeconds = readClock(threadClock) - threadCPU
+	return measured
+}
+
+func readVerified(source io.Reader, batch []byte) {
+	_, err := io.ReadFull(source, batch)
+	check(err)
+	sum := crc32.Checksum(batch[attributesAt:], crc32.MakeTable(crc32.Castagnoli))
+	if sum != binary.BigEndian.Uint32(batch[crcAt:]) {
+		log.Fatal("a batch is damaged")
+	}
 }
 
 // verify is the bare loop for consuming: the least that a broker does if it checks what it sends. Its file is in the
@@ -201,16 +223,12 @@ func verify(input, codec string) result {
 	check(file.Sync())
 	_, err = file.Seek(0, io.SeekStart)
 	check(err)
-	socket, buffer, table := drainedSocket(), make([]byte, fetchBytes), crc32.MakeTable(crc32.Castagnoli)
+	socket, buffer := drainedSocket(), make([]byte, fetchBytes)
 	runtime.LockOSThread()
 	clock, threadCPU := startClock(os.Getpid()), readClock(threadClock)
 	for _, batch := range batches {
 		begin, read := time.Now(), buffer[:len(batch)]
-		_, err := io.ReadFull(file, read)
-		check(err)
-		if crc32.Checksum(read[attributesAt:], table) != binary.BigEndian.Uint32(read[crcAt:]) {
-			log.Fatalf("%s is damaged", file.Name())
-		}
+		readVerified(file, read)
 		_, err = socket.Write(read)
 		check(err)
 		clock.note(begin, len(read))
@@ -220,14 +238,20 @@ func verify(input, codec string) result {
 	return measured
 }
 
-// drainedSocket returns a connection over loopback whose other end reads everything.
-func drainedSocket() net.Conn {
+// socketPair returns the ends of a connection over loopback.
+func socketPair() (net.Conn, net.Conn) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	check(err)
 	sender, err := net.Dial("tcp", listener.Addr().String())
 	check(err)
 	receiver, err := listener.Accept()
 	check(err)
+	return sender, receiver
+}
+
+// drainedSocket returns a connection whose other end reads everything.
+func drainedSocket() net.Conn {
+	sender, receiver := socketPair()
 	go func() {
 		buffer := make([]byte, fetchBytes)
 		for {

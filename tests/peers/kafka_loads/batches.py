@@ -1,4 +1,4 @@
-"""Runs batches.go."""
+"""Runs batches.go and bare_loops.go."""
 
 from __future__ import annotations
 
@@ -8,6 +8,8 @@ from typing import NamedTuple
 
 import packages
 from kafka_servers import Server
+
+HERE = Path(__file__).resolve().parent
 
 
 class Measured(NamedTuple):
@@ -21,5 +23,12 @@ class Measured(NamedTuple):
 
 
 def generate(server: Server, *arguments: object) -> Measured:
-    program = packages.franz("batches", Path(__file__).resolve().parent)
+    program = packages.franz("batches", HERE)
     return Measured(**json.loads(server.run_client([str(program), *map(str, arguments)]).stdout))
+
+
+def bare_loop(server: Server, *arguments: object) -> dict[str, float]:
+    """Runs on the server's disk."""
+    commands = ["go build -o bare_loops bare_loops.go"]
+    program = packages.installed("bare-loops", "1", HERE / "bare_loops.go", {}, commands) / "bare_loops"
+    return dict(json.loads(server.run_client([str(program), *map(str, arguments)]).stdout))

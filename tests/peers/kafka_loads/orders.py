@@ -69,6 +69,7 @@ def produce_and_consume(server: Server, topic: str, codec: str, records: int) ->
     bare = generate(server, "force", ORDERS_FILE, codec)
     yield "produce: rate ÷ the bare loop's", bare.seconds / produced.seconds
     yield "produce: bare loop's messages/s", records / bare.seconds
+    yield "produce: CPU time ÷ the bare loop's", produced.broker_cpu_seconds / bare.generator_cpu_seconds
     yield "produce: bare loop's CPU ms", bare.generator_cpu_seconds * 1000
     os.sync()
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import contextlib
+import math
 import subprocess
 import sys
 import time
@@ -12,7 +13,7 @@ from pathlib import Path
 
 import packages
 from kafka_loads import JAVA_CLIENT_OPTIONS, Rows
-from kafka_loads.batches import generate
+from kafka_loads.batches import bare_loop, generate
 from kafka_servers import CLIENT_SECONDS, MIB, Server
 
 HERE = Path(__file__).resolve().parent
@@ -27,6 +28,7 @@ def delay(server: Server, arguments: argparse.Namespace) -> Rows:
         # At the measured rate, the JVM would take minutes to compile Kafka's code.
         list(topics.trickle("librdkafka", 2000, arguments.seconds / 4))
     yield from topics.trickle("librdkafka", arguments.rate, arguments.seconds)
+    yield "bare loop's CPU %", bare_loop(server, "trickle", arguments.rate, math.ceil(arguments.seconds))["cpu_percent"]
 
 
 def quiet(server: Server, arguments: argparse.Namespace) -> Rows:
@@ -51,6 +53,9 @@ def scale(partitions: int, server: Server, arguments: argparse.Namespace) -> Row
     yield "resident MiB after that start", server.resident_mib()
     with topics.consuming("librdkafka") as consumer:
         topics.await_deliveries(consumer)
+    bare = bare_loop(server, "partitions", partitions)
+    yield "bare loop creates their files: seconds", bare["create_seconds"]
+    yield "bare loop reads them: seconds", bare["read_seconds"]
 
 
 def resources(server: Server) -> Rows:

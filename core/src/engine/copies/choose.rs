@@ -344,7 +344,7 @@ pub(crate) async fn look_at_directory(io: &Io, copy: CopyId, name: &str) -> Resu
 }
 
 fn is_ahead_of_others() -> String {
-    "a broker has served from it, and later ones went on without it; it can have DURABLE messages that are nowhere \
+    "it was once the primary, and later starts ran without it, so it may have DURABLE messages that are nowhere \
      else; stop the broker, see what is in it (plimsoll export --data), then remove its files"
         .into()
 }

@@ -242,6 +242,13 @@ pub(crate) fn decoded_before(bytes: &[u8]) -> Option<Frame<'_>> {
 /// or `ShortPayload`.
 #[inline]
 pub fn decode(bytes: &[u8], salt: Salt) -> Decoded<'_> {
+    decode_with(bytes, salt, message::is_batch)
+}
+
+/// The same for a caller that learns something from the check of a plain batch. `is_batch` must accept what
+/// [`message::is_batch`] does.
+#[inline]
+pub(crate) fn decode_with(bytes: &[u8], salt: Salt, is_batch: impl FnOnce(&[u8]) -> bool) -> Decoded<'_> {
     let Some(header) = bytes.first_chunk::<HEADER_BYTES>() else {
         return Decoded::NeedBytes(HEADER_BYTES);
     };
@@ -256,7 +263,7 @@ pub fn decode(bytes: &[u8], salt: Salt) -> Decoded<'_> {
     if salt.checksum(payload.len() as u32, offset, payload) != checksum {
         return Decoded::Invalid(Invalid::CrcMismatch);
     }
-    match interpret(offset, payload) {
+    match interpret_with(offset, payload, is_batch) {
         Some(frame) => Decoded::Frame(frame),
         None => Decoded::Invalid(Invalid::UnknownKind),
     }
@@ -267,9 +274,14 @@ pub fn decode(bytes: &[u8], salt: Salt) -> Decoded<'_> {
 /// This also checks the messages of a batch. So the count of a frame can be trusted, and [`Frame::messages`] finds no
 /// contradiction later. Of a compressed batch it checks only the head.
 pub fn interpret(offset: u64, payload: &[u8]) -> Option<Frame<'_>> {
+    interpret_with(offset, payload, message::is_batch)
+}
+
+#[inline]
+fn interpret_with(offset: u64, payload: &[u8], is_batch: impl FnOnce(&[u8]) -> bool) -> Option<Frame<'_>> {
     let frame = outline(offset, payload)?;
     match frame.kind {
-        Kind::PlainBatch => message::is_batch(&payload[PREFIX_BYTES..]).then_some(frame),
+        Kind::PlainBatch => is_batch(&payload[PREFIX_BYTES..]).then_some(frame),
         Kind::BatchWithGaps => message::check_batch_with_gaps(&payload[PREFIX_BYTES..]).map(|()| frame),
         _ => Some(frame),
     }

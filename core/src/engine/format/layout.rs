@@ -141,7 +141,7 @@ pub fn in_copy(root: &str, path: &str) -> String {
 
 /// The path with `.tmp` appended.
 pub fn tmp(path: &str) -> String {
-    format!("{path}{TMP}")
+    [path, TMP].concat()
 }
 
 /// An empty file which says that a start is finishing the deletion of this topic.
@@ -218,9 +218,18 @@ pub fn damage_index(folder: &str) -> String {
     format!("{folder}/index")
 }
 
+/// The path of an entry of a directory. A start makes dozens for each partition, and `format!` is slow.
+pub(crate) fn join(dir: &str, name: &str) -> String {
+    let mut path = String::with_capacity(dir.len() + 1 + name.len());
+    path.push_str(dir);
+    path.push('/');
+    path.push_str(name);
+    path
+}
+
 /// The directory of a topic.
 pub fn topic(name: &str) -> String {
-    format!("{TOPICS}/{name}")
+    join(TOPICS, name)
 }
 
 /// The path that a leftover would have if it were finished: `topics/orders` for `topics/orders.tmp`. `None` if it is
@@ -245,7 +254,7 @@ pub fn parent(dir: &str) -> &str {
 /// The file that describes a log: its format, its id, and the settings of a topic.
 pub fn log_toml(dir: &str) -> String {
     let name = if is_queue(dir) { QUEUE_TOML } else { TOPIC_TOML };
-    format!("{dir}/{name}")
+    join(dir, name)
 }
 
 /// The directories inside that of a topic or a work queue.
@@ -256,23 +265,26 @@ pub fn inner_dirs(dir: &str) -> Vec<String> {
 /// The same, with that for work queues only if `has_queues`. Only the first partition of a topic always has it.
 pub(crate) fn inner_dirs_with(dir: &str, has_queues: bool) -> Vec<String> {
     let mut dirs = inner_dirs(dir);
-    dirs.retain(|inner| has_queues || *inner != queues(dir));
+    if !has_queues {
+        let queues = queues(dir);
+        dirs.retain(|inner| *inner != queues);
+    }
     dirs
 }
 
 /// The file with the persisted durable watermark.
 pub fn watermark(dir: &str) -> String {
-    format!("{dir}/watermark")
+    join(dir, "watermark")
 }
 
 /// The directory of the segments.
 pub fn log(dir: &str) -> String {
-    format!("{dir}/log")
+    join(dir, "log")
 }
 
 /// The file with the publishes whose messages have been removed.
 pub fn producers(dir: &str) -> String {
-    format!("{dir}/producers")
+    join(dir, "producers")
 }
 
 /// Whether Plimsoll creates entries with this name in the directory of a topic.
@@ -307,12 +319,12 @@ pub fn index_of(segment: &str) -> String {
 
 /// The directory of a topic's ordered groups.
 pub fn groups(dir: &str) -> String {
-    format!("{dir}/groups")
+    join(dir, "groups")
 }
 
 /// The directory of a topic's work queues.
 pub fn queues(dir: &str) -> String {
-    format!("{dir}/queues")
+    join(dir, "queues")
 }
 
 /// The directory of one work queue, with its journal.

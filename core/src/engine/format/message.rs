@@ -474,10 +474,37 @@ pub(crate) fn check_batch_with_gaps(value: &[u8]) -> Option<()> {
 
 /// Whether `value` is a correct batch: it has as many messages as it says, and nothing after them.
 pub(crate) fn is_batch(value: &[u8]) -> bool {
+    check_batch(value, |_| {}).is_some()
+}
+
+/// What the messages of a batch add up to. A reader that takes them all need not look at each.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Totals {
+    /// The sum of [`Message::bytes`].
+    pub(crate) bytes: u64,
+    pub(crate) has_job_header: bool,
+}
+
+impl Totals {
+    /// `None` unless `value` [is a correct batch](is_batch).
+    pub(crate) fn of_batch(value: &[u8]) -> Option<Totals> {
+        let mut totals = Totals::default();
+        check_batch(value, |message| {
+            totals.bytes += message.bytes() as u64;
+            totals.has_job_header |= message.has_job_header();
+        })?;
+        Some(totals)
+    }
+}
+
+#[inline(always)]
+fn check_batch(value: &[u8], mut visit: impl FnMut(&Message<'_>)) -> Option<()> {
     let mut rest = Cursor(value);
-    let Some(count) = rest.u32() else { return false };
     // Every message takes some bytes, so this loop ends soon even if the count is wrong.
-    (0..count).all(|_| rest.batched(0).is_some()) && rest.0.is_empty()
+    for _ in 0..rest.u32()? {
+        visit(&rest.batched(0)?);
+    }
+    rest.0.is_empty().then_some(())
 }
 
 #[derive(Clone, Debug)]

@@ -200,21 +200,23 @@ impl TopicToml {
     /// The format is unknown, or the file is damaged: it is empty or no TOML, a key is missing, unknown or of the wrong
     /// type, a value is out of range, or the checksum is wrong.
     pub fn parse(file: &[u8]) -> Result<TopicToml, FileError> {
-        let setting_keys: Vec<String> = SETTINGS.iter().map(key_of).chain(QUEUE_SETTINGS.iter().map(key_of)).collect();
+        let keys = Keys::parse(file)?;
+        let of_topic = SETTINGS.iter().filter_map(|row| keys.key_for(row));
+        let of_queue = QUEUE_SETTINGS.iter().filter_map(|row| keys.key_for(row));
+        let setting_keys: Vec<String> = of_topic.chain(of_queue).map(String::from).collect();
         let known: Vec<&str> = ["log_id", "created_ms", PAUSED, BEGINS, NAME]
             .into_iter()
             .chain([TOPIC_ID, PARTITION, TOPIC_BEGINS, PENDING_SETTINGS, KAFKA_CONFIGS])
             .chain(setting_keys.iter().map(String::as_str))
             .collect();
-        let keys = Keys::parse(file)?;
-        let keys = if keys.get(FEATURES).is_ok() && keys.integer("format")? == FORMAT_WITH_FEATURES {
+        let keys = if keys.has(FEATURES) && keys.integer("format")? == FORMAT_WITH_FEATURES {
             let of_settings: Vec<String> =
                 SETTINGS.iter().filter_map(feature_of).chain(QUEUE_SETTINGS.iter().filter_map(feature_of)).collect();
             let features: Vec<&str> =
                 of_settings.iter().map(String::as_str).chain([PARTITIONS, KAFKA_CONFIGS_FEATURE]).collect();
             keys.with_features(file, &known, &features, &[])?
         } else {
-            Keys::read_checked(file, &known)?
+            keys.of_first_format(file, &known)?
         };
         let settings = keys.settings()?;
         let queue = keys.settings()?;
@@ -391,9 +393,10 @@ fn is_garbled(name: &str, known: &[&str]) -> bool {
 pub(super) struct Keys<'a>(DeTable<'a>);
 
 impl<'a> Keys<'a> {
-    /// Reads a file that [`render_with_checksum`] has written.
-    fn read_checked(file: &'a [u8], known: &[&str]) -> Result<Keys<'a>, FileError> {
-        let keys = Keys::read(file, &[known, &[CHECKSUM]].concat())?;
+    /// Checks a file that [`render_with_checksum`] has written.
+    fn of_first_format(self, file: &[u8], known: &[&str]) -> Result<Keys<'a>, FileError> {
+        self.check_first_format(file)?;
+        let keys = self.only(&[known, &[CHECKSUM]].concat())?;
         keys.check_sum(file)?;
         Ok(keys)
     }
@@ -401,9 +404,8 @@ impl<'a> Keys<'a> {
     /// Reads a file of format 1, or one that [`render_with_features`] has written.
     pub(super) fn read_with_features(file: &'a [u8], known: &[&str]) -> Result<Keys<'a>, FileError> {
         let keys = Keys::parse(file)?;
-        let has = |name: &str| keys.get(name).is_ok();
-        if keys.integer("format")? != FORMAT_WITH_FEATURES || !(has(FEATURES) || has(CHECKSUM)) {
-            return Keys::read_checked(file, known);
+        if keys.integer("format")? != FORMAT_WITH_FEATURES || !(keys.has(FEATURES) || keys.has(CHECKSUM)) {
+            return keys.of_first_format(file, known);
         }
         let keys = keys.with_features(file, known, &KNOWN, &FrameFeatures::all_names())?;
         keys.get(CHECKSUM)?;
@@ -420,7 +422,7 @@ impl<'a> Keys<'a> {
     ) -> Result<Keys<'a>, FileError> {
         let (mut features, checked) = (self.groups(FEATURES)?, self.check_sum(file));
         // The checksum is also missing if damage has hit its key.
-        if self.get(CHECKSUM).is_err()
+        if !self.has(CHECKSUM)
             && let Some(feature) = features.iter().find(|it| is_garbled(it, &[known, optional].concat()))
         {
             return Err(damaged(format!("{CHECKSUM} is missing, and the feature {feature:?} is misspelt")));
@@ -447,23 +449,21 @@ impl<'a> Keys<'a> {
         Ok(Keys(table.into_inner()))
     }
 
-    fn read(file: &'a [u8], known: &[&str]) -> Result<Keys<'a>, FileError> {
-        let keys = Keys::parse(file)?;
-        // Check the format first: another version may have other keys.
-        match keys.integer("format")? {
-            FORMAT => {}
+    /// Call this before the keys are checked: another version may have other keys.
+    fn check_first_format(&self, file: &[u8]) -> Result<(), FileError> {
+        match self.integer("format")? {
+            FORMAT => Ok(()),
             // Damage can have hit the key of its features.
             FORMAT_WITH_FEATURES => {
-                keys.check_sum(file)?;
-                return Err(FileError::UnknownFormat(FORMAT_WITH_FEATURES));
+                self.check_sum(file)?;
+                Err(FileError::UnknownFormat(FORMAT_WITH_FEATURES))
             }
             // Damage can have hit the number. Later formats keep the rule of the checksum.
-            format if keys.check_sum(file).is_err() => {
-                return Err(damaged(format!("format is {format}, and {CHECKSUM} does not fit")));
+            format if self.check_sum(file).is_err() => {
+                Err(damaged(format!("format is {format}, and {CHECKSUM} does not fit")))
             }
-            format => return Err(FileError::UnknownFormat(format)),
+            format => Err(FileError::UnknownFormat(format)),
         }
-        keys.only(known)
     }
 
     fn only(self, known: &[&str]) -> Result<Keys<'a>, FileError> {
@@ -474,6 +474,18 @@ impl<'a> Keys<'a> {
             }
         }
         Ok(self)
+    }
+
+    fn has(&self, name: &str) -> bool {
+        self.0.contains_key(name)
+    }
+
+    /// The [key of a setting](key_of), if the file has it. A start asks for each setting of each partition, so this
+    /// allocates nothing.
+    fn key_for<K: StoredSetting>(&self, row: &SettingRow<K>) -> Option<&str> {
+        let wanted = || K::PREFIX.bytes().chain(row.name.bytes()).map(|byte| if byte == b'-' { b'_' } else { byte });
+        let mut keys = self.0.keys().map(|key| &**key.get_ref());
+        keys.find(|key| key.len() == K::PREFIX.len() + row.name.len() && key.bytes().eq(wanted()))
     }
 
     fn get(&self, name: &str) -> Result<&DeValue<'a>, FileError> {
@@ -523,8 +535,9 @@ impl<'a> Keys<'a> {
     fn settings<K: StoredSetting, const N: usize>(&self) -> Result<SettingValues<K, N>, FileError> {
         let mut settings = SettingValues::NONE;
         for row in K::ROWS {
-            let key = key_of(row);
-            if let Some(text) = self.text(&key, row.words.is_empty())? {
+            if let Some(key) = self.key_for(row)
+                && let Some(text) = self.text(key, row.words.is_empty())?
+            {
                 let value = row.parse(&text).map_err(|reason| damaged(format!("{key} {reason}")))?;
                 settings.set(row.setting, Some(value));
             }
@@ -533,7 +546,7 @@ impl<'a> Keys<'a> {
     }
 
     fn partition(&self) -> Result<Option<PartitionOf>, FileError> {
-        if self.get(TOPIC_ID).is_err() && self.get(PARTITION).is_err() {
+        if !self.has(TOPIC_ID) && !self.has(PARTITION) {
             return Ok(None);
         }
         let count_max = Setting::Partitions.definition().max;
@@ -560,10 +573,10 @@ impl<'a> Keys<'a> {
             DeValue::Integer(digits) => u64::from_str_radix(digits.as_str(), digits.radix()).ok(),
             _ => None,
         };
-        let offsets = match self.get(name) {
-            Err(_) => return Ok(None),
-            Ok(DeValue::Array(items)) => items.iter().map(|item| offset(item.get_ref())).collect(),
-            Ok(_) => None,
+        let offsets = match self.0.get(name).map(|value| value.get_ref()) {
+            None => return Ok(None),
+            Some(DeValue::Array(items)) => items.iter().map(|item| offset(item.get_ref())).collect(),
+            Some(_) => None,
         };
         offsets.map(Some).ok_or_else(|| damaged(format!("{name} is no list of offsets")))
     }

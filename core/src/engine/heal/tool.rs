@@ -160,8 +160,8 @@ async fn ask_about_compaction(primary: &Io, config: &Config, healing: &Healing, 
             let pair = source.pair(history, primary, config, dir, id);
             if deleted::depends_on_default(&pair, start).await {
                 return Some(format!(
-                    "Say whether the broker runs with --compact. Then {} may have values of {dir} that were deleted \
-                     since. Add --compact yes (they are given up) or --compact no (they are fetched).",
+                    "Say whether the broker runs with --compact. If it does, {} may have values of {dir} that were \
+                     deleted since. Add --compact yes (they are given up) or --compact no (they are fetched).",
                     source.name
                 ));
             }

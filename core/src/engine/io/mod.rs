@@ -881,7 +881,7 @@ pub(crate) async fn side_by_side<T, R, E, F: Future<Output = Result<R, E>>>(
     let ready: Rc<RefCell<VecDeque<usize>>> = Rc::default();
     let mut items = items.into_iter().enumerate();
     let mut running: BTreeMap<usize, Pin<Box<F>>> = BTreeMap::new();
-    let mut results: BTreeMap<usize, R> = BTreeMap::new();
+    let mut results: Vec<Option<R>> = Vec::with_capacity(items.size_hint().0);
     poll_fn(|context| {
         loop {
             while running.len() < at_once
@@ -889,6 +889,7 @@ pub(crate) async fn side_by_side<T, R, E, F: Future<Output = Result<R, E>>>(
             {
                 let lane = Lane { number, ready: ready.clone() };
                 running.insert(number, Box::pin(run(Io { lane: Some(lane), ..io.clone() }, item)));
+                results.push(None);
                 ready.borrow_mut().push_back(number);
             }
             let Some(number) = ready.borrow_mut().pop_front() else { break };
@@ -897,15 +898,15 @@ pub(crate) async fn side_by_side<T, R, E, F: Future<Output = Result<R, E>>>(
             {
                 running.remove(&number);
                 match result {
-                    Ok(result) => results.insert(number, result),
+                    Ok(result) => results[number] = Some(result),
                     Err(error) => return Poll::Ready(Err(error)),
-                };
+                }
             }
         }
         if running.is_empty() { Poll::Ready(Ok(())) } else { Poll::Pending }
     })
     .await?;
-    Ok(results.into_values().collect())
+    Ok(results.into_iter().map(|result| result.expect("all have ended")).collect())
 }
 
 /// A running sequence of steps. `T` is its result.

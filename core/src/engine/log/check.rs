@@ -161,7 +161,7 @@ impl Check {
     /// Walks over the frames. Stops at a frame with another offset than expected.
     fn walk(&mut self, io: &Io, bytes: &[u8]) -> Walked {
         let Check { expected, index, removed, salt, position, .. } = self;
-        walk::frames(io, bytes, *salt, *position, |position, frame| {
+        walk::frames(io, bytes, *salt, *position, |position, frame, _| {
             if frame.offset != *expected {
                 return false;
             }

@@ -34,15 +34,16 @@ pub(crate) async fn create(io: Io, parts: Parts, toml: String) -> Result<LogHand
 pub(crate) async fn create_with(io: Io, parts: Parts, toml: String, has_queues: bool) -> Result<LogHandle, Trouble> {
     let dir = parts.dir.clone();
     let tmp = layout::tmp(&dir);
-    // Crash story: a full disk had no room to record a deletion, and the topic was created again. That removed the
-    // leftover which told of the deletion, so the next start missed the old work queues, and was refused (P8).
-    if let Some(recorder) = parts.storage.recorder().filter(|recorder| !recorder.is_saved())
-        && io.list(&tmp).await.is_ok()
-    {
-        recorder.save(&io).await?;
+    let has_leftover = !io.list(&tmp).await.is_err_and(|error| error.kind == IoErrorKind::NotFound);
+    if has_leftover {
+        // Crash story: a full disk had no room to record a deletion, and the topic was created again. That removed the
+        // leftover which told of the deletion, so the next start missed the old work queues, and was refused (P8).
+        if let Some(recorder) = parts.storage.recorder().filter(|recorder| !recorder.is_saved()) {
+            recorder.save(&io).await?;
+        }
+        forget_name(&io, &tmp).await?;
+        remove_tree(&io, &tmp).await.map_err(Trouble::Halt)?;
     }
-    forget_name(&io, &tmp).await?;
-    remove_tree(&io, &tmp).await.map_err(Trouble::Halt)?;
     if let Err(trouble) = fill(&io, &tmp, parts.id, toml, has_queues).await {
         if let Trouble::Full(_) = trouble {
             remove_tree(&io, &tmp).await.map_err(Trouble::Halt)?;
@@ -138,19 +139,20 @@ async fn open_first(io: &Io, dir: &str, log_id: LogId) -> Result<(FileId, FileId
 }
 
 async fn fill(io: &Io, dir: &str, log_id: LogId, toml: String, has_queues: bool) -> Result<(), Trouble> {
-    let inner = layout::inner_dirs_with(dir, has_queues);
+    let mut dirs = layout::inner_dirs_with(dir, has_queues);
     io.call(Effect::MakeDir { path: dir.into() }).await.map_err(Trouble::full_or_halt)?;
-    for path in &inner {
+    for path in &dirs {
         io.call(Effect::MakeDir { path: path.clone() }).await.map_err(Trouble::full_or_halt)?;
     }
     make(io, layout::log_toml(dir), Bytes::from(toml)).await?;
     // Both slots are valid from the beginning. So if no slot can be read later, it is damage and not a crash.
     make(io, layout::watermark(dir), Bytes::from(watermark::new_file(&first_slot(log_id)))).await?;
-    make(io, layout::segment(dir, 0), Bytes::new()).await?;
-    for path in inner.iter().map(String::as_str).chain([dir]) {
-        io.force_dir(path).await.map_err(Trouble::Halt)?;
-    }
-    Ok(())
+    let segment = io.create(layout::segment(dir, 0)).await.map_err(Trouble::full_or_halt)?;
+    // A power loss before the rename leaves only a leftover, whichever of these forces has ended. So they need no order.
+    dirs.push(dir.into());
+    let forced = io.force_all(&[segment], &dirs).await;
+    io.close(segment);
+    forced.map_err(Trouble::Halt)
 }
 
 fn first_slot(log_id: LogId) -> Slot {

@@ -18,8 +18,8 @@ use crate::engine::effect::{FileId, FileRange, IoError};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::{Frame, Kind, Salt};
-use crate::engine::format::message::{Message, Nulls};
-use crate::engine::format::record_batch::RecordBatch;
+use crate::engine::format::message::{Message, Nulls, Totals};
+use crate::engine::format::record_batch::{RECORD_BYTES_MIN, RecordBatch};
 use crate::engine::format::sidecar::Entry;
 use crate::engine::io::Io;
 use crate::engine::protocol::{Attributes, Isolation, Item, Messages};
@@ -543,8 +543,8 @@ impl Sink<'_> {
     /// Takes those of the frames in `chunk` that are wanted, from the position `begin` of the file on.
     fn take_frames(&mut self, io: &Io, chunk: &Chunk<'_>, begin: u64) -> Walked {
         let mut run = Run::default();
-        let walked = walk::frames(io, chunk.rest(begin), chunk.salt, begin, |position, frame| {
-            self.take(chunk, position, &frame, &mut run)
+        let walked = walk::frames(io, chunk.rest(begin), chunk.salt, begin, |position, frame, totals| {
+            self.take(chunk, position, &frame, totals, &mut run)
         });
         self.end_run(chunk.bytes, &mut run);
         walked
@@ -558,7 +558,14 @@ impl Sink<'_> {
     }
 
     /// Takes a frame if it is the next one. Returns whether to continue.
-    fn take(&mut self, chunk: &Chunk<'_>, position: u64, frame: &Frame<'_>, run: &mut Run) -> bool {
+    fn take(
+        &mut self,
+        chunk: &Chunk<'_>,
+        position: u64,
+        frame: &Frame<'_>,
+        totals: Option<Totals>,
+        run: &mut Run,
+    ) -> bool {
         let &Chunk { origin, bytes, .. } = chunk;
         let end = frame.offset + frame.count;
         self.walked = end;
@@ -584,14 +591,19 @@ impl Sink<'_> {
         if frame.kind.is_batch() {
             if needs_unpacking(frame) || self.leaves_most_of(frame) {
                 self.end_run(bytes, run);
-                return self.take_compressed(chunk, position, frame);
+                return self.take_stored_or_stop(chunk, position, frame);
             }
             if self.delivered.count == 0 && frame.size() as u64 <= self.options.whole_frame_bytes_max {
                 self.uncut_below = end;
             }
         }
         let (first, at) = (self.delivered.next, (position - chunk.position) as usize);
-        let Some(took_all) = frame.visit_messages(|offset, message| self.take_message(offset, &message)) else {
+        let took_all = if totals.is_some_and(|totals| self.take_whole_batch(frame, totals)) {
+            Some(true)
+        } else {
+            frame.visit_messages(|offset, message| self.take_message(offset, &message))
+        };
+        let Some(took_all) = took_all else {
             self.damage(origin.base, position, "a record that is no message");
             return false;
         };
@@ -605,6 +617,24 @@ impl Sink<'_> {
                 Some(Hint { origin, position: if next == end { behind } else { position }, offset: next });
         }
         took_all && !self.is_full()
+    }
+
+    /// Takes all messages of a plain batch if there is room for them. Otherwise it takes none, and returns false.
+    fn take_whole_batch(&mut self, frame: &Frame<'_>, totals: Totals) -> bool {
+        // A Kafka producer fills a batch nearly up to a consumer's limit. If it counted as more, the next fetch would
+        // read it again for its last records. The response is cut at its exact size later.
+        let item_bytes = if self.options.prefers_whole_batches { RECORD_BYTES_MIN as u64 } else { ITEM_BYTES };
+        let (end, bytes) = (frame.offset + frame.count, totals.bytes + frame.count * item_bytes);
+        let is_wanted = frame.offset == self.delivered.next && end <= self.wanted.limit;
+        let fits = frame.count <= self.messages_left() && (bytes <= self.bytes_left() || end <= self.uncut_below);
+        if self.full || !is_wanted || !fits {
+            return false;
+        }
+        self.delivered.bytes += bytes;
+        self.delivered.count += frame.count;
+        self.delivered.has_job_header |= totals.has_job_header;
+        self.delivered.next = end;
+        true
     }
 
     /// Takes a message of a frame if it comes next. An earlier request may have taken a part of a batch, and a later one may take

@@ -4,6 +4,7 @@ use super::{LogHandle, Segment};
 use crate::engine::budget::meter;
 use crate::engine::effect::FileId;
 use crate::engine::format::frame::{self, Decoded, Frame, Salt};
+use crate::engine::format::message::Totals;
 use crate::engine::io::{Io, IoResult};
 use bytes::Bytes;
 
@@ -65,22 +66,27 @@ pub(super) enum Walked {
     Damaged(u64),
 }
 
-/// Walks over the frames in `bytes`. `begin` is the position of `bytes` in the file. `visit` returns whether to
-/// continue.
+/// Walks over the frames in `bytes`. `begin` is the position of `bytes` in the file. `visit` gets the totals of a
+/// plain batch too, and returns whether to continue.
 pub(super) fn frames(
     io: &Io,
     bytes: &[u8],
     salt: Salt,
     begin: u64,
-    mut visit: impl FnMut(u64, Frame<'_>) -> bool,
+    mut visit: impl FnMut(u64, Frame<'_>, Option<Totals>) -> bool,
 ) -> Walked {
     let (mut at, mut work) = (0, 0);
     let walked = loop {
         let position = begin + at as u64;
         work += meter::FRAME;
-        match frame::decode(&bytes[at..], salt) {
+        let mut totals = None;
+        let is_batch = |batch: &[u8]| {
+            totals = Totals::of_batch(batch);
+            totals.is_some()
+        };
+        match frame::decode_with(&bytes[at..], salt, is_batch) {
             Decoded::Frame(frame) => {
-                if !visit(position, frame) {
+                if !visit(position, frame, totals) {
                     break Walked::Stopped;
                 }
                 at += frame.size();
@@ -122,7 +128,7 @@ pub(super) async fn from(
         let asked = length.min(end - place.position) as u32;
         let bytes = read(io, log, place, asked.into()).await.map_err(|_| place.position)?;
         let is_short = (bytes.len() as u32) < asked;
-        let walked = frames(io, &bytes, place.salt, place.position, |position, frame| {
+        let walked = frames(io, &bytes, place.salt, place.position, |position, frame, _| {
             next = frame.offset + frame.count;
             visit(position, frame)
         });

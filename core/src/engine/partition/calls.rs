@@ -123,7 +123,7 @@ impl Partition {
             Wanted { next: offset.0, limit: limit.0, messages_max: u64::MAX, bytes_max, hint: self.reads.hint.get() };
         let caller = op.caller.clone();
         let (hint, last_gap) = (self.reads.hint.clone(), self.commits.last_gap.clone());
-        self.reads.answer_with(cx, &self.topic, op, |io| async move {
+        self.reads.answer_with(cx, &self.topic, op, move |io| async move {
             let takes = |batch: &RecordBatch<'_>| {
                 let decodes = decodes_zstd || batch.head.compression != Compression::Zstd;
                 decodes && !batch.head.has(flag::HAS_QUEUE_HEADER)
@@ -207,7 +207,7 @@ impl Partition {
             OffsetQuery::Latest => None,
         };
         let (log, times, caller) = (self.log().clone(), self.reads.sent_times.clone(), op.caller.clone());
-        self.reads.answer_with(cx, &self.topic, op, |io| async move {
+        self.reads.answer_with(cx, &self.topic, op, move |io| async move {
             let is_wanted = || caller.is_connected();
             let search = sent::Search { io, log: log.clone(), times, limit: visible.0, is_wanted: &is_wanted };
             let found = search.find(time_ms).await?;

@@ -108,14 +108,19 @@ impl Reads {
         cx.outbox.answer(operation, reply);
     }
 
-    fn spawn<F>(&mut self, cx: &mut Context, topic: &PartitionState, op: &Operation, read: impl FnOnce(Io) -> F)
-    where
+    fn spawn<F>(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        read: impl FnOnce(Io) -> F + 'static,
+    ) where
         F: Future<Output = Result<Ended, RequestError>> + 'static,
     {
         let operation = op.id;
-        self.tasks.spawn(cx, topic.log.in_use(), |io| {
-            let read = read(io);
-            async move { (operation, read.await.unwrap_or_else(|error| Ended::Failed { error, is_damage: false })) }
+        self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
+            // A future that was made outside of this block would take its room twice.
+            (operation, read(io).await.unwrap_or_else(|error| Ended::Failed { error, is_damage: false }))
         });
     }
 
@@ -125,18 +130,15 @@ impl Reads {
         cx: &mut Context,
         topic: &PartitionState,
         op: &Operation,
-        read: impl FnOnce(Io) -> F,
+        read: impl FnOnce(Io) -> F + 'static,
     ) where
         F: Future<Output = Result<Reply, RequestError>> + 'static,
     {
-        self.spawn(cx, topic, op, |io| {
-            let read = read(io);
-            async move {
-                Ok(match read.await {
-                    Ok(told) => Ended::Reply(told, None),
-                    Err(error) => Ended::Failed { is_damage: error.is(Code::Corrupt), error },
-                })
-            }
+        self.spawn(cx, topic, op, move |io| async move {
+            Ok(match read(io).await {
+                Ok(told) => Ended::Reply(told, None),
+                Err(error) => Ended::Failed { is_damage: error.is(Code::Corrupt), error },
+            })
         });
     }
 
@@ -144,7 +146,7 @@ impl Reads {
     pub(super) fn read(&mut self, cx: &mut Context, topic: &PartitionState, op: &Operation, request: Read) -> Outcome {
         let (reply_bytes, reader) = (cx.reply_bytes_max(), op.clone());
         let in_use: Vec<Option<InUse>> = request.from.iter().map(|source| source.log.in_use()).collect();
-        self.spawn(cx, topic, op, |io| async move {
+        self.spawn(cx, topic, op, move |io| async move {
             let _in_use = in_use;
             let mut parts = vec![Messages::default(); request.from.len()];
             let (mut left, mut bytes_left, mut damage) = (request.max, reply_bytes, None);
@@ -198,7 +200,7 @@ impl Reads {
             return Ok(Outcome::Done(nothing));
         }
         let log = topic.log.clone();
-        self.spawn(cx, topic, op, |io| async move {
+        self.spawn(cx, topic, op, move |io| async move {
             let raw = read::raw(io, log, offset.0, bytes_max, decodes_all).await?;
             let frames = raw.map(|raw| Reply::Frames { first: raw.first, frames: Some((raw.range, raw.salt)) });
             Ok(Ended::Reply(frames.unwrap_or(nothing), None))
@@ -208,7 +210,7 @@ impl Reads {
 
     pub(super) fn find(&mut self, cx: &mut Context, topic: &PartitionState, op: &Operation, time_ms: i64) -> Outcome {
         let (log, limit) = (topic.log.clone(), topic.log.decided_end());
-        self.spawn(cx, topic, op, |io| async move {
+        self.spawn(cx, topic, op, move |io| async move {
             Ok(Ended::Reply(Reply::Found { offset: read::find_time(io, log, time_ms, limit.0).await? }, None))
         });
         Outcome::BLOCKING
@@ -231,7 +233,7 @@ impl Reads {
         }
         // Only the frames tell which of the older offsets are markers and aborted records (P24).
         let (log, caller, reply_bytes) = (topic.log.clone(), op.caller.clone(), cx.reply_bytes_max());
-        self.spawn(cx, topic, op, |io| async move {
+        self.spawn(cx, topic, op, move |io| async move {
             let (mut next, mut hint) = (unseen.start, None);
             while next < unseen.end && (listed.len() as u64) < max && caller.is_connected() {
                 let messages_max = max - listed.len() as u64;
@@ -264,7 +266,7 @@ impl Reads {
         }
         let reply_bytes = cx.reply_bytes_max();
         let wanted = Wanted { next: start.0, limit: limit.0, messages_max: 1, bytes_max: reply_bytes, hint: None };
-        self.spawn(cx, topic, op, |io| async move {
+        self.spawn(cx, topic, op, move |io| async move {
             let first = read::deliver(io.clone(), log.clone(), wanted).await;
             let last = read::last(io, log, start.0..limit.0, reply_bytes).await;
             first.damage.or(last.damage).map_or(Ok(Ended::Ends(first.messages, last.messages)), Err)

@@ -262,13 +262,16 @@ impl Messages {
                     let mut rest = &frames[..];
                     while let Some(frame) = frame::decoded_before(rest) {
                         rest = &rest[frame.size()..];
-                        frame.visit_messages(|offset, message| {
-                            if offsets.contains(&offset) {
-                                let deliveries = deliveries.next();
-                                visit(StoredItem::Plain(Item::Message { offset, message, deliveries }));
-                            }
-                            true
-                        });
+                        frame.visit_messages(
+                            #[inline(always)]
+                            |offset, message| {
+                                if offsets.contains(&offset) {
+                                    let deliveries = deliveries.next();
+                                    visit(StoredItem::Plain(Item::Message { offset, message, deliveries }));
+                                }
+                                true
+                            },
+                        );
                     }
                 }
             }

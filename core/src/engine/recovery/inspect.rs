@@ -54,7 +54,8 @@ use crate::engine::recovery::read_topics::ReadTopics;
 use crate::engine::recovery::reading::{ReadAhead, list_or_nothing, read_small, read_whole};
 use crate::engine::recovery::redo::{Pending, Redo};
 use crate::engine::recovery::search::{Found, Search};
-use crate::engine::recovery::tomls::settings_in_force;
+use crate::engine::recovery::tomls::{settings_among, settings_in_force};
+use crate::engine::settings::Settings;
 use crate::engine::topic::Description;
 use alloc::format;
 use alloc::string::String;
@@ -569,6 +570,7 @@ pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryFinding
     let small = side_by_side(io, at_once, names, |io, name| async move { read_small_files(&io, config, &name).await });
     let mut topics = small.await?;
     choose_what_to_read(&mut topics, config.check_before_ready_bytes);
+    note_windows(&mut topics, config);
     let (redo, mut commit_log) = (&RefCell::default(), None);
     if let Some(at) = topics.iter().position(|topic| topic.log.name == layout::COMMIT_LOG) {
         commit_log = Some((at, read_segments(io, config, topics.remove(at), redo).await?));
@@ -621,6 +623,8 @@ struct Segments {
     read_from: usize,
     /// What the `producers` file says.
     producers: Producers,
+    /// How many publishes are remembered. `None`: the settings of its topic were not looked up yet.
+    window: Option<Window>,
 }
 
 struct ListedSegment {
@@ -629,6 +633,25 @@ struct ListedSegment {
     length: u64,
     /// The time of its newest message, if the `producers` file has it. Then the file also has all of its publishes.
     newest_ms: Option<i64>,
+}
+
+/// Spares each partition to read the settings of its topic again. `topics` are sorted by name.
+fn note_windows(topics: &mut [Unread], config: &Config) {
+    for index in 0..topics.len() {
+        let toml_in = |folder: &str| {
+            let at = topics.binary_search_by(|topic| topic.log.name.as_str().cmp(folder)).ok()?;
+            topics[at].log.has_toml.then_some(&topics[at].log.toml)
+        };
+        let log = &topics[index].log;
+        let window = window_of(&log.name, &settings_among(&log.name, &log.toml, toml_in), config);
+        if let Some(segments) = &mut topics[index].segments {
+            segments.window = Some(window);
+        }
+    }
+}
+
+fn window_of(name: &str, settings: &Settings, config: &Config) -> Window {
+    Window::new(&defaults::policy(name, settings, config), config)
 }
 
 /// Chooses the closed segments that are not read before the broker is ready. They were forced before the next segment
@@ -661,22 +684,20 @@ fn choose_what_to_read(topics: &mut [Unread], bytes_max: u64) {
 
 async fn read_small_files(io: &Io, config: &Config, name: &str) -> Result<Unread, IoError> {
     let begun = io.now().monotonic_ns;
-    let mut topic = TopicFindings::new(name, None, config.index_stride_bytes);
-    let mut queues = Vec::new();
-    let dir = layout::queues(&topic.dir());
-    for entry in list_or_nothing(io, &dir).await? {
-        let path = format!("{dir}/{}", entry.name);
+    let mut unread = read_small_files_of(io, TopicFindings::new(name, None, config.index_stride_bytes)).await?;
+    let dir = layout::queues(&unread.log.dir());
+    let entries = if unread.log.has_queues_dir { list_or_nothing(io, &dir).await? } else { Vec::new() };
+    for entry in entries {
+        let path = layout::join(&dir, &entry.name);
         if entry.name.ends_with(layout::TMP) {
-            topic.leftovers.push(path);
+            unread.log.leftovers.push(path);
         } else if entry.is_dir && layout::is_group_name(&entry.name) {
             let queue = TopicFindings::new(name, Some(&entry.name), config.index_stride_bytes);
-            queues.push(read_small_files_of(io, queue).await?);
+            unread.queues.push(read_small_files_of(io, queue).await?);
         } else {
-            topic.unknown.push(path);
+            unread.log.unknown.push(path);
         }
     }
-    let mut unread = read_small_files_of(io, topic).await?;
-    unread.queues = queues;
     unread.log.elapsed_ms = io.now().monotonic_ns.saturating_sub(begun) / 1_000_000;
     Ok(unread)
 }
@@ -694,8 +715,9 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
     let is_there = |path: &String| entries.iter().any(|entry| path[dir.len() + 1..] == entry.name);
     topic.lacks_directory = !layout::inner_dirs_with(&dir, false).iter().all(is_there);
     topic.has_queues_dir = is_there(&layout::queues(&dir));
+    let has_producers = is_there(&layout::producers(&dir));
     for entry in entries {
-        let path = format!("{dir}/{}", entry.name);
+        let path = layout::join(&dir, &entry.name);
         if entry.name.ends_with(layout::TMP) {
             topic.leftovers.push(path);
         } else if !(if topic.group.is_some() { layout::is_queue_entry } else { layout::is_topic_entry })(&entry.name) {
@@ -753,7 +775,7 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
     // without it: repeated messages would be stored twice (P16).
     let path = layout::producers(&dir);
     let mut producers = Producers::default();
-    if let Some(file) = read_whole(io, &path).await? {
+    if has_producers && let Some(file) = read_whole(io, &path).await? {
         topic.dedup.is_stored = true;
         topic.producers_bytes = file.len() as u64;
         (producers, topic.transactions) = match producers::parse_with_transactions(&file, &topic.toml.log_id) {
@@ -773,7 +795,7 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
     // The names of the segments.
     let (mut bases, mut sidecars) = (Vec::new(), Vec::new());
     for entry in list_or_nothing(io, &layout::log(&dir)).await? {
-        let path = format!("{}/{}", layout::log(&dir), entry.name);
+        let path = layout::join(&layout::log(&dir), &entry.name);
         match (layout::parse_segment(&entry.name), layout::parse_index(&entry.name)) {
             (Some(base), _) => bases.push(base),
             (_, Some(base)) => sidecars.push((base, path)),
@@ -805,7 +827,11 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
         });
         listed.push(ListedSegment { base: *base, file, length, newest_ms: described });
     }
-    Ok(Unread { log: topic, segments: Some(Segments { listed, read_from: 0, producers }), queues: Vec::new() })
+    Ok(Unread {
+        log: topic,
+        segments: Some(Segments { listed, read_from: 0, producers, window: None }),
+        queues: Vec::new(),
+    })
 }
 
 /// Reads the segments of a topic and of its queues. The queues come first: their operations are evidence of which
@@ -833,14 +859,14 @@ async fn read_segments_of(
 ) -> Result<TopicFindings, IoError> {
     topic.pending = redo.borrow_mut().take(&topic.toml.log_id);
     let is_commit_log = topic.name == layout::COMMIT_LOG;
-    let Some(Segments { listed, read_from, producers }) = segments else { return Ok(topic) };
+    let Some(Segments { listed, read_from, producers, window }) = segments else { return Ok(topic) };
     let (begun, before_ms) = (io.now().monotonic_ns, topic.elapsed_ms);
     let (stride, dir) = (config.index_stride_bytes, topic.dir());
-    let settings = match topic.group {
-        None => settings_in_force(io, &topic.name, &topic.toml).await,
-        Some(_) => topic.toml.settings,
+    let window = match window {
+        Some(window) => window,
+        None if topic.group.is_some() => window_of(&topic.name, &topic.toml.settings, config),
+        None => window_of(&topic.name, &settings_in_force(io, &topic.name, &topic.toml).await, config),
     };
-    let window = Window::new(&defaults::policy(&topic.name, &settings, config), config);
     topic.stored_below = producers.below;
     for (id, publish) in producers.publishes {
         topic.dedup.note(id, publish, window);

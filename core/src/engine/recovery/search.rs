@@ -177,7 +177,10 @@ impl Search {
             self.decided = 0;
             self.prefixes.clear();
         }
-        if let Some(last) = piece.iter().rposition(|&byte| byte != 0) {
+        // Most pieces are unused space, and `zeros` is the faster way to learn that.
+        if zeros(piece) < piece.len()
+            && let Some(last) = piece.iter().rposition(|&byte| byte != 0)
+        {
             self.found.nonzero_end = Some(self.position + (self.window.len() + last + 1) as u64);
         }
         // At this point the undecided bytes are less than a frame, and the decided bytes are fewer than those. So the

@@ -18,9 +18,22 @@ pub(crate) async fn read_toml(io: &Io, dir: &str) -> Option<TopicToml> {
 pub(crate) async fn settings_in_force(io: &Io, folder: &str, own: &TopicToml) -> Settings {
     let Some((topic, index)) = assembly::address(folder, own) else { return own.settings };
     let first = read_toml(io, &layout::topic(&layout::folder(topic))).await;
-    first
-        .filter(|first| first.index() == 0 && index < first.settings.partitions())
-        .map_or(own.settings, |it| it.settings)
+    first.and_then(|first| settings_for(index, &first)).unwrap_or(own.settings)
+}
+
+/// The same for a caller that has read all folders. `toml_in` returns the file of one.
+pub(super) fn settings_among<'a>(
+    folder: &str,
+    own: &TopicToml,
+    toml_in: impl FnOnce(&str) -> Option<&'a TopicToml>,
+) -> Settings {
+    let Some((topic, index)) = assembly::address(folder, own) else { return own.settings };
+    toml_in(&layout::folder(topic)).and_then(|first| settings_for(index, first)).unwrap_or(own.settings)
+}
+
+/// `None`: this is not the first partition of a topic that has one with this index.
+fn settings_for(index: u32, first: &TopicToml) -> Option<Settings> {
+    (first.index() == 0 && index < first.settings.partitions()).then_some(first.settings)
 }
 
 /// The files of the wanted folders, by folder.

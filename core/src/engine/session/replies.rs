@@ -295,7 +295,10 @@ impl Replies {
             return parts;
         }
         self.first += due as u64;
-        let mut out = Vec::with_capacity(due.min(4096) * 20);
+        // A single reply to a publish fits without growing, and one that is encoded already brings its buffer.
+        let is_encoded = matches!(self.slots[0], ReplySlot::Bytes(_));
+        let mut out =
+            Vec::with_capacity(if is_encoded { 0 } else { (due.min(4096) * 20).max(PUBLISHED_BYTES as usize) });
         for slot in self.slots.drain(..due) {
             self.owed -= slot.bytes();
             match slot {

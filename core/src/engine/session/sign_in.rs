@@ -183,8 +183,8 @@ impl SignIns {
             }
             if !users.has_scram(name) && self.warned.insert(name.into()) {
                 let message = format!(
-                    "{name} can't sign in with SCRAM, because its password was set by an earlier version or with \
-                     --no-scram; run `plimsoll user password {name} --users FILE`, and send SIGHUP"
+                    "{name} can't sign in with SCRAM, because it has no SCRAM verifier; \
+                     run `plimsoll user password {name} --users FILE`, and send SIGHUP"
                 );
                 cx.report("WARN", [("message", FieldValue::Text(message))]);
             }

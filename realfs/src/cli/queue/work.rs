@@ -410,7 +410,12 @@ impl Policy for CommandPolicy<'_> {
         match error {
             Some(error) if error.is(Code::NotReserved) => {
                 let name = run.task.name.describe();
-                complain("queue work", format_args!("{name}: {error}; somebody else has it, or will"));
+                complain(
+                    "queue work",
+                    format_args!(
+                        "{name}: this worker has lost the job, by its lease, a timeout or queue steal: {error}"
+                    ),
+                );
             }
             Some(error) => self.go_on_after(client, error)?,
             None => {}

@@ -14,11 +14,16 @@ pub(super) enum Class {
     Read,
 }
 
+/// So many short jobs share the waking of one thread, which takes as long as a few of them.
+const JOBS_FOR_A_THREAD: usize = 12;
+
 type Job<T> = Box<dyn FnOnce() -> T + Send>;
 
 /// Some threads that run jobs. Each job returns a `T`.
 pub(super) struct Pool<T> {
     shared: Arc<Shared<T>>,
+    /// Short jobs that the threads don't have yet.
+    held: Vec<Job<T>>,
 }
 
 struct Shared<T> {
@@ -60,7 +65,7 @@ impl<T: Send + 'static> Pool<T> {
             done: Mutex::new(Done { finished: Vec::new(), asleep: false }),
             wake: Box::new(wake),
         });
-        let pool = Pool { shared };
+        let pool = Pool { shared, held: Vec::new() };
         for index in 0..threads.max(1) {
             let shared = pool.shared.clone();
             thread::Builder::new().name(format!("disk-{index}")).spawn(move || shared.work())?;
@@ -78,15 +83,33 @@ impl<T: Send + 'static> Pool<T> {
         wake_one(todo);
     }
 
+    /// Adds a short job of the class `Commit`. It begins when there are several, or when the owner looks for results.
+    pub(super) fn run_with_others(&mut self, job: impl FnOnce() -> T + Send + 'static) {
+        self.held.push(Box::new(job));
+        if self.held.len() == JOBS_FOR_A_THREAD {
+            self.release_held();
+        }
+    }
+
+    fn release_held(&mut self) {
+        if !self.held.is_empty() {
+            let mut todo = lock(&self.shared.todo);
+            todo.commits.extend(self.held.drain(..));
+            wake_one(todo);
+        }
+    }
+
     /// Moves the results to the end of `into`.
-    pub(super) fn collect(&self, into: &mut VecDeque<T>) {
+    pub(super) fn collect(&mut self, into: &mut VecDeque<T>) {
+        self.release_held();
         let mut done = lock(&self.shared.done);
         done.asleep = false;
         into.extend(done.finished.drain(..));
     }
 
     /// Announces that the owner will sleep until it is woken up. `false`: there are results, don't sleep.
-    pub(super) fn fall_asleep(&self) -> bool {
+    pub(super) fn fall_asleep(&mut self) -> bool {
+        self.release_held();
         let mut done = lock(&self.shared.done);
         done.asleep = done.finished.is_empty();
         done.asleep

@@ -1,7 +1,7 @@
 //! zstd (RFC 8878). Portable input is one frame whose literals are exact, and whose matches stay within its window.
 //!
 //! The core's own decoder, ruzstd, decides what is accepted. A backend's [`ZstdDecoder`] is a shortcut for frames on
-//! which the two can't differ: those that pass [`survey`], and whose content fits into their window.
+//! which the two can't differ: those that pass [`survey`], and whose matches stay within their window.
 
 use super::huffman::CodeLengths;
 use super::sequences::Matches;
@@ -43,9 +43,10 @@ pub(super) async fn decompress(
     {
         out.bytes.reserve_exact(room);
         if backend.decompress(input, &mut out.bytes) && out.bytes.len() <= room {
-            out.verify(|| outline.header.content_bytes.is_none_or(|bytes| bytes == out.bytes.len()))?;
             out.unpaused_bytes += out.bytes.len() / 2;
-            return Some(());
+            if out.is_stored || stays_in_window(whole, outline.header, out).await {
+                return out.verify(|| outline.header.content_bytes.is_none_or(|bytes| bytes == out.bytes.len()));
+            }
         }
         out.bytes.clear();
         out.worked(room / 2, 0).await;
@@ -56,14 +57,19 @@ pub(super) async fn decompress(
     }
     // If the backend had enough room it has found a flaw, and consumers may use the same library.
     out.is_portable &= refused_room.is_none_or(|room| out.bytes.len() > room);
-    // ruzstd follows a match up to a block beyond the window, where a consumer's decoder may have other bytes.
     if let Some(Outline { header, .. }) = outline
         && out.is_portable
-        && out.bytes.len() > header.window_bytes
     {
-        out.is_portable = survey(whole, Some(&mut Matches::new(header.window_bytes)), out).await.is_some();
+        out.is_portable = stays_in_window(whole, header, out).await;
     }
     Some(())
+}
+
+/// Whether no match of the frame that was unpacked into `out` reaches beyond its window, where a consumer's decoder may
+/// have other bytes. libzstd follows any such match, and ruzstd those up to a block beyond.
+async fn stays_in_window(frame: &[u8], header: Header, out: &mut Output<'_, impl AsyncFn(u64, usize)>) -> bool {
+    out.bytes.len() <= header.window_bytes
+        || survey(frame, Some(&mut Matches::new(header.window_bytes)), out).await.is_some()
 }
 
 /// Unpacks with ruzstd. A window of the output stays in the decoder until the frame ends.
@@ -190,9 +196,8 @@ struct Outline {
 impl Outline {
     /// How much room the backend's decoder gets. `None`: the frame is not for it.
     fn room_for_one_step(&self, bytes_max: usize, is_stored: bool) -> Option<usize> {
-        // libzstd follows a match beyond the window, and ruzstd doesn't. Content that fits the window has none.
-        let window_bytes = if is_stored { usize::MAX } else { self.header.window_bytes };
-        let room_max = ONE_STEP_BYTES.min(window_bytes).min(bytes_max).min(self.blocks * BLOCK_BYTES);
+        let block_bytes_max = BLOCK_BYTES.min(self.header.window_bytes);
+        let room_max = ONE_STEP_BYTES.min(bytes_max).min(self.blocks * block_bytes_max);
         let room = if is_stored { bytes_max } else { self.header.content_bytes.unwrap_or(room_max) };
         (room <= room_max && self.blocks <= ONE_STEP_BLOCKS).then_some(room)
     }

@@ -25,10 +25,10 @@ const UNCACHED_BYTES_MAX: u64 = 4 * PIECE_BYTES_MAX;
 const SMALL_BATCH_BYTES: u64 = 64 << 10;
 
 impl Sink<'_> {
-    /// Takes the batch with the next offset as it is stored, or stops the walk so that it can be unpacked. Returns
-    /// whether to continue.
+    /// Takes the batch with the next offset as it is stored, or stops the walk so that it can go through the cache.
+    /// Returns whether to continue.
     #[inline(never)]
-    pub(super) fn take_compressed(&mut self, chunk: &Chunk<'_>, position: u64, frame: &Frame<'_>) -> bool {
+    pub(super) fn take_stored_or_stop(&mut self, chunk: &Chunk<'_>, position: u64, frame: &Frame<'_>) -> bool {
         let (end_position, end_offset) = (position + frame.size() as u64, frame.offset + frame.count);
         let location = BatchLocation { file: chunk.file, origin: chunk.origin, position, end_position, end_offset };
         self.set_hint(&location);

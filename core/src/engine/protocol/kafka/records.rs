@@ -15,10 +15,35 @@ pub(super) fn zigzag(value: i64) -> u64 {
     (value << 1 ^ value >> 63) as u64
 }
 
-#[inline]
+#[inline(always)]
 pub(super) fn put_sized(out: &mut Vec<u8>, bytes: Option<&[u8]>) {
     put_varint(out, zigzag(bytes.map_or(-1, |bytes| bytes.len() as i64)));
     out.extend_from_slice(bytes.unwrap_or_default());
+}
+
+/// How many bytes a signed varint takes.
+#[inline]
+fn signed_bytes(value: i64) -> usize {
+    match zigzag(value) {
+        ..0x80 => 1,
+        0x80..0x4000 => 2,
+        large => large.ilog2() as usize / 7 + 1,
+    }
+}
+
+/// How many bytes [`put_sized`] appends.
+#[inline]
+fn sized_bytes(bytes: &[u8]) -> usize {
+    signed_bytes(bytes.len() as i64) + bytes.len()
+}
+
+#[inline]
+fn put_headers(out: &mut Vec<u8>, message: &Message<'_>) {
+    let nulls = message.nulls();
+    for (index, (name, value)) in message.headers().enumerate() {
+        put_sized(out, Some(name));
+        put_sized(out, Some(value).filter(|_| !nulls.has_header(index)));
+    }
 }
 
 /// How much a partition may add to the response to a fetch.
@@ -55,6 +80,7 @@ pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, from: u64, room: Room, ve
     } else {
         room
     };
+    let end_of_room = begin.saturating_add(room.bytes);
     messages.for_each_stored(
         #[inline(always)]
         |item| match item {
@@ -86,12 +112,11 @@ pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, from: u64, room: Room, ve
                     count += u64::from(full.count);
                     full.finish(out, leader_epoch);
                 }
-                let (end_before, batch_before) = (out.len(), open);
+                let end_max = if room.is_first && out.len() == begin { usize::MAX } else { end_of_room };
                 let new_batch = || Building { has_append_time, ..Building::begin(out, offset, message.time_ms()) };
-                open.get_or_insert_with(new_batch).push(out, offset, &message);
-                if out.len() - begin > room.bytes && !(room.is_first && end_before == begin) {
-                    out.truncate(end_before);
-                    (open, is_cut) = (batch_before, true);
+                is_cut = !open.get_or_insert_with(new_batch).push(out, offset, &message, end_max);
+                if let Some(empty) = open.take_if(|batch| batch.count == 0) {
+                    out.truncate(empty.begin);
                 }
             }
         },
@@ -173,29 +198,38 @@ impl Building {
         }
     }
 
+    /// Appends a record, unless that would make `out` longer than `end_max`. Returns whether it did.
     #[inline(always)]
-    fn push(&mut self, out: &mut Vec<u8>, offset: u64, message: &Message<'_>) {
-        let size = |value: i64| (zigzag(value) | 1).ilog2() as usize / 7 + 1;
-        let sized = |bytes: &[u8]| size(bytes.len() as i64) + bytes.len();
-        let (delta_ms, delta, nulls) =
-            (message.time_ms().wrapping_sub(self.base_ms), (offset - self.base) as i64, message.nulls());
-        let (headers, header_bytes) = message
-            .headers()
-            .fold((0, 0), |(count, bytes), (name, value)| (count + 1, bytes + sized(name) + sized(value)));
+    fn push(&mut self, out: &mut Vec<u8>, offset: u64, message: &Message<'_>, end_max: usize) -> bool {
+        let (delta_ms, delta) = (message.time_ms().wrapping_sub(self.base_ms), (offset - self.base) as i64);
+        let (mut header_count, mut header_bytes) = (0, 0);
+        for (name, value) in message.headers() {
+            header_count += 1;
+            header_bytes += sized_bytes(name) + sized_bytes(value);
+        }
         // The length of null takes one byte, as that of nothing does.
-        let content = sized(message.key.unwrap_or_default()) + sized(message.value) + size(headers) + header_bytes;
-        put_varint(out, zigzag((1 + size(delta_ms) + size(delta) + content) as i64));
+        let key_and_value = sized_bytes(message.key.unwrap_or_default()) + sized_bytes(message.value);
+        let length = 1
+            + signed_bytes(delta_ms)
+            + signed_bytes(delta)
+            + key_and_value
+            + signed_bytes(header_count)
+            + header_bytes;
+        if out.len() + signed_bytes(length as i64) + length > end_max {
+            return false;
+        }
+        put_varint(out, zigzag(length as i64));
         out.push(0);
         put_varint(out, zigzag(delta_ms));
         put_varint(out, zigzag(delta));
         put_sized(out, message.key);
-        put_sized(out, Some(message.value).filter(|_| !nulls.value));
-        put_varint(out, zigzag(headers));
-        for (index, (name, value)) in message.headers().enumerate() {
-            put_sized(out, Some(name));
-            put_sized(out, Some(value).filter(|_| !nulls.has_header(index)));
+        put_sized(out, Some(message.value).filter(|_| !message.is_null()));
+        put_varint(out, zigzag(header_count));
+        if header_count > 0 {
+            put_headers(out, message);
         }
         (self.last, self.max_ms, self.count) = (offset, self.max_ms.max(message.time_ms()), self.count + 1);
+        true
     }
 
     #[inline(never)]

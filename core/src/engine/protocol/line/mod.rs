@@ -416,8 +416,8 @@ impl LineCodec {
         }
         self.state = State::Broken;
         Err(verb.wrong(format_args!(
-            "its bytes must be followed by a newline, not {}; where the next request begins can't be known and the \
-             connection is closed",
+            "its bytes must be followed by a newline, not {}; the broker can't find the next request, and closes the \
+             connection",
             quoted(&[byte])
         )))
     }

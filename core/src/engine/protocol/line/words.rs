@@ -54,8 +54,8 @@ impl Verb {
 
     pub(super) fn no_length(&self) -> RequestError {
         self.wrong(format_args!(
-            "it does not say how many bytes follow (a number up to {SKIPPED_BYTES_MAX}), so where the next request begins \
-             can't be known and the connection is closed"
+            "it does not say how many bytes follow (a number up to {SKIPPED_BYTES_MAX}), so the broker can't find \
+             the next request, and closes the connection"
         ))
     }
 }

@@ -69,7 +69,7 @@ fn p21_no_part_of_a_refused_transaction_runs() {
         let found = found(&format!("{stream}PING\n"));
         let [Next::Refused(error), Next::Request(Request::Ping)] = &found[..] else { panic!("{stream:?}: {found:?}") };
         assert!(error.code == code && error.sentence.contains(words), "{stream:?}: {error}");
-        assert!(!error.sentence.contains("connection is closed"), "{stream:?}: {error}");
+        assert!(!error.sentence.contains("closes the connection"), "{stream:?}: {error}");
     }
 }
 
