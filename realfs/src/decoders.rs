@@ -150,6 +150,31 @@ mod tests {
     }
 
     #[test]
+    fn libzstd_alone_unpacks_a_batch_that_is_larger_than_its_window() {
+        /// Its output shows that the core has not unpacked the frame again.
+        #[derive(Debug)]
+        struct Shouting;
+        impl ZstdDecoder for Shouting {
+            fn decompress(&self, frame: &[u8], out: &mut Vec<u8>) -> bool {
+                let is_valid = Libzstd.decompress(frame, out);
+                out.make_ascii_uppercase();
+                is_valid
+            }
+        }
+        let text = String::from_iter((0..90_000_u64).map(|number| format!("order {} ", number * number % 9973)));
+        for has_size in [false, true] {
+            let (mut context, mut frame) = (CCtx::create(), Vec::with_capacity(text.len()));
+            // The window of franz-go.
+            context.set_parameter(CParameter::WindowLog(16)).unwrap();
+            context.set_parameter(CParameter::ContentSizeFlag(has_size)).unwrap();
+            context.compress2(&mut frame, text.as_bytes()).unwrap();
+            assert!(by_both(&frame).is_ok_and(|it| it.is_portable && it.bytes == text.as_bytes()));
+            let unpacked = Decoders::default().with_zstd(&Shouting).decompress(Compression::Zstd, &frame, BYTES_MAX);
+            assert!(unpacked.unwrap().bytes == text.to_uppercase().as_bytes());
+        }
+    }
+
+    #[test]
     fn a_block_that_its_last_literals_make_too_large_is_not_portable() {
         // A run of literals, of which the one sequence takes the first, and repeats it three times.
         let block = |bytes: u32| {
