@@ -192,3 +192,20 @@ fn p12_retention_empties_a_full_disk_with_more_partitions_than_the_ballast_has_b
     assert_eq!(h.halted, None);
     assert_eq!(ask(&mut h, &publish(PARTITIONS - 1, 5)), "OK 5 DURABLE\n");
 }
+
+#[test]
+fn a_start_asks_for_nothing_that_a_partition_lacks_and_does_not_read_its_topic_again() {
+    let mut h = with_partitions(20);
+    h.kill(config());
+    h.effects.clear();
+    h.start();
+    let mut paths = Vec::new();
+    for (_, effect) in &h.effects {
+        if let Effect::Open { path, .. } | Effect::List { dir: path } = effect {
+            paths.push(path.as_str());
+        }
+    }
+    let count = |name: &str| paths.iter().filter(|path| path.starts_with("topics/t") && path.ends_with(name)).count();
+    assert_eq!((count("/log"), count("/queues"), count("/producers")), (20, 1, 0));
+    assert!(count("/t/topic.toml") <= 3, "{paths:?}");
+}
