@@ -449,8 +449,8 @@ fn a_file_that_is_not_used_for_a_period_is_forced_and_loses_its_descriptor() {
     while bench.disk.out > 0 {
         bench.disk.collect();
     }
-    let open = Vec::from_iter(bench.disk.files.iter().filter(|(_, file)| file.fd.is_some()).map(|(id, _)| *id));
-    assert_eq!(open, [busy, nameless]);
+    let open = BTreeSet::from_iter(bench.disk.files.iter().filter(|(_, file)| file.fd.is_some()).map(|(id, _)| *id));
+    assert_eq!(open, BTreeSet::from([busy, nameless]));
     assert_eq!(bench.disk.files[&unforced].forced, 1);
     for file in [forced, unforced, nameless] {
         assert_eq!(bench.done(read(file, 0, 10)), Outcome::Read(Bytes::from_static(b"x")));
@@ -469,5 +469,28 @@ fn the_error_of_forcing_an_unused_file_reaches_the_brokers_next_force() {
         bench.disk.end_unused_force(file, 1, Err(failure("fdatasync", "a", Errno::IO)));
         let force = waiting.unwrap_or_else(|| bench.emit(Effect::Force { file }));
         assert!(bench.wait(force).is_err(), "{waits_already}");
+    }
+}
+
+#[test]
+fn a_burst_of_work_on_names_completes_whatever_its_size() {
+    for (is_starting, count) in [(false, 5), (false, 17), (false, 100), (true, 3), (true, 9), (true, 100)] {
+        let mut bench = Bench::new(1000);
+        for number in 0..count {
+            bench.done(Effect::MakeDir { path: format!("d{number}") });
+        }
+        if is_starting {
+            bench.disk.starting();
+        }
+        let mut created = Vec::new();
+        for number in 0..count {
+            // This fails at once, so the disk has completions that were not taken.
+            bench.emit(Effect::CloseFile { file: FileId(u64::MAX) });
+            created.push(bench.emit(Effect::Create { file: FileId(number), path: format!("d{number}/f") }));
+        }
+        for (number, id) in created.into_iter().enumerate() {
+            bench.wait(id).unwrap();
+            assert_eq!(bench.content(&format!("d{number}/f")), b"");
+        }
     }
 }
