@@ -1,9 +1,4 @@
 # plimsoll-sim tape 2
 # mutant cut-the-copy
-# P8 after step 46
-# nothing is damaged, and a start fails: Halted("topic __kafka_commits: short-payload")
-plan, ballast bytes: 8192
-plan, thresholds divided by: 64
-plan, topic 0, retains: Unconsumed
-action 27, request: consume with an epoch
-action 36, request: transact in Kafka
+# P1 after step 21
+# offset 2 of orders was DURABLE, and is lost after a start

@@ -1,9 +1,12 @@
 # plimsoll-sim tape 2
 # mutant drop-write-of-packed
-# P8 after step 46
-# nothing is damaged, and a start fails: Halted("topic __kafka_commits: missing-segment")
-plan, ballast bytes: 8192
-plan, thresholds divided by: 64
+# P5 after step 65
+# a reply says that Committed(Members) = {7} of orders is DURABLE, and the primary lacks it
 plan, topic 0, retains: Unconsumed
-action 27, request: consume with an epoch
-action 36, request: transact in Kafka
+action 23, request: produce in sequence
+action 24, request: consume with an epoch
+action 26, incident: power loss
+action 30, request: work
+action 31, request: produce in sequence
+action 31, messages: 4
+action 31, delay ms #3: 100

@@ -1,18 +1,13 @@
 # plimsoll-sim tape 2
 # mutant planted-no-group-rewrite
-# P5 after step 42
+# P5 after step 25
 # after a start Committed(Ordered) of orders is 0, not {1}
-plan, ballast bytes: 8192
 plan, topic 0, retains: Unconsumed
 action 35, request: publish
 action 36, request: transact in Kafka
-action 37, request: transact in Kafka
-action 39, incident: a late end
 action 40, request: consume in order
 action 103, incident: power loss
 action 103, at a later effect: yes
 action 104, request: consume in order
 action 103, start 1, interrupted: Some(IoError)
 action 103, start 1, at a rare effect: yes
-action 103, start 1, after so many: 34
-action 119, request: work on jobs

@@ -1,6 +1,6 @@
 # plimsoll-sim tape 2
 # mutant planted-past-far-copy-heals-in-part
-# P8 after step 75
+# P8 after step 81
 # nothing is damaged, and a start fails: Halted("topic orders: below-group")
 plan, directories: 3
 plan, copies needed: All
@@ -69,9 +69,14 @@ action 48, bytes #2: 200
 action 50, request: publish with an id
 action 68, request: work on jobs
 action 70, request: publish
-action 73, incident: power loss
-action 73, start 1, disk0: is lost
-action 73, start 1, interrupted: Some(PowerLoss)
-action 73, start 2, disk2: hangs
-action 73, start 2, interrupted: Some(IoError)
-action 73, start 2, at a tender spot: yes
+action 72, request: work
+action 73, request: work
+action 74, request: publish
+action 74, bytes: 200
+action 75, request: work
+action 93, incident: power loss
+action 93, start 1, disk0: is lost
+action 93, start 1, interrupted: Some(PowerLoss)
+action 93, start 2, disk2: hangs
+action 93, start 2, interrupted: Some(IoError)
+action 93, start 2, at a tender spot: yes

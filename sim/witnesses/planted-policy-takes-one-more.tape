@@ -1,27 +1,31 @@
 # plimsoll-sim tape 2
 # mutant planted-policy-takes-one-more
-# P1 after step 33
-# Log(0, Read { from: 5, max: 50, reader: Of(Members) }) is refused without a cause: OutOfRange
-plan, file system: posix-torn
-plan, fetch bytes: 300
-plan, topic 0, retains: Unconsumed
-action 1, request: share
-action 12, request: transact
-action 13, request: publish
-action 13, messages: 4
-action 13, bytes #4: 200
-action 14, incident: members go on
-action 14, turns: 12
-action 14, turn 3, step: consume
-action 14, turn 6, step: consume
-action 48, request: share
-action 52, request: share
-action 53, request: publish
-action 94, request: consume with an epoch
-action 94, step: consume
-action 120, request: consume with an epoch
-action 120, step: consume
-action 120, commits: yes
-action 123, incident: members go on
-action 123, turns: 12
-action 123, turn 6, step: consume
+# P12 after step 65
+# offset 4 of orders is gone, but the queue jobs has not confirmed it
+plan, segment bytes: 67108864
+plan, odd settings: yes
+plan, odd copy whole bytes: 600
+plan, topic 0, packs: yes
+action 2, request: publish
+action 5, request: transact
+action 5, key: 21
+action 5, delay ms #2: 1500
+action 6, request: work on jobs
+action 16, request: transact
+action 16, messages: 4
+action 16, key: 21
+action 16, key #2: foobar
+action 16, delay ms #2: 1500
+action 16, key #3: foobar
+action 16, bytes #3: 30
+action 16, delay ms #3: 1500
+action 16, delay ms #4: 5
+action 16, messages #2: 2
+action 16, bytes #5: 200
+action 16, key #6: abc
+action 16, delay ms #6: 1500
+action 16, at a time #4: yes
+action 26, incident: kill
+action 50, request: publish with an id
+action 56, incident: io error
+action 60, request: work on jobs
