@@ -1,4 +1,4 @@
-//! A large plain batch is read and verified once for a worker, and for a Kafka consumer whose limit it fits (P7, P13).
+//! A large plain batch is read and verified once for a worker, and for a Kafka consumer, whatever its limit (P7, P13).
 
 use crate::compressed_reading::{cold, content, fetch, reads, value};
 use crate::kafka_client::{Kafka, record};
@@ -67,4 +67,21 @@ fn a_fetch_is_cut_at_its_limit_although_the_whole_batch_was_read() {
         assert_eq!(content(&fetch(&mut k, 12, 0, max)).1, Vec::from_iter(0..count));
     }
     assert_eq!(content(&fetch(&mut k, 12, 99, size)).1, [99]);
+}
+
+#[test]
+fn p13_a_consumer_with_a_small_limit_does_not_read_the_batch_for_each_fetch() {
+    let mut k = with_batches(2, BATCH);
+    let mut next = 0;
+    while next < 2 * BATCH {
+        let part = fetch(&mut k, 12, next, 10_000);
+        assert!(part.bytes("records").len() <= 10_000);
+        let (_, offsets) = content(&part);
+        assert!(!offsets.is_empty() && offsets.iter().copied().eq(next..next + offsets.len() as i64), "from {next}");
+        next += offsets.len() as i64;
+    }
+    let reads = reads(&mut k);
+    assert!(reads <= 8, "{reads} reads");
+    // A limit that no batch fits still gets the rest of one, although the cache has its pieces.
+    assert_eq!(content(&fetch(&mut k, 12, BATCH + 5, 1)).1, Vec::from_iter(BATCH + 5..2 * BATCH));
 }

@@ -46,6 +46,8 @@ pub(super) struct BatchLocation {
     pub(super) position: u64,
     pub(super) end_position: u64,
     pub(super) end_offset: u64,
+    /// It is stored as plain messages, so no reader could get it in another form.
+    pub(super) is_plain: bool,
 }
 
 /// See the module.
@@ -112,9 +114,14 @@ impl UnpackedCache {
     }
 
     pub(super) fn contains(&self, file: FileId, offset: u64) -> bool {
+        self.location_of(file, offset).is_some()
+    }
+
+    /// Where the batch with this offset is stored, if the cache has that offset.
+    pub(super) fn location_of(&self, file: FileId, offset: u64) -> Option<BatchLocation> {
         let shared = self.0.borrow();
-        let window = shared.windows.range(ending_after(file, offset)).next();
-        window.is_some_and(|(_, window)| window.pieces[0].offsets.start <= offset)
+        let (_, window) = shared.windows.range(ending_after(file, offset)).next()?;
+        (window.pieces[0].offsets.start <= offset).then_some(window.location)
     }
 
     /// Passes the piece with this offset to `take`, which returns where its reader continues. False if there is none.
@@ -255,7 +262,8 @@ mod tests {
         let (end_offset, origin) = ((offset + 1).next_multiple_of(BATCH), Origin { base: 0, removed: 0, heals: 0 });
         let frame = Bytes::from_static(&[0; 1024 - PIECE_BYTES as usize]);
         let pieces = (end_offset - BATCH..end_offset).map(|at| Piece { offsets: at..at + 1, frame: frame.clone() });
-        let location = BatchLocation { file: FileId(file), origin, position: 0, end_position: 0, end_offset };
+        let location =
+            BatchLocation { file: FileId(file), origin, position: 0, end_position: 0, end_offset, is_plain: false };
         cache.insert(location, pieces.collect(), offset + 1);
         let shared = cache.0.borrow();
         assert!(shared.bytes.bytes() <= shared.bytes_max && shared.by_rank.len() == shared.windows.len());

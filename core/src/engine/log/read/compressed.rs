@@ -30,7 +30,9 @@ impl Sink<'_> {
     #[inline(never)]
     pub(super) fn take_stored_or_stop(&mut self, chunk: &Chunk<'_>, position: u64, frame: &Frame<'_>) -> bool {
         let (end_position, end_offset) = (position + frame.size() as u64, frame.offset + frame.count);
-        let location = BatchLocation { file: chunk.file, origin: chunk.origin, position, end_position, end_offset };
+        let is_plain = frame.kind == Kind::PlainBatch;
+        let location =
+            BatchLocation { file: chunk.file, origin: chunk.origin, position, end_position, end_offset, is_plain };
         self.set_hint(&location);
         let batch = frame.record_batch();
         if let Some(batch) = &batch
@@ -89,7 +91,7 @@ impl Sink<'_> {
     #[inline(never)]
     pub(super) fn leaves_most_of(&self, frame: &Frame<'_>) -> bool {
         let size = frame.size() as u64;
-        if self.options.prefers_whole_batches || self.options.takes_compressed.is_some() {
+        if self.needs_whole_batch() || (self.options.prefers_whole_batches && self.delivered.count > 0) {
             return false;
         }
         let fitting = self.bytes_left().saturating_mul(frame.count) / size;
@@ -101,11 +103,23 @@ impl Sink<'_> {
     /// Takes messages of the cached piece with the next offset. False if there is none.
     #[inline]
     pub(super) fn take_cached(&mut self, io: &Io) -> bool {
-        // Only the head of a batch tells whether this reader wants it unpacked.
-        if self.options.takes_compressed.is_some() || self.log.storage().unpacked.is_empty() {
+        if self.log.storage().unpacked.is_empty() || self.needs_whole_batch() {
             return false;
         }
-        file_of(&self.log, self.delivered.next).is_some_and(|file| self.take_cached_from(io, file))
+        let Some(file) = file_of(&self.log, self.delivered.next) else { return false };
+        // Of any but a plain batch, only the head tells whether this reader wants it unpacked.
+        if self.options.takes_compressed.is_some() {
+            let location = self.log.storage().unpacked.location_of(file, self.delivered.next);
+            if !location.is_some_and(|location| location.is_plain) {
+                return false;
+            }
+        }
+        self.take_cached_from(io, file)
+    }
+
+    /// Whether the reader's limit is too small for any batch, so that it gets its first one uncut.
+    fn needs_whole_batch(&self) -> bool {
+        self.options.whole_frame_bytes_max > 0
     }
 
     fn take_cached_from(&mut self, io: &Io, file: FileId) -> bool {
