@@ -640,6 +640,10 @@ fn a_directory_with_another_format_or_other_files_is_left_unchanged() {
     half.put("lost+found/.keep", b"");
     half.put("topics", b"no directory");
     cases.push(("topics", half));
+    let mut mirror = NaiveDisk::default();
+    mirror.put("plimsoll.toml", ours.file("plimsoll.toml").expect("the file exists"));
+    mirror.put("topics.new/default/topic.toml", b"");
+    cases.push(("belongs to a standby", mirror));
     for (says, disk) in cases {
         let h = restarted(&plain(), &disk);
         let Some(Halt { kind, reason }) = &h.halted else { panic!("not refused: {says}") };

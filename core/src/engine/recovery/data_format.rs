@@ -19,6 +19,10 @@ use core::fmt;
 pub(crate) const UNFINISHED_HEAL: &str =
     "a start was interrupted while it healed this directory; start the broker once, which finishes that";
 
+/// For a directory that has [`layout::TOPICS_NEW`] and no topics. Nothing is lost, so no backup belongs there.
+pub(super) const ONLY_A_MIRROR: &str = "it has only topics.new, so it belongs to a standby, or is a copy that was \
+    still being made; use the directory of the primary, or start the standby again with --pair";
+
 /// Why the data directory can't be used. Nothing was changed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Refusal(pub(crate) String);
@@ -82,6 +86,9 @@ pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, Refus
                         has_staged_heal,
                         features,
                     }));
+                }
+                if entries.iter().any(|entry| entry.name == layout::TOPICS_NEW) {
+                    return Err(Refusal(ONLY_A_MIRROR.into()));
                 }
                 Err(Refusal(format!(
                     "{} is there but the directory {} is missing; restore it from a backup",

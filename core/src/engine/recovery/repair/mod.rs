@@ -128,6 +128,9 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
     let is_surveyed = |name: &str| layout::is_log_name(name) && name != layout::COMMIT_LOG;
     let mut names = topics.iter().filter(|entry| entry.is_dir && is_surveyed(&entry.name)).peekable();
     if names.peek().is_none() && preview.files.is_empty() {
+        if io.list(layout::TOPICS_NEW).await.is_ok() {
+            return Err(super::data_format::ONLY_A_MIRROR.into());
+        }
         return Err("there are no topics in it, so this is no data directory, or only a backup can help".into());
     }
     let scope = match &options.topic {
