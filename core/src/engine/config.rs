@@ -145,7 +145,8 @@ macro_rules! settings {
 
 settings! {
     "Disk" {
-        /// Maximum size of a segment file. A message that does not fit begins a new segment.
+        /// Maximum size of a segment file. A message or batch that does not fit begins a new segment, and can be
+        /// larger.
         segment_bytes: u64 = 64 << 20, "segment-bytes", Bytes, 512..=1 << 40, Applied;
         /// Maximum disk space of all topics together. --on-full says what happens to a message that exceeds it.
         total_capacity_bytes: u64 = 0, "total-capacity", Or("off", &Bytes), 0..=1 << 50, Applied;
