@@ -148,7 +148,7 @@ async fn fill(io: &Io, dir: &str, log_id: LogId, toml: String, has_queues: bool)
     // Both slots are valid from the beginning. So if no slot can be read later, it is damage and not a crash.
     make(io, layout::watermark(dir), Bytes::from(watermark::new_file(&first_slot(log_id)))).await?;
     let segment = io.create(layout::segment(dir, 0)).await.map_err(Trouble::full_or_halt)?;
-    // A power loss before the rename leaves only a leftover, whichever of these forces has ended. So they need no order.
+    // A power loss before the rename leaves only a leftover, whichever forces have ended. So they need no order.
     dirs.push(dir.into());
     let forced = io.force_all(&[segment], &dirs).await;
     io.close(segment);
