@@ -30,5 +30,5 @@ def generate(server: Server, *arguments: object) -> Measured:
 def bare_loop(server: Server, *arguments: object) -> dict[str, float]:
     """Runs on the server's disk."""
     commands = ["go build -o bare_loops bare_loops.go"]
-    program = packages.installed("bare-loops", "1", HERE / "bare_loops.go", {}, commands) / "bare_loops"
+    program = packages.installed("bare-loops", "1.0", HERE / "bare_loops.go", {}, commands) / "bare_loops"
     return dict(json.loads(server.run_client([str(program), *map(str, arguments)]).stdout))
