@@ -1,4 +1,4 @@
-//! A large plain batch is read and verified once for a worker, and for a Kafka consumer, whatever its limit (P7, P13).
+//! A large plain batch is read and verified once for a worker, and for a Kafka consumer with a small limit (P7, P13).
 
 use crate::compressed_reading::{cold, content, fetch, reads, value};
 use crate::kafka_client::{Kafka, record};

@@ -18,7 +18,13 @@ impl Key for str {
     fn hash(&self) -> u64 {
         let mix = |hash: u64, word: u64| (hash.rotate_left(23) ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15);
         let (words, rest) = self.as_bytes().as_chunks();
-        let rest = rest.iter().fold(0, |word, byte| word << 8 | u64::from(*byte));
+        // Two words that may overlap take fewer instructions than a loop over the bytes.
+        let rest = match (rest.first_chunk(), rest.last_chunk()) {
+            (Some(head), Some(tail)) => {
+                u64::from(u32::from_be_bytes(*head)) << 32 | u64::from(u32::from_be_bytes(*tail))
+            }
+            _ => rest.iter().fold(0, |word, byte| word << 8 | u64::from(*byte)),
+        };
         mix(words.iter().fold(0, |hash, word| mix(hash, u64::from_be_bytes(*word))), rest) >> 40
     }
 }

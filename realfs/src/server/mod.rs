@@ -64,5 +64,5 @@ pub use start::serve;
 pub(crate) use start::serve_process;
 pub(crate) use store::is_address;
 
-/// A map without an order, for keys that no client chooses freely.
+/// A map without an order. Paths contain names that clients choose, so the hasher has a random seed.
 type FastMap<K, V> = std::collections::HashMap<K, V, foldhash::fast::RandomState>;

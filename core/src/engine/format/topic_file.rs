@@ -260,7 +260,12 @@ impl StoredSetting for QueueSetting {
 }
 
 fn key_of<K: StoredSetting>(row: &SettingRow<K>) -> String {
-    [K::PREFIX, row.name].concat().replace('-', "_")
+    key_bytes(row).map(char::from).collect()
+}
+
+/// The name of a setting is ASCII.
+fn key_bytes<K: StoredSetting>(row: &SettingRow<K>) -> impl Iterator<Item = u8> {
+    K::PREFIX.bytes().chain(row.name.bytes()).map(|byte| if byte == b'-' { b'_' } else { byte })
 }
 
 /// An added setting is a feature of the file that has it. An earlier version would take its key for damage, and a
@@ -483,9 +488,8 @@ impl<'a> Keys<'a> {
     /// The [key of a setting](key_of), if the file has it. A start asks for each setting of each partition, so this
     /// allocates nothing.
     fn key_for<K: StoredSetting>(&self, row: &SettingRow<K>) -> Option<&str> {
-        let wanted = || K::PREFIX.bytes().chain(row.name.bytes()).map(|byte| if byte == b'-' { b'_' } else { byte });
         let mut keys = self.0.keys().map(|key| &**key.get_ref());
-        keys.find(|key| key.len() == K::PREFIX.len() + row.name.len() && key.bytes().eq(wanted()))
+        keys.find(|key| key.len() == K::PREFIX.len() + row.name.len() && key.bytes().eq(key_bytes(row)))
     }
 
     fn get(&self, name: &str) -> Result<&DeValue<'a>, FileError> {

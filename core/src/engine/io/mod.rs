@@ -194,6 +194,8 @@ struct Reads {
 
 /// The most bytes that are read at a time. More would not make a disk faster.
 const READ_BYTES_MAX: u64 = 8 << 20;
+/// The outbox keeps its allocation from one event to the next, if it has room for at most so many effects.
+const OUTBOX_KEPT: usize = 64;
 
 impl Default for Reads {
     fn default() -> Reads {
@@ -636,9 +638,16 @@ impl Io {
 
     /// Passes the emitted effects to the backend, in order.
     pub(crate) fn drain(&self, effects: &mut dyn Effects) {
-        let outbox = core::mem::take(&mut self.shared.borrow_mut().outbox);
-        for (id, effect) in outbox {
+        if self.shared.borrow().outbox.is_empty() {
+            return;
+        }
+        let mut outbox = core::mem::take(&mut self.shared.borrow_mut().outbox);
+        for (id, effect) in outbox.drain(..) {
             effects.emit(id, effect);
+        }
+        let mut shared = self.shared.borrow_mut();
+        if shared.outbox.is_empty() && outbox.capacity() <= OUTBOX_KEPT {
+            shared.outbox = outbox;
         }
     }
 

@@ -69,6 +69,7 @@ impl Index {
     }
 
     /// Adds a frame. Frames must be added in the order of their positions.
+    #[inline]
     pub(crate) fn note(&mut self, offset: u64, position: u64, timestamp_ms: i64) {
         let entries = &mut self.places.0;
         if entries.last().is_none_or(|last| position >= last.position + self.stride) {

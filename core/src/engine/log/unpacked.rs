@@ -1,5 +1,5 @@
-//! The cache of unpacked batches, for all topics together. Without it, a consumer that takes one message at a time
-//! would read and unpack a whole batch for each.
+//! The cache of compressed and of large plain batches, for all topics together. Without it, a consumer that takes one
+//! message at a time would read, verify and unpack a whole batch for each.
 //!
 //! A batch is cut into [`Piece`]s with their own allocations. So a reader walks over few messages to find its own, and
 //! its reply keeps only those alive. The cache has *windows*: consecutive pieces of one batch.

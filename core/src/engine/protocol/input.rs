@@ -197,11 +197,16 @@ impl Input {
 
     /// The position of the first `byte` at or after `from`. Its cost depends only on the number of bytes after `from`,
     /// not on those before it.
+    #[inline]
     pub fn find(&self, byte: u8, from: usize) -> Option<usize> {
-        let first = self.first_piece();
-        if let Some(found) = first.get(from..).and_then(|rest| memchr::memchr(byte, rest)) {
-            return Some(from + found);
+        match self.first_piece().get(from..).and_then(|rest| memchr::memchr(byte, rest)) {
+            Some(found) => Some(from + found),
+            None => self.find_behind_first(byte, from),
         }
+    }
+
+    #[inline(never)]
+    fn find_behind_first(&self, byte: u8, from: usize) -> Option<usize> {
         // Find the piece that holds `from`. Start with the last piece, because the new bytes are there.
         let mut index = self.pieces.len();
         let mut begin = self.length;
@@ -265,20 +270,24 @@ impl Input {
     }
 
     /// Removes and returns the first `n` bytes, without a copy. Panics if there are fewer.
+    #[inline]
     pub fn take(&mut self, n: usize) -> Body {
         match self.pieces.front() {
             Some(piece) if n <= piece.len() => Body::One(self.take_of_first(n)),
-            _ => {
-                let mut pieces = Vec::new();
-                let mut rest = n;
-                while rest > 0 {
-                    let piece = self.take_of_first(rest);
-                    rest -= piece.len();
-                    pieces.push(piece);
-                }
-                Body::Many(pieces)
-            }
+            _ => Body::Many(self.take_pieces(n)),
         }
+    }
+
+    #[inline(never)]
+    fn take_pieces(&mut self, n: usize) -> Vec<Bytes> {
+        let mut pieces = Vec::new();
+        let mut rest = n;
+        while rest > 0 {
+            let piece = self.take_of_first(rest);
+            rest -= piece.len();
+            pieces.push(piece);
+        }
+        pieces
     }
 
     /// Removes and returns the first `n` bytes in one piece. Copies them only if they were received in several pieces.

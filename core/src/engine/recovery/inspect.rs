@@ -751,7 +751,7 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
 
     // The groups. A journal has neither groups nor producers.
     for entry in list_or_nothing(io, &layout::groups(&dir)).await? {
-        let path = format!("{}/{}", layout::groups(&dir), entry.name);
+        let path = layout::join(&layout::groups(&dir), &entry.name);
         if entry.name.ends_with(layout::TMP) {
             topic.leftovers.push(path);
             continue;

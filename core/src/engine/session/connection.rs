@@ -385,13 +385,12 @@ impl Session {
     pub(super) fn send_due(&mut self, cx: &Context) {
         let Some(codec) = &self.codec else { return };
         let was_sent = self.replies.unsent() == 0;
-        let parts = self.replies.take_due(&**codec);
-        if was_sent && !parts.is_empty() {
-            self.stuck_since = cx.now();
-        }
-        for part in parts {
+        self.replies.take_due(&**codec, |part| {
+            if was_sent {
+                self.stuck_since = cx.now();
+            }
             cx.io.tell(Effect::Reply { connection: self.caller.connection(), part });
-        }
+        });
     }
 
     /// The client has taken this many more bytes.

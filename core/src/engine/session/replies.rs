@@ -287,14 +287,21 @@ impl Replies {
         while self.buffers.pop_front_if(|buffer| buffer.end <= sent).is_some() {}
     }
 
-    /// Removes the replies at the front that can be sent, and returns them. They count as emitted.
-    pub(super) fn take_due(&mut self, codec: &dyn Codec) -> Vec<ReplyPart> {
-        let mut parts = Vec::new();
+    /// Removes the replies at the front that can be sent, and passes them to `emit`.
+    pub(super) fn take_due(&mut self, codec: &dyn Codec, mut emit: impl FnMut(ReplyPart)) {
         let due = self.slots.iter().take_while(|slot| slot.is_due()).count();
         if due == 0 {
-            return parts;
+            return;
         }
         self.first += due as u64;
+        let mut send = |part: ReplyPart| {
+            self.unsent += part.len();
+            self.emitted += part.len();
+            if let ReplyPart::FileRange { file, length, .. } = part {
+                self.ranges.push_back((self.emitted, length, file));
+            }
+            emit(part);
+        };
         // A single reply to a publish fits without growing, and one that is encoded already brings its buffer.
         let is_encoded = matches!(self.slots[0], ReplySlot::Bytes(_));
         let mut out =
@@ -316,27 +323,18 @@ impl Replies {
                 ReplySlot::Bytes(bytes) => out.extend_from_slice(&bytes),
                 ReplySlot::Range { head, range: FileRange { file, position, length } } => {
                     out.extend_from_slice(&head);
-                    parts.push(ReplyPart::Bytes(Bytes::from(core::mem::take(&mut out))));
-                    parts.push(ReplyPart::FileRange { file, position, length });
+                    send(ReplyPart::Bytes(Bytes::from(core::mem::take(&mut out))));
+                    send(ReplyPart::FileRange { file, position, length });
                 }
             }
         }
         if !out.is_empty() {
-            if out.capacity() >= LARGE_BUFFER_BYTES {
-                let (length, capacity) = (out.len() as u64, out.capacity() as u64);
-                let end = self.emitted + parts.iter().map(ReplyPart::len).sum::<u64>() + length;
-                self.buffers.push_back(Buffer { end, length, capacity });
-            }
-            parts.push(ReplyPart::Bytes(Bytes::from(out)));
-        }
-        for part in &parts {
-            self.unsent += part.len();
-            self.emitted += part.len();
-            if let ReplyPart::FileRange { file, length, .. } = part {
-                self.ranges.push_back((self.emitted, *length, *file));
+            let (length, capacity) = (out.len() as u64, out.capacity());
+            send(ReplyPart::Bytes(Bytes::from(out)));
+            if capacity >= LARGE_BUFFER_BYTES {
+                self.buffers.push_back(Buffer { end: self.emitted, length, capacity: capacity as u64 });
             }
         }
-        parts
     }
 
     /// `make` gets the form that the request wants.
