@@ -58,7 +58,7 @@ const INLINE_READ_BYTES: u32 = 1 << 20;
 /// when they are dear.
 const INLINE_FORCE: Duration = Duration::from_millis(1);
 const RECENT_FORCES: u32 = u8::BITS;
-/// With so many completions to handle, the calling thread has other work while a thread works on names.
+/// With so many completions to handle or to come, the calling thread has other work while a thread works on names.
 const BUSY_COMPLETIONS: usize = 8;
 /// With more work on names under way than this, several jobs share the waking of a thread.
 const NAMES_ALONE: usize = 4;
@@ -917,7 +917,7 @@ impl Disk {
         self.names_out += usize::from(!is_force);
         if is_force {
             self.run(Class::Commit, run);
-        } else if self.together.is_starting && self.completed.len() < BUSY_COMPLETIONS {
+        } else if self.together.is_starting && self.completed.len() + self.names_out <= BUSY_COMPLETIONS {
             // No client waits meanwhile, and handing it to a thread takes longer than doing it.
             self.out += 1;
             self.finished.push_back(run());
