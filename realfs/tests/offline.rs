@@ -561,3 +561,17 @@ fn no_other_directory_is_repaired() {
     }
     assert_eq!(tree(dir.path()), before);
 }
+
+#[test]
+fn the_directory_of_a_standby_is_named_as_that_and_left_unchanged() {
+    let dir = written(&filled(true));
+    fs::rename(dir.path().join(layout::TOPICS), dir.path().join(layout::TOPICS_NEW)).unwrap();
+    let before = tree(dir.path());
+    for arguments in [&["verify"][..], &["repair"], &["repair", "--in-place"]] {
+        let (code, _, error) = plimsoll(&[arguments, &[dir.path().to_str().unwrap()]].concat());
+        assert!(code == 5 && error.contains("belongs to a standby"), "{arguments:?}: {error}");
+    }
+    let mut after = tree(dir.path());
+    after.remove(&dir.path().join(layout::LOCK));
+    assert_eq!(after, before);
+}

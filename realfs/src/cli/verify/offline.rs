@@ -190,6 +190,7 @@ pub(in crate::cli) fn open_unused(
     if access == Access::Change
         && calls::list(root.as_fd(), layout::TOPICS).is_err()
         && !path.join(layout::COPIES).exists()
+        && !path.join(layout::TOPICS_NEW).exists()
     {
         return Err(format!("{shown} has no directory {}, so it is no data directory", layout::TOPICS));
     }
