@@ -37,6 +37,7 @@ mod monitoring;
 mod orders_data;
 mod ownership;
 mod pair;
+mod pair_faults;
 mod partitions;
 mod preflight;
 mod printed_lines;

@@ -34,6 +34,10 @@ impl Access {
         self.open(caller).map_err(|error| Refusal::at_sign_in(&error))
     }
 
+    pub(super) fn lacks_store(&self) -> bool {
+        self.connector.lacks_store()
+    }
+
     /// As [`Access::connect`], for a client that does not block.
     pub(super) async fn connect_async(&self, caller: &Caller) -> Result<AsyncClient, Refusal> {
         let (stream, options) = self.stream(format!("{}/http", caller.peer), caller.login.clone())?;

@@ -238,6 +238,11 @@ fn ready(gateway: &Gateway, asked: &Asked) -> Result<Answer, Refusal> {
         false => Refusal::at_sign_in(&error),
     };
     gateway.access.open(&asked.caller).and_then(|mut client| client.ping()).map_err(unavailable)?;
+    if gateway.access.lacks_store() {
+        let sentence =
+            "this broker was started without its object store, so another one may serve; see plimsoll status";
+        return Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, sentence));
+    }
     Ok(Answer::text("OK\n"))
 }
 

@@ -574,6 +574,8 @@ impl<'a> Driver<'a> {
 
     /// Sends replies, and closes connections.
     fn flush(&mut self) {
+        // Before the replies, because `/readyz` looks at it when its PING is answered.
+        self.connector.set_lacks_store(self.broker.lacks_store());
         let (begun_ns, mut sends) = (self.told_ns, 0);
         for _ in 0..self.backend.to_flush.len() {
             if self.told_ns >= begun_ns + STEP_NS {

@@ -5,6 +5,7 @@ use mio::Waker;
 use std::io;
 use std::os::unix::net::UnixStream;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
 
 /// Connects to the broker of this process.
@@ -12,6 +13,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 pub(crate) struct Connector {
     new: Sender<LocalClient>,
     waker: Arc<Waker>,
+    lacks_store: Arc<AtomicBool>,
 }
 
 /// A client that has connected from inside the process.
@@ -26,7 +28,16 @@ impl Connector {
     /// A connector, and where the event loop receives the new clients.
     pub(super) fn new(waker: Arc<Waker>) -> (Connector, Receiver<LocalClient>) {
         let (new, clients) = channel();
-        (Connector { new, waker }, clients)
+        (Connector { new, waker, lacks_store: Arc::default() }, clients)
+    }
+
+    /// See [`Broker::lacks_store`](plimsoll_core::engine::broker::Broker::lacks_store).
+    pub(crate) fn lacks_store(&self) -> bool {
+        self.lacks_store.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn set_lacks_store(&self, lacks_store: bool) {
+        self.lacks_store.store(lacks_store, Ordering::Relaxed);
     }
 
     /// Opens a connection. `peer` is the address of the person or program behind it, to be shown to people. One word.

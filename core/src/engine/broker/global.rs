@@ -157,7 +157,8 @@ impl Broker {
             fetch_wait_ms_max: config.fetch_wait_ms_max,
             fetch_bytes_max: config.fetch_bytes_max,
         });
-        let is_detached = self.replication.as_ref().is_some_and(|replication| replication.is_detached());
+        let is_detached =
+            self.cx.lacks_store || self.replication.as_ref().is_some_and(|replication| replication.is_detached());
         Reply::Hello { hello, is_detached }
     }
 

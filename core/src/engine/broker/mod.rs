@@ -182,6 +182,12 @@ impl Broker {
             .is_some_and(|users| users.get(name).is_some() || provisioned.registry().user(name).is_some())
     }
 
+    /// Whether it was started without the object store that its directory has had, and that is not given up. Another
+    /// machine may have taken over from that store, so this one must not draw clients.
+    pub fn lacks_store(&self) -> bool {
+        self.cx.lacks_store
+    }
+
     /// `None`: the broker is in no pair.
     pub fn pair_status(&self) -> Option<PairStatus> {
         self.pair.as_ref().map(|pair| pair.status(&self.cx))

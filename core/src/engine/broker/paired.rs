@@ -44,6 +44,10 @@ impl Paired<'_> {
                         sessions.close(connection);
                     }
                 }
+                let lost = primary.lost_in_store(cx);
+                if !lost.is_empty() && cx.is_serving() {
+                    replication.upload_again(cx, lost);
+                }
             }
             _ => {}
         }

@@ -55,6 +55,8 @@ pub(crate) struct Context {
     pub(crate) memory: Memory,
     /// Whether a message can reach the level `REPLICATED`.
     pub(crate) has_copies: bool,
+    /// See [`Broker::lacks_store`](crate::engine::broker::Broker::lacks_store).
+    pub(crate) lacks_store: bool,
     /// The largest message that any topic takes. Connections read no larger one.
     pub(crate) message_bytes_max: u32,
     /// A stop waits for scripts, at most until then. New requests wait too, and are refused when it begins.
@@ -94,6 +96,7 @@ impl Context {
             provisioned: Provisioned::new(&memory),
             memory,
             has_copies: false,
+            lacks_store: false,
             draining_until: None,
             statistics: Statistics::default(),
             limits: Limits::default(),

@@ -277,7 +277,8 @@ async fn try_to_choose(
     let before = chosen.data().unwrap_or_default();
     let store_id = CopyId(given.directories.len() as u32);
     if let Some(store) = &given.store {
-        let checked = store::check(&io.on_copy(store_id), &store.name, before, in_store).await;
+        let checked =
+            store::check(&io.on_copy(chosen.copy), &io.on_copy(store_id), &store.name, before, in_store).await;
         checked.unwrap_or(Ok(())).map_err(Refused::Unclear)?;
     }
     let is_alone = given.directories.len() == 1 && given.store.is_none();

@@ -16,6 +16,7 @@ use super::stream::Entry;
 use crate::engine::budget::account::Part;
 use crate::engine::effect::{Effect, EffectId, FileId, IoError, IoErrorKind};
 use crate::engine::format::layout;
+use crate::engine::format::stamp::Stamp;
 use crate::engine::io::{Io, IoResult};
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::string::String;
@@ -86,6 +87,9 @@ pub(super) struct Follower {
     memory: Part,
     /// How much of it belongs to effects that are running.
     running_bytes: u64,
+    /// For a store that is complete: its file `stamp`. Effects after `stamped_to` wait for the next one (`stamps.rs`).
+    stamp_file: Option<FileId>,
+    stamped_to: u64,
 }
 
 impl Follower {
@@ -119,6 +123,8 @@ impl Follower {
             is_paused: true,
             memory,
             running_bytes: 0,
+            stamp_file: None,
+            stamped_to: u64::MAX,
         }
     }
 
@@ -164,6 +170,24 @@ impl Follower {
         has_room && (is_early || now_ns < self.carried_out_ns + interval_ns)
     }
 
+    pub(super) fn begin_stamps(&mut self, file: FileId) {
+        (self.stamp_file, self.stamped_to) = (Some(file), self.seen);
+    }
+
+    pub(super) fn needs_stamp(&self) -> bool {
+        self.queue.back().is_some_and(|last| last.position > self.stamped_to)
+    }
+
+    /// Emits a stamp, and after it the effects up to this position. Returns false if there are none.
+    pub(super) fn upload(&mut self, now_ns: u64, stamp: Stamp, position: u64) -> bool {
+        self.stamped_to = self.stamped_to.max(position);
+        let first = self.queue.front().filter(|first| first.position <= position).cloned();
+        let (Some(file), Some(first)) = (self.stamp_file, first) else { return false };
+        self.emit(&first, 0, Effect::Write { file, position: 0, bytes: stamp.render().into() }, false);
+        self.carry_out(now_ns);
+        true
+    }
+
     /// Emits the effects that can begin now.
     pub(super) fn carry_out(&mut self, now_ns: u64) {
         if !self.queue.is_empty() {
@@ -175,7 +199,7 @@ impl Follower {
 
     fn begin_queued(&mut self) {
         while !self.is_paused
-            && let Some(entry) = self.queue.pop_front()
+            && let Some(entry) = self.queue.pop_front_if(|entry| entry.position <= self.stamped_to)
         {
             let is_too_early = self.running_at.first().is_some_and(|(position, _)| *position <= entry.after);
             if entry.is_ahead {
@@ -400,6 +424,7 @@ impl Follower {
 
     /// Closes all files, because the copy is not used any more.
     pub(super) fn close(&mut self) {
+        self.open.extend(self.stamp_file.take());
         core::mem::take(&mut self.open).into_iter().for_each(|file| self.io.close(file));
     }
 }

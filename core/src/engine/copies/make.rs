@@ -14,7 +14,7 @@ use super::supersede::{Comparison, Objection};
 use super::transfer::{
     Unmade, closed_segments, copy, copy_failed, copy_unforced, finish_exchange, force_names, link, link_by_index, list,
 };
-use super::{Copies, HELD_NS, SharedCopies, store, until};
+use super::{Copies, HELD_NS, SharedCopies, stamps, store, until};
 use crate::engine::config::Config;
 use crate::engine::effect::{CopyId, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
@@ -44,7 +44,8 @@ pub(crate) async fn make_copy(
 ) -> Result<(), Unmade> {
     let to = first.on_copy(id);
     if copies.borrow_mut().follow_backlog(id, &follows) {
-        return catch_up(&to, &copies, id).await.map_err(copy_failed);
+        catch_up(&to, &copies, id).await.map_err(copy_failed)?;
+        return stamps::begin(&first, &copies, id).await;
     }
     admit(&first, &copies, id).await.map_err(Unmade::Copy)?;
     prepare(&to, &copies, id).await.map_err(copy_failed)?;
@@ -57,6 +58,9 @@ pub(crate) async fn make_copy(
     let linked = copy_files(&first, &to, &copies, id, &closed).await?;
     let healed = let_old_files_go(&first, &copies, id, &linked, &expected, config).await?;
     take_the_place(&to, &copies, id).await.map_err(copy_failed)?;
+    if copies.borrow_mut().get_mut(id).is_store {
+        stamps::begin(&first, &copies, id).await?;
+    }
     let mut copies = copies.borrow_mut();
     let copy = copies.get_mut(id);
     copy.damaged.clear();
@@ -122,7 +126,7 @@ async fn admit(first: &Io, copies: &SharedCopies, id: CopyId) -> IoResult<()> {
         }
         there => there.map_err(store::explain)?,
     };
-    store::claim(&to, &name, own, there).await?;
+    store::claim(first, &to, &name, own, there).await?;
     copies.borrow_mut().get_mut(id).membership = there.unwrap_or_default();
     Ok(())
 }

@@ -11,6 +11,7 @@ use crate::engine::format::alive::{Alive, Stage};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::layout;
+use crate::engine::format::stamp::Stamp;
 use crate::engine::io::opened::Opened;
 use crate::engine::io::{Io, side_by_side};
 use alloc::collections::BTreeMap;
@@ -42,10 +43,38 @@ pub(crate) struct Known {
     pub(crate) link_addresses: Vec<String>,
     /// Where clients have reached the primary before it. Empty: that is not known.
     pub(crate) predecessor: String,
+    /// The link addresses of that primary.
+    pub(crate) predecessor_link: Vec<String>,
+    /// What a primary has said that the store has. A store that has less was put back from an image.
+    pub(crate) confirmed: Option<Confirmed>,
+    /// The operator has ordered the takeover, so it takes what the store has left.
+    pub(crate) is_ordered: bool,
+    /// See [`Config::serve_healthy`](crate::engine::config::Config::serve_healthy).
+    pub(crate) serves_healthy: bool,
+    /// The room that the start after a takeover needs.
+    pub(crate) start_bytes: u64,
+    /// How many takeovers of this process have failed since a primary was last heard serving.
+    pub(crate) failures: u32,
     /// The files of which the store has lost a part.
     pub(super) salvaged: Vec<String>,
     /// The takeover has left the same bytes here as in the store.
     pub(crate) is_same_as_store: bool,
+}
+
+/// The least that a store has.
+#[derive(Clone, Copy)]
+pub(crate) struct Confirmed {
+    pub(crate) set: LogId,
+    pub(crate) run: u64,
+    pub(crate) stamp: Stamp,
+}
+
+/// What an update of the mirror has found, by the paths in the store.
+#[derive(Default)]
+pub(crate) struct Followed {
+    pub(crate) changed: Vec<String>,
+    /// The store has lost a part of these that the mirror lacks.
+    pub(crate) lost: Vec<String>,
 }
 
 #[derive(Clone, Copy)]
@@ -66,6 +95,12 @@ impl Succession {
         Alive { stage: Stage::TakingOver, link_addresses: known.link_addresses.clone(), takeovers: known.takeovers }
     }
 
+    /// The heartbeat after a takeover has failed. It leads the standby back to the old primary.
+    pub(super) fn abandoned(&self) -> Alive {
+        let known = self.known();
+        Alive { stage: Stage::Abandoned, link_addresses: known.predecessor_link.clone(), takeovers: known.takeovers }
+    }
+
     pub(crate) fn known(&self) -> RefMut<'_, Known> {
         self.0.borrow_mut()
     }
@@ -78,9 +113,9 @@ impl Succession {
         self.known().files.clear();
     }
 
-    /// Brings all files up to date, while the primary goes on changing them. Returns the paths of those that had
-    /// changed. `set`: the id of the messages that the store must have.
-    pub(crate) async fn follow(&self, store: &Io, to: &Io, set: LogId) -> Result<Vec<String>, Unmade> {
+    /// Brings all files up to date, while the primary goes on changing them. `set`: the id of the messages that
+    /// the store must have.
+    pub(crate) async fn follow(&self, store: &Io, to: &Io, set: LogId) -> Result<Followed, Unmade> {
         // While a file is open, the store shows one moment. Otherwise it would read its database again and again.
         let _moment = open_if_complete(store, set).await.map_err(Unmade::First)?;
         let (dirs, mut paths) = list(store, layout::TOPICS).await.map_err(Unmade::First)?;
@@ -89,19 +124,28 @@ impl Succession {
         keep_only(to, &dirs, &paths).await.map_err(Unmade::Copy)?;
         make_dirs(to, &dirs).await.map_err(Unmade::Copy)?;
         let one = |lane: Io, path: String| async move {
-            match self.update(&store.beside(&lane), &to.beside(&lane), &path).await {
-                // The primary puts it there again. If it is lost first, the takeover saves what it can.
-                Err(unmade) if is_lost_content(&unmade) => Ok(None),
-                updated => updated.map(|has_changed| has_changed.then_some(path)),
+            match self.update(&store.beside(&lane), &to.beside(&lane), &path, layout::TOPICS_NEW).await {
+                Ok(has_changed) => Ok((path, Some(has_changed))),
+                Err(unmade) if is_lost_content(&unmade) => Ok((path, None)),
+                Err(unmade) => Err(unmade),
             }
         };
-        Ok(side_by_side(store, FILES_AT_ONCE, paths, one).await?.into_iter().flatten().collect())
+        let mut followed = Followed::default();
+        for (path, has_changed) in side_by_side(store, FILES_AT_ONCE, paths, one).await? {
+            match has_changed {
+                Some(true) => followed.changed.push(path),
+                Some(false) => {}
+                None => followed.lost.push(path),
+            }
+        }
+        Ok(followed)
     }
 
-    /// For the takeover: makes a file the same as in the store, with zeros for what that has lost.
+    /// For the takeover: makes a file the same as in the store. If that has lost a part, the old primary may still have
+    /// it. So only a takeover that the operator has ordered goes on, with zeros.
     pub(super) async fn bring(&self, store: &Io, to: &Io, path: &str) -> Result<(), Unmade> {
-        match self.update(store, to, path).await {
-            Err(unmade) if is_lost_content(&unmade) => {
+        match self.update(store, to, path, layout::TOPICS_NEW).await {
+            Err(unmade) if is_lost_content(&unmade) && self.known().is_ordered => {
                 self.known().is_same_as_store = false;
                 self.known().salvaged.push(path.into());
                 bring(store, to, path).await
@@ -110,11 +154,22 @@ impl Succession {
         }
     }
 
-    /// Makes a file the same as in the store, and forces it. Returns whether it may have changed.
-    async fn update(&self, store: &Io, to: &Io, path: &str) -> Result<bool, Unmade> {
+    /// For the takeover, when the mirror has become `topics`: compares all bytes of these logs with the store. A version
+    /// says nothing of damage on this disk.
+    pub(super) async fn compare_again(&self, store: &Io, to: &Io, dirs: &[String]) -> Result<(), Unmade> {
+        let is_in_doubt = |path: &String, _: &mut Mirrored| dirs.iter().any(|dir| layout::is_in(path, dir));
+        let paths: Vec<String> = self.known().files.extract_if(.., is_in_doubt).map(|(path, _)| path).collect();
+        for path in paths {
+            self.update(store, to, &path, layout::TOPICS).await?;
+        }
+        Ok(())
+    }
+
+    /// Makes a file below `root` the same as in the store, and forces it. Returns whether it may have changed.
+    async fn update(&self, store: &Io, to: &Io, path: &str, root: &str) -> Result<bool, Unmade> {
         let Some((from, length)) = Opened::open(store, path).await.map_err(Unmade::First)? else { return Ok(false) };
         let version = store.version(from.file).await.map_err(Unmade::First)?;
-        let place = layout::in_copy(layout::TOPICS_NEW, path);
+        let place = layout::in_copy(root, path);
         let opened = Opened::open(to, &place).await.map_err(Unmade::Copy)?;
         let own_length = opened.as_ref().map(|(_, length)| *length);
         let before = self.known().files.get(path).copied().filter(|before| Some(before.length) == own_length);

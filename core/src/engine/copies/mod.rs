@@ -11,6 +11,7 @@
 //!   files, and `supersede.rs` decides whether the old ones may go.
 //! - `start.rs` heals before the broker serves. `scrub.rs` finds damage later, and `mend.rs` heals it (P20).
 //! - `store.rs`: a copy in an object store. `take_over.rs`: another machine takes over from it.
+//!   `stamps.rs` shows that a directory is older than its store.
 //! - `standby.rs` decides when to take over. For a pair that is in `pair/`, with `mirror.rs`, `backlog.rs` and
 //!   `stall.rs`.
 //! - `omitted.rs` remembers the copies that a start was not given.
@@ -34,6 +35,7 @@ pub(crate) mod omitted;
 mod run;
 pub(crate) mod scrub;
 mod stall;
+pub(crate) mod stamps;
 mod standby;
 pub(crate) mod start;
 pub(crate) mod store;
@@ -46,6 +48,7 @@ pub(crate) use choose::look_at_directory;
 pub use choose::{Choice, Chooser, Given, GivenDirectory, GivenStore, Needed, StartOfCopy};
 pub use location::Location;
 pub(crate) use make::make_copy;
+pub(crate) use mirror::Confirmed;
 pub use mirror::Succession;
 pub(crate) use run::{NotBegun, begin_run, end_run};
 pub use standby::Standby;
@@ -57,6 +60,7 @@ use crate::engine::config::Config;
 use crate::engine::effect::{CopyId, Effect, EffectId, Effects, FileId, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::layout;
+use crate::engine::format::stamp::Stamp;
 use crate::engine::heal::small::Target;
 use crate::engine::heal::source::Source;
 use crate::engine::io::{Io, IoResult, LogKey, TaskId};
@@ -74,6 +78,7 @@ use follower::{Follower, Gathering};
 use in_flight::{InFlight, only_reads};
 use location::Locations;
 use stall::Stall;
+use stamps::Stamps;
 use stream::{Stream, changes_names, changes_open_file};
 
 /// If the effects that wait for a slow copy take more memory than this, the first directory waits too. So the slowest copy sets the pace, until
@@ -192,6 +197,10 @@ pub(crate) struct Health {
     pub(crate) is_store_complete: bool,
     /// How many bytes of writes it has passed on to the store.
     pub(crate) uploaded_bytes: u64,
+    /// The run in which the store has last begun to count. It changes each time that the store is made again.
+    pub(crate) store_run: u64,
+    /// The store has kept this stamp, or a later one.
+    pub(crate) stored: Option<Stamp>,
 }
 
 /// Effects on the first directory that are held back.
@@ -317,6 +326,9 @@ pub(crate) struct Copies {
     uploaded_bytes: u64,
     /// `None`: the store has to be made as any copy.
     backlog: Option<Backlog>,
+    pub(crate) stamps: Stamps,
+    /// The run in which the store has last begun to count.
+    store_run: u64,
 }
 
 impl Copies {
@@ -357,6 +369,8 @@ impl Copies {
             stall: None,
             uploaded_bytes: 0,
             backlog: None,
+            stamps: Stamps::default(),
+            store_run: 0,
             membership: choice.membership,
             copies: copies.collect(),
             stream: Stream::default(),
@@ -395,6 +409,8 @@ impl Copies {
             stalled_ms: if stalled_ms < 1_000 { 0 } else { stalled_ms },
             is_store_complete: !self.is_detached(),
             uploaded_bytes: self.uploaded_bytes,
+            store_run: self.store_run,
+            stored: self.stamps.stored,
         }
     }
 
@@ -437,6 +453,13 @@ impl Copies {
             self.get_mut(copy).damaged.insert(target.path(&dir));
         }
         self.damage.push((dir, target, place));
+    }
+
+    /// The standby can't read these files in the store. Returns the store, which has to be made again.
+    pub(crate) fn found_lost_content(&mut self, paths: &[String]) -> Option<CopyId> {
+        let store = self.store()?;
+        self.get_mut(store).damaged.extend(paths.iter().cloned());
+        Some(store)
     }
 
     pub(crate) fn take_damage(&mut self) -> Vec<(String, Target, Option<CopyId>)> {
@@ -548,11 +571,16 @@ impl Copies {
             let may_gather = copy.is_store && copy.state == State::Member && self.awaited < u64::MAX;
             let gathering =
                 Gathering { awaited: self.awaited, interval_ns: store_interval_ns, bytes_max: self.waiting_bytes_max };
-            if !(may_gather && follower.can_wait(now_ns, gathering)) {
-                follower.carry_out(now_ns);
-                if copy.is_store {
-                    self.marks.uploaded_to = Some(self.stream.position);
-                }
+            if may_gather && follower.can_wait(now_ns, gathering) {
+                continue;
+            }
+            if follower.needs_stamp() {
+                self.stamps.is_due |= !self.stamps.is_writing;
+                continue;
+            }
+            follower.carry_out(now_ns);
+            if copy.is_store {
+                self.marks.uploaded_to = Some(self.stream.position);
             }
         }
         let mut stores = self.copies.iter().filter(|(_, copy)| copy.is_store);

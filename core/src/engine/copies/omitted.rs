@@ -68,11 +68,21 @@ pub(super) async fn remove_outdated_files(io: &Io, omitted: &[String]) {
     }
 }
 
+pub(crate) fn is_store(address: &str) -> bool {
+    address.contains("://")
+}
+
 pub(super) fn report(io: &Io, address: &str, primary: &str) {
-    let in_pair = if address.contains("://") { " or --pair, before two machines serve at once" } else { "" };
+    let (effect, flags) = match is_store(address) {
+        true => (
+            "another machine may serve, so this one refuses acks=all and XADD, and /readyz fails; ",
+            "--copy or --pair",
+        ),
+        false => ("", "--copy"),
+    };
     let reason = format!(
         "the broker was started without this copy, which may have messages that were answered REPLICATED and are not \
-         here; restart with it in --copy{in_pair}; or, to give it up: plimsoll copy forget {} --data {}",
+         here; {effect}restart with it in {flags}; or, to give it up: plimsoll copy forget {} --data {}",
         quoted(address),
         quoted(primary)
     );

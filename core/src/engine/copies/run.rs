@@ -63,6 +63,9 @@ pub(crate) async fn begin_run(first: Io, copies: SharedCopies) -> Result<(), Not
             copy.state = State::Member;
             copy.pause_ns = super::RETRY_NS;
             copy.lost_because = String::new();
+            if copy.is_store {
+                copies.store_run = run;
+            }
         }
     }
     Ok(())

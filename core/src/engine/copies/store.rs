@@ -12,13 +12,16 @@
 //!
 //! A claim alone changes nothing: if the new broker fails before it has written the id, the old one can start again and go on.
 //!
-//! A directory that is older than the store is refused too (crash story: *the image that was put back*).
+//! A directory that is older than the store is refused too (crash story: *the image that was put back*). `stamps.rs`
+//! shows that within a run.
 
 use super::membership::{self, MembershipError};
 use crate::engine::effect::{Effect, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::layout;
+use crate::engine::format::stamp::Stamp;
 use crate::engine::io::{Io, IoResult};
+use crate::engine::log::history;
 use crate::engine::recovery::reading::read_whole;
 use alloc::format;
 use alloc::string::String;
@@ -46,22 +49,64 @@ pub(crate) async fn read_text(io: &Io, path: &str) -> IoResult<Option<String>> {
     Ok(read_whole(io, path).await?.map(|file| String::from_utf8_lossy(&file).into_owned()))
 }
 
+/// `None`: it is missing or damaged.
+pub(super) async fn read_stamp(io: &Io) -> IoResult<Option<Stamp>> {
+    Ok(read_text(io, layout::STAMP).await?.and_then(|text| Stamp::parse(&text)))
+}
+
 /// Claims the store for a directory, if that can go on with it. `there`: what the store has just said about itself.
-pub(super) async fn claim(store: &Io, name: &str, own: Membership, there: Option<Membership>) -> IoResult<()> {
-    check(store, name, own, there).await?.map_err(|detail| IoError { kind: IoErrorKind::Superseded, detail })?;
+pub(super) async fn claim(
+    directory: &Io,
+    store: &Io,
+    name: &str,
+    own: Membership,
+    there: Option<Membership>,
+) -> IoResult<()> {
+    let superseded = |detail| IoError { kind: IoErrorKind::Superseded, detail };
+    check(directory, store, name, own, there).await?.map_err(superseded)?;
     store.call(Effect::Claim).await?;
+    // If this is an image of a broker that runs, that one has written until the claim.
+    if there.is_some() {
+        check(directory, store, name, own, look(store).await?).await?.map_err(superseded)?;
+    }
     Ok(())
+}
+
+/// Whether a directory is an old image of the one that has last written to a store of the same data.
+pub(crate) async fn is_old_image(directory: &Io, store: &Io, own: Membership, there: Membership) -> IoResult<bool> {
+    if there.run > own.stored {
+        return Ok(true);
+    }
+    let Ok(Some(own_stamp)) = read_stamp(directory).await else { return Ok(false) };
+    Ok(read_stamp(store).await?.is_some_and(|stored| own_stamp.is_before(stored)))
+}
+
+/// Whether a store with another id was put back to a time before this directory took over from it. Nobody has taken
+/// over from this directory, and nobody else has served from that store.
+pub(crate) async fn is_from_before_takeover(directory: &Io, store: &Io, own: Membership) -> IoResult<bool> {
+    if own.stored == 0 || read_text(store, &layout::taken(&own.set)).await?.is_some() {
+        return Ok(false);
+    }
+    let (Ok(Some(own)), Some(stored)) = (history::read(directory).await, history::read(store).await?) else {
+        return Ok(false);
+    };
+    Ok(own.epochs.iter().any(|epoch| epoch.is(stored.epoch())))
 }
 
 /// Checks whether a directory can go on with a store. An error is a sentence for a person.
 pub(super) async fn check(
+    directory: &Io,
     store: &Io,
     name: &str,
     own: Membership,
     there: Option<Membership>,
 ) -> IoResult<Result<(), String>> {
     let Some(there) = there else { return Ok(Ok(())) };
-    if there.set == own.set && there.run <= own.stored {
+    let is_own = match there.set == own.set {
+        true => !is_old_image(directory, store, own, there).await?,
+        false => is_from_before_takeover(directory, store, own).await?,
+    };
+    if is_own {
         return Ok(Ok(()));
     }
     if there.set == own.set {

@@ -43,6 +43,8 @@ pub(super) struct Stream {
     new: Vec<Entry>,
     /// The files that the broker has open.
     pub(super) names: Names,
+    /// The file of `stamps.rs`. Each of its writes would otherwise need another stamp.
+    pub(super) ignored: Option<FileId>,
 }
 
 impl Stream {
@@ -55,6 +57,9 @@ impl Stream {
             | Effect::Rename { to: path, .. }
             | Effect::Remove { path }
             | Effect::RemoveDir { path } => layout::is_in(path, layout::TOPICS),
+            Effect::Write { file, .. } | Effect::Force { file } | Effect::CloseFile { file } => {
+                self.ignored != Some(*file)
+            }
             _ => changes_open_file(effect),
         };
         if !is_copied {

@@ -1,8 +1,8 @@
 //! Takes over from another broker, which has a copy in an object store. `store.rs` says what that broker does then.
 
 use super::membership::{self, MembershipError};
-use super::mirror::Succession;
-use super::store::read_text;
+use super::mirror::{Confirmed, Succession};
+use super::store::{read_stamp, read_text};
 use super::transfer::{
     Unmade, bring, closed_segments, copy, copy_failed, finish_exchange, force_names, keep_only, list, make_dirs,
 };
@@ -11,12 +11,12 @@ use crate::engine::effect::{CopyId, Effect, IoError, IoErrorKind};
 use crate::engine::format::alive::Alive;
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::frame::LogId;
-use crate::engine::format::{layout, taken, topic_file};
+use crate::engine::format::{layout, old_primary, taken, topic_file};
 use crate::engine::io::opened::Opened;
 use crate::engine::io::{Io, IoResult, side_by_side};
-use crate::engine::log::{Trouble, files};
+use crate::engine::log::{Trouble, ballast, files};
 use crate::engine::recovery::data_format::write_format;
-use crate::engine::recovery::inspect::inspect;
+use crate::engine::recovery::inspect::{Conclusion, DirectoryFindings, TopicFindings, inspect};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;
@@ -64,6 +64,10 @@ pub(super) async fn take_over(
 ) -> Result<(), Unmade> {
     let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
     let unfinished = Membership { set, ..Membership::default() };
+    if let Some(pair) = pair {
+        check_not_put_back(&store, before, pair).await.map_err(Unmade::First)?;
+        to.remove(layout::ROOM_PROBE).await.map_err(Unmade::Copy)?;
+    }
     membership::write(&to, unfinished).await.map_err(copy_failed)?;
     to.force_dir(layout::DATA_PARENT).await.map_err(Unmade::Copy)?;
     files::remove_tree(&to, layout::TOPICS).await.map_err(Unmade::Copy)?;
@@ -75,14 +79,33 @@ pub(super) async fn take_over(
         return Err(Unmade::First(IoError { kind: IoErrorKind::Other, detail }));
     }
     store.call(Effect::Claim).await.map_err(Unmade::First)?;
+    let taken = take_claimed(io, id, before, unfinished, pair).await;
+    if let (Err(_), Some(pair)) = (&taken, pair) {
+        // If this fails too, the old primary hears it on the link, or goes on when the store has been silent.
+        let _ = show_life(store, Some(pair.abandoned())).await;
+    }
+    taken
+}
+
+/// The steps after the claim.
+async fn take_claimed(
+    io: &Io,
+    id: CopyId,
+    before: Membership,
+    unfinished: Membership,
+    pair: Option<&Succession>,
+) -> Result<(), Unmade> {
+    let (store, to, set) = (io.on_copy(id), io.on_copy(CopyId(0)), unfinished.set);
     // Other standbys see that somebody was faster.
     let alive = pair.map(Succession::taking_over);
     show_life(store.clone(), alive.clone()).await.map_err(Unmade::First)?;
     with_heartbeats(&store, &alive, bring_topics(io, id, unfinished, pair)).await?;
 
     write_format(&to, topic_file::render_format_with_history()).await.map_err(copy_failed)?;
-    let salvaged = pair.map(|pair| mem::take(&mut pair.known().salvaged)).unwrap_or_default();
-    let taken = with_heartbeats(&store, &alive, async { ends(&to, &salvaged).await.map_err(Unmade::Copy) }).await?;
+    let taken = with_heartbeats(&store, &alive, check_logs(&store, &to, pair)).await?;
+    if let Some(pair) = pair {
+        prepare_start(&to, before.set, pair).await.map_err(Unmade::Copy)?;
+    }
 
     let run = before.run.max(before.tried) + 1;
     store.make_dir(layout::TAKEN).await.map_err(Unmade::First)?;
@@ -93,6 +116,22 @@ pub(super) async fn take_over(
     let complete =
         Membership { run, tried: run, first: true, alone: true, stored: run, directories: 1, needed: 1, ..unfinished };
     membership::write(&to, complete).await.map_err(copy_failed)
+}
+
+/// Fails if the store lacks what a primary has stored there. That primary still has it.
+async fn check_not_put_back(store: &Io, before: Membership, pair: &Succession) -> IoResult<()> {
+    let (confirmed, is_ordered) = {
+        let known = pair.known();
+        (known.confirmed, known.is_ordered)
+    };
+    let Some(Confirmed { set, run, stamp }) = confirmed.filter(|_| !is_ordered) else { return Ok(()) };
+    let is_put_back = match before.set == set {
+        true => before.run < run || read_stamp(store).await?.is_some_and(|stored| stored.is_before(stamp)),
+        false => read_text(store, &layout::taken(&set)).await?.is_none(),
+    };
+    let detail = "it lacks what the primary has stored there, as after a restore of the store; start the primary, or \
+                  send the signal USR1 to go on without that";
+    if is_put_back { Err(IoError { kind: IoErrorKind::Other, detail: detail.into() }) } else { Ok(()) }
 }
 
 async fn is_used_again(
@@ -173,12 +212,50 @@ async fn with_heartbeats<T>(
     .await
 }
 
-/// Where each topic ends (`format/taken.rs`). Damage is left to the start, which refuses it: then the operator
+/// Returns where each topic ends. In a pair it first mends damage of the mirror from the store, and fails if the start
+/// would be refused, so that the old primary keeps its place. Otherwise damage is left to the start: then the operator
 /// has a directory that can be repaired.
-///
-/// A log counts only up to its first file among `salvaged`. So the old primary keeps the rest, which it may have whole.
-async fn ends(io: &Io, salvaged: &[String]) -> IoResult<String> {
-    let found = inspect(io, &Config { check_before_ready_bytes: 1, ..Config::default() }).await?;
+async fn check_logs(store: &Io, to: &Io, pair: Option<&Succession>) -> Result<String, Unmade> {
+    let mut found = inspect_ends(to).await?;
+    let Some(pair) = pair else { return Ok(ends(&found, &[])) };
+    let salvaged = mem::take(&mut pair.known().salvaged);
+    let logs = found.topics.iter().flat_map(TopicFindings::with_queues);
+    let in_doubt: Vec<String> = logs.filter(|log| log.conclusion != Conclusion::Ok).map(TopicFindings::dir).collect();
+    if !in_doubt.is_empty() {
+        pair.compare_again(store, to, &in_doubt).await?;
+        found = inspect_ends(to).await?;
+    }
+    let takes_damage = pair.known().is_ordered || pair.known().serves_healthy;
+    let mut logs = found.topics.iter().flat_map(TopicFindings::with_queues);
+    if let Some(log) = logs.find(|log| log.conclusion == Conclusion::Corrupt && !takes_damage) {
+        let detail =
+            format!("{} is damaged there; start the primary, or send the signal USR1 and repair it", log.dir());
+        return Err(Unmade::First(IoError { kind: IoErrorKind::Other, detail }));
+    }
+    Ok(ends(&found, &salvaged))
+}
+
+/// Fails if this machine would begin with a full disk. Notes how to reach the old primary without the store.
+async fn prepare_start(to: &Io, old_set: LogId, pair: &Succession) -> IoResult<()> {
+    let (start_bytes, is_ordered, text) = {
+        let known = pair.known();
+        (known.start_bytes, known.is_ordered, old_primary::render(old_set, &known.predecessor_link))
+    };
+    replace(to, layout::OLD_PRIMARY, Bytes::from(text)).await?;
+    if is_ordered { Ok(()) } else { ballast::probe_room(to, start_bytes).await }
+}
+
+/// Reads no closed segment, and leaves no file open.
+async fn inspect_ends(io: &Io) -> Result<DirectoryFindings, Unmade> {
+    let config = Config { check_before_ready_bytes: 1, ..Config::default() };
+    let found = inspect(io, &config).await.map_err(Unmade::Copy)?;
+    found.topics.iter().for_each(|topic| topic.close(io));
+    Ok(found)
+}
+
+/// The text for `format/taken.rs`. A log counts only up to its first file among `salvaged`. So the old primary keeps the
+/// rest, which it may have whole.
+fn ends(found: &DirectoryFindings, salvaged: &[String]) -> String {
     let mut lines = String::new();
     for log in &found.topics {
         let (dir, mut end) = (log.dir(), log.end);
@@ -188,8 +265,7 @@ async fn ends(io: &Io, salvaged: &[String]) -> IoResult<String> {
         }
         lines += &taken::render(&log.address(), log.toml.log_id, end);
     }
-    found.topics.into_iter().for_each(|topic| topic.close(io));
-    Ok(lines)
+    lines
 }
 
 /// Writes a new sign of life into the store, for standbys. If another broker has taken over, this fails.

@@ -1,6 +1,7 @@
 //! The file `alive` in an object store: the heartbeat. Its first line differs each time. The others are only there in a
 //! pair. Earlier releases compare the text and read nothing in it.
 
+use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -14,10 +15,17 @@ pub(crate) enum Stage {
     Released,
     /// It has claimed the store, and does not serve yet.
     TakingOver,
+    /// Its takeover has failed, so the primary before it may go on. An earlier release reads this as `Serving`, which
+    /// has that effect too.
+    Abandoned,
 }
 
-const STAGES: [(Stage, &str); 3] =
-    [(Stage::Serving, "serving"), (Stage::Released, "released"), (Stage::TakingOver, "taking-over")];
+const STAGES: [(Stage, &str); 4] = [
+    (Stage::Serving, "serving"),
+    (Stage::Released, "released"),
+    (Stage::TakingOver, "taking-over"),
+    (Stage::Abandoned, "abandoned"),
+];
 
 /// What a broker of a pair says in its heartbeat.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -32,6 +40,14 @@ pub(crate) struct Alive {
 impl Alive {
     pub(crate) fn at(stage: Stage) -> Alive {
         Alive { stage, ..Alive::default() }
+    }
+
+    /// Whether another machine than the one with these link addresses has written it. A port can change at a restart.
+    pub(crate) fn is_from_other_host(&self, own_addresses: &[String]) -> bool {
+        let hosts = |addresses: &[String]| -> BTreeSet<String> {
+            addresses.iter().filter_map(|address| Some(address.rsplit_once(':')?.0.into())).collect()
+        };
+        !self.link_addresses.is_empty() && hosts(&self.link_addresses).is_disjoint(&hosts(own_addresses))
     }
 
     /// The lines after the first.

@@ -53,6 +53,12 @@ pub const KAFKA_ACCESS: &str = ".access";
 pub(crate) const CONSUMER_OFFSETS: &str = "__consumer_offsets";
 /// The directory with a file for each copy that does not count until the operator accepts it.
 pub(crate) const HELD: &str = "held";
+/// How many uploads to the object store there were. The store has it too.
+pub(crate) const STAMP: &str = "stamp";
+/// How to reach the machine from which this one has last taken over.
+pub(crate) const OLD_PRIMARY: &str = "old-primary";
+/// With this file a standby finds out whether it has room for a takeover.
+pub(crate) const ROOM_PROBE: &str = "reserve.tmp";
 /// In an object store: the sign of life of the broker that uses it.
 pub const ALIVE: &str = "alive";
 /// In an object store: the directory that says where others have taken over.
@@ -120,7 +126,7 @@ impl fmt::Display for LogName {
 /// Whether the data directory may hold an entry of this name.
 pub fn is_data_entry(name: &str) -> bool {
     [LOCK, SOCKET, FORMAT, BALLAST, RESERVE, SNAPSHOT, TOPICS, DAMAGED, REPAIRING].contains(&name)
-        || [TOPICS_NEW, TOPICS_OLD, COPIES, COPIES_SPARE, HELD, SET_ASIDE].contains(&name)
+        || [TOPICS_NEW, TOPICS_OLD, COPIES, COPIES_SPARE, HELD, SET_ASIDE, STAMP, OLD_PRIMARY].contains(&name)
         || FOREIGN_ALLOWED.contains(&name)
 }
 

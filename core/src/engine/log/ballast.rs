@@ -12,7 +12,8 @@
 use crate::engine::config::Config;
 use crate::engine::effect::{Effect, FileId, IoErrorKind, Outcome};
 use crate::engine::format::layout;
-use crate::engine::io::Io;
+use crate::engine::io::opened::Opened;
+use crate::engine::io::{Io, IoResult};
 use crate::engine::log::Trouble;
 
 /// Both files grow in steps of this size. While they grow, their fixed parts make up for the difference.
@@ -104,6 +105,24 @@ pub(crate) async fn make_reserve(io: &Io, bytes: u64) -> Result<(), Trouble> {
     }
     close(io, file).await;
     resized
+}
+
+/// Takes so much room, forces it, and gives it back. If this is interrupted, the next probe removes the file.
+pub(crate) async fn probe_room(io: &Io, bytes: u64) -> IoResult<()> {
+    io.remove(layout::ROOM_PROBE).await?;
+    let taken = async {
+        let opened = Opened::create(io, layout::ROOM_PROBE.into()).await?;
+        io.call(Effect::Reserve { file: opened.file, position: 0, length: bytes.max(BLOCK_BYTES) }).await?;
+        io.force(opened.file).await
+    };
+    let taken = taken.await;
+    taken.and(io.remove(layout::ROOM_PROBE).await)
+}
+
+/// The room that a start takes for both files, at least.
+pub(crate) fn start_bytes(io: &Io, config: &Config) -> u64 {
+    let Sizes { ballast, reserve } = Sizes::new(io, config, 0, 0);
+    ballast + reserve
 }
 
 /// Removes both files, for a start that finds the disk full.

@@ -23,6 +23,7 @@ impl OmittedCopies {
 
     pub(super) fn watch(&mut self, cx: &mut Context, addresses: Vec<String>) {
         self.addresses = addresses.clone();
+        cx.lacks_store = addresses.iter().any(|address| omitted::is_store(address));
         if !addresses.is_empty() {
             self.polling.spawn(cx, None, |io| async move {
                 io.sleep(POLL_NS).await;

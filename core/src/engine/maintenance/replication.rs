@@ -9,11 +9,12 @@ use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::copies::{
     Choice, Copies, CopyStatus, Health, Location, NotBegun, SharedCopies, State, Unmade, begin_run, end_run, make_copy,
-    reader, show_life,
+    reader, show_life, stamps,
 };
 use crate::engine::effect::{CopyId, DirEntry, EffectId, Effects, FieldValue, Halt, HaltKind, IoError, IoErrorKind};
 use crate::engine::format::alive::{Alive, Stage};
 use crate::engine::format::layout;
+use crate::engine::format::stamp::Stamp;
 use crate::engine::io::{Home, Io, IoResult, Owner, TaskId};
 use crate::engine::log::history::Recorder;
 use crate::engine::log::{LogHandle, Trouble};
@@ -58,7 +59,9 @@ pub(crate) struct Replication {
 /// The result of a task.
 enum Ended {
     Listing(CopyId, IoResult<Vec<DirEntry>>),
-    Heartbeat(CopyId, IoResult<()>),
+    /// With the last stamp that was sent before it.
+    Heartbeat(CopyId, Option<Stamp>, IoResult<()>),
+    Stamp(IoResult<()>),
     Release(IoResult<()>),
     Making(CopyId, Result<(), Unmade>),
     /// A run was to begin, or the last one to end.
@@ -154,6 +157,13 @@ impl Replication {
         true
     }
 
+    /// Uploads the files again of which the standby has found parts to be lost in the store.
+    pub(crate) fn upload_again(&mut self, cx: &mut Context, paths: &[String]) {
+        let Some(store) = self.copies.borrow_mut().found_lost_content(paths) else { return };
+        self.lose(cx, store, &format!("the standby can't read {} there; it is uploaded again", paths[0]));
+        self.copies.borrow_mut().retry_now(store);
+    }
+
     fn is_releasing(&self) -> bool {
         self.alive.as_ref().is_some_and(|alive| alive.stage == Stage::Released)
     }
@@ -203,10 +213,15 @@ impl Replication {
                 self.lose(cx, copy, "its topics have vanished");
             }
             Some(Ended::Listing(..)) => {}
-            Some(Ended::Heartbeat(store, written)) => {
+            Some(Ended::Heartbeat(store, stamp, written)) => {
                 self.heartbeat = None;
-                written.err().into_iter().for_each(|error| self.failed(cx, partitions, store, &error));
+                match written {
+                    Ok(()) => self.copies.borrow_mut().stamps.stored = stamp,
+                    Err(error) => self.failed(cx, partitions, store, &error),
+                }
             }
+            Some(Ended::Stamp(Ok(()))) => self.copies.borrow_mut().stamps.is_writing = false,
+            Some(Ended::Stamp(Err(error))) => cx.halt("counting the uploads to the store", &error),
             Some(Ended::Release(written)) => self.has_released = written.is_ok(),
             Some(Ended::Making(id, Ok(()))) => {
                 self.save_history(cx);
@@ -245,6 +260,11 @@ impl Replication {
         let too_far_behind = self.copies.borrow_mut().go_on(cx.now().0, cx.config.store_interval_ms * 1_000_000);
         if let Some(store) = too_far_behind {
             self.lose(cx, store, "it is too far behind; it is brought up to date from the files");
+        }
+        if mem::take(&mut self.copies.borrow_mut().stamps.is_due) {
+            self.copies.borrow_mut().stamps.is_writing = true;
+            let copies = self.copies();
+            self.tasks.spawn(cx, None, |io| async move { Ended::Stamp(stamps::upload_next(io, copies).await) });
         }
     }
 
@@ -376,8 +396,8 @@ impl Replication {
         if self.is_releasing() || self.health(cx).stalled_ms > 0 || self.heartbeat.is_some() {
             return;
         }
-        let alive = self.alive.clone();
-        let write = |io: Io| async move { Ended::Heartbeat(store, show_life(io.on_copy(store), alive).await) };
+        let (alive, stamp) = (self.alive.clone(), self.copies.borrow().stamps.sent);
+        let write = |io: Io| async move { Ended::Heartbeat(store, stamp, show_life(io.on_copy(store), alive).await) };
         self.heartbeat = Some(self.tasks.spawn(cx, None, write));
     }
 

@@ -4,6 +4,7 @@
 
 use crate::engine::acl::Registry;
 use crate::engine::format::access_record::{self, Record};
+use crate::engine::format::stamp::Stamp;
 use crate::engine::protocol::TopicView;
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -59,6 +60,15 @@ pub(super) struct Message {
     pub(super) uploaded_bytes: Option<u64>,
     /// From the primary. See [`Alive::takeovers`](crate::engine::format::alive::Alive::takeovers).
     pub(super) takeovers: u32,
+    /// From the primary: [`Health::store_run`](crate::engine::copies::Health::store_run), or 0 while the store is not
+    /// complete. The standby repeats the one at which its last update of the mirror began. `None`: an earlier release.
+    pub(super) store_run: Option<u64>,
+    /// From the primary: the store has kept this stamp.
+    pub(super) stored: Option<Stamp>,
+    /// From the standby: the files of which that update has found parts to be lost in the store.
+    pub(super) lost: Vec<String>,
+    /// From the standby: it will not take over now, so a primary that has handed over is to go on.
+    pub(super) declines: bool,
     /// From the primary, if the standby has another version.
     pub(super) topics: Option<Topics>,
 }
@@ -96,6 +106,10 @@ impl Message {
         text += &format!("topics-version {}\nfeatures {}\n", self.topics_version, self.features.join(" "));
         text += &format!("stalled-ms {}\ntakeovers {}\n", self.stalled_ms, self.takeovers);
         text.extend(self.uploaded_bytes.map(|bytes| format!("uploaded-bytes {bytes}\n")));
+        text.extend(self.store_run.map(|run| format!("store-run {run}\n")));
+        text.extend(self.stored.map(|stamp| format!("stored {}", stamp.render())));
+        text.extend(self.lost.iter().map(|path| format!("lost {path}\n")));
+        text += &format!("declines {}\n", self.declines);
         if let Some(Topics { cluster_id, leader_epoch, rows, provisioned }) = &self.topics {
             text += &format!("cluster {cluster_id} {leader_epoch}\n");
             for (name, row) in rows {
@@ -129,6 +143,10 @@ impl Message {
                 "stalled-ms" => message.stalled_ms = value.parse().ok()?,
                 "takeovers" => message.takeovers = value.parse().ok()?,
                 "uploaded-bytes" => message.uploaded_bytes = Some(value.parse().ok()?),
+                "store-run" => message.store_run = Some(value.parse().ok()?),
+                "stored" => message.stored = Some(Stamp::parse(value)?),
+                "lost" => message.lost.push(value.into()),
+                "declines" => message.declines = value.parse().ok()?,
                 "cluster" => {
                     let (cluster_id, leader_epoch) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
                     message.topics = Some(Topics { cluster_id, leader_epoch, ..Topics::default() });
@@ -177,6 +195,10 @@ mod tests {
             stalled_ms: 4,
             uploaded_bytes: Some(5),
             takeovers: 6,
+            store_run: Some(9),
+            stored: Some(Stamp { epoch: [1; 16], count: 10 }),
+            lost: Vec::from(["one/file".into(), "another".into()]),
+            declines: true,
             topics: Some(Topics { cluster_id: 7, leader_epoch: 8, rows, provisioned }),
         };
         assert_eq!(Message::parse(&[&message.render()[..], b"later 1\n"].concat()), Some(message));

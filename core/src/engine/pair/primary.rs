@@ -1,6 +1,6 @@
 //! The broker of a pair that serves. It answers its standby, names it to Kafka's clients, and hands over to it.
 
-use super::link::{Link, LinkTarget, PairStatus, node_of, other_node};
+use super::link::{Link, LinkTarget, PairStatus, STILL_COPYING, node_of, other_node};
 use super::message::{Message, State, Topics};
 use super::set_aside;
 use super::watch::patience;
@@ -138,6 +138,8 @@ impl Primary {
             stalled_ms: health.stalled_ms,
             uploaded_bytes: health.is_store_complete.then_some(health.uploaded_bytes),
             takeovers: self.takeovers,
+            store_run: Some(if health.is_store_complete { health.store_run } else { 0 }),
+            stored: health.stored,
             topics: (has_started && standby.topics_version != topics_version).then(|| topics(cx)),
             ..Message::default()
         });
@@ -160,8 +162,19 @@ impl Primary {
             Some(feature) => format!("the standby's version lacks the feature {feature}; upgrade the standby"),
             None if cx.phase() < Phase::Serving => "the primary is starting".into(),
             None if !self.health.is_store_complete => "the primary's copy in the store is not up to date".into(),
+            None if standby.obstacle.is_empty()
+                && standby.store_run.is_some_and(|run| run != self.health.store_run) =>
+            {
+                STILL_COPYING.into()
+            }
             None => standby.obstacle.clone(),
         }
+    }
+
+    /// The files of which the standby has found parts to be lost, since the store was last made.
+    pub(crate) fn lost_in_store(&self, cx: &Context) -> &[String] {
+        let is_current = |standby: &&Message| standby.store_run == Some(self.health.store_run);
+        self.standby(cx).filter(is_current).map_or(&[], |standby| &standby.lost)
     }
 
     fn is_new(&self, cx: &Context) -> bool {

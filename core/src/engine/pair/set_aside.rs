@@ -23,7 +23,7 @@ use crate::engine::format::{layout, names, topic_file};
 use crate::engine::heal::records;
 use crate::engine::io::{Io, IoResult};
 use crate::engine::log::{Trouble, ballast, files, history};
-use crate::engine::recovery::inspect::{Conclusion, TopicFindings, inspect};
+use crate::engine::recovery::inspect::{Conclusion, Damage, DirectoryFindings, TopicFindings, inspect};
 use crate::engine::recovery::reading::{list_or_nothing, read_whole};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
@@ -107,7 +107,8 @@ async fn find(io: &Io, taken: &Taken) -> IoResult<(Vec<OnlyHere>, BTreeSet<Strin
     {
         let first = taken.first_lacked(own.as_ref(), &log.toml.log_id).max(log.start);
         // Nobody knows where a damaged log ends, so its export has to show that.
-        let end = if may_hide_any || is_damaged(log) { log.end.max(log.line).max(first + 1) } else { log.end };
+        let is_end_unknown = may_hide_any || (is_damaged(log) && !ends_before(io, &found, log, first).await);
+        let end = if is_end_unknown { log.end.max(log.line).max(first.saturating_add(1)) } else { log.end };
         if first >= end {
             continue;
         }
@@ -128,6 +129,20 @@ async fn find(io: &Io, taken: &Taken) -> IoResult<(Vec<OnlyHere>, BTreeSet<Strin
         paths.extend(bases[earlier..].iter().map(|base| layout::segment(&dir, *base)));
     }
     Ok((only_here, paths))
+}
+
+/// Whether a damaged log is known to have no message from `first` on: its damage is in earlier messages, and the last
+/// record after that is whole.
+async fn ends_before(io: &Io, found: &DirectoryFindings, log: &TopicFindings, first: u64) -> bool {
+    let id = log.toml.log_id;
+    let is_early = |damage: &Damage| damage.file.ends_with(layout::LOG_SUFFIX) && damage.expected < first;
+    let in_commit_log = found.redo.get(&id).map_or(0, |pending| pending.end).max(log.pending.end);
+    if !log.damage.as_ref().is_some_and(is_early) || log.line.max(in_commit_log) > first {
+        return false;
+    }
+    let mut records = records::Records::open(io, &log.dir(), id).await;
+    let has_last = records.seek(first - 1).await.is_some_and(|record| record.offsets.end == first);
+    has_last && records.seek(first).await.is_none() && !records.has_failed
 }
 
 /// Step 2.

@@ -1,16 +1,17 @@
 //! The broker that stands by. It polls the store, mirrors it, asks the primary how it is, and ends with a [`Decision`].
 
-use super::link::{Link, LinkTarget, PairStatus, node_of, other_node};
+use super::fitness::Fitness;
+use super::link::{Link, LinkTarget, PairStatus, STILL_COPYING, node_of, other_node};
 use super::message::{Message, State, Topics};
 use super::set_aside;
-use super::survey::{self, HOME, Situation, store_of};
-use super::watch::{Reason, Watch};
+use super::survey::{self, HOME, Mirrored, Situation, store_of};
+use super::watch::{Reason, TAKEOVER_AFTER_MS_MIN, Watch};
 use crate::engine::access::Right;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
-use crate::engine::copies::{Given, Succession};
+use crate::engine::copies::{Confirmed, Given, Succession, Unmade};
 use crate::engine::effect::{Effect, FieldValue, IoErrorKind};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::event::LinkEvent;
@@ -18,6 +19,7 @@ use crate::engine::format::alive::{Alive, Stage};
 use crate::engine::format::frame::LogId;
 use crate::engine::format::topic_file;
 use crate::engine::io::{Home, Io, IoResult, TaskId};
+use crate::engine::log::ballast;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Wait};
 use crate::engine::protocol::{Cluster, Node, Reply};
 use crate::engine::units::Instant;
@@ -46,6 +48,11 @@ const PAUSE_MS: (u64, u64) = (1_000, 30_000);
 const UNLINKED_PAUSE_MS_MAX: u64 = 300_000;
 /// Whoever has claimed the store and is silent for so long has failed before it could serve.
 const ABANDONED_MS: u64 = 15_000;
+/// After a failed takeover the next one waits, so that the old primary can come first. The wait doubles from the first
+/// value to the second.
+const BACKOFF_MS: (u64, u64) = (4_000, 64_000);
+/// So many lost files are named to the primary at once.
+const LOST_NAMED_MAX: usize = 1_000;
 /// A machine with messages says after so long that it waits for the store.
 const STORE_WAIT_MS: u64 = 3_000;
 /// A link that is not up after so long needs the operator.
@@ -76,12 +83,15 @@ pub(crate) struct StandbySettings {
 }
 
 enum Ended {
-    Directories(Option<LogId>),
+    /// The id of their messages, and the primary from which they have taken over.
+    Directories(Option<LogId>, Option<LinkTarget>),
     Poll(Instant, IoResult<Option<String>>),
     Survey(IoResult<Situation>),
-    Mirror(IoResult<Vec<(String, bool)>>),
+    Mirror(Result<Mirrored, Unmade>),
     Claim(IoResult<()>),
-    Probe(IoResult<()>),
+    /// With whether a takeover waits for it.
+    StoreProbe(bool, IoResult<()>),
+    DiskProbe(IoResult<()>),
     Count(IoResult<u64>),
 }
 
@@ -92,8 +102,20 @@ struct Round {
     /// What the store's last write and the primary's uploads were then.
     last_write: Option<String>,
     uploaded_bytes: Option<u64>,
+    /// See [`Message::store_run`].
+    store_run: u64,
     /// Why it has failed.
     failure: Option<String>,
+}
+
+/// What the last update of the mirror has left.
+#[derive(Default)]
+struct Mirror {
+    /// As in the [`Round`] of that update.
+    uploaded_bytes: Option<u64>,
+    store_run: u64,
+    lost: Vec<String>,
+    has_disk_failed: bool,
 }
 
 pub(crate) struct Standby {
@@ -106,6 +128,8 @@ pub(crate) struct Standby {
     begun: Instant,
     /// The id of this machine's messages. `None`: it has none.
     own_set: Option<LogId>,
+    /// The machine from which it has taken them over.
+    old_primary: Option<LinkTarget>,
     /// `None`: no survey has succeeded.
     situation: Option<Situation>,
     /// When a survey has first shown the present primary.
@@ -117,18 +141,19 @@ pub(crate) struct Standby {
     reader: Option<TaskId>,
     round: Round,
     pause_ms: u64,
-    /// The mirror was complete once.
-    has_mirror: bool,
+    /// `None`: no update has ended.
+    mirror: Option<Mirror>,
+    fitness: Fitness,
     /// The files of settings that a later version has written.
     unreadable: BTreeSet<String>,
     /// When the last count of what is set aside began. `None`: one is due.
     counted: Option<Instant>,
+    is_counting: bool,
     topics: Option<(u64, Topics)>,
     /// The primary has answered a message that was sent at this time.
     confirmed: Instant,
     is_stopped: bool,
     is_ordered: bool,
-    is_probing: bool,
     /// What the operator was told last.
     reported: Option<String>,
     decision: Option<Decision>,
@@ -136,9 +161,16 @@ pub(crate) struct Standby {
 
 impl Standby {
     pub(crate) fn new(settings: StandbySettings, succession: Succession) -> Standby {
-        let has_failed = succession.known().from.take().is_some();
+        let (mut link, from) = (Link::default(), succession.known().from.take());
+        let has_failed = from.is_some();
+        if let Some(key) = from {
+            // The store may be why it has failed. The old primary then learns only on the link that it is to go on.
+            let mut known = succession.known();
+            link.aim(Some(LinkTarget { key, addresses: Some(known.predecessor_link.clone()) }));
+            known.failures += 1;
+        }
         Standby {
-            link: Link::default(),
+            link,
             given: Rc::new(settings.given),
             takeover_after_ms: settings.takeover_after_ms,
             requires_data: settings.requires_data,
@@ -146,6 +178,7 @@ impl Standby {
             tasks: Tasks::new(Home::Pair),
             begun: Instant::default(),
             own_set: None,
+            old_primary: None,
             situation: None,
             found_primary: Instant::default(),
             watch: if has_failed { Watch::after_failed_takeover() } else { Watch::default() },
@@ -153,14 +186,15 @@ impl Standby {
             reader: None,
             round: Round::default(),
             pause_ms: PAUSE_MS.0,
-            has_mirror: false,
+            mirror: None,
+            fitness: Fitness::default(),
             unreadable: BTreeSet::new(),
             counted: None,
+            is_counting: false,
             topics: None,
             confirmed: Instant::default(),
             is_stopped: false,
             is_ordered: false,
-            is_probing: false,
             reported: None,
             decision: None,
         }
@@ -169,7 +203,8 @@ impl Standby {
     pub(crate) fn start(&mut self, cx: &mut Context) {
         self.begun = cx.now();
         let given = self.given.clone();
-        let look = |io| async move { Ended::Directories(survey::own_set(&io, &given).await) };
+        let look =
+            |io| async move { Ended::Directories(survey::own_set(&io, &given).await, survey::old_primary(&io).await) };
         self.reader = Some(self.tasks.spawn(cx, None, look));
         self.tick(cx);
     }
@@ -198,8 +233,22 @@ impl Standby {
             return;
         }
         cx.timers.set(cx.now().after_ms(TICK_MS), Timer::Pair);
+        self.aim_as_owner(cx.now());
         self.speak(cx.now());
         self.advance(cx);
+    }
+
+    /// A machine with messages listens for its standby. Without the store, the old primary can't have learned that it
+    /// is one. So in between this machine calls that one, with the old key.
+    fn aim_as_owner(&mut self, now: Instant) {
+        // A directory that never had copies has no id.
+        let Some(key) = self.own_set.filter(|set| *set != [0; 16]) else { return };
+        // Both machines may do this. They have different periods, so each is reached at some time.
+        let period_s = 2 + node_of(key) as u64;
+        let is_time_to_call = now.ms_since(self.begun) / 1_000 % period_s == 1;
+        let calls = self.situation.is_none() && self.lacks_store(now) && is_time_to_call;
+        let target = self.old_primary.clone().filter(|_| calls);
+        self.link.aim(target.or(Some(LinkTarget { key, addresses: None })));
     }
 
     pub(crate) fn link_event(&mut self, cx: &mut Context, event: LinkEvent) {
@@ -208,6 +257,7 @@ impl Standby {
         }
         if let Some(message) = self.link.take_in(cx.now(), event).filter(|_| self.own_set.is_none()) {
             self.watch.heard(message.state);
+            self.note_primary(&message);
             if let Some(mut topics) = message.topics {
                 cx.provisioned.set(Ok(core::mem::take(&mut topics.provisioned)));
                 self.topics = Some((message.topics_version, topics));
@@ -220,14 +270,26 @@ impl Standby {
         self.advance(cx);
     }
 
+    fn note_primary(&mut self, primary: &Message) {
+        let mut known = self.succession.known();
+        if primary.state == State::Serving {
+            known.failures = 0;
+        }
+        if let (Some(target), Some(run @ 1..), Some(stamp)) = (&self.link.target, primary.store_run, primary.stored) {
+            known.confirmed = Some(Confirmed { set: target.key, run, stamp });
+        }
+    }
+
     pub(crate) fn resume(&mut self, cx: &mut Context, task: TaskId) {
         let Some(ended) = self.tasks.resume(task) else { return };
         self.reader.take_if(|reader| *reader == task);
         match ended {
-            Ended::Directories(own_set) => {
+            Ended::Directories(own_set, old_primary) => {
                 self.own_set = own_set;
-                // A directory that never had copies has no id.
-                self.link.aim(own_set.filter(|set| *set != [0; 16]).map(|key| LinkTarget { key, addresses: None }));
+                if own_set.is_some() {
+                    self.old_primary = old_primary;
+                    self.aim_as_owner(cx.now());
+                }
                 self.begin_round(cx);
             }
             Ended::Poll(asked, last_write) => {
@@ -235,30 +297,41 @@ impl Standby {
                 self.watch.polled(asked, cx.now(), last_write.ok());
             }
             Ended::Survey(Ok(situation)) => self.surveyed(cx, situation),
-            Ended::Mirror(Ok(settings)) => {
-                self.has_mirror = true;
+            Ended::Mirror(Ok(Mirrored { settings, mut lost })) => {
+                lost.truncate(LOST_NAMED_MAX);
+                let Round { uploaded_bytes, store_run, .. } = self.round;
+                self.mirror = Some(Mirror { uploaded_bytes, store_run, lost, has_disk_failed: false });
                 for (path, is_newer) in settings {
                     let _ = if is_newer { self.unreadable.insert(path) } else { self.unreadable.remove(&path) };
                 }
                 self.unreadable.retain(|path| self.succession.has_file(path));
                 self.round.failure = None;
             }
+            Ended::Mirror(Err(Unmade::Copy(error))) => {
+                self.mirror = Some(Mirror { has_disk_failed: true, ..Mirror::default() });
+                self.round.failure = Some(error.detail);
+            }
             Ended::Claim(Ok(())) => self.decide(cx, Decision::Serve),
             Ended::Claim(Err(error)) if error.kind == IoErrorKind::Exists => self.situation = Some(Situation::Emptied),
             Ended::Claim(Err(error)) if error.kind == IoErrorKind::Superseded => self.begin_round(cx),
-            Ended::Survey(Err(error)) | Ended::Mirror(Err(error)) | Ended::Claim(Err(error)) => {
+            Ended::Survey(Err(error)) | Ended::Mirror(Err(Unmade::First(error))) | Ended::Claim(Err(error)) => {
                 self.situation.take_if(|situation| *situation == Situation::Unused);
                 self.round.failure = Some(error.detail);
             }
-            Ended::Probe(written) => {
-                self.is_probing = false;
-                self.watch.probed(written.is_ok());
-                if let Err(error) = written {
+            Ended::StoreProbe(is_for_takeover, written) => {
+                if is_for_takeover || written.is_err() {
+                    self.watch.probed(written.is_ok());
+                }
+                if is_for_takeover && let Err(error) = &written {
                     let reason = format!("the store takes no writes, so nobody takes over: {}", error.detail);
                     cx.report("WARN", [("message", FieldValue::Text(reason))]);
                 }
+                self.fitness.store_probed(written);
             }
-            Ended::Count(count) => self.link.set_aside = count.unwrap_or(self.link.set_aside),
+            Ended::DiskProbe(result) => self.fitness.disk_probed(result),
+            Ended::Count(count) => {
+                (self.link.set_aside, self.is_counting) = (count.unwrap_or(self.link.set_aside), false);
+            }
         }
         self.advance(cx);
     }
@@ -269,7 +342,7 @@ impl Standby {
         }
         if let Situation::Behind { set, alive } | Situation::Incomplete { set, alive } = &situation {
             if self.link.target.as_ref().is_some_and(|target| target.key != *set) {
-                (self.watch, self.topics, self.has_mirror) = (Watch::default(), None, false);
+                (self.watch, self.topics, self.mirror) = (Watch::default(), None, None);
                 self.pause_ms = PAUSE_MS.0;
                 self.polled.take_if(|(_, is_running)| !*is_running);
             }
@@ -279,6 +352,9 @@ impl Standby {
             self.link.aim(Some(LinkTarget { key: *set, addresses: Some(alive.link_addresses.clone()) }));
             if self.own_set.take().is_some() {
                 self.counted = None;
+            }
+            if alive.stage == Stage::Abandoned && self.link.last().is_none() {
+                self.watch.saw_abandoned();
             }
         }
         if let Situation::Owner(alive) | Situation::Yielded(alive) = &situation {
@@ -311,6 +387,10 @@ impl Standby {
         if self.reader.is_none() {
             self.read_if_due(cx);
         }
+        if matches!(self.situation, Some(Situation::Behind { .. })) {
+            self.probe_store_if_due(cx, false);
+            self.probe_disk_if_due(cx);
+        }
         self.report(cx);
     }
 
@@ -319,14 +399,21 @@ impl Standby {
         let (set, alive) = match &self.situation {
             Some(Situation::Owner(_)) => return Some(Decision::Serve),
             Some(Situation::Refused(sentence)) => return Some(Decision::Refuse(sentence.clone())),
-            Some(Situation::Yielded(_)) => {
-                let is_current = self.reader.is_none() && self.watch.last_write() == Some(&self.round.last_write);
-                return (is_current && self.watch.silent_ms() >= ABANDONED_MS).then_some(Decision::Serve);
+            Some(Situation::Yielded(alive)) => {
+                let is_image = alive.stage == Stage::Serving;
+                let silence_ms = if is_image { TAKEOVER_AFTER_MS_MIN } else { ABANDONED_MS };
+                let is_current = self.watch.last_write() == Some(&self.round.last_write);
+                let is_silent = is_current && self.watch.silent_ms() >= silence_ms;
+                let is_declined = self.link.partner(now).is_some_and(|standby| standby.declines);
+                return (self.reader.is_none() && (is_silent || is_declined)).then_some(Decision::Serve);
             }
-            // While its standby waits, nobody has taken over.
+            // While the other machine waits, nobody has taken over.
             None if self.own_set.is_some() && self.lacks_store(now) => {
-                let has_standby = self.link.partner(now).is_some_and(|other| other.state == State::Standby);
-                return has_standby.then_some(Decision::Serve);
+                let is_waiting = |other: &Message| match other.state {
+                    State::Starting | State::Released => self.link.target == self.old_primary,
+                    state => state == State::Standby,
+                };
+                return self.link.partner(now).is_some_and(is_waiting).then_some(Decision::Serve);
             }
             Some(Situation::Behind { set, alive }) if self.unreadable.is_empty() => (*set, alive),
             _ => {
@@ -337,6 +424,9 @@ impl Standby {
                 return None;
             }
         };
+        if !is_ordered && self.why_it_declines(now).is_some() {
+            return None;
+        }
         let takeovers = self.link.last().map_or(alive.takeovers, |primary| primary.takeovers);
         let is_released = alive.stage == Stage::Released && self.link.last().is_none();
         let reason = match (is_ordered, is_released) {
@@ -345,12 +435,16 @@ impl Standby {
             _ => self.watch.reason(self.takeover_after_ms, self.link.last().zip(self.link.quiet_ms(now)), takeovers)?,
         };
         if reason == Reason::LeftStore && !self.is_in_doubt(now) && !self.watch.has_missed_writable_store() {
-            self.probe_if_due(cx);
+            if self.watch.needs_probe() {
+                self.probe_store_if_due(cx, true);
+            }
             return None;
         }
         cx.report("TAKING_OVER", [("reason", FieldValue::Text(reason.sentence().into()))]);
         let mut known = self.succession.known();
-        known.from = Some(set);
+        (known.from, known.is_ordered, known.serves_healthy) = (Some(set), is_ordered, cx.config.serve_healthy);
+        known.start_bytes = ballast::start_bytes(&cx.io, &cx.config);
+        known.predecessor_link.clone_from(&alive.link_addresses);
         if let Some(primary) = self.link.last() {
             known.predecessor.clone_from(&primary.address);
         }
@@ -359,13 +453,60 @@ impl Standby {
         Some(Decision::TakeOver)
     }
 
-    fn probe_if_due(&mut self, cx: &mut Context) {
-        if self.watch.needs_probe() && !mem::replace(&mut self.is_probing, true) {
+    /// Why a takeover would fail, or should leave the place to the old primary.
+    fn why_it_declines(&self, now: Instant) -> Option<&'static str> {
+        let failures = self.succession.known().failures;
+        let backoff_ms = (BACKOFF_MS.0 << failures.saturating_sub(1).min(8)).min(BACKOFF_MS.1);
+        self.fitness.obstacle(now).or(match &self.mirror {
+            Some(mirror) if mirror.has_disk_failed => Some("the standby can't copy from the store to its disk"),
+            Some(mirror) if !mirror.lost.is_empty() => Some(
+                "the store has lost a part of a file, which the primary has to upload again; if the primary is gone \
+                 for good, send the standby the signal USR1",
+            ),
+            _ if failures > 0 && now.ms_since(self.begun) < backoff_ms => {
+                Some("the standby's last takeover has failed; see its output")
+            }
+            _ => None,
+        })
+    }
+
+    fn probe_store_if_due(&mut self, cx: &mut Context, is_for_takeover: bool) {
+        if self.fitness.begin_store_probe(cx.now(), is_for_takeover) {
             let store = store_of(&self.given);
-            let probe =
-                |io: Io| async move { Ended::Probe(io.on_copy(store).call(Effect::ProbeWrite).await.map(drop)) };
+            self.tasks.spawn(cx, None, |io| async move {
+                Ended::StoreProbe(is_for_takeover, io.on_copy(store).call(Effect::ProbeWrite).await.map(drop))
+            });
+        }
+    }
+
+    fn probe_disk_if_due(&mut self, cx: &mut Context) {
+        let (lag_bytes, is_in_round) = (self.lag_bytes(), self.reader.is_some());
+        // A round needs that room itself. Meanwhile a probe only shows that the disk works.
+        if is_in_round && (self.mirror.is_none() || self.fitness.lacks_room()) {
+            return;
+        }
+        if self.fitness.begin_disk_probe(cx.now(), if is_in_round { None } else { Some(lag_bytes) }) {
+            let bytes = if is_in_round { 0 } else { lag_bytes + ballast::start_bytes(&cx.io, &cx.config) };
+            let probe = |io: Io| async move { Ended::DiskProbe(ballast::probe_room(&io.on_copy(HOME), bytes).await) };
             self.tasks.spawn(cx, None, probe);
         }
+    }
+
+    /// How much the primary has uploaded since the last update of the mirror began. The mirror grows by less.
+    fn lag_bytes(&self) -> u64 {
+        let uploaded = self.link.last().and_then(|primary| primary.uploaded_bytes);
+        let mirrored = self.mirror.as_ref().and_then(|mirror| mirror.uploaded_bytes);
+        uploaded.zip(mirrored).map_or(0, |(uploaded, mirrored)| uploaded.saturating_sub(mirrored))
+    }
+
+    /// Whether the store was made again since the last update of the mirror began. Nobody knows how much that lacks.
+    fn is_store_remade(&self) -> bool {
+        self.store_run() > 0 && self.mirror.as_ref().is_some_and(|mirror| mirror.store_run != self.store_run())
+    }
+
+    /// See [`Message::store_run`].
+    fn store_run(&self) -> u64 {
+        self.link.last().and_then(|primary| primary.store_run).unwrap_or(0)
     }
 
     fn decide(&mut self, cx: &mut Context, decision: Decision) {
@@ -396,9 +537,9 @@ impl Standby {
     }
 
     fn count_if_due(&mut self, cx: &mut Context) {
-        let is_idle = self.tasks.len() <= usize::from(self.reader.is_some()) + 1;
-        if self.counted.is_none_or(|at| is_idle && self.link.set_aside > 0 && cx.now().ms_since(at) >= COUNT_MS) {
-            self.counted = Some(cx.now());
+        let is_due = self.counted.is_none_or(|at| self.link.set_aside > 0 && cx.now().ms_since(at) >= COUNT_MS);
+        if is_due && !self.is_counting {
+            (self.counted, self.is_counting) = (Some(cx.now()), true);
             self.tasks.spawn(cx, None, |io| async move { Ended::Count(set_aside::count(&io.on_copy(HOME)).await) });
         }
     }
@@ -417,6 +558,11 @@ impl Standby {
         let since_ms = now.ms_since(self.round.begun);
         let is_due = match self.link.last().filter(|_| !self.is_in_doubt(now)) {
             _ if self.round.failure.is_some() => since_ms >= self.pause_ms.min(PAUSE_MS.1),
+            _ if self.is_store_remade() && self.round.store_run != self.store_run() => since_ms >= TICK_MS,
+            // The lag is only an upper bound, so the room may be enough after all.
+            _ if self.fitness.lacks_room() && self.lag_bytes() > 0 => since_ms >= POLL_MS,
+            // Somebody may have put the lost object back.
+            _ if self.mirror.as_ref().is_some_and(|mirror| !mirror.lost.is_empty()) && since_ms >= ROUND_MS => true,
             Some(primary) => {
                 self.pause_ms = PAUSE_MS.0;
                 let is_far = match (primary.uploaded_bytes, self.round.uploaded_bytes) {
@@ -439,7 +585,8 @@ impl Standby {
     fn awaits_takeover(&self) -> bool {
         match &self.situation {
             Some(Situation::Behind { alive, .. }) => alive.stage == Stage::TakingOver,
-            situation => matches!(situation, Some(Situation::Yielded(_) | Situation::Unused)),
+            Some(Situation::Yielded(alive)) => alive.stage != Stage::Serving,
+            situation => matches!(situation, Some(Situation::Unused)),
         }
     }
 
@@ -447,15 +594,18 @@ impl Standby {
         self.round.begun = cx.now();
         self.round.last_write = self.watch.last_write().cloned().flatten();
         self.round.uploaded_bytes = self.link.last().and_then(|primary| primary.uploaded_bytes);
+        self.round.store_run = self.store_run();
         // A survey reads the store's database twice more, and would only confirm what the primary says.
         if let Some(Situation::Behind { set, .. }) = self.situation
-            && self.own_obstacle(cx.now()).is_none()
+            && self.round.failure.is_none()
+            && self.mirror.is_some()
+            && !self.awaits_takeover()
             && !self.is_in_doubt(cx.now())
         {
             return self.update_mirror(cx, set);
         }
-        let given = self.given.clone();
-        let look = |io| async move { Ended::Survey(survey::survey(&io, &given).await) };
+        let (given, link_addresses) = (self.given.clone(), self.succession.known().link_addresses.clone());
+        let look = |io| async move { Ended::Survey(survey::survey(&io, &given, &link_addresses).await) };
         self.reader = Some(self.tasks.spawn(cx, None, look));
     }
 
@@ -471,6 +621,9 @@ impl Standby {
             asked_ns: now.0,
             topics_version: self.topics.as_ref().map_or(0, |(version, _)| *version),
             features: topic_file::known_features().map(String::from).collect(),
+            store_run: Some(self.mirror.as_ref().map_or(0, |mirror| mirror.store_run)),
+            lost: self.mirror.as_ref().map(|mirror| mirror.lost.clone()).unwrap_or_default(),
+            declines: self.why_it_declines(now).is_some(),
             ..Message::default()
         });
     }
@@ -485,6 +638,9 @@ impl Standby {
             }
             None => "the standby can't read the store",
             Some(Situation::Owner(_) | Situation::Refused(_) | Situation::Unused) => "the pair is starting",
+            Some(Situation::Yielded(Alive { stage: Stage::Serving, .. })) => {
+                "another host has served from this directory or an image of it; this machine waits while that one runs"
+            }
             Some(Situation::Yielded(_)) => "this machine waits until the other one has taken over",
             Some(Situation::Incomplete { .. }) => "the primary has not finished its first copy in the store",
             Some(Situation::Emptied) => {
@@ -494,9 +650,13 @@ impl Standby {
             Some(Situation::Newer) => NEWER,
             Some(Situation::Behind { .. }) if !self.unreadable.is_empty() => NEWER,
             Some(Situation::Behind { .. }) if self.is_store_away(now) => "the standby can't reach the store",
+            Some(Situation::Behind { .. }) if let Some(reason) = self.why_it_declines(now) => reason,
             Some(Situation::Behind { .. }) if self.round.failure.is_some() => "the standby can't copy from the store",
             Some(Situation::Behind { .. }) if self.awaits_takeover() => "the other machine is taking over",
-            Some(Situation::Behind { .. }) if !self.has_mirror => "the standby is still copying from the store",
+            Some(Situation::Behind { .. }) if self.mirror.is_none() || self.is_store_remade() => STILL_COPYING,
+            Some(Situation::Behind { .. }) if !self.fitness.has_results() => {
+                "the standby checks its disk and the store"
+            }
             Some(Situation::Behind { .. }) => return None,
         })
     }
@@ -541,7 +701,8 @@ impl Standby {
             cx.report("STANDBY", [("store", FieldValue::Text(store))]);
         }
         let mut obstacle = self.obstacle(now);
-        obstacle.extend(self.round.failure.as_ref().map(|failure| format!(": {failure}")));
+        let failure = self.round.failure.as_ref().or(self.fitness.error().map(|error| &error.detail));
+        obstacle.extend(failure.map(|failure| format!(": {failure}")));
         if self.reported.as_ref() != Some(&obstacle) {
             self.link.report(cx, &obstacle);
             self.reported = Some(obstacle);

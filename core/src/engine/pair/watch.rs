@@ -96,6 +96,11 @@ impl Watch {
         Watch { has_takeover_failed: true, ..Watch::default() }
     }
 
+    /// The store says that a takeover has failed, perhaps that of the other machine.
+    pub(super) fn saw_abandoned(&mut self) {
+        self.has_takeover_failed = true;
+    }
+
     /// Whether it is still unknown if the store takes anybody's writes. A full bucket silences a healthy primary too.
     pub(super) fn needs_probe(&self) -> bool {
         self.writable_at_ms.is_none()

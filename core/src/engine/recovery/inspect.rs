@@ -422,8 +422,8 @@ impl TopicFindings {
     }
 
     /// Closes its files and those of its work queues, because it will not be served.
-    pub(crate) fn close(self, io: &Io) {
-        self.queues.into_iter().for_each(|queue| queue.close(io));
+    pub(crate) fn close(&self, io: &Io) {
+        self.queues.iter().for_each(|queue| queue.close(io));
         let files = self.segments.iter().map(|segment| segment.file).chain(self.watermark);
         files.for_each(|file| io.close(file));
     }

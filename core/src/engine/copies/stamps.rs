@@ -1,0 +1,102 @@
+//! Lets a start see that its directory is an old image, however young that is (P18).
+//!
+//! The files alone don't show it: after a power loss, too, the store can have writes that the directory lacks. So the
+//! primary counts its uploads in the file `stamp`. Before the store gets any effects:
+//!
+//! 1. The next count is forced in the directory. If the power fails now, the store has a lower one.
+//! 2. The store gets that count, and then the effects that had completed before step 1, in one request.
+//!
+//! So the store never has a higher count than the directory from which it was made. But an image that lacks anything
+//! which the store has was taken before step 1, and has a lower one.
+//!
+//! A file that is missing, torn or damaged shows nothing. So if the directory can't write it, as on a full disk, it is
+//! removed. The number of the run then still shows an image that is a minute old (`RUN_NS_MAX`).
+
+use super::{SharedCopies, Unmade};
+use crate::engine::effect::CopyId;
+use crate::engine::format::layout;
+use crate::engine::format::stamp::Stamp;
+use crate::engine::io::opened::Opened;
+use crate::engine::io::{Io, IoResult};
+use crate::engine::log::Trouble;
+use crate::engine::log::files;
+use bytes::Bytes;
+
+/// The stamps of one process.
+#[derive(Default)]
+pub(crate) struct Stamps {
+    count: u64,
+    /// The file in the directory, once its name is durable.
+    file: Option<Opened>,
+    /// Effects for the store wait for the next stamp.
+    pub(crate) is_due: bool,
+    pub(crate) is_writing: bool,
+    /// The last one that was passed on to the store.
+    pub(crate) sent: Option<Stamp>,
+    /// The last one that a heartbeat has followed into the store.
+    pub(crate) stored: Option<Stamp>,
+}
+
+/// Gives the first stamp to a store that has been made. From now on its effects wait for stamps.
+pub(super) async fn begin(first: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), Unmade> {
+    let store = first.on_copy(id);
+    let stamp = force_next(first, copies).await.map_err(Unmade::First)?;
+    let opened = open_or_create(&store).await.map_err(Unmade::Copy)?;
+    store.write(opened.file, 0, stamp.render().into()).await.map_err(Unmade::Copy)?;
+    let mut copies = copies.borrow_mut();
+    copies.stamps.sent = Some(stamp);
+    copies.making(id).begin_stamps(opened.keep_open());
+    Ok(())
+}
+
+/// Steps 1 and 2. After an error it is unknown which stamp the directory has.
+pub(crate) async fn upload_next(first: Io, copies: SharedCopies) -> IoResult<()> {
+    let position = copies.borrow().stream.position;
+    let stamp = force_next(&first, &copies).await?;
+    let copies = &mut *copies.borrow_mut();
+    let store = copies.copies.values_mut().find(|copy| copy.is_store && copy.is_complete());
+    if let Some(follower) = store.and_then(|store| store.follower.as_mut())
+        && follower.upload(first.now().monotonic_ns, stamp, position)
+    {
+        (copies.stamps.sent, copies.marks.uploaded_to) = (Some(stamp), Some(position));
+    }
+    Ok(())
+}
+
+/// Step 1.
+async fn force_next(first: &Io, copies: &SharedCopies) -> IoResult<Stamp> {
+    let _lock = first.lock(layout::STAMP).await;
+    let (stamp, kept) = {
+        let mut copies = copies.borrow_mut();
+        copies.stamps.count += 1;
+        let epoch = copies.recorder().get().epoch().id;
+        (Stamp { epoch, count: copies.stamps.count }, copies.stamps.file.take())
+    };
+    let is_new = kept.is_none();
+    let written = async {
+        let opened = match kept {
+            Some(opened) => opened,
+            None => open_or_create(first).await?,
+        };
+        copies.borrow_mut().stream.ignored = Some(opened.file);
+        first.write(opened.file, 0, Bytes::from(stamp.render())).await?;
+        first.force(opened.file).await.map(|()| opened)
+    };
+    match written.await {
+        Ok(opened) => {
+            if is_new {
+                first.force_dir(layout::DATA).await?;
+            }
+            copies.borrow_mut().stamps.file = Some(opened);
+        }
+        Err(_) => files::remove(first, layout::DATA, layout::STAMP).await.map_err(Trouble::into_error)?,
+    }
+    Ok(stamp)
+}
+
+async fn open_or_create(io: &Io) -> IoResult<Opened> {
+    match Opened::open(io, layout::STAMP).await? {
+        Some((opened, _)) => Ok(opened),
+        None => Opened::create(io, layout::STAMP.into()).await,
+    }
+}

@@ -1,0 +1,115 @@
+//! What a standby shows before it is called ready: that the store takes its writes, and that its own disk works and has
+//! room for what the mirror lacks.
+//!
+//! A takeover that is bound to fail would only disturb the machine that can serve. So after a probe has failed, the
+//! standby takes over only at the operator's order.
+
+use crate::engine::effect::{IoError, IoErrorKind};
+use crate::engine::io::IoResult;
+use crate::engine::units::Instant;
+
+/// How often each probe runs. That of the store is a paid request.
+const STORE_MS: u64 = 30_000;
+const DISK_MS: u64 = 3_000;
+/// How soon the store is probed again after a failure.
+const STORE_RETRY_MS: u64 = 3_000;
+/// The disk hangs if its probe takes longer.
+const HANGS_MS: u64 = 4_000;
+/// The disk is probed at once when the mirror lacks so much more.
+const LAG_STEP_BYTES: u64 = 1 << 20;
+
+/// The last results of both probes.
+#[derive(Default)]
+pub(super) struct Fitness {
+    store: Probe,
+    disk: Probe,
+    /// For how many bytes beyond the mirror the last probe of the disk has asked.
+    lag_bytes: Option<u64>,
+}
+
+#[derive(Default)]
+struct Probe {
+    /// `None`: it is due.
+    begun: Option<Instant>,
+    is_running: bool,
+    /// `None`: none has ended.
+    result: Option<IoResult<()>>,
+}
+
+impl Probe {
+    fn begin_after(&mut self, now: Instant, interval_ms: u64) -> bool {
+        let is_due = !self.is_running && self.begun.is_none_or(|begun| now.ms_since(begun) >= interval_ms);
+        if is_due {
+            (self.begun, self.is_running) = (Some(now), true);
+        }
+        is_due
+    }
+
+    fn end(&mut self, result: IoResult<()>) {
+        (self.is_running, self.result) = (false, Some(result));
+    }
+
+    fn error(&self) -> Option<&IoError> {
+        self.result.as_ref()?.as_ref().err()
+    }
+}
+
+impl Fitness {
+    /// Returns whether the caller is to probe the store now. `is_wanted`: even if the last probe is recent.
+    pub(super) fn begin_store_probe(&mut self, now: Instant, is_wanted: bool) -> bool {
+        let is_urgent = is_wanted || self.store.error().is_some();
+        self.store.begin_after(now, if is_urgent { STORE_RETRY_MS } else { STORE_MS })
+    }
+
+    pub(super) fn store_probed(&mut self, result: IoResult<()>) {
+        self.store.end(result);
+    }
+
+    /// Returns whether the caller is to probe the disk now. `lag_bytes`: what the mirror may lack. `None`: the probe
+    /// asks for no room.
+    pub(super) fn begin_disk_probe(&mut self, now: Instant, lag_bytes: Option<u64>) -> bool {
+        // The result of the last one does not hold for much more, nor its failure for less.
+        let has_changed = match (lag_bytes, self.lag_bytes) {
+            (Some(lag), Some(before)) if self.lacks_room() => lag < before,
+            (Some(lag), Some(before)) => lag > before + LAG_STEP_BYTES,
+            (lag, _) => lag.is_some(),
+        };
+        let is_due = self.disk.begin_after(now, if has_changed { 0 } else { DISK_MS });
+        if is_due {
+            self.lag_bytes = lag_bytes;
+        }
+        is_due
+    }
+
+    pub(super) fn disk_probed(&mut self, result: IoResult<()>) {
+        self.disk.end(result);
+    }
+
+    pub(super) fn has_results(&self) -> bool {
+        self.store.result.is_some() && self.disk.result.is_some()
+    }
+
+    pub(super) fn lacks_room(&self) -> bool {
+        self.disk.error().is_some_and(|error| error.kind == IoErrorKind::NoSpace)
+    }
+
+    /// Why a takeover would fail. Anybody may see these sentences.
+    pub(super) fn obstacle(&self, now: Instant) -> Option<&'static str> {
+        if self.disk.is_running && self.disk.begun.is_some_and(|begun| now.ms_since(begun) >= HANGS_MS) {
+            Some("the standby's disk hangs")
+        } else if self.lacks_room() {
+            Some("the standby's disk has too little room for a takeover; make some")
+        } else if self.disk.error().is_some() {
+            Some("the standby can't write to its disk")
+        } else if self.store.error().is_some() {
+            Some("the standby can't write to the store; run plimsoll doctor there")
+        } else {
+            None
+        }
+    }
+
+    /// The error behind [`Fitness::obstacle`], for the standby's own output.
+    pub(super) fn error(&self) -> Option<&IoError> {
+        self.disk.error().or(self.store.error())
+    }
+}

@@ -1,0 +1,179 @@
+//! A pair of real processes whose store or standby has a fault, or whose operator slips. `plimsoll-sim single-fault`
+//! goes through all such cases; these show that the real backend agrees with the simulator.
+
+use crate::export::run;
+use crate::failover::{publish, values};
+use plimsoll_tests::broker::{Broker, Connection, PATIENCE, injecting_binary, lasting_address, serve};
+use plimsoll_tests::mount::Mounted;
+use plimsoll_tests::resp::{self, Value};
+use plimsoll_tests::web::request;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+const READY: &str = "the standby is ready to take over";
+
+struct Site {
+    scratch: tempfile::TempDir,
+    addresses: [String; 3],
+}
+
+impl Site {
+    fn new() -> Site {
+        let site = Site { scratch: tempfile::tempdir().unwrap(), addresses: [(); 3].map(|()| lasting_address()) };
+        fs::create_dir(site.path("store")).unwrap();
+        site
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.scratch.path().join(name)
+    }
+
+    fn store(&self) -> String {
+        format!("file://{}", self.path("store").display())
+    }
+
+    fn launch(&self, machine: usize, data: &Path) -> Broker {
+        let (store, address) = (self.store(), &self.addresses[machine]);
+        let args = ["--pair", &store, "--pair-listen", "127.0.0.1:0", "--listen", address, "--ballast-bytes", "0"];
+        Broker::launch(serve(injecting_binary(), data, &args), None)
+    }
+
+    /// The primary is machine 0, in the directory `one`.
+    fn start(&self, standby_data: &Path) -> [Broker; 2] {
+        let mut primary = self.launch(0, &self.path("one"));
+        primary.wait_until_ready();
+        let standby = self.launch(1, standby_data);
+        self.wait_for_status(0, READY);
+        [primary, standby]
+    }
+
+    fn wait_for_status(&self, machine: usize, text: &str) -> String {
+        let deadline = Instant::now() + PATIENCE;
+        loop {
+            let (_, status, error) = run(&self.addresses[machine], &["status"], b"");
+            if status.contains(text) {
+                return status;
+            }
+            assert!(Instant::now() < deadline, "no {text:?} in {status}{error}");
+            std::thread::sleep(Duration::from_millis(100));
+        }
+    }
+
+    fn switch_over(&self, primary: usize) -> (i32, String, String) {
+        run(&self.addresses[primary], &["switch-over"], b"")
+    }
+}
+
+/// Each is long enough for an object in `content/`.
+fn publish_large(broker: &Broker, count: usize) -> Vec<String> {
+    let mut connection = Connection::open(broker.address());
+    let messages: Vec<String> = (0..count).map(|number| format!("{number}{}", ".".repeat(500_000))).collect();
+    for message in &messages {
+        assert!(connection.ask(&format!("PUB REPLICATED {message}")).ends_with("REPLICATED"));
+    }
+    messages
+}
+
+fn files_in(dir: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
+    let mut files: Vec<_> = entries.flat_map(|path| if path.is_dir() { files_in(&path) } else { vec![path] }).collect();
+    files.sort();
+    files
+}
+
+fn flip_bit(path: &Path, position: usize) {
+    let mut bytes = fs::read(path).unwrap();
+    bytes[position] ^= 1;
+    fs::write(path, bytes).unwrap();
+}
+
+#[test]
+fn p18_a_takeover_that_meets_a_damaged_object_leaves_the_place_to_the_primary_which_mends_it() {
+    let site = Site::new();
+    let [first, mut second] = site.start(&site.path("two"));
+    let messages = publish_large(&first, 3);
+    flip_bit(&files_in(&site.path("store/content"))[0], 1_000);
+    let (code, _, error) = site.switch_over(0);
+    assert!(code == 1 && error.contains(&site.addresses[0]), "{code}: {error}");
+    assert!(first.wait_for_line("COPY_LOST").contains("it is uploaded again"));
+    site.wait_for_status(0, READY);
+    assert_eq!(site.switch_over(0).0, 0);
+    second.wait_until_ready();
+    assert!(values(&second) == messages);
+}
+
+#[test]
+fn p19_a_damaged_mirror_is_mended_and_nothing_counts_as_set_aside() {
+    let site = Site::new();
+    let mut first = site.launch(0, &site.path("one"));
+    first.wait_until_ready();
+    let messages = publish_large(&first, 3);
+    let mut second = site.launch(1, &site.path("two"));
+    site.wait_for_status(0, READY);
+    let mirror = files_in(&site.path("two/topics.new/default"));
+    flip_bit(mirror.iter().find(|path| path.extension().is_some_and(|it| it == "log")).unwrap(), 1_000);
+    assert_eq!(site.switch_over(0).0, 0);
+    second.wait_until_ready();
+    assert!(!site.wait_for_status(1, READY).contains("set aside"));
+    assert!(values(&second) == messages);
+}
+
+#[test]
+fn p22_a_standby_without_room_is_not_ready_and_does_not_lock_out_the_primary() {
+    let (site, small) = (Site::new(), Mounted::tmpfs(2 << 20));
+    let [first, standby] = site.start(&small.path().join("two"));
+    let messages = publish_large(&first, 6);
+    site.wait_for_status(0, "too little room");
+    assert_eq!(site.switch_over(0).0, 1);
+    drop(first);
+    // Longer than a standby waits for a primary that was killed.
+    std::thread::sleep(Duration::from_secs(8));
+    let mut again = site.launch(0, &site.path("one"));
+    again.wait_until_ready();
+    assert!(values(&again) == messages);
+    assert!(!standby.lines().iter().any(|line| line.starts_with("TAKING_OVER")), "{:?}", standby.lines());
+}
+
+#[test]
+fn p18_an_image_of_the_primary_does_not_take_the_store() {
+    let site = Site::new();
+    let [first, _standby] = site.start(&site.path("two"));
+    publish(&first, &["--level", "replicated", "one"]);
+    first.pause();
+    assert!(Command::new("cp").arg("-a").args([site.path("one"), site.path("image")]).status().unwrap().success());
+    first.go_on();
+    publish(&first, &["--level", "replicated", "two"]);
+    let image = site.launch(2, &site.path("image"));
+    site.wait_for_status(2, "this is the standby");
+    image.wait_for_line("STANDBY");
+    publish(&first, &["--level", "replicated", "three"]);
+    assert_eq!(values(&first), ["one", "two", "three"]);
+    assert!(!image.lines().iter().any(|line| line.starts_with("READY")), "{:?}", image.lines());
+}
+
+#[test]
+fn p19_a_directory_without_its_store_draws_no_clients_until_that_is_given_up() {
+    let site = Site::new();
+    let [first, _standby] = site.start(&site.path("two"));
+    drop(first);
+    let (data, page) = (site.path("one"), lasting_address());
+    let alone = Broker::spawn(serve(injecting_binary(), &data, &["--http", &page]));
+    let mut redis = Connection::open(alone.address());
+    let mut add = || resp::call(&mut redis, &["XADD", "default", "*", "a", "1"]);
+    let readiness = || request(&page, "GET /readyz", &[], "").0;
+    assert_eq!(readiness(), 503);
+    assert!(matches!(add(), Value::Line(error) if error.contains("plimsoll copy forget")));
+    assert!(Connection::open(alone.address()).ask("HELLO").ends_with("store=detached"));
+    publish(&alone, &["one"]);
+    assert_eq!(values(&alone), ["one"]);
+
+    assert_eq!(run(alone.address(), &["copy", "forget", &site.store(), "--data", data.to_str().unwrap()], b"").0, 0);
+    let deadline = Instant::now() + PATIENCE;
+    while readiness() != 200 {
+        assert!(Instant::now() < deadline);
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    assert!(matches!(add(), Value::Bulk(_)));
+}
