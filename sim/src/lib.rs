@@ -5,6 +5,7 @@
 //! | a random run in which all protocols, features and faults meet | [`explore`] |
 //! | small workloads that are crashed at every possible moment | [`enumerate`](mod@enumerate) |
 //! | a broker with copies on several disks | [`copies`] |
+//! | a pair that meets every single fault | [`single_fault`] |
 //! | a broker for a scripted test | [`harness`] |
 //! | what a file system may lose | [`disk`] |
 //! | which promises are checked, and by which check | [`promise`] |
@@ -60,6 +61,8 @@ mod released;
 pub mod report;
 #[cfg(feature = "checks")]
 pub mod shrink;
+#[cfg(feature = "checks")]
+pub mod single_fault;
 #[cfg(feature = "checks")]
 mod stored;
 #[cfg(feature = "checks")]

@@ -81,6 +81,7 @@ mod seeded;
 mod settings;
 mod shown_names;
 mod sidecar;
+mod single_fault;
 mod snapshot;
 mod sound_jobs;
 mod space;

@@ -5,6 +5,8 @@
 mod directed;
 #[path = "negative_controls/queues.rs"]
 mod queues;
+#[path = "negative_controls/single_fault.rs"]
+mod single_fault;
 #[path = "negative_controls/transactions.rs"]
 mod transactions;
 mod witnesses;
@@ -141,6 +143,7 @@ fn every_bug_has_a_witness() {
         let has_workload = CONTROLS.iter().any(|(other, ..)| *other == bug);
         let mentions = [format!("Planted::{bug:?}"), format!(" {bug:?} => ")];
         let has_story = directed::STORIES.iter().any(|(other, _)| *other == bug)
+            || single_fault::CASES.iter().any(|(other, _)| *other == bug)
             || stories.iter().any(|source| mentions.iter().any(|mention| source.contains(mention)));
         if !has_workload && !has_story {
             missing.push(Mutant::Planted(bug).name());

@@ -60,6 +60,7 @@ verbs! {
     Enumerate => enumerate,
     Run => run,
     Copies => copies,
+    SingleFault => single_fault,
     Streams => streams,
     Jobs => jobs,
     Kafka => kafka,

@@ -375,6 +375,11 @@ impl SimDisk {
         self.path_below(ROOT, *ino)
     }
 
+    /// Whether an open file is the one that has this path in `other`, of which this disk is a later state.
+    pub(crate) fn is_same_file(&self, file: FileId, other: &SimDisk, path: &str) -> bool {
+        self.handles.get(&file).is_some_and(|handle| other.find(path).is_ok_and(|ino| ino == handle.ino))
+    }
+
     /// Of several names the last.
     fn path_below(&self, dir: Ino, file: Ino) -> Option<String> {
         for (name, child) in self.dirs.get(&dir)?.cached.iter().rev() {

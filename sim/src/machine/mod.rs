@@ -24,7 +24,7 @@ use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::broker::Broker;
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Needed, Standby};
-use plimsoll_core::engine::effect::{ConnectionId, CopyId, Effect, FileId, HaltKind, Outcome, Report};
+use plimsoll_core::engine::effect::{ConnectionId, CopyId, Effect, FileId, HaltKind, IoError, Outcome, Report};
 use plimsoll_core::engine::event::{Event, Now};
 use plimsoll_core::engine::recovery::Tool;
 use std::cell::RefCell;
@@ -62,6 +62,12 @@ pub struct Reach {
     pub condition: Condition,
     /// If the directories are empty, the next process takes over from it (`--from`).
     pub take_over: bool,
+    /// The key of this machine may only read.
+    pub(crate) is_read_only: bool,
+    pub(crate) refuses_next_change: bool,
+    /// The process learns of the end of each request so much later. `next_delay_ns` holds for one request instead.
+    pub(crate) delay_ns: u64,
+    pub(crate) next_delay_ns: Option<u64>,
     store: Rc<RefCell<Store>>,
     access: Access,
     choices: Seeded,
@@ -73,10 +79,29 @@ impl Reach {
         Reach {
             condition: Condition::Works,
             take_over: false,
+            is_read_only: false,
+            refuses_next_change: false,
+            delay_ns: 0,
+            next_delay_ns: None,
             store: store.clone(),
             access: Access::new(store),
             choices,
         }
+    }
+
+    /// The store is restored from an image. Tell each machine that reaches it.
+    pub(crate) fn put_back(&mut self, image: &SimDisk) {
+        self.access.put_back(image);
+    }
+
+    /// Carries out the next effect. Returns its result, unless parts of it follow, and after how long that is known.
+    fn execute(&mut self) -> Option<(Result<Outcome, IoError>, u64)> {
+        let is_refused =
+            self.access.is_change_next() && (self.is_read_only || std::mem::take(&mut self.refuses_next_change));
+        let fails = (self.condition != Condition::Works).then(|| self.choices.chance(1, 2));
+        let is_request = self.access.is_request_next();
+        let result = self.access.execute(fails.or(is_refused.then_some(false)), &mut self.choices)?;
+        Some((result, if is_request { self.next_delay_ns.take().unwrap_or(self.delay_ns) } else { 0 }))
     }
 
     fn begin_process(&mut self) {
@@ -382,11 +407,15 @@ impl Machine {
     /// As [`Machine::execute`]. In a directory the effect meets this fault.
     pub(crate) fn execute_with(&mut self, (copy, id): (CopyId, EffectId), fault: Option<Fault>) {
         if copy == self.store_id() {
-            let store = self.store.as_mut().expect("it was asked");
-            let fails = (store.condition != Condition::Works).then(|| store.choices.chance(1, 2));
-            let result = store.access.execute(fails, &mut store.choices);
+            let executed = self.store.as_mut().expect("it was asked").execute();
             self.pass(EFFECT_NS);
-            self.events.extend(result.map(|result| Event::Completed { id, result }));
+            match executed {
+                Some((result, 0)) => self.events.push_back(Event::Completed { id, result }),
+                Some((result, delay_ns)) => {
+                    self.delayed.insert((self.now.monotonic_ns + delay_ns, id), Event::Completed { id, result });
+                }
+                None => {}
+            }
             return self.handle_events();
         }
         let Directory { disk, condition } = &mut self.directories[copy.0 as usize];

@@ -98,6 +98,7 @@ impl Machine {
         self.directories.iter_mut().for_each(|of| of.disk.kill(&mut Replay::default()));
         self.store.iter_mut().for_each(Reach::begin_process);
         self.events.clear();
+        self.delayed.clear();
         self.process = process;
         self.events.push_back(Event::Start);
     }
@@ -143,6 +144,11 @@ struct LinkEnd {
 pub(crate) struct Wire {
     /// Nothing gets through, not even the refusal of a connection.
     pub(crate) is_cut: bool,
+    /// A firewall refuses every connection.
+    pub(crate) is_refused: bool,
+    /// Every third message is lost.
+    pub(crate) loses_messages: bool,
+    messages: u64,
     /// The broker that has dialled, and the one that has accepted.
     connection: Option<[LinkEnd; 2]>,
     /// The broker that has got through last, until it is told that nobody listens any more.
@@ -150,29 +156,42 @@ pub(crate) struct Wire {
 }
 
 impl Wire {
-    /// Carries what the two have to say.
-    pub(crate) fn carry(&mut self, one: &mut Machine, other: &mut Machine) {
+    /// Carries what the two have to say. Returns whether each has received anything.
+    pub(crate) fn carry(&mut self, one: &mut Machine, other: &mut Machine) -> [bool; 2] {
+        let mut received = [false; 2];
         if self.is_cut {
             (self.connection, one.paired().outbox, other.paired().outbox) = (None, None, None);
-            return;
+            return received;
         }
         // A question and its answer.
         for _ in 0..2 {
-            self.deliver(one, other);
-            self.deliver(other, one);
+            received[1] |= self.deliver(one, other);
+            received[0] |= self.deliver(other, one);
         }
         if !self.dial(one, other) && !self.dial(other, one) {
             self.connection = None;
         }
+        received
     }
 
-    fn deliver(&self, from: &mut Machine, to: &mut Machine) {
-        let Some(message) = from.paired().outbox.take() else { return };
+    /// The connection ends, and has to be made again.
+    pub(crate) fn reset(&mut self) {
+        self.connection = None;
+    }
+
+    /// Returns whether a message has arrived.
+    fn deliver(&mut self, from: &mut Machine, to: &mut Machine) -> bool {
+        let Some(message) = from.paired().outbox.take() else { return false };
+        self.messages += 1;
         let sender = LinkEnd { machine: from.random, broker: from.paired().brokers };
         let receiver = to.link_end().map(|(end, _)| end);
-        if self.connection.is_some_and(|ends| ends.contains(&sender) && receiver.is_some_and(|it| ends.contains(&it))) {
+        let is_connected =
+            self.connection.is_some_and(|ends| ends.contains(&sender) && receiver.is_some_and(|it| ends.contains(&it)));
+        let arrives = is_connected && !(self.loses_messages && self.messages.is_multiple_of(3));
+        if arrives {
             to.tell_link(LinkEvent::Received(message));
         }
+        arrives
     }
 
     /// Returns whether there is a connection in this direction.
@@ -180,8 +199,8 @@ impl Wire {
         let Some((dialler, LinkTarget { key, addresses: Some(addresses) })) = from.link_end() else { return false };
         let is_named = addresses.contains(&format!("machine{}:7719", to.random));
         let accepts = |(_, target): &(LinkEnd, &LinkTarget)| target.key == *key && target.addresses.is_none();
-        let Some((acceptor, _)) = to.link_end().filter(accepts).filter(|_| is_named) else {
-            if !to.is_running() && self.has_reached.take() == Some(dialler) {
+        let Some((acceptor, _)) = to.link_end().filter(accepts).filter(|_| is_named && !self.is_refused) else {
+            if (!to.is_running() || self.is_refused) && self.has_reached.take() == Some(dialler) {
                 from.tell_link(LinkEvent::Refused);
             }
             return false;

@@ -24,6 +24,15 @@ pub struct Store {
     /// The last version that was told for each path, with the content.
     versions: BTreeMap<String, (Version, Vec<u8>)>,
     versions_told: u64,
+    lost: Option<LostContent>,
+}
+
+/// A byte whose object is damaged. It belongs to a file, whichever names that gets, and goes with it.
+struct LostContent {
+    /// What was stored when it was lost.
+    stored: SimDisk,
+    path: String,
+    position: u64,
 }
 
 impl Store {
@@ -38,7 +47,20 @@ impl Store {
             writes: 0,
             versions: BTreeMap::new(),
             versions_told: 0,
+            lost: None,
         }))
+    }
+
+    /// What is stored now.
+    pub(crate) fn image(&self) -> SimDisk {
+        let mut image = self.stored.clone();
+        image.kill(&mut Replay::default());
+        image
+    }
+
+    /// From now on reads of this byte fail. A comparison does not, because it goes by the hash of what was put.
+    pub(crate) fn lose_content(&mut self, path: &str, position: u64) {
+        self.lost = Some(LostContent { stored: self.image(), path: path.into(), position });
     }
 
     /// What was sent and is under way may arrive now.
@@ -79,13 +101,27 @@ pub(super) struct Access {
     seen: SimDisk,
     open: BTreeSet<FileId>,
     queue: VecDeque<(EffectId, Effect)>,
+    /// The last effect that has needed a request.
+    last_request: Option<EffectId>,
+    /// It has asked for changes that are not stored yet.
+    has_unstored: bool,
 }
 
 impl Access {
     /// The access of a process that begins.
     pub(super) fn new(store: &Rc<RefCell<Store>>) -> Access {
         let seen = store.borrow().stored.clone();
-        Access { store: store.clone(), known: None, claim: None, seen, open: BTreeSet::new(), queue: VecDeque::new() }
+        let (open, queue) = Default::default();
+        Access {
+            store: store.clone(),
+            known: None,
+            claim: None,
+            seen,
+            open,
+            queue,
+            last_request: None,
+            has_unstored: false,
+        }
     }
 
     /// Takes an effect. The parts of [`Effect::Together`] are carried out one by one, and have the same id.
@@ -98,9 +134,7 @@ impl Access {
 
     /// What is stored.
     pub(super) fn content(&self) -> SimDisk {
-        let mut content = self.store.borrow().stored.clone();
-        content.kill(&mut Replay::default());
-        content
+        self.store.borrow().image()
     }
 
     /// Changes what is stored, and what is about to be.
@@ -113,6 +147,29 @@ impl Access {
     pub(super) fn empty(&mut self) {
         self.tamper(&|disk| *disk = SimDisk::new(disk.options().clone()));
         self.claim = None;
+    }
+
+    /// The objects are those of an earlier time. That ends the claim.
+    pub(super) fn put_back(&mut self, image: &SimDisk) {
+        let mut store = self.store.borrow_mut();
+        (store.stored, store.late, self.claim) = (image.clone(), None, None);
+        store.writes += 1;
+    }
+
+    /// Whether the next effect would change the store.
+    pub(super) fn is_change_next(&self) -> bool {
+        self.queue.front().is_some_and(|(_, effect)| changes(effect))
+    }
+
+    /// Whether the next effect waits for a request: it is one, or the end of a group with a force.
+    pub(super) fn is_request_next(&mut self) -> bool {
+        use Effect::{Claim, ClaimUnused, Force, ForceDir, LastWrite, ProbeWrite, Read};
+        let Some((id, effect)) = self.queue.front() else { return false };
+        if matches!(effect, Claim | ClaimUnused | Force { .. } | ForceDir { .. } | LastWrite | ProbeWrite | Read { .. })
+        {
+            self.last_request = Some(*id);
+        }
+        self.last_request == Some(*id)
     }
 
     /// The effect that comes next.
@@ -142,7 +199,8 @@ impl Access {
             Some(true) if !closes => result.and(Err(error(IoErrorKind::Other, "the reply of the store is lost"))),
             _ => result,
         };
-        if result.as_ref().is_err_and(|error| !matches!(error.kind, IoErrorKind::NotFound | IoErrorKind::Exists)) {
+        let keeps_claim = [IoErrorKind::NotFound, IoErrorKind::Exists, IoErrorKind::LostContent];
+        if result.as_ref().is_err_and(|error| !keeps_claim.contains(&error.kind)) {
             self.claim = None;
         }
         if result.is_err() {
@@ -192,7 +250,13 @@ impl Access {
                 self.apply(id, effect).inspect(|_| self.open.extend(file))
             }
             Effect::DropCache { .. } => Ok(Outcome::Done),
-            Effect::Read { .. } => self.apply(id, effect),
+            Effect::Read { file, position, length } => {
+                let is_lost = self.store.borrow().lost.as_ref().is_some_and(|lost| {
+                    (position..position + u64::from(length)).contains(&lost.position)
+                        && self.seen.is_same_file(file, &lost.stored, &lost.path)
+                });
+                if is_lost { Err(error(IoErrorKind::LostContent, "content is lost")) } else { self.apply(id, effect) }
+            }
             Effect::CloseFile { file } => {
                 self.open.remove(&file);
                 // It fails if the file was open before the claim was lost.
@@ -209,7 +273,8 @@ impl Access {
                 // A store loses no power, and each clone below would carry all its operations on names.
                 self.seen.settle_names();
                 let mut stores = || choices.choose(8, format_args!("the store keeps it"), &|it| it.to_string()) == 0;
-                if is_force || stores() {
+                self.has_unstored = !(is_force || stores());
+                if !self.has_unstored {
                     let mut store = self.store.borrow_mut();
                     store.stored = self.seen.clone();
                     store.writes += 1;
@@ -237,7 +302,7 @@ impl Access {
     /// The process is gone.
     pub(super) fn end(self) {
         let mut store = self.store.borrow_mut();
-        if self.claim == Some(store.claims) {
+        if self.claim == Some(store.claims) && self.has_unstored {
             store.late = Some(self.seen);
         }
     }
