@@ -11,6 +11,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 mod ahead;
+mod bursts;
 mod compressed;
 mod deleted;
 mod deletions;
@@ -21,6 +22,8 @@ mod healing;
 mod indexes;
 mod kafka_transactions;
 mod kafka_txn;
+mod outages;
+mod outcomes;
 mod removals;
 mod share_groups;
 mod slow_forces;

@@ -67,7 +67,7 @@ pub(super) fn delivered(
         let Some(number) = history.transaction_of(history.logs[log].entries[offset].message) else { continue };
         decide(history, number, true, format_args!("a reader gets offset {offset} of {name}"))?;
         let transaction = &history.kafka.all[number];
-        if history.is_in_pair {
+        if history.has_store {
             // A successor has it from the store, before its other directories do.
             let disks = if transaction.began < history.process.started { Disks { needed: 1, ..disks } } else { disks };
             has_marker(history, disks, Claim { log, level: Level::Replicated, sent: transaction.began }, number)?;

@@ -19,6 +19,7 @@
 //! | P12, P20: what may be removed, and that it stays away | `removal.rs` |
 //! | P12: a group of a whole topic is in each partition | `topic_groups.rs` |
 //! | P5, P14: the records of `__consumer_offsets` | `consumer_offsets.rs` |
+//! | P14: the last responses of a connection | `order.rs` |
 //! | P14: ACLs and SCRAM credentials | `access.rs` |
 //! | P15: work queues and dead letters | `queues.rs` |
 //! | P15: acknowledgements and resets of share groups | `shares.rs` |
@@ -44,6 +45,7 @@ pub(crate) mod isolation;
 pub(crate) mod job_states;
 mod membership;
 mod offsets;
+pub(crate) mod order;
 mod ownership;
 pub(crate) mod queues;
 mod reading;

@@ -114,9 +114,9 @@ fn has_no_news(history: &mut History, sent: &Sent, log: usize, assumed_end: u64)
     Ok(())
 }
 
-/// In a pair, Kafka's readers of committed messages get nothing that a takeover could lack (P24).
+/// With a store, Kafka's readers of committed messages get nothing that a takeover could lack (P24).
 fn waits_for_store(history: &History, sent: &Sent, delivery: &Delivery) -> bool {
-    history.is_in_pair && is_of_kafka(delivery) && !sent.call.reads_uncommitted
+    history.has_store && is_of_kafka(delivery) && !sent.call.reads_uncommitted
 }
 
 fn is_of_kafka(delivery: &Delivery) -> bool {

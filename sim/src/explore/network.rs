@@ -1,6 +1,7 @@
 //! Carries requests to the broker, and its replies to the checkers and the clients.
 
 use super::state::{Flow, MILLIS, World, fail};
+use crate::check::order;
 use crate::check::requests::{self, Disks};
 use crate::excuse::Excuse;
 use crate::feature::Feature;
@@ -132,6 +133,10 @@ impl World {
         let client = &mut self.clients[number];
         let Some(connection) = client.connection else { return Ok(false) };
         let Some(received) = self.machine.received(connection) else {
+            if client.codec.protocol() == Feature::Kafka {
+                let unread = self.machine.unread.remove(&connection).unwrap_or_default();
+                order::last_responses(unread, client.open.iter().copied())?;
+            }
             // A share session has no error code for a broker that loads its groups or halts.
             let process = self.history.process;
             let is_sharing = client.open.iter().any(|moment| self.history.open[moment].call.share.is_some());

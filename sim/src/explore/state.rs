@@ -227,6 +227,7 @@ impl World {
         change(&mut config);
         let has_right_clock = !dice.percent("a clock from before 2026", 25);
         let mut history = History::default();
+        history.has_store = plan.has_store;
         (history.topics, history.padding_bytes) = (plan.draw_topics(&mut dice), config.pad_forces.into());
         history.has_total_capacity = config.total_capacity_bytes > 0;
         history.xadd_replicated = config.xadd_replicated;

@@ -122,8 +122,8 @@ impl History {
     /// A process delivers only what it knows to be replicated itself. But it must not deny what earlier ones knew.
     pub(crate) fn stable_end(&self, log: usize, period: Range<Moment>, level: Level) -> u64 {
         let (mut stable, mut released_before) = (self.logs[log].durable_end(period.end), period.end);
-        // In a pair an outcome counts when the store has its marker.
-        let awaits_markers = self.is_in_pair && self.has_transactions(log);
+        // With a store an outcome counts when that has its marker.
+        let awaits_markers = self.has_store && self.has_transactions(log);
         if awaits_markers || level == Level::Replicated {
             let Some(replicated) = self.last_replicated(log, period) else { return 0 };
             released_before = replicated.made;
@@ -147,7 +147,7 @@ impl History {
 
     /// Whether this process may not know yet how far the readers of this log get.
     pub(crate) fn may_await_copies(&self, log: usize, before: Moment) -> bool {
-        let needs_copies = self.plan_of(log).shows_only_replicated || (self.is_in_pair && self.has_transactions(log));
+        let needs_copies = self.plan_of(log).shows_only_replicated || (self.has_store && self.has_transactions(log));
         needs_copies && self.last_replicated(log, self.process.started..before).is_none()
     }
 

@@ -62,7 +62,7 @@ pub(crate) struct History {
     /// The setting `--xadd-level`.
     pub(crate) xadd_replicated: bool,
     /// Kafka's readers of committed messages, and all outcomes of transactions, wait for the store.
-    pub(crate) is_in_pair: bool,
+    pub(crate) has_store: bool,
     /// The shortest timeout that a queue of this name may have. New partitions copy it.
     pub(crate) timeouts_ms: BTreeMap<Queue, u64>,
     /// The setting `--pad-forces`.

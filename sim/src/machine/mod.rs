@@ -145,6 +145,8 @@ pub struct Machine {
     pub chosen: Option<(Choice, SimDisk)>,
     /// What the process has reported.
     pub reports: Vec<Report>,
+    /// What each client had received and not taken when the broker halted or closed its connection.
+    pub unread: BTreeMap<ConnectionId, Vec<u8>>,
     /// How the process has ended by itself.
     pub ended: Option<Ended>,
     /// The bug that its processes have.
@@ -219,6 +221,7 @@ impl Machine {
             now: START_TIME,
             starts: 0,
             clients: BTreeMap::new(),
+            unread: BTreeMap::new(),
             connections: 0,
             copied_ahead: 0,
         }
@@ -694,7 +697,7 @@ impl Machine {
     fn end(&mut self, ended: Ended) {
         // Clients still get what was sent before a clean stop.
         if ended != Ended::Stopped {
-            self.clients.clear();
+            self.unread.extend(std::mem::take(&mut self.clients).into_iter().map(|(id, it)| (id, it.received)));
         }
         self.ended = Some(ended);
         self.process = Process::Off;
@@ -710,6 +713,7 @@ impl Machine {
                 client.carry_out(effect, &mut self.events);
                 if client.closed {
                     self.last_words = self.clients.remove(&connection).map(|client| client.received);
+                    self.unread.extend(self.last_words.clone().map(|bytes| (connection, bytes)));
                 }
             }
             Effect::Report(report) => self.reports.push(report),

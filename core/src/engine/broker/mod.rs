@@ -6,6 +6,7 @@
 //! `maintenance/`. None of them calls back: they leave results and notices, which `dispatch.rs` passes on. To find the
 //! code that runs a request, begin in `routing.rs`.
 
+mod backpressure;
 mod budget;
 mod capacity;
 mod catalogue;
@@ -44,6 +45,7 @@ use crate::engine::session::Sessions;
 use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
+use backpressure::Published;
 use budget::Budget;
 use catalogue::Catalogue;
 use dead_letters::DeadLetters;
@@ -82,6 +84,7 @@ pub struct Broker {
     lifecycle: Lifecycle,
     budget: Budget,
     waits: Waits,
+    published: Published,
     dead_letters: DeadLetters,
     tasks: Tasks<Ended>,
 }
@@ -117,6 +120,7 @@ impl Broker {
             lifecycle: Lifecycle::default(),
             budget: Budget::default(),
             waits: Waits::default(),
+            published: Published::default(),
             dead_letters: DeadLetters::default(),
             tasks: Tasks::new(Home::Broker),
         })
@@ -128,6 +132,10 @@ impl Broker {
         self.lifecycle.membership = choice.membership;
         self.lifecycle.handover = Handover::new(choice);
         self.lifecycle.address = choice.name.clone();
+        if choice.copies.iter().any(|copy| copy.is_store) {
+            self.partitions.storage().has_store.set(true);
+            self.sessions.has_store = true;
+        }
         self.replication = Replication::new(&mut self.cx, choice);
     }
 
@@ -159,7 +167,6 @@ impl Broker {
     /// Makes this the primary of a pair. Call this after [`Broker::serve_from`].
     pub fn serve_in_pair(&mut self, choice: &Choice, succession: &Succession) {
         let (storage, is_same_as_store) = (self.partitions.storage(), succession.known().is_same_as_store);
-        storage.is_in_pair.set(true);
         storage.starts_as_store.set(is_same_as_store);
         self.replication.as_mut().expect("a pair has a store").join_pair(is_same_as_store);
         let home = Some(CopyId(0)).filter(|home| *home != choice.first);
@@ -328,6 +335,7 @@ impl Broker {
         self.sessions.disconnected(&mut self.cx, connection);
         let Some(caller) = caller else { return };
         waiting.into_iter().for_each(|operation| drop(self.unpark(operation)));
+        self.published.disconnected(connection);
         self.partitions.disconnect(&mut self.cx, &caller);
         self.coordinator.disconnected(&mut self.cx, &mut self.partitions, connection);
         self.maintenance.disconnected(&mut self.cx, connection);

@@ -10,7 +10,7 @@ use crate::engine::context::Context;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::{Code, ErrorKind, KafkaError, RequestError};
 use crate::engine::format::{layout, names};
-use crate::engine::log::admit::only_for_commits;
+use crate::engine::log::admit::{frame_bytes, only_for_commits};
 use crate::engine::operation::{Block, Caller, Cause, Consumer, HandlerResult, Operation, Outcome, Output, Wait};
 use crate::engine::partition::{Publisher, no_topic, several};
 use crate::engine::protocol::{
@@ -109,14 +109,21 @@ impl Broker {
                 self.kafka().run_for_topic(topic, command)
             }
             Request::Config { topic, command } => catalogue.run(cx, partitions, op, topic, command),
-            Request::Partition { place, command } => {
-                if let PartitionCommand::Append { publish, options } = &**command
-                    && self.lacks_copies_for(place, publish)?
-                {
-                    return self.await_copies(op, options.wait_ms);
+            Request::Partition { place, command } => match &**command {
+                PartitionCommand::Append { publish, options } if publish.level.definition().needs_copies => {
+                    self.pace(op, frame_bytes(publish));
+                    if self.lacks_copies_for(place, publish)? {
+                        return self.await_copies(op, self.wait_ms_for(publish, options.wait_ms));
+                    }
+                    if let Some(instead) = self.await_late_store(op, publish, options.wait_ms) {
+                        return instead;
+                    }
+                    let outcome = self.kafka().run_in_partition(op, place, command)?;
+                    self.batch_stored(op, place, publish, options.wait_ms);
+                    Ok(outcome)
                 }
-                self.kafka().run_in_partition(op, place, command)
-            }
+                _ => self.kafka().run_in_partition(op, place, command),
+            },
             Request::KafkaGroup { group, command } => self.kafka().run_for_group(op, group, command),
             Request::Share { group, member, command } => {
                 sessions.consume_as(op.id.connection, member);
@@ -221,10 +228,11 @@ impl Broker {
 
     #[inline]
     fn publish(&mut self, op: &Operation, publish: &Publish) -> HandlerResult {
-        if publish.level.definition().needs_copies
-            && let Some(wait) = self.admit_replicated(op, publish.level)?
-        {
-            return Ok(wait);
+        if publish.level.definition().needs_copies {
+            self.pace(op, frame_bytes(publish));
+            if let Some(wait) = self.admit_replicated(op, publish.level)? {
+                return Ok(wait);
+            }
         }
         let Broker { cx, partitions, .. } = self;
         let name = name_of(&publish.topic);
@@ -316,10 +324,11 @@ impl Broker {
     // ---- operations on several partitions ----
 
     fn transact(&mut self, op: &Operation, transaction: &Transaction) -> HandlerResult {
-        if transaction.level.definition().needs_copies
-            && let Some(wait) = self.admit_replicated(op, transaction.level)?
-        {
-            return Ok(wait);
+        if transaction.level.definition().needs_copies {
+            self.pace(op, transaction.publishes().map(frame_bytes).sum());
+            if let Some(wait) = self.admit_replicated(op, transaction.level)? {
+                return Ok(wait);
+            }
         }
         let mut names = transaction.publishes().filter_map(|publish| publish.topic.as_deref());
         let missing = names.find(|name| self.partitions.named(name).is_none());

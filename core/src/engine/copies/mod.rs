@@ -15,6 +15,7 @@
 //! - `standby.rs` decides when to take over. For a pair that is in `pair/`, with `mirror.rs`, `backlog.rs` and
 //!   `stall.rs`.
 //! - `omitted.rs` remembers the copies that a start was not given.
+//! - `store_lag.rs`: how far a store may fall behind.
 //! - `run.rs` begins a new run when the copies that are answered for change.
 //!
 //! `maintenance/replication.rs` connects this with the rest of the broker.
@@ -39,6 +40,7 @@ pub(crate) mod stamps;
 mod standby;
 pub(crate) mod start;
 pub(crate) mod store;
+mod store_lag;
 mod stream;
 mod supersede;
 mod take_over;
@@ -128,7 +130,7 @@ pub(crate) struct Copy {
     /// For messages to people: its path.
     pub(crate) name: String,
     pub(crate) state: State,
-    /// It is in an object store. `REPLICATED` always waits for it, and the first directory never does.
+    /// It is in an object store. `REPLICATED` always waits for it, and the first directory seldom does (`store_lag.rs`).
     is_store: bool,
     /// What its file `copies.toml` says.
     membership: Membership,
@@ -307,6 +309,10 @@ pub(crate) struct Copies {
     /// The store was just claimed. Its standbys have heard nothing since the last process.
     pub(crate) is_heartbeat_due: bool,
     waiting_bytes_max: u64,
+    /// Until then the store counts as needed, because a client has asked for `REPLICATED`.
+    store_wanted_until_ns: u64,
+    /// Until then the producers that wait for it are slowed down.
+    store_behind_until_ns: u64,
     memory: Memory,
     pub(crate) locations: Locations,
     /// The history of the primary, from the end of the start on.
@@ -384,6 +390,8 @@ impl Copies {
             run_begun: (0, 0),
             run_after_ns: 0,
             is_heartbeat_due: false,
+            store_wanted_until_ns: 0,
+            store_behind_until_ns: 0,
             memory: memory.clone(),
             waiting_bytes_max: if memory_bytes == 0 {
                 WAITING_BYTES_MAX
@@ -560,12 +568,14 @@ impl Copies {
         self.get_mut(copy).follower.as_mut().map_or(Ok(()), |follower| follower.ended(id, result))
     }
 
-    /// Emits what the copies can carry out now, and holds the first directory back if they are far behind. Returns a store that is: what it lacks would
-    /// take too much memory, so it is made again from the files.
+    /// Emits what the copies can carry out now, and holds the first directory back if they are far behind. Returns a store that is, and that nobody waits
+    /// for: what it lacks would take too much memory, so it is made again from the files.
     pub(crate) fn go_on(&mut self, now_ns: u64, store_interval_ns: u64) -> Option<CopyId> {
+        self.note_lag(now_ns);
         let waiting = |copy: &Copy| copy.follower.as_ref().map_or(0, Follower::waiting_bytes);
-        let directories = self.copies.values().filter(|copy| !copy.is_store).map(waiting).max().unwrap_or(0);
-        self.held.all = directories > if self.held.all { self.waiting_bytes_max / 2 } else { self.waiting_bytes_max };
+        let lag_bytes =
+            self.copies.values().filter(|copy| self.sets_pace(copy, now_ns)).map(waiting).max().unwrap_or(0);
+        self.held.all = lag_bytes > if self.held.all { self.waiting_bytes_max / 2 } else { self.waiting_bytes_max };
         for copy in self.copies.values_mut() {
             let Some(follower) = &mut copy.follower else { continue };
             let may_gather = copy.is_store && copy.state == State::Member && self.awaited < u64::MAX;
@@ -583,7 +593,7 @@ impl Copies {
                 self.marks.uploaded_to = Some(self.stream.position);
             }
         }
-        let mut stores = self.copies.iter().filter(|(_, copy)| copy.is_store);
+        let mut stores = self.copies.iter().filter(|(_, copy)| !self.sets_pace(copy, now_ns));
         stores.find(|(_, copy)| waiting(copy) > self.waiting_bytes_max).map(|(id, _)| *id)
     }
 
@@ -615,6 +625,7 @@ impl Copies {
     /// Everything that is durable now has to be in enough copies before this reply.
     pub(crate) fn hold_reply(&mut self, now_ns: u64, reply: ReplyAt) {
         self.hurry();
+        self.want_store(now_ns);
         let position = self.stream.position;
         self.replies.push_back(HeldReply { reply, since_ns: now_ns, position });
     }

@@ -25,6 +25,7 @@ use crate::engine::format::watermark::{self, Slot};
 use crate::engine::io::{Owner, Work};
 use crate::engine::log::coverage::{Boundary, CommitLogCoverage};
 use crate::engine::log::gather::Gather;
+use crate::engine::log::patience::Patience;
 use crate::engine::log::recent::{Recent, RecentBatches};
 use crate::engine::log::rules::Flush;
 use crate::engine::log::storage::Sharing;
@@ -154,6 +155,7 @@ pub(super) struct Commit {
     pub(super) slot_failed: bool,
     /// The requests that wait for the mark of a level.
     pub(super) waiting: ByLevel<VecDeque<Waiter>>,
+    pub(super) patience: Patience,
     /// The broker itself needs everything up to and including this offset to be forced.
     wanted_durable: Option<u64>,
     pub(super) gather: Gather,

@@ -1,6 +1,6 @@
 //! Drives one log: starts its writes, forces, rolls, anchorings and removals, and handles their results.
 
-use super::commit::Answer;
+use super::commit::{Answer, Waiter};
 use super::index::IndexEntries;
 use super::retention::{self, Step};
 use super::{LogHandle, Roll, SlotRole, Trouble, anchor, clean, dedup, roll, sidecar};
@@ -188,28 +188,19 @@ impl Driver {
 
     /// Answers the operations that wait for this level, as far as their messages are below `mark` (P3).
     pub(crate) fn answer_below(&self, cx: &mut Context, level: Level, mark: Offset) {
-        self.answer(cx, level, level, mark, Instant::NEVER);
+        let now = cx.now();
+        // A batch is one frame, so all its messages pass the mark together.
+        while let Some(waiter) = self.log.pop_waiter(level, mark) {
+            answer(cx, now, waiter, level);
+        }
     }
 
     /// There are too few copies: a publish that has waited for them since `latest` or longer is answered `DURABLE`.
     pub(crate) fn stop_waiting_for_copies(&self, cx: &mut Context, latest: Instant) {
-        self.answer(cx, Level::Replicated, Level::Durable, self.log.durable(), latest);
-    }
-
-    fn answer(&self, cx: &mut Context, wanted: Level, level: Level, mark: Offset, latest: Instant) {
-        let now = cx.now();
-        // A batch is one frame, so all its messages pass the mark together.
-        while let Some(waiter) = self.log.pop_waiter(wanted, mark, latest) {
-            match waiter.answer {
-                Answer::Published { batch, since } => {
-                    cx.statistics.acknowledged(level, now.ns_since(since));
-                    cx.outbox.push(waiter.ticket, Output::Published { offset: Offset(waiter.offset), level, batch });
-                }
-                Answer::Confirmed { count } => {
-                    cx.notify(Notice::Replicate(ReplyAt::confirmed(waiter.ticket, count)));
-                }
-                Answer::Held => cx.outbox.push(waiter.ticket, Output::Release),
-            }
+        // Nobody is patient with a broker that stops, or a topic that is deleted.
+        let patience_end = if cx.is_serving() { cx.now().max(latest) } else { Instant::NEVER };
+        for waiter in self.log.take_late_waiters(latest, patience_end) {
+            answer(cx, cx.now(), waiter, Level::Durable);
         }
     }
 
@@ -365,6 +356,19 @@ impl Driver {
             };
             Ended::Seal(sealing.await)
         });
+    }
+}
+
+/// `level`: that which its message has reached.
+#[inline(always)]
+fn answer(cx: &mut Context, now: Instant, waiter: Waiter, level: Level) {
+    match waiter.answer {
+        Answer::Published { batch, since } => {
+            cx.statistics.acknowledged(level, now.ns_since(since));
+            cx.outbox.push(waiter.ticket, Output::Published { offset: Offset(waiter.offset), level, batch });
+        }
+        Answer::Confirmed { count } => cx.notify(Notice::Replicate(ReplyAt::confirmed(waiter.ticket, count))),
+        Answer::Held => cx.outbox.push(waiter.ticket, Output::Release),
     }
 }
 

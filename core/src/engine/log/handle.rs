@@ -11,7 +11,7 @@ use crate::engine::format::frame::LogId;
 use crate::engine::format::{frame, layout};
 use crate::engine::io::LogKey;
 use crate::engine::protocol::{Level, Ticket, TopicStatus};
-use crate::engine::units::{Instant, Offset};
+use crate::engine::units::Offset;
 use alloc::rc::{Rc, Weak};
 use alloc::vec::Vec;
 use core::mem;
@@ -198,6 +198,7 @@ impl LogHandle {
     /// Enough copies have the messages below this offset.
     pub(crate) fn set_replicated(&self, mark: Offset) {
         self.borrow_mut().marks.advance_replicated(mark.0);
+        self.borrow_mut().commit.patience.forget_below(mark.0);
     }
 
     // ---- operations that wait for a mark ----
@@ -212,19 +213,16 @@ impl LogHandle {
         !self.borrow().commit.waiting[level].is_empty()
     }
 
-    /// Removes the first waiter for this level, if its message is below `mark` and it has waited since `latest` or longer.
+    /// Removes the first waiter for this level, if its message is below `mark`.
     #[inline]
-    pub(crate) fn pop_waiter(&self, level: Level, mark: Offset, latest: Instant) -> Option<Waiter> {
-        let is_due = |waiter: &mut Waiter| {
-            waiter.offset < mark.0 && !matches!(waiter.answer, Answer::Published { since, .. } if since > latest)
-        };
+    pub(crate) fn pop_waiter(&self, level: Level, mark: Offset) -> Option<Waiter> {
         let waiting = &mut self.borrow_mut().commit.waiting[level];
         if waiting.is_empty() {
             // Otherwise each log would keep the memory for its largest burst, which nobody counts (P13).
             const WAITERS_KEPT: usize = 64;
             waiting.shrink_to(WAITERS_KEPT);
         }
-        waiting.pop_front_if(is_due)
+        waiting.pop_front_if(|waiter| waiter.offset < mark.0)
     }
 
     /// Asks for a force of all messages up to and including this offset, though no client waits for it.

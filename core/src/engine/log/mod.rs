@@ -36,6 +36,7 @@ mod marks;
 pub(crate) mod memory;
 pub(crate) mod mending;
 pub(crate) mod pack;
+mod patience;
 pub(crate) mod read;
 mod recent;
 pub(crate) mod recovered;

@@ -33,7 +33,7 @@ pub(super) struct Transactions {
     unstable: BTreeMap<u64, u64>,
     /// The first offsets of those with a marker, in the order of their markers.
     ending: VecDeque<u64>,
-    /// The start has found markers below this offset that the store of the pair may lack. It does not know where their
+    /// The start has found markers below this offset that the store may lack. It does not know where their
     /// transactions begin, so all readers of committed messages wait for the store.
     unconfirmed_end: u64,
     /// The transactions that begin below this offset are known to lose records.
@@ -135,7 +135,7 @@ impl Log {
         self.first_unstable().unwrap_or(u64::MAX).clamp(self.start(), self.visible())
     }
 
-    /// Markers below this offset are visible. In a pair a takeover must not undo an outcome that a reader has seen.
+    /// Markers below this offset are visible. A takeover from the store must not undo an outcome that a reader has seen.
     fn visible_markers(&self) -> u64 {
         if self.waits_for_store() { self.marks.end(Level::Replicated).max(self.start()) } else { self.visible() }
     }
@@ -147,7 +147,7 @@ impl Log {
 
     /// Only the broker reads the log of Kafka's commits.
     fn waits_for_store(&self) -> bool {
-        self.storage.is_in_pair.get() && !self.identity.dir.rsplit('/').next().is_some_and(layout::has_brokers_state)
+        self.storage.has_store.get() && !self.identity.dir.rsplit('/').next().is_some_and(layout::has_brokers_state)
     }
 
     /// Whether readers wait until the store has a marker.

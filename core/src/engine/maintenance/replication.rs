@@ -50,6 +50,8 @@ pub(crate) struct Replication {
     is_ending: bool,
     /// Since when [`Replication::has_enough_copies`] says no.
     shortage_began: Option<Instant>,
+    /// See [`Replication::doubts_store_since`].
+    doubt_began: Option<Instant>,
     /// What heartbeats say. `None`: the broker is in no pair.
     alive: Option<Alive>,
     /// The store says that this broker has handed over.
@@ -92,6 +94,7 @@ impl Replication {
             heartbeat: None,
             is_ending: false,
             shortage_began: None,
+            doubt_began: None,
             alive: None,
             has_released: false,
         })
@@ -285,9 +288,30 @@ impl Replication {
         (!self.has_enough_copies()).then(|| self.shortage_began.unwrap_or(cx.now()))
     }
 
+    /// Since when a broker with a store has had too few copies, or a store that is late. `None`: it has neither.
+    pub(crate) fn doubts_store_since(&self, cx: &Context) -> Option<Instant> {
+        let copies = self.copies.borrow();
+        if !copies.has_store() {
+            return None;
+        }
+        let since = copies.store_late_since_ns(cx.now().0).map(Instant).or(self.lacks_copies_since(cx))?;
+        Some(self.doubt_began.unwrap_or(since))
+    }
+
+    /// A client has asked for `REPLICATED`.
+    pub(crate) fn want_store(&mut self, cx: &Context) {
+        self.copies.borrow_mut().want_store(cx.now().0);
+    }
+
+    /// See [`Copies::window_bytes`]. `None` also if there are too few copies: then waiting helps nobody.
+    pub(crate) fn window_bytes(&self, cx: &Context) -> Option<u64> {
+        self.copies.borrow().window_bytes(cx.now().0).filter(|_| self.has_enough_copies())
+    }
+
     fn wake_if_enough_copies(&mut self, cx: &mut Context) {
-        let since = self.lacks_copies_since(cx);
-        if mem::replace(&mut self.shortage_began, since).is_some() && since.is_none() {
+        let (since, doubt) = (self.lacks_copies_since(cx), self.doubts_store_since(cx));
+        let doubt_has_ended = mem::replace(&mut self.doubt_began, doubt).is_some() && doubt.is_none();
+        if (mem::replace(&mut self.shortage_began, since).is_some() && since.is_none()) || doubt_has_ended {
             cx.notify(Notice::Wake(Cause::Copies));
         }
     }

@@ -55,6 +55,8 @@ pub(crate) enum Block {
     Running,
     WaitingForMessages,
     Waiting,
+    /// The store is behind (`broker/backpressure.rs`). Requests that have begun go on.
+    Paced,
 }
 
 /// What partitions have noted about a caller. The broker uses it to find them when the caller is gone.
@@ -189,7 +191,7 @@ impl Caller {
     /// Its operations that wait.
     pub(crate) fn waiting(&self) -> Vec<Ticket> {
         let blocks = self.0.blocks.borrow();
-        let waiting = blocks.iter().filter(|(_, (block, _))| *block != Block::Running);
+        let waiting = blocks.iter().filter(|(_, (block, _))| !matches!(block, Block::Running | Block::Paced));
         waiting.map(|(number, _)| Ticket { connection: self.connection(), request: *number }).collect()
     }
 
@@ -267,6 +269,11 @@ impl CallerControl {
     #[inline]
     pub(crate) fn is_blocked(&self) -> bool {
         !self.state().blocks.borrow().is_empty()
+    }
+
+    /// Whether its scripts may begin no further operation.
+    pub(crate) fn blocks_scripts(&self) -> bool {
+        self.state().blocks.borrow().values().any(|(block, _)| *block != Block::Paced)
     }
 
     /// The memory of the operations that block it.

@@ -396,8 +396,7 @@ impl Partition {
             self.topic.wake(cx, &Cause::Durable(key.partition));
         }
         // Only now do readers see the messages (P4).
-        if level == self.log().visible_level() || (level == Level::Replicated && self.log().storage().is_in_pair.get())
-        {
+        if level == self.log().visible_level() || (level == Level::Replicated && self.log().storage().has_store.get()) {
             self.wake_consumers(cx);
         }
     }

@@ -76,6 +76,8 @@ pub(super) struct Session {
     replies: Replies,
     scripts: Scripts,
     stage: Stage,
+    /// It is closed because it has taken too much memory.
+    is_evicted: bool,
     /// Whether the backend reads from the connection.
     is_reading: bool,
     last_request: Instant,
@@ -114,6 +116,7 @@ impl Session {
             replies: Replies::default(),
             scripts: Scripts::default(),
             stage: Stage::Open,
+            is_evicted: false,
             is_reading: true,
             last_request: cx.now(),
             stuck_since: cx.now(),
@@ -289,7 +292,7 @@ impl Session {
     pub(super) fn next_of_script(&mut self, cx: &Context) -> Option<Result<(Ticket, Request), u64>> {
         loop {
             let is_first = |number| self.replies.are_due_before(number);
-            match self.scripts.advance(cx.io.now(), self.caller.is_blocked(), is_first)? {
+            match self.scripts.advance(cx.io.now(), self.caller.blocks_scripts(), is_first)? {
                 (number, Step::Run(index, next)) => {
                     let request = scripts::operation(number, index);
                     return Some(Ok((Ticket { connection: self.caller.connection(), request }, next)));
@@ -376,8 +379,20 @@ impl Session {
     pub(super) fn refuse_all(&mut self, error: &RequestError) {
         self.caller.unblock_all();
         self.scripts = Scripts::default();
-        if let Some(codec) = &self.codec {
-            self.replies.refuse_rest(&**codec, error);
+        let Some(codec) = &self.codec else { return };
+        self.replies.refuse_rest(&**codec, error);
+        // Kafka has no response for that. Its client would take the next one for the one that is missing (P14).
+        if self.speaks_kafka() && self.replies.unanswered() > 0 {
+            self.close();
+        }
+    }
+
+    /// Closes the connection after the reply to this operation's request.
+    pub(super) fn quit(&mut self, operation: u64) {
+        self.close();
+        // A request of Kafka's quits in place of a response. Later ones can be running already, or be done (P14).
+        if self.speaks_kafka() {
+            self.replies.end_at(scripts::split(operation).0);
         }
     }
 
@@ -487,6 +502,24 @@ impl Session {
         }
         self.input = Input::default();
         self.close_with(cx, cx.memory.refusal(Use::Clients));
+    }
+
+    /// Whether it is a Kafka producer whose batches are not all answered, and that has taken all other responses.
+    pub(super) fn awaits_kafka_responses(&self) -> bool {
+        self.speaks_kafka() && self.scripts.begin_with_pipelined() && self.replies.unsent() == 0
+    }
+
+    /// Drops its input, and closes the connection after the requests that have begun. Without their responses a
+    /// producer would store those batches again.
+    pub(super) fn evict_after_responses(&mut self, cx: &Context, takes_requests: bool) {
+        (self.input, self.is_evicted) = (Input::default(), true);
+        self.close();
+        self.flow(cx, takes_requests);
+    }
+
+    /// Whether it was evicted, and gives its memory back by itself.
+    pub(super) fn is_leaving(&self) -> bool {
+        self.is_evicted && self.awaits_kafka_responses()
     }
 
     /// Sets the timer to its next deadline, unless it fires earlier anyway.

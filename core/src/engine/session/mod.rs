@@ -76,6 +76,8 @@ pub(crate) struct Sessions {
     turns: Turns,
     /// Whether requests are answered, if only with an error. Those that arrive earlier wait.
     takes_requests: bool,
+    /// Replies can wait for an object store, so a busy producer always has batches that are stored and not answered.
+    pub(crate) has_store: bool,
     sign_ins: SignIns,
     refusals: Refusals,
     /// How many clients have connected.
@@ -91,6 +93,7 @@ impl Sessions {
             newcomers: Newcomers::default(),
             turns: Turns::default(),
             takes_requests: false,
+            has_store: false,
             sign_ins: SignIns::new(),
             refusals: Refusals::default(),
             connections: 0,
@@ -402,7 +405,7 @@ impl Sessions {
                 Reply::Consuming { name: name.clone() }
             }
             SessionCommand::Quit => {
-                session.close();
+                session.quit(op.id.request);
                 Reply::Bye
             }
             SessionCommand::Ping => Reply::Pong,
@@ -549,7 +552,7 @@ impl Sessions {
     /// The client that takes the most memory, and how much that is. Those that have not signed in come before all
     /// others, so that they can't push a user out (P13). `None`: all clients take little.
     pub(crate) fn greediest(&self, cx: &Context) -> Option<(Caller, u64)> {
-        let sessions = || self.by_id.values().filter(|session| session.memory() > 0);
+        let sessions = || self.by_id.values().filter(|session| session.memory() > 0 && !session.is_leaving());
         let session = sessions().max_by_key(|session| (session.must_sign_in(cx), session.memory()))?;
         let takes_much = sessions().any(|session| session.memory() > 2 * SESSION_BYTES);
         takes_much.then(|| (session.caller.clone(), session.memory()))
@@ -566,7 +569,11 @@ impl Sessions {
     /// Disconnects a client because it takes too much memory.
     pub(crate) fn evict(&mut self, cx: &mut Context, id: ConnectionId) {
         if let Some(session) = self.by_id.get_mut(&id) {
-            session.evict(cx);
+            if self.has_store && session.awaits_kafka_responses() {
+                session.evict_after_responses(cx, self.takes_requests);
+            } else {
+                session.evict(cx);
+            }
         }
     }
 

@@ -87,6 +87,8 @@ pub(super) struct Replies {
     labels: BTreeMap<u64, Label>,
     /// The number of the operation in the first slot.
     first: u64,
+    /// Scripts from this number on get no reply.
+    end: Option<u64>,
     /// Bytes of replies that are in a slot and not emitted yet.
     owed: u64,
     /// Reply bytes that were emitted, but not yet taken by the kernel.
@@ -204,7 +206,18 @@ impl Replies {
 
     /// Stores a reply that is encoded already.
     pub(super) fn answer_with(&mut self, number: u64, bytes: Vec<u8>) {
-        self.fill(number, |_| ReplySlot::Bytes(bytes));
+        let is_dropped = self.end.is_some_and(|end| end <= number);
+        self.fill(number, |_| ReplySlot::Bytes(if is_dropped { Vec::new() } else { bytes }));
+    }
+
+    /// The script with this number sends no reply, so no later one may.
+    pub(super) fn end_at(&mut self, number: u64) {
+        self.end = Some(self.end.map_or(number, |end| end.min(number)));
+        for slot in self.slots.iter_mut().skip(number.saturating_sub(self.first) as usize) {
+            if let ReplySlot::Bytes(bytes) = slot {
+                self.owed -= core::mem::take(bytes).len() as u64;
+            }
+        }
     }
 
     /// Notes that this publish stores nothing, because its id is known (P16).
@@ -257,7 +270,9 @@ impl Replies {
     /// Replaces every reply that was not emitted yet by this error, because the broker halts. That includes replies
     /// that are ready and wait for an earlier request: from now on nothing is acknowledged (P10).
     pub(super) fn refuse_rest(&mut self, codec: &dyn Codec, error: &RequestError) {
-        for slot in &mut self.slots {
+        // A quiet publish that was refused has no form any more, and still must get no reply (P14).
+        let is_quiet = |slot: &ReplySlot| matches!(slot, ReplySlot::Bytes(bytes) if bytes.is_empty());
+        for slot in self.slots.iter_mut().filter(|slot| !is_quiet(slot)) {
             *slot = ReplySlot::error(codec, error, slot.take_form());
         }
         self.owed = self.slots.iter().map(ReplySlot::bytes).sum();

@@ -24,7 +24,8 @@ pub(super) fn operation(number: u64, index: u32) -> u64 {
     number | u64::from(index) << NUMBER_BITS
 }
 
-fn split(operation: u64) -> (u64, u32) {
+/// Reverses [`operation`].
+pub(super) fn split(operation: u64) -> (u64, u32) {
     (operation & ((1 << NUMBER_BITS) - 1), (operation >> NUMBER_BITS) as u32)
 }
 
@@ -82,6 +83,11 @@ impl Scripts {
 
     pub(super) fn has(&self, operation: u64) -> bool {
         self.running.contains_key(&split(operation).0)
+    }
+
+    /// Whether the oldest has [`Order::Pipelined`].
+    pub(super) fn begin_with_pipelined(&self) -> bool {
+        self.running.values().next().is_some_and(|first| first.script.order() == Order::Pipelined)
     }
 
     pub(super) fn delay_stop(&self) -> bool {

@@ -24,7 +24,7 @@ use core::cell::OnceCell;
 /// See the module.
 pub(crate) struct LogStorage {
     /// A takeover can come at any time, so readers of committed messages wait for the store (P24).
-    pub(crate) is_in_pair: core::cell::Cell<bool>,
+    pub(crate) has_store: core::cell::Cell<bool>,
     /// The start has found only what the store has, because it follows a takeover.
     pub(crate) starts_as_store: core::cell::Cell<bool>,
     pub(crate) disk: Disk,
@@ -37,7 +37,7 @@ pub(crate) struct LogStorage {
 impl LogStorage {
     pub(crate) fn new(config: &Config, memory: &Memory) -> Rc<LogStorage> {
         Rc::new(LogStorage {
-            is_in_pair: false.into(),
+            has_store: false.into(),
             starts_as_store: false.into(),
             disk: Disk::default(),
             sharing: Sharing::default(),

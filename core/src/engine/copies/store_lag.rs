@@ -1,0 +1,53 @@
+//! How far the store may fall behind.
+//!
+//! A store that is too far behind is given up, and made again from the files. Until then nothing is `REPLICATED`, and
+//! producers send their stored messages again. So while clients ask for that level, the store sets the pace:
+//!
+//! 1. From an eighth of the limit on, their connections are slowed down (`broker/backpressure.rs`).
+//! 2. At the limit the primary directory waits, as for a slow disk. That also stops producers at lower levels,
+//!    checkpoints and compaction.
+
+use super::{Copies, Copy};
+
+/// The store sets the pace for so long after a request at `REPLICATED`.
+const WANTED_NS: u64 = 60_000_000_000;
+/// Producers stay slowed down for so long after the store was behind. It has just caught up when they get their
+/// replies, so otherwise the first one would take the place of all others.
+const BEHIND_NS: u64 = 5_000_000_000;
+/// A store that has made no progress for this long may have failed. A slow request to S3 takes less.
+const LATE_NS: u64 = 500_000_000;
+
+impl Copies {
+    pub(crate) fn has_store(&self) -> bool {
+        self.copies.values().any(|copy| copy.is_store)
+    }
+
+    /// A client has asked for `REPLICATED`.
+    pub(crate) fn want_store(&mut self, now_ns: u64) {
+        self.store_wanted_until_ns = now_ns + WANTED_NS;
+    }
+
+    /// Whether the primary directory waits for this copy when that is far behind.
+    pub(super) fn sets_pace(&self, copy: &Copy, now_ns: u64) -> bool {
+        !copy.is_store || (now_ns < self.store_wanted_until_ns && !copy.is_silent)
+    }
+
+    /// Notes whether the store is so far behind that producers have to be slowed down.
+    pub(super) fn note_lag(&mut self, now_ns: u64) {
+        let follower = self.store().and_then(|store| self.copies[&store].follower.as_ref());
+        if follower.is_some_and(|follower| follower.waiting_bytes() > self.waiting_bytes_max / 8) {
+            self.store_behind_until_ns = now_ns + BEHIND_NS;
+        }
+    }
+
+    /// How many bytes all producers together may add before they wait for their replies. `None`: the store keeps up.
+    pub(crate) fn window_bytes(&self, now_ns: u64) -> Option<u64> {
+        (now_ns < self.store_behind_until_ns).then_some(self.waiting_bytes_max / 4)
+    }
+
+    /// Since when the store has made no progress, if that is unusually long ago.
+    pub(crate) fn store_late_since_ns(&self, now_ns: u64) -> Option<u64> {
+        let since_ns = self.copies[&self.store()?].in_flight.stalled_since_ns()?;
+        (since_ns + LATE_NS <= now_ns).then_some(since_ns)
+    }
+}
