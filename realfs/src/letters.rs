@@ -126,7 +126,9 @@ pub(crate) fn redrive<E: From<Error>>(
         let results = client.redrive(Some(&source.name), &offsets(letters)).inspect_err(|error| {
             // The broker can fail between publishing the letters and marking them.
             if error.is_indeterminate()
-                || [Code::Stopping, Code::Halted, Code::DiskFull].into_iter().any(|code| error.is(code))
+                || [Code::Stopping, Code::Halted, Code::DiskFull, Code::NotReplicated]
+                    .into_iter()
+                    .any(|code| error.is(code))
             {
                 tally.unknown += letters.len() as u64;
             }

@@ -12,6 +12,7 @@ use std::rc::Rc;
 
 mod ahead;
 mod bursts;
+mod changes;
 mod compressed;
 mod deleted;
 mod deletions;

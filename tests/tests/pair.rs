@@ -1,6 +1,9 @@
 //! Two real processes with `--pair`, on a mock of S3 (P19). The simulator has many more faults, and
 //! `tests/long/pair` has a real store and cut networks.
 
+mod backups;
+mod changes;
+
 use crate::export::run;
 use crate::failover::{publish, values};
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, injecting_binary, lasting_address, serve};

@@ -110,7 +110,7 @@ impl fmt::Display for Code {
 
 /// The one way to refuse a request: what is wrong, and a sentence that says what to do about it.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("{} {sentence}", .kind.code())]
+#[error("{} {sentence}", .kind.word())]
 pub(crate) struct RequestError {
     pub(crate) kind: ErrorKind,
     /// The part of a transaction that was refused, counted from 1.
@@ -171,10 +171,18 @@ pub(crate) enum ErrorKind {
     RedisNoGroup,
     /// [`Code::OverMemory`]: the result of a query was dropped, and its script repeats it. No client gets this.
     ResultDropped,
+    /// A [change](crate::engine::protocol::change) has taken effect, and a takeover can undo it. It counts as
+    /// [`Code::NoCopies`], but has a word of its own: to clients that code means that nothing was changed.
+    NotReplicated,
     Kafka(KafkaError),
 }
 
 impl ErrorKind {
+    /// The word on the wire.
+    pub(crate) fn word(self) -> &'static str {
+        if self == ErrorKind::NotReplicated { "NOT_REPLICATED" } else { self.code().as_str() }
+    }
+
     pub(crate) fn code(self) -> Code {
         match self {
             ErrorKind::Plain(code) => code,
@@ -182,6 +190,7 @@ impl ErrorKind {
             ErrorKind::SignInRequired => Code::Denied,
             ErrorKind::BadHeaderName => Code::BadName,
             ErrorKind::ResultDropped => Code::OverMemory,
+            ErrorKind::NotReplicated => Code::NoCopies,
             ErrorKind::UnknownVerb
             | ErrorKind::OtherSettings
             | ErrorKind::DelayTooLong

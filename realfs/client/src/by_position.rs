@@ -157,11 +157,15 @@ impl<T: Transport> Session<T> {
     }
 
     async fn cancel_jobs(&mut self, topic: Option<&str>, group: &str, jobs: &[Position]) -> Result<u64, Error> {
-        let mut cancelled = 0;
+        let (mut cancelled, mut not_replicated) = (0, None);
         for jobs in by_partition(jobs) {
-            cancelled += self.ask_at(Request::new("CANCEL", topic, group, &jobs), "CANCELLED ", first_number).await?;
+            match self.ask_at(Request::new("CANCEL", topic, group, &jobs), "CANCELLED ", first_number).await {
+                // The error says that the request has taken effect, so it must do that in all partitions.
+                Err(error) if error.is(crate::Code::NotReplicated) => not_replicated = Some(error),
+                result => cancelled += result?,
+            }
         }
-        Ok(cancelled)
+        not_replicated.map_or(Ok(cancelled), Err)
     }
 
     async fn settle_failed(

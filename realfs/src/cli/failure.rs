@@ -50,6 +50,32 @@ impl From<serde_json::Error> for Failure {
     }
 }
 
+/// For a verb that makes several changes. One that is not replicated has taken effect, and its error says so. So the
+/// verb makes the others too, and fails at the end.
+#[derive(Default)]
+pub(crate) struct Unreplicated(Option<Error>);
+
+impl Unreplicated {
+    /// `None`: this change is not replicated.
+    pub(crate) fn note<T>(&mut self, result: Result<T, Error>) -> Option<Result<T, Error>> {
+        match result {
+            Err(error) if error.is(Code::NotReplicated) => {
+                self.0 = Some(error);
+                None
+            }
+            result => Some(result),
+        }
+    }
+
+    pub(crate) fn is_any(&self) -> bool {
+        self.0.is_some()
+    }
+
+    pub(crate) fn check(self) -> Result<(), Error> {
+        self.0.map_or(Ok(()), Err)
+    }
+}
+
 /// Prints why a verb has failed, if it has, and returns the exit code.
 pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
     let failure = match result {
@@ -64,6 +90,8 @@ pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
         Failure::Corrupt(sentence) => (exit::CORRUPT, sentence),
         Failure::Bench(sentence) | Failure::Refused(sentence) => (exit::REFUSED, sentence),
         Failure::Interrupted(sentence) => (exit::INTERRUPTED, sentence),
+        // It is not refused, and may not last.
+        Failure::Client(error) if error.is(Code::NotReplicated) => (exit::UNKNOWN, error.to_string()),
         Failure::Client(error @ (Error::Broker(_) | Error::Diverged { .. })) => {
             (exit::REFUSED, format!("{}{}", crate::escape::readable_names(&error.to_string()), advice(verb, &error)))
         }

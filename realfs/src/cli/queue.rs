@@ -11,7 +11,7 @@ mod terms;
 mod work;
 
 use super::escape;
-use super::failure::{Failure, complain, exit_code, output, say};
+use super::failure::{Failure, Unreplicated, complain, exit_code, output, say};
 use super::hints;
 use super::partitions::{self, Log, needs_positions};
 use super::place::Place;
@@ -276,6 +276,12 @@ fn delete(DeleteArgs { group, yes, at }: &DeleteArgs) -> Result<(), Failure> {
     let (mut client, topic) = (at.connection.connect()?.with_partitions(), &at.topic);
     // This refuses an ordered group, which the request below would delete too.
     if let Err(error) = client.pending(Some(topic), group, 0, 1) {
+        // This may be a repetition, and only the deletion tells whether the first one is replicated.
+        if *yes && error.is(Code::NoGroup) {
+            let mut unreplicated = Unreplicated::default();
+            unreplicated.note(client.delete(topic, Some(group)));
+            unreplicated.check()?;
+        }
         hints::tell_of_queues_elsewhere(&mut client, "queue delete", topic, Some(group));
         return Err(error.into());
     }

@@ -1,7 +1,7 @@
 //! `plimsoll seek`: changes the offset at which a group continues.
 
 use super::escape;
-use super::failure::{Failure, exit_code, say};
+use super::failure::{Failure, Unreplicated, exit_code, say};
 use super::place::Place;
 use super::time;
 use plimsoll_client::{Client, Code, Error, KAFKA_GROUP_PREFIX, Partition, Position, SeekTo, TopicStatus};
@@ -168,14 +168,16 @@ fn seek_ordered(client: &mut Client, args: &Args, logs: &[Partition], to: &Targe
     for position in positions {
         check_position(client, topic, logs, *position)?;
     }
+    let mut unreplicated = Unreplicated::default();
     for (done, position) in positions.iter().enumerate() {
-        if let Err(error) = client.seek_position(Some(topic), group, *position) {
+        if let Some(Err(error)) = unreplicated.note(client.seek_position(Some(topic), group, *position)) {
             if done > 0 {
                 say(format_args!("group {group} is at {}", joined(&positions[..done])))?;
             }
             return Err(with_advice(error));
         }
     }
+    unreplicated.check()?;
     Ok(positions.clone())
 }
 

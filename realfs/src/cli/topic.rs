@@ -337,6 +337,17 @@ fn show(args: &ShowArgs) -> Result<(), Failure> {
 fn purge(args: &PurgeArgs) -> Result<(), Failure> {
     let mut client = args.connection.connect()?;
     let logs = partitions::logs(&mut client, &args.topic)?;
+    if matches!(args.before, Before::End) && logs.len() > 1 {
+        let mut whole = args.connection.connect()?.with_partitions();
+        // One request, so that a pair waits for its store only once.
+        if whole.has_partitions()? {
+            whole.purge_all(Some(&args.topic))?;
+            for log in &logs {
+                say(format_args!("topic {} begins at {}", log.name, client.status(Some(&log.name))?.start))?;
+            }
+            return Ok(());
+        }
+    }
     let mut cuts = Vec::new();
     match args.before {
         Before::Message(name) => cuts.push((name.log(&args.topic, &logs)?, name.offset)),

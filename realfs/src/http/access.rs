@@ -16,6 +16,8 @@ use std::time::Duration;
 const BROKER: &str = "the broker of this process";
 /// How long an answer may take.
 const PATIENCE: Duration = Duration::from_secs(10);
+/// The same for a caller's requests. They can wait for the copies, which takes 10 s by default (`--replicated-wait`).
+const REQUEST_PATIENCE: Duration = Duration::from_secs(30);
 
 /// Opens connections to the broker.
 #[derive(Clone)]
@@ -31,7 +33,8 @@ impl Access {
     /// A connection on which the caller's requests are sent. This is the only place that puts an identity on a connection. The
     /// broker decides what this caller may do.
     pub(super) fn connect(&self, caller: &Caller) -> Result<Client, Refusal> {
-        self.open(caller).map_err(|error| Refusal::at_sign_in(&error))
+        let (stream, options) = self.stream_for(caller)?;
+        Ok(Client::over(stream, BROKER, options).map_err(|error| Refusal::at_sign_in(&error))?.with_causes())
     }
 
     pub(super) fn lacks_store(&self) -> bool {
@@ -40,7 +43,7 @@ impl Access {
 
     /// As [`Access::connect`], for a client that does not block.
     pub(super) async fn connect_async(&self, caller: &Caller) -> Result<AsyncClient, Refusal> {
-        let (stream, options) = self.stream(format!("{}/http", caller.peer), caller.login.clone())?;
+        let (stream, options) = self.stream_for(caller)?;
         let client = AsyncClient::over(stream, BROKER, options).await.map_err(|error| Refusal::at_sign_in(&error))?;
         Ok(client.with_causes())
     }
@@ -77,6 +80,11 @@ impl Access {
     fn open_as(&self, peer: String, login: Option<Login>) -> Result<Client, Error> {
         let (stream, options) = self.stream(peer, login)?;
         Ok(Client::over(stream, BROKER, options)?.with_causes())
+    }
+
+    fn stream_for(&self, caller: &Caller) -> Result<(UnixStream, Options), Error> {
+        let (stream, options) = self.stream(format!("{}/http", caller.peer), caller.login.clone())?;
+        Ok((stream, Options { reply_timeout: REQUEST_PATIENCE, ..options }))
     }
 
     fn stream(&self, peer: String, login: Option<Login>) -> Result<(UnixStream, Options), Error> {

@@ -205,6 +205,7 @@ fn status_of(code: Option<Code>) -> StatusCode {
         }
         // 503 would say that nothing was done.
         Some(Code::Halted) => StatusCode::BAD_GATEWAY,
+        Some(Code::NotReplicated) => StatusCode::GATEWAY_TIMEOUT,
         Some(Code::Corrupt) => StatusCode::INTERNAL_SERVER_ERROR,
         _ => StatusCode::CONFLICT,
     }

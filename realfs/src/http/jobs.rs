@@ -202,9 +202,15 @@ pub(super) fn search(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal>
 pub(super) fn promote(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
     let ChosenJobs { topic, queue, offsets } = body::parse(&asked.body)?;
     let (mut client, mut promoted) = (gateway.access.connect(&asked.caller)?, 0);
+    let mut not_replicated = Ok(());
     for offset in offsets {
-        promoted += u64::from(client.promote(Some(&topic), &queue, offset)?);
+        match client.promote(Some(&topic), &queue, offset) {
+            // That says that the request has taken effect, so it must do that for all jobs.
+            Err(error) if error.is(plimsoll_client::Code::NotReplicated) => not_replicated = Err(error),
+            result => promoted += u64::from(result?),
+        }
     }
+    not_replicated?;
     let told = vec![
         ("topic", FieldValue::Text(topic)),
         ("queue", FieldValue::Text(queue)),

@@ -1,8 +1,9 @@
 //! What a protocol has to bring.
 
 use crate::feature::Feature;
-use crate::history::call::{Outcome, Refusal};
+use crate::history::call::{LogOp, Operation, Outcome, QueueOp, Refusal, TopicOp};
 use crate::history::{History, Sent};
+use plimsoll_core::engine::protocol::Level;
 
 /// An outcome for each operation. The error says why a client could not use the reply.
 pub(crate) type Decoded = Result<Vec<Outcome>, String>;
@@ -25,10 +26,48 @@ pub(crate) trait Codec: Sync {
     fn decode(&self, sent: &Sent, history: &History, received: &mut Vec<u8>) -> Option<Decoded>;
 }
 
+/// In a pair, an administrative change that is answered as done is replicated, though its reply names no level (P19).
+pub(super) fn with_implied_level(sent: &Sent, history: &History, mut outcomes: Vec<Outcome>) -> Vec<Outcome> {
+    for (operation, outcome) in sent.call.operations.iter().zip(&mut outcomes) {
+        if let Outcome::Done { level, .. } = outcome
+            && history.is_in_pair
+            && is_change(operation)
+        {
+            *level = Level::Replicated;
+        }
+    }
+    outcomes
+}
+
+/// By docs/protocol.md.
+pub(crate) fn is_change(operation: &Operation) -> bool {
+    match operation {
+        Operation::Log(_, LogOp::Queue(_, op)) => matches!(
+            op,
+            QueueOp::Configure { .. }
+                | QueueOp::Expire { .. }
+                | QueueOp::Timeout { .. }
+                | QueueOp::Cancel { .. }
+                | QueueOp::Promote { .. }
+                | QueueOp::Reset { .. }
+                | QueueOp::Retry
+                | QueueOp::Rewind
+                | QueueOp::Delete
+        ),
+        Operation::Log(_, op) => {
+            matches!(op, LogOp::Seek { .. } | LogOp::DeleteGroup | LogOp::Purge { .. } | LogOp::Pause { .. })
+        }
+        Operation::Topic(_, op) => *op != TopicOp::Create,
+        Operation::Unsubscribe(_) => true,
+        _ => false,
+    }
+}
+
 /// The outcomes of a request that is answered with one of the broker's own error codes.
 pub(super) fn refused(sent: &Sent, code: &str) -> Option<Vec<Outcome>> {
     let refusal = match code {
         "HALTED" => return Some(vec![Outcome::Unknown(Refusal::Ending); sent.call.operations.len()]),
+        "NOT_REPLICATED" => return Some(vec![Outcome::Unknown(Refusal::TooFewCopies); sent.call.operations.len()]),
         "STOPPING" => Refusal::Ending,
         "STARTING" => Refusal::UnknownEnd,
         "DISK_FULL" => Refusal::DiskFull,

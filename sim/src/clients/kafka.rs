@@ -47,7 +47,7 @@ impl Codec for Kafka {
     fn decode(&self, sent: &Sent, history: &History, received: &mut Vec<u8>) -> Option<Decoded> {
         let (number, reply) = wire::take(received)?;
         let outcomes = outcomes(sent, history, &reply).filter(|_| number == sent.moment as u16 && !reply.is_null());
-        Some(outcomes.ok_or_else(|| reply.to_string()))
+        Some(outcomes.map(|it| super::codec::with_implied_level(sent, history, it)).ok_or_else(|| reply.to_string()))
     }
 }
 

@@ -18,7 +18,7 @@ pub(super) fn failure(error: i64, reply: &Value) -> Option<Outcome> {
     use Refusal::*;
     Some(Outcome::Refused(match error {
         NOT_LEADER_OR_FOLLOWER => return Some(Outcome::Unknown(AnyOf(&[Ending, UnknownEnd]))),
-        NOT_ENOUGH_REPLICAS_AFTER_APPEND => return Some(Outcome::Unknown(TooFewCopies)),
+        NOT_ENOUGH_REPLICAS_AFTER_APPEND | REQUEST_TIMED_OUT => return Some(Outcome::Unknown(TooFewCopies)),
         COORDINATOR_NOT_AVAILABLE => {
             return Some(Outcome::Unknown(AnyOf(&[Ending, DiskFull, OverMemory, TooFewCopies])));
         }

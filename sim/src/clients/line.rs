@@ -65,7 +65,7 @@ impl Codec for Line {
         [format!("TX {} {}\n", call.level.as_str(), bytes.len()).as_bytes(), &bytes, b"\n"].concat()
     }
 
-    fn decode(&self, sent: &Sent, _: &History, received: &mut Vec<u8>) -> Option<Decoded> {
+    fn decode(&self, sent: &Sent, history: &History, received: &mut Vec<u8>) -> Option<Decoded> {
         // No value has a line break, or begins as the end of a list does.
         let is_list = ["MSGX ", "GAP ", "FROM ", "JOB "].iter().any(|word| received.starts_with(word.as_bytes()));
         let mut length = 0;
@@ -74,7 +74,7 @@ impl Codec for Line {
             line.ends_with(b"\n") && (!is_list || line.starts_with(b"END "))
         })?;
         let reply = text(received.drain(..length).as_slice());
-        Some(outcomes(sent, &reply).ok_or(reply))
+        Some(outcomes(sent, &reply).map(|it| codec::with_implied_level(sent, history, it)).ok_or(reply))
     }
 }
 
@@ -219,6 +219,7 @@ fn outcomes(sent: &Sent, reply: &str) -> Option<Vec<Outcome>> {
         ["ERR", "STARTING", ..] if is_abort => Outcome::Refused(Refusal::Loading),
         ["ERR", "NO_COPIES", ..] if is_abort => Outcome::Unknown(Refusal::TooFewCopies),
         ["ERR", "NO_COPIES", ..] if is_cancel => Outcome::Refused(Refusal::TooFewCopies),
+        ["ERR", "NOT_REPLICATED", ..] if !is_abort && !codec::is_change(&sent.call.operations[0]) => return None,
         ["ERR", code, ..] => return codec::refused(sent, code),
         _ if let Some((queue, QueueOp::GetState { .. })) = on_queue => state_of_job(queue, reply)?,
         ["COMMITTED", _, ref results @ ..] => {

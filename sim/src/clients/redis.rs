@@ -27,10 +27,11 @@ impl Codec for Redis {
         }
     }
 
-    fn decode(&self, sent: &Sent, _: &History, received: &mut Vec<u8>) -> Option<Decoded> {
+    fn decode(&self, sent: &Sent, history: &History, received: &mut Vec<u8>) -> Option<Decoded> {
         let count = if sent.call.is_transaction { sent.call.operations.len() + 2 } else { 1 };
         let replies = resp::take(received, count)?;
-        Some(outcomes(sent, &replies).ok_or_else(|| format!("{replies:?}")))
+        let outcomes = outcomes(sent, &replies).map(|it| codec::with_implied_level(sent, history, it));
+        Some(outcomes.ok_or_else(|| format!("{replies:?}")))
     }
 }
 

@@ -5,6 +5,7 @@ use crate::check::set_aside::Answered;
 use crate::clients::LINE;
 use crate::driver::advance_to;
 use crate::feature::{Feature, Hazard};
+use crate::history::call::{Call, LogOp, Operation, Outcome, TopicOp};
 use crate::machine::{Condition, Ended, Machine, Paired, Stall, Wire};
 use plimsoll_core::engine::effect::{CopyId, HaltKind};
 use plimsoll_core::engine::protocol::Level;
@@ -186,10 +187,34 @@ impl World {
     // ---- the primary fails ----
 
     fn primary_is_lost(&mut self) -> Flow {
+        self.make_last_change()?;
         let hazard = self.dice.pick("how", &[Hazard::PowerLoss, Hazard::Kill]);
         self.partner().wire.is_cut = hazard == Hazard::PowerLoss;
         self.crash(hazard);
         self.standby_takes_over(QUICK_MS)
+    }
+
+    /// An administrative change that is answered as done has to survive the takeover that follows at once (P19).
+    fn make_last_change(&mut self) -> Flow {
+        let change = self.dice.pick("the last change", &["none", "a setting", "a purge", "a deletion"]);
+        let is_settled = |log: &usize| self.history.topic_of(*log).unfinished.is_none();
+        let Some(log) = self.addressable_logs().into_iter().find(is_settled) else { return Ok(()) };
+        let (topic, end) = (self.history.logs[log].topic, self.history.logs[log].durable_end(u64::MAX));
+        let call = match change {
+            "none" => return Ok(()),
+            "a setting" => {
+                Operation::Topic(topic, TopicOp::Alter { value: 100_000 + self.history.tick() as i64 }).into()
+            }
+            "a purge" => Call::on_log(log, LogOp::Purge { before: end }),
+            _ => Operation::Topic(topic, TopicOp::Delete).into(),
+        };
+        // Another request could be answered after the change was made, and so need not be in the store.
+        let is_alone = self.history.open.is_empty();
+        if matches!(self.ask(LINE, call)?, Outcome::Done { .. }) && is_alone {
+            self.history.count("changes just before a takeover");
+            self.history.replicated_before = self.history.tick();
+        }
+        Ok(())
     }
 
     fn primary_is_cut_off(&mut self) -> Flow {

@@ -50,6 +50,11 @@ impl Paired {
 }
 
 impl Machine {
+    /// Its next processes are started with `--pair`.
+    pub fn give_pair_flag(&mut self) {
+        self.pair = Some(Paired::new());
+    }
+
     fn paired(&mut self) -> &mut Paired {
         self.pair.as_mut().expect("it is in a pair")
     }

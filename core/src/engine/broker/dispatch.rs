@@ -215,6 +215,8 @@ impl Broker {
             Timer::Pump(key) => cx.pump_soon(key),
             // The commit log looks at the time after every event.
             Timer::Round | Timer::Checkpoint => {}
+            // So does replication.
+            Timer::Changes => {}
             Timer::Idle(key) => self.in_partition(key.partition, |partition, cx| partition.idle_timer(cx, key)),
             Timer::Queue(key) => self.in_partition(key.partition, |partition, cx| partition.queue_timer(cx, key)),
             Timer::Holds(id) => self.in_partition(id, Partition::holds_timer),

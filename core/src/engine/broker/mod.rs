@@ -167,6 +167,7 @@ impl Broker {
     /// Makes this the primary of a pair. Call this after [`Broker::serve_from`].
     pub fn serve_in_pair(&mut self, choice: &Choice, succession: &Succession) {
         let (storage, is_same_as_store) = (self.partitions.storage(), succession.known().is_same_as_store);
+        self.cx.holds_changes = true;
         storage.starts_as_store.set(is_same_as_store);
         self.replication.as_mut().expect("a pair has a store").join_pair(is_same_as_store);
         let home = Some(CopyId(0)).filter(|home| *home != choice.first);

@@ -57,6 +57,8 @@ pub(crate) struct Context {
     pub(crate) has_copies: bool,
     /// See [`Broker::lacks_store`](crate::engine::broker::Broker::lacks_store).
     pub(crate) lacks_store: bool,
+    /// The broker is the primary of a pair, so the replies to [changes](crate::engine::protocol::change) wait.
+    pub(crate) holds_changes: bool,
     /// The largest message that any topic takes. Connections read no larger one.
     pub(crate) message_bytes_max: u32,
     /// A stop waits for scripts, at most until then. New requests wait too, and are refused when it begins.
@@ -97,6 +99,7 @@ impl Context {
             memory,
             has_copies: false,
             lacks_store: false,
+            holds_changes: false,
             draining_until: None,
             statistics: Statistics::default(),
             limits: Limits::default(),

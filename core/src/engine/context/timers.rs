@@ -27,6 +27,8 @@ pub(crate) enum Timer {
     DeadLetters,
     /// Free the groups that named consumers don't use any more.
     Holds(PartitionId),
+    /// Have an event, after which the copies are told that the reply to a change waits for them.
+    Changes,
     /// Write a heartbeat into the object store.
     Heartbeat,
     /// Look for a segment to pack.

@@ -242,7 +242,16 @@ impl History {
         let mut history =
             History { addresses: Vec::new(), stores: BTreeSet::new(), apart: BTreeSet::new(), ..self.clone() };
         history.logs.retain(|id, _| logs.contains(id));
+        history.forget_runs();
         history
+    }
+
+    /// For every history in a backup. The `set` of a run is the key of a pair's link. Runs only say which copies have
+    /// followed an epoch, and a backup has no copies.
+    fn forget_runs(&mut self) {
+        for epoch in &mut self.epochs {
+            epoch.last_run = Default::default();
+        }
     }
 
     /// No longer expects the logs in this directory. Unlike a removal, this lets no copy drop them.
@@ -329,6 +338,13 @@ impl History {
     }
 }
 
+/// What a backup has in place of a file with a history. One that is damaged becomes empty, and so stays damaged.
+pub fn history_for_backup(file: &[u8]) -> String {
+    let Some(mut history) = History::parse(file) else { return String::new() };
+    history.forget_runs();
+    history.render()
+}
+
 pub(super) fn checksum_line(text: &str) -> String {
     format!("crc32c {:08x}", crc32c::crc32c(text.as_bytes()))
 }
@@ -338,6 +354,19 @@ mod tests {
     use super::*;
 
     const LOG: LogId = [9; 16];
+
+    #[test]
+    fn no_history_of_a_backup_has_the_key_of_the_link() {
+        let mut history = with_ends([1, 2]);
+        history.epochs[1].last_run = ([0xab; 16], 3);
+        let (file, key) = (history.render(), "ab".repeat(16));
+        assert!(file.contains(&key));
+        let of_snapshot = history.for_backup(&BTreeSet::from([LOG])).render();
+        assert_eq!(history_for_backup(file.as_bytes()), of_snapshot);
+        assert!(!of_snapshot.contains(&key));
+        assert!(History::parse(of_snapshot.as_bytes()).unwrap().epochs[1].is(&history.epochs[1]));
+        assert_eq!(history_for_backup(&file.as_bytes()[1..]), "");
+    }
 
     fn with_ends(ends: impl IntoIterator<Item = u64>) -> History {
         let mut history = History::unknown([1; 16]);

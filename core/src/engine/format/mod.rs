@@ -53,6 +53,8 @@ pub(crate) mod transactional_id;
 pub(crate) mod varint;
 pub mod watermark;
 
+pub use history::history_for_backup;
+
 /// What a restore makes of a backup's file [`layout::HISTORY`], so that a start knows of the restore. `None`: the file
 /// is damaged.
 pub fn restored_history(file: &[u8]) -> Option<alloc::string::String> {

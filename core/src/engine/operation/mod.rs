@@ -42,6 +42,9 @@ pub(crate) struct Operation {
     pub(crate) knows_partitions: bool,
     /// It was passed to one partition, but takes the messages of any (`partition/rotation.rs`).
     pub(crate) is_in_rotation: bool,
+    /// It is a [change](crate::engine::protocol::change) in a pair. Its session waits for the copies, so its result
+    /// is due when it is durable.
+    pub(crate) is_held_change: bool,
     /// What ACLs must allow, if its caller is a provisioned user. Only requests of Kafka's have any.
     pub(crate) needs: Needs,
 }

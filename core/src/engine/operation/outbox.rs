@@ -2,7 +2,7 @@
 
 use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::names;
-use crate::engine::protocol::{FanOut, Label, Level, Reply, Ticket};
+use crate::engine::protocol::{FanOut, Label, Level, Reply, Ticket, change};
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -93,6 +93,7 @@ enum Unleveled {
     Forced,
     Committed(Option<Vec<u64>>),
     IfReplicated(Box<Result<Reply, RequestError>>),
+    Change,
 }
 
 impl ReplyAt {
@@ -118,6 +119,11 @@ impl ReplyAt {
         ReplyAt { operation, result: Unleveled::IfReplicated(Box::new(result)) }
     }
 
+    /// For the reply to a [change], which its session holds. That gets [`Output::Release`], or an error.
+    pub(crate) fn change(operation: Ticket) -> ReplyAt {
+        ReplyAt { operation, result: Unleveled::Change }
+    }
+
     /// `level`: `None` if the request has named none.
     pub(crate) fn answer(self, outbox: &mut Outbox, level: Option<Level>) {
         let reached = level.unwrap_or(Level::Durable);
@@ -130,6 +136,8 @@ impl ReplyAt {
                 return outbox.finish(self.operation, *result);
             }
             Unleveled::IfReplicated(_) => return outbox.refuse(self.operation, KafkaError::NotReplicated.into()),
+            Unleveled::Change if reached == Level::Replicated => return outbox.push(self.operation, Output::Release),
+            Unleveled::Change => return outbox.refuse(self.operation, change::not_replicated()),
         };
         outbox.answer(self.operation, reply);
     }

@@ -81,6 +81,7 @@ impl Rig {
             is_for_streams: false,
             knows_partitions: false,
             is_in_rotation: false,
+            is_held_change: false,
             needs: Default::default(),
             delayed_since: None,
         }

@@ -148,7 +148,12 @@ impl Failed {
     pub(super) fn script(self, encode: impl FnOnce(&mut Vec<u8>, Result<Response, RequestError>) + 'static) -> Script {
         Script::new(Order::Alone, async move |client| {
             let mut out = Vec::new();
-            encode(&mut out, self.run(&client).await);
+            let is_change = !self.is_list();
+            let result = self.run(&client).await;
+            if is_change {
+                client.tells_of_change(&result);
+            }
+            encode(&mut out, result);
             out
         })
     }

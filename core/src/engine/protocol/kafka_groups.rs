@@ -76,12 +76,16 @@ impl GroupRequest {
     pub(super) fn script(self, encode: impl Fn(&mut Vec<u8>, &Response) + 'static) -> Script {
         Script::new(Order::Alone, async move |client| {
             let mut out = Vec::new();
+            let is_change = matches!(self, GroupRequest::Reset { .. } | GroupRequest::Delete { .. });
             let result = match self {
                 GroupRequest::List { topic, group } => list(&client, topic, group, &mut out, &encode).await,
                 GroupRequest::DescribeShare { group } => describe_share(&client, &group, &mut out, &encode).await,
                 GroupRequest::Reset { topic, group, to } => reset(&client, &topic, &group, to).await,
                 GroupRequest::Delete { group } => delete(&client, &group).await,
             };
+            if is_change {
+                client.tells_of_change(&result);
+            }
             if result.is_err() {
                 out = Vec::new();
             }

@@ -38,6 +38,10 @@ impl TransactionRequest {
                 TransactionRequest::List { id: Some(id) } => list_one(&client, id, &mut out, &encode).await,
                 TransactionRequest::Abort { id, serial } => abort(&client, id, serial).await,
             };
+            // An abort waits for the copies by itself. Its repetition finds nothing to abort.
+            if matches!(result, Ok(Response::Aborted { was_open: false })) {
+                client.tells_of_change(&result);
+            }
             if result.is_err() {
                 out = Vec::new();
             }

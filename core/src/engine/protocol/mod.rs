@@ -4,6 +4,7 @@
 //! Only this folder knows the bytes of a protocol (`tests/house_rules` checks this). To add a protocol, write a
 //! `Codec` and add a row to `PROTOCOLS`. There are the line protocol, that of Redis, and that of Kafka.
 
+pub(crate) mod change;
 mod data;
 mod failed;
 mod features;
@@ -72,7 +73,7 @@ pub(crate) use request::{
     TopicCommand, Transaction, TransactionCommand, TransactionPart, command,
 };
 pub use script::Script;
-pub(crate) use script::{Need, Order, Step};
+pub(crate) use script::{Finished, Need, Order, Step};
 pub(crate) use watch::{Watch, WatchList, Watcher};
 
 use crate::engine::effect::ConnectionId;

@@ -3,6 +3,7 @@
 //! A script is a client inside its connection: it can do nothing that the connection could not do with single requests, and each of
 //! them is checked on its own. A crash between two of them is the same as a crash between two requests of any client.
 
+use super::change::{self, Fallback};
 use super::{Command, Label, Reply, Request};
 use crate::engine::acl::Needs;
 use crate::engine::error::{ErrorKind, RequestError};
@@ -44,7 +45,14 @@ pub(crate) enum Step {
     Need(Need, u64),
     /// It waits for a reply.
     Wait,
-    Done(Vec<u8>),
+    Done(Finished),
+}
+
+/// How a script has ended.
+pub(crate) struct Finished {
+    pub(crate) reply: Vec<u8>,
+    /// `None`: the reply tells of no [change].
+    pub(crate) fallback: Option<Fallback>,
 }
 
 /// Why a script is about to take much more memory than its request has (P13).
@@ -72,6 +80,8 @@ struct Exchange {
     label: Cell<Option<Label>>,
     bytes: Cell<u64>,
     delays_stop: Cell<bool>,
+    is_in_pair: Cell<bool>,
+    fallback: Cell<Option<Fallback>>,
 }
 
 impl Client {
@@ -165,6 +175,23 @@ impl Client {
         self.0.delays_stop.set(true);
     }
 
+    /// The script is a [change], and replies with this result.
+    pub(crate) fn tells_of_change<T>(&self, result: &Result<T, RequestError>) {
+        if result.as_ref().err().is_none_or(change::may_mean_done) {
+            self.set_fallback(Fallback::Error);
+        }
+    }
+
+    /// In a pair, the client gets this in place of the script's reply unless all that it has done is replicated.
+    pub(crate) fn set_fallback(&self, fallback: Fallback) {
+        self.0.fallback.set(Some(fallback));
+    }
+
+    /// Whether the broker is the primary of a pair.
+    pub(crate) fn is_in_pair(&self) -> bool {
+        self.0.is_in_pair.get()
+    }
+
     /// The monotonic clock.
     pub(crate) fn now_ms(&self) -> u64 {
         self.0.now.get().monotonic_ns / 1_000_000
@@ -199,6 +226,12 @@ impl Script {
         Script { needs, ..self }
     }
 
+    /// See [`Client::is_in_pair`].
+    pub(crate) fn in_pair(self, is_in_pair: bool) -> Script {
+        self.client.0.is_in_pair.set(is_in_pair);
+        self
+    }
+
     pub(crate) fn needs(&self) -> Needs {
         self.needs
     }
@@ -231,7 +264,7 @@ impl Script {
     pub(crate) fn advance(&mut self, now: Now) -> Step {
         self.client.0.now.set(now);
         match self.future.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
-            Poll::Ready(reply) => Step::Done(reply),
+            Poll::Ready(reply) => Step::Done(Finished { reply, fallback: self.client.0.fallback.take() }),
             Poll::Pending => self.client.0.step.take().unwrap_or(Step::Wait),
         }
     }

@@ -260,8 +260,25 @@ impl Session {
             is_for_streams,
             knows_partitions: self.knows_partitions,
             is_in_rotation: false,
+            is_held_change: false,
             needs: Needs::default(),
             delayed_since: None,
+        }
+    }
+
+    /// The same for a change in a pair.
+    pub(super) fn change(&mut self, id: Ticket, is_for_streams: bool) -> Operation {
+        if !self.is_of_script(id.request) {
+            self.replies.begin_change(id.request);
+        }
+        Operation { is_held_change: true, ..self.operation(id, is_for_streams) }
+    }
+
+    /// See [`Replies::await_copies`].
+    #[inline]
+    pub(super) fn await_copies(&mut self, cx: &mut Context) {
+        if let Some(codec) = &self.codec {
+            self.replies.await_copies(cx, self.caller.connection(), &**codec);
         }
     }
 
@@ -305,7 +322,7 @@ impl Session {
                 (_, Step::Wait) => {}
                 (number, Step::Done(reply)) => {
                     self.last_request = cx.now();
-                    self.replies.answer_with(number, reply);
+                    self.replies.end_script(cx, number, reply);
                 }
             }
         }
@@ -333,6 +350,7 @@ impl Session {
                     return false;
                 }
             }
+            _ if self.replies.ends_change(number, codec, output) => {}
             Output::Reply(reply) => self.replies.answer(number, codec, reply),
             Output::Refused(error) => self.replies.refuse(number, codec, error),
             &Output::Published { offset, level, batch } => {

@@ -317,6 +317,7 @@ impl Sessions {
                 Step::Run(op) => return Some(op),
                 Step::Answered => self.deliver(cx),
                 Step::End { is_cut_short } => {
+                    session.await_copies(cx);
                     session.send_due(cx);
                     if is_cut_short && (session.input_bytes() > 0 || session.has_scripts()) {
                         self.turns.add_again(session);

@@ -1,6 +1,8 @@
 //! The replies to one client, in the order of its requests (P14). Each operation has a slot. Replies are sent from the
 //! front, up to the first slot that is not ready.
 
+mod changes;
+
 use crate::engine::effect::{FileId, FileRange, ReplyPart};
 use crate::engine::error::RequestError;
 use crate::engine::protocol::{Codec, Form, Label, Level, Reply};
@@ -85,6 +87,7 @@ pub(super) struct Replies {
     /// For operations without a result, by their numbers. They are not in the slots, so plain topics don't pay for
     /// them.
     labels: BTreeMap<u64, Label>,
+    changes: changes::Changes,
     /// The number of the operation in the first slot.
     first: u64,
     /// Scripts from this number on get no reply.
@@ -140,7 +143,8 @@ impl Replies {
         let sent = self.emitted - self.unsent;
         let of_files: u64 = self.ranges.iter().map(|(end, length, _)| (end - sent).min(*length)).sum();
         let beside_unsent: u64 = self.buffers.iter().map(|it| it.capacity - (it.end - sent).min(it.length)).sum();
-        self.unsent - of_files + beside_unsent + self.owed + self.slots.capacity() as u64 * SLOT_BYTES
+        let of_slots = self.owed + self.slots.capacity() as u64 * SLOT_BYTES + self.changes.memory();
+        self.unsent - of_files + beside_unsent + of_slots
     }
 
     /// Adds a slot for the next request and returns its number. `form`: if the reply has another form than usual.
@@ -305,6 +309,7 @@ impl Replies {
     /// Removes the replies at the front that can be sent, and passes them to `emit`.
     pub(super) fn take_due(&mut self, codec: &dyn Codec, mut emit: impl FnMut(ReplyPart)) {
         let due = self.slots.iter().take_while(|slot| slot.is_due()).count();
+        let due = due.min(self.changes.replies_before(self.first));
         if due == 0 {
             return;
         }

@@ -135,7 +135,7 @@ impl Turn {
             Next::InForm(_, form) => session.open(Some(form.clone())),
             Next::Script(_) => {
                 if let Next::Script(script) = mem::replace(&mut self.next, Next::NeedMore) {
-                    session.open_script(script);
+                    session.open_script(script.in_pair(cx.holds_changes));
                 }
                 return Step::Answered;
             }
@@ -165,6 +165,9 @@ impl Turn {
                 Request::Session { .. } => cx.phase() == Phase::Starting,
                 _ => false,
             };
+        if cx.holds_changes && may_run && self.request().is_change() {
+            return Step::Run(session.change(id, is_for_streams));
+        }
         if may_run {
             return Step::Run(session.operation(id, is_for_streams));
         }

@@ -129,15 +129,20 @@ class Consumer:
             except Refused as refused:
                 if refused.code in ("NOT_DELIVERED", "NOT_RESERVED") and group in self._released:
                     raise _released(group) from refused
+                if refused.code == "NOT_REPLICATED":
+                    self._carried_out(link, group, request, None)
                 raise
         except ConnectionLost:
             self._released.discard(group)
             raise
+        self._carried_out(link, group, request, result)
+        return result
+
+    def _carried_out(self, link: Link, group: Group, request: Request[Any], result: Any) -> None:
         # After a seek in one partition, the others still deliver their messages again.
-        if verb in (b"FETCH", b"SEEK", b"DELETE") and request.target.log.partition is None:
+        if request.verb in (b"FETCH", b"SEEK", b"DELETE") and request.target.log.partition is None:
             self._released.discard(group)
         link.held.update(group, request, result)
-        return result
 
 
 def _released(group: Group) -> ConnectionLost:

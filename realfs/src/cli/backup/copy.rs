@@ -4,9 +4,9 @@ use super::super::commit_log::records_in;
 use super::super::failure::Failure;
 use crate::owner::Owner;
 use indicatif::ProgressBar;
-use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::format::topic_file::TopicToml;
 use plimsoll_core::engine::format::watermark::Watermark;
+use plimsoll_core::engine::format::{history_for_backup, layout};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::fs::{self, DirBuilder, File, Metadata, Permissions};
@@ -159,20 +159,33 @@ impl Copier {
             self.bar.inc(metadata.len());
             return Ok(());
         }
-        self.copy_bytes(&file, &metadata, &target).map_err(|error| {
+        // That also covers the spare one, and what a crash has left of a replacement.
+        let is_history = path.to_string_lossy().starts_with(layout::HISTORY);
+        let copied = match is_history {
+            true => self.copy_history(&file, &metadata, &target),
+            false => self.copy_bytes(&file, &metadata, &target),
+        };
+        copied.map_err(|error| {
             let (source, target) = (source.display(), target.display());
             Failure::Directory(format!("cannot copy {source} to {target}: {error}"))
         })
     }
 
-    fn copy_bytes(&mut self, source: &File, metadata: &Metadata, target: &Path) -> io::Result<()> {
+    /// Leaves out the key of a pair's link.
+    fn copy_history(&mut self, mut source: &File, metadata: &Metadata, target: &Path) -> io::Result<()> {
+        let mut file = Vec::new();
+        source.read_to_end(&mut file)?;
+        self.copy_bytes(history_for_backup(&file).as_bytes(), metadata, target)
+    }
+
+    fn copy_bytes(&mut self, mut source: impl Read, metadata: &Metadata, target: &Path) -> io::Result<()> {
         let mut target = File::create_new(target)?;
         target.set_permissions(Permissions::from_mode(0o600))?;
         self.owner.apply(&target)?;
         // The kernel copies the bytes, and shares them where the file system can do that.
         loop {
             let begun = Instant::now();
-            let copied = io::copy(&mut source.take(PIECE_BYTES), &mut target)?;
+            let copied = io::copy(&mut source.by_ref().take(PIECE_BYTES), &mut target)?;
             if copied == 0 {
                 break;
             }

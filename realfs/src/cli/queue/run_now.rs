@@ -1,6 +1,6 @@
 //! `plimsoll queue run`: lets jobs run that wait for a time.
 
-use super::super::failure::{Failure, complain, say};
+use super::super::failure::{Failure, Unreplicated, complain, say};
 use super::super::place::Place;
 use super::super::positions::MessageRange;
 use super::super::{hints, partitions};
@@ -34,9 +34,10 @@ pub(super) fn run_now(Args { group, jobs, at }: &Args) -> Result<usize, Failure>
     // A wrong name is found before anything is changed.
     let names = jobs.iter().flat_map(MessageRange::names);
     let jobs = names.map(|job| Ok((job, job.log(&at.topic, &logs)?))).collect::<Result<Vec<_>, Failure>>()?;
-    let mut refused = 0;
+    let (mut refused, mut unreplicated) = (0, Unreplicated::default());
     for (job, log) in jobs {
-        let why = match client.promote(Some(&log.name), group, job.offset) {
+        let Some(promoted) = unreplicated.note(client.promote(Some(&log.name), group, job.offset)) else { continue };
+        let why = match promoted {
             Ok(true) => {
                 say(format_args!("{job} is due now in {group}"))?;
                 continue;
@@ -57,5 +58,6 @@ pub(super) fn run_now(Args { group, jobs, at }: &Args) -> Result<usize, Failure>
         complain("queue run", format_args!("{job} was NOT changed in {group}: {why}"));
         refused += 1;
     }
+    unreplicated.check()?;
     Ok(refused)
 }

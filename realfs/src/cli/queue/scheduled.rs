@@ -1,6 +1,6 @@
 //! `plimsoll queue scheduled` and `cancel`: messages that wait in a work queue.
 
-use super::super::failure::{Failure, complain, say};
+use super::super::failure::{Failure, Unreplicated, complain, say};
 use super::super::partitions::{self, needs_positions};
 use super::super::place::Place;
 use super::super::positions::MessageRange;
@@ -10,6 +10,10 @@ use super::paging::{Entry, Paging, job_column};
 use super::text;
 use plimsoll_client::{Client, Code, PendingState, Position, Waiting};
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+/// So many offsets fit into a request line, whatever the broker's limits are.
+const CANCELLED_AT_ONCE: usize = 100;
 
 /// List the messages that were published for later and are not due
 #[derive(clap::Args, Debug)]
@@ -98,11 +102,18 @@ pub(super) fn cancel(args: &CancelArgs) -> Result<usize, Failure> {
         }
         jobs.push((job, log, queues));
     }
-    let mut refused = 0;
+    let (mut refused, mut unreplicated) = (0, Unreplicated::default());
+    let mut later: BTreeMap<(&str, String), Vec<u64>> = BTreeMap::new();
     for (job, log, queues) in jobs {
         for queue in &queues {
+            // Each request would wait for the store, and then tell nothing of its job.
+            if unreplicated.is_any() {
+                later.entry((log, queue.clone())).or_default().push(job.offset);
+                continue;
+            }
             // One at a time, because the broker only counts what it has cancelled.
-            let why = match client.cancel(Some(log), queue, &[job.offset]) {
+            let Some(cancelled) = unreplicated.note(client.cancel(Some(log), queue, &[job.offset])) else { continue };
+            let why = match cancelled {
                 Ok(0) => why_not(&mut client, log, queue, job.offset)?,
                 Err(error) if error.is(Code::OutOfRange) => {
                     "the topic has no such message yet, or it waits for an open transaction"
@@ -117,6 +128,12 @@ pub(super) fn cancel(args: &CancelArgs) -> Result<usize, Failure> {
             refused += 1;
         }
     }
+    for ((log, queue), offsets) in later {
+        for some in offsets.chunks(CANCELLED_AT_ONCE) {
+            unreplicated.note(client.cancel(Some(log), &queue, some)).transpose()?;
+        }
+    }
+    unreplicated.check()?;
     Ok(refused)
 }
 

@@ -130,7 +130,7 @@ impl Queue {
 
     /// The same for the journal up to and including the record `at`, which is not durable yet.
     pub(super) fn answer_when_safe(&self, cx: &mut Context, op: &Operation, at: Offset) {
-        let answer = if cx.has_copies {
+        let answer = if cx.has_copies && !op.is_held_change {
             Answer::Confirmed { count: 0 }
         } else {
             cx.outbox.push(op.id, Output::Held(Reply::Confirmed { count: 0, level: None }));

@@ -5,6 +5,7 @@
 
 use crate::engine::format::varint::put_varint;
 use alloc::borrow::Cow;
+use alloc::boxed::Box;
 use alloc::vec::Vec;
 use core::any::type_name;
 use core::marker::PhantomData;
@@ -57,6 +58,26 @@ pub(super) struct Writer {
     open: Vec<OpenArray>,
     /// The encoded fields that follow those arrays, in the same order.
     suffixes: Vec<u8>,
+    /// Gets all that this one gets, and writes a second response.
+    twin: Option<Box<Writer>>,
+    /// Only a twin has it.
+    replacement: Option<Replacement>,
+}
+
+/// How a second response differs from the first: it has another error in place of some outcomes.
+pub(super) struct Replacement {
+    outcomes: &'static [i16],
+    code: i16,
+    message: &'static str,
+    /// The last code was replaced, so the message after it has to be too.
+    is_at_message: bool,
+    was_used: bool,
+}
+
+impl Replacement {
+    pub(super) fn new(outcomes: &'static [i16], code: i16, message: &'static str) -> Replacement {
+        Replacement { outcomes, code, message, is_at_message: false, was_used: false }
+    }
 }
 
 struct OpenArray {
@@ -86,8 +107,45 @@ impl Writer {
         self.write_any(value, type_name::<T>(), Some(keep));
     }
 
+    /// From now on it writes a second response too. Call this after the header.
+    pub(super) fn begin_twin(&mut self, replacement: Replacement) {
+        self.twin = Some(Box::new(Writer { out: self.out.clone(), replacement: Some(replacement), ..self.scratch() }));
+    }
+
+    /// Ends the second response, and returns it unless it is the same as the first.
+    pub(super) fn take_twin(&mut self) -> Option<Vec<u8>> {
+        let twin = self.twin.take()?;
+        twin.replacement?.was_used.then_some(twin.out)
+    }
+
+    /// The bytes that it takes (P13).
+    pub(super) fn memory(&self) -> usize {
+        self.out.capacity() + self.twin.as_ref().map_or(0, |twin| twin.out.capacity())
+    }
+
+    #[inline(never)]
+    pub(super) fn error_code(&mut self, mut code: i16) {
+        if let Some(replacement) = &mut self.replacement {
+            replacement.is_at_message = replacement.outcomes.contains(&code);
+            if replacement.is_at_message {
+                (code, replacement.was_used) = (replacement.code, true);
+            }
+        }
+        self.out.extend_from_slice(&code.to_be_bytes());
+    }
+
+    pub(super) fn error_message(&mut self, message: &dyn Encode) {
+        match self.replacement {
+            Some(Replacement { message, is_at_message: true, .. }) => message.encode(self),
+            _ => message.encode(self),
+        }
+    }
+
     #[inline(never)]
     fn write_any(&mut self, value: &dyn Encode, its_type: &'static str, keep: Option<&dyn Fn() -> bool>) {
+        if let Some(twin) = &mut self.twin {
+            twin.write_any(value, its_type, keep);
+        }
         if let Some(array) = self.open.last_mut() {
             debug_assert_eq!(array.entry_type, its_type);
             array.entries_left -= 1;

@@ -110,15 +110,30 @@ macro_rules! derive_decode {
     };
 }
 
+/// The writer can replace the fields that tell an outcome.
+macro_rules! encode_field {
+    (error_code, $value:expr, $writer:ident) => {
+        $writer.error_code($value)
+    };
+    (error_message, $value:expr, $writer:ident) => {
+        $writer.error_message(&$value)
+    };
+    ($other:ident, $value:expr, $writer:ident) => {
+        $crate::engine::protocol::kafka::encode::Encode::encode(&$value, $writer)
+    };
+}
+
 macro_rules! derive_encode {
     ($name:ident $(<$life:lifetime>)? {
         $($(#[$doc:meta])* $field:ident: $type:ty $([$versions:pat $(, tag $tag:literal)?])? $(= $default:expr)?,)*
     }) => {
         impl $(<$life>)? $crate::engine::protocol::kafka::encode::Encode for $name $(<$life>)? {
             fn encode(&self, writer: &mut $crate::engine::protocol::kafka::encode::Writer) {
-                use $crate::engine::protocol::kafka::{encode::Encode, message::is_untagged_in};
+                #[allow(unused_imports, reason = "few structures have tagged fields")]
+                use $crate::engine::protocol::kafka::encode::Encode;
+                use $crate::engine::protocol::kafka::message::{encode_field, is_untagged_in};
                 $(if is_untagged_in!(writer.version $(, $versions $(, $tag)?)?) {
-                    Encode::encode(&self.$field, writer);
+                    encode_field!($field, self.$field, writer);
                 })*
                 // A tagged field that has its default is left out.
                 writer.tagged_fields(&[$($($(
@@ -130,4 +145,4 @@ macro_rules! derive_encode {
     };
 }
 
-pub(super) use {derive_decode, derive_encode, is_untagged_in, request, response, structure};
+pub(super) use {derive_decode, derive_encode, encode_field, is_untagged_in, request, response, structure};

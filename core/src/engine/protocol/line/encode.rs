@@ -416,7 +416,7 @@ fn topic_line(out: &mut Vec<u8>, topic: &TopicStatus) {
 
 /// Appends an error. `with_cause`: the connection has asked for the fields that follow the code.
 pub(crate) fn error(out: &mut Vec<u8>, error: &RequestError, with_cause: bool) {
-    text(out, "ERR ", error.code().as_str());
+    text(out, "ERR ", error.kind.word());
     if with_cause {
         text(out, ";cause=", cause(error.kind));
         if let ErrorKind::BadQueueSetting(name) = error.kind {
@@ -446,6 +446,7 @@ fn cause(kind: ErrorKind) -> &'static str {
         | ErrorKind::RedisErr
         | ErrorKind::RedisNoGroup
         | ErrorKind::ResultDropped
+        | ErrorKind::NotReplicated
         | ErrorKind::Kafka(_) => "other",
     }
 }

@@ -27,7 +27,11 @@ impl FanOut {
         let bytes = self.logs.iter().map(|log| size_of::<PartitionName>() + log.name.len()).sum();
         let script = Script::new(Order::Alone, async move |client| {
             let mut out = Vec::new();
-            if let Err(error) = self.run(&client, &mut out).await {
+            let result = self.run(&client, &mut out).await;
+            if self.request.is_change() {
+                client.tells_of_change(&result);
+            }
+            if let Err(error) = result {
                 out = Vec::new();
                 encode::error(&mut out, &error, features.causes);
             }

@@ -124,6 +124,17 @@ fn script_keeping(
     })
 }
 
+/// Makes a body that of a [change](crate::engine::protocol::change).
+fn change(
+    body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestError> + 'static,
+) -> impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestError> + 'static {
+    async move |run: &Run, out: &mut Vec<u8>| {
+        let result = body(run, out).await;
+        run.client.tells_of_change(&result);
+        result
+    }
+}
+
 pub(super) fn script_in(
     order: Order,
     Setup { dialect, lease_ms }: Setup,

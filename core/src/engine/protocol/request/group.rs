@@ -17,11 +17,11 @@ commands! {
     Ack { offset: u64, level: Option<Level> }
         verb "ACK", needs Consume, returns u64 { Reply::Acked { committed, .. } => committed };
 
-    Seek { to: SeekTo } verb "SEEK", needs Consume, returns u64 { Reply::Sought { offset } => offset };
+    Seek { to: SeekTo } verb "SEEK", needs Consume, changes true, returns u64 { Reply::Sought { offset } => offset };
 
     /// Pauses or resumes an ordered group or a work queue.
-    Pause { pauses: bool } verb if *pauses { "PAUSE" } else { "RESUME" }, needs Manage;
+    Pause { pauses: bool } verb if *pauses { "PAUSE" } else { "RESUME" }, needs Manage, changes true;
 
     /// Deletes an ordered group or a work queue.
-    DeleteGroup verb "DELETE", needs Manage;
+    DeleteGroup verb "DELETE", needs Manage, changes true;
 }

@@ -69,7 +69,7 @@ commands! {
     StoreCommits { who: MemberIdentity, commits: Vec<Commit> } verb "GROUP", needs Consume;
 
     /// An operator's commit in one topic, for a group without members. It may be the first.
-    ResetCommits { commits: Vec<Commit> } verb "KAFKARESET", needs Consume;
+    ResetCommits { commits: Vec<Commit> } verb "KAFKARESET", needs Consume, changes true;
 
     /// Waits until all earlier commits are durable.
     Settle verb "GROUP", needs Observe;
@@ -79,7 +79,7 @@ commands! {
     /// Deletes these commits, or all. If members read some of the topics, it deletes nothing, and returns their escaped
     /// names.
     Forget { places: Option<Vec<TopicPartition>> }
-        verb "KAFKADELETE", needs Manage,
+        verb "KAFKADELETE", needs Manage, changes true,
         returns Option<BTreeSet<Arc<str>>> {
             Reply::Subscribed(topics) => Some(topics),
             Reply::Published { .. } | Reply::Done => None,
@@ -89,7 +89,8 @@ commands! {
     GetRecord verb "GROUP", needs Observe, returns GroupRecord { Reply::GroupRecord(record) => *record };
 
     ChangeRecord { change: RecordChange }
-        verb "GROUP", needs if matches!(change, RecordChange::AddQueues(_)) { Consume } else { Manage };
+        verb "GROUP", needs if matches!(change, RecordChange::AddQueues(_)) { Consume } else { Manage },
+        changes !matches!(change, RecordChange::AddQueues(_));
 
     /// Describes the work queue of the group's name in each partition of the topic with this escaped name. `None`: the
     /// partition lacks the queue, or is not served.
@@ -98,7 +99,7 @@ commands! {
 
     /// Resets that queue in one partition. If the format needs more features first, it does nothing, and returns them.
     ResetQueue { place: TopicPartition, offset: u64, validate_only: bool }
-        verb "GROUP", needs Consume,
+        verb "GROUP", needs Consume, changes !*validate_only,
         returns Option<FrameFeatures> {
             Reply::NeedsFeatures(features) => Some(features),
             Reply::Confirmed { .. } | Reply::Done => None,

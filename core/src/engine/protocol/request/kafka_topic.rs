@@ -44,7 +44,7 @@ commands! {
     /// Fails if the topic can't have so many partitions.
     CheckGrowth { count: u32, dry_run: DryRun } verb "ALTER", needs Manage;
 
-    AlterConfigs { change: ConfigChange, validate_only: bool } verb "ALTER", needs Manage;
+    AlterConfigs { change: ConfigChange, validate_only: bool } verb "ALTER", needs Manage, changes !*validate_only;
 }
 
 commands! {
@@ -68,7 +68,8 @@ commands! {
         returns FoundOffset { Reply::Located(found) => found };
 
     /// Removes the messages below an offset, or all that are visible. Returns the log start offset.
-    DeleteRecords { before: Option<u64> } verb "PURGE", needs Manage, returns u64 { Reply::Purged { start } => start };
+    DeleteRecords { before: Option<u64> }
+        verb "PURGE", needs Manage, changes true, returns u64 { Reply::Purged { start } => start };
 
     /// The producers of Kafka's that the partition remembers.
     ListProducers verb "STATUS", needs Observe, returns Vec<ProducerView> { Reply::Producers(all) => all };

@@ -136,6 +136,27 @@ impl Request {
         }
     }
 
+    /// Whether it is an [administrative change](super::change).
+    pub(crate) fn is_change(&self) -> bool {
+        match self {
+            Request::Publish(_) | Request::Transaction(_) => false,
+            Request::Session { command } => command.is_change(),
+            Request::Broker { command } => command.is_change(),
+            Request::Topic { command, .. } => command.is_change(),
+            Request::Log { command, .. } => command.is_change(),
+            Request::Group { command, .. } => command.is_change(),
+            Request::Queue { command, .. } => command.is_change(),
+            Request::Jobs { command, .. } => command.is_change(),
+            Request::KafkaTopic { command, .. } => command.is_change(),
+            Request::Config { command, .. } => command.is_change(),
+            Request::Partition { command, .. } => command.is_change(),
+            Request::KafkaGroup { command, .. } => command.is_change(),
+            Request::Share { command, .. } => command.is_change(),
+            Request::KafkaTransaction { command, .. } => command.is_change(),
+            Request::At { request, .. } | Request::As { request, .. } => request.is_change(),
+        }
+    }
+
     /// The escaped name of its topic. A READ has that of its first one.
     pub(crate) fn topic(&self) -> Option<&str> {
         match self {

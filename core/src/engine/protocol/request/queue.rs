@@ -26,7 +26,7 @@ commands! {
 
     /// Changes settings, if it names any, and returns all.
     Configure { change: Box<QueueChange> }
-        verb "CONFIGURE", needs if change.is_empty() { Observe } else { Manage },
+        verb "CONFIGURE", needs if change.is_empty() { Observe } else { Manage }, changes !change.is_empty(),
         returns QueueSettings { Reply::Configured(settings) => *settings };
 
     Reserve {
@@ -66,13 +66,14 @@ commands! {
     Reject { offset: u64, error: Option<String> } verb "REJECT", needs Consume;
 
     /// Makes a message due that is scheduled, or waits for a retry.
-    Promote { offset: u64 } verb "PROMOTE", needs Consume;
+    Promote { offset: u64 } verb "PROMOTE", needs Consume, changes true;
 
     /// Renews a lease. Without a length, the queue's `lease-ms` applies.
     Extend { offset: u64, lease_ms: Option<u64> } verb "EXTEND", needs Consume;
 
     /// Leaves out the messages that a consumer has, or that are done, and returns the number of the others.
-    Cancel { offsets: Vec<u64> } verb "CANCEL", needs Consume, returns u64 { Reply::Cancelled { count } => count };
+    Cancel { offsets: Vec<u64> }
+        verb "CANCEL", needs Consume, changes true, returns u64 { Reply::Cancelled { count } => count };
 
     /// Returns those of the messages that could be cancelled now. Until the script drops the result, no other
     /// connection can hold or cancel them.
@@ -83,7 +84,7 @@ commands! {
     Steal { offset: u64 } verb "STEAL", needs Manage;
 
     /// `XGROUP SETID` of Redis: the queue delivers the messages from `to` on, also those that were confirmed.
-    Move { to: u64 } verb "SEEK", needs Consume;
+    Move { to: u64 } verb "SEEK", needs Consume, changes true;
 
     /// `XGROUP CREATECONSUMER` and `DELCONSUMER` of Redis. Returns whether the consumer was listed before.
     Member { consumer: String, is_listed: bool }

@@ -10,16 +10,19 @@
 ///     returns u64 { Reply::Found { offset } => offset } the result for a script; without this it is `()`
 /// ```
 ///
-/// The verb and the right are expressions that can use the fields. A row becomes two things of its name. Handlers match
-/// a variant of the subject's enum. Codecs and scripts fill in a struct, which also has the fields of the subject, and
-/// implements `Command`.
+/// `changes true` after the right makes it an [administrative change](crate::engine::protocol::change).
+///
+/// The verb, the right and `changes` are expressions that can use the fields. A row becomes two things of its name.
+/// Handlers match a variant of the subject's enum. Codecs and scripts fill in a struct, which also has the fields of
+/// the subject, and implements `Command`.
 macro_rules! commands {
     (
         $enum:ident for Request::$subject:ident $subject_fields:tt;
         $(
             $(#[$doc:meta])*
             $name:ident $({ $($(#[$field_doc:meta])* $field:ident: $type:ty),* $(,)? })?
-            verb $verb:expr, needs $right:expr $(, returns $output:ty { $($arms:tt)* })?;
+            verb $verb:expr, needs $right:expr $(, changes $changes:expr)?
+            $(, returns $output:ty { $($arms:tt)* })?;
         )*
     ) => {
         #[derive(Clone, PartialEq, Eq, Debug)]
@@ -38,6 +41,12 @@ macro_rules! commands {
             pub(crate) fn right(&self) -> Option<$crate::engine::access::Right> {
                 match self {
                     $($enum::$name { $($($field),*)? } => Option::from($right),)*
+                }
+            }
+
+            pub(crate) fn is_change(&self) -> bool {
+                match self {
+                    $($enum::$name { $($($field),*)? } => commands!(@changes $($changes)?),)*
                 }
             }
         }
@@ -65,6 +74,8 @@ macro_rules! commands {
             }
         }
     };
+    (@changes) => { false };
+    (@changes $changes:expr) => { $changes };
     (@result $name:ident) => {
         impl super::Command for $name {
             type Output = ();

@@ -17,17 +17,17 @@ commands! {
 
     Create { settings: Box<Settings> } verb "CREATE", needs Manage;
 
-    Alter { change: Box<Change> } verb "ALTER", needs Manage;
+    Alter { change: Box<Change> } verb "ALTER", needs Manage, changes true;
 
     /// `covers_dead_letters`: a name such as `orders.dead` stands for all its logs, even without `ENABLE partitions`.
-    DeleteTopic { covers_dead_letters: bool } verb "DELETE", needs Manage;
+    DeleteTopic { covers_dead_letters: bool } verb "DELETE", needs Manage, changes true;
 
     ListSettings verb "SETTINGS", needs Observe, returns Vec<SettingValue> { Reply::Settings(values) => values };
 
     Partitions verb "PARTITIONS", needs Observe, returns PartitionList { Reply::Partitions(list) => list };
 
     /// `PURGE end`.
-    PurgeAll verb "PURGE", needs Manage;
+    PurgeAll verb "PURGE", needs Manage, changes true;
 
     /// `OPEN … extend`: gives a work queue to the partitions that lack it.
     ExtendQueue { group: String, at: SeekTo } verb "OPEN", needs Consume;
@@ -37,7 +37,7 @@ commands! {
         verb "OPEN", needs Consume, returns QueueScope { Reply::QueueScope(scope) => *scope };
 
     /// Deletes a work queue in all partitions.
-    DeleteQueue { group: String } verb "DELETE", needs Manage;
+    DeleteQueue { group: String } verb "DELETE", needs Manage, changes true;
 
     /// The last step of a `DELETE`: waits until no partition is deleting this work queue.
     AwaitDeletion { group: String } verb "DELETE", needs Manage;
@@ -68,7 +68,7 @@ commands! {
     ReadRaw { offset: u64, max_bytes: u64, decodes_all: bool } verb "READRAW", needs Consume;
 
     /// Removes all messages below an offset, and returns the log start offset.
-    Purge { before: u64 } verb "PURGE", needs Manage, returns u64 { Reply::Purged { start } => start };
+    Purge { before: u64 } verb "PURGE", needs Manage, changes true, returns u64 { Reply::Purged { start } => start };
 
     /// `MAXLEN` and `MINID` of Redis: a purge that comes with every message, and so is not reported to the operator.
     Trim { before: u64 } verb "PURGE", needs Manage;

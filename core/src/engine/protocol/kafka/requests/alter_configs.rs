@@ -1,12 +1,17 @@
 //! AlterConfigs replaces the configs of topics and groups: those that it leaves out get their defaults.
 
+use super::changes;
 use crate::engine::protocol::kafka::configs;
 use crate::engine::protocol::kafka::configs::{Alteration, ResourceChange};
 use crate::engine::protocol::kafka::duplicates;
 use crate::engine::protocol::kafka::prelude::*;
 
-pub(super) const API: Api =
-    Api { key: 33, versions: 0..=2, flexible_from: Some(2), handle: |exchange| Box::pin(handle(exchange)) };
+pub(super) const API: Api = Api {
+    key: 33,
+    versions: 0..=2,
+    flexible_from: Some(2),
+    handle: |exchange| Box::pin(changes::of_topics(exchange, handle)),
+};
 
 request! {
     struct AlterConfigsRequest {
@@ -42,6 +47,7 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: AlterConfigsRequest = exchange.request.read()?;
+    changes::unless_validating(exchange, request.validate_only);
     exchange
         .response
         .write(&AlterConfigsResponse { responses: Streamed::new(request.resources.len()), ..Default::default() });

@@ -3,6 +3,7 @@
 //! All partitions are checked first, and then reset one after the other. A crash can leave only some of them reset.
 //! The client has no response then, and repeats the request.
 
+use super::changes;
 use crate::engine::format::consumer_group::{SubscribedTopic, SubscribedTopics};
 use crate::engine::protocol::kafka::commits::{consumable_topic, existing_partition};
 use crate::engine::protocol::kafka::groups::group_command;
@@ -10,8 +11,12 @@ use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::share_queues;
 use crate::engine::protocol::{TopicPartition, command};
 
-pub(super) const API: Api =
-    Api { key: 91, versions: 0..=0, flexible_from: Some(0), handle: |exchange| Box::pin(handle(exchange)) };
+pub(super) const API: Api = Api {
+    key: 91,
+    versions: 0..=0,
+    flexible_from: Some(0),
+    handle: |exchange| Box::pin(changes::of_groups(exchange, handle)),
+};
 
 request! {
     struct AlterShareGroupOffsetsRequest {

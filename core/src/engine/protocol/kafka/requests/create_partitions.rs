@@ -1,5 +1,6 @@
 //! CreatePartitions adds partitions to topics.
 
+use super::changes;
 use crate::engine::access::Right;
 use crate::engine::protocol::kafka::configs;
 use crate::engine::protocol::kafka::duplicates::{self, Occurrence};
@@ -7,8 +8,12 @@ use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::{DryRun, command};
 use crate::engine::settings::{Change, Setting};
 
-pub(super) const API: Api =
-    Api { key: 37, versions: 0..=3, flexible_from: Some(2), handle: |exchange| Box::pin(handle(exchange)) };
+pub(super) const API: Api = Api {
+    key: 37,
+    versions: 0..=3,
+    flexible_from: Some(2),
+    handle: |exchange| Box::pin(changes::of_topics(exchange, handle)),
+};
 
 request! {
     struct CreatePartitionsRequest {
@@ -43,6 +48,7 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let mut request: CreatePartitionsRequest = exchange.request.read()?;
+    changes::unless_validating(exchange, request.validate_only);
     let occurrences = duplicates::find(&request.topics, |topic| &topic.name);
     let occurrences = duplicates::remove_later(&mut request.topics, occurrences);
     let mut dry_run = request.validate_only.then(DryRun::default);

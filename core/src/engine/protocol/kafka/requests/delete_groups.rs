@@ -1,5 +1,6 @@
 //! DeleteGroups deletes groups that have no members, with their commits or their work queues.
 
+use super::changes;
 use crate::engine::protocol::kafka::commits::forget;
 use crate::engine::protocol::kafka::groups::{authorize_manager, group_command, record_of};
 use crate::engine::protocol::kafka::prelude::*;
@@ -7,8 +8,12 @@ use crate::engine::protocol::kafka::share_queues;
 use crate::engine::protocol::{GroupType, RecordChange, command};
 use alloc::collections::BTreeSet;
 
-pub(super) const API: Api =
-    Api { key: 42, versions: 0..=2, flexible_from: Some(2), handle: |exchange| Box::pin(handle(exchange)) };
+pub(super) const API: Api = Api {
+    key: 42,
+    versions: 0..=2,
+    flexible_from: Some(2),
+    handle: |exchange| Box::pin(changes::of_groups(exchange, handle)),
+};
 
 request! {
     struct DeleteGroupsRequest {

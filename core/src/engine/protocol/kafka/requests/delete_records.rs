@@ -1,11 +1,16 @@
 //! DeleteRecords removes the records below an offset.
 
+use super::changes;
 use crate::engine::protocol::kafka::exchange::{place, topic};
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::{TopicPartition, command};
 
-pub(super) const API: Api =
-    Api { key: 21, versions: 0..=2, flexible_from: Some(2), handle: |exchange| Box::pin(handle(exchange)) };
+pub(super) const API: Api = Api {
+    key: 21,
+    versions: 0..=2,
+    flexible_from: Some(2),
+    handle: |exchange| Box::pin(changes::of_topics(exchange, handle)),
+};
 
 request! {
     struct DeleteRecordsRequest {

@@ -1,12 +1,17 @@
 //! DeleteShareGroupOffsets deletes the work queue of a share group in some topics.
 
+use super::changes;
 use crate::engine::protocol::kafka::groups::{authorize_manager, group_command, record_of};
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::share_queues;
 use crate::engine::protocol::{RecordChange, command};
 
-pub(super) const API: Api =
-    Api { key: 92, versions: 0..=0, flexible_from: Some(0), handle: |exchange| Box::pin(handle(exchange)) };
+pub(super) const API: Api = Api {
+    key: 92,
+    versions: 0..=0,
+    flexible_from: Some(0),
+    handle: |exchange| Box::pin(changes::of_groups(exchange, handle)),
+};
 
 request! {
     struct DeleteShareGroupOffsetsRequest {

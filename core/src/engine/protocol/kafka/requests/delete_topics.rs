@@ -1,5 +1,6 @@
 //! DeleteTopics deletes topics by name or by id.
 
+use super::changes;
 use crate::engine::acl::{AclOperation, Resource};
 use crate::engine::budget::meter;
 use crate::engine::format::names;
@@ -10,8 +11,12 @@ use crate::engine::protocol::kafka::exchange::topic;
 use crate::engine::protocol::kafka::prelude::*;
 use alloc::collections::BTreeMap;
 
-pub(super) const API: Api =
-    Api { key: 20, versions: 1..=6, flexible_from: Some(4), handle: |exchange| Box::pin(handle(exchange)) };
+pub(super) const API: Api = Api {
+    key: 20,
+    versions: 1..=6,
+    flexible_from: Some(4),
+    handle: |exchange| Box::pin(changes::of_topics(exchange, handle)),
+};
 
 request! {
     struct DeleteTopicsRequest {

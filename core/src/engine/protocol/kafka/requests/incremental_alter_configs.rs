@@ -1,12 +1,17 @@
 //! IncrementalAlterConfigs changes some configs of topics and groups, and keeps the others.
 
+use super::changes;
 use crate::engine::protocol::kafka::configs;
 use crate::engine::protocol::kafka::configs::{Alteration, ResourceChange};
 use crate::engine::protocol::kafka::duplicates;
 use crate::engine::protocol::kafka::prelude::*;
 
-pub(super) const API: Api =
-    Api { key: 44, versions: 0..=1, flexible_from: Some(1), handle: |exchange| Box::pin(handle(exchange)) };
+pub(super) const API: Api = Api {
+    key: 44,
+    versions: 0..=1,
+    flexible_from: Some(1),
+    handle: |exchange| Box::pin(changes::of_topics(exchange, handle)),
+};
 
 request! {
     struct IncrementalAlterConfigsRequest {
@@ -43,6 +48,7 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: IncrementalAlterConfigsRequest = exchange.request.read()?;
+    changes::unless_validating(exchange, request.validate_only);
     exchange.response.write(&IncrementalAlterConfigsResponse {
         responses: Streamed::new(request.resources.len()),
         ..Default::default()

@@ -8,6 +8,7 @@ mod alter_partition_reassignments;
 mod alter_share_group_offsets;
 mod alter_user_scram_credentials;
 mod api_versions;
+mod changes;
 mod consumer_group_describe;
 mod consumer_group_heartbeat;
 mod create_acls;

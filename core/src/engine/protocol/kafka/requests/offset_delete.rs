@@ -1,11 +1,16 @@
 //! OffsetDelete deletes a group's commits in some partitions.
 
+use super::changes;
 use crate::engine::format::names;
 use crate::engine::protocol::kafka::commits::{consumable_topic, existing_partition, forget};
 use crate::engine::protocol::kafka::prelude::*;
 
-pub(super) const API: Api =
-    Api { key: 47, versions: 0..=0, flexible_from: None, handle: |exchange| Box::pin(handle(exchange)) };
+pub(super) const API: Api = Api {
+    key: 47,
+    versions: 0..=0,
+    flexible_from: None,
+    handle: |exchange| Box::pin(changes::of_groups(exchange, handle)),
+};
 
 request! {
     struct OffsetDeleteRequest {

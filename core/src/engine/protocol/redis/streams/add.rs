@@ -2,7 +2,7 @@
 
 use super::ids::Place;
 use super::words::{Key, Words, without_at};
-use super::{Extent, Parsed, Run, Setup, StreamForm, error_of_redis, refuse, script, script_in, unless};
+use super::{Extent, Parsed, Run, Setup, StreamForm, change, error_of_redis, refuse, script, script_in, unless};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::message::Nulls;
 use crate::engine::protocol::line::names::Form;
@@ -179,13 +179,16 @@ impl Trim {
 
 pub(super) fn xtrim(setup: Setup, words: &mut Words<'_>) -> Parsed {
     let (key, trim) = (words.key()?, Trim::parse(words)?);
-    script(setup, async move |run, out| {
-        trim.check(run, &key.topic).await?;
-        let (Extent { start, possibly_hidden, .. }, before) = trim.starts(run, &key, u64::MAX).await?;
-        if start < before {
-            run.client.call(command::Purge { topic: key.topic, before }).await?;
-        }
-        out.integer(before - start - possibly_hidden.count_in(start..before));
-        Ok(())
-    })
+    script(
+        setup,
+        change(async move |run, out| {
+            trim.check(run, &key.topic).await?;
+            let (Extent { start, possibly_hidden, .. }, before) = trim.starts(run, &key, u64::MAX).await?;
+            if start < before {
+                run.client.call(command::Purge { topic: key.topic, before }).await?;
+            }
+            out.integer(before - start - possibly_hidden.count_in(start..before));
+            Ok(())
+        }),
+    )
 }

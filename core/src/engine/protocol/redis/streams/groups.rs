@@ -2,7 +2,7 @@
 
 use super::ids::Place;
 use super::words::{Group, Words};
-use super::{Extent, Parsed, Run, Setup, error_of_redis, script, unless};
+use super::{Extent, Parsed, Run, Setup, change, error_of_redis, script, unless};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::names::unescape;
 use crate::engine::protocol::line::quoted;
@@ -86,21 +86,27 @@ fn create(setup: Setup, of: Group, words: &mut Words<'_>) -> Parsed {
 
 fn set_id(setup: Setup, of: Group, words: &mut Words<'_>) -> Parsed {
     let (place, _) = place(words, false)?;
-    script(setup, async move |run, out| {
-        let (to, (topic, group)) = (run.next_of(&of, place, run.existing(&of).await?).await?, of.parts());
-        run.client.call(command::Move { topic, group, to }).await.map_err(|error| without_group(&of, error))?;
-        out.simple("OK");
-        Ok(())
-    })
+    script(
+        setup,
+        change(async move |run, out| {
+            let (to, (topic, group)) = (run.next_of(&of, place, run.existing(&of).await?).await?, of.parts());
+            run.client.call(command::Move { topic, group, to }).await.map_err(|error| without_group(&of, error))?;
+            out.simple("OK");
+            Ok(())
+        }),
+    )
 }
 
 fn destroy(setup: Setup, of: Group, _: &mut Words<'_>) -> Parsed {
-    script(setup, async move |run, out| {
-        run.existing(&of).await?;
-        let request = command::DeleteGroup { topic: of.key.topic.clone(), group: of.name };
-        out.integer(unless(Code::NoGroup, run.client.call(request).await)?.is_some().into());
-        Ok(())
-    })
+    script(
+        setup,
+        change(async move |run, out| {
+            run.existing(&of).await?;
+            let request = command::DeleteGroup { topic: of.key.topic.clone(), group: of.name };
+            out.integer(unless(Code::NoGroup, run.client.call(request).await)?.is_some().into());
+            Ok(())
+        }),
+    )
 }
 
 impl Run {

@@ -1,7 +1,7 @@
 //! The commands for keys of any type. Here every key is a stream.
 
 use super::words::{Key, Words, without_at};
-use super::{Parsed, Run, Setup, error_of_redis, script, script_keeping, unless};
+use super::{Parsed, Run, Setup, change, error_of_redis, script, script_keeping, unless};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout::DEFAULT_TOPIC;
 use crate::engine::format::names::unescape;
@@ -45,20 +45,24 @@ pub(super) fn del(setup: Setup, words: &mut Words<'_>) -> Parsed {
         return Err(error_of_redis("the stream 'default' can't be deleted; XTRIM default MAXLEN 0 empties it"));
     }
     let names = words.rest.take_all();
-    script_keeping(names.len(), setup, async move |run, out| {
-        // A missing right must fail before anything is deleted. To remove no message needs the same right.
-        for key in all_keys(&names).skip(1) {
-            super::Trim::check_right(run, &key.topic).await?;
-        }
-        let mut count = 0;
-        for topic in all_keys(&names).filter_map(|key| key.topic) {
-            let delete = command::DeleteTopic { topic: Some((*topic).into()), covers_dead_letters: false };
-            let deleted = run.client.call(delete).await;
-            count += u64::from(unless(Code::NoTopic, deleted)?.is_some());
-        }
-        out.integer(count);
-        Ok(())
-    })
+    script_keeping(
+        names.len(),
+        setup,
+        change(async move |run, out| {
+            // A missing right must fail before anything is deleted. To remove no message needs the same right.
+            for key in all_keys(&names).skip(1) {
+                super::Trim::check_right(run, &key.topic).await?;
+            }
+            let mut count = 0;
+            for topic in all_keys(&names).filter_map(|key| key.topic) {
+                let delete = command::DeleteTopic { topic: Some((*topic).into()), covers_dead_letters: false };
+                let deleted = run.client.call(delete).await;
+                count += u64::from(unless(Code::NoTopic, deleted)?.is_some());
+            }
+            out.integer(count);
+            Ok(())
+        }),
+    )
 }
 
 pub(super) fn keys(setup: Setup, words: &mut Words<'_>) -> Parsed {
