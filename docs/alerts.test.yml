@@ -122,6 +122,20 @@ tests:
     promql_expr_test:
       - { expr: 'count(ALERTS{alertname="PlimsollTransactionsTimeOut", alertstate="firing"})', eval_time: 12m, exp_samples: [{ labels: "{}", value: 1 }] }
 
+  # The machines of a pair differ, also across a change of the labels, until that is accepted.
+  - interval: 1m
+    input_series:
+      - series: plimsoll_pair_differences{instance="a", obstacle="one"}
+        values: 1x4 stale
+      - series: plimsoll_pair_differences{instance="a"}
+        values: _x5 2x7 0x3
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 9m, exp_samples: [] }
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{ labels: '{alertname="PlimsollPairDiffers", instance="a"}', value: 1 }]
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 14m, exp_samples: [] }
+
   # A pair is not ready for two reasons in a row. Then its standby has messages, until they are imported.
   - interval: 1m
     input_series:

@@ -32,6 +32,14 @@ groups:
           summary: The pair of {{ $labels.instance }} has no standby that could take over now.
           action: Run plimsoll status, which says why (docs/pair.md).
 
+      # A change of one machine after the other takes some minutes.
+      - alert: PlimsollPairDiffers
+        expr: max by (instance) (plimsoll_pair_differences) > 0
+        for: 10m
+        annotations:
+          summary: The machines of the pair of {{ $labels.instance }} have different settings, users or certificates.
+          action: Run plimsoll status, which lists them. Give both the same, or run plimsoll pair accept (docs/pair.md).
+
       - alert: PlimsollMessagesSetAside
         expr: max by (instance) (plimsoll_pair_set_aside_messages) > 0
         annotations:

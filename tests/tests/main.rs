@@ -38,6 +38,7 @@ mod orders_data;
 mod ownership;
 mod pair;
 mod pair_faults;
+mod pair_settings;
 mod partitions;
 mod preflight;
 mod printed_lines;

@@ -299,7 +299,8 @@ fn both_machines_have_the_metrics_that_the_alerts_and_the_manual_name() {
     for page in &site.pages {
         let known = names(&get(page, "/metrics"));
         assert!(!known.is_empty() && read("docs/alerts.yml").is_subset(&known), "{known:?}");
-        assert_eq!(read("docs/monitoring.md"), known);
+        // These machines don't differ: `pair_settings.rs` sees that one.
+        assert_eq!(read("docs/monitoring.md"), &known | &names("plimsoll_pair_difference_accepted"));
     }
 }
 

@@ -45,6 +45,19 @@ pub enum AtReload {
     NeedsRestart(&'static str),
 }
 
+/// The settings of a backend that the two machines of a pair should have in common.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct ProcessSettings {
+    /// What identifies the authority that clients must trust for the broker's certificate. Empty: it has no TLS.
+    pub authority: Vec<Vec<u8>>,
+    /// When that certificate expires, in milliseconds since 1970.
+    pub certificate_ends_ms: Option<i64>,
+    /// The CAs of clients, sorted. Empty: these need no certificate.
+    pub client_authorities: Vec<Vec<u8>>,
+    /// Flags with their values. Each value is one word.
+    pub others: Vec<(&'static str, String)>,
+}
+
 /// The type of a field.
 trait Field {
     fn of(value: u64) -> Self;
@@ -106,6 +119,8 @@ macro_rules! settings {
             pub entropy: [u8; 16],
             /// Where the data directory is. The core never uses this path. It tells it to a client that makes a backup.
             pub directory: String,
+            /// The settings that the backend applies. The core only compares them with those of the other machine.
+            pub process: ProcessSettings,
         }
 
         impl Default for Config {
@@ -122,6 +137,7 @@ macro_rules! settings {
                     threshold_divisor: 1,
                     entropy: [0; 16],
                     directory: String::new(),
+                    process: ProcessSettings::default(),
                 }
             }
         }
@@ -337,6 +353,7 @@ impl Config {
         let mut reload = Reload { config: self.clone(), changed: Vec::new(), kept: Vec::new() };
         reload.config.topic_defaults = wanted.topic_defaults;
         reload.config.users = wanted.users.clone();
+        reload.config.process = wanted.process.clone();
         for row in ROWS.iter().filter(|row| (row.get)(self) != (row.get)(wanted)) {
             match row.at_reload {
                 Applied => {

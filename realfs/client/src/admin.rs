@@ -248,6 +248,11 @@ requests! {
         ask("SWITCHOVER", None, &[], "SWITCHING ", |address| Some(decoded_text(address)))
     }
 
+    /// Accepts all settings in which the machines of a pair differ. Returns the level at which that is stored.
+    fn accept_settings() -> Level {
+        ask("ACCEPTSETTINGS", None, &[], "FORCED ", |level| crate::wire::parse_level(level, Level::Replicated))
+    }
+
     /// Checks that the broker answers.
     fn ping() -> () {
         ask("PING", None, &[], "PONG", is(String::new()))

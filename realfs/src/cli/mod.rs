@@ -22,6 +22,7 @@ mod hints;
 mod import;
 mod job;
 mod pair;
+mod pair_accept;
 mod partitions;
 mod place;
 mod positions;
@@ -105,6 +106,7 @@ enum Command {
     Manual(generate::ManualArgs),
     Copy(copy::Args),
     SwitchOver(switch_over::Args),
+    Pair(pair_accept::Args),
     SetAside(set_aside::Args),
     Backup(backup::Args),
     Restore(restore::Args),
@@ -116,7 +118,7 @@ enum Command {
 /// The commands as people look for them. What a command does is said in its own file.
 const GROUPS: [(&str, &[&str]); 6] = [
     ("Publish and consume", &["pub", "consume", "groups", "seek", "queue", "job", "topic"]),
-    ("Run a broker", &["serve", "config", "user", "backup", "restore", "switch-over"]),
+    ("Run a broker", &["serve", "config", "user", "backup", "restore", "switch-over", "pair"]),
     ("Look", &["status", "top", "transactions", "find", "export", "import"]),
     ("When something is wrong", &["doctor", "scrub", "verify", "repair", "copy", "set-aside", "dump"]),
     ("Try and measure", &["demo", "bench"]),
@@ -185,6 +187,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> i32 {
         Command::Manual(args) => generate::manual(args, command()),
         Command::Copy(args) => copy::run(args),
         Command::SwitchOver(args) => switch_over::run(args),
+        Command::Pair(args) => pair_accept::run(args),
         Command::SetAside(args) => set_aside::run(args),
         Command::Backup(args) => backup::run(args),
         Command::Restore(args) => restore::run(args),

@@ -2,7 +2,7 @@
 
 use crate::ages::{number, value};
 use plimsoll_client::{Client, Code, Error, Measured, Options, addresses};
-use plimsoll_core::engine::pair::PairStatus;
+use plimsoll_core::engine::pair::{Difference, PairStatus};
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -16,6 +16,15 @@ pub(super) fn status_in(all: &[Measured]) -> Option<PairStatus> {
         obstacle: value(pair, "obstacle")?.into(),
         set_aside: number(pair, "set_aside_messages")?,
         partner_set_aside: number(pair, "partner_set_aside_messages")?,
+        differences: all.iter().filter(|of| of.scope == "pair_difference").filter_map(difference).collect(),
+    })
+}
+
+fn difference(of: &Measured) -> Option<Difference> {
+    Some(Difference {
+        setting: value(of, "setting")?.into(),
+        is_accepted: number(of, "accepted")? == 1,
+        description: value(of, "description")?.into(),
     })
 }
 

@@ -58,7 +58,7 @@ pub(crate) fn run(args: Args) -> i32 {
 /// A standby knows no offsets. `error` is what has come of asking for them.
 fn status_of_standby(args: &Args, error: Error) -> Result<(), Failure> {
     let Some((_, standby)) = args.connection.standby()? else { return Err(error.into()) };
-    describe_pair(&standby).iter().try_for_each(say)?;
+    describe_pair(&standby).iter().try_for_each(|line| say(escape::text(line)))?;
     // Of several addresses one should have served.
     if matches!(error, Error::Connect { .. }) { Err(error.into()) } else { Ok(()) }
 }
@@ -172,6 +172,13 @@ fn describe_pair(pair: &PairStatus) -> Vec<String> {
                 messages(count)
             ));
         }
+    }
+    for difference in &pair.differences {
+        let kind = if difference.is_accepted { "accepted difference" } else { "difference" };
+        lines.push(format!("{kind} in {}", difference.description));
+    }
+    if pair.differences.iter().any(|difference| !difference.is_accepted) {
+        lines.push("give both machines the same, or run plimsoll pair accept".into());
     }
     lines
 }

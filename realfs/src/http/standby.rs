@@ -74,7 +74,7 @@ async fn page(State((status, _)): Standby) -> Response {
         _ => format!("{count}: run plimsoll set-aside import there, or plimsoll set-aside discard"),
     };
     let heard = if pair.is_linked { "" } else { " (not heard)" };
-    let rows = [
+    let mut rows = vec![
         row("This machine", if let StandbyState::TakingOver = state { "taking over" } else { "standby" }, false),
         row("Primary", &format!("{}{heard}", pair.partner), !pair.is_linked),
         row(
@@ -85,6 +85,13 @@ async fn page(State((status, _)): Standby) -> Response {
         row("Messages set aside here", &set_aside(pair.set_aside), pair.set_aside > 0),
         row("Messages set aside on the primary", &set_aside(pair.partner_set_aside), pair.partner_set_aside > 0),
     ];
+    for difference in &pair.differences {
+        let name = if difference.is_accepted { "Accepted difference" } else { "Difference" };
+        rows.push(row(name, &difference.description, !difference.is_accepted));
+    }
+    if pair.differences.iter().any(|difference| !difference.is_accepted) {
+        rows.push(row("What to do", "give both machines the same, or run plimsoll pair accept", false));
+    }
     let html = include_str!("page/standby.html").replace("<!-- rows -->", &rows.concat());
     (StatusCode::SERVICE_UNAVAILABLE, Answer::new("text/html; charset=utf-8", html)).into_response()
 }
@@ -120,7 +127,7 @@ fn measure((state, pair): (StandbyState, Option<PairStatus>), data: &Path) -> Ve
     let silence = if let StandbyState::Watching(silence) = state { Some(silence) } else { None };
     let mut all = process::measure(data, false);
     all.push(role(false, true, matches!(state, StandbyState::NoStore), silence));
-    if let Some(pair) = pair.as_ref().map(of_pair) {
+    for pair in pair.iter().flat_map(of_pair) {
         let labels = pair.labels.into_iter().map(|(name, text)| (name.to_owned(), text));
         let values = pair.values.into_iter().filter_map(|(name, value)| match value {
             Value::Number(number) => Some((name.to_owned(), number.digits.to_string())),

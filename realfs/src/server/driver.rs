@@ -715,7 +715,7 @@ impl<'a> Driver<'a> {
                 secured.warnings.into_iter().for_each(|warning| self.backend.log.warn(warning));
                 let changed_elsewhere = secure::changed(self.tls.as_ref(), secured.tls.as_ref());
                 self.replace_tls(secured.tls);
-                config.users = secured.users;
+                (config.users, config.process) = (secured.users, secured.process);
                 config.memory_bytes = memory::budget(config.memory_bytes);
                 self.tell(Event::Reconfigure { config: Box::new(config), changed_elsewhere, kept_elsewhere: kept });
             }

@@ -6,6 +6,7 @@
 mod advertise;
 mod backend;
 mod clock;
+mod compared;
 mod copies;
 mod copy_watch;
 mod descriptors;

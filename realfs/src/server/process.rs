@@ -124,6 +124,7 @@ impl Process {
         let Process { options, secured, .. } = self;
         secured.warnings.drain(..).for_each(|warning| options.log.warn(warning));
         options.config.users = secured.users.clone();
+        options.config.process = secured.process.clone();
         options.config.memory_bytes = memory::budget(options.config.memory_bytes);
         let mut broker = Broker::new(options.config.clone()).map_err(halted)?;
         broker.use_decoders(crate::decoders::fastest());

@@ -1,11 +1,13 @@
 //! Reads the files that decide who may connect: the users, and the certificate for TLS. They are read at the start and at SIGHUP.
 
+use super::compared;
 use super::options::{ProcessOptions, TlsFiles};
 use super::report::shell_word;
 use crate::text;
 use plimsoll_client::Error;
 use plimsoll_client::tls::{Pem, Tls, provider};
 use plimsoll_core::engine::access::Users;
+use plimsoll_core::engine::config::ProcessSettings;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::ClientCertVerifier;
@@ -26,6 +28,8 @@ pub(super) struct Secured {
     pub(super) users: Option<Users>,
     /// `None`: connections are not encrypted.
     pub(super) tls: Option<ServerTls>,
+    /// What a pair compares.
+    pub(super) process: ProcessSettings,
     /// What the operator should change in them.
     pub(super) warnings: Vec<String>,
 }
@@ -64,7 +68,9 @@ pub(super) fn read(options: &ProcessOptions) -> Result<Secured, String> {
         .map(|path| format!("everybody on this machine can read the secrets in {path}; run chmod 600 {path}"))
         .collect();
     let tls = tls.map(|files| server_tls(&files, options.allows_tls_12, &mut warnings)).transpose()?;
-    Ok(Secured { users, tls, warnings })
+    let (chain, authorities) = tls.as_ref().map_or((&[][..], &[][..]), |tls| (&tls.chain, &tls.client_authorities));
+    let process = compared::settings(options, chain, authorities);
+    Ok(Secured { users, tls, process, warnings })
 }
 
 /// The settings whose certificates differ. A key can't change without its certificate.

@@ -1,6 +1,8 @@
 //! A process that serves from one of several directories, each on a disk of its own.
 
 mod pair;
+#[cfg(test)]
+mod pair_settings;
 mod stall;
 mod store;
 mod tools;

@@ -197,7 +197,7 @@ impl Broker {
             Home::Maintenance => maintenance.resume(cx, partitions, task, &|since| sessions.was_active_since(since)),
             Home::Replication => replication.iter_mut().for_each(|it| it.resume(cx, partitions, task)),
             Home::Pair => match self.pair.as_mut().expect("it has a task") {
-                Pair::Primary(primary) => primary.resume(task),
+                Pair::Primary(primary) => primary.resume(cx, task),
                 Pair::Standby(standby) => standby.resume(cx, task),
             },
             Home::Broker => match self.tasks.resume(task) {

@@ -5,7 +5,7 @@ use super::metrics::{List, OfBroker};
 use super::{Broker, Ended, kafka, paired, provisioning};
 use crate::engine::budget::meter;
 use crate::engine::coordinator::NotDone;
-use crate::engine::error::Code;
+use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout;
 use crate::engine::format::names;
 use crate::engine::kafka_configs;
@@ -77,6 +77,9 @@ impl Broker {
             }
             BrokerCommand::Provision { changes } => self.provisioning().provision(op, changes),
             BrokerCommand::SwitchOver => self.paired().switch_over(),
+            BrokerCommand::AcceptSettings => self.paired().accept_settings(op).inspect(|_| self.go_by_agreement()),
+            // The standby has taken over since the request came.
+            BrokerCommand::Forward { .. } => Err(RequestError::new(Code::Starting, "this is no standby any more")),
             BrokerCommand::CompleteDeadLetters { topic } => {
                 Ok(catalogue.complete_dead_letters(cx, partitions, op, topic.as_deref()))
             }

@@ -16,9 +16,9 @@ use crate::engine::heal::aside::next_folder;
 use crate::engine::io::{Io, Progress};
 use crate::engine::log::history::Recorder;
 use crate::engine::maintenance::replication::Replication;
-use crate::engine::pair::Pair;
+use crate::engine::pair::{Agreement, Pair, store_at_start};
 use crate::engine::partition::Partition;
-use crate::engine::recovery::start::{Role, Started, StartedLog};
+use crate::engine::recovery::start::{Role, Started, StartedLog, halt};
 use crate::engine::session::InheritedClients;
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
@@ -44,7 +44,7 @@ const TAKEOVER_WAIT_MS: u64 = 15_000;
 const BEQUEST_MS_MAX: u64 = 200;
 
 /// The result of recovery.
-pub(super) type Recovery = Result<(Started, Option<Rc<Recorder>>, Origin, Loaded), Halt>;
+pub(super) type Recovery = Result<(Started, Option<Rc<Recorder>>, Origin, Loaded, Option<Agreement>), Halt>;
 
 /// A new configuration. See [`Event::Reconfigure`](crate::engine::event::Event::Reconfigure).
 pub(super) struct Wanted {
@@ -101,6 +101,9 @@ impl Broker {
                 lifecycle.silent_until = cx.now().after_ms(TAKEOVER_WAIT_MS);
             }
         }
+        if let Some(pair @ Pair::Standby(_)) = &mut self.pair {
+            pair.link().note_config(cx);
+        }
         if let Some(Pair::Standby(standby)) = &mut self.pair {
             standby.start(cx);
             return self.sessions.serve_all();
@@ -112,7 +115,13 @@ impl Broker {
         let copies = self.replication.as_ref().map(Replication::copies);
         let handover = core::mem::take(&mut lifecycle.handover);
         let address = core::mem::take(&mut lifecycle.address);
+        let inheritance = paired::primary(&mut self.pair).map(|primary| primary.inheritance.clone());
         let recover = async move |io: Io| -> Recovery {
+            let agreement = match inheritance {
+                Some(inheritance) => Some(inheritance.read(&io, config.clone()).await),
+                None => None,
+            };
+            let config = agreement.as_ref().map_or(config, |agreement| Rc::new(agreement.config()));
             let (started, recorder) =
                 start(io.clone(), config, storage, membership, address, copies, &handover).await?;
             let former_primary = recorder.as_ref().and_then(|it| handover.former_primary(it.get().epoch())).cloned();
@@ -123,7 +132,11 @@ impl Broker {
                 origin.next_repair = next_repair(&io).await;
             }
             let provisioned = provisioning::load_at_start(&io, &started).await;
-            Ok((started, recorder, origin, provisioned))
+            if let Some(agreement) = &agreement {
+                let stored = store_at_start(&io, agreement).await;
+                stored.map_err(|trouble| halt(trouble, "writing the settings of the pair"))?;
+            }
+            Ok((started, recorder, origin, provisioned, agreement))
         };
         self.tasks.spawn(cx, None, |io| async move { Ended::Start(Box::new(recover(io).await)) });
     }
@@ -147,10 +160,16 @@ impl Broker {
 
     pub(super) fn started(&mut self, recovery: Recovery) {
         let Broker { cx, lifecycle, partitions, maintenance, replication, .. } = self;
-        let (started, recorder, origin, provisioned) = match recovery {
+        let (started, recorder, origin, provisioned, agreement) = match recovery {
             Ok(recovered) => recovered,
             Err(halt) => return cx.halt_with(halt),
         };
+        if let (Some(primary), Some(agreement)) = (paired::primary(&mut self.pair), agreement) {
+            cx.config = Rc::new(agreement.config());
+            // Clients may have connected during the start.
+            self.sessions.update_traits(cx);
+            primary.started(cx, agreement);
+        }
         if let Some(recorder) = recorder {
             partitions.storage().set_recorder(recorder);
         }
@@ -208,7 +227,7 @@ impl Broker {
     /// Applies a new configuration, as far as that is possible without a restart. Work that has already started is
     /// finished with the old one. A broker that stops ignores it.
     pub(super) fn reconfigure(&mut self, wanted: Wanted) {
-        let Broker { cx, sessions, partitions, maintenance, .. } = self;
+        let cx = &mut self.cx;
         if matches!(cx.phase(), Phase::New | Phase::Starting) {
             self.lifecycle.wanted_config = Some(wanted);
             return;
@@ -216,7 +235,38 @@ impl Broker {
         if cx.phase() > Phase::Serving {
             return;
         }
-        let Reload { config, changed, kept } = cx.config.reload(&wanted.config);
+        let primary = paired::primary(&mut self.pair);
+        let keeper = primary.as_ref().and_then(|primary| primary.keeper.as_ref());
+        let own = keeper.map_or(&*cx.config, |keeper| keeper.own_config());
+        let Reload { mut config, changed, kept } = own.reload(&wanted.config);
+        if let Some(primary) = primary {
+            config = primary.reconfigure(cx, config);
+        }
+        self.go_by(config);
+        let cx = &self.cx;
+        if let Some(pair @ Pair::Standby(_)) = &mut self.pair {
+            pair.link().note_config(cx);
+        }
+        let names = |names: &[&str]| FieldValue::Text(names.join(","));
+        let (changed, kept) = ([changed, wanted.changed_elsewhere].concat(), [kept, wanted.kept_elsewhere].concat());
+        match changed[..] {
+            [] => cx.report("CONFIG_UNCHANGED", []),
+            _ => cx.report("CONFIG_RELOADED", [("changed", names(&changed))]),
+        }
+        if !kept.is_empty() {
+            cx.report("CONFIG_NEEDS_RESTART", [("settings", names(&kept))]);
+        }
+    }
+
+    /// The primary of a pair may have let go of a value of its predecessor.
+    pub(super) fn go_by_agreement(&mut self) {
+        if let Some(config) = paired::primary(&mut self.pair).and_then(|it| it.keeper.as_mut()?.take_config()) {
+            self.go_by(config);
+        }
+    }
+
+    fn go_by(&mut self, config: Config) {
+        let Broker { cx, sessions, partitions, maintenance, .. } = self;
         let before = core::mem::replace(&mut cx.config, Rc::new(config));
         cx.memory.set_budget(cx.config.memory_bytes);
         cx.io.set_memory(cx.config.memory_bytes);
@@ -227,15 +277,6 @@ impl Broker {
             self.coordinator.reconfigure(cx);
             cx.notify(Notice::TopicsChanged);
             cx.notify(Notice::SpaceFreed);
-        }
-        let names = |names: &[&str]| FieldValue::Text(names.join(","));
-        let (changed, kept) = ([changed, wanted.changed_elsewhere].concat(), [kept, wanted.kept_elsewhere].concat());
-        match changed[..] {
-            [] => cx.report("CONFIG_UNCHANGED", []),
-            _ => cx.report("CONFIG_RELOADED", [("changed", names(&changed))]),
-        }
-        if !kept.is_empty() {
-            cx.report("CONFIG_NEEDS_RESTART", [("settings", names(&kept))]);
         }
     }
 

@@ -12,7 +12,7 @@ use crate::engine::format::names::unescape;
 use crate::engine::log::storage::Disk;
 use crate::engine::metric::Kind::{Counter, Gauge, Histogram as Buckets};
 use crate::engine::metric::{Decimal, Histogram, Kind, Measured, Metric, Value};
-use crate::engine::pair::PairStatus;
+use crate::engine::pair::{Difference, PairStatus};
 use crate::engine::partition::Partition;
 use crate::engine::protocol::{GroupStatus, LEVELS, Level, QueueReport, QueueStatus, ScrubStatus, TopicStatus};
 use crate::engine::units::Offset;
@@ -81,6 +81,7 @@ pub const SCOPES: &[Scope] = &[
     LIMIT_SCOPE,
     TRANSACTION_SCOPE,
     PAIR_SCOPE,
+    DIFFERENCE_SCOPE,
 ];
 
 const BROKER_SCOPE: Scope = Scope { name: "broker", labels: &[], metrics: || metrics_of(&broker_rows()) };
@@ -97,6 +98,8 @@ const TRANSACTION_SCOPE: Scope =
     Scope { name: "oldest_kafka_transaction", labels: &["id"], metrics: || metrics_of(&TRANSACTION) };
 
 const PAIR_SCOPE: Scope = Scope { name: "pair", labels: &["partner", "obstacle"], metrics: || metrics_of(&PAIR) };
+const DIFFERENCE_SCOPE: Scope =
+    Scope { name: "pair_difference", labels: &["setting", "description"], metrics: || metrics_of(&DIFFERENCE) };
 
 /// A metric, and how its value is found.
 type Row<T> = (Metric, fn(&T) -> Value);
@@ -248,7 +251,7 @@ static COPY: [Row<CopyStatus>; 4] = [
     }),
 ];
 
-static PAIR: [Row<PairStatus>; 5] = [
+static PAIR: [Row<PairStatus>; 6] = [
     row("primary", Gauge, "1 on the machine of a pair that serves, 0 on its standby", |of| number(of.is_primary)),
     row("linked", Gauge, "1 if the two machines hear each other, else 0", |of| number(of.is_linked)),
     row("ready", Gauge, "1 if the standby could take over now, else 0, and `obstacle` says why", |of| {
@@ -263,13 +266,26 @@ static PAIR: [Row<PairStatus>; 5] = [
     row("partner_set_aside_messages", Gauge, "The same on the other machine, as it said last", |of| {
         number(of.partner_set_aside)
     }),
+    row("differences", Gauge, "Settings in which the machines differ, and that nobody has accepted", |of| {
+        number(of.differences.iter().filter(|difference| !difference.is_accepted).count() as u64)
+    }),
 ];
 
+static DIFFERENCE: [Row<Difference>; 1] =
+    [row("accepted", Gauge, "1 if this difference is accepted, else 0", |of| number(of.is_accepted))];
+
 /// The metrics of a pair, for a gateway that has no broker to ask.
-pub fn of_pair(status: &PairStatus) -> Measured {
+pub fn of_pair(status: &PairStatus) -> Vec<Measured> {
     let mut list = List::default();
+    add_pair(&mut list, status);
+    list.measured
+}
+
+fn add_pair(list: &mut List, status: &PairStatus) {
     list.add(&PAIR_SCOPE, &[&status.partner, &status.obstacle], &PAIR, status);
-    list.measured.remove(0)
+    for difference in &status.differences {
+        list.add(&DIFFERENCE_SCOPE, &[&difference.setting, &difference.description], &DIFFERENCE, difference);
+    }
 }
 
 /// A topic, and what its log does not know.
@@ -443,7 +459,7 @@ impl List {
             list.add(&COPY_SCOPE, &[directory], &COPY, status);
         }
         if let Some(pair) = &broker.pair {
-            list.add(&PAIR_SCOPE, &[&pair.partner, &pair.obstacle], &PAIR, pair);
+            add_pair(&mut list, pair);
         }
         list
     }

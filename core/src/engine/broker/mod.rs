@@ -13,6 +13,7 @@ mod catalogue;
 mod consumer_offsets;
 mod dead_letters;
 mod dispatch;
+mod forwarding;
 mod global;
 mod kafka;
 mod lifecycle;
@@ -245,6 +246,13 @@ impl Broker {
 
     /// Handles one event and emits the effects that follow from it.
     pub fn handle(&mut self, now: Now, event: Event, effects: &mut dyn Effects) {
+        if self.may_concern_proxy(&event) {
+            return self.handle_with_proxy(now, event, effects);
+        }
+        self.handle_one(now, event, effects);
+    }
+
+    fn handle_one(&mut self, now: Now, event: Event, effects: &mut dyn Effects) {
         self.cx.io.set_now(now);
         self.apply(event);
         self.dispatch();
@@ -304,7 +312,10 @@ impl Broker {
             }
             Event::Wake => {}
             Event::Completed { id, result } => self.completed(id, result),
-            Event::Link(event) => self.paired().link_event(event),
+            Event::Link(event) => {
+                self.paired().link_event(event);
+                self.go_by_agreement();
+            }
             Event::Connected { connection, peer, identity } => sessions.connected(cx, connection, peer, identity),
             Event::Reached { connection, address } => sessions.reached(connection, address),
             Event::Identified { connection, name } => sessions.identified(cx, connection, &name),

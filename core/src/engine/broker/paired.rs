@@ -7,7 +7,7 @@ use crate::engine::coordinator::Coordinator;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::event::LinkEvent;
 use crate::engine::maintenance::replication::Replication;
-use crate::engine::operation::{HandlerResult, Operation, Outcome};
+use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::engine::pair::{Pair, Primary, Topics};
 use crate::engine::partition::Partitions;
 use crate::engine::protocol::{BrokerCommand, Reply, TransactionPage};
@@ -28,10 +28,15 @@ pub(super) struct Paired<'a> {
 impl Paired<'_> {
     pub(super) fn link_event(self, event: LinkEvent) {
         let Paired { cx, pair, replication, sessions, partitions, coordinator } = self;
-        match (pair, replication) {
+        match (&mut *pair, replication) {
             (Some(Pair::Standby(standby)), _) if !cx.has_ended() => {
                 let before = (cx.provisioned.standing(), cx.provisioned.registry().digest());
                 standby.link_event(cx, event);
+                let link = pair.as_mut().expect("it is a standby").link();
+                link.note_differences(cx);
+                if link.forwarder.len() > 0 {
+                    cx.notify(Notice::Wake(Cause::Topics));
+                }
                 if before != (cx.provisioned.standing(), cx.provisioned.registry().digest()) {
                     sessions.update_provisioned(cx);
                 }
@@ -82,6 +87,17 @@ impl Paired<'_> {
         Ok(Outcome::Done(Reply::Switching { address }))
     }
 
+    pub(super) fn accept_settings(self, op: &Operation) -> HandlerResult {
+        let Some(primary) = primary(self.pair) else {
+            return Err(RequestError::new(
+                Code::BadRequest,
+                "this broker is in no pair, so there is nothing to accept",
+            ));
+        };
+        primary.accept(self.cx, op);
+        Ok(Outcome::Pending)
+    }
+
     /// What a standby answers in place of a broker that serves. `None`: the usual handler is right.
     pub(super) fn answer_as_standby(self, op: &Operation, command: &BrokerCommand) -> Option<HandlerResult> {
         let Some(Pair::Standby(standby)) = self.pair.as_mut().filter(|_| self.cx.phase() == Phase::StandingBy) else {
@@ -91,6 +107,10 @@ impl Paired<'_> {
         Some(Ok(Outcome::Done(match command {
             BrokerCommand::DescribeCluster { topics } => {
                 return Some(standby.describe_cluster(self.cx, op, topics.as_deref()));
+            }
+            BrokerCommand::Forward { input } => {
+                let is_ending = standby.decision().is_some();
+                return Some(self.pair.as_mut()?.link().forward(self.cx, op, input, is_ending));
             }
             BrokerCommand::ListKafkaGroups => Reply::KafkaGroups(Vec::new()),
             BrokerCommand::ListTransactions { .. } => {

@@ -55,6 +55,8 @@ pub(crate) struct Known {
     pub(crate) start_bytes: u64,
     /// How many takeovers of this process have failed since a primary was last heard serving.
     pub(crate) failures: u32,
+    /// The settings that that one has named last on the link.
+    pub(crate) predecessor_settings: String,
     /// The files of which the store has lost a part.
     pub(super) salvaged: Vec<String>,
     /// The takeover has left the same bytes here as in the store.

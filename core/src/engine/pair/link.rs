@@ -1,11 +1,17 @@
 //! The link between the two brokers of a pair, as the core sees it. The backend connects, encrypts and carries the
 //! messages. It keeps one connection, and may drop any message.
 
+use super::compared::{self, Difference};
+use super::forwarded::Forwarding;
+use super::forwarder::{Forwarder, Way};
 use super::message::{Message, State};
+use super::proxy::Proxy;
 use crate::engine::context::Context;
 use crate::engine::effect::FieldValue;
 use crate::engine::event::LinkEvent;
 use crate::engine::format::frame::LogId;
+use crate::engine::format::settings_file::Values;
+use crate::engine::operation::{HandlerResult, Operation};
 use crate::engine::units::Instant;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -41,6 +47,8 @@ pub struct PairStatus {
     pub set_aside: u64,
     /// The same for the other one, as it said last.
     pub partner_set_aside: u64,
+    /// The settings in which the two differ, or in which the primary goes by its predecessor.
+    pub differences: Vec<Difference>,
 }
 
 #[derive(Default)]
@@ -54,6 +62,16 @@ pub(crate) struct Link {
     pub(super) set_aside: u64,
     /// The last message of the other broker, and when it came.
     last: Option<(Message, Instant)>,
+    /// See [`Message::settings`].
+    pub(super) settings: String,
+    /// A standby's, from which those are made.
+    values: Values,
+    /// The primary finds them, and the standby has what that said last.
+    differences: Vec<Difference>,
+    /// The last message, without the lines of forwarding.
+    said: Vec<u8>,
+    pub(crate) forwarder: Forwarder,
+    pub(crate) proxy: Proxy,
 }
 
 impl Link {
@@ -64,6 +82,9 @@ impl Link {
             LinkEvent::Refused => {}
             LinkEvent::Received(bytes) => {
                 let mut message = Message::parse(&bytes)?;
+                let mut forwarding = Forwarding::parse(&bytes)?;
+                self.forwarder.take_in(now, &mut forwarding);
+                self.proxy.take_in(forwarding.requests);
                 let topics = message.topics.take();
                 self.last = Some((message.clone(), now));
                 return Some(Message { topics, ..message });
@@ -74,7 +95,68 @@ impl Link {
 
     pub(super) fn say(&mut self, message: Message) {
         let message = Message { address: self.own_address.clone(), set_aside: self.set_aside, ..message };
-        self.outbox = Some(message.render());
+        let differences = if message.state == State::Standby { Vec::new() } else { self.differences.clone() };
+        self.said = Message { settings: self.settings.clone(), differences, ..message }.render();
+        self.say_again();
+    }
+
+    fn say_again(&mut self) {
+        let (requests, outputs) = (self.forwarder.unanswered(), self.proxy.outputs());
+        let forwarding = Forwarding { is_offered: self.proxy.is_offered, requests, outputs };
+        self.outbox = Some([&self.said, forwarding.render().as_bytes()].concat());
+    }
+
+    /// A response does not wait until the standby asks again.
+    pub(crate) fn say_new_outputs(&mut self) {
+        if self.proxy.take_news() {
+            self.say_again();
+        }
+    }
+
+    /// For a standby: has the primary answer a request. `is_ending`: it has made its decision.
+    pub(crate) fn forward(&mut self, cx: &Context, op: &Operation, input: &[u8], is_ending: bool) -> HandlerResult {
+        let way = match self.partner(cx.now()) {
+            _ if is_ending => Way::Ended,
+            Some(primary) if primary.state == State::Serving => Way::Open,
+            _ => Way::Interrupted,
+        };
+        let before = self.forwarder.len();
+        let result = self.forwarder.run(cx, op, input, way);
+        if self.forwarder.len() > before {
+            self.say_again();
+        }
+        result
+    }
+
+    /// For a standby: its configuration is new.
+    pub(crate) fn note_config(&mut self, cx: &Context) {
+        self.values = compared::values_of(&cx.config);
+        compared::note_expiry(&mut self.values, &cx.config, cx.io.now().wall_ms);
+        self.settings = compared::render(&self.values);
+    }
+
+    /// For a standby, after an event of the link.
+    pub(crate) fn note_differences(&mut self, cx: &Context) {
+        if compared::note_expiry(&mut self.values, &cx.config, cx.io.now().wall_ms) {
+            self.settings = compared::render(&self.values);
+        }
+        if let Some(primary) = self.last().filter(|it| it.state == State::Serving && it.differences != self.differences)
+        {
+            self.set_differences(cx, primary.differences.clone());
+        }
+    }
+
+    /// Tells the operator what is new in them.
+    pub(super) fn set_differences(&mut self, cx: &Context, differences: Vec<Difference>) {
+        let text = |text: &str| FieldValue::Text(text.into());
+        for new in differences.iter().filter(|it| !it.is_accepted && !self.differences.contains(it)) {
+            cx.report("PAIR_DIFFERS", [("setting", text(&new.setting)), ("reason", text(&new.description))]);
+        }
+        let are_settled = |all: &[Difference]| all.iter().all(|difference| difference.is_accepted);
+        if are_settled(&differences) && !are_settled(&self.differences) {
+            cx.report("PAIR_AGREES", []);
+        }
+        self.differences = differences;
     }
 
     /// What is known of another primary does not count.
@@ -123,6 +205,7 @@ impl Link {
             obstacle,
             set_aside: self.set_aside,
             partner_set_aside: self.last().map_or(0, |message| message.set_aside),
+            differences: self.differences.clone(),
         }
     }
 }

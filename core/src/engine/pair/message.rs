@@ -2,6 +2,7 @@
 //!
 //! It is lines of a name and a value. The two can be of different versions, so an unknown line is passed over.
 
+use super::compared::Difference;
 use crate::engine::acl::Registry;
 use crate::engine::format::access_record::{self, Record};
 use crate::engine::format::stamp::Stamp;
@@ -69,6 +70,10 @@ pub(super) struct Message {
     pub(super) lost: Vec<String>,
     /// From the standby: it will not take over now, so a primary that has handed over is to go on.
     pub(super) declines: bool,
+    /// The settings that the sender goes by (`compared.rs`). Empty: it is starting, or of an earlier version.
+    pub(super) settings: String,
+    /// From the primary.
+    pub(super) differences: Vec<Difference>,
     /// From the primary, if the standby has another version.
     pub(super) topics: Option<Topics>,
 }
@@ -110,6 +115,10 @@ impl Message {
         text.extend(self.stored.map(|stamp| format!("stored {}", stamp.render())));
         text.extend(self.lost.iter().map(|path| format!("lost {path}\n")));
         text += &format!("declines {}\n", self.declines);
+        text += &format!("settings {}\n", self.settings);
+        for Difference { setting, is_accepted, description } in &self.differences {
+            text += &format!("difference {setting} {is_accepted} {description}\n");
+        }
         if let Some(Topics { cluster_id, leader_epoch, rows, provisioned }) = &self.topics {
             text += &format!("cluster {cluster_id} {leader_epoch}\n");
             for (name, row) in rows {
@@ -147,6 +156,12 @@ impl Message {
                 "stored" => message.stored = Some(Stamp::parse(value)?),
                 "lost" => message.lost.push(value.into()),
                 "declines" => message.declines = value.parse().ok()?,
+                "settings" => message.settings = value.into(),
+                "difference" => message.differences.push(Difference {
+                    setting: words.next()?.into(),
+                    is_accepted: words.next()?.parse().ok()?,
+                    description: Vec::from_iter(words).join(" "),
+                }),
                 "cluster" => {
                     let (cluster_id, leader_epoch) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
                     message.topics = Some(Topics { cluster_id, leader_epoch, ..Topics::default() });
@@ -199,6 +214,8 @@ mod tests {
             stored: Some(Stamp { epoch: [1; 16], count: 10 }),
             lost: Vec::from(["one/file".into(), "another".into()]),
             declines: true,
+            settings: "a=1 b=2".into(),
+            differences: [Difference { setting: "a".into(), is_accepted: true, description: "x y".into() }].into(),
             topics: Some(Topics { cluster_id: 7, leader_epoch: 8, rows, provisioned }),
         };
         assert_eq!(Message::parse(&[&message.render()[..], b"later 1\n"].concat()), Some(message));

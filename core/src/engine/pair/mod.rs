@@ -17,19 +17,33 @@
 //! | `fitness.rs` | the probes with which the standby shows that it can take over |
 //! | `watch.rs` | decides when to take over |
 //! | `link.rs`, `message.rs` | what the two tell each other |
+//! | `compared.rs`, `protection.rs` | the settings that the two compare, and those that a successor may have to hold |
+//! | `agreement.rs`, `keeper.rs` | decide which settings a primary goes by, and store that |
+//! | `forwarder.rs`, `proxy.rs`, `forwarded.rs` | have the primary answer requests that have come to the standby |
 
+mod agreement;
+mod compared;
 mod fitness;
+mod forwarded;
+mod forwarder;
+mod keeper;
 mod link;
 mod message;
 mod primary;
+mod protection;
+mod proxy;
 mod set_aside;
 mod standby;
 mod survey;
 mod watch;
 
+pub(crate) use agreement::Agreement;
+pub use compared::Difference;
+pub(crate) use keeper::store_at_start;
 pub use link::{LinkTarget, PairStatus};
 pub(crate) use message::{TopicRow, Topics};
 pub(crate) use primary::Primary;
+pub(crate) use proxy::Tap;
 pub use standby::Decision;
 pub(crate) use standby::{Standby, StandbySettings};
 pub use watch::TAKEOVER_AFTER_MS_MIN;

@@ -1,9 +1,13 @@
 //! The broker of a pair that serves. It answers its standby, names it to Kafka's clients, and hands over to it.
 
+use super::agreement::Agreement;
+use super::keeper::{Inheritance, Keeper};
 use super::link::{Link, LinkTarget, PairStatus, STILL_COPYING, node_of, other_node};
 use super::message::{Message, State, Topics};
+use super::proxy::Proxy;
 use super::set_aside;
 use super::watch::patience;
+use crate::engine::config::Config;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::{Context, Phase};
 use crate::engine::copies::{Health, Succession, reader};
@@ -12,6 +16,7 @@ use crate::engine::event::LinkEvent;
 use crate::engine::format::alive::{Alive, Stage};
 use crate::engine::format::frame::LogId;
 use crate::engine::io::{Home, Io, IoResult, TaskId};
+use crate::engine::operation::Operation;
 use crate::engine::protocol::{Cluster, Node};
 use crate::engine::units::Instant;
 use alloc::collections::BTreeSet;
@@ -50,6 +55,9 @@ pub(crate) struct Primary {
     reported: Option<String>,
     /// The operator has ordered a switch-over, so the process goes on as the standby.
     is_switching: bool,
+    pub(crate) inheritance: Inheritance,
+    /// `None` until the start has ended.
+    pub(crate) keeper: Option<Keeper>,
 }
 
 impl Primary {
@@ -72,7 +80,29 @@ impl Primary {
             has_counted: false,
             reported: None,
             is_switching: false,
+            inheritance: Inheritance::new(set, known.predecessor_settings.clone()),
+            keeper: None,
         }
+    }
+
+    /// The start has ended, and goes by this.
+    pub(crate) fn started(&mut self, cx: &mut Context, agreement: Agreement) {
+        self.keeper = Some(Keeper::new(cx, &mut self.link, agreement));
+        self.link.proxy.is_offered = true;
+    }
+
+    /// The operator has changed this machine's settings. Returns those to go by.
+    pub(crate) fn reconfigure(&mut self, cx: &mut Context, own: Config) -> Config {
+        self.keeper.as_mut().expect("it serves").reconfigure(cx, &mut self.link, own)
+    }
+
+    /// The operator accepts all differences. The operation is answered later.
+    pub(crate) fn accept(&mut self, cx: &mut Context, op: &Operation) {
+        self.keeper.as_mut().expect("it serves").accept(cx, &mut self.link, op);
+    }
+
+    pub(crate) fn proxy(&self) -> &Proxy {
+        &self.link.proxy
     }
 
     /// Call this before each heartbeat. Returns what that is to say.
@@ -84,6 +114,7 @@ impl Primary {
         }
         if cx.is_serving() {
             self.count_set_aside(cx);
+            self.keeper.iter_mut().for_each(|keeper| keeper.store_if_due(cx));
             self.report(cx);
         }
         Alive { stage: Stage::Serving, link_addresses: self.link_addresses.clone(), takeovers: self.takeovers }
@@ -98,7 +129,8 @@ impl Primary {
         }
     }
 
-    pub(crate) fn resume(&mut self, task: TaskId) {
+    pub(crate) fn resume(&mut self, cx: &mut Context, task: TaskId) {
+        self.keeper.iter_mut().for_each(|keeper| keeper.resume(cx, task));
         if let Some(count) = self.tasks.resume(task) {
             self.has_counted = true;
             self.link.set_aside = count.unwrap_or(self.link.set_aside);
@@ -127,6 +159,9 @@ impl Primary {
         }
         if standby.state != State::Standby || cx.has_ended() {
             return BTreeSet::new();
+        }
+        if let Some(keeper) = self.keeper.as_mut().filter(|_| cx.is_serving()) {
+            keeper.heard(cx, &mut self.link, &standby.settings);
         }
         let has_started = cx.phase() >= Phase::Serving;
         let topics_version = (u64::from(leader_epoch) << 32 | u64::from(self.topic_changes)) * u64::from(has_started);

@@ -447,6 +447,7 @@ impl Standby {
         known.predecessor_link.clone_from(&alive.link_addresses);
         if let Some(primary) = self.link.last() {
             known.predecessor.clone_from(&primary.address);
+            known.predecessor_settings.clone_from(&primary.settings);
         }
         known.last_write = self.watch.last_write().cloned().flatten().filter(|_| reason.rests_on_silence());
         known.takeovers = reason.takeovers_after(takeovers);

@@ -61,6 +61,7 @@ pub use failed::REDRIVE_QUEUE;
 pub use features::Features;
 pub use input::{Body, BodyReader, Input};
 pub(crate) use kafka::subscribed_topics;
+pub(crate) use kafka::{count_forwardable, count_responses};
 pub use level::{ByLevel, LEVELS, Level};
 pub(crate) use messages::{Isolation, StoredItem};
 pub use messages::{Item, Messages};

@@ -103,6 +103,8 @@ pub(crate) enum Reply {
     },
     ProduceRules(Box<Result<ProduceRules, RequestError>>),
     ProducerId(u64),
+    /// What the primary has answered its standby.
+    Forwarded(Vec<u8>),
     Producers(Vec<ProducerView>),
 
     // ---- reading ----

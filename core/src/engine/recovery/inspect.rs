@@ -562,7 +562,7 @@ pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryFinding
             findings.leftovers.push(path);
         } else if entry.is_dir && layout::is_log_name(&entry.name) {
             names.push(entry.name);
-        } else if path != layout::HISTORY && path != layout::HISTORY_SPARE {
+        } else if ![layout::HISTORY, layout::HISTORY_SPARE, layout::SETTINGS].contains(&path.as_str()) {
             findings.unknown.push(path);
         }
     }

@@ -537,6 +537,11 @@ impl Sessions {
         self.by_id.values_mut().for_each(|session| session.reconfigure(cx));
     }
 
+    /// Call this when a setting has changed that no reload changes.
+    pub(crate) fn update_traits(&mut self, cx: &Context) {
+        self.by_id.values_mut().for_each(|session| session.forget_readable(cx));
+    }
+
     /// Call this before [`Sessions::check_deadlines`].
     pub(crate) fn take_suspect(&mut self, cx: &Context, id: ConnectionId) -> Option<SuspectedProducer> {
         self.by_id.get_mut(&id)?.take_suspect(cx.now())

@@ -193,6 +193,7 @@ impl Turn {
                 command,
                 BrokerCommand::DescribeCluster { .. }
                     | BrokerCommand::DescribeBroker
+                    | BrokerCommand::Forward { .. }
                     | BrokerCommand::CheckAcl { .. }
                     | BrokerCommand::ListOperations { .. }
                     | BrokerCommand::CompleteDeadLetters { .. }

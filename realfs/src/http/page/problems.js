@@ -63,6 +63,10 @@ function* ofBroker() {
       yield { level: "bad", what: "Set aside", where: machine, size, text };
     }
   }
+  for (const one of broker.status.pair_difference.filter(({ accepted }) => !accepted)) {
+    const text = `${one.description}. Give both machines the same, or run plimsoll pair accept.`;
+    yield { level: "warn", what: "Difference", where: "The pair", size, text };
+  }
   for (const text of broker.status.console.errors) yield { level: "warn", what: "Not shown", where, size, text };
   if (list?.left_out) {
     yield { level: "warn", what: "Not shown", where, size, text: `${count(list.left_out)} topics, groups and queues are too many to measure. They are missing on this page.` };

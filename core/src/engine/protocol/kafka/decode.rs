@@ -27,6 +27,7 @@ pub(super) trait Decode: Sized {
 pub(super) struct SharedBytes(pub(super) Bytes);
 
 /// Reads a request. `None` always means that it is malformed.
+#[derive(Clone)]
 pub(super) struct Reader {
     rest: Bytes,
     pub(super) version: i16,

@@ -20,6 +20,7 @@ mod exchange;
 mod failure;
 mod fetch_session;
 mod fetch_set;
+mod forward;
 mod group_configs;
 mod groups;
 mod heartbeats;
@@ -41,6 +42,7 @@ mod transactions;
 
 pub(super) use assignment::Assignment;
 pub(crate) use assignment::subscribed_topics;
+pub(crate) use forward::{count_forwardable, count_responses};
 pub(super) use groups::{GROUP_NAME_BYTES, state_name};
 
 use crate::engine::effect::ConnectionId;
@@ -197,6 +199,16 @@ impl KafkaCodec {
         let script = Script::new(if key == PRODUCE { Order::Pipelined } else { Order::Alone }, async move |client| {
             let mut exchange = new_exchange(client, version, client_id, request, response);
             exchange.redirection = is_standby.then(|| requests::redirection(key));
+            if is_standby && requests::needs_primary(key, &exchange.request) {
+                match forward::forward(&exchange, &bytes).await {
+                    forward::Forwarded::Response(response) => {
+                        exchange.response.out = [&[0; 4], &response[..]].concat();
+                        return finish(exchange, Some(())).await;
+                    }
+                    forward::Forwarded::NoResponse => return finish(exchange, None).await,
+                    forward::Forwarded::NotSent => {}
+                }
+            }
             let ran = (api.handle)(&mut exchange).await.filter(|()| !exchange.drops_response.get());
             finish(exchange, ran).await
         });

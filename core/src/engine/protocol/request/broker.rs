@@ -29,6 +29,12 @@ commands! {
     /// Hands over to the standby of a pair.
     SwitchOver verb "SWITCHOVER", needs Manage;
 
+    /// Accepts the settings in which the machines of a pair differ.
+    AcceptSettings verb "ACCEPTSETTINGS", needs Manage;
+
+    /// A standby has its primary run these bytes, with the client's rights. The result is empty if no response came.
+    Forward { input: Rc<[u8]> } verb "TOPICS", needs None, returns Vec<u8> { Reply::Forwarded(output) => output };
+
     /// Makes a snapshot. With `end`, the connection needs it no longer.
     Snapshot { end: bool } verb "SNAPSHOT", needs Manage;
 

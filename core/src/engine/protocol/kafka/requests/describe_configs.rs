@@ -6,6 +6,7 @@ use crate::engine::kafka_configs::{
 };
 use crate::engine::protocol::command;
 use crate::engine::protocol::kafka::authorized::check_cluster;
+use crate::engine::protocol::kafka::decode::Reader;
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::{configs, group_configs};
 use crate::engine::settings::Origin;
@@ -69,6 +70,12 @@ response! {
         value: Option<&'a str>,
         source: i8,
     }
+}
+
+/// Whether it asks only for the configs of the broker that it is sent to.
+pub(super) fn is_for_broker(mut request: Reader) -> bool {
+    let request: Option<DescribeConfigsRequest> = request.read();
+    request.is_none_or(|request| request.resources.iter().all(|it| it.resource_type == configs::BROKER))
 }
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {

@@ -59,6 +59,9 @@ async fn list(exchange: &mut Exchange, types: &[i8]) -> Outcome<Vec<(i8, String)
     let is_wanted = |resource_type| types.is_empty() || types.contains(&resource_type);
     let mut resources = Vec::new();
     if is_wanted(GROUP) {
+        if exchange.redirection.is_some() {
+            return Err(Failure::new(NOT_CONTROLLER, "this is a standby, and it does not hear the primary"));
+        }
         let groups = Vec::from_iter(all_groups(exchange).await?.into_iter().map(|group| group.name));
         exchange.kept_bytes += groups.iter().map(|name| 4 * size_of_val(name) + 2 * name.len()).sum::<usize>();
         for name in groups {

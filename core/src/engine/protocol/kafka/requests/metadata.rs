@@ -5,6 +5,7 @@ use crate::engine::protocol::kafka::authorized;
 use crate::engine::protocol::kafka::cluster::{Endpoint, cluster_id};
 use crate::engine::protocol::kafka::dead_letters;
 use crate::engine::protocol::kafka::exchange::new_topic;
+use crate::engine::protocol::kafka::forward;
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::queries::PARTITION_METADATA_BYTES;
 use crate::engine::protocol::script::Need;
@@ -157,6 +158,17 @@ async fn find_all(exchange: &Exchange, wanted: Vec<TopicRequest>, creates: bool)
 async fn find_or_create(exchange: &Exchange, name: &str, creates: bool) -> Outcome<TopicView> {
     dead_letters::complete(exchange, name).await;
     let found = match exchange.topic(name).await {
+        // A client that knows only the standby would ask there for ever.
+        Err(failure)
+            if failure.code == UNKNOWN_TOPIC_OR_PARTITION
+                && exchange.redirection.is_some()
+                && (creates || name == layout::CONSUMER_OFFSETS)
+                && new_topic(name).is_ok()
+                && let Some(exists) = forward::ask_for_topic(exchange, name).await =>
+        {
+            // The standby learns its partitions with the primary's next message.
+            Err(if exists { Failure::new(LEADER_NOT_AVAILABLE, "the topic is new") } else { failure })
+        }
         // Kafka has it as soon as any client has looked for a coordinator, so clients don't ask for its creation.
         Err(failure) if failure.code == UNKNOWN_TOPIC_OR_PARTITION && name == layout::CONSUMER_OFFSETS => {
             exchange.command(command::EnsureCommits {}).await.and(exchange.topic(name).await)

@@ -65,8 +65,10 @@ mod write_txn_markers;
 
 pub(super) use operations::needs_of;
 
+use super::decode::Reader;
 use super::exchange::{Api, Redirection};
 use super::failure::{NOT_CONTROLLER, NOT_COORDINATOR};
+use super::forward::FOR_ANY_BROKER;
 
 pub(super) const PRODUCE: i16 = produce::API.key;
 pub(super) const API_VERSIONS: i16 = api_versions::API.key;
@@ -136,6 +138,12 @@ pub(super) static APIS: &[Api] = &[
 /// Whether librdkafka sends this on each new connection.
 pub(super) fn is_greeting(key: i16) -> bool {
     [API_VERSIONS, sasl_handshake::API.key, sasl_authenticate::API.key, metadata::API.key].contains(&key)
+}
+
+/// Whether a standby forwards this request.
+pub(super) fn needs_primary(key: i16, request: &Reader) -> bool {
+    FOR_ANY_BROKER.contains(&key)
+        && !(key == describe_configs::API.key && describe_configs::is_for_broker(request.clone()))
 }
 
 /// What makes a client take this kind of request from a standby to the primary. Some keep their coordinator or their

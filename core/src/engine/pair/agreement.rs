@@ -1,0 +1,178 @@
+//! Decides which settings the primary of a pair goes by, and in which the two machines differ.
+//!
+//! A successor **holds** each value of its predecessor that keeps more than its own (`protection.rs`). It lets one go
+//! when its own keeps as much, when its standby has the same as itself, or when the operator accepts the difference.
+//! A change of a primary's own settings is never held: the operator has made it for the machine that serves.
+
+use super::compared::{self, CLIENT_AUTHORITIES, Difference, PASSWORDS, USERS};
+use super::protection;
+use crate::engine::access::Users;
+use crate::engine::config::Config;
+use crate::engine::format::settings_file::{SettingsFile, Values};
+use alloc::collections::BTreeMap;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+pub(crate) struct Agreement {
+    writer: u64,
+    /// What the operator has given this machine.
+    config: Rc<Config>,
+    own: Values,
+    held: Values,
+    /// Those of the predecessor, while `held` needs them.
+    held_users: Users,
+    accepted: BTreeMap<String, [String; 2]>,
+    /// As it said last. Empty: it was not heard, or is of a version that says nothing.
+    standby: Values,
+}
+
+impl Agreement {
+    /// For a start. `file`: what the last primary has left. `heard`: what that has said last on the link, which is
+    /// newer if it had lost the store.
+    pub(super) fn new(config: Rc<Config>, writer: u64, file: SettingsFile, heard: Values) -> Agreement {
+        let SettingsFile { writer: last_writer, mut values, held, accepted, users } = file;
+        let mut agreement = Agreement {
+            writer,
+            own: compared::values_of(&config),
+            config,
+            held: Values::new(),
+            held_users: users,
+            accepted,
+            standby: Values::new(),
+        };
+        if last_writer == writer {
+            values.retain(|name, _| held.contains(name));
+            agreement.hold(values);
+        } else {
+            agreement.hold(values);
+            agreement.hold(heard);
+        }
+        agreement
+    }
+
+    /// Holds those of these values that keep more than the ones in effect.
+    fn hold(&mut self, values: Values) {
+        let in_effect = self.values();
+        for (name, value) in values {
+            if protection::must_hold(&in_effect, &name, &value) && !self.is_accepted(&name, &value) {
+                self.held.insert(name, value);
+            }
+        }
+    }
+
+    fn is_accepted(&self, name: &str, other: &str) -> bool {
+        self.own.get(name).is_some_and(|own| self.accepted.get(name) == Some(&sorted(own, other)))
+    }
+
+    pub(crate) fn own_config(&self) -> &Config {
+        &self.config
+    }
+
+    /// The configuration that is to be in effect.
+    pub(crate) fn config(&self) -> Config {
+        let mut config = Config::clone(&self.config);
+        for (name, value) in &self.held {
+            protection::apply(&mut config, name, value);
+        }
+        if self.held.contains_key(USERS) {
+            config.users = Some(self.held_users.clone());
+        } else if self.held.contains_key(CLIENT_AUTHORITIES) {
+            config.users = Some(Users::default());
+        }
+        config
+    }
+
+    /// The values that are in effect.
+    pub(super) fn values(&self) -> Values {
+        self.own.clone().into_iter().chain(self.held.clone()).collect()
+    }
+
+    pub(super) fn held(&self) -> &Values {
+        &self.held
+    }
+
+    pub(super) fn file(&self) -> SettingsFile {
+        SettingsFile {
+            writer: self.writer,
+            values: self.values(),
+            held: self.held.keys().cloned().collect(),
+            accepted: self.accepted.clone(),
+            users: self.config().users.unwrap_or_default(),
+        }
+    }
+
+    /// The operator has changed this machine's settings.
+    pub(super) fn reconfigure(&mut self, config: Config) {
+        (self.own, self.config) = (compared::values_of(&config), Rc::new(config));
+        let held = core::mem::take(&mut self.held);
+        self.hold(held);
+    }
+
+    /// Returns whether that is news.
+    pub(super) fn note_expiry(&mut self, wall_ms: i64) -> bool {
+        compared::note_expiry(&mut self.own, &self.config, wall_ms)
+    }
+
+    /// The standby has these settings now.
+    pub(super) fn compare(&mut self, standby: Values) {
+        self.standby = standby;
+        for (name, own) in &self.own {
+            if name != PASSWORDS && self.standby.get(name) == Some(own) {
+                self.held.remove(name);
+                self.accepted.remove(name);
+            }
+        }
+        // The hashes of equal passwords differ if each machine has made its own. So the only sign of a mistake is that
+        // the hashes of one machine have changed, and those of the other have not.
+        if let Some(now) = self.passwords() {
+            let before = self.accepted.get(PASSWORDS);
+            if now[0] == now[1] || before.is_none_or(|before| !now.iter().any(|digest| before.contains(digest))) {
+                self.accepted.insert(PASSWORDS.into(), now);
+            }
+        }
+    }
+
+    /// Those of both machines. `None`: the machines don't have the same users.
+    fn passwords(&self) -> Option<[String; 2]> {
+        let both = sorted(self.own.get(PASSWORDS)?, self.standby.get(PASSWORDS)?);
+        (self.own.get(USERS) == self.standby.get(USERS)).then_some(both)
+    }
+
+    /// The operator accepts all differences.
+    pub(super) fn accept(&mut self) {
+        for (name, own) in self.own.iter().filter(|(name, _)| *name != PASSWORDS) {
+            if let Some(other) = self.standby.get(name).filter(|other| *other != own).or(self.held.get(name)) {
+                self.accepted.insert(name.clone(), sorted(own, other));
+            }
+        }
+        self.accepted.extend(self.passwords().map(|both| (PASSWORDS.into(), both)));
+        self.held.clear();
+    }
+
+    pub(super) fn differences(&self) -> Vec<Difference> {
+        let mut all = Vec::new();
+        for (name, own) in &self.own {
+            let standby = self.standby.get(name).filter(|other| *other != own).map(String::as_str);
+            let held = self.held.get(name).map(String::as_str);
+            if (standby.is_none() && held.is_none()) || (name == PASSWORDS && self.passwords().is_none()) {
+                continue;
+            }
+            let is_accepted = held.is_none() && standby.is_some_and(|other| self.is_accepted(name, other));
+            let description = match name.as_str() {
+                PASSWORDS if is_accepted => "--users: the hashes differ, so the passwords can't be compared".into(),
+                PASSWORDS => "--users: a password has changed on one machine only".into(),
+                _ => compared::describe(name, own, standby, held),
+            };
+            all.push(Difference { setting: name.clone(), is_accepted, description });
+        }
+        all
+    }
+}
+
+fn sorted(one: &str, other: &str) -> [String; 2] {
+    [one.min(other).into(), one.max(other).into()]
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,189 @@
+//! Keeps the primary's [`Agreement`] up to date, and in the file `topics/.settings`, which is copied like any other.
+//!
+//! What is on disk if the power fails: the old file or the new one. A start writes its own before it serves. With the
+//! predecessor's file the next start holds the same values again, and with an older one of its own it holds no fewer.
+
+use super::agreement::Agreement;
+use super::compared;
+use super::link::Link;
+use super::protection;
+use crate::engine::config::Config;
+use crate::engine::context::Context;
+use crate::engine::context::tasks::Tasks;
+use crate::engine::effect::{FieldValue, Report};
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::frame::LogId;
+use crate::engine::format::layout;
+use crate::engine::format::settings_file::SettingsFile;
+use crate::engine::io::{Home, Io, TaskId};
+use crate::engine::log::{Trouble, files};
+use crate::engine::operation::{Operation, ReplyAt};
+use crate::engine::protocol::{Level, Ticket};
+use crate::engine::recovery::reading::read_whole;
+use crate::engine::units::Instant;
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::mem;
+use siphasher::sip::SipHasher24;
+
+/// How often the file is read, and written again if it is damaged. One that can't be read would block new copies.
+const CHECK_MS: u64 = 30_000;
+
+/// What a primary knows of the one before it, until it has read the file.
+#[derive(Clone)]
+pub(crate) struct Inheritance {
+    writer: u64,
+    heard: String,
+}
+
+impl Inheritance {
+    pub(super) fn new(set: LogId, heard: String) -> Inheritance {
+        // The id itself is a secret.
+        Inheritance { writer: SipHasher24::new().hash(&set), heard }
+    }
+
+    /// The first step of a start: recovery already forgets by these settings.
+    pub(crate) async fn read(self, io: &Io, config: Rc<Config>) -> Agreement {
+        let file = match read_whole(io, layout::SETTINGS).await {
+            Ok(None) => Some(SettingsFile::default()),
+            Ok(Some(bytes)) => SettingsFile::parse(&bytes),
+            Err(_) => None,
+        };
+        let file = file.or_else(|| (!self.heard.is_empty()).then(SettingsFile::default)).unwrap_or_else(|| {
+            let message = format!(
+                "{} is damaged, so the last primary's settings are not known; no default removes messages until the \
+                 standby has the same one, or you run plimsoll pair accept",
+                layout::SETTINGS
+            );
+            io.report(Report { name: "WARN", fields: Vec::from([("message", FieldValue::Text(message))]) });
+            SettingsFile { values: protection::keeping_all(&config), ..SettingsFile::default() }
+        });
+        Agreement::new(config, self.writer, file, compared::parse(&self.heard))
+    }
+}
+
+/// The last step of a start. A full disk must not prevent that (P11): [`Keeper`] tries again.
+pub(crate) async fn store_at_start(io: &Io, agreement: &Agreement) -> Result<(), Trouble> {
+    store(io, agreement.file().render()).await.or_else(Trouble::unless_full)
+}
+
+pub(crate) struct Keeper {
+    agreement: Agreement,
+    /// The standby's settings that were compared last. `None`: the next ones are news.
+    compared: Option<String>,
+    /// The configuration in effect is no longer the agreement's.
+    has_new_config: bool,
+    /// One at a time. It ends with the operations that have waited for it.
+    tasks: Tasks<(Vec<Ticket>, Result<(), Trouble>)>,
+    /// The operations that wait for the next write.
+    accepting: Vec<Ticket>,
+    /// When the last write began. `None`: one is due.
+    stored: Option<Instant>,
+}
+
+impl Keeper {
+    pub(super) fn new(cx: &mut Context, link: &mut Link, agreement: Agreement) -> Keeper {
+        let keeper = Keeper {
+            agreement,
+            compared: None,
+            has_new_config: false,
+            tasks: Tasks::new(Home::Pair),
+            accepting: Vec::new(),
+            stored: None,
+        };
+        keeper.tell(cx, link);
+        keeper
+    }
+
+    /// The configuration to go by from now on, once after each change.
+    pub(crate) fn take_config(&mut self) -> Option<Config> {
+        mem::take(&mut self.has_new_config).then(|| self.agreement.config())
+    }
+
+    /// What the operator has given this machine.
+    pub(crate) fn own_config(&self) -> &Config {
+        self.agreement.own_config()
+    }
+
+    /// Returns the configuration to go by.
+    pub(super) fn reconfigure(&mut self, cx: &mut Context, link: &mut Link, own: Config) -> Config {
+        self.agreement.reconfigure(own);
+        // Only a standby that speaks now can end a hold.
+        self.compared = None;
+        self.changed(cx, link);
+        self.agreement.config()
+    }
+
+    /// The standby has named its settings.
+    pub(super) fn heard(&mut self, cx: &mut Context, link: &mut Link, settings: &str) {
+        if self.agreement.note_expiry(cx.io.now().wall_ms) || self.compared.as_deref() != Some(settings) {
+            self.compared = Some(settings.into());
+            let held = self.agreement.held().len();
+            self.agreement.compare(compared::parse(settings));
+            self.has_new_config |= self.agreement.held().len() != held;
+            self.changed(cx, link);
+        }
+    }
+
+    /// Takes effect at once, because a removal may have to make room. It is answered when the copies have it.
+    pub(super) fn accept(&mut self, cx: &mut Context, link: &mut Link, op: &Operation) {
+        let open = self.agreement.differences().into_iter().filter(|difference| !difference.is_accepted);
+        let settings = Vec::from_iter(open.map(|difference| difference.setting)).join(",");
+        let (principal, peer) = (op.caller.principal().clone(), op.caller.peer());
+        let fields =
+            [("action", "ACCEPTSETTINGS"), ("settings", &settings), ("user", principal.name()), ("peer", peer)];
+        cx.report("AUDIT", fields.map(|(name, text)| (name, FieldValue::Text(text.into()))));
+        self.has_new_config |= !self.agreement.held().is_empty();
+        self.agreement.accept();
+        self.accepting.push(op.id);
+        self.changed(cx, link);
+    }
+
+    fn changed(&mut self, cx: &mut Context, link: &mut Link) {
+        self.tell(cx, link);
+        self.stored = None;
+        self.store_if_due(cx);
+    }
+
+    fn tell(&self, cx: &Context, link: &mut Link) {
+        link.settings = compared::render(&self.agreement.values());
+        link.set_differences(cx, self.agreement.differences());
+    }
+
+    pub(super) fn store_if_due(&mut self, cx: &mut Context) {
+        if self.tasks.is_empty() && self.stored.is_none_or(|at| cx.now().ms_since(at) >= CHECK_MS) {
+            self.stored = Some(cx.now());
+            let (file, accepting) = (self.agreement.file().render(), mem::take(&mut self.accepting));
+            self.tasks.spawn(cx, None, |io: Io| async move { (accepting, store(&io, file).await) });
+        }
+    }
+
+    pub(super) fn resume(&mut self, cx: &mut Context, task: TaskId) {
+        let Some((accepting, result)) = self.tasks.resume(task) else { return };
+        for operation in accepting {
+            match result {
+                Ok(()) => cx.answer_at(Some(Level::Replicated), ReplyAt::forced(operation)),
+                Err(Trouble::Full(_)) => {
+                    let sentence = "the differences are accepted, but the disk is too full to store that; make room, \
+                                    and repeat it";
+                    cx.outbox.refuse(operation, RequestError::new(Code::DiskFull, sentence));
+                }
+                // The halt answers it.
+                Err(Trouble::Halt(_)) => {}
+            }
+        }
+        cx.halt_if_failed("writing the settings of the pair", result);
+        if self.stored.is_none() && !cx.has_ended() {
+            self.store_if_due(cx);
+        }
+    }
+}
+
+async fn store(io: &Io, file: Vec<u8>) -> Result<(), Trouble> {
+    if read_whole(io, layout::SETTINGS).await.is_ok_and(|there| there.as_ref() == Some(&file)) {
+        return Ok(());
+    }
+    files::replace(io, layout::TOPICS, layout::SETTINGS, file.into()).await
+}

@@ -1,0 +1,81 @@
+//! The settings with which a successor could lose what its predecessor has kept, or let in whom that has refused.
+
+use super::compared::{CLIENT_AUTHORITIES, NONE, USERS, name_of};
+use crate::engine::config::{Config, ROWS};
+use crate::engine::format::settings_file::Values;
+use crate::engine::settings::{MS_MAX, SETTINGS, Setting};
+use alloc::string::ToString;
+
+/// Which values of a setting keep more.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Safer {
+    Larger,
+    Smaller,
+    /// 0 is no bound.
+    LargerOrOff,
+    /// `no` keeps old values of a key, and `yes` keeps what retention would remove. Only `with-retention` removes all
+    /// that the others do.
+    Compaction,
+}
+
+/// Without a default arm, so that a new setting can't be forgotten.
+fn of_topic(setting: Setting) -> Option<Safer> {
+    use Setting::*;
+    match setting {
+        RetainMs | RetainBytes | CapacityBytes | DedupMs | MaxDeliveries | CompactMaxLagMs => Some(Safer::LargerOrOff),
+        DedupSequences | DedupTexts | CompactLagMs | TombstoneMs | Visible => Some(Safer::Larger),
+        RetainConsumed | OnFull | PackBelow => Some(Safer::Smaller),
+        Compact => Some(Safer::Compaction),
+        FlushIntervalMs | FlushMessages | RollMs | MaxMessageBytes | Partitions => None,
+        #[cfg(test)]
+        Test => None,
+    }
+}
+
+fn safer(name: &str) -> Option<Safer> {
+    match name {
+        "total-capacity" | "kafka-group-expiry" => Some(Safer::LargerOrOff),
+        "transactional-id-expiry" | "max-producers" | "xadd-level" => Some(Safer::Larger),
+        _ => of_topic(SETTINGS.iter().find(|row| name_of(row) == name)?.setting),
+    }
+}
+
+/// Whether a machine with the settings `own` has to go by this value of its predecessor.
+pub(super) fn must_hold(own: &Values, name: &str, value: &str) -> bool {
+    let has_none = |name: &str| own.get(name).is_some_and(|own| own == NONE);
+    if [USERS, CLIENT_AUTHORITIES].contains(&name) {
+        return value != NONE && has_none(name) && has_none(USERS);
+    }
+    let own = own.get(name).and_then(|own| own.parse::<u64>().ok());
+    let (Some(safer), Some(own), Ok(theirs)) = (safer(name), own, value.parse::<u64>()) else { return false };
+    match safer {
+        Safer::Larger => theirs > own,
+        Safer::Smaller => theirs < own,
+        Safer::LargerOrOff => own != 0 && (theirs == 0 || theirs > own),
+        Safer::Compaction => theirs != own && theirs < 2,
+    }
+}
+
+/// Sets a value for which [`must_hold`] is true. Those for signing in need the predecessor's users, and are left out.
+pub(super) fn apply(config: &mut Config, name: &str, value: &str) {
+    let Ok(value) = value.parse::<u64>() else { return };
+    if let Some(row) = ROWS.iter().find(|row| row.name == name) {
+        (row.set)(config, value.min(*row.range.end()));
+    } else if let Some(row) = SETTINGS.iter().find(|row| name_of(row) == name) {
+        config.topic_defaults.set(row.setting, Some(value.min(row.max)));
+    }
+}
+
+/// For a predecessor of which nothing can be read: with these no default removes a message or a commit.
+pub(super) fn keeping_all(config: &Config) -> Values {
+    use Setting::*;
+    let mut values = Values::from([("kafka-group-expiry".into(), "0".into())]);
+    for setting in [RetainMs, RetainBytes, RetainConsumed, OnFull, MaxDeliveries] {
+        values.insert(name_of(setting.definition()).into(), "0".into());
+    }
+    // To turn compaction off could turn a topic's retention on.
+    if config.topic_defaults.get_or_default(Compact) > 0 {
+        values.insert(name_of(CompactLagMs.definition()).into(), MS_MAX.to_string());
+    }
+    values
+}

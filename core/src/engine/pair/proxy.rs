@@ -1,0 +1,135 @@
+//! The primary's side of forwarding. Each request gets a connection that only the broker knows, so it meets the same
+//! rights, limits and audit as any other. For those connections this file stands in for the backend.
+
+use super::forwarded::{Forwarded, REQUESTS_MAX};
+use crate::engine::access::Identity;
+use crate::engine::effect::{ConnectionId, Effect, EffectId, Effects, ReplyPart};
+use crate::engine::event::{Event, RECEIVED_BYTES_MAX};
+use crate::engine::protocol::{count_forwardable, count_responses};
+use alloc::collections::{BTreeMap, VecDeque};
+use alloc::vec::Vec;
+use bytes::Bytes;
+
+/// No backend counts its connections so far.
+const FIRST_CONNECTION: u64 = 1 << 63;
+/// For all responses together (P13). They must fit into one message of the link.
+const OUTPUT_BYTES_MAX: usize = 32 << 20;
+
+#[derive(Default)]
+pub(crate) struct Proxy {
+    /// The broker serves, or has served.
+    pub(super) is_offered: bool,
+    requests: BTreeMap<u128, Running>,
+    connections: u64,
+    /// For the broker.
+    events: VecDeque<Event>,
+    has_new_output: bool,
+}
+
+struct Running {
+    /// `None`: the output is complete.
+    connection: Option<ConnectionId>,
+    /// How many it is to get.
+    responses: usize,
+    output: Vec<u8>,
+}
+
+impl Proxy {
+    /// These are all requests whose responses the standby lacks.
+    pub(super) fn take_in(&mut self, wanted: Vec<(u128, Forwarded)>) {
+        self.requests.retain(|id, running| {
+            let is_wanted = wanted.iter().any(|(other, _)| other == id);
+            let abandoned = running.connection.filter(|_| !is_wanted);
+            self.events.extend(abandoned.map(|connection| Event::Disconnected { connection }));
+            is_wanted
+        });
+        for (id, request) in wanted.into_iter().take(REQUESTS_MAX) {
+            if self.is_offered && !self.requests.contains_key(&id) {
+                let running = self.begin(request);
+                self.requests.insert(id, running);
+            }
+        }
+    }
+
+    fn begin(&mut self, Forwarded { user, peer, input }: Forwarded) -> Running {
+        let Some(responses) = count_forwardable(&input) else {
+            return Running { connection: None, responses: 0, output: Vec::new() };
+        };
+        let connection = ConnectionId(FIRST_CONNECTION + self.connections);
+        self.connections += 1;
+        self.events.push_back(Event::Connected { connection, peer, identity: Identity::Unknown });
+        if !user.is_empty() {
+            self.events.push_back(Event::Identified { connection, name: user });
+        }
+        for part in input.chunks(RECEIVED_BYTES_MAX as usize) {
+            self.events.push_back(Event::Received { connection, bytes: Bytes::copy_from_slice(part) });
+        }
+        Running { connection: Some(connection), responses, output: Vec::new() }
+    }
+
+    /// Whether the broker can have effects for it.
+    #[inline]
+    pub(crate) fn is_busy(&self) -> bool {
+        !self.requests.is_empty()
+    }
+
+    pub(crate) fn next_event(&mut self) -> Option<Event> {
+        self.events.pop_front()
+    }
+
+    /// Carries out an effect that a [`Tap`] has kept back.
+    pub(crate) fn carry_out(&mut self, effect: Effect) {
+        let (connection, part) = match effect {
+            Effect::Reply { connection, part: ReplyPart::Bytes(part) } => (connection, Some(part)),
+            Effect::Reply { connection, .. } | Effect::Disconnect { connection, .. } => (connection, None),
+            _ => return,
+        };
+        let room = OUTPUT_BYTES_MAX - self.requests.values().map(|running| running.output.len()).sum::<usize>();
+        let Some(running) = self.requests.values_mut().find(|it| it.connection == Some(connection)) else { return };
+        match part.filter(|part| part.len() <= room) {
+            Some(part) => {
+                running.output.extend_from_slice(&part);
+                if count_responses(&running.output) < running.responses {
+                    return self.events.push_back(Event::Sent { connection, bytes: part.len() as u64 });
+                }
+            }
+            None => running.output = Vec::new(),
+        }
+        (running.connection, self.has_new_output) = (None, true);
+        self.events.push_back(Event::Disconnected { connection });
+    }
+
+    pub(super) fn take_news(&mut self) -> bool {
+        core::mem::take(&mut self.has_new_output)
+    }
+
+    pub(super) fn outputs(&self) -> Vec<(u128, Vec<u8>)> {
+        let complete = self.requests.iter().filter(|(_, running)| running.connection.is_none());
+        complete.map(|(id, running)| (*id, running.output.clone())).collect()
+    }
+}
+
+/// Stands before the backend, and keeps back the effects for a [`Proxy`].
+pub(crate) struct Tap<'a> {
+    pub(crate) backend: &'a mut dyn Effects,
+    pub(crate) kept: Vec<Effect>,
+}
+
+impl Effects for Tap<'_> {
+    fn emit(&mut self, id: EffectId, effect: Effect) {
+        match &effect {
+            Effect::Reply { connection, .. }
+            | Effect::SetReading { connection, .. }
+            | Effect::Disconnect { connection, .. }
+                if connection.0 >= FIRST_CONNECTION =>
+            {
+                self.kept.push(effect)
+            }
+            _ => self.backend.emit(id, effect),
+        }
+    }
+
+    fn try_emit(&mut self, id: EffectId, effect: Effect) -> bool {
+        self.backend.try_emit(id, effect)
+    }
+}

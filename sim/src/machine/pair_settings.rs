@@ -1,0 +1,170 @@
+//! Tests of a pair whose machines have different settings.
+
+use super::{Condition, Machine, Paired, Reach, Store, Wire};
+use crate::disk::{Options, POSIX, Replay, Seeded};
+use plimsoll_core::engine::access::{Identity, Users};
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::copies::Needed;
+use plimsoll_core::engine::settings::Setting;
+
+const STEP_NS: u64 = 20_000_000;
+
+fn retaining(ms: u64) -> Config {
+    let mut config = Config { ballast_bytes: 0, space_ahead: 0, ..Config::default() };
+    config.topic_defaults.set(Setting::RetainMs, Some(ms));
+    config
+}
+
+struct Site {
+    machines: [Machine; 2],
+    wire: Wire,
+}
+
+impl Site {
+    /// Machine 0 serves, and has one message.
+    fn new(configs: [Config; 2]) -> Site {
+        let (options, mut random) = (Options::new(&POSIX), 0);
+        let store = Store::new(&options);
+        let machines = configs.map(|config| {
+            let mut machine = Machine::with_config(config, Needed::Majority, 1, &options);
+            random += 1;
+            (machine.random, machine.pair) = (random, Some(Paired::new()));
+            machine.store = Some(Reach::new(&store, Seeded::new(0, random.into())));
+            machine
+        });
+        let mut site = Site { machines, wire: Wire::default() };
+        site.machines[0].start();
+        site.until_serves(0);
+        site.machines[1].start();
+        site.until_ready(0);
+        assert_eq!(site.ask(0, "PUB REPLICATED one\n"), "OK 0 REPLICATED\n");
+        site
+    }
+
+    fn step(&mut self) {
+        let until_ns = self.machines.iter().map(|machine| machine.now.monotonic_ns).max().unwrap() + STEP_NS;
+        for machine in &mut self.machines {
+            while let Some(effect) = machine.runnable().first() {
+                machine.execute(*effect);
+            }
+            machine.wait(until_ns.saturating_sub(machine.now.monotonic_ns));
+        }
+        let [one, other] = &mut self.machines;
+        self.wire.carry(one, other);
+    }
+
+    fn until(&mut self, is_done: impl Fn(&[Machine; 2]) -> bool) {
+        for _ in 0..10_000 {
+            if is_done(&self.machines) {
+                return;
+            }
+            self.step();
+        }
+        panic!("{:#?}", self.machines.each_ref().map(|machine| &machine.reports));
+    }
+
+    fn until_serves(&mut self, machine: usize) {
+        self.until(|all| all[machine].is_running() && all[machine].is_ready());
+    }
+
+    fn until_ready(&mut self, primary: usize) {
+        self.until(|all| all[primary].pair_status().is_some_and(|it| it.is_primary && it.obstacle.is_empty()));
+    }
+
+    fn ask(&mut self, machine: usize, request: &str) -> String {
+        let operator = self.machines[machine].connect_as(Identity::Operator);
+        self.machines[machine].send(operator, request);
+        self.until(|all| all[machine].has_reply(operator));
+        self.machines[machine].take_replies(operator).unwrap()
+    }
+
+    fn kill(&mut self, machine: usize) {
+        self.machines[machine].lose_power(&mut Replay::default());
+    }
+
+    fn start(&mut self, machine: usize) {
+        self.machines[machine].reports.clear();
+        self.machines[machine].start();
+    }
+
+    /// After far more than any short retention.
+    fn has_message(&mut self, machine: usize) -> bool {
+        (0..1000).for_each(|_| self.step());
+        let status = self.ask(machine, "STATUS\n");
+        assert!(status.contains(" next=1 "), "{status}");
+        status.contains(" start=0 ")
+    }
+
+    fn open_differences(&self, machine: usize) -> Vec<String> {
+        let all = self.machines[machine].pair_status().unwrap().differences;
+        all.into_iter().filter(|it| !it.is_accepted).map(|it| it.setting).collect()
+    }
+}
+
+#[test]
+fn p12_a_successor_that_never_heard_the_primary_keeps_its_messages_until_the_operator_accepts() {
+    let mut site = Site::new([retaining(0), retaining(1000)]);
+    assert_eq!([0, 1].map(|machine| site.open_differences(machine)), [["retain-age"], ["retain-age"]]);
+    site.kill(0);
+    for _ in 0..2 {
+        site.kill(1);
+        site.start(1);
+        site.until_serves(1);
+        assert!(site.has_message(1));
+        assert_eq!(site.open_differences(1), ["retain-age"]);
+    }
+    assert_eq!(site.ask(1, "ACCEPTSETTINGS\n"), "FORCED REPLICATED\n");
+    assert!(!site.has_message(1));
+    site.start(0);
+    site.until_ready(1);
+    assert!(site.open_differences(1).is_empty());
+}
+
+#[test]
+fn p12_a_longer_retention_that_never_reached_the_store_is_held_too() {
+    let mut site = Site::new([retaining(15_000), retaining(15_000)]);
+    site.machines[0].store.as_mut().unwrap().condition = Condition::Fails;
+    site.machines[0].config = retaining(0);
+    site.machines[0].reconfigure();
+    site.until(|all| !all[1].pair_status().unwrap().differences.is_empty());
+    site.kill(0);
+    site.until_serves(1);
+    assert!(site.has_message(1));
+}
+
+#[test]
+fn a_hold_ends_when_the_old_primary_returns_with_the_same_settings() {
+    let mut site = Site::new([retaining(0), retaining(1000)]);
+    site.machines[0].stop();
+    site.until_serves(1);
+    assert!(site.has_message(1));
+    site.kill(0);
+    site.machines[0].config = retaining(1000);
+    site.start(0);
+    site.until_ready(1);
+    assert!(!site.has_message(1) && site.open_differences(1).is_empty());
+}
+
+#[test]
+fn a_primary_that_restarts_alone_gets_its_new_settings() {
+    let mut site = Site::new([retaining(0), retaining(0)]);
+    site.kill(1);
+    site.kill(0);
+    site.machines[0].config = retaining(1000);
+    site.start(0);
+    site.until_serves(0);
+    assert!(!site.has_message(0) && site.open_differences(0).is_empty());
+}
+
+#[test]
+fn p14_a_successor_without_users_asks_for_the_passwords_of_its_predecessor() {
+    let users = Some(Users::parse("anna $secret publish=*").unwrap());
+    let mut site = Site::new([Config { users, ..retaining(0) }, retaining(0)]);
+    site.kill(0);
+    site.until_serves(1);
+    let client = site.machines[1].connect();
+    assert!(site.machines[1].ask(client, "PUB DURABLE two\n").starts_with("ERR DENIED"));
+    assert_eq!(site.machines[1].ask(client, "AUTH anna secret\n"), "AUTHENTICATED anna\n");
+    assert_eq!(site.machines[1].ask(client, "PUB DURABLE two\n"), "OK 1 DURABLE\n");
+    assert!(site.machines[1].ask(client, "ACCEPTSETTINGS\n").starts_with("ERR DENIED"));
+}
