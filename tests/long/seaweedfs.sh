@@ -61,7 +61,23 @@ start_seaweedfs() {
     exit 1
 }
 
+# Puts a proxy with the delays of S3 in front of the store that runs, unless STORE_DELAYS is off.
+add_delays() {
+    [ "${STORE_DELAYS:-on}" != off ] || return 0
+    local store=${AWS_ENDPOINT#http://} port
+    port=$(free_port)
+    python3 -B tests/long/pairs/delays.py "${store%:*}" "$port" "${store#*:}" &
+    delays=$!
+    export AWS_ENDPOINT=http://${store%:*}:$port
+    curl -sf --retry 10 --retry-connrefused --retry-delay 1 -o /dev/null \
+        --aws-sigv4 aws:amz:us-east-1:s3 --user plimsoll:plimsoll "$AWS_ENDPOINT/plimsoll" ||
+        { echo "$0: the proxy at $AWS_ENDPOINT does not answer" >&2; exit 1; }
+}
+
 # Its data is thrown away, so nobody needs to wait for an orderly end.
 stop_seaweedfs() {
-    [ -z "${seaweedfs:-}" ] || { kill -KILL "$seaweedfs" && wait "$seaweedfs"; } 2>/dev/null || true
+    local process
+    for process in ${delays:-} ${seaweedfs:-}; do
+        { kill -KILL "$process" && wait "$process"; } 2>/dev/null || true
+    done
 }

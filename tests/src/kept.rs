@@ -34,6 +34,9 @@ pub enum Setup {
     Backup,
     /// As [`Setup::Copies`], but the last start was killed in the middle of a staged heal.
     Healing,
+    /// A pair and its [`STORE`]. The first of [`DISKS`] is the primary's. The second is the standby's, which was the
+    /// primary before, and whose mirror lacks the newest messages.
+    Pair,
 }
 
 /// Data directories on three disks.
@@ -54,6 +57,7 @@ impl Setup {
             Setup::TakenOver => "taken-over",
             Setup::Backup => "backups",
             Setup::Healing => "healing",
+            Setup::Pair => "pairs",
         })
     }
 }

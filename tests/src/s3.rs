@@ -4,7 +4,8 @@ mod bucket;
 mod wire;
 
 use bucket::Bucket;
-use std::io::BufReader;
+use std::collections::BTreeMap;
+use std::io::{self, BufReader, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::process::Command;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -26,6 +27,12 @@ pub enum Fault {
     IgnoreConditions,
     /// It waits until [`MockS3::heal`].
     Hang,
+    /// It is not carried out, and never answered.
+    LoseRequest,
+    /// It is carried out, and never answered.
+    LoseReply,
+    /// It is carried out, and the last byte of its reply never comes.
+    StallReply,
 }
 
 /// The server. It ends when this is dropped.
@@ -38,6 +45,8 @@ pub struct MockS3 {
 struct State {
     bucket: Bucket,
     rule: Option<Rule>,
+    /// By access key: the methods that it may not use.
+    denied: BTreeMap<&'static str, &'static [&'static str]>,
     latency: Duration,
     /// Requests that S3 bills as writes (put, list), and all others.
     requests: [u64; 2],
@@ -83,6 +92,11 @@ impl MockS3 {
     /// Ends the fault. Returns how many times it was still to happen.
     pub fn heal(&self) -> u64 {
         lock(&self.state).rule.take().map_or(0, |rule| rule.left)
+    }
+
+    /// From now on this `AWS_ACCESS_KEY_ID` gets 403 for these methods, and for no others. A delete is a `POST`.
+    pub fn deny(&self, access_key: &'static str, methods: &'static [&'static str]) {
+        lock(&self.state).denied.insert(access_key, methods);
     }
 
     /// Every request takes so much longer.
@@ -135,19 +149,38 @@ fn serve(stream: &TcpStream, state: &Mutex<State>) -> Option<()> {
         }
         let mut response = match fault {
             Some(Fault::Refuse(status, code)) => Response::error(status, code),
+            Some(Fault::LoseRequest) => return stay_silent(input),
             _ => lock(state).bucket.answer(&request),
         };
         if fault == Some(Fault::FailAfterStoring) {
             response = Response::error(500, "InternalError");
         }
-        response.write(stream, request.method != "HEAD").ok()?;
+        let bytes = response.render(request.method != "HEAD");
+        let sent = match fault {
+            Some(Fault::LoseReply) => 0,
+            Some(Fault::StallReply) => bytes.len() - 1,
+            _ => bytes.len(),
+        };
+        input.get_mut().write_all(&bytes[..sent]).ok()?;
+        if sent < bytes.len() {
+            return stay_silent(input);
+        }
     }
+}
+
+/// Keeps the connection open until the client has left.
+fn stay_silent(mut input: BufReader<&TcpStream>) -> Option<()> {
+    io::copy(&mut input, &mut io::sink()).ok().map(drop)
 }
 
 impl State {
     fn admit(&mut self, request: &Request) -> (Option<Fault>, Duration) {
         let is_write = request.method == "PUT" || request.query.contains_key("list-type");
         self.requests[usize::from(!is_write)] += 1;
+        let denied = request.access_key().and_then(|access_key| self.denied.get(access_key));
+        if denied.is_some_and(|methods| methods.contains(&request.method.as_str())) {
+            return (Some(Fault::Refuse(403, "AccessDenied")), self.latency);
+        }
         let line = format!("{} {}", request.method, request.key);
         let fault = self.rule.as_mut().filter(|rule| rule.left > 0 && line.starts_with(rule.pattern)).map(|rule| {
             rule.left -= 1;

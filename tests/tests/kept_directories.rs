@@ -1,5 +1,5 @@
 //! Every version must be able to open what any released version has written. `tests/data/` holds data directories,
-//! copies, object stores and backups as text, each with requests and the expected replies.
+//! copies, object stores, pairs and backups as text, each with requests and the expected replies.
 //! `tests/tools/src/bin/keep-directories` writes them when a version is released.
 
 use plimsoll_tests::broker::{Broker, Connection, injecting_binary, run, serve};
@@ -48,7 +48,7 @@ fn a_kept_heal_that_was_interrupted_is_finished_without_the_copies() {
 #[test]
 fn each_kept_copy_is_whole_alone() {
     for (setups, current) in
-        [(&[Setup::Copies][..], 3), (&[Setup::LeftBehind], 2), (&[Setup::Store, Setup::TakenOver], 1)]
+        [(&[Setup::Copies][..], 3), (&[Setup::LeftBehind], 2), (&[Setup::Store, Setup::TakenOver, Setup::Pair], 1)]
     {
         for kept in kept(setups) {
             DISKS[..current].iter().for_each(|data| kept.is_whole_alone(data));
@@ -95,28 +95,22 @@ fn another_machine_takes_over_from_a_kept_store() {
 
 #[test]
 fn the_owner_of_a_kept_store_gets_a_standby_and_hands_over() {
-    for kept in kept(&[Setup::Store, Setup::TakenOver]) {
-        let pair = ["--pair", &store_in(kept.root.path())];
-        let owner = Broker::spawn(kept.serve(DISKS[0], &pair));
-        let mut standby = Broker::launch(kept.serve("other", &pair), None);
-        owner.wait_for_line("PAIR_READY ");
-        assert!(owner.stop().success());
-        standby.wait_until_ready();
-        standby.wait_for_line(WITH_STORE);
-        assert_eq!(difference(standby, &kept.path), None);
-    }
+    kept(&[Setup::Store, Setup::TakenOver]).iter().for_each(|kept| kept.is_handed_over_to("other"));
 }
 
 #[test]
 fn a_standby_of_a_pair_takes_over_from_a_kept_store() {
-    for kept in kept(&[Setup::Store, Setup::TakenOver]) {
-        let mut standby = Broker::launch(kept.serve("other", &["--pair", &store_in(kept.root.path())]), None);
-        standby.wait_for_line("STANDBY ");
-        standby.ask_to_take_over();
-        standby.wait_until_ready();
-        standby.wait_for_line(WITH_STORE);
-        assert_eq!(difference(standby, &kept.path), None);
-    }
+    kept(&[Setup::Store, Setup::TakenOver, Setup::Pair]).iter().for_each(|kept| kept.is_taken_over_by("other"));
+}
+
+#[test]
+fn a_kept_pair_goes_on_and_hands_over() {
+    kept(&[Setup::Pair]).iter().for_each(|kept| kept.is_handed_over_to(DISKS[1]));
+}
+
+#[test]
+fn the_kept_standby_of_a_pair_takes_over_from_a_lost_primary() {
+    kept(&[Setup::Pair]).iter().for_each(|kept| kept.is_taken_over_by(DISKS[1]));
 }
 
 #[test]
@@ -189,6 +183,30 @@ impl Kept {
         let broker = Broker::spawn(self.serve(data, args));
         broker.wait_for_line(line);
         assert_eq!(difference(broker, &self.path), None);
+    }
+
+    /// The owner of the store gets this standby, and is stopped.
+    fn is_handed_over_to(&self, data: &str) {
+        let pair = ["--pair", &store_in(self.root.path())];
+        let owner = Broker::spawn(self.serve(DISKS[0], &pair));
+        let standby = Broker::launch(self.serve(data, &pair), None);
+        owner.wait_for_line("PAIR_READY ");
+        assert!(owner.stop().success());
+        self.is_whole_after_takeover(standby);
+    }
+
+    fn is_taken_over_by(&self, data: &str) {
+        let standby = Broker::launch(self.serve(data, &["--pair", &store_in(self.root.path())]), None);
+        standby.wait_for_line("STANDBY ");
+        standby.ask_to_take_over();
+        self.is_whole_after_takeover(standby);
+    }
+
+    fn is_whole_after_takeover(&self, mut standby: Broker) {
+        standby.wait_until_ready();
+        standby.wait_for_line(WITH_STORE);
+        assert!(!standby.lines().iter().any(|line| line.starts_with("SET_ASIDE ")), "{:?}", standby.lines());
+        assert_eq!(difference(standby, &self.path), None);
     }
 
     fn is_refused(&self, data: &str, args: &[&str], reason: &str) {

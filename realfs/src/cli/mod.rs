@@ -148,8 +148,12 @@ fn command() -> clap::Command {
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> i32 {
     // If a shell asks how a command can go on, this answers and ends the process.
     CompleteEnv::with_factory(command).var(generate::ASKS).complete();
+    let arguments = Vec::from_iter(arguments);
+    if arguments.get(1).is_some_and(|verb| verb == "serve") {
+        crate::server::take_signals_early();
+    }
     let mut command_line = command();
-    let arguments = topic_argument::expand(&mut command_line, arguments.into_iter().collect());
+    let arguments = topic_argument::expand(&mut command_line, arguments);
     let parsed = command_line.try_get_matches_from_mut(&arguments).and_then(|matches| Cli::from_arg_matches(&matches));
     let cli = match parsed {
         Ok(cli) => cli,

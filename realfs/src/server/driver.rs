@@ -691,7 +691,8 @@ impl<'a> Driver<'a> {
 
     fn signalled(&mut self) {
         self.signals.clear();
-        if self.signals.take_reload() {
+        // A standby that has decided is at its end, and leaves the reload to the broker that follows it.
+        if self.broker.decision().is_none() && self.signals.take_reload() {
             self.read_configuration();
         }
         if self.signals.take_takeover() {

@@ -61,6 +61,7 @@ pub use process::Refusal;
 pub use report::LogFormat;
 pub(crate) use report::one_line;
 pub(crate) use secure::{USERS_BYTES_MAX, client_tls};
+pub(crate) use signals::take_signals_early;
 pub use start::serve;
 pub(crate) use start::serve_process;
 pub(crate) use store::is_address;

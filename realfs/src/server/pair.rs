@@ -8,6 +8,7 @@ use super::options::ProcessOptions;
 use super::output::end_output;
 use super::pair_addresses;
 use super::process::{Process, Refusal, halted};
+use super::signals::Signals;
 use crate::exit;
 use crate::http::StandbyStatus;
 use plimsoll_core::engine::copies::{Chooser, Succession};
@@ -20,6 +21,7 @@ use std::time::Duration;
 const RETRY: Duration = Duration::from_secs(1);
 
 pub(super) fn run(mut process: Process) -> Result<i32, Refusal> {
+    process.signals.confine().map_err(|error| halted(format!("cannot start a thread for the signals: {error}")))?;
     let mut entrance = Entrance::new(process.listen_for_clients()?);
     let clients = pair_addresses::of_clients(&entrance.listeners);
     let is_chosen = clients.is_some_and(|bound| {
@@ -56,7 +58,11 @@ pub(super) fn run(mut process: Process) -> Result<i32, Refusal> {
     let (exit_code, returns) = process.serve(entrance, directories, Some(pairing), |broker| {
         broker.serve_in_pair(&choice, &succession);
     })?;
-    if returns && !process.signals.is_stop() { Err(begin_anew()) } else { Ok(exit_code) }
+    if returns && !process.signals.is_stop() {
+        begin_anew(&mut process.signals).map(|()| exit_code)
+    } else {
+        Ok(exit_code)
+    }
 }
 
 fn start_link(
@@ -114,17 +120,40 @@ fn stand_by(
     // With what SIGHUP has changed meanwhile.
     process.options.config = config;
     process.read_secrets_again();
+    process.signals.pass_on();
     Ok(decision)
 }
 
 /// Replaces the process by a new one of the same program, so that nothing is left of the broker that has served: no
 /// thread, no lock and no claim. It keeps its process id, so a service manager notices nothing.
-fn begin_anew() -> Refusal {
+///
+/// Returns only if the process is to stop instead.
+fn begin_anew(signals: &mut Signals) -> Result<(), Refusal> {
+    let failed = |error| halted(format!("cannot begin anew as the standby: {error}; start the broker again"));
     end_output();
     // After an upgrade the path leads to the new program, and the kernel marks the old one as deleted.
-    let program = std::env::current_exe().map(|path| path.to_string_lossy().trim_end_matches(" (deleted)").to_owned());
+    let running = std::env::current_exe().map_err(failed)?.to_string_lossy().into_owned();
+    let program = running.trim_end_matches(" (deleted)");
+    let takes_held_signals = program == running || !is_older(program);
+    signals.hold();
+    // The new program reads the settings anyway. But SIGHUP can also mean that the terminal is gone.
+    signals.take_reload();
+    if signals.is_stop() {
+        return Ok(());
+    }
+    if !takes_held_signals {
+        signals.release();
+    }
     let mut arguments = std::env::args_os();
     let name = arguments.next().unwrap_or_default();
-    let error = program.map_or_else(|error| error, |program| Command::new(program).arg0(name).args(arguments).exec());
-    halted(format!("cannot begin anew as the standby: {error}; start the broker again"))
+    Err(failed(Command::new(program).arg0(name).args(arguments).exec()))
+}
+
+/// Whether somebody has gone back to a release that does not unblock its signals. Nothing but SIGKILL would stop that.
+fn is_older(program: &str) -> bool {
+    const LAST_WITHOUT: [u32; 3] = [0, 6, 24];
+    let Ok(said) = Command::new(program).arg("--version").output() else { return true };
+    let said = String::from_utf8_lossy(&said.stdout);
+    let numbers = said.split(|it: char| !it.is_ascii_digit()).filter_map(|number| number.parse::<u32>().ok());
+    numbers.take(3).le(LAST_WITHOUT)
 }

@@ -100,15 +100,20 @@ fn describe(error: &(dyn Error + 'static)) -> String {
     text
 }
 
+/// Whether S3 has refused a put because another one for that object was on its way.
+pub(crate) fn is_conflict(error: &object_store::Error) -> bool {
+    Reply::parse(&error.to_string()).is_some_and(|reply| reply.status == 409)
+}
+
 /// An error reply of S3.
-pub(crate) struct Reply<'a> {
-    pub(crate) status: u16,
+struct Reply<'a> {
+    status: u16,
     code: &'a str,
 }
 
 impl<'a> Reply<'a> {
     /// The library has the status and the body only in the text of its error.
-    pub(crate) fn parse(text: &'a str) -> Option<Reply<'a>> {
+    fn parse(text: &'a str) -> Option<Reply<'a>> {
         let (_, rest) = text.split_once("status code: ")?;
         let code = rest.split_once("<Code>").and_then(|(_, rest)| rest.split_once('<')).map_or("", |(code, _)| code);
         Some(Reply { status: rest.get(..3)?.parse().ok()?, code })

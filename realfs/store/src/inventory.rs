@@ -111,9 +111,11 @@ pub(crate) async fn list_wal(place: &Place, after: u64) -> object_store::Result<
 }
 
 /// From now on the store reads as empty.
+///
+/// It is not repeated early: an attempt that came late would mark the next database.
 pub(crate) async fn mark_incomplete(place: &Place) -> object_store::Result<()> {
     let note = "Objects of this store were lost or damaged. No broker can take over from it.\n";
-    place.objects.put(&place.path(INCOMPLETE), note.into()).await.map(drop)
+    place.objects.without_repeats().put(&place.path(INCOMPLETE), note.into()).await.map(drop)
 }
 
 /// Fails if a place without a database has files of somebody else. What file systems keep in their root does not count.
@@ -143,8 +145,10 @@ pub(crate) async fn clear_debris(place: &Place) -> Result<bool, RequestError> {
     }
     if !debris.is_empty() || place.objects.exists(&place.path(INCOMPLETE)).await? {
         mark_incomplete(place).await?;
-        place.objects.delete_stream(stream::iter(debris).map(Ok).boxed()).try_for_each(|_| async { Ok(()) }).await?;
-        place.objects.delete(&place.path(INCOMPLETE)).await?;
+        // The next database has the same names, so a delete that came late would hit its objects.
+        let objects = place.objects.without_repeats();
+        objects.delete_stream(stream::iter(debris).map(Ok).boxed()).try_for_each(|_| async { Ok(()) }).await?;
+        objects.delete(&place.path(INCOMPLETE)).await?;
     }
     Ok(true)
 }

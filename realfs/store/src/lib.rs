@@ -19,10 +19,12 @@ mod inventory;
 mod keys;
 mod monitor;
 mod objects;
+mod pace;
 mod place;
 mod probe;
 mod reading;
 mod released;
+mod repeating;
 #[cfg(test)]
 mod simulation;
 mod verify;
@@ -59,8 +61,9 @@ const CHECK_TIME: Duration = Duration::from_secs(30);
 #[doc(hidden)]
 pub struct EngineStore {
     work: UnboundedSender<Vec<(EffectId, Effect)>>,
-    /// For [`Effect::LastWrite`] and [`Effect::ProbeWrite`], which must not wait behind a slow read.
-    polls: UnboundedSender<(EffectId, Effect)>,
+    /// For [`Effect::LastWrite`] and [`Effect::ProbeWrite`]. They wait neither behind a slow read nor for each other.
+    polls: UnboundedSender<EffectId>,
+    probes: UnboundedSender<EffectId>,
 }
 
 impl EngineStore {
@@ -91,21 +94,26 @@ impl EngineStore {
             .map_err(|error| format!("cannot start threads for {address}: {error}"))?;
         let (work, todo) = unbounded_channel();
         let (polls, to_poll) = unbounded_channel();
+        let (probes, to_probe) = unbounded_channel();
         let done: Done = Arc::new(done);
+        runtime.spawn(probe_writes(place.clone(), to_probe, done.clone()));
         runtime.spawn(poll(place.clone(), to_poll, done.clone()));
         let serve = move || runtime.block_on(carry_out(Files::new(place, first_read), todo, done));
         std::thread::Builder::new()
             .name("store".into())
             .spawn(serve)
             .map_err(|error| format!("cannot start a thread for {address}: {error}"))?;
-        Ok(EngineStore { work, polls })
+        Ok(EngineStore { work, polls, probes })
     }
 
     /// Begins to carry out effects.
     pub fn submit(&self, mut effects: Vec<(EffectId, Effect)>) {
         // The thread ends only after this was dropped.
-        for poll in effects.extract_if(.., |(_, effect)| matches!(effect, Effect::LastWrite | Effect::ProbeWrite)) {
-            let _ = self.polls.send(poll);
+        for (id, _) in effects.extract_if(.., |(_, effect)| matches!(effect, Effect::LastWrite)) {
+            let _ = self.polls.send(id);
+        }
+        for (id, _) in effects.extract_if(.., |(_, effect)| matches!(effect, Effect::ProbeWrite)) {
+            let _ = self.probes.send(id);
         }
         if !effects.is_empty() {
             let _ = self.work.send(effects);
@@ -113,14 +121,16 @@ impl EngineStore {
     }
 }
 
-async fn poll(place: place::Place, mut todo: UnboundedReceiver<(EffectId, Effect)>, done: Done) {
+async fn poll(place: place::Place, mut todo: UnboundedReceiver<EffectId>, done: Done) {
     let mut last = 0;
-    while let Some((id, effect)) = todo.recv().await {
-        let result = match effect {
-            Effect::ProbeWrite => probe::write(&place).await.map(|()| Outcome::Done),
-            _ => monitor::last_write(&place, &mut last).await.map(Outcome::LastWrite),
-        };
-        done(vec![(id, result)]);
+    while let Some(id) = todo.recv().await {
+        done(vec![(id, monitor::last_write(&place, &mut last).await.map(Outcome::LastWrite))]);
+    }
+}
+
+async fn probe_writes(place: place::Place, mut todo: UnboundedReceiver<EffectId>, done: Done) {
+    while let Some(id) = todo.recv().await {
+        done(vec![(id, probe::write(&place).await.map(|()| Outcome::Done))]);
     }
 }
 

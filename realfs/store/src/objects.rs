@@ -4,7 +4,8 @@
 //! - The database retries a refusal, such as 403, for ever.
 //! - The tasks of a database go on writing and deleting after the claim is lost, also into an empty mount point.
 
-use crate::errors::{Reply, emptied, permanent, root_cause, s3_refusal};
+use crate::errors::{emptied, is_conflict, permanent, root_cause, s3_refusal};
+use crate::repeating::{Client, Repeating};
 use async_trait::async_trait;
 use futures::stream::{BoxStream, StreamExt, TryStreamExt};
 use object_store::path::Path;
@@ -55,21 +56,39 @@ impl Gate {
     }
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Objects {
     inner: Arc<dyn ObjectStore>,
+    /// The same store, without early repeats.
+    plain: Arc<dyn ObjectStore>,
     pub(crate) backend: Backend,
     pub(crate) gate: Arc<Gate>,
 }
 
 impl Objects {
-    pub(crate) fn new(inner: Arc<dyn ObjectStore>, backend: Backend) -> Objects {
-        Objects { inner, backend, gate: Arc::default() }
+    /// A file system repeats its requests itself, and each repeat of ours would take a thread that can't be stopped.
+    pub(crate) fn of_directory(files: Arc<dyn ObjectStore>) -> Objects {
+        Objects { inner: files.clone(), plain: files, backend: Backend::Directory, gate: Arc::default() }
+    }
+
+    /// `credentials`: where they come from.
+    pub(crate) fn of_bucket(
+        first: Arc<dyn Client>,
+        for_repeats: Arc<dyn Client>,
+        credentials: &'static str,
+    ) -> Objects {
+        let inner = Arc::new(Repeating::new(first.clone(), for_repeats));
+        Objects { inner, plain: first, backend: Backend::S3(credentials), gate: Arc::default() }
+    }
+
+    /// For requests that would do harm if they took effect late.
+    pub(crate) fn without_repeats(&self) -> Objects {
+        Objects { inner: self.plain.clone(), ..self.clone() }
     }
 
     /// The same store, for a new claim.
     pub(crate) fn with_new_gate(&self) -> Objects {
-        Objects::new(self.inner.clone(), self.backend)
+        Objects { gate: Arc::default(), ..self.clone() }
     }
 
     pub(crate) async fn exists(&self, path: &Path) -> Result<bool> {
@@ -90,6 +109,12 @@ impl Objects {
         self.gate.pass()
     }
 
+    fn note_stored(&self, location: &Path) {
+        if let Some(number) = number_of(location).filter(|_| is_in(location, WAL)) {
+            self.gate.last_wal.fetch_max(number, Ordering::AcqRel);
+        }
+    }
+
     fn explained<T: 'static>(&self, items: BoxStream<'static, Result<T>>) -> BoxStream<'static, Result<T>> {
         let (backend, gate) = (self.backend, self.gate.clone());
         items.map(move |item| gate.pass().and(item.map_err(|error| explain(backend, error)))).boxed()
@@ -108,15 +133,18 @@ impl ObjectStore for Objects {
             self.before_put(location).await?;
             let error = match self.inner.put_opts(location, payload.clone(), options.clone()).await {
                 Ok(stored) => {
-                    if let Some(number) = number_of(location).filter(|_| is_in(location, WAL)) {
-                        self.gate.last_wal.fetch_max(number, Ordering::AcqRel);
-                    }
+                    self.note_stored(location);
                     return Ok(stored);
                 }
                 Err(error) => error,
             };
-            let is_conflict = Reply::parse(&error.to_string()).is_some_and(|reply| reply.status == 409);
-            if !is_conflict || self.exists(location).await? {
+            let is_taken = matches!(error, Error::AlreadyExists { .. });
+            // The object can be that of an earlier attempt. Then the put counts, and the audit must miss it if it is lost.
+            if (is_conflict(&error) || (is_taken && is_in(location, WAL))) && self.exists(location).await? {
+                self.note_stored(location);
+                return Err(explain(self.backend, error));
+            }
+            if !is_conflict(&error) {
                 return Err(explain(self.backend, error));
             }
             if retries == CONFLICT_RETRIES {

@@ -2,10 +2,10 @@
 
 use crate::host::{Host, RealHost};
 use crate::objects::{Backend, Objects};
-use slatedb::object_store::ClientConfigKey;
 use slatedb::object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
 use slatedb::object_store::local::LocalFileSystem;
 use slatedb::object_store::path::Path;
+use slatedb::object_store::{ClientConfigKey, RetryConfig};
 use std::sync::Arc;
 
 /// A place in an object store.
@@ -51,7 +51,7 @@ pub(crate) fn parse(address: &str) -> Result<Place, String> {
     let objects = match scheme {
         "file" if host.is_empty() && !prefix.is_empty() => {
             // What is answered as stored must survive a power loss of the machine that has the directory.
-            Objects::new(Arc::new(LocalFileSystem::new().with_fsync(true)), Backend::Directory)
+            Objects::of_directory(Arc::new(LocalFileSystem::new().with_fsync(true)))
         }
         "file" => return Err(wrong("a directory begins with file:///")),
         "s3" if !host.is_empty() => {
@@ -101,8 +101,15 @@ fn bucket(builder: AmazonS3Builder) -> Result<Objects, String> {
         }
         _ => "the instance metadata service",
     };
-    let bucket = builder.build().map_err(|error| error.to_string())?;
-    Ok(Objects::new(Arc::new(bucket), Backend::S3(credentials)))
+    let first = builder.clone().build().map_err(|error| error.to_string())?;
+    // A repeat gets a new connection: whatever has cut the first one may have cut the idle ones too. It has no retries,
+    // so a store that asks for fewer requests gets only those of the first attempt.
+    let for_repeats = builder
+        .with_credentials(first.credentials().clone())
+        .with_config(Key::Client(ClientConfigKey::PoolMaxIdlePerHost), "0")
+        .with_retry(RetryConfig { max_retries: 0, ..RetryConfig::default() });
+    let for_repeats = for_repeats.build().map_err(|error| error.to_string())?;
+    Ok(Objects::of_bucket(Arc::new(first), Arc::new(for_repeats), credentials))
 }
 
 /// Another provider of cryptography would take minutes to compile.

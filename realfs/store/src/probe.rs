@@ -12,7 +12,11 @@ use std::time::{Duration, Instant};
 /// So many puts race for one name.
 const RACERS: usize = 4;
 const TIMED_PUTS: usize = 9;
-const WRITE_PATIENCE: Duration = Duration::from_secs(3);
+/// Long enough for requests that are lost and repeated.
+const WRITE_PATIENCE: Duration = Duration::from_secs(10);
+/// All standbys use one name, so a store that refuses deletes keeps one object.
+const WRITE_PROBE: &str = ".probe";
+const MISSING_DIRECTORY: &str = "the directory does not exist; mount or create it";
 const BODY: &str = "probe\n";
 
 /// What [`check`](crate::check) has found.
@@ -44,11 +48,35 @@ pub(crate) async fn require_conditional_puts(place: &Place, is_new: bool) -> Res
 
 /// Carries out [`Effect::ProbeWrite`](plimsoll_core::engine::effect::Effect::ProbeWrite).
 pub(crate) async fn write(place: &Place) -> Result<(), IoError> {
-    let path = probe_path(place);
-    let put = tokio::time::timeout(WRITE_PATIENCE, place.objects.put(&path, BODY.into())).await;
-    put.map_err(|_| other("it does not answer"))?.map_err(|error| from_store(&error))?;
-    // If this fails, a few bytes stay there.
-    let _ = tokio::time::timeout(WRITE_PATIENCE, place.objects.delete(&path)).await;
+    tokio::time::timeout(WRITE_PATIENCE, put_and_delete(place)).await.map_err(|_| other("it does not answer"))?
+}
+
+async fn put_and_delete(place: &Place) -> Result<(), IoError> {
+    if place.objects.backend == Backend::Directory {
+        // The put would create it, in an empty mount point.
+        let place = place.clone();
+        if tokio::task::spawn_blocking(move || place.is_missing_directory()).await.expect("it does not panic") {
+            return Err(other(MISSING_DIRECTORY));
+        }
+    }
+    let path = place.path(WRITE_PROBE);
+    // An earlier probe or attempt can have left the object. That refusal does not show that the store has room.
+    for _ in 0..2 {
+        let is_new = match place.objects.put_opts(&path, BODY.into(), PutMode::Create.into()).await {
+            Ok(_) => true,
+            Err(object_store::Error::AlreadyExists { .. }) => false,
+            Err(error) => return Err(from_store(&error)),
+        };
+        match place.objects.delete(&path).await {
+            // Another standby was faster.
+            Ok(()) | Err(object_store::Error::NotFound { .. }) => {}
+            Err(error) => return Err(from_store(&error)),
+        }
+        if is_new {
+            break;
+        }
+    }
+    // If it was there twice, somebody has put it meanwhile.
     Ok(())
 }
 
@@ -57,7 +85,7 @@ pub(crate) async fn check(place: &Place) -> Result<Checked, IoError> {
     let credentials = match place.objects.backend {
         Backend::S3(credentials) => Some(credentials),
         Backend::Directory if place.is_missing_directory() => {
-            return Err(other("the directory does not exist; mount or create it"));
+            return Err(other(MISSING_DIRECTORY));
         }
         Backend::Directory => None,
     };

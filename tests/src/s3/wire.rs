@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use std::collections::BTreeMap;
-use std::io::{self, BufRead, Write};
+use std::io::BufRead;
 
 pub(super) struct Request {
     pub(super) method: String,
@@ -32,6 +32,10 @@ impl Request {
         let query = form_urlencoded::parse(query.as_bytes()).into_owned().collect();
         Some(Request { method, key, query, headers, body: body.into() })
     }
+
+    pub(super) fn access_key(&self) -> Option<&str> {
+        self.headers.get("authorization")?.split_once("Credential=")?.1.split('/').next()
+    }
 }
 
 pub(super) struct Response {
@@ -54,9 +58,9 @@ impl Response {
         self
     }
 
-    pub(super) fn write(self, mut out: impl Write, with_body: bool) -> io::Result<()> {
+    pub(super) fn render(self, with_body: bool) -> Vec<u8> {
         let Response { status, headers, body } = self;
         let head = format!("HTTP/1.1 {status} \r\ncontent-length: {}\r\n{headers}\r\n", body.len());
-        out.write_all(&[head.as_bytes(), if with_body { &body } else { &[] }].concat())
+        [head.as_bytes(), if with_body { &body } else { &[] }].concat()
     }
 }

@@ -5,6 +5,7 @@
 mod history;
 mod link;
 mod process;
+mod requests;
 mod world;
 
 use chrono::TimeDelta;
@@ -65,6 +66,31 @@ impl Run {
         world.state().fault_rate = 0;
     }
 
+    /// The store is as fast as S3, and loses so many of 1,000 requests. Nothing fails but by a takeover.
+    async fn with_losses(&mut self, loss_rate: u64) {
+        let world = self.world.clone();
+        world.state().loss_rate = Some(loss_rate);
+        let standby = tokio::spawn(self.start_process().1.stand_by());
+        for _ in 0..2 {
+            self.start_broker();
+            let forced = world.state().history.forced;
+            sleep(PROGRESS + world.dice.duration(&[60_000])).await;
+            if world.state().history.forced.epoch == forced.epoch {
+                world.violation(self.processes, "P22: a new broker forces nothing");
+            }
+        }
+        assert!(!standby.is_finished(), "the standby has panicked");
+        standby.abort();
+        let mut state = world.state();
+        let has_failed = |line: &&String| line.contains("FAILS") && !line.contains("another process has claimed");
+        let mut violations = Vec::from_iter(state.trace.iter().filter(has_failed).cloned());
+        if state.repeats > state.losses {
+            violations.push(format!("{} requests are repeated, and {} were lost", state.repeats, state.losses));
+        }
+        state.history.violations.extend(violations);
+        state.loss_rate = Some(0);
+    }
+
     /// When all that was delayed has arrived, a broker that is left makes progress, and so does its successor.
     async fn without_faults(&mut self) -> Result<(), String> {
         self.world.until_delays_end().await;
@@ -98,12 +124,16 @@ fn kill(link: &Link, task: &JoinHandle<()>) {
 
 /// Returns the violations and the trace.
 fn run(seed: u64, defect: Option<Defect>) -> (Vec<String>, Vec<String>) {
+    run_with(seed, defect, Run::with_faults)
+}
+
+fn run_with(seed: u64, defect: Option<Defect>, faults: impl AsyncFnOnce(&mut Run)) -> (Vec<String>, Vec<String>) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().unwrap();
     runtime.block_on(async {
         let world = World::new(seed, defect);
         let skew_seconds = world.dice.pick(&[0, 0, 2, 120]);
         let mut run = Run { world: world.clone(), skew_seconds, brokers: Vec::new(), processes: 0 };
-        run.with_faults().await;
+        faults(&mut run).await;
         let progress = run.without_faults().await;
         let state = &mut *world.state();
         let mut violations = std::mem::take(&mut state.history.violations);
@@ -119,11 +149,20 @@ fn number_from_environment(name: &str) -> Option<u64> {
 
 #[test]
 fn p19_a_store_keeps_its_contract_under_faulty_requests() {
+    check_seeds(|seed| run(seed, None));
+}
+
+#[test]
+fn p22_a_store_keeps_its_contract_and_its_pace_if_requests_are_lost() {
+    check_seeds(|seed| run_with(seed, None, async |run| run.with_losses([0, 10, 30, 100][seed as usize % 4]).await));
+}
+
+fn check_seeds(run: impl Fn(u64) -> (Vec<String>, Vec<String>)) {
     let first = number_from_environment("PROPTEST_RNG_SEED").unwrap_or(1);
     let count = number_from_environment("STORE_SEEDS").unwrap_or(10);
     let mut failed = Vec::new();
     for seed in first..first + count {
-        let (violations, trace) = run(seed, None);
+        let (violations, trace) = run(seed);
         if count == 1 {
             println!("{}", trace.join("\n"));
         }

@@ -6,7 +6,7 @@ use super::world::{Machine, World};
 use crate::errors::fenced;
 use crate::files::Files;
 use crate::keys::PIECE;
-use crate::objects::{Backend, Objects};
+use crate::objects::Objects;
 use crate::place::Place;
 use bytes::Bytes;
 use chrono::TimeDelta;
@@ -33,15 +33,20 @@ pub(super) struct Process {
     files: BTreeMap<String, Vec<u8>>,
 }
 
+pub(super) fn place_behind(link: &Link, skew: TimeDelta) -> Place {
+    let world = link.world.clone();
+    Place {
+        address: "the bucket".into(),
+        objects: Arc::new(Objects::of_bucket(Arc::new(link.clone()), Arc::new(link.for_repeats()), "no credentials")),
+        prefix: PREFIX.into(),
+        host: Arc::new(Machine { dice: Arc::new(world.dice_for("a machine".into())), world, skew }),
+    }
+}
+
 impl Process {
     pub(super) fn start(link: Link, skew: TimeDelta) -> Process {
         let world = link.world.clone();
-        let place = Place {
-            address: "the bucket".into(),
-            objects: Arc::new(Objects::new(Arc::new(link.clone()), Backend::S3("no credentials"))),
-            prefix: PREFIX.into(),
-            host: Arc::new(Machine { world: world.clone(), dice: Arc::new(world.dice_for("a machine".into())), skew }),
-        };
+        let place = place_behind(&link, skew);
         let ((work, todo), (tell, done)) = (unbounded_channel(), unbounded_channel());
         let complete = move |all: Vec<Completion>| all.into_iter().for_each(|one| drop(tell.send(one)));
         tokio::spawn(crate::carry_out(Files::new(place, None), todo, Arc::new(complete)));

@@ -45,6 +45,11 @@ pub(super) struct State {
     delays_end: Instant,
     /// So many of 1,000 requests meet a fault.
     pub(super) fault_rate: u64,
+    /// If this is set, requests take as long as in S3, and so many of 1,000 first attempts are lost without an error.
+    pub(super) loss_rate: Option<u64>,
+    /// How many were lost, and how many repeats were sent.
+    pub(super) losses: u64,
+    pub(super) repeats: u64,
     /// When each object was put. [`InMemory`] would take the real time.
     pub(super) modified: BTreeMap<Path, DateTime<Utc>>,
     pub(super) history: History,
@@ -57,6 +62,9 @@ impl World {
             requests: BTreeMap::new(),
             delays_end: Instant::now(),
             fault_rate: 0,
+            loss_rate: None,
+            losses: 0,
+            repeats: 0,
             modified: BTreeMap::new(),
             history: History::default(),
             trace: Vec::new(),

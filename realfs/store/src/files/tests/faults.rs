@@ -81,6 +81,17 @@ fn reading_creates_nothing_and_only_foreign_files_are_refused() {
 }
 
 #[test]
+fn a_probe_leaves_nothing_and_creates_no_directory_in_an_empty_mount_point() {
+    let dir = tempfile::tempdir().unwrap();
+    let (place, runtime) = (place::parse(&address(&dir)).unwrap(), tokio::runtime::Runtime::new().unwrap());
+    assert!(runtime.block_on(crate::probe::write(&place)).unwrap_err().detail.contains("mount or create it"));
+    assert!(entries(dir.path()).is_empty());
+    fs::create_dir(dir.path().join("copy")).unwrap();
+    assert_eq!(runtime.block_on(crate::probe::write(&place)), Ok(()));
+    assert!(entries(&dir.path().join("copy")).is_empty());
+}
+
+#[test]
 fn a_store_that_loses_its_database_fails_reads_as_empty_and_can_be_made_again() {
     for (lost, is_busy) in ["", "manifest", "wal", "compacted"].into_iter().flat_map(|at| [(at, false), (at, true)]) {
         let (dir, root, first) = filled();

@@ -2,9 +2,9 @@
 //!
 //! `./tests/exec keep-directories <the released program, with the feature store> [<a name other than its version>]`
 //!
-//! It writes to `tests/data/` what a broker leaves when it is stopped or killed: alone, with copies, with an object store, and
-//! its backups. They contain everything that the format has. Next to each one it writes requests, and the replies
-//! of the released program after a restart.
+//! It writes to `tests/data/` what a broker leaves when it is stopped or killed: alone, with copies, with an object
+//! store, in a pair, and its backups. They contain everything that the format has. Next to each one it writes requests,
+//! and the replies of the released program after a restart.
 
 mod kafka;
 mod provisioned;
@@ -82,6 +82,8 @@ fn main() {
         (Setup::Store, "stopped"),
         (Setup::Store, "killed"),
         (Setup::TakenOver, "killed"),
+        (Setup::Pair, "stopped"),
+        (Setup::Pair, "killed"),
         (Setup::Backup, "running"),
     ] {
         let (directory, answers) = make(&binary, setup, end == "killed");
@@ -106,6 +108,7 @@ fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
         Setup::Copies | Setup::LeftBehind | Setup::Healing => (3, vec!["--copy", DISKS[1], "--copy", DISKS[2]]),
         Setup::Store => (1, vec!["--copy", &store]),
         Setup::TakenOver => (2, vec!["--copy", &store]),
+        Setup::Pair => (2, vec!["--pair", &store]),
     };
     let disk = |n: usize| root.join(DISKS[n]).parent().expect("a disk").to_owned();
     fs::create_dir(&root).expect("a folder");
@@ -137,18 +140,34 @@ fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
     };
 
     // A segment that is large enough for an index, and padding.
-    let first = if setup == Setup::TakenOver { root.join(DISKS[1]) } else { data.clone() };
+    let first = if matches!(setup, Setup::TakenOver | Setup::Pair) { root.join(DISKS[1]) } else { data.clone() };
     let (broker, mut client) = start(&first, &copies, &["--segment-bytes", "128KiB", "--pad-forces", "512"]);
     say(&mut client, &format!("PUBN DURABLE 65500 key=large\n{}", ".".repeat(65500)));
     say(&mut client, "PUB DURABLE small");
     back_up(&broker);
+    let small = ["--segment-bytes", "1KiB", "--journal-bytes", "512"];
+    let stand_by = |data: &Path, primary: &Broker| {
+        let lines = primary.lines().len();
+        let standby = Broker::launch(command(data, &copies, &small), None);
+        primary.wait_for_line_after(lines, "PAIR_READY ");
+        standby
+    };
+    let successor = (setup == Setup::Pair).then(|| stand_by(&data, &broker));
     assert!(broker.stop().success());
 
     if setup == Setup::LeftBehind {
         fs::rename(disk(2), &away).expect("a folder");
     }
-    let copies = if setup == Setup::TakenOver { vec!["--from", &store] } else { copies };
-    let (broker, mut client) = start(&data, &copies, &["--segment-bytes", "1KiB", "--journal-bytes", "512"]);
+    let copies = if setup == Setup::TakenOver { vec!["--from", &store] } else { copies.clone() };
+    let (broker, mut client) = match successor {
+        Some(mut successor) => {
+            successor.wait_until_ready();
+            successor.wait_for_line("COPIES needed=1 complete=2");
+            let connection = Connection::open(successor.address());
+            (successor, connection)
+        }
+        None => start(&data, &copies, &small),
+    };
     say(&mut client, "PUBN DURABLE 27 h.bytes=%00%FF h.empty=\ntwo lines, and a zero\nbyte\0");
     write_orders(&mut client);
     write_jobs(&mut client);
@@ -158,6 +177,7 @@ fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
          retain-consumed=yes roll-ms=3000000000000 capacity-bytes=2000000000000 on-full=drop-oldest dedup-sequences=7 \
          dedup-ms=3000000000000 pack-below-percent=25 max-deliveries=9",
     );
+    let standby = (setup == Setup::Pair).then(|| stand_by(&first, &broker));
     write_streams(&mut client);
     let kafka = Kafka(broker.address());
     write_as_kafka(&mut client, &kafka);
@@ -179,6 +199,11 @@ fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
     say(&mut client, "PUB @telemetry WRITTEN never forced");
     say(&mut client, "PUB @telemetry WRITTEN never forced, and torn by a power loss");
     back_up(&broker);
+    // The standby ends first, or it would take over.
+    match standby {
+        Some(standby) if !is_killed => assert!(standby.stop().success()),
+        standby => drop(standby),
+    }
     if is_killed {
         broker.kill();
         drop(broker);
