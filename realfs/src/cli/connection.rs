@@ -51,6 +51,11 @@ impl Connection {
         Ok(pair::find_standby(&self.address, &self.options(Options::default())?))
     }
 
+    /// The first of its addresses at which the primary of this standby answers.
+    pub(crate) fn primary_of(&self, standby: &str) -> Result<Option<String>, Failure> {
+        Ok(pair::find_primary_of(standby, &self.address, &self.options(Options::default())?))
+    }
+
     /// The same connection. If it leads to a standby, it also has the address of the primary.
     pub(crate) fn for_primary(&self) -> Result<Connection, Failure> {
         // A standby that has just started finds its primary in a moment.

@@ -38,6 +38,14 @@ pub(super) fn find_standby(list: &str, options: &Options) -> Option<(String, Pai
     })
 }
 
+/// Asks each of these addresses once, and returns the primary whose standby is `standby`, if there is one.
+pub(super) fn find_primary_of(standby: &str, list: &str, options: &Options) -> Option<String> {
+    addresses(list).into_iter().find(|address| {
+        let status = metrics(address, options).ok().and_then(|all| status_in(&all));
+        status.is_some_and(|status| status.is_primary && status.partner == standby)
+    })
+}
+
 fn metrics(address: &str, options: &Options) -> Result<Vec<Measured>, Error> {
     const PATIENCE: Duration = Duration::from_secs(3);
     let options = Options { reconnect_for: Duration::ZERO, reply_timeout: PATIENCE, on_wait: None, ..options.clone() };

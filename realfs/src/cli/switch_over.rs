@@ -20,7 +20,7 @@ The address may be that of either machine. The primary finishes its requests, st
 standby. No message that was answered DURABLE is missing. If the standby is not ready, nothing changes. This needs \
 the right to manage the broker.
 
-Exit codes: 0 the other machine serves, 1 refused, 2 usage, 6 cannot connect, 7 it was ordered, but has not ended in \
+Exit codes: 0 the other machine serves, 1 refused or taken back, 2 usage, 6 cannot connect, 7 it was ordered, but has not ended in \
 time.")]
 pub(crate) struct Args {
     /// How long to wait until the other machine serves
@@ -36,7 +36,8 @@ pub(crate) fn run(args: Args) -> i32 {
 }
 
 fn switch_over(args: &Args) -> Result<(), Failure> {
-    let successor = args.connection.for_primary()?.connect()?.switch_over()?;
+    let both = args.connection.for_primary()?;
+    let successor = both.connect()?.switch_over()?;
     let (begun, options) = (Instant::now(), args.connection.options(Options::default())?);
     let options = Options { reconnect_for: Duration::ZERO, on_wait: None, ..options };
     loop {
@@ -45,6 +46,11 @@ fn switch_over(args: &Args) -> Result<(), Failure> {
             Err(error) if !(error.is(Code::Denied) && has_reached(&successor, args)?) => error,
             _ => return say(format_args!("{successor} serves, after {:.1} s", begun.elapsed().as_secs_f64())),
         };
+        if let Some(primary) = both.primary_of(&successor)? {
+            return Err(Failure::Refused(format!(
+                "{successor} could not take over, so {primary} serves again; the standby's output says why"
+            )));
+        }
         if begun.elapsed() >= args.wait {
             return Err(Failure::Unknown(format!(
                 "the switch-over has begun, but {successor} does not serve yet ({trouble}); see plimsoll status, and \

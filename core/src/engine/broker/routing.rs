@@ -23,6 +23,9 @@ use crate::engine::topic::Topic;
 use alloc::boxed::Box;
 use alloc::format;
 
+const WITHOUT_STORE: &str = "this broker was started without its object store, and another one may serve, so nothing is \
+                             stored; restart it with the store, or give that up with plimsoll copy forget";
+
 impl Broker {
     /// Runs an operation, for the first time or after a wait.
     #[inline]
@@ -110,6 +113,10 @@ impl Broker {
             }
             Request::Config { topic, command } => catalogue.run(cx, partitions, op, topic, command),
             Request::Partition { place, command } => match &**command {
+                PartitionCommand::Append { options, .. } if cx.lacks_store && options.wants_safest => {
+                    cx.limits.refused(&cx.io, Limit::Copies, WITHOUT_STORE);
+                    Err(KafkaError::TooFewCopies.into())
+                }
                 PartitionCommand::Append { publish, options } if publish.level.definition().needs_copies => {
                     self.pace(op, frame_bytes(publish));
                     if self.lacks_copies_for(place, publish)? {
@@ -228,6 +235,9 @@ impl Broker {
 
     #[inline]
     fn publish(&mut self, op: &Operation, publish: &Publish) -> HandlerResult {
+        if self.cx.lacks_store {
+            self.admit_without_store(op, publish.level)?;
+        }
         if publish.level.definition().needs_copies {
             self.pace(op, frame_bytes(publish));
             if let Some(wait) = self.admit_replicated(op, publish.level)? {
@@ -255,6 +265,16 @@ impl Broker {
         }
         let (id, published) = (partition.id(), partition.append(cx, op, publish, Publisher::Client));
         published.or_else(|why| not_published(cx, partitions, id, why))
+    }
+
+    /// Refuses a publish whose client would take the reply for a promise of the pair (see [`Broker::lacks_store`]).
+    #[cold]
+    fn admit_without_store(&mut self, op: &Operation, level: Level) -> Result<(), RequestError> {
+        if !op.is_for_streams && !level.definition().needs_copies {
+            return Ok(());
+        }
+        self.cx.limits.refused(&self.cx.io, Limit::Copies, WITHOUT_STORE);
+        Err(RequestError::new(Code::NoCopies, WITHOUT_STORE))
     }
 
     /// Returns the wait of an XADD or EXEC that must not be stored while there are too few copies. It would fail, and
@@ -324,6 +344,9 @@ impl Broker {
     // ---- operations on several partitions ----
 
     fn transact(&mut self, op: &Operation, transaction: &Transaction) -> HandlerResult {
+        if self.cx.lacks_store {
+            self.admit_without_store(op, transaction.level)?;
+        }
         if transaction.level.definition().needs_copies {
             self.pace(op, transaction.publishes().map(frame_bytes).sum());
             if let Some(wait) = self.admit_replicated(op, transaction.level)? {

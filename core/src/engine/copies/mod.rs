@@ -534,7 +534,7 @@ impl Copies {
         io.drain(&mut emitted);
         for (id, effect) in emitted {
             self.watched.take_if(|path| replaces(&effect, path));
-            match self.held.holds(&effect) {
+            match self.held.holds(&effect) && !stamps::is_for_stamp(&effect, self.stream.ignored) {
                 true => self.held.effects.push((id, effect)),
                 false => self.emit(now_ns, id, effect, to),
             }

@@ -13,13 +13,12 @@
 //! removed. The number of the run then still shows an image that is a minute old (`RUN_NS_MAX`).
 
 use super::{SharedCopies, Unmade};
-use crate::engine::effect::CopyId;
+use crate::engine::effect::{CopyId, Effect, FileId};
 use crate::engine::format::layout;
 use crate::engine::format::stamp::Stamp;
 use crate::engine::io::opened::Opened;
 use crate::engine::io::{Io, IoResult};
-use crate::engine::log::Trouble;
-use crate::engine::log::files;
+use crate::engine::log::{Trouble, files};
 use bytes::Bytes;
 
 /// The stamps of one process.
@@ -61,6 +60,16 @@ pub(crate) async fn upload_next(first: Io, copies: SharedCopies) -> IoResult<()>
         (copies.stamps.sent, copies.marks.uploaded_to) = (Some(stamp), Some(position));
     }
     Ok(())
+}
+
+/// Whether an effect may belong to step 1. The store can't catch up without it, so it must not wait for the store.
+pub(super) fn is_for_stamp(effect: &Effect, stamp_file: Option<FileId>) -> bool {
+    match effect {
+        Effect::Write { file, .. } | Effect::Force { file } | Effect::CloseFile { file } => stamp_file == Some(*file),
+        Effect::Create { path, .. } | Effect::Remove { path } => path == layout::STAMP,
+        Effect::ForceDir { dir } => dir == layout::DATA && stamp_file.is_some(),
+        _ => false,
+    }
 }
 
 /// Step 1.

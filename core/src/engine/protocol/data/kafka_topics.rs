@@ -83,6 +83,8 @@ pub(crate) struct AppendOptions {
     pub(crate) wait_ms: u64,
     /// The result unless the batch is stored already. A repeat must not be told that nothing was stored (P16).
     pub(crate) refusal_if_new: Option<RequestError>,
+    /// Its producer has asked for the safest level, as with `acks=all`. Without copies that is `DURABLE`.
+    pub(crate) wants_safest: bool,
     /// The result tells the broker's time of the batch.
     pub(crate) wants_append_time: bool,
     /// Set exactly if the batch is transactional. Its level must then be the safest that the broker has.

@@ -91,7 +91,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     for TopicData { name, partition_data } in &mut request.topic_data {
         // The right comes first, so that a stranger can't have batches unpacked.
         let escaped = topic(name);
-        let target = target(exchange, &escaped, &level, transactional_id.as_ref()).await;
+        let target = target(exchange, &escaped, &level, request.acks, transactional_id.as_ref()).await;
         for PartitionData { index, records } in partition_data {
             // The bytes of the request are freed with its last batch.
             let SharedBytes(bytes) = core::mem::take(records);
@@ -165,6 +165,7 @@ struct Part {
 /// A topic to which the client may publish.
 struct Target<'a> {
     level: Level,
+    wants_safest: bool,
     /// Fails if the topic is not served.
     rules: Outcome<ProduceRules>,
     /// That of the request. Fails if the client may not use it.
@@ -190,6 +191,7 @@ async fn target<'a>(
     exchange: &Exchange,
     escaped: &Outcome<Arc<str>>,
     level: &Outcome<Level>,
+    acks: i16,
     transactional_id: Option<&'a Outcome<Arc<str>>>,
 ) -> Outcome<Target<'a>> {
     exchange.next_entry().await;
@@ -199,7 +201,8 @@ async fn target<'a>(
         Some(Err(of_id)) if failure.code == TOPIC_AUTHORIZATION_FAILED => of_id.clone(),
         _ => failure,
     })?;
-    Ok(Target { level: level.clone()?, rules: rules.map_err(Failure::of_topic), transactional_id })
+    let wants_safest = acks == -1 || transactional_id.is_some();
+    Ok(Target { level: level.clone()?, wants_safest, rules: rules.map_err(Failure::of_topic), transactional_id })
 }
 
 async fn prepare(
@@ -233,8 +236,8 @@ async fn prepare(
     let Checked { batch, refusal_if_new } = check(exchange, &produced, rules, message_bytes_max).await?;
     exchange.client.set_memory_usage(exchange.memory());
     let wait_ms = deadline_ms.saturating_sub(exchange.client.now_ms());
-    let wants_append_time = rules.records.uses_append_time;
-    let options = AppendOptions { wait_ms, refusal_if_new, wants_append_time, transactional_id };
+    let (wants_safest, wants_append_time) = (target.wants_safest, rules.records.uses_append_time);
+    let options = AppendOptions { wait_ms, refusal_if_new, wants_safest, wants_append_time, transactional_id };
     let publish = Publish { topic: None, level: target.level, id: id_in(bytes), content: Content::Batch(batch) };
     Ok(command::Append { place, publish, options })
 }
