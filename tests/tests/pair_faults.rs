@@ -3,16 +3,20 @@
 
 use crate::export::run;
 use crate::failover::{publish, values};
+use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
+use plimsoll_sim::kafka::wire::{self, Parts};
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, injecting_binary, lasting_address, serve};
 use plimsoll_tests::mount::Mounted;
 use plimsoll_tests::resp::{self, Value};
 use plimsoll_tests::web::request;
+use serde_json::json;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 const READY: &str = "the standby is ready to take over";
+const NOT_ENOUGH_REPLICAS: i64 = 19;
 
 struct Site {
     scratch: tempfile::TempDir,
@@ -74,6 +78,18 @@ fn publish_large(broker: &Broker, count: usize) -> Vec<String> {
         assert!(connection.ask(&format!("PUB REPLICATED {message}")).ends_with("REPLICATED"));
     }
     messages
+}
+
+/// Returns Kafka's error code.
+fn produce(broker: &Broker, acks: i16) -> i64 {
+    let record = Record { time: 1, key: None, value: Some(b"by Kafka".to_vec()), headers: Vec::new() };
+    let partition = json!({"index": 0, "records": wire::from_bytes(&records::batch(ANYBODY, &[record]))});
+    let body = json!({"acks": acks, "topics": [{"name": "default", "partitions": [partition]}]});
+    let mut connection = Connection::open(broker.address());
+    connection.send(wire::request(wire::api("Produce"), 7, 1, &body));
+    let mut received = connection.bytes(4);
+    received.extend(connection.bytes(u32::from_be_bytes(received[..].try_into().unwrap()) as usize));
+    wire::take(&mut received).unwrap().1.partitions().next().unwrap().int("error")
 }
 
 fn files_in(dir: &Path) -> Vec<PathBuf> {
@@ -165,9 +181,10 @@ fn p19_a_directory_without_its_store_draws_no_clients_until_that_is_given_up() {
     let readiness = || request(&page, "GET /readyz", &[], "").0;
     assert_eq!(readiness(), 503);
     assert!(matches!(add(), Value::Line(error) if error.contains("plimsoll copy forget")));
+    assert_eq!([produce(&alone, -1), produce(&alone, 1)], [NOT_ENOUGH_REPLICAS, 0]);
     assert!(Connection::open(alone.address()).ask("HELLO").ends_with("store=detached"));
     publish(&alone, &["one"]);
-    assert_eq!(values(&alone), ["one"]);
+    assert_eq!(values(&alone), ["by Kafka", "one"]);
 
     assert_eq!(run(alone.address(), &["copy", "forget", &site.store(), "--data", data.to_str().unwrap()], b"").0, 0);
     let deadline = Instant::now() + PATIENCE;
@@ -176,4 +193,5 @@ fn p19_a_directory_without_its_store_draws_no_clients_until_that_is_given_up() {
         std::thread::sleep(Duration::from_millis(100));
     }
     assert!(matches!(add(), Value::Bulk(_)));
+    assert_eq!(produce(&alone, -1), 0);
 }
