@@ -1,5 +1,5 @@
-//! The real program on a mock of S3 that loses requests, or refuses them to one key. The store's own seeds check how long a
-//! lost request takes.
+//! The real program on a mock of S3 that loses requests, or refuses them to one key. The store's own seeds check
+//! how long a lost request takes.
 
 use crate::export::run;
 use crate::failover::values;
@@ -8,6 +8,7 @@ use plimsoll_tests::s3::{Fault, MockS3, STORE};
 use std::path::Path;
 use std::process::Command;
 
+const CANNOT_WRITE: &str = "the standby can't write to the store";
 const LOSSES: [Fault; 3] = [Fault::LoseRequest, Fault::LoseReply, Fault::StallReply];
 
 /// The client for S3 never gives up a request, so only an early repeat can get past one that is lost.
@@ -73,11 +74,11 @@ fn a_standby_whose_key_may_not_put_or_delete_is_not_ready_until_it_may() {
         command.env("AWS_ACCESS_KEY_ID", "weak");
         let _standby = Broker::launch(command, None);
         let mut lines = 0;
-        while !primary.wait_for_line_after(lines, "PAIR_").contains("403") {
+        while !primary.wait_for_line_after(lines, "PAIR_").contains(CANNOT_WRITE) {
             lines += 1;
         }
         let (code, _, error) = run(primary.address(), &["switch-over"], b"");
-        assert!(code == 1 && error.contains("403"), "{error}");
+        assert!(code == 1 && error.contains(CANNOT_WRITE), "{error}");
         assert!(!primary.lines().iter().any(|line| line.starts_with("PAIR_READY ")));
         let probes = s3.keys().iter().filter(|key| key.contains(".probe")).count();
         assert_eq!(probes, usize::from(!denied.contains(&"PUT")));

@@ -242,7 +242,7 @@ codes! {
     Denied = "DENIED",
     /// The publish asks for [`Level::Replicated`], and the broker has no copies. Nothing was stored.
     NoCopies = "NO_COPIES",
-    /// A change such as a deletion has taken effect on the primary of a pair, and a takeover can still undo it. Send it again until the
-    /// answer is another one.
+    /// A change such as a deletion has taken effect on the primary of a pair, and a takeover can still undo it.
+    /// Send it again until the answer is another one.
     NotReplicated = "NOT_REPLICATED",
 }

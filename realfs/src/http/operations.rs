@@ -243,7 +243,7 @@ fn settle(
 ) -> Result<Done, Refusal> {
     let letters: Letters = body::parse(&asked.body)?;
     let mut tally = Tally::default();
-    action(&mut gateway.access.open(&asked.caller)?, &letters.topic, &letters.wanted(), &mut tally)?;
+    action(&mut gateway.access.connect(&asked.caller)?, &letters.topic, &letters.wanted(), &mut tally)?;
     Ok(Done {
         answer: json!({
             "done": tally.done,

@@ -78,7 +78,7 @@ impl Signals {
         })
     }
 
-    /// Prepares for [`Signals::hold`]. Call it before any thread is started: a thread inherits which signals are blocked.
+    /// Prepares for [`Signals::hold`]. Call it before any thread is started, because threads inherit the mask.
     pub(super) fn confine(&mut self) -> io::Result<()> {
         let (end, ended) = mpsc::channel();
         let thread = thread::Builder::new().name("signals".into()).spawn(move || _ = ended.recv())?;
@@ -89,7 +89,7 @@ impl Signals {
 
     /// From now on signals wait in the kernel, also through an `exec`. The flags tell of all that have come before.
     ///
-    /// Race story: a handler in another thread noted SIGTERM after the last look at the flags, and `exec` wiped the note.
+    /// Race story: another thread noted SIGTERM after the last look at the flags, and `exec` wiped the note.
     pub(super) fn hold(&mut self) {
         if let Some((end, thread)) = self.handler.take() {
             drop(end);
@@ -148,7 +148,7 @@ impl Drop for Signals {
 /// Blocks or unblocks the signals in this thread.
 fn set_mask(how: libc::c_int) {
     let mut set = std::mem::MaybeUninit::uninit();
-    // SAFETY: `sigemptyset` initializes the set before the others read it. They fail only for numbers that are not valid.
+    // SAFETY: `sigemptyset` initializes the set before the others read it. They fail only for invalid numbers.
     unsafe {
         libc::sigemptyset(set.as_mut_ptr());
         for signal in TAKEN {

@@ -139,7 +139,7 @@ impl ObjectStore for Objects {
                 Err(error) => error,
             };
             let is_taken = matches!(error, Error::AlreadyExists { .. });
-            // The object can be that of an earlier attempt. Then the put counts, and the audit must miss it if it is lost.
+            // The object can be an earlier attempt's. Then the put counts, so the audit must look for it too.
             if (is_conflict(&error) || (is_taken && is_in(location, WAL))) && self.exists(location).await? {
                 self.note_stored(location);
                 return Err(explain(self.backend, error));

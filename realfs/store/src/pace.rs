@@ -1,7 +1,7 @@
 //! When a request counts as lost, and is sent again.
 //!
 //! Nobody can tell a lost request from a slow one. So the first attempt is never given up, and a repeat is only a trial
-//! beside it. On a slow line the repeats are short and become rare, and the first attempt ends as it would without them.
+//! beside it. On a slow line the repeats are short and become rare, so they delay the first attempt little.
 
 use crate::errors::is_conflict;
 use object_store::{Error, Result};

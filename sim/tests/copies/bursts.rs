@@ -74,12 +74,13 @@ fn good_replies(machine: &mut Machine, producer: ConnectionId, sign: Option<&str
 fn producers_at_replicated_get_equal_shares_of_a_slow_store() {
     let value = "x".repeat(MESSAGE_BYTES);
     let part = format!("PUB DURABLE {value}\n");
+    let add = format!("*5\r\n$4\r\nXADD\r\n$7\r\ndefault\r\n$1\r\n*\r\n$5\r\nvalue\r\n${MESSAGE_BYTES}\r\n{value}\r\n");
     let kinds = [
         (produce(&value), None),
         (format!("PUB REPLICATED {value}\n").into_bytes(), Some(" REPLICATED\n")),
         (format!("TX REPLICATED {}\n{part}\n", part.len()).into_bytes(), Some("COMMITTED REPLICATED")),
-        (format!("XADD default * value {value}\r\n").into_bytes(), Some("-1\r\n")),
-        (format!("MULTI\r\nXADD default * value {value}\r\nEXEC\r\n").into_bytes(), Some("-1\r\n")),
+        (add.clone().into_bytes(), Some("-1\r\n")),
+        (format!("*1\r\n$5\r\nMULTI\r\n{add}*1\r\n$4\r\nEXEC\r\n").into_bytes(), Some("-1\r\n")),
     ];
     for (request, sign) in kinds {
         let (mut machine, small) = serving(MEMORY_BYTES);

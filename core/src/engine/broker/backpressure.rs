@@ -27,11 +27,11 @@ impl Published {
 }
 
 impl Broker {
-    /// Call this before an operation at `REPLICATED` stores so many bytes. If the store is behind, a connection that has
-    /// used up its share runs no further request before this one is answered.
+    /// Call this before an operation at `REPLICATED` stores so many bytes. If the store is behind, a connection that
+    /// has used up its share runs no further request before this one is answered.
     ///
-    /// The operation itself never waits. So a small producer gets through at once, and what a large one has to hold back
-    /// stays in its socket, where it takes nothing of `--memory` (P13).
+    /// The operation itself never waits. So a small producer gets through at once, and what a large one has to hold
+    /// back stays in its socket, where it takes nothing of `--memory` (P13).
     #[inline(never)]
     pub(super) fn pace(&mut self, op: &Operation, bytes: u64) {
         let Some(replication) = &mut self.replication else { return };

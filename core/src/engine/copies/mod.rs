@@ -130,7 +130,7 @@ pub(crate) struct Copy {
     /// For messages to people: its path.
     pub(crate) name: String,
     pub(crate) state: State,
-    /// It is in an object store. `REPLICATED` always waits for it, and the first directory seldom does (`store_lag.rs`).
+    /// It is in an object store. `REPLICATED` always waits for it, the first directory seldom (`store_lag.rs`).
     is_store: bool,
     /// What its file `copies.toml` says.
     membership: Membership,
@@ -568,8 +568,9 @@ impl Copies {
         self.get_mut(copy).follower.as_mut().map_or(Ok(()), |follower| follower.ended(id, result))
     }
 
-    /// Emits what the copies can carry out now, and holds the first directory back if they are far behind. Returns a store that is, and that nobody waits
-    /// for: what it lacks would take too much memory, so it is made again from the files.
+    /// Emits what the copies can carry out now, and holds the first directory back if they are far behind. Returns a
+    /// store that is, and that nobody waits for: what it lacks would take too much memory, so it is made again from the
+    /// files.
     pub(crate) fn go_on(&mut self, now_ns: u64, store_interval_ns: u64) -> Option<CopyId> {
         self.note_lag(now_ns);
         let waiting = |copy: &Copy| copy.follower.as_ref().map_or(0, Follower::waiting_bytes);

@@ -135,7 +135,7 @@ impl Log {
         self.first_unstable().unwrap_or(u64::MAX).clamp(self.start(), self.visible())
     }
 
-    /// Markers below this offset are visible. A takeover from the store must not undo an outcome that a reader has seen.
+    /// Markers below this offset are visible. A takeover from a store must not undo an outcome that a reader has seen.
     fn visible_markers(&self) -> u64 {
         if self.waits_for_store() { self.marks.end(Level::Replicated).max(self.start()) } else { self.visible() }
     }

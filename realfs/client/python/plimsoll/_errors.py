@@ -34,8 +34,8 @@ class ConnectionLost(PlimsollError):
 class Refused(PlimsollError):
     """The broker has refused the request, and done nothing of it. Programs decide by the code; docs/protocol.md lists all codes.
 
-    There are two exceptions. After `HALTED` the request was carried out, or not. After `NOT_REPLICATED` it was carried out,
-    but a takeover can undo it, so repeat it.
+    There are two exceptions. After `HALTED` the request was carried out, or not. After `NOT_REPLICATED` it was
+    carried out, but a takeover can undo it, so repeat it.
 
     `cause` is a special case of the code, such as "fenced", or None. `part_index` is the index of the refused part of a transaction.
     """
