@@ -87,6 +87,7 @@ impl World {
 
     fn restart_with(&mut self, pair: Option<Paired>) -> Flow {
         self.stop()?;
+        self.history.is_in_pair = pair.is_some();
         self.machine.pair = pair;
         self.serve()
     }

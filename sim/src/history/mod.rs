@@ -63,6 +63,8 @@ pub(crate) struct History {
     pub(crate) xadd_replicated: bool,
     /// Kafka's readers of committed messages, and all outcomes of transactions, wait for the store.
     pub(crate) has_store: bool,
+    /// Administrative changes are answered only when the store has them.
+    pub(crate) is_in_pair: bool,
     /// The shortest timeout that a queue of this name may have. New partitions copy it.
     pub(crate) timeouts_ms: BTreeMap<Queue, u64>,
     /// The setting `--pad-forces`.

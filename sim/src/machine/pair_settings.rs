@@ -162,7 +162,7 @@ fn p14_a_successor_without_users_asks_for_the_passwords_of_its_predecessor() {
     let mut site = Site::new([Config { users, ..retaining(0) }, retaining(0)]);
     site.kill(0);
     site.until_serves(1);
-    let client = site.machines[1].connect();
+    let client = site.machines[1].connect_as(Identity::Unknown);
     assert!(site.machines[1].ask(client, "PUB DURABLE two\n").starts_with("ERR DENIED"));
     assert_eq!(site.machines[1].ask(client, "AUTH anna secret\n"), "AUTHENTICATED anna\n");
     assert_eq!(site.machines[1].ask(client, "PUB DURABLE two\n"), "OK 1 DURABLE\n");
