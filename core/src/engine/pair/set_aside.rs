@@ -168,6 +168,10 @@ pub(super) async fn reuse_topics(io: &Io, succession: &Succession) -> IoResult<(
     for path in paths {
         let place = layout::in_copy(layout::TOPICS_NEW, &path);
         io.remove(&place).await?;
+        // It may be ahead of the store's. If it were overwritten, a torn write could bring that back much later (P8).
+        if path == layout::watermark(layout::parent(&path)) {
+            continue;
+        }
         if !kept.contains(&path) {
             io.call(Effect::Link { from: path, to: place }).await?;
             continue;
