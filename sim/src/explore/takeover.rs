@@ -73,7 +73,7 @@ impl World {
         Ok(())
     }
 
-    /// No broker serves from an image that lacks what was replicated more than a minute later (docs/pair.md).
+    /// No broker serves from an image that lacks what was replicated a minute later. `single_fault` has younger ones.
     pub(super) fn start_on_old_image(&mut self) -> Flow {
         if !self.plan.has_store {
             return Ok(());
