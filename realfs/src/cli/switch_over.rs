@@ -20,8 +20,8 @@ The address may be that of either machine. The primary finishes its requests, st
 standby. No message that was answered DURABLE is missing. If the standby is not ready, nothing changes. This needs \
 the right to manage the broker.
 
-Exit codes: 0 the other machine serves, 1 refused or taken back, 2 usage, 6 cannot connect, 7 it was ordered, but has not ended in \
-time.")]
+Exit codes: 0 the other machine serves, 1 refused or taken back, 2 usage, 6 cannot connect, 7 it was ordered, but \
+has not ended in time.")]
 pub(crate) struct Args {
     /// How long to wait until the other machine serves
     #[arg(long, value_name = "TIME", default_value = "1m", value_parser = values::duration)]

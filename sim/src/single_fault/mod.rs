@@ -1,4 +1,4 @@
-//! A pair is never worse than one machine: every single fault, in every place, at every moment, and then an ordinary step.
+//! A pair is never worse than one machine: every single fault in every place and moment, then an ordinary step.
 //!
 //! Each [`Case`] runs two machines with a store as slow as S3, under load. Nothing is excused. It checks that
 //!

@@ -12,6 +12,9 @@ pub(crate) const CASES: &[(Planted, &str)] = &[
     (Planted::PastYoungImageServes, "old-image/primary/steady/nothing"),
     (Planted::PastDamagedMirrorEndsLog, "flipped-bit/standby/steady/switch-over"),
     (Planted::PastRestoredStoreIsTakenOver, "old-image/store/steady/sigterm"),
+    (Planted::PastChangeIsAnsweredEarly, "refusal/primary/steady/nothing"),
+    (Planted::PastSuccessorGoesByOwnSettings, "other-settings/standby/steady/switch-over"),
+    (Planted::PastBurstDropsStore, "overload/primary/steady/nothing"),
 ];
 
 #[test]

@@ -23,8 +23,8 @@ use crate::engine::topic::Topic;
 use alloc::boxed::Box;
 use alloc::format;
 
-const WITHOUT_STORE: &str = "this broker was started without its object store, and another one may serve, so nothing is \
-                             stored; restart it with the store, or give that up with plimsoll copy forget";
+const WITHOUT_STORE: &str = "this broker was started without its object store, and another one may serve, so nothing \
+                             is stored; restart it with the store, or give that up with plimsoll copy forget";
 
 impl Broker {
     /// Runs an operation, for the first time or after a wait.

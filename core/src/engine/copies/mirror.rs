@@ -156,8 +156,8 @@ impl Succession {
         }
     }
 
-    /// For the takeover, when the mirror has become `topics`: compares all bytes of these logs with the store. A version
-    /// says nothing of damage on this disk.
+    /// For the takeover, when the mirror has become `topics`: compares all bytes of these logs with the store. A
+    /// version says nothing of damage on this disk.
     pub(super) async fn compare_again(&self, store: &Io, to: &Io, dirs: &[String]) -> Result<(), Unmade> {
         let is_in_doubt = |path: &String, _: &mut Mirrored| dirs.iter().any(|dir| layout::is_in(path, dir));
         let paths: Vec<String> = self.known().files.extract_if(.., is_in_doubt).map(|(path, _)| path).collect();

@@ -253,8 +253,8 @@ async fn inspect_ends(io: &Io) -> Result<DirectoryFindings, Unmade> {
     Ok(found)
 }
 
-/// The text for `format/taken.rs`. A log counts only up to its first file among `salvaged`. So the old primary keeps the
-/// rest, which it may have whole.
+/// The text for `format/taken.rs`. A log counts only up to its first file among `salvaged`. So the old primary keeps
+/// the rest, which it may have whole.
 fn ends(found: &DirectoryFindings, salvaged: &[String]) -> String {
     let mut lines = String::new();
     for log in &found.topics {
