@@ -162,7 +162,7 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
 }
 
 #[cfg(feature = "planted")]
-fn bug_named(name: &str) -> Result<plimsoll_core::planted::Planted, String> {
+pub(super) fn bug_named(name: &str) -> Result<plimsoll_core::planted::Planted, String> {
     use plimsoll_core::planted::Planted;
     let plain = |name: &str| name.replace('-', "").to_lowercase();
     let found = Planted::ALL.iter().find(|(bug, _)| plain(&format!("{bug:?}")) == plain(name));

@@ -1,6 +1,7 @@
 //! `single-fault`: runs a pair through every combination of one fault, its place, its moment and the next step.
 
 use super::{Exit, exit_of};
+use plimsoll_core::engine::config::Config;
 use plimsoll_sim::single_fault::{self, Case};
 use plimsoll_sim::world::Verdict;
 use std::collections::BTreeSet;
@@ -24,6 +25,10 @@ pub(crate) struct Args {
     /// Print what happens in each run
     #[arg(long, short)]
     verbose: bool,
+    /// Run the brokers with this bug of tests/planted
+    #[cfg(feature = "planted")]
+    #[arg(long, value_name = "NAME", value_parser = super::enumerate::bug_named)]
+    planted: Option<plimsoll_core::planted::Planted>,
 }
 
 pub(crate) fn run(args: Args) -> Result<Exit, String> {
@@ -39,12 +44,16 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
         return Err(format!("no case with a meaning has {:?} in its name; one is kill/store/steady/reboot", args.case));
     }
     let (runs, next, failures) = (cases.len() * args.rounds, AtomicUsize::new(0), Mutex::new(Vec::new()));
+    #[cfg(feature = "planted")]
+    let configure = |config: &mut Config| config.planted = args.planted;
+    #[cfg(not(feature = "planted"))]
+    let configure = |_: &mut Config| {};
     let work = || {
         while let number = next.fetch_add(1, Ordering::Relaxed)
             && number < runs
         {
             let (case, seed) = (cases[number % cases.len()], args.seed.wrapping_add(number as u64));
-            let finished = single_fault::run(case, seed, &|_| {});
+            let finished = single_fault::run(case, seed, &configure);
             let mut failures = failures.lock().expect("no thread panics");
             if args.verbose {
                 println!("{}", finished.trace.join("\n"));

@@ -135,7 +135,10 @@ fn strike_machine(site: &mut Site, case: Case, index: usize) {
             machine.reconfigure();
         }
         Fault::OldImage => {
-            let mut image = site.old_images().disks[index].clone();
+            // The standby can also boot from an image of the primary, which goes on running.
+            let source = if !is_primary && site.choices.chance(1, 2) { 1 - index } else { index };
+            site.note(&format!("machine {index} gets an old image of machine {source}"));
+            let mut image = site.old_images().disks[source].clone();
             image.crash(&mut site.choices);
             site.lose_power(index, away_ms);
             *disk_of(site, index) = image;

@@ -112,14 +112,14 @@ impl Load {
                 }
                 // Its next change would hide that one is lost.
                 Role::Administrator if is_new => machine.send(connection, "SETTINGS\n"),
-                Role::Administrator => machine.send(connection, &format!("ALTER {SETTING}={number}\n")),
+                Role::Administrator => machine.send(connection, &format!("ALTER @default {SETTING}={number}\n")),
             }
         }
     }
 
     fn note_setting(&mut self, line: &str) {
-        if let [SETTING, value, ..] = line.split(' ').collect::<Vec<_>>()[..]
-            && let Ok(value) = value.parse()
+        if let [SETTING, value, origin] = line.split(' ').collect::<Vec<_>>()[..]
+            && let Ok(value) = if origin == "default" { Ok(0) } else { value.parse() }
             && value < self.setting
         {
             self.undone.get_or_insert((self.setting, value));
@@ -132,6 +132,7 @@ impl Load {
             ["OK", offset, "DURABLE"] => (offset.parse().ok(), Service::Durable),
             ["ERR", "DISK_FULL", ..] => (None, Service::DiskFull),
             ["ALTERED", ..] => return self.setting = self.setting.max(number),
+            ["ERR", "BAD_REQUEST", ..] => panic!("the load checks nothing with this request: {reply}"),
             _ => return,
         };
         self.answers.push((now_ms, service));

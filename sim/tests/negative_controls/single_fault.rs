@@ -8,8 +8,8 @@ use plimsoll_sim::world::Verdict;
 pub(crate) const CASES: &[(Planted, &str)] = &[
     (Planted::PastTakeoverTakesLostContent, "flipped-bit/store/steady/switch-over"),
     (Planted::PastUnfitStandbyIsReady, "refusal/standby/steady/nothing"),
-    (Planted::PastFailedTakeoverLocksOut, "full-disk/standby/steady/reboot"),
-    (Planted::PastYoungImageServes, "old-image/primary/steady/nothing"),
+    (Planted::PastFailedTakeoverLocksOut, "full-disk/standby/returning/reboot"),
+    (Planted::PastYoungImageServes, "old-image/standby/steady/nothing"),
     (Planted::PastDamagedMirrorEndsLog, "flipped-bit/standby/steady/switch-over"),
     (Planted::PastRestoredStoreIsTakenOver, "old-image/store/steady/sigterm"),
     (Planted::PastChangeIsAnsweredEarly, "refusal/primary/steady/nothing"),

@@ -68,6 +68,8 @@ pub(super) async fn take_over(
         check_not_put_back(&store, before, pair).await.map_err(Unmade::First)?;
         to.remove(layout::ROOM_PROBE).await.map_err(Unmade::Copy)?;
     }
+    // An image has left one, which would show that the directory is old. The next step makes the removal durable.
+    to.remove(layout::STAMP).await.map_err(Unmade::Copy)?;
     membership::write(&to, unfinished).await.map_err(copy_failed)?;
     to.force_dir(layout::DATA_PARENT).await.map_err(Unmade::Copy)?;
     files::remove_tree(&to, layout::TOPICS).await.map_err(Unmade::Copy)?;
