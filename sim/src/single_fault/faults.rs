@@ -62,9 +62,8 @@ impl Struck {
     /// Call this when the fault has lasted for longer than any probe takes.
     pub(super) fn check_status(&self, site: &mut Site) -> Check {
         let is_link_down = self.case.place == Place::Link && matches!(self.case.fault, Fault::Hang | Fault::Refusal);
-        // A standby can take over from a primary whose disk is full.
-        let is_unfit =
-            |index| self.disables(site, index) && !(self.case.fault == Fault::FullDisk && site.nodes[index].is_serving);
+        // A standby can take over from a primary whose disk is full. Whether its own has room, only a takeover shows.
+        let is_unfit = |index| self.disables(site, index) && self.case.fault != Fault::FullDisk;
         let says_ready = |index| site.status(index).is_some_and(|status| status.obstacle.is_empty());
         if (is_link_down || self.disables_store() || (0..2).any(is_unfit)) && (0..2).any(says_ready) {
             return broken("P22", format!("no takeover is possible, and the status says ready: {}", site.describe()));

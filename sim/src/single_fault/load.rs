@@ -43,6 +43,9 @@ struct Client {
     /// The numbers of its requests that have no reply.
     unanswered: VecDeque<u64>,
     next_ms: u64,
+    /// Its broker has begun with a lower value than was answered. That counts once the broker shows that it has the
+    /// store: one that was frozen may not know yet that it is fenced.
+    undone: Option<(u64, u64)>,
 }
 
 #[derive(Default)]
@@ -75,12 +78,15 @@ impl Load {
         for (place, (role, pause_ms)) in ROLES.into_iter().enumerate() {
             let mut client = std::mem::take(&mut self.clients[index][place]);
             match client.connection.and_then(|connection| machine.take_replies(connection)) {
-                None => (client.connection, client.unanswered) = (None, VecDeque::new()),
+                None => client = Client { next_ms: client.next_ms, ..Client::default() },
                 Some(replies) => {
                     for reply in replies.lines() {
                         if let Some(setting) = reply.strip_prefix("SETTING ") {
-                            self.note_setting(setting);
+                            client.undone = client.undone.or(self.undone_by(setting));
                             continue;
+                        }
+                        if reply.starts_with("ALTERED ") {
+                            self.undone = self.undone.or(client.undone);
                         }
                         let number = client.unanswered.pop_front().expect("a reply has a request");
                         self.note_reply(reply, number, now_ms);
@@ -117,13 +123,10 @@ impl Load {
         }
     }
 
-    fn note_setting(&mut self, line: &str) {
-        if let [SETTING, value, origin] = line.split(' ').collect::<Vec<_>>()[..]
-            && let Ok(value) = if origin == "default" { Ok(0) } else { value.parse() }
-            && value < self.setting
-        {
-            self.undone.get_or_insert((self.setting, value));
-        }
+    fn undone_by(&self, line: &str) -> Option<(u64, u64)> {
+        let [SETTING, value, origin] = line.split(' ').collect::<Vec<_>>()[..] else { return None };
+        let value = if origin == "default" { 0 } else { value.parse().expect("it is a number") };
+        (value < self.setting).then_some((self.setting, value))
     }
 
     fn note_reply(&mut self, reply: &str, number: u64, now_ms: u64) {

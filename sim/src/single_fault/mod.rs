@@ -74,11 +74,16 @@ fn go_through(site: &mut Site, case: Case) -> Check {
     site.run_until_ms(expectation.deadline_ms() + WATCHED_MS);
     expectation.check_until_now(site, &struck)?;
     struck.check_status(site)?;
+    if case.fault == Fault::FullDisk && site.is_ready() {
+        switch_over(site)?;
+    }
 
     struck.mend(site);
     become_ready(site)?;
     ledger::check(site, &struck)?;
-    switch_over_succeeds(site)?;
+    become_ready(site)?;
+    switch_over(site)?;
+    become_ready(site)?;
     ledger::check(site, &struck)
 }
 
@@ -133,11 +138,14 @@ fn become_ready(site: &mut Site) -> Check {
     broken("P22", format!("nothing fails, and the pair does not become ready: {}", site.describe()))
 }
 
-fn switch_over_succeeds(site: &mut Site) -> Check {
-    become_ready(site)?;
+/// Call this while the pair is ready. The successor must answer `REPLICATED`.
+fn switch_over(site: &mut Site) -> Check {
     let successor = site.serving().map(|primary| 1 - primary);
     if site.order_switch_over() && site.run_until(SWITCH_OVER_MS, |site| site.serving() == successor) {
-        return become_ready(site);
+        let begun_ms = site.now_ms();
+        if site.run_until(SWITCH_OVER_MS, |site| site.load.last_answer_ms(Service::Replicated) > Some(begun_ms)) {
+            return Ok(());
+        }
     }
     broken("P22", format!("the standby was called ready, and does not take over: {}", site.describe()))
 }

@@ -449,7 +449,9 @@ impl Standby {
             known.predecessor.clone_from(&primary.address);
             known.predecessor_settings.clone_from(&primary.settings);
         }
-        known.last_write = self.watch.last_write().cloned().flatten().filter(|_| reason.rests_on_silence());
+        // A primary that hears of the takeover ends. A write of it that arrives late must not begin the wait anew.
+        let may_go_on = reason.rests_on_silence() && (reason != Reason::LeftStore || self.is_in_doubt(now));
+        known.last_write = self.watch.last_write().cloned().flatten().filter(|_| may_go_on);
         known.takeovers = reason.takeovers_after(takeovers);
         Some(Decision::TakeOver)
     }
