@@ -176,7 +176,10 @@ fn p14_a_successor_without_users_asks_for_a_password_and_no_backup_has_a_hash() 
     let topics = backup.join("000001/topics");
     assert!(topics.exists() && !topics.join(".settings").exists());
 
-    site.operate(1, &["pair", "accept"]);
+    let (code, _, error) = run(&site.socket(1), &["pair", "accept"], b"");
+    assert!(code == 1 && error.contains("add --sign-in"), "{error}");
+    assert!(Connection::open(&site.addresses[1]).ask("PUB DURABLE two").starts_with("ERR DENIED"));
+    assert!(!site.operate(1, &["pair", "accept", "--sign-in"]).contains("predecessor"));
     assert_eq!(Connection::open(&site.addresses[1]).ask("PUB DURABLE two"), "OK 1 DURABLE");
 }
 

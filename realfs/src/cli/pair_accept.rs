@@ -3,7 +3,11 @@
 use super::connection::Connection;
 use super::failure::{Failure, exit_code, say};
 use super::{escape, pair};
-use plimsoll_client::Level;
+use plimsoll_client::{Client, Level};
+use plimsoll_core::engine::pair::Difference;
+
+/// The settings that decide who gets in.
+const FOR_SIGN_IN: [&str; 2] = ["users", "tls-client-ca"];
 
 const HELP: &str = "\
 plimsoll status lists the differences. Until one is accepted, or both machines have the same again, a successor \
@@ -31,24 +35,38 @@ enum Command {
     /// Let each machine go by its own settings, and end the alert
     #[command(after_help = HELP)]
     Accept {
+        /// Also accept a difference in --users or --tls-client-ca. A machine that has neither then lets in anybody
+        #[arg(long)]
+        sign_in: bool,
         #[command(flatten)]
         connection: Connection,
     },
 }
 
 /// Runs the command.
-pub(crate) fn run(Args { command: Command::Accept { connection } }: Args) -> i32 {
-    exit_code("pair accept", accept(&connection))
+pub(crate) fn run(Args { command: Command::Accept { sign_in, connection } }: Args) -> i32 {
+    exit_code("pair accept", accept(&connection, sign_in))
 }
 
-fn accept(connection: &Connection) -> Result<(), Failure> {
+fn accept(connection: &Connection, accepts_sign_in: bool) -> Result<(), Failure> {
     let mut client = connection.for_primary()?.connect()?;
-    let mut open = pair::status_in(&client.metrics()?).map(|status| status.differences).unwrap_or_default();
+    let mut open = differences(&mut client)?;
     open.retain(|difference| !difference.is_accepted);
+    if !accepts_sign_in && let Some(one) = open.iter().find(|one| FOR_SIGN_IN.contains(&one.setting.as_str())) {
+        return Err(Failure::Refused(format!(
+            "the machines differ in --{}, so one of them could let in whom the other refuses; nothing is accepted; \
+             give both the same, or add --sign-in",
+            one.setting
+        )));
+    }
     // Also without any, so that a repetition waits for the store.
     let level = client.accept_settings()?;
-    for difference in &open {
-        say(format_args!("accepted the difference in {}", escape::text(&difference.description)))?;
+    // The earlier descriptions tell of values that are no longer held.
+    let accepted = differences(&mut client)?;
+    for Difference { setting, .. } in &open {
+        let now = accepted.iter().find(|one| one.setting == *setting);
+        let description = now.map_or_else(|| format!("--{setting}"), |one| one.description.clone());
+        say(format_args!("accepted the difference in {}", escape::text(&description)))?;
     }
     if level != Level::Replicated {
         let sentence = "the primary has accepted, but the store does not have that yet, so a takeover could undo it; \
@@ -56,4 +74,8 @@ fn accept(connection: &Connection) -> Result<(), Failure> {
         return Err(Failure::Unknown(sentence.into()));
     }
     if open.is_empty() { say("no difference is left to accept") } else { Ok(()) }
+}
+
+fn differences(client: &mut Client) -> Result<Vec<Difference>, Failure> {
+    Ok(pair::status_in(&client.metrics()?).map(|status| status.differences).unwrap_or_default())
 }
