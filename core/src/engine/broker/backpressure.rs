@@ -1,11 +1,14 @@
 //! Fits the producers that wait for `REPLICATED` to a store that is slow or has failed. A producer repeats what is not
 //! answered in time, and without an id that is stored twice.
 
-use super::Broker;
+use crate::engine::context::Context;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::KafkaError;
+use crate::engine::maintenance::replication::Replication;
 use crate::engine::operation::{Block, Cause, HandlerResult, Operation, Outcome, Wait};
+use crate::engine::partition::Partitions;
 use crate::engine::protocol::{Publish, TopicPartition};
+use crate::engine::session::Sessions;
 use alloc::collections::BTreeMap;
 
 /// What each connection has published since it last waited for the store. Empty while the store keeps up.
@@ -26,7 +29,16 @@ impl Published {
     }
 }
 
-impl Broker {
+/// The owners that this concerns.
+pub(super) struct Backpressure<'a> {
+    pub(super) cx: &'a Context,
+    pub(super) replication: &'a mut Option<Replication>,
+    pub(super) sessions: &'a mut Sessions,
+    pub(super) partitions: &'a mut Partitions,
+    pub(super) published: &'a mut Published,
+}
+
+impl Backpressure<'_> {
     /// Call this before an operation at `REPLICATED` stores so many bytes. If the store is behind, a connection that
     /// has used up its share runs no further request before this one is answered.
     ///
@@ -34,9 +46,9 @@ impl Broker {
     /// back stays in its socket, where it takes nothing of `--memory` (P13).
     #[inline(never)]
     pub(super) fn pace(&mut self, op: &Operation, bytes: u64) {
-        let Some(replication) = &mut self.replication else { return };
-        replication.want_store(&self.cx);
-        let Some(window_bytes) = replication.window_bytes(&self.cx) else { return self.published.0.clear() };
+        let Some(replication) = self.replication else { return };
+        replication.want_store(self.cx);
+        let Some(window_bytes) = replication.window_bytes(self.cx) else { return self.published.0.clear() };
         if self.published.count(op.id.connection, bytes, window_bytes) {
             self.sessions.block(op.id, Block::Paced, 0);
         }
@@ -48,7 +60,7 @@ impl Broker {
     /// after the other. Their producer would give up the connection and repeat them on a new one, and the broker would
     /// store both when the store is back.
     pub(super) fn wait_ms_for(&self, batch: &Publish, timeout_ms: u64) -> u64 {
-        let since = self.replication.as_ref().and_then(|replication| replication.doubts_store_since(&self.cx));
+        let since = self.replication.as_ref().and_then(|replication| replication.doubts_store_since(self.cx));
         match since {
             Some(since) if batch.id.is_none() => timeout_ms.saturating_sub(self.cx.now().ms_since(since)),
             _ => timeout_ms,
@@ -60,7 +72,7 @@ impl Broker {
     /// A store counts as silent only after `--copy-timeout`. All batches without an id from that time would be stored
     /// twice after a long outage, so these wait as soon as the store is late.
     pub(super) fn await_late_store(&self, op: &Operation, batch: &Publish, timeout_ms: u64) -> Option<HandlerResult> {
-        let is_late = self.replication.as_ref()?.doubts_store_since(&self.cx).is_some();
+        let is_late = self.replication.as_ref()?.doubts_store_since(self.cx).is_some();
         if !is_late || batch.id.is_some() {
             return None;
         }

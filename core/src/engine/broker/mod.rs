@@ -13,7 +13,6 @@ mod catalogue;
 mod consumer_offsets;
 mod dead_letters;
 mod dispatch;
-mod forwarding;
 mod global;
 mod kafka;
 mod lifecycle;

@@ -1,5 +1,6 @@
 //! Routing: finds who runs an operation, and acts on the outcome. This is the index of all subjects.
 
+use super::backpressure::Backpressure;
 use super::kafka::{KafkaCommands, not_published};
 use super::partitioned::{self};
 use super::waits::Parked;
@@ -118,15 +119,16 @@ impl Broker {
                     Err(KafkaError::TooFewCopies.into())
                 }
                 PartitionCommand::Append { publish, options } if publish.level.definition().needs_copies => {
-                    self.pace(op, frame_bytes(publish));
+                    self.backpressure().pace(op, frame_bytes(publish));
                     if self.lacks_copies_for(place, publish)? {
-                        return self.await_copies(op, self.wait_ms_for(publish, options.wait_ms));
+                        let wait_ms = self.backpressure().wait_ms_for(publish, options.wait_ms);
+                        return self.await_copies(op, wait_ms);
                     }
-                    if let Some(instead) = self.await_late_store(op, publish, options.wait_ms) {
+                    if let Some(instead) = self.backpressure().await_late_store(op, publish, options.wait_ms) {
                         return instead;
                     }
                     let outcome = self.kafka().run_in_partition(op, place, command)?;
-                    self.batch_stored(op, place, publish, options.wait_ms);
+                    self.backpressure().batch_stored(op, place, publish, options.wait_ms);
                     Ok(outcome)
                 }
                 _ => self.kafka().run_in_partition(op, place, command),
@@ -142,6 +144,11 @@ impl Broker {
                 self.route_and_audit(op, &request)
             }
         }
+    }
+
+    fn backpressure(&mut self) -> Backpressure<'_> {
+        let Broker { cx, replication, sessions, partitions, published, .. } = self;
+        Backpressure { cx, replication, sessions, partitions, published }
     }
 
     fn kafka(&mut self) -> KafkaCommands<'_> {
@@ -239,7 +246,7 @@ impl Broker {
             self.admit_without_store(op, publish.level)?;
         }
         if publish.level.definition().needs_copies {
-            self.pace(op, frame_bytes(publish));
+            self.backpressure().pace(op, frame_bytes(publish));
             if let Some(wait) = self.admit_replicated(op, publish.level)? {
                 return Ok(wait);
             }
@@ -348,7 +355,7 @@ impl Broker {
             self.admit_without_store(op, transaction.level)?;
         }
         if transaction.level.definition().needs_copies {
-            self.pace(op, transaction.publishes().map(frame_bytes).sum());
+            self.backpressure().pace(op, transaction.publishes().map(frame_bytes).sum());
             if let Some(wait) = self.admit_replicated(op, transaction.level)? {
                 return Ok(wait);
             }

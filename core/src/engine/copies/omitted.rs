@@ -76,7 +76,7 @@ pub(super) fn report(io: &Io, address: &str, primary: &str) {
     let (effect, flags) = match is_store(address) {
         true => (
             "another machine may serve, so this one refuses acks=all and XADD, and /readyz fails; ",
-            "--copy or --pair",
+            "--pair or --copy, as before",
         ),
         false => ("", "--copy"),
     };

@@ -25,14 +25,13 @@ use crate::engine::format::watermark::{self, Slot};
 use crate::engine::io::{Owner, Work};
 use crate::engine::log::coverage::{Boundary, CommitLogCoverage};
 use crate::engine::log::gather::Gather;
-use crate::engine::log::patience::Patience;
 use crate::engine::log::recent::{Recent, RecentBatches};
 use crate::engine::log::rules::Flush;
 use crate::engine::log::storage::Sharing;
 use crate::engine::log::{Log, LogHandle, Roll, SlotRole, Trouble};
 use crate::engine::protocol::{ByLevel, Level, Ticket};
 use crate::engine::units::Instant;
-use alloc::collections::VecDeque;
+use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use bytes::Bytes;
 use core::ops::Range;
@@ -155,7 +154,8 @@ pub(super) struct Commit {
     pub(super) slot_failed: bool,
     /// The requests that wait for the mark of a level.
     pub(super) waiting: ByLevel<VecDeque<Waiter>>,
-    pub(super) patience: Patience,
+    /// Until when some of those for `REPLICATED` wait, by their offsets (`patience.rs`).
+    pub(super) patience: BTreeMap<u64, Instant>,
     /// The broker itself needs everything up to and including this offset to be forced.
     wanted_durable: Option<u64>,
     pub(super) gather: Gather,

@@ -198,7 +198,7 @@ impl LogHandle {
     /// Enough copies have the messages below this offset.
     pub(crate) fn set_replicated(&self, mark: Offset) {
         self.borrow_mut().marks.advance_replicated(mark.0);
-        self.borrow_mut().commit.patience.forget_below(mark.0);
+        self.forget_patience_below(mark.0);
     }
 
     // ---- operations that wait for a mark ----

@@ -5,27 +5,22 @@ use super::LogHandle;
 use super::commit::{Answer, Waiter};
 use crate::engine::protocol::{Level, Ticket};
 use crate::engine::units::Instant;
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
-/// Until when they wait, by their offsets.
-#[derive(Debug, Default)]
-pub(super) struct Patience(BTreeMap<u64, Instant>);
-
-impl Patience {
-    pub(super) fn forget_below(&mut self, mark: u64) {
-        while let Some(first) = self.0.first_entry().filter(|first| *first.key() < mark) {
+impl LogHandle {
+    pub(super) fn forget_patience_below(&self, mark: u64) {
+        let patience = &mut self.borrow_mut().commit.patience;
+        while let Some(first) = patience.first_entry().filter(|first| *first.key() < mark) {
             first.remove();
         }
     }
-}
 
-impl LogHandle {
     /// The operation has just stored a new message, and waits for the copies at least until then.
     pub(crate) fn keep_waiting(&self, ticket: Ticket, until: Instant) {
         let commit = &mut self.borrow_mut().commit;
         if let Some(waiter) = commit.waiting[Level::Replicated].back().filter(|last| last.ticket == ticket) {
-            commit.patience.0.insert(waiter.offset, until);
+            commit.patience.insert(waiter.offset, until);
         }
     }
 
@@ -34,7 +29,7 @@ impl LogHandle {
     pub(super) fn take_late_waiters(&self, latest: Instant, patience_end: Instant) -> Vec<Waiter> {
         let durable = self.durable().0;
         let commit = &mut self.borrow_mut().commit;
-        let (waiting, patience) = (&mut commit.waiting[Level::Replicated], &mut commit.patience.0);
+        let (waiting, patience) = (&mut commit.waiting[Level::Replicated], &mut commit.patience);
         let is_late = |waiter: &mut Waiter| {
             waiter.offset < durable && !matches!(waiter.answer, Answer::Published { since, .. } if since > latest)
         };

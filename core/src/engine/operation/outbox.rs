@@ -2,7 +2,7 @@
 
 use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::names;
-use crate::engine::protocol::{FanOut, Label, Level, Reply, Ticket, change};
+use crate::engine::protocol::{FanOut, Label, Level, Reply, Ticket, not_replicated};
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -119,7 +119,7 @@ impl ReplyAt {
         ReplyAt { operation, result: Unleveled::IfReplicated(Box::new(result)) }
     }
 
-    /// For the reply to a [change], which its session holds. That gets [`Output::Release`], or an error.
+    /// For the reply to a [change](crate::engine::protocol::change), which its session holds. That gets [`Output::Release`], or an error.
     pub(crate) fn change(operation: Ticket) -> ReplyAt {
         ReplyAt { operation, result: Unleveled::Change }
     }
@@ -137,7 +137,7 @@ impl ReplyAt {
             }
             Unleveled::IfReplicated(_) => return outbox.refuse(self.operation, KafkaError::NotReplicated.into()),
             Unleveled::Change if reached == Level::Replicated => return outbox.push(self.operation, Output::Release),
-            Unleveled::Change => return outbox.refuse(self.operation, change::not_replicated()),
+            Unleveled::Change => return outbox.refuse(self.operation, not_replicated()),
         };
         outbox.answer(self.operation, reply);
     }

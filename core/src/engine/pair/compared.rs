@@ -88,7 +88,9 @@ pub(super) fn describe(name: &str, primary: &str, standby: Option<&str>, held: O
         None => format!("--{name}: the primary has {own}"),
     };
     match held {
-        Some(_) if name == USERS => text += "; the primary goes by the users of its predecessor",
+        Some(_) if name == USERS => {
+            text += "; the primary goes by the users of its predecessor, and misses all later changes to them"
+        }
         Some(_) if name == CLIENT_AUTHORITIES => {
             text += "; the primary asks for a password, because its predecessor asked for a certificate"
         }

@@ -30,6 +30,7 @@ mod watch;
 pub(crate) use crate::engine::format::consumer_group::TopicIdPartition;
 pub(crate) use crate::engine::format::percent;
 pub(crate) use crate::engine::format::transactional_id::ProducerEpoch;
+pub(crate) use change::{Fallback, may_mean_done, not_replicated};
 pub(crate) use data::arguments::name_of;
 pub use data::arguments::{Awaited, Claim, ReadFrom, SeekTo, Ticket, WaitingKind};
 pub(crate) use data::group_type::GroupType;

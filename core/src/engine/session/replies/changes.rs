@@ -9,8 +9,7 @@ use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::ConnectionId;
 use crate::engine::operation::{Output, ReplyAt};
-use crate::engine::protocol::change::{self, Fallback};
-use crate::engine::protocol::{Codec, Finished, Ticket};
+use crate::engine::protocol::{Codec, Fallback, Finished, Ticket, may_mean_done, not_replicated};
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::mem;
@@ -85,7 +84,7 @@ impl Replies {
         match output {
             Output::Release if is_from_copies => drop(self.changes.remove(number)),
             Output::Refused(_) if is_from_copies => self.fall_back(number, codec),
-            Output::Refused(error) if !change::may_mean_done(error) => drop(self.changes.remove(number)),
+            Output::Refused(error) if !may_mean_done(error) => drop(self.changes.remove(number)),
             // Its script decides.
             Output::FanOut(_) => drop(self.changes.remove(number)),
             _ => {}
@@ -129,7 +128,7 @@ impl Replies {
     /// Replaces the reply to a change that is not replicated.
     fn fall_back(&mut self, number: u64, codec: &dyn Codec) {
         let instead = match self.changes.remove(number).expect("it has waited") {
-            Fallback::Error => ReplySlot::error(codec, &change::not_replicated(), None),
+            Fallback::Error => ReplySlot::error(codec, &not_replicated(), None),
             Fallback::Response(bytes) => ReplySlot::Bytes(bytes),
         };
         let Some(slot) = self.slot_mut(number) else { return };
