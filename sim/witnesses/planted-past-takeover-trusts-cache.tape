@@ -12,4 +12,4 @@ action 26, order of effects: 2
 action 27, incident: takeover
 action 27, start 1, interrupted: Some(IoError)
 action 27, start 1, at: Force
-action 27, start 1, after so many: 6
+action 27, start 1, after so many: 10
