@@ -63,7 +63,8 @@ function* ofBroker() {
       yield { level: "bad", what: "Set aside", where: machine, size, text };
     }
   }
-  for (const one of broker.status.pair_difference.filter(({ accepted }) => !accepted)) {
+  for (const one of broker.status.pair_difference) {
+    if (one.accepted) continue;
     const text = `${one.description}. Give both machines the same, or run plimsoll pair accept.`;
     yield { level: "warn", what: "Difference", where: "The pair", size, text };
   }
