@@ -119,7 +119,7 @@ impl ReplyAt {
         ReplyAt { operation, result: Unleveled::IfReplicated(Box::new(result)) }
     }
 
-    /// For the reply to a [change](crate::engine::protocol::change), which its session holds. That gets [`Output::Release`], or an error.
+    /// For the reply to a change in a pair, which its session holds. That gets [`Output::Release`], or an error.
     pub(crate) fn change(operation: Ticket) -> ReplyAt {
         ReplyAt { operation, result: Unleveled::Change }
     }
