@@ -181,18 +181,25 @@ fn settle<E: From<Error>>(
     }
     // A log gets that queue with its first settled letter, so a pause of the topic has missed those without one.
     let is_any_paused = selections.iter().any(|(_, is_paused)| *is_paused == Some(true));
+    let (mut idle_source, mut has_asked) = (None, false);
     for (mut selection, is_paused) in selections {
         if is_paused.unwrap_or(is_any_paused) {
             tally.paused_logs += 1;
             continue;
         }
+        idle_source = Some(selection.source);
         while let Some(letters) = selection.next(client, tally)? {
             if !letters.is_empty() {
                 request(client, selection.source, &letters, tally)?;
+                has_asked = true;
             }
         }
     }
-    Ok(())
+    // This may be the repetition after NOT_REPLICATED. In a pair, a request for nothing waits for the store too.
+    match idle_source {
+        Some(source) if !has_asked => request(client, source, &[], tally),
+        _ => Ok(()),
+    }
 }
 
 /// Pages through the letters of one log that nobody has dealt with.
@@ -240,8 +247,9 @@ impl<'a> Selection<'a> {
     }
 }
 
+/// A request must name an offset, so for no letters this is one that no log reaches.
 fn offsets(letters: &[Letter]) -> Vec<u64> {
-    letters.iter().map(|letter| letter.offset).collect()
+    if letters.is_empty() { vec![i64::MAX as u64] } else { letters.iter().map(|letter| letter.offset).collect() }
 }
 
 /// Whether the broker refuses this letter for good, and not only now.

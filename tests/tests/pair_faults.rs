@@ -3,6 +3,7 @@
 
 use crate::export::run;
 use crate::failover::{publish, values};
+use plimsoll_core::engine::format::{layout, settings_file};
 use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
 use plimsoll_sim::kafka::wire::{self, Parts};
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, injecting_binary, lasting_address, serve};
@@ -11,6 +12,8 @@ use plimsoll_tests::resp::{self, Value};
 use plimsoll_tests::web::request;
 use serde_json::json;
 use std::fs;
+use std::io::{Read, Write};
+use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -90,6 +93,14 @@ fn produce(broker: &Broker, acks: i16) -> i64 {
     let mut received = connection.bytes(4);
     received.extend(connection.bytes(u32::from_be_bytes(received[..].try_into().unwrap()) as usize));
     wire::take(&mut received).unwrap().1.partitions().next().unwrap().int("error")
+}
+
+/// Whether it answers Kafka's Metadata, and does not close the connection.
+fn describes_cluster(broker: &Broker) -> bool {
+    let mut stream = TcpStream::connect(broker.address()).unwrap();
+    stream.set_read_timeout(Some(PATIENCE)).unwrap();
+    stream.write_all(&wire::request(wire::api("Metadata"), 4, 1, &json!({"topics": []}))).unwrap();
+    stream.read(&mut [0]).unwrap() > 0
 }
 
 fn files_in(dir: &Path) -> Vec<PathBuf> {
@@ -186,7 +197,8 @@ fn p19_a_directory_without_its_store_draws_no_clients_until_that_is_given_up() {
     publish(&alone, &["one"]);
     assert_eq!(values(&alone), ["by Kafka", "one"]);
 
-    assert_eq!(run(alone.address(), &["copy", "forget", &site.store(), "--data", data.to_str().unwrap()], b"").0, 0);
+    let (code, _, warning) = run("", &["copy", "forget", &site.store(), "--data", data.to_str().unwrap()], b"");
+    assert!(code == 0 && warning.contains("the other machine"), "{code}: {warning}");
     let deadline = Instant::now() + PATIENCE;
     while readiness() != 200 {
         assert!(Instant::now() < deadline);
@@ -194,4 +206,67 @@ fn p19_a_directory_without_its_store_draws_no_clients_until_that_is_given_up() {
     }
     assert!(matches!(add(), Value::Bulk(_)));
     assert_eq!(produce(&alone, -1), 0);
+    assert!(describes_cluster(&alone));
+}
+
+#[test]
+fn p19_a_directory_without_its_pair_leaves_kafkas_clients_to_the_other_machine_while_that_runs() {
+    let site = Site::new();
+    let [first, mut second] = site.start(&site.path("two"));
+    publish(&first, &["--level", "replicated", "one"]);
+    assert!(first.stop().success());
+    let alone = Broker::spawn(serve(injecting_binary(), &site.path("one"), &[]));
+    assert!(!describes_cluster(&alone));
+    second.wait_until_ready();
+    assert!(describes_cluster(&second) && !describes_cluster(&alone));
+
+    assert!(second.stop().success());
+    let deadline = Instant::now() + PATIENCE;
+    while !describes_cluster(&alone) {
+        assert!(Instant::now() < deadline);
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    // The successor knows its predecessor, though that was never its standby.
+    let settings = fs::read(site.path("two").join(layout::SETTINGS)).unwrap();
+    assert!(!settings_file::partner_in(&settings).is_empty());
+}
+
+#[test]
+fn p19_no_empty_broker_begins_in_the_directory_of_a_standby() {
+    let site = Site::new();
+    drop(site.start(&site.path("two")));
+    let (mirror, copy) = (files_in(&site.path("two/topics.new")), site.path("copy"));
+    for args in [&[][..], &["--copy", copy.to_str().unwrap()]] {
+        let ended = serve(injecting_binary(), &site.path("two"), args).output().unwrap();
+        let said = String::from_utf8_lossy(&[ended.stdout, ended.stderr].concat()).into_owned();
+        assert!(!ended.status.success() && said.contains("--pair") && !said.contains("READY"), "{said}");
+    }
+    assert_eq!(files_in(&site.path("two/topics.new")), mirror);
+}
+
+#[test]
+fn p18_a_standby_sets_aside_what_a_new_or_restored_primary_lacks() {
+    for is_restored in [false, true] {
+        let (site, text) = (Site::new(), |path: PathBuf| path.to_str().unwrap().to_owned());
+        let mut first = site.launch(0, &site.path("one"));
+        first.wait_until_ready();
+        publish(&first, &["--level", "replicated", "one"]);
+        assert_eq!(run(first.address(), &["backup", &text(site.path("backups"))], b"").0, 0);
+        publish(&first, &["--level", "replicated", "two"]);
+        assert_eq!(produce(&first, -1), 0);
+        let second = site.launch(1, &site.path("two"));
+        site.wait_for_status(0, READY);
+        drop([second, first]);
+
+        ["one", "store"].iter().for_each(|lost| fs::remove_dir_all(site.path(lost)).unwrap());
+        fs::create_dir(site.path("store")).unwrap();
+        if is_restored {
+            assert_eq!(run("", &["restore", &text(site.path("backups")), &text(site.path("one"))], b"").0, 0);
+        }
+        let [first, _second] = site.start(&site.path("two"));
+        site.wait_for_status(0, if is_restored { "set aside 2 messages" } else { "set aside 3 messages" });
+        let (code, _, error) = run(first.address(), &["set-aside", "import", "--data", &text(site.path("two"))], b"");
+        assert_eq!(code, 0, "{error}");
+        assert_eq!(values(&first), ["one", "two", "by Kafka"]);
+    }
 }

@@ -1,9 +1,9 @@
 //! `plimsoll copy`: the operator's decisions about a copy that is not what it was, or that is left out.
 
 use super::backup::{cannot, force_dir};
-use super::failure::{Failure, exit_code, output};
-use crate::server::address_of;
-use plimsoll_core::engine::format::layout;
+use super::failure::{Failure, complain, exit_code, output};
+use crate::server::{address_of, partner_probe};
+use plimsoll_core::engine::format::{layout, settings_file};
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -85,6 +85,14 @@ fn forget(address: &str, data: &Path) -> Result<(), Failure> {
              line COPY_LEFT_OUT",
             data.display()
         )));
+    }
+    let partner = settings_file::partner_in(&fs::read(data.join(layout::SETTINGS)).unwrap_or_default());
+    if address.contains("://") && partner_probe::is_running(&partner) {
+        complain(
+            "copy forget",
+            "warning: the other machine of this directory's pair is running, so clients now find two brokers with \
+             different messages; stop one, or restart this one with --pair",
+        );
     }
     let mut out = output();
     writeln!(out, "gave up {address}")?;

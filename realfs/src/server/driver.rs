@@ -23,6 +23,7 @@ use super::local::{Connector, LocalClient};
 use super::memory;
 use super::net::{self, Connection, Flushed, Received};
 use super::options::{ProcessOptions, ReloadedSettings, SettingsLoader};
+use super::partner_probe::PartnerProbe;
 use super::passwords::Passwords;
 use super::polling::{POLL_NS, Polling};
 use super::secure::{self, ServerTls};
@@ -110,6 +111,7 @@ pub(super) struct Driver<'a> {
     signals: &'a mut Signals,
     reload: &'a mut SettingsLoader,
     pairing: Option<Pairing<'a>>,
+    partner_probe: PartnerProbe,
     /// The broker was told to stop.
     stopping: bool,
     listeners: Vec<Listener>,
@@ -177,6 +179,7 @@ impl<'a> Driver<'a> {
             ));
         }
         let passwords = Passwords::new(waker.clone());
+        let partner_probe = PartnerProbe::new(waker.clone());
         copies.watch(&waker)?;
         let wake = move || {
             // If this fails, the loop sees the completions when it wakes up for another reason.
@@ -195,6 +198,7 @@ impl<'a> Driver<'a> {
             signals,
             reload,
             pairing,
+            partner_probe,
             stopping: false,
             listeners,
             tls,
@@ -258,6 +262,9 @@ impl<'a> Driver<'a> {
             self.complete();
             self.retry();
             self.replace_copies();
+            if let Some(is_running) = self.partner_probe.poll(self.broker.former_partner()) {
+                self.tell(Event::Link(LinkEvent::Probed { is_running }));
+            }
             for _ in 0..FLUSHES {
                 self.flush();
                 self.complete();

@@ -26,6 +26,7 @@ mod options;
 mod output;
 mod pair;
 mod pair_addresses;
+pub(crate) mod partner_probe;
 mod passwords;
 mod plaintext;
 mod polling;

@@ -10,7 +10,7 @@ use ring::rand::{SecureRandom, SystemRandom};
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
 
-const GREETING: &[u8; 16] = b"plimsoll pair 1\n";
+pub(super) const GREETING: &[u8; 16] = b"plimsoll pair 1\n";
 const RANDOM_BYTES: usize = 32;
 const TAG_BYTES: usize = 16;
 /// The largest message names all topics.

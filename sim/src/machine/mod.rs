@@ -2,7 +2,7 @@
 
 mod pair;
 #[cfg(test)]
-mod pair_settings;
+mod pair_tests;
 mod stall;
 mod store;
 mod tools;

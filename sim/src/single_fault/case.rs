@@ -123,9 +123,6 @@ impl Case {
             (Fault::FlippedBit, Place::Link) => Some("its encryption ends the connection, which is a kill"),
             (Fault::OldImage, Place::Link) => Some("its encryption refuses a repeated message, which is a kill"),
             (Fault::OtherSettings, Place::Store | Place::Link) => Some("only the machines have settings"),
-            (Fault::OldImage, Place::Store) if self.moment != Moment::Steady => {
-                Some("only while the pair is steady: an image from before a takeover removes the one fence")
-            }
             _ => None,
         }
     }

@@ -12,6 +12,7 @@ pub(crate) const CASES: &[(Planted, &str)] = &[
     (Planted::PastYoungImageServes, "old-image/standby/steady/nothing"),
     (Planted::PastDamagedMirrorEndsLog, "flipped-bit/standby/steady/switch-over"),
     (Planted::PastRestoredStoreIsTakenOver, "old-image/store/steady/sigterm"),
+    (Planted::PastOldPrimaryTrustsRestoredStore, "old-image/store/switching/reboot"),
     (Planted::PastChangeIsAnsweredEarly, "refusal/primary/steady/nothing"),
     (Planted::PastSuccessorGoesByOwnSettings, "other-settings/standby/steady/switch-over"),
     (Planted::PastBurstDropsStore, "overload/primary/steady/nothing"),

@@ -50,6 +50,9 @@ impl Broker {
                 Ok(Outcome::no_messages(&cx.config, cx.now(), [Cause::Watched(op.id.connection)], *wait_ms))
             }
             BrokerCommand::DescribeCluster { topics } => {
+                if let Some(result) = paired::leave_to_former_partner(cx, op) {
+                    return result;
+                }
                 let mut cluster = kafka::cluster(cx, partitions, op, topics.as_deref());
                 if let Some(primary) = paired::primary(&mut self.pair) {
                     primary.describe(cx, op.id.connection, &mut cluster);

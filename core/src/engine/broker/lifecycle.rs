@@ -208,6 +208,9 @@ impl Broker {
         cx.notify(Notice::TopicsChanged);
         let copies = replication.as_ref().map(Replication::copies);
         maintenance.started(cx, partitions, copies, (started.ballast, started.reserve_bytes));
+        if self.pair.is_none() {
+            cx.former_partner.link_addresses = started.former_partner;
+        }
         maintenance.watch_omitted_copies(cx, started.omitted_copies);
         self.provisioning().loaded(provisioned);
         self.paired().prepare_heartbeat();

@@ -196,6 +196,12 @@ impl Broker {
         self.cx.lacks_store
     }
 
+    /// If it was started without its pair: the link addresses of the other machine. The backend tries them again and
+    /// again, and says what it finds with [`LinkEvent::Probed`](crate::engine::event::LinkEvent::Probed).
+    pub fn former_partner(&self) -> &[String] {
+        &self.cx.former_partner.link_addresses
+    }
+
     /// `None`: the broker is in no pair.
     pub fn pair_status(&self) -> Option<PairStatus> {
         self.pair.as_ref().map(|pair| pair.status(&self.cx))

@@ -4,16 +4,22 @@ use super::kafka;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::{Context, Phase};
 use crate::engine::coordinator::Coordinator;
+use crate::engine::effect::FieldValue;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::event::LinkEvent;
 use crate::engine::maintenance::replication::Replication;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
+use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Wait};
 use crate::engine::pair::{Pair, Primary, Topics};
 use crate::engine::partition::Partitions;
 use crate::engine::protocol::{BrokerCommand, Reply, TransactionPage};
 use crate::engine::session::Sessions;
 use alloc::format;
 use alloc::vec::Vec;
+
+/// A client waits so long for the first probe of the former partner.
+const FIRST_PROBE_MS: u64 = 3_000;
+const FORMER_PARTNER_RUNS: &str = "the other machine of this directory's pair is running, so Kafka's clients are left \
+                                   to it; restart this broker with --pair";
 
 /// The owners that a pair concerns.
 pub(super) struct Paired<'a> {
@@ -54,6 +60,7 @@ impl Paired<'_> {
                     replication.upload_again(cx, lost);
                 }
             }
+            (None, _) if let LinkEvent::Probed { is_running } = event => note_former_partner(cx, is_running),
             _ => {}
         }
     }
@@ -119,6 +126,29 @@ impl Paired<'_> {
             BrokerCommand::CompleteDeadLetters { .. } => Reply::Done,
             _ => return None,
         })))
+    }
+}
+
+fn note_former_partner(cx: &mut Context, is_running: bool) {
+    if cx.former_partner.link_addresses.is_empty() || cx.former_partner.is_running == Some(is_running) {
+        return;
+    }
+    cx.former_partner.is_running = Some(is_running);
+    cx.notify(Notice::Wake(Cause::Topics));
+    if is_running {
+        cx.report("WARN", [("message", FieldValue::Text(FORMER_PARTNER_RUNS.into()))]);
+    }
+}
+
+/// What a broker without its pair answers in place of a description of the cluster. `None`: it may give one.
+pub(super) fn leave_to_former_partner(cx: &Context, op: &Operation) -> Option<HandlerResult> {
+    let deadline = op.deadline.unwrap_or(cx.now().after_ms(FIRST_PROBE_MS));
+    match cx.former_partner.is_running {
+        Some(true) => Some(Err(RequestError::new(Code::Starting, FORMER_PARTNER_RUNS))),
+        None if !cx.former_partner.link_addresses.is_empty() && cx.now() < deadline => {
+            Some(Ok(Outcome::Wait(Wait { causes: [Cause::Topics].into(), deadline: Some(deadline), request: None })))
+        }
+        _ => None,
     }
 }
 

@@ -3,6 +3,7 @@
 //!
 //! Architecture invariant: nothing here knows a session, a partition, the storage or the broker.
 
+pub(crate) mod former_partner;
 pub(crate) mod notice;
 pub(crate) mod statistics;
 pub(crate) mod tasks;
@@ -14,6 +15,7 @@ use crate::engine::budget::account::InUse;
 use crate::engine::budget::limits::{Limit, Limits};
 use crate::engine::budget::memory::{Memory, Use};
 use crate::engine::config::Config;
+use crate::engine::context::former_partner::FormerPartner;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::statistics::Statistics;
 use crate::engine::context::timers::Timers;
@@ -57,6 +59,7 @@ pub(crate) struct Context {
     pub(crate) has_copies: bool,
     /// See [`Broker::lacks_store`](crate::engine::broker::Broker::lacks_store).
     pub(crate) lacks_store: bool,
+    pub(crate) former_partner: FormerPartner,
     /// The broker is the primary of a pair, so the replies to [changes](crate::engine::protocol::change) wait.
     pub(crate) holds_changes: bool,
     /// The largest message that any topic takes. Connections read no larger one.
@@ -99,6 +102,7 @@ impl Context {
             memory,
             has_copies: false,
             lacks_store: false,
+            former_partner: FormerPartner::default(),
             holds_changes: false,
             draining_until: None,
             statistics: Statistics::default(),

@@ -425,10 +425,11 @@ async fn look(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, R
             Ok(Some(spare))
         }
         // A broker without copies has served from it.
-        Ok(None) => {
-            Ok((has(layout::FORMAT) || has(layout::TOPICS))
-                .then(|| Membership { first: true, ..Membership::default() }))
+        Ok(None) if has(layout::FORMAT) || has(layout::TOPICS) => {
+            Ok(Some(Membership { first: true, ..Membership::default() }))
         }
+        // A standby's mirror is no place for a first start.
+        Ok(None) => Ok(has(layout::TOPICS_NEW).then(Membership::default)),
         Err(MembershipError::Io(error)) => Err(Refused::Failed(copy, error.detail)),
         Err(MembershipError::Newer(what)) => {
             Err(Refused::Unclear(format!("{name} {what}; use the version that wrote it")))

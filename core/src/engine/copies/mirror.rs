@@ -33,6 +33,8 @@ pub struct Succession(Rc<RefCell<Known>>);
 pub(crate) struct Known {
     /// By their paths in the store. Each was forced with this content.
     files: BTreeMap<String, Mirrored>,
+    /// A store with this id is known to descend from the mirror.
+    pub(crate) mirrored_set: Option<LogId>,
     /// The standby takes over only from the directories with this id. `None`: it has not decided to.
     pub(crate) from: Option<LogId>,
     /// And only if the store's last write is still this one. `None`: in any case.

@@ -12,9 +12,10 @@ use crate::engine::effect::{FieldValue, Report};
 use crate::engine::format::frame::LogId;
 use crate::engine::format::history::History;
 use crate::engine::format::layout::{self, address_key};
+use crate::engine::format::settings_file::partner_in;
 use crate::engine::io::Io;
 use crate::engine::io::opened::Opened;
-use crate::engine::recovery::reading::list_or_nothing;
+use crate::engine::recovery::reading::{list_or_nothing, read_whole};
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
@@ -66,6 +67,14 @@ pub(super) async fn remove_outdated_files(io: &Io, omitted: &[String]) {
             let _ = io.remove(&path).await;
         }
     }
+}
+
+/// The link addresses of the machine with which this one has shared a store that is omitted.
+pub(super) async fn former_partner(io: &Io, omitted: &[String]) -> Vec<String> {
+    if !omitted.iter().any(|address| is_store(address)) {
+        return Vec::new();
+    }
+    partner_in(&read_whole(io, layout::SETTINGS).await.unwrap_or_default().unwrap_or_default())
 }
 
 pub(crate) fn is_store(address: &str) -> bool {

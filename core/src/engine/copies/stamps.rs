@@ -9,6 +9,8 @@
 //! So the store never has a higher count than the directory from which it was made. But an image that lacks anything
 //! which the store has was taken before step 1, and has a lower one.
 //!
+//! The directory also notes a count that the store has kept. A store with a lower one was put back.
+//!
 //! A file that is missing, torn or damaged shows nothing. So if the directory can't write it, as on a full disk, it is
 //! removed. The number of the run then still shows an image that is a minute old (`RUN_NS_MAX`).
 
@@ -75,11 +77,11 @@ pub(super) fn is_for_stamp(effect: &Effect, stamp_file: Option<FileId>) -> bool 
 /// Step 1.
 async fn force_next(first: &Io, copies: &SharedCopies) -> IoResult<Stamp> {
     let _lock = first.lock(layout::STAMP).await;
-    let (stamp, kept) = {
+    let (stamp, stored, kept) = {
         let mut copies = copies.borrow_mut();
         copies.stamps.count += 1;
         let epoch = copies.recorder().get().epoch().id;
-        (Stamp { epoch, count: copies.stamps.count }, copies.stamps.file.take())
+        (Stamp { epoch, count: copies.stamps.count }, copies.stamps.stored, copies.stamps.file.take())
     };
     let is_new = kept.is_none();
     let written = async {
@@ -88,7 +90,7 @@ async fn force_next(first: &Io, copies: &SharedCopies) -> IoResult<Stamp> {
             None => open_or_create(first).await?,
         };
         copies.borrow_mut().stream.ignored = Some(opened.file);
-        first.write(opened.file, 0, Bytes::from(stamp.render())).await?;
+        first.write(opened.file, 0, Bytes::from(stamp.render() + &stored.unwrap_or_default().render())).await?;
         first.force(opened.file).await.map(|()| opened)
     };
     match written.await {

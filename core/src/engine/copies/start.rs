@@ -100,6 +100,7 @@ pub(crate) async fn start(
     let is_old_history_true = copies.is_none() && own.run == 0 && history.epoch().broken_run != RESTORED;
     if own.run > 0 {
         started.omitted_copies = update_addresses(&io, &mut history, own, address, copies.as_ref()).await;
+        started.former_partner = omitted::former_partner(&io, &started.omitted_copies).await;
     }
     let epoch_id = if own.is_taking_over() {
         Epoch::takeover_id(new_id())

@@ -51,7 +51,19 @@ pub(crate) async fn read_text(io: &Io, path: &str) -> IoResult<Option<String>> {
 
 /// `None`: it is missing or damaged.
 pub(super) async fn read_stamp(io: &Io) -> IoResult<Option<Stamp>> {
-    Ok(read_text(io, layout::STAMP).await?.and_then(|text| Stamp::parse(&text)))
+    Ok(read_text(io, layout::STAMP).await?.and_then(|text| Stamp::parse(text.lines().next()?)))
+}
+
+/// Whether a store lacks what it has once kept of a directory with the same id. Then it may lack a takeover too.
+pub(crate) async fn is_put_back(directory: &Io, store: &Io) -> IoResult<bool> {
+    let text = read_text(directory, layout::STAMP).await.unwrap_or_default().unwrap_or_default();
+    let Some(kept) = text.lines().nth(1).and_then(Stamp::parse).filter(|kept| kept.count > 0) else { return Ok(false) };
+    let Some(stored) = read_stamp(store).await? else { return Ok(false) };
+    if stored.epoch == kept.epoch {
+        return Ok(stored.is_before(kept));
+    }
+    let epochs = history::read(directory).await.unwrap_or_default().unwrap_or_default().epochs;
+    Ok(epochs.iter().skip_while(|epoch| epoch.id != stored.epoch).any(|epoch| epoch.id == kept.epoch))
 }
 
 /// Claims the store for a directory, if that can go on with it. `there`: what the store has just said about itself.

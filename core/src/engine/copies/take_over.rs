@@ -98,6 +98,10 @@ async fn take_claimed(
     pair: Option<&Succession>,
 ) -> Result<(), Unmade> {
     let (store, to, set) = (io.on_copy(id), io.on_copy(CopyId(0)), unfinished.set);
+    // From now on a restore of the store ends the claim.
+    if let Some(pair) = pair {
+        check_not_put_back(&store, before, pair).await.map_err(Unmade::First)?;
+    }
     // Other standbys see that somebody was faster.
     let alive = pair.map(Succession::taking_over);
     show_life(store.clone(), alive.clone()).await.map_err(Unmade::First)?;

@@ -62,6 +62,10 @@ impl FrameFeatures {
         listed
     }
 
+    pub(crate) fn all() -> FrameFeatures {
+        NAMES.into_iter().fold(FrameFeatures::NONE, |all, (feature, _)| all.union(feature))
+    }
+
     pub(crate) fn union(self, other: FrameFeatures) -> FrameFeatures {
         FrameFeatures(self.0 | other.0)
     }

@@ -144,6 +144,13 @@ impl History {
         None
     }
 
+    /// Whether an earlier history knows of every restore of a backup that has led to this one.
+    pub(crate) fn has_same_restores(&self, earlier: &History) -> bool {
+        let is_restored = |epoch: &&Epoch| epoch.broken_run == RESTORED;
+        let is_known = |restore: &Epoch| earlier.epochs.iter().filter(is_restored).any(|known| known.is(restore));
+        self.epochs.iter().filter(is_restored).all(is_known)
+    }
+
     /// Begins the epoch of a repair. `logs`: those that it has changed, as for [`History::begin_epoch`].
     pub(crate) fn begin_repair(&mut self, id: LogId, wall_ms: i64, logs: Vec<(LogId, String, u64)>) {
         self.begin_epoch(0, id, wall_ms, logs);

@@ -42,7 +42,7 @@ pub const HISTORY: &str = "topics/.history";
 /// A second file with the content of [`HISTORY`], which is written first.
 pub const HISTORY_SPARE: &str = "topics/.history.spare";
 /// What the primary of a pair goes by. It can have the hashes of passwords, so no backup has it.
-pub(crate) const SETTINGS: &str = "topics/.settings";
+pub const SETTINGS: &str = "topics/.settings";
 /// The files that a staged heal renames. It is a leftover unless [`FORMAT`] names that heal.
 pub(crate) const STAGED_LIST: &str = "topics/.staged.tmp";
 /// The commit log has the files of a topic of this name, which no topic can have.

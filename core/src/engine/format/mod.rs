@@ -42,7 +42,7 @@ pub mod queue_state;
 pub mod record_batch;
 pub mod scan;
 pub mod set_aside;
-pub(crate) mod settings_file;
+pub mod settings_file;
 pub mod sidecar;
 pub(crate) mod staged_list;
 pub(crate) mod stamp;

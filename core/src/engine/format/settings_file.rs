@@ -24,6 +24,8 @@ pub(crate) struct SettingsFile {
     pub(crate) accepted: BTreeMap<String, [String; 2]>,
     /// With the hashes of their passwords, so no backup has this file.
     pub(crate) users: Users,
+    /// The link addresses of the writer's partner.
+    pub(crate) partner: Vec<String>,
 }
 
 impl SettingsFile {
@@ -38,6 +40,7 @@ impl SettingsFile {
         for line in self.users.iter().filter_map(|user| self.users.line(&user.name)) {
             text += &format!("user {}\n", line.expose());
         }
+        text.extend(self.partner.iter().map(|address| format!("partner {address}\n")));
         text += &checksum_line(text.as_bytes());
         text.repeat(2).into_bytes()
     }
@@ -47,6 +50,11 @@ impl SettingsFile {
         let (first, second) = file.split_at(file.len() / 2);
         parse_half(first).or_else(|| parse_half(second))
     }
+}
+
+/// The link addresses of the other machine in this file.
+pub fn partner_in(file: &[u8]) -> Vec<String> {
+    SettingsFile::parse(file).unwrap_or_default().partner
 }
 
 fn checksum_line(lines: &[u8]) -> String {
@@ -67,6 +75,7 @@ fn parse_half(half: &[u8]) -> Option<SettingsFile> {
                 file.held.extend((kind == "held").then(|| name.into()));
             }
             ["accepted", name, one, other] => drop(file.accepted.insert(name.into(), [one.into(), other.into()])),
+            ["partner", address] => file.partner.push(address.into()),
             ["user", ref words @ ..] => users += &format!("{}\n", words.join(" ")),
             _ => {}
         }
@@ -88,6 +97,7 @@ mod tests {
             held: ["users".into()].into(),
             accepted: [("gather".into(), ["1".into(), "2".into()])].into(),
             users: Users::parse("anna $argon2id$hash publish=a%20b observe=*").expect("a user"),
+            partner: ["[::1]:7719".into()].into(),
         };
         let bytes = file.render();
         for bit in 0..bytes.len() * 8 {

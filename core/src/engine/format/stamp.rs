@@ -1,6 +1,7 @@
 //! The file `stamp`, in the primary directory and in an object store: how many uploads there were in one epoch.
 //!
-//! It is one line of a fixed length, so it can be overwritten in place.
+//! It is a line of a fixed length, so it can be overwritten in place. In the directory a second one follows: the last
+//! stamp that the store is known to have kept, or zeros.
 
 use super::frame::LogId;
 use alloc::format;

@@ -1,6 +1,7 @@
 //! Waits for the operator to give up the copies that the broker was started without (`copies/omitted.rs`).
 
 use crate::engine::context::Context;
+use crate::engine::context::former_partner::FormerPartner;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::copies::{CopyStatus, omitted};
 use crate::engine::io::{Home, TaskId};
@@ -24,6 +25,9 @@ impl OmittedCopies {
     pub(super) fn watch(&mut self, cx: &mut Context, addresses: Vec<String>) {
         self.addresses = addresses.clone();
         cx.lacks_store = addresses.iter().any(|address| omitted::is_store(address));
+        if !cx.lacks_store {
+            cx.former_partner = FormerPartner::default();
+        }
         if !addresses.is_empty() {
             self.polling.spawn(cx, None, |io| async move {
                 io.sleep(POLL_NS).await;

@@ -25,13 +25,15 @@ pub(crate) struct Agreement {
     accepted: BTreeMap<String, [String; 2]>,
     /// As it said last. Empty: it was not heard, or is of a version that says nothing.
     standby: Values,
+    /// See [`SettingsFile::partner`].
+    partner: Vec<String>,
 }
 
 impl Agreement {
     /// For a start. `file`: what the last primary has left. `heard`: what that has said last on the link, which is
     /// newer if it had lost the store.
     pub(super) fn new(config: Rc<Config>, writer: u64, file: SettingsFile, heard: Values) -> Agreement {
-        let SettingsFile { writer: last_writer, mut values, held, accepted, users } = file;
+        let SettingsFile { writer: last_writer, mut values, held, accepted, users, partner } = file;
         let mut agreement = Agreement {
             writer,
             own: compared::values_of(&config),
@@ -40,6 +42,7 @@ impl Agreement {
             held_users: users,
             accepted,
             standby: Values::new(),
+            partner: if last_writer == writer { partner } else { Vec::new() },
         };
         if last_writer == writer {
             values.retain(|name, _| held.contains(name));
@@ -99,7 +102,32 @@ impl Agreement {
             held: self.held.keys().cloned().collect(),
             accepted: self.accepted.clone(),
             users: self.config().users.unwrap_or_default(),
+            partner: self.partner.clone(),
         }
+    }
+
+    /// Returns whether that is news. A partner of an earlier version names no addresses.
+    pub(super) fn note_partner(&mut self, link_addresses: &[String]) -> bool {
+        let is_news = !link_addresses.is_empty() && self.partner != link_addresses;
+        if is_news {
+            self.partner = link_addresses.to_vec();
+        }
+        is_news
+    }
+
+    pub(super) fn holds_users(&self) -> bool {
+        self.held.contains_key(USERS)
+    }
+
+    /// Held users follow the standby's, because that has the only file in which the operator can remove one. Returns
+    /// whether they have changed.
+    pub(super) fn follow_users(&mut self, users: &Users) -> bool {
+        let is_news = self.holds_users() && self.held_users != *users;
+        if is_news {
+            self.held.insert(USERS.into(), compared::of_users(users));
+            self.held_users = users.clone();
+        }
+        is_news
     }
 
     /// The operator has changed this machine's settings.

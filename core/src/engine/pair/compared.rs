@@ -88,9 +88,7 @@ pub(super) fn describe(name: &str, primary: &str, standby: Option<&str>, held: O
         None => format!("--{name}: the primary has {own}"),
     };
     match held {
-        Some(_) if name == USERS => {
-            text += "; the primary goes by the users of its predecessor, and misses all later changes to them"
-        }
+        Some(_) if name == USERS => text += "; the primary goes by the other machine's users",
         Some(_) if name == CLIENT_AUTHORITIES => {
             text += "; the primary asks for a password, because its predecessor asked for a certificate"
         }
@@ -117,7 +115,7 @@ fn show(name: &str, value: &str) -> String {
     }
 }
 
-fn of_users(users: &Users) -> String {
+pub(super) fn of_users(users: &Users) -> String {
     let mut lines = Vec::new();
     for user in users.iter() {
         let mut rights = Vec::new();

@@ -6,6 +6,7 @@
 use super::agreement::Agreement;
 use super::compared;
 use super::link::Link;
+use super::message::Message;
 use super::protection;
 use crate::engine::config::Config;
 use crate::engine::context::Context;
@@ -36,12 +37,13 @@ const CHECK_MS: u64 = 30_000;
 pub(crate) struct Inheritance {
     writer: u64,
     heard: String,
+    link_addresses: Vec<String>,
 }
 
 impl Inheritance {
-    pub(super) fn new(set: LogId, heard: String) -> Inheritance {
+    pub(super) fn new(set: LogId, heard: String, link_addresses: Vec<String>) -> Inheritance {
         // The id itself is a secret.
-        Inheritance { writer: SipHasher24::new().hash(&set), heard }
+        Inheritance { writer: SipHasher24::new().hash(&set), heard, link_addresses }
     }
 
     /// The first step of a start: recovery already forgets by these settings.
@@ -60,7 +62,9 @@ impl Inheritance {
             io.report(Report { name: "WARN", fields: Vec::from([("message", FieldValue::Text(message))]) });
             SettingsFile { values: protection::keeping_all(&config), ..SettingsFile::default() }
         });
-        Agreement::new(config, self.writer, file, compared::parse(&self.heard))
+        let mut agreement = Agreement::new(config, self.writer, file, compared::parse(&self.heard));
+        agreement.note_partner(&self.link_addresses);
+        agreement
     }
 }
 
@@ -116,9 +120,18 @@ impl Keeper {
         self.agreement.config()
     }
 
+    pub(super) fn holds_users(&self) -> bool {
+        self.agreement.holds_users()
+    }
+
     /// The standby has named its settings.
-    pub(super) fn heard(&mut self, cx: &mut Context, link: &mut Link, settings: &str) {
-        if self.agreement.note_expiry(cx.io.now().wall_ms) || self.compared.as_deref() != Some(settings) {
+    pub(super) fn heard(&mut self, cx: &mut Context, link: &mut Link, standby: &Message) {
+        let settings = standby.settings.as_str();
+        let has_new_users = standby.users.as_ref().is_some_and(|users| self.agreement.follow_users(users));
+        let has_moved = self.agreement.note_partner(&standby.link_addresses);
+        let has_expired = self.agreement.note_expiry(cx.io.now().wall_ms);
+        self.has_new_config |= has_new_users;
+        if has_new_users || has_moved || has_expired || self.compared.as_deref() != Some(settings) {
             self.compared = Some(settings.into());
             let held = self.agreement.held().len();
             self.agreement.compare(compared::parse(settings));

@@ -6,6 +6,7 @@ use super::forwarded::Forwarding;
 use super::forwarder::{Forwarder, Way};
 use super::message::{Message, State};
 use super::proxy::Proxy;
+use crate::engine::access::Users;
 use crate::engine::context::Context;
 use crate::engine::effect::FieldValue;
 use crate::engine::event::LinkEvent;
@@ -66,6 +67,8 @@ pub(crate) struct Link {
     pub(super) settings: String,
     /// A standby's, from which those are made.
     values: Values,
+    /// A standby's.
+    users: Option<Users>,
     /// The primary finds them, and the standby has what that said last.
     differences: Vec<Difference>,
     /// The last message, without the lines of forwarding.
@@ -79,7 +82,7 @@ impl Link {
     pub(super) fn take_in(&mut self, now: Instant, event: LinkEvent) -> Option<Message> {
         match event {
             LinkEvent::Connected { own_address } => self.own_address = own_address,
-            LinkEvent::Refused => {}
+            LinkEvent::Refused | LinkEvent::Probed { .. } => {}
             LinkEvent::Received(bytes) => {
                 let mut message = Message::parse(&bytes)?;
                 let mut forwarding = Forwarding::parse(&bytes)?;
@@ -96,7 +99,8 @@ impl Link {
     pub(super) fn say(&mut self, message: Message) {
         let message = Message { address: self.own_address.clone(), set_aside: self.set_aside, ..message };
         let differences = if message.state == State::Standby { Vec::new() } else { self.differences.clone() };
-        self.said = Message { settings: self.settings.clone(), differences, ..message }.render();
+        let users = self.users.as_ref().filter(|_| self.last().is_some_and(|primary| primary.holds_users)).cloned();
+        self.said = Message { settings: self.settings.clone(), differences, users, ..message }.render();
         self.say_again();
     }
 
@@ -130,7 +134,7 @@ impl Link {
 
     /// For a standby: its configuration is new.
     pub(crate) fn note_config(&mut self, cx: &Context) {
-        self.values = compared::values_of(&cx.config);
+        (self.values, self.users) = (compared::values_of(&cx.config), cx.config.users.clone());
         compared::note_expiry(&mut self.values, &cx.config, cx.io.now().wall_ms);
         self.settings = compared::render(&self.values);
     }

@@ -3,6 +3,7 @@
 //! It is lines of a name and a value. The two can be of different versions, so an unknown line is passed over.
 
 use super::compared::Difference;
+use crate::engine::access::Users;
 use crate::engine::acl::Registry;
 use crate::engine::format::access_record::{self, Record};
 use crate::engine::format::stamp::Stamp;
@@ -72,6 +73,12 @@ pub(super) struct Message {
     pub(super) declines: bool,
     /// The settings that the sender goes by (`compared.rs`). Empty: it is starting, or of an earlier version.
     pub(super) settings: String,
+    /// From the standby: where it listens for the link.
+    pub(super) link_addresses: Vec<String>,
+    /// From the primary: it has no users of its own, and goes by those of the other machine.
+    pub(super) holds_users: bool,
+    /// From the standby to such a primary.
+    pub(super) users: Option<Users>,
     /// From the primary.
     pub(super) differences: Vec<Difference>,
     /// From the primary, if the standby has another version.
@@ -116,6 +123,13 @@ impl Message {
         text.extend(self.lost.iter().map(|path| format!("lost {path}\n")));
         text += &format!("declines {}\n", self.declines);
         text += &format!("settings {}\n", self.settings);
+        text += &format!("link-addresses {}\nholds-users {}\n", self.link_addresses.join(" "), self.holds_users);
+        if let Some(users) = &self.users {
+            text += "has-users true\n";
+            for line in users.iter().filter_map(|user| users.line(&user.name)) {
+                text += &format!("user {}\n", line.expose());
+            }
+        }
         for Difference { setting, is_accepted, description } in &self.differences {
             text += &format!("difference {setting} {is_accepted} {description}\n");
         }
@@ -138,7 +152,7 @@ impl Message {
 
     /// `None`: a known line has a wrong value.
     pub(super) fn parse(bytes: &[u8]) -> Option<Message> {
-        let mut message = Message::default();
+        let (mut message, mut users) = (Message::default(), None);
         for (name, value) in core::str::from_utf8(bytes).ok()?.lines().filter_map(|line| line.split_once(' ')) {
             let mut words = value.split_whitespace();
             match name {
@@ -157,6 +171,10 @@ impl Message {
                 "lost" => message.lost.push(value.into()),
                 "declines" => message.declines = value.parse().ok()?,
                 "settings" => message.settings = value.into(),
+                "link-addresses" => message.link_addresses = words.map(String::from).collect(),
+                "holds-users" => message.holds_users = value.parse().ok()?,
+                "has-users" => users = Some(String::new()),
+                "user" => *users.as_mut()? += &format!("{value}\n"),
                 "difference" => message.differences.push(Difference {
                     setting: words.next()?.into(),
                     is_accepted: words.next()?.parse().ok()?,
@@ -185,6 +203,8 @@ impl Message {
                 _ => {}
             }
         }
+        // A later version may know more rights. Then the primary keeps the users that it has.
+        message.users = users.and_then(|file| Users::parse(&file).ok());
         Some(message)
     }
 }
@@ -215,6 +235,9 @@ mod tests {
             lost: Vec::from(["one/file".into(), "another".into()]),
             declines: true,
             settings: "a=1 b=2".into(),
+            link_addresses: Vec::from(["one:7719".into(), "[::1]:7719".into()]),
+            holds_users: true,
+            users: Users::parse("anna $argon2id$hash publish=a%20b").ok(),
             differences: [Difference { setting: "a".into(), is_accepted: true, description: "x y".into() }].into(),
             topics: Some(Topics { cluster_id: 7, leader_epoch: 8, rows, provisioned }),
         };

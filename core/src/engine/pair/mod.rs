@@ -14,6 +14,7 @@
 //! | `standby.rs` | the side that waits, and what it answers clients |
 //! | `survey.rs` | finds out from the directories and the store which side a machine is on |
 //! | `set_aside.rs` | makes a standby's directory of a superseded one, and keeps what only that has |
+//! | `old_mirror.rs` | keeps a mirror from which the store does not descend |
 //! | `fitness.rs` | the probes with which the standby shows that it can take over |
 //! | `watch.rs` | decides when to take over |
 //! | `link.rs`, `message.rs` | what the two tell each other |
@@ -29,6 +30,7 @@ mod forwarder;
 mod keeper;
 mod link;
 mod message;
+mod old_mirror;
 mod primary;
 mod protection;
 mod proxy;

@@ -80,7 +80,7 @@ impl Primary {
             has_counted: false,
             reported: None,
             is_switching: false,
-            inheritance: Inheritance::new(set, known.predecessor_settings.clone()),
+            inheritance: Inheritance::new(set, known.predecessor_settings.clone(), known.predecessor_link.clone()),
             keeper: None,
         }
     }
@@ -161,7 +161,7 @@ impl Primary {
             return BTreeSet::new();
         }
         if let Some(keeper) = self.keeper.as_mut().filter(|_| cx.is_serving()) {
-            keeper.heard(cx, &mut self.link, &standby.settings);
+            keeper.heard(cx, &mut self.link, &standby);
         }
         let has_started = cx.phase() >= Phase::Serving;
         let topics_version = (u64::from(leader_epoch) << 32 | u64::from(self.topic_changes)) * u64::from(has_started);
@@ -175,6 +175,7 @@ impl Primary {
             takeovers: self.takeovers,
             store_run: Some(if health.is_store_complete { health.store_run } else { 0 }),
             stored: health.stored,
+            holds_users: self.keeper.as_ref().is_some_and(Keeper::holds_users),
             topics: (has_started && standby.topics_version != topics_version).then(|| topics(cx)),
             ..Message::default()
         });

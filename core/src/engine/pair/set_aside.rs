@@ -17,10 +17,11 @@ use crate::engine::effect::{Effect, FieldValue, IoError, IoErrorKind, Report};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::LogId;
-use crate::engine::format::history::History;
+use crate::engine::format::history::{History, Removal};
 use crate::engine::format::set_aside::{self, OnlyHere};
 use crate::engine::format::{layout, names, topic_file};
-use crate::engine::heal::records;
+use crate::engine::heal::{records, small};
+use crate::engine::io::opened::Opened;
 use crate::engine::io::{Io, IoResult};
 use crate::engine::log::{Trouble, ballast, files, history};
 use crate::engine::recovery::inspect::{Conclusion, Damage, DirectoryFindings, TopicFindings, inspect};
@@ -50,9 +51,34 @@ impl Taken {
     }
 }
 
-/// Step 1. `from` is the superseded directory, and `home` the one of `--data`, which may be the same.
-pub(super) async fn keep(from: &Io, home: &Io, folder: &str, is_home: bool, taken: &Taken) -> IoResult<()> {
-    let (only_here, mut paths) = find(from, taken).await?;
+/// For an old image or mirror, whose ends no takeover has noted: how far the store has each of its logs at least.
+pub(super) async fn ends_in_store(store: &Io, image: &Io, history: Option<&History>) -> IoResult<BTreeMap<LogId, u64>> {
+    // While a file is open, the store shows one moment. Otherwise it would read its database again and again.
+    let _moment = Opened::open(store, layout::COPIES).await?;
+    let mut ends = BTreeMap::new();
+    for dir in small::topic_dirs(image).await? {
+        let Some(id) = small::log_id(image, &dir).await else { continue };
+        let is_deleted = history.is_some_and(|history| history.is_removed(&Removal::of_log(id)));
+        let (_, durable) = small::marks(store, &dir, &id).await;
+        ends.insert(id, if is_deleted { u64::MAX } else { durable });
+    }
+    Ok(ends)
+}
+
+/// Where the messages are.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Origin {
+    /// In the topics of `--data`.
+    Home,
+    /// In its mirror.
+    Mirror,
+    /// In another directory.
+    Copy,
+}
+
+/// Step 1. `from` reads the superseded topics, and `home` is the directory of `--data`.
+pub(super) async fn keep(from: &Io, home: &Io, folder: &str, origin: Origin, taken: &Taken) -> IoResult<()> {
+    let (only_here, mut paths) = find(from, origin, taken).await?;
     if only_here.is_empty() {
         return Ok(());
     }
@@ -61,12 +87,14 @@ pub(super) async fn keep(from: &Io, home: &Io, folder: &str, is_home: bool, take
     let unfinished = layout::tmp(folder);
     files::remove_tree(home, &unfinished).await?;
     files::remove_tree(home, folder).await?;
-    paths.insert(layout::FORMAT.into());
+    paths.extend((origin != Origin::Mirror).then(|| layout::FORMAT.into()));
     for path in &paths {
         let place = format!("{unfinished}/{path}");
         files::make_dirs(home, layout::parent(&place)).await.map_err(Trouble::into_error)?;
-        if is_home {
-            match home.call(Effect::Link { from: path.clone(), to: place.clone() }).await {
+        if origin != Origin::Copy {
+            let root = if origin == Origin::Mirror { layout::TOPICS_NEW } else { layout::TOPICS };
+            let from = if layout::is_in(path, layout::TOPICS) { layout::in_copy(root, path) } else { path.clone() };
+            match home.call(Effect::Link { from, to: place.clone() }).await {
                 Err(error) if error.kind == IoErrorKind::NotFound => continue,
                 linked => linked?,
             };
@@ -74,6 +102,10 @@ pub(super) async fn keep(from: &Io, home: &Io, folder: &str, is_home: bool, take
             continue;
         }
         files::force(home, place).await.map_err(Trouble::into_error)?;
+    }
+    if origin == Origin::Mirror {
+        let path = layout::join(&unfinished, layout::FORMAT);
+        files::make(home, path, format_of_mirror().into()).await.map_err(Trouble::into_error)?;
     }
     let text = set_aside::render(&only_here).into();
     files::make(home, layout::set_aside_list(&unfinished), text).await.map_err(Trouble::into_error)?;
@@ -91,13 +123,22 @@ pub(super) async fn keep(from: &Io, home: &Io, folder: &str, is_home: bool, take
     Ok(())
 }
 
+/// A mirror does not say which features its files use.
+fn format_of_mirror() -> Vec<u8> {
+    topic_file::add_features(topic_file::render_format_with_history(), FrameFeatures::all()).into_bytes()
+}
+
 /// The messages that the store lacked, and the files that an export of them needs.
-async fn find(io: &Io, taken: &Taken) -> IoResult<(Vec<OnlyHere>, BTreeSet<String>)> {
+async fn find(io: &Io, origin: Origin, taken: &Taken) -> IoResult<(Vec<OnlyHere>, BTreeSet<String>)> {
     let (mut only_here, mut paths) = (Vec::new(), BTreeSet::new());
     if list_or_nothing(io, layout::TOPICS).await?.is_empty() {
         return Ok((only_here, paths));
     }
-    let (own, format) = (history::read(io).await?, read_whole(io, layout::FORMAT).await?.unwrap_or_default());
+    let own = history::read(io).await?;
+    let format = match origin {
+        Origin::Mirror => format_of_mirror(),
+        Origin::Home | Origin::Copy => read_whole(io, layout::FORMAT).await?.unwrap_or_default(),
+    };
     let found = inspect(io, &Config { check_before_ready_bytes: 1, ..Config::default() }).await?;
     let is_damaged = |log: &TopicFindings| log.conclusion == Conclusion::Corrupt;
     let may_hide_any = topic_file::has_staged_heal(&format) || found.commit_log().is_some_and(is_damaged);

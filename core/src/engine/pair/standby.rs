@@ -313,7 +313,9 @@ impl Standby {
             }
             Ended::Claim(Ok(())) => self.decide(cx, Decision::Serve),
             Ended::Claim(Err(error)) if error.kind == IoErrorKind::Exists => self.situation = Some(Situation::Emptied),
-            Ended::Claim(Err(error)) if error.kind == IoErrorKind::Superseded => self.begin_round(cx),
+            Ended::Claim(Err(error)) | Ended::Survey(Err(error)) if error.kind == IoErrorKind::Superseded => {
+                self.begin_round(cx)
+            }
             Ended::Survey(Err(error)) | Ended::Mirror(Err(Unmade::First(error))) | Ended::Claim(Err(error)) => {
                 self.situation.take_if(|situation| *situation == Situation::Unused);
                 self.round.failure = Some(error.detail);
@@ -350,9 +352,8 @@ impl Standby {
                 self.found_primary = cx.now();
             }
             self.link.aim(Some(LinkTarget { key: *set, addresses: Some(alive.link_addresses.clone()) }));
-            if self.own_set.take().is_some() {
-                self.counted = None;
-            }
+            // The survey may have set messages aside.
+            (self.own_set, self.counted) = (None, None);
             if alive.stage == Stage::Abandoned && self.link.last().is_none() {
                 self.watch.saw_abandoned();
             }
@@ -408,6 +409,10 @@ impl Standby {
                 return (self.reader.is_none() && (is_silent || is_declined)).then_some(Decision::Serve);
             }
             // While the other machine waits, nobody has taken over.
+            Some(Situation::Unfenced) => {
+                let is_waiting = self.link.partner(now).is_some_and(|other| other.state == State::Standby);
+                return (is_ordered || is_waiting).then_some(Decision::Serve);
+            }
             None if self.own_set.is_some() && self.lacks_store(now) => {
                 let is_waiting = |other: &Message| match other.state {
                     State::Starting | State::Released => self.link.target == self.old_primary,
@@ -589,7 +594,7 @@ impl Standby {
         match &self.situation {
             Some(Situation::Behind { alive, .. }) => alive.stage == Stage::TakingOver,
             Some(Situation::Yielded(alive)) => alive.stage != Stage::Serving,
-            situation => matches!(situation, Some(Situation::Unused)),
+            situation => matches!(situation, Some(Situation::Unused | Situation::Unfenced)),
         }
     }
 
@@ -607,8 +612,8 @@ impl Standby {
         {
             return self.update_mirror(cx, set);
         }
-        let (given, link_addresses) = (self.given.clone(), self.succession.known().link_addresses.clone());
-        let look = |io| async move { Ended::Survey(survey::survey(&io, &given, &link_addresses).await) };
+        let (given, succession) = (self.given.clone(), self.succession.clone());
+        let look = |io| async move { Ended::Survey(survey::survey(&io, &given, &succession).await) };
         self.reader = Some(self.tasks.spawn(cx, None, look));
     }
 
@@ -618,6 +623,7 @@ impl Standby {
             (_, Some(_)) => State::Starting,
             (_, None) => State::Standby,
         };
+        let link_addresses = self.succession.known().link_addresses.clone();
         self.link.say(Message {
             state,
             obstacle: self.own_obstacle(now).unwrap_or_default().into(),
@@ -627,6 +633,7 @@ impl Standby {
             store_run: Some(self.mirror.as_ref().map_or(0, |mirror| mirror.store_run)),
             lost: self.mirror.as_ref().map(|mirror| mirror.lost.clone()).unwrap_or_default(),
             declines: self.why_it_declines(now).is_some(),
+            link_addresses,
             ..Message::default()
         });
     }
@@ -645,6 +652,10 @@ impl Standby {
                 "another host has served from this directory or an image of it; this machine waits while that one runs"
             }
             Some(Situation::Yielded(_)) => "this machine waits until the other one has taken over",
+            Some(Situation::Unfenced) => {
+                "the store was put back to an earlier time, so this machine waits for the other one, which may have \
+                 taken over since; to serve without it, send the signal USR1"
+            }
             Some(Situation::Incomplete { .. }) => "the primary has not finished its first copy in the store",
             Some(Situation::Emptied) => {
                 "the store is empty or damaged; check --pair, mount it, or start the machine that has the data and see \

@@ -1,23 +1,21 @@
 //! Finds out from the directories and the store which side of its pair a machine is on, and prepares it for that.
 
 use super::link::LinkTarget;
-use super::set_aside::{self, Taken};
+use super::old_mirror;
+use super::set_aside::{self, Origin, Taken, ends_in_store};
 use crate::engine::copies::membership::{self, MembershipError};
 use crate::engine::copies::{Given, Succession, Unmade, look_at_directory, show_life, store};
 use crate::engine::effect::{CopyId, Effect, IoError, IoErrorKind};
 use crate::engine::format::alive::{Alive, Stage};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::frame::LogId;
-use crate::engine::format::history::{History, Removal};
+use crate::engine::format::history::History;
 use crate::engine::format::topic_file::{FileError, TopicToml};
 use crate::engine::format::{layout, old_primary, taken};
-use crate::engine::heal::small;
-use crate::engine::io::opened::Opened;
 use crate::engine::io::{Io, IoResult};
 use crate::engine::log::{files, history};
 use crate::engine::recovery::data_format::may_heal;
 use crate::engine::recovery::reading::read_whole;
-use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -33,6 +31,9 @@ pub(super) enum Situation {
     /// The same, but it has handed over, or the other machine has begun to take over. Or the last heartbeat is from
     /// another host, and this machine may be an image of that one.
     Yielded(Alive),
+    /// It has messages, and the store was put back to an earlier time. Only the other machine knows whether it has taken
+    /// over since.
+    Unfenced,
     /// The store has the complete data of another machine.
     Behind { set: LogId, alive: Alive },
     /// Another machine has not finished its first copy.
@@ -76,9 +77,9 @@ pub(super) async fn old_primary(io: &Io) -> Option<LinkTarget> {
     Some(LinkTarget { key, addresses: Some(addresses) })
 }
 
-/// `link_addresses`: those of this machine.
-pub(super) async fn survey(io: &Io, given: &Given, link_addresses: &[String]) -> IoResult<Situation> {
-    let (store, name) = (io.on_copy(store_of(given)), &given.store.as_ref().expect("a pair has a store").name);
+/// Fails with [`IoErrorKind::Superseded`] if the store has passed to other directories meanwhile.
+pub(super) async fn survey(io: &Io, given: &Given, succession: &Succession) -> IoResult<Situation> {
+    let store = io.on_copy(store_of(given));
     let found = directories(io, given).await;
     let with_messages = found.iter().filter_map(|(copy, it)| Some((*copy, it.filter(Membership::has_messages)?)));
     let with_messages: Vec<(CopyId, Membership)> = with_messages.collect();
@@ -95,26 +96,22 @@ pub(super) async fn survey(io: &Io, given: &Given, link_addresses: &[String]) ->
         Err(MembershipError::Damaged(_)) if !with_messages.is_empty() => return Ok(Situation::Owner(Alive::default())),
         Err(MembershipError::Damaged(_)) => return Ok(Situation::Emptied),
     };
-    let Some(mut there) = there else {
-        let has_mirror = async || io.on_copy(HOME).list(layout::TOPICS_NEW).await.is_ok();
+    let Some(there) = there else {
         return Ok(match with_messages[..] {
             [_, ..] => Situation::Owner(Alive::default()),
-            [] if found.iter().any(|(_, membership)| membership.is_some()) || has_mirror().await => Situation::Emptied,
+            [] if found.iter().any(|(_, membership)| membership.is_some()) => Situation::Emptied,
             [] => Situation::Unused,
         });
     };
     let alive = Alive::parse(&store::read_text(&store, layout::ALIVE).await?.unwrap_or_default());
-    // That heartbeat may be of a successor that has come just now.
-    if alive.stage == Stage::Serving && with_messages.iter().any(|(_, it)| it.set == there.set) {
-        there = store::look(&store).await?.unwrap_or(there);
-    }
     let is_whole_machine = found.len() == given.directories.len();
     let newest = with_messages.iter().max_by_key(|(_, it)| (it.run, it.first)).copied();
-    let (mut own_set, mut is_old_image) = (there.set, false);
+    let (mut own_set, mut is_old_image, mut is_put_back) = (there.set, false, false);
     match newest {
         // A directory that can't be read now may be newer. The start refuses then.
         Some((copy, own)) if own.set == there.set && there.run > 0 && is_whole_machine => {
             is_old_image = store::is_old_image(&io.on_copy(copy), &store, own, there).await?;
+            is_put_back = store::is_put_back(&io.on_copy(copy), &store).await?;
         }
         Some((copy, own))
             if own.set != there.set && store::is_from_before_takeover(&io.on_copy(copy), &store, own).await? =>
@@ -128,12 +125,28 @@ pub(super) async fn survey(io: &Io, given: &Given, link_addresses: &[String]) ->
     if lacks_home && !superseded.is_empty() {
         return Ok(refuse_home(io, given).await);
     }
-    if let Err(sentence) = retire(io, given, name, there.set, superseded).await? {
-        return Ok(Situation::Refused(sentence));
+    let all_taken = find_taken(io, given, there.set, &superseded).await?;
+    // Each read has shown another moment. A successor can have come between them, or a restore of the store.
+    if newest.is_some() && store::look(&store).await?.is_none_or(|now| now.set != there.set) {
+        return Err(IoError { kind: IoErrorKind::Superseded, detail: "the store has changed".into() });
     }
-    let may_be_image = alive.is_from_other_host(link_addresses) && own.iter().all(|(_, it)| !it.clean);
+    match all_taken {
+        Ok(all_taken) => retire(io, superseded, &all_taken).await?,
+        // Its history will show whether this is a successor, which makes the store again.
+        Err(_) if there.run == 0 && superseded.iter().any(|(_, it)| it.stored > 0) => {
+            return Ok(Situation::Yielded(Alive::at(Stage::TakingOver)));
+        }
+        Err(sentence) => return Ok(Situation::Refused(sentence)),
+    }
+    if own.is_empty() && there.run > 0 && succession.known().mirrored_set != Some(there.set) {
+        old_mirror::set_aside_if_foreign(&io.on_copy(HOME), &store, succession, there.set).await?;
+        succession.known().mirrored_set = Some(there.set);
+    }
+    let is_from_other_host = alive.is_from_other_host(&succession.known().link_addresses);
+    let may_be_image = is_from_other_host && own.iter().all(|(_, it)| !it.clean);
     Ok(match (own.is_empty(), alive.stage) {
         (false, _) if own_set != there.set => Situation::Owner(alive),
+        (false, _) if is_put_back => Situation::Unfenced,
         (false, Stage::Serving) if may_be_image => Situation::Yielded(alive),
         (false, Stage::Serving | Stage::Abandoned) => Situation::Owner(alive),
         (false, _) => Situation::Yielded(alive),
@@ -151,23 +164,26 @@ async fn refuse_home(io: &Io, given: &Given) -> Situation {
     Situation::Refused(format!("{} can't be used: {reason}", home.name))
 }
 
-/// Sets aside what only these directories have, and gives up the rest. The inner error is a sentence: the store does
-/// not descend from one of them.
-async fn retire(
+/// What the store has of each of these directories. The inner error is a sentence: it does not descend from one of them.
+async fn find_taken(
     io: &Io,
     given: &Given,
-    name: &str,
     set_in_store: LogId,
-    mut superseded: Vec<(CopyId, Membership)>,
-) -> IoResult<Result<(), String>> {
-    let (store, home) = (io.on_copy(store_of(given)), io.on_copy(HOME));
+    superseded: &[(CopyId, Membership)],
+) -> IoResult<Result<Vec<Taken>, String>> {
+    let (store, name) = (io.on_copy(store_of(given)), &given.store.as_ref().expect("a pair has a store").name);
     let mut all_taken = Vec::new();
-    for (copy, own) in &superseded {
+    for (copy, own) in superseded {
         let directory = &given.directories[copy.0 as usize].name;
         let history = history::read(&store).await?;
-        let ends = match own.set == set_in_store {
-            true => Some(ends_in_store(&store, &io.on_copy(*copy), history.as_ref()).await?),
-            false => store::read_text(&store, &layout::taken(&own.set)).await?.map(|text| taken::ends_by_id(&text)),
+        let from = io.on_copy(*copy);
+        let ends = match store::read_text(&store, &layout::taken(&own.set)).await? {
+            Some(text) if own.set != set_in_store => Some(taken::ends_by_id(&text)),
+            // A store that was emptied or put back has lost that file.
+            _ if own.set == set_in_store || has_gone_on_from(history.as_ref(), &from).await? => {
+                Some(ends_in_store(&store, &from, history.as_ref()).await?)
+            }
+            _ => None,
         };
         let Some(ends) = ends else {
             return Ok(Err(format!(
@@ -176,38 +192,37 @@ async fn retire(
                  for those of the store, give --data an empty directory"
             )));
         };
-        if !may_heal(&io.on_copy(*copy)).await {
+        if !may_heal(&from).await {
             return Ok(Err(format!(
                 "{directory} has an unfinished repair, or is of a later version; finish that, or use that version"
             )));
         }
         all_taken.push(Taken { ends, history });
     }
+    Ok(Ok(all_taken))
+}
+
+/// Sets aside what only these directories have, and gives up the rest.
+async fn retire(io: &Io, mut superseded: Vec<(CopyId, Membership)>, all_taken: &[Taken]) -> IoResult<()> {
     // A copy has nothing that the directory lacks from which it was made.
     let has_served = superseded.iter().any(|(_, own)| own.first);
-    for ((copy, own), taken) in superseded.iter().zip(&all_taken).filter(|((_, own), _)| own.first || !has_served) {
+    for ((copy, own), taken) in superseded.iter().zip(all_taken).filter(|((_, own), _)| own.first || !has_served) {
         let folder = layout::set_aside(&own.set, copy.0);
-        set_aside::keep(&io.on_copy(*copy), &home, &folder, *copy == HOME, taken).await?;
+        let origin = if *copy == HOME { Origin::Home } else { Origin::Copy };
+        set_aside::keep(&io.on_copy(*copy), &io.on_copy(HOME), &folder, origin, taken).await?;
     }
     superseded.sort_by_key(|(_, own)| own.first);
     for (copy, own) in superseded {
         set_aside::give_up_messages(&io.on_copy(copy), own.set).await?;
     }
-    Ok(Ok(()))
+    Ok(())
 }
 
-/// For an old image, of which no takeover has noted the ends: how far the store has each of its logs at least.
-async fn ends_in_store(store: &Io, image: &Io, history: Option<&History>) -> IoResult<BTreeMap<LogId, u64>> {
-    // While a file is open, the store shows one moment. Otherwise it would read its database again and again.
-    let _moment = Opened::open(store, layout::COPIES).await?;
-    let mut ends = BTreeMap::new();
-    for dir in small::topic_dirs(image).await? {
-        let Some(id) = small::log_id(image, &dir).await else { continue };
-        let is_deleted = history.is_some_and(|history| history.is_removed(&Removal::of_log(id)));
-        let (_, durable) = small::marks(store, &dir, &id).await;
-        ends.insert(id, if is_deleted { u64::MAX } else { durable });
-    }
-    Ok(ends)
+/// Whether a broker has begun with the messages of a directory's last epoch, and not with a backup of them.
+async fn has_gone_on_from(stored: Option<&History>, directory: &Io) -> IoResult<bool> {
+    let (Some(stored), Some(own)) = (stored, history::read(directory).await?) else { return Ok(false) };
+    let has_later_epoch = stored.epochs.iter().rev().skip(1).any(|epoch| epoch.is(own.epoch()));
+    Ok(has_later_epoch && stored.has_same_restores(&own))
 }
 
 /// What an update of the mirror has found.

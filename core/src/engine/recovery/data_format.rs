@@ -117,6 +117,10 @@ pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, Refus
             )));
         }
     }
+    // An empty broker would draw the clients of the pair.
+    if entries.iter().any(|entry| entry.name == layout::TOPICS_NEW) {
+        return Err(Refusal(ONLY_A_MIRROR.into()));
+    }
     is_free(entries.iter().map(|entry| &entry.name[..])).map_err(Refusal)?;
     Ok(None)
 }

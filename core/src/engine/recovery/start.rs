@@ -51,6 +51,8 @@ pub(crate) struct Started {
     pub(crate) torn_tails: u64,
     /// The addresses of the copies that the directory has had, and that this start was not given.
     pub(crate) omitted_copies: Vec<String>,
+    /// If a store is among them: the link addresses of the other machine of its pair.
+    pub(crate) former_partner: Vec<String>,
 }
 
 /// A topic that is not served (`--serve-healthy`).
@@ -160,6 +162,7 @@ pub(crate) async fn start(
         has_damaged,
         torn_tails,
         omitted_copies: Vec::new(),
+        former_partner: Vec::new(),
     })
 }
 

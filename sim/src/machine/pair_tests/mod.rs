@@ -1,8 +1,11 @@
-//! Tests of a pair whose machines have different settings.
+//! Tests of a pair whose operator slips.
 
-use super::{Condition, Machine, Paired, Reach, Store, Wire};
+mod lost_store;
+mod settings;
+
+use super::{Machine, Paired, Reach, Store, Wire};
 use crate::disk::{Options, POSIX, Replay, Seeded};
-use plimsoll_core::engine::access::{Identity, Users};
+use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::copies::Needed;
 use plimsoll_core::engine::settings::Setting;
@@ -87,9 +90,13 @@ impl Site {
         self.machines[machine].start();
     }
 
-    /// After far more than any short retention.
-    fn has_message(&mut self, machine: usize) -> bool {
+    /// Far longer than any short retention, and than a takeover.
+    fn run_for_a_while(&mut self) {
         (0..1000).for_each(|_| self.step());
+    }
+
+    fn has_message(&mut self, machine: usize) -> bool {
+        self.run_for_a_while();
         let status = self.ask(machine, "STATUS\n");
         assert!(status.contains(" next=1 "), "{status}");
         status.contains(" start=0 ")
@@ -99,72 +106,4 @@ impl Site {
         let all = self.machines[machine].pair_status().unwrap().differences;
         all.into_iter().filter(|it| !it.is_accepted).map(|it| it.setting).collect()
     }
-}
-
-#[test]
-fn p12_a_successor_that_never_heard_the_primary_keeps_its_messages_until_the_operator_accepts() {
-    let mut site = Site::new([retaining(0), retaining(1000)]);
-    assert_eq!([0, 1].map(|machine| site.open_differences(machine)), [["retain-age"], ["retain-age"]]);
-    site.kill(0);
-    for _ in 0..2 {
-        site.kill(1);
-        site.start(1);
-        site.until_serves(1);
-        assert!(site.has_message(1));
-        assert_eq!(site.open_differences(1), ["retain-age"]);
-    }
-    assert_eq!(site.ask(1, "ACCEPTSETTINGS\n"), "FORCED REPLICATED\n");
-    assert!(!site.has_message(1));
-    site.start(0);
-    site.until_ready(1);
-    assert!(site.open_differences(1).is_empty());
-}
-
-#[test]
-fn p12_a_longer_retention_that_never_reached_the_store_is_held_too() {
-    let mut site = Site::new([retaining(15_000), retaining(15_000)]);
-    site.machines[0].store.as_mut().unwrap().condition = Condition::Fails;
-    site.machines[0].config = retaining(0);
-    site.machines[0].reconfigure();
-    site.until(|all| !all[1].pair_status().unwrap().differences.is_empty());
-    site.kill(0);
-    site.until_serves(1);
-    assert!(site.has_message(1));
-}
-
-#[test]
-fn a_hold_ends_when_the_old_primary_returns_with_the_same_settings() {
-    let mut site = Site::new([retaining(0), retaining(1000)]);
-    site.machines[0].stop();
-    site.until_serves(1);
-    assert!(site.has_message(1));
-    site.kill(0);
-    site.machines[0].config = retaining(1000);
-    site.start(0);
-    site.until_ready(1);
-    assert!(!site.has_message(1) && site.open_differences(1).is_empty());
-}
-
-#[test]
-fn a_primary_that_restarts_alone_gets_its_new_settings() {
-    let mut site = Site::new([retaining(0), retaining(0)]);
-    site.kill(1);
-    site.kill(0);
-    site.machines[0].config = retaining(1000);
-    site.start(0);
-    site.until_serves(0);
-    assert!(!site.has_message(0) && site.open_differences(0).is_empty());
-}
-
-#[test]
-fn p14_a_successor_without_users_asks_for_the_passwords_of_its_predecessor() {
-    let users = Some(Users::parse("anna $secret publish=*").unwrap());
-    let mut site = Site::new([Config { users, ..retaining(0) }, retaining(0)]);
-    site.kill(0);
-    site.until_serves(1);
-    let client = site.machines[1].connect_as(Identity::Unknown);
-    assert!(site.machines[1].ask(client, "PUB DURABLE two\n").starts_with("ERR DENIED"));
-    assert_eq!(site.machines[1].ask(client, "AUTH anna secret\n"), "AUTHENTICATED anna\n");
-    assert_eq!(site.machines[1].ask(client, "PUB DURABLE two\n"), "OK 1 DURABLE\n");
-    assert!(site.machines[1].ask(client, "ACCEPTSETTINGS\n").starts_with("ERR DENIED"));
 }
