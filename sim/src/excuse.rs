@@ -47,11 +47,11 @@ excuses! {
     /// What existed when as many disks were lost as `REPLICATED` needs, or one before any copy was complete.
     TooManyLostDisks, "too-many-lost-disks",
         "as long as one of the disks is left that had it then or that got a complete copy since";
-    /// A reply that has waited while a copy was given up and is being made anew.
+    /// A reply that has waited until a copy that was given up is between the two renames that make it anew.
     RebuiltCopy, "rebuilt-copy", "as long as one of the disks is left that had it then";
     /// The progress of the logs, if several faults leave the choice of a directory to the operator. The run ends.
     UnclearStart, "unclear-start", "A start that can't know whether it has every such message is refused";
-    /// A read that gets nothing, from a topic that shows only replicated messages.
+    /// The offsets of such a topic that no reply or report of the running broker has shown to be replicated.
     NotVisible, "not-visible", "In a topic with `visible=replicated` consumers get only messages that P18 holds for.";
     /// The consumers that rely on leader epochs, at such a start.
     UnsafeEpoch, "unsafe-epoch",
@@ -70,13 +70,19 @@ excuses! {
 
     // ---- damage ----
 
-    /// Comparisons with the disks, from the damage until the end of the heal or the repair.
+    /// Comparisons with the files of the damaged log, until the end of the heal or the repair. Damage to the commit
+    /// log concerns every log.
     UnhealedDamage, "unhealed-damage", "Until then an old message can be damaged unnoticed; its reader gets an error.";
+    /// The halt of a broker under which a file or a directory of its primary was removed.
+    VanishedFile, "vanished-file", "If a directory or a file that is being written vanishes, the broker may halt";
     /// The records whose last whole copy was damaged, and the progress that they stored.
     DestroyedRecord, "destroyed-record", "A repair gives up damaged records, and keeps the others.";
     /// The last messages, if they decay before anything shows that they were forced. That looks like a torn tail.
-    DecayAtTheTail, "decay-at-the-tail", "If a start finds damage in something that is known to have been durable";
-    /// The progress of the logs, after damage that needs the operator. The run ends with the repair.
+    DecayAtTheTail, "decay-at-the-tail",
+        "If the last forced batch of a log decays before anything shows that it was forced, a start takes it for a \
+         torn tail";
+    /// The progress of the logs, if a record is whole nowhere, or a file in no current copy. The run ends with the
+    /// repair.
     BeyondHealing, "beyond-healing", "and no copy heals it (P20), the broker does not start";
     /// The transactions with a part in the repaired log.
     RepairedTransaction, "repaired-transaction",
@@ -99,9 +105,9 @@ excuses! {
 
     /// The `WRITTEN` replies of a process in which an effect has failed.
     FailedForce, "failed-force", "there, unless a force had failed before";
-    /// The next delivery of each job that was delivered before.
+    /// The next delivery of each job that was delivered before. A kill, a stop and a switch-over excuse none.
     LostDeliveryCount, "lost-delivery-count",
-        "After a power loss, or without room on the disk, the delivery count may be too low";
+        "After a power loss, a halt or the loss of a disk, or without room on it, the delivery count may be too low";
     /// The jobs that existed while the disk was full.
     LostReason, "lost-reason", "Without room, a restart can also lose the reason that a worker gave for a failure.";
     /// The requests that were sent while there was no such room.
@@ -115,9 +121,9 @@ excuses! {
 
     // ---- limits ----
 
-    /// The progress that `--total-capacity` prevents. The operator then raises it.
+    /// A request that is refused because `--total-capacity` is used up. The operator then raises it.
     UsedUpCapacity, "used-up-capacity", "What exceeds a limit gets a reply that names the limit";
-    /// The open requests of a client that is disconnected after `CLIENT_OVER_MEMORY`, or not admitted then.
+    /// One closed connection for each that the broker has counted as turned away for lack of memory.
     EvictedClient, "evicted-client",
         "A client that uses the most memory while clients have used up their share is disconnected.";
     /// The open requests of a share consumer, whose protocol has no code for a broker that loads or halts.

@@ -1,11 +1,12 @@
 //! What provisioning tools and lag monitors ask of a broker.
 
-use crate::common::plain;
+use crate::common::{plain, reports};
 use crate::kafka_client::{Kafka, at, only_partition, record};
 use plimsoll_core::access::{Identity, Users};
 use plimsoll_core::config::Config;
 use plimsoll_sim::kafka::records::{self, ANYBODY};
-use plimsoll_sim::kafka::wire::Parts;
+use plimsoll_sim::kafka::schema::APIS;
+use plimsoll_sim::kafka::wire::{self, Parts};
 use serde_json::{Value, json};
 
 const OFFSETS: (&str, u32) = ("__consumer_offsets", 0);
@@ -43,7 +44,8 @@ fn commits(k: &mut Kafka) -> Vec<String> {
         });
         format!("{group} {topic} {} {offset}", i32::from_be_bytes(rest.try_into().unwrap()))
     };
-    k.read(OFFSETS, 0).into_iter().map(decode).collect()
+    let is_commit = |(_, record): &(i64, records::Record)| record.key.as_deref() != Some(b"\0\x02\0\x0d__placeholder");
+    k.read(OFFSETS, 0).into_iter().filter(is_commit).map(decode).collect()
 }
 
 #[test]
@@ -101,6 +103,63 @@ fn a_topic_of_that_name_stays_as_it_is_once_a_user_has_filled_it() {
     let values = k.read(OFFSETS, 0).into_iter().map(|(_, record)| record.value.unwrap());
     assert_eq!(Vec::from_iter(values), [&b"mine"[..], b"too"]);
     assert_eq!(metadata(&mut k, OFFSETS.0).int("internal"), 0);
+}
+
+#[test]
+fn the_last_offset_has_a_record_also_after_a_join_and_a_leave() {
+    let mut k = with_topic();
+    commit(&mut k, "billing", ("t", 1), 7);
+    for epoch in [0, -1] {
+        let heartbeat =
+            json!({"group": "g", "member": "m", "epoch": epoch, "rebalance": 9, "names": ["t"], "topics": []});
+        assert_eq!(k.call("ConsumerGroupHeartbeat", heartbeat).int("error"), 0);
+        let end = only_partition(&k.call("ListOffsets", at(OFFSETS, json!({"time": -1})))).int("offset");
+        assert_eq!(k.offsets(OFFSETS).last(), Some(&(end - 1)));
+        assert_eq!(commits(&mut k), ["billing t 1 7"]);
+    }
+}
+
+#[test]
+fn version_0_of_list_offsets_is_served() {
+    let mut k = with_topic();
+    k.append(("t", 0), &[record("a", None), record("b", None)]);
+    let mut ask = |index, time: i64, count| {
+        let body = at(("t", index), json!({"time": time, "count": count}));
+        let part = only_partition(&k.exchange(&wire::request(wire::api("ListOffsets"), 0, 0, &body)));
+        (part.int("error"), part["offsets"].clone())
+    };
+    assert_eq!([ask(0, -1, 1), ask(0, -2, 9), ask(0, -1, 0)], [(0, json!([2])), (0, json!([0])), (0, json!([]))]);
+    assert_eq!([ask(0, 1, 1), ask(0, 2, 1), ask(2, -1, 1)], [(0, json!([0])), (0, json!([2])), (3, json!([]))]);
+}
+
+#[test]
+fn a_request_that_is_not_served_is_reported_once_with_its_client_and_version() {
+    let mut k = with_topic();
+    let mut expected = Vec::new();
+    let known = APIS.iter().filter(|api| api.name != "ApiVersions").map(|api| (api.key, api.name));
+    for (key, name) in known.chain([(38, "CreateDelegationToken"), (999, "the request with the key 999")]) {
+        for _ in 0..2 {
+            let client = k.h.connect();
+            k.h.send(client, &[&[0, 0, 0, 16][..], &key.to_be_bytes(), b"\0\x63\0\0\0\x01\0\x06burrow"].concat());
+            assert!(!k.h.is_connected(client));
+        }
+        expected.push(format!("has sent {name} version 99,"));
+    }
+    let told = reports(&k.h, "WARN");
+    assert_eq!(told.len(), expected.len(), "{told:?}");
+    for (line, part) in told.iter().zip(expected) {
+        assert!(line.contains(&part) && line.contains("burrow"), "{line}");
+    }
+}
+
+#[test]
+fn every_client_reads_min_insync_replicas_as_it_was_set() {
+    let mut k = Kafka::new(plain());
+    k.call("ApiVersions", json!({"software": "apache-kafka-java", "version": "4.4.0"}));
+    let configs = json!([{"config": "min.insync.replicas", "value": "2"}]);
+    k.call("CreateTopics", json!({"topics": [{"name": "t", "configs": configs}]}));
+    let resources = json!([{"kind": 2, "name": "t", "keys": ["min.insync.replicas"]}]);
+    assert_eq!(k.call("DescribeConfigs", json!({"resources": resources}))["resources"][0]["configs"][0]["value"], "2");
 }
 
 #[test]

@@ -12,7 +12,7 @@ mod state;
 
 use allocation_counter::{AllocationInfo, measure};
 use bytes::Bytes;
-use plimsoll_core::access::Identity;
+use plimsoll_core::access::{Identity, Users};
 use plimsoll_core::broker::Broker;
 use plimsoll_core::config::Config;
 use plimsoll_core::effect::{ConnectionId, Effect, EffectId, Outcome, ReplyPart};
@@ -44,7 +44,10 @@ fn p13_requests_of_extreme_shapes_are_counted_and_take_short_turns() {
         let mut random = Seeded::new(seed, 0);
         for api in APIS.iter() {
             for wide in arrays_in(&api.request) {
-                let (mut shape, mut rig) = (Shape::draw(&mut random, api, wide), Rig::new());
+                let mut shape = Shape::draw(&mut random, api, wide);
+                // Without users, these requests are refused at once.
+                let needs_users = api.name.contains("Acls") || api.name.contains("Scram");
+                let mut rig = if needs_users { Rig::with_users(1 << 30) } else { Rig::new() };
                 if shape.is_of_member() {
                     shape.topic_id = rig.join();
                 }
@@ -54,6 +57,17 @@ fn p13_requests_of_extreme_shapes_are_counted_and_take_short_turns() {
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+/// Otherwise the test above would miss a new request.
+#[test]
+fn the_shapes_are_drawn_from_all_requests_that_are_served() {
+    let mut rig = Rig::new();
+    let client = rig.connect();
+    let served = rig.call(client, "ApiVersions", &json!({}))["apis"].take();
+    let known =
+        APIS.iter().map(|api| json!({"key": api.key, "first": api.versions.start(), "last": api.versions.end()}));
+    assert_eq!(served, Value::from_iter(known));
 }
 
 #[test]
@@ -217,7 +231,10 @@ impl Shape {
     fn draw(random: &mut Seeded, api: &'static Api, wide: Vec<&'static str>) -> Shape {
         let names = pick(random, &[Names::Same, Names::Same, Names::Distinct, Names::Escaped, Names::Empty]);
         // A request has at most 65,536 entries and 8 MiB.
-        let entries = if matches!(names, Names::Escaped) { 3000 } else { pick(random, &[4000, 8000]) };
+        let mut entries = if matches!(names, Names::Escaped) { 3000 } else { pick(random, &[4000, 8000]) };
+        if matches!(api.name, "CreateAcls" | "DeleteAcls" | "AlterUserScramCredentials") {
+            entries = pick(random, &[entries, 1000, 1000]);
+        }
         let mut shape = Shape { api, version: 0, wide, entries, names, topic_id: Value::Null };
         // Not every version has every array.
         let has_array = |version: &i16| {
@@ -266,6 +283,12 @@ impl Shape {
     fn value(&self, name: &str, kind: &str, at: u64) -> Value {
         match (name, self.names) {
             ("transaction" | "instance", _) if kind == "str?" => Value::Null,
+            ("kind" | "pattern" | "operation" | "permission", _) if self.api.name.contains("Acls") => 3.into(),
+            ("principal", _) => format!("User:u{}", at % 100).into(),
+            ("host", _) => "*".into(),
+            ("mechanism", _) if kind == "i8" => 1.into(),
+            ("iterations", _) => 4096.into(),
+            ("salt" | "salted", _) => "s".repeat(32).into(),
             ("pattern" | "assignor", _) => Value::Null,
             ("group", _) if self.is_of_member() => if self.api.name.starts_with("Share") { "s" } else { "g" }.into(),
             ("member", _) if self.is_of_member() => "m".into(),
@@ -326,6 +349,11 @@ struct Rig {
 impl Rig {
     fn new() -> Rig {
         Rig::with(Config { memory_bytes: 1 << 30, ..Config::default() })
+    }
+
+    fn with_users(memory_bytes: u64) -> Rig {
+        let users = Some(Users::parse("admin $password provision=*").unwrap());
+        Rig::with(Config { memory_bytes, users, ..Config::default() })
     }
 
     fn with(config: Config) -> Rig {

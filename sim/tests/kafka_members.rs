@@ -4,7 +4,7 @@ use crate::common::{HUNDRED, in_place, is_log_io, plain, publish, reports, run_t
 use crate::kafka_client::{Kafka, at, only_partition, request};
 use crate::kafka_commits::damaged;
 use plimsoll_core::config::Config;
-use plimsoll_core::effect::{Effect, IoErrorKind};
+use plimsoll_core::effect::{ConnectionId, Effect, IoErrorKind};
 use plimsoll_core::format::layout::{self, KAFKA_COMMITS};
 use plimsoll_core::format::restored_history;
 use plimsoll_core::format::topic_file::render_format_with_history;
@@ -12,7 +12,7 @@ use plimsoll_core::recovery::repair::Repairer;
 use plimsoll_sim::kafka::codes::*;
 use plimsoll_sim::kafka::wire::{Parts, from_bytes};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 const NON_EMPTY_GROUP: i64 = 68;
 const GROUP_ID_NOT_FOUND: i64 = 69;
@@ -313,6 +313,61 @@ fn p13_old_generations_are_compacted_and_a_group_that_ends_leaves_no_part() {
         let records = k.read((KAFKA_COMMITS, 0), 0).into_iter().map(|(_, record)| (record.key, record.value));
         assert!(BTreeMap::from_iter(records).values().all(Option::is_none));
     }
+}
+
+/// All members join, as Java's client does: their metadata has the last generation. The leader assigns by range.
+fn rebalance(k: &mut Kafka, members: &mut [(ConnectionId, Value)], partitions: usize) {
+    // The first one leads, and so begins the rebalance.
+    for (client, member) in members.iter_mut() {
+        let generation = member["generation"].as_i64().unwrap_or(-1) as i32;
+        member["protocols"][0]["metadata"] = from_bytes(&[SUBSCRIPTION, &generation.to_be_bytes()].concat());
+        k.h.send(*client, &request("JoinGroup", member));
+    }
+    for (client, member) in members.iter_mut() {
+        *member = joined(member.take(), &k.responses(*client)[0]);
+    }
+    let ids = BTreeSet::from_iter(members.iter().map(|(_, member)| member.text("member").to_owned()));
+    let mut assignments = Vec::new();
+    let mut indexes = 0..partitions as u32;
+    for (served, id) in ids.iter().enumerate() {
+        let count = indexes.len().div_ceil(ids.len() - served);
+        let numbers = [count as u32].into_iter().chain(indexes.by_ref().take(count)).flat_map(u32::to_be_bytes);
+        let assignment = [&ASSIGNMENT[..9], &Vec::from_iter(numbers), &[0xff; 4]].concat();
+        assignments.push(json!({"member": id, "assignment": from_bytes(&assignment)}));
+    }
+    let mut sync = members[0].1.clone();
+    sync["assignments"] = assignments.into();
+    assert_eq!(error(k, "SyncGroup", &sync), 0);
+}
+
+#[test]
+fn p23_replacing_one_of_300_members_writes_little_and_is_restored() {
+    const REPLACEMENTS: usize = 12;
+    let mut k = Kafka::new(plain());
+    k.expect("CREATE @t partitions=300", "CREATED t");
+    let dynamic = |k: &mut Kafka| {
+        let mut member = newcomer("");
+        member["instance"] = Value::Null;
+        member["member"] = k.call("JoinGroup", member.clone())["member"].take();
+        (k.h.connect(), member)
+    };
+    let mut members = vec![dynamic(&mut k)];
+    rebalance(&mut k, &mut members, 300);
+    members.extend(Vec::from_iter((1..300).map(|_| dynamic(&mut k))));
+    rebalance(&mut k, &mut members, 300);
+    take_written_bytes(&mut k);
+    for index in 1..=REPLACEMENTS {
+        let (_, gone) = members.remove(index);
+        assert_eq!(error(&mut k, "LeaveGroup", &gone), 0);
+        rebalance(&mut k, &mut members, 300);
+        members.push(dynamic(&mut k));
+        rebalance(&mut k, &mut members, 300);
+    }
+    let written = take_written_bytes(&mut k) / REPLACEMENTS;
+    assert!(written < 15_000, "{written} bytes for each");
+    let before = describe(&mut k);
+    k.restart();
+    assert!(describe(&mut k) == before);
 }
 
 #[test]

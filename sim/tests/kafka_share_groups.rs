@@ -1,6 +1,6 @@
 //! Share groups are work queues (P15).
 
-use crate::common::{is_log_force, plain, publish, small};
+use crate::common::{is_log_force, plain, publish, reports, small};
 use crate::kafka_client::{Kafka, at, only_partition, record, request};
 use plimsoll_core::access::{Identity, Users};
 use plimsoll_core::config::Config;
@@ -271,6 +271,89 @@ fn a_member_gets_the_first_jobs_of_a_topic_that_it_has_waited_for() {
     let response = k.call("ShareGroupHeartbeat", json!({"group": "g", "member": "a", "epoch": 1}));
     a.topic_id = response["assignment"]["topics"][0]["id"].clone();
     assert_eq!(a.fetch(&mut k), [(0, 1)]);
+}
+
+#[test]
+fn the_first_jobs_of_an_awaited_topic_run_also_after_a_restart_or_a_leave() {
+    for step in ["restart first", "restart", "leave"] {
+        let mut k = Kafka::new(plain());
+        let a = Member::join(&mut k, "a");
+        if step == "restart first" {
+            k.restart();
+        }
+        k.expect("CREATE @t\nPUB @t DURABLE job", "CREATED t | OK 0 DURABLE");
+        match step {
+            "restart" => k.restart(),
+            "leave" => a.leave(&mut k),
+            _ => {}
+        }
+        assert_eq!(Member::join(&mut k, "a").fetch(&mut k), [(0, 1)], "{step}");
+        k.restart();
+        k.expect("DELETE @t g", "DELETED …");
+        assert_eq!(Member::join(&mut k, "a").fetch(&mut k), [], "the next queue begins at the end");
+    }
+}
+
+#[test]
+fn a_group_whose_members_have_left_awaits_no_topic() {
+    let mut k = Kafka::new(plain());
+    Member::join(&mut k, "a").leave(&mut k);
+    k.restart();
+    k.expect("CREATE @t\nPUB @t DURABLE job", "CREATED t | OK 0 DURABLE");
+    assert_eq!(Member::join(&mut k, "a").fetch(&mut k), []);
+}
+
+fn with_users(users: &str) -> Config {
+    Config { users: Some(Users::parse(users).unwrap()), ..plain() }
+}
+
+fn connect_as(k: &mut Kafka, user: &str) {
+    k.client = k.h.connect_as("127.0.0.1:1", Identity::Named(user.into()));
+}
+
+#[test]
+fn p14_a_new_salt_closes_connections_without_a_refusal_and_costs_no_job() {
+    let mut k = with_jobs(plain(), "", 1);
+    k.h.kill_and_restart(with_users("anna $old consume=*"));
+    connect_as(&mut k, "anna");
+    let mut a = Member::join(&mut k, "a");
+    assert_eq!(a.fetch(&mut k), [(0, 1)]);
+    let mut fetch = at(("t", 0), json!({"offset": 1, "max": 100}));
+    (fetch["wait"], fetch["min"]) = (9000.into(), 1.into());
+    let mut clients = vec![k.client];
+    for bytes in [request("Fetch", &fetch), b"RESERVE @t g 1 9000 9000\n".into()] {
+        connect_as(&mut k, "anna");
+        k.h.send(k.client, &bytes);
+        clients.push(k.client);
+    }
+    k.h.reconfigure(with_users("anna $new consume=*"));
+    for client in clients {
+        assert!(k.h.reply_bytes(client).is_empty() && !k.h.is_connected(client));
+    }
+    k.h.advance_ms(20_000);
+    connect_as(&mut k, "anna");
+    assert_eq!(Member::join(&mut k, "b").fetch(&mut k), []);
+    assert_eq!(a.acknowledge(&mut k, 0, &[ACCEPT]), 0);
+}
+
+#[test]
+fn p14_a_refusal_names_no_hidden_topic_and_is_audited_as_what_it_was() {
+    let mut k = with_jobs(plain(), "", 0);
+    Member::join(&mut k, "a");
+    k.h.kill_and_restart(with_users("anna $x manage=kafka%3Ag consume=kafka%3Ag"));
+    connect_as(&mut k, "anna");
+    let refused = k.call("ShareGroupHeartbeat", json!({"group": "g", "member": "a", "names": ["t"]}));
+    assert_eq!(refused.int("error"), TOPIC_AUTHORIZATION_FAILED);
+    let audit = reports(&k.h, "AUDIT");
+    assert!(audit.last().unwrap().contains("REFUSED verb=READ "), "{audit:?}");
+    let configs = json!([{"config": "share.delivery.count.limit", "value": "3"}]);
+    let refused =
+        k.call("IncrementalAlterConfigs", json!({"resources": [{"kind": 32, "name": "g", "configs": configs}]}));
+    let refused = &refused["resources"][0];
+    assert!(
+        refused.int("error") == TOPIC_AUTHORIZATION_FAILED && !refused.text("message").contains("topic t"),
+        "{refused}"
+    );
 }
 
 #[test]

@@ -67,9 +67,12 @@ fn connect_as(k: &mut Kafka, software: &str) {
 
 #[test]
 fn p22_librdkafka_is_disconnected_if_its_announced_offsets_do_not_come() {
-    for (software, sends_offsets, stays) in
-        [("confluent-kafka-python", false, false), ("librdkafka", true, true), ("apache-kafka-java", false, true)]
-    {
+    for (software, sends_offsets, stays) in [
+        ("confluent-kafka-python", false, false),
+        ("ClickHouse", false, false),
+        ("librdkafka", true, true),
+        ("apache-kafka-java", false, true),
+    ] {
         let mut k = broker();
         connect_as(&mut k, "librdkafka");
         let bystander = k.client;

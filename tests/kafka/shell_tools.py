@@ -44,10 +44,7 @@ CALLS: list[Call | Differs] = [
     Call("topics --describe --topic t", r"PartitionCount: 2\s+ReplicationFactor: 1"),
     Call("topics --describe --under-replicated-partitions", r"\A\Z"),
     Call("topics --describe --unavailable-partitions", r"\A\Z"),
-    Differs(
-        "Kafka lists the topic, although it takes acks=all",
-        Call("topics --describe --under-min-isr-partitions", r"\A\Z"),
-    ),
+    Call("topics --describe --under-min-isr-partitions", "Topic: t"),
     Call("configs --describe --topic t", "min.insync.replicas=2"),
     Call("console-producer --topic t"),
     Call("console-consumer --topic t --group g --from-beginning --max-messages 1", "hello"),

@@ -24,6 +24,7 @@ mod http_api;
 mod http_partitions;
 mod http_proxy;
 mod http_released;
+mod idle_files;
 mod import_kcat;
 mod inputs;
 mod job_commands;

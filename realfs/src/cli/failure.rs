@@ -107,8 +107,10 @@ pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
         Failure::Unknown(sentence) => (exit::UNKNOWN, sentence),
         Failure::Client(error) => {
             let is_closed = matches!(error, Error::Disconnected { .. });
-            let advice = is_closed.then(pair::advice).flatten().map(|advice| format!("; {advice}"));
-            (exit::UNKNOWN, format!("outcome unknown: {error}{}", advice.unwrap_or_default()))
+            match is_closed.then(pair::advice).flatten() {
+                Some(advice) => (exit::UNKNOWN, format!("{error}; {advice}")),
+                None => (exit::UNKNOWN, format!("outcome unknown: {error}")),
+            }
         }
     };
     complain(verb, sentence);

@@ -10,7 +10,7 @@ use crate::owner::{Owner, keep_access};
 use crate::server::USERS_BYTES_MAX;
 use crate::{calls, text};
 use argon2::password_hash::SaltString;
-use argon2::{Argon2, PasswordHasher};
+use argon2::{Argon2, PasswordHash, PasswordHasher, PasswordVerifier};
 use plimsoll_client::KafkaUser;
 use plimsoll_core::engine::access::{Right, Rights, User, Users, is_user_name};
 use plimsoll_core::engine::secret::Secret;
@@ -252,6 +252,13 @@ fn set_password(PasswordArgs { name, hashing, at }: &PasswordArgs) -> Result<(),
 }
 
 fn insert(users: &mut Users, user: User, password: &Secret, hashing: &Hashing) -> Result<(), Failure> {
+    // A new salt would close the user's connections, and provisioning jobs set the same password again and again.
+    if let Some(old) = users.get(&user.name).filter(|old| is_hash_of(&old.hash, password))
+        && users.has_scram(&user.name) != hashing.no_scram
+    {
+        users.insert(User { hash: old.hash.clone(), ..user });
+        return Ok(());
+    }
     if hashing.no_scram {
         users.insert(user);
         return Ok(());
@@ -380,6 +387,11 @@ fn hash(password: &Secret) -> Result<Secret, Failure> {
     let salt = SaltString::encode_b64(&random()?).map_err(|error| failed(error.to_string()))?;
     let hash = Argon2::default().hash_password(password.expose().as_bytes(), &salt);
     hash.map(|hash| Secret::new(hash.to_string())).map_err(|error| failed(error.to_string()))
+}
+
+fn is_hash_of(hash: &Secret, password: &Secret) -> bool {
+    let hash = PasswordHash::new(hash.expose());
+    hash.is_ok_and(|hash| Argon2::default().verify_password(password.expose().as_bytes(), &hash).is_ok())
 }
 
 fn random() -> Result<[u8; 16], Failure> {

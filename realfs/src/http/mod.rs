@@ -83,6 +83,15 @@ struct Gateway {
     followers: api::Followers,
 }
 
+/// What the process says about its HTTP server.
+pub(crate) struct Options<'a> {
+    pub(crate) address: &'a HttpAddress,
+    pub(crate) allowed: &'a Allowed,
+    pub(crate) connections_max: usize,
+    pub(crate) data: PathBuf,
+    pub(crate) log: LogFormat,
+}
+
 /// Listens for web browsers. `None`: there is no page, because it is off, or because another process has the default port.
 ///
 /// # Errors
@@ -103,39 +112,30 @@ pub(crate) fn listen(address: &HttpAddress, log: LogFormat) -> io::Result<Option
 ///
 /// # Errors
 /// The process has no descriptor or no thread left.
-pub(crate) fn serve(
-    listener: TcpListener,
-    address: &HttpAddress,
-    allowed: &Allowed,
-    connector: Connector,
-    data: PathBuf,
-    log: LogFormat,
-) -> io::Result<()> {
+pub(crate) fn serve(listener: TcpListener, options: Options<'_>, connector: Connector) -> io::Result<()> {
+    let Options { address, allowed, connections_max, data, log } = options;
     announce(&listener, log)?;
     let allowed = with_own_name(allowed, address);
     let access = Access::new(connector);
     let history = History::start(access.clone(), data.clone())?;
     let measures = Measures::new(access.clone(), data);
-    let (pool, room, followers) = Default::default();
+    let (pool, followers) = (api::Pool::new(connections_max), api::Followers::new(connections_max));
+    let room = api::Room::default();
     let page_turns = Semaphore::new(server::ANSWERS_MAX);
     let router = routes::router(Gateway { access, measures, history, log, pool, page_turns, room, followers });
-    server::start(listener, Site { router, allowed, log: Some(log) }, std::future::pending::<()>()).map(drop)
+    let site = Site { router, allowed, connections_max, log: Some(log) };
+    server::start(listener, site, std::future::pending::<()>()).map(drop)
 }
 
 /// Answers for a standby until it is dropped. The listener stays open, so that no request is refused before the broker has it.
 pub(crate) struct StandbyServer(Option<(oneshot::Sender<()>, JoinHandle<()>)>);
 
 impl StandbyServer {
-    pub(crate) fn start(
-        listener: &TcpListener,
-        address: &HttpAddress,
-        allowed: &Allowed,
-        status: StandbyStatus,
-        data: PathBuf,
-        log: LogFormat,
-    ) -> io::Result<StandbyServer> {
+    pub(crate) fn start(listener: &TcpListener, options: Options<'_>, status: StandbyStatus) -> io::Result<Self> {
+        let Options { address, allowed, connections_max, data, log } = options;
         announce(listener, log)?;
-        let site = Site { router: standby::router(status, data), allowed: with_own_name(allowed, address), log: None };
+        let allowed = with_own_name(allowed, address);
+        let site = Site { router: standby::router(status, data), allowed, connections_max, log: None };
         let (running, end) = oneshot::channel();
         Ok(StandbyServer(Some((running, server::start(listener.try_clone()?, site, end)?))))
     }

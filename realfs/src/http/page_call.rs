@@ -16,7 +16,7 @@ pub(super) struct PageCall {
 impl PageCall {
     pub(super) fn new(gateway: Arc<Gateway>, asked: Asked) -> Result<PageCall, Refusal> {
         asked.check_kind()?;
-        Ok(PageCall { gateway, asked, pool: Pool::default() })
+        Ok(PageCall { gateway, asked, pool: Pool::of_one_request() })
     }
 
     pub(super) fn body<T: DeserializeOwned>(&self) -> Result<T, Refusal> {

@@ -27,8 +27,6 @@ use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 use tower_service::Service;
 
-/// The most connections at the same time. More of them wait to be accepted.
-const CONNECTIONS_MAX: usize = 256;
 /// How many requests of the page are answered at the same time in threads, and how many in tasks. Each needs a
 /// connection to the broker.
 pub(super) const ANSWERS_MAX: usize = 8;
@@ -63,6 +61,8 @@ const HEADERS: [(header::HeaderName, &str); 5] = [
 pub(super) struct Site {
     pub(super) router: Router,
     pub(super) allowed: Allowed,
+    /// More connections than this wait to be accepted.
+    pub(super) connections_max: usize,
     /// Where to warn of TLS clients. `None`: nowhere.
     pub(super) log: Option<LogFormat>,
 }
@@ -88,7 +88,7 @@ pub(super) fn start(
 }
 
 async fn accept(listener: tokio::net::TcpListener, site: Arc<Site>) {
-    let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+    let places = Arc::new(Semaphore::new(site.connections_max));
     loop {
         let place = places.clone().acquire_owned().await.expect("it is never closed");
         match listener.accept().await {

@@ -7,6 +7,7 @@ use super::Disk;
 use super::clock::{monotonic_ns, now};
 use super::copy_watch::{self, Found};
 use super::directory::{Directory, Unopened, named_twice};
+use super::disk::FailedForce;
 use super::options::ProcessOptions;
 use super::store::{FirstRead, Store, is_address};
 use super::{
@@ -136,7 +137,7 @@ pub(super) fn open(options: &ProcessOptions, last_sign: Option<LastSign>) -> Res
         given.directories.push(GivenDirectory { name: path.display().to_string(), unusable });
     }
     warn(options.log, &paths, &opened);
-    let mut copies = Copies::start(&paths, &opened, options.disk_threads, store.is_some())
+    let mut copies = Copies::start(&paths, &opened, options.disk_threads, descriptors::for_copies(options))
         .map_err(|error| Refused::Unusable(format!("cannot start threads for the disks: {error}")))?;
     if let Some(store) = &store {
         copies.open_store(&store.name, CopyId(paths.len() as u32), first_read).map_err(Refused::Unusable)?;
@@ -218,7 +219,7 @@ pub(super) fn copy_ahead(
         Unopened::NotFree(sentence) | Unopened::InUse(sentence) | Unopened::Unusable(sentence) => sentence,
     })?;
     let opened = BTreeMap::from([(CopyId(0), directory)]);
-    let copies = Copies::start(&paths, &opened, disk_threads, true);
+    let copies = Copies::start(&paths, &opened, disk_threads, descriptors::raise_limit() / 4);
     let mut copies = copies.map_err(|error| format!("cannot start threads: {error}"))?;
     copies.open_store(address, STORE, None)?;
     let copied = copies.run(Standby::copy_ahead(STORE), PATIENCE, is_over, &|_| {});
@@ -309,6 +310,7 @@ struct Spawner {
     /// How many descriptors the files of one directory may have.
     descriptors: usize,
     tell: Sender<Completion>,
+    tell_failure: Sender<(CopyId, FailedForce)>,
     /// Wakes up the event loop, when there is one.
     waker: Arc<OnceLock<Arc<Waker>>>,
 }
@@ -322,8 +324,10 @@ impl Spawner {
                 // The thread has ended if nobody takes this.
                 let _ = look.send(Work::Look);
             })?;
-        let Spawner { tell, waker, .. } = self.clone();
-        thread::Builder::new().name(format!("copy-{}", copy.0)).spawn(move || carry_out(disk, &todo, &tell, &waker))?;
+        let spawner = self.clone();
+        thread::Builder::new()
+            .name(format!("copy-{}", copy.0))
+            .spawn(move || carry_out(disk, copy, &todo, &spawner))?;
         Ok(work)
     }
 
@@ -343,6 +347,7 @@ pub(super) struct Copies {
     to_store: Vec<(EffectId, Effect)>,
     spawner: Spawner,
     done: Receiver<Completion>,
+    failed_forces: Receiver<(CopyId, FailedForce)>,
     /// Completions for the broker.
     completed: VecDeque<Completion>,
     /// How many descriptors the files of all copies may have.
@@ -364,12 +369,11 @@ impl Copies {
         paths: &[PathBuf],
         opened: &BTreeMap<CopyId, Directory>,
         disk_threads: usize,
-        has_store: bool,
+        descriptors: u64,
     ) -> io::Result<Copies> {
-        let (tell, done) = channel();
-        let descriptors = if paths.len() == 1 && !has_store { 0 } else { descriptors::raise_limit() / 4 };
+        let ((tell, done), (tell_failure, failed_forces)) = (channel(), channel());
         let each = (descriptors as usize / paths.len()).max(16);
-        let spawner = Spawner { disk_threads, descriptors: each, tell, waker: Arc::default() };
+        let spawner = Spawner { disk_threads, descriptors: each, tell, tell_failure, waker: Arc::default() };
         let mut threads = BTreeMap::new();
         for (copy, directory) in opened {
             threads.insert(*copy, spawner.spawn(*copy, &paths[copy.0 as usize], directory)?);
@@ -380,6 +384,7 @@ impl Copies {
             to_store: Vec::new(),
             spawner,
             done,
+            failed_forces,
             completed: VecDeque::new(),
             descriptors,
             locked: BTreeMap::new(),
@@ -534,6 +539,11 @@ impl Copies {
         self.completed.pop_front()
     }
 
+    /// See [`Disk::take_failed_force`](super::disk::Disk::take_failed_force).
+    pub(super) fn next_failed_force(&mut self) -> Option<(CopyId, FailedForce)> {
+        self.failed_forces.try_recv().ok()
+    }
+
     /// Whether completions were received that the broker has not got. Others wake up the event loop.
     pub(super) fn has_completions(&self) -> bool {
         !self.completed.is_empty()
@@ -541,7 +551,8 @@ impl Copies {
 }
 
 /// The thread of one directory.
-fn carry_out(mut disk: Disk, todo: &Receiver<Work>, done: &Sender<Completion>, waker: &OnceLock<Arc<Waker>>) {
+fn carry_out(mut disk: Disk, copy: CopyId, todo: &Receiver<Work>, spawner: &Spawner) {
+    let Spawner { tell: done, tell_failure, waker, .. } = spawner;
     // This thread has nothing else to do during a force. What comes meanwhile is covered by the next one.
     disk.set_lone(true);
     let (mut running, mut retired) = (0_u64, None);
@@ -565,6 +576,10 @@ fn carry_out(mut disk: Disk, todo: &Receiver<Work>, done: &Sender<Completion>, w
         // Before the completions are passed on, because each time wakes up the event loop.
         disk.run_deferred();
         let mut has_completed = false;
+        while let Some(failed) = disk.take_failed_force() {
+            // A retired directory is no copy any more.
+            has_completed |= retired.is_none() && tell_failure.send((copy, failed)).is_ok();
+        }
         while let Some(completion) = disk.take_completion() {
             has_completed = true;
             running -= 1;

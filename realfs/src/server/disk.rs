@@ -16,7 +16,8 @@
 //! - A file with unforced writes. Crash story: Linux fails to write a page back to the device. It reports that at the next force, but
 //!   only to a descriptor that was open at the time of the failure. With all descriptors closed, the kernel may forget the error together
 //!   with the inode. A later force then succeeds although the bytes are lost. So if all files have unforced writes, one of them is forced
-//!   before its descriptor is closed. If that force fails, the error is kept for the next force that the broker asks for.
+//!   before its descriptor is closed. If that force fails, the broker is told
+//!   ([`Disk::take_failed_force`]), and the next force that it asks for fails too.
 //! - A file whose name was removed or was given to another file. Its path no longer leads to it.
 //!
 //! A file also loses its descriptor when it was not used for some seconds.
@@ -29,6 +30,7 @@ mod together;
 mod unused;
 
 pub use released::Completion;
+pub(crate) use unused::FailedForce;
 
 use super::FastMap;
 use crate::calls::{self, Reading, failure};
@@ -355,6 +357,7 @@ impl Disk {
         self.completed.is_empty()
             && self.finished.is_empty()
             && self.warmed.is_empty()
+            && !self.has_failed_force()
             && self.forces.deferred.is_none()
             && !self.has_due_forces()
             && (self.out == 0 || self.pool.fall_asleep())
@@ -495,8 +498,14 @@ impl Disk {
             match fd {
                 Ok(None) => {}
                 Ok(Some(fd)) => self.start(id, &fd, effect, work),
+                Err(error) if matches!(work, Work::Force) => {
+                    // A file loses its descriptor only after a force. A failed force would halt the broker.
+                    let is_forced = error.kind == IoErrorKind::TooManyFiles && file.forced > 0;
+                    let error = self.take_earlier_failure(id).or((!is_forced).then_some(error));
+                    self.completed.push_back((effect, error.map_or(Ok(Outcome::Done), Err)));
+                }
                 Err(error) => {
-                    file.write_failed |= in_order && !matches!(work, Work::Force);
+                    file.write_failed |= in_order;
                     self.completed.push_back((effect, Err(error)));
                 }
             }
@@ -528,19 +537,13 @@ impl Disk {
                     Finished::Read { file: id, effect, result: result.map(|()| Outcome::Done) }
                 });
             }
-            Work::Force => {
-                let Some(file) = self.files.get_mut(&id) else { return };
-                if std::mem::take(&mut file.write_failed) {
-                    let detail = format!("fdatasync {}: a write before it failed", self.shown(id));
-                    let error = IoError { kind: IoErrorKind::AfterFailedWrite, detail };
-                    self.completed.push_back((effect, Err(error)));
-                } else if let Some(error) = file.force_failed.take() {
-                    self.completed.push_back((effect, Err(error)));
-                } else {
-                    file.forces.push_back(effect);
+            Work::Force => match self.take_earlier_failure(id) {
+                Some(error) => self.completed.push_back((effect, Err(error))),
+                None => {
+                    self.change(id, |file| file.forces.push_back(effect));
                     self.start_force(id);
                 }
-            }
+            },
             Work::Write { position, bytes } => {
                 let inline = bytes.len() <= INLINE_WRITE_BYTES;
                 self.write(id, fd, effect, inline, "write", move |fd| calls::write(fd, position, &bytes));
@@ -557,6 +560,16 @@ impl Disk {
                 self.write(id, fd, effect, false, "truncate", move |fd| calls::truncate(fd, length));
             }
         }
+    }
+
+    /// The error with which the next force of a file fails, without being carried out.
+    fn take_earlier_failure(&mut self, id: FileId) -> Option<IoError> {
+        let file = self.files.get_mut(&id)?;
+        if std::mem::take(&mut file.write_failed) {
+            let detail = format!("fdatasync {}: a write before it failed", self.shown(id));
+            return Some(IoError { kind: IoErrorKind::AfterFailedWrite, detail });
+        }
+        file.force_failed.take()
     }
 
     fn write(
@@ -771,16 +784,13 @@ impl Disk {
             if file.used != used || !file.can_be_forced_and_closed() {
                 continue;
             }
-            let result = file.fd.as_ref().map(|fd| calls::force(fd.as_fd()))?;
+            let result = file.fd.as_ref().map(|fd| (self.unused.force)(fd.as_fd(), &file.path))?;
             match result {
                 Ok(()) => {
                     file.forced = file.changes;
                     return Some(id);
                 }
-                Err(errno) => {
-                    let error = failure("fdatasync", self.shown(id), errno);
-                    self.change(id, |file| file.force_failed = Some(error));
-                }
+                Err(errno) => self.keep_failure(id, failure("fdatasync", self.shown(id), errno)),
             }
         }
     }

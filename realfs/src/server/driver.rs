@@ -15,6 +15,7 @@ use super::clock::{monotonic_ns, now};
 use super::copies::Storage;
 use super::descriptors::{self, Shares};
 use super::directory::Directory;
+use super::disk::FailedForce;
 use super::entrance::{Connected, Entrance};
 use super::handshake::{Names, Refusal, ToldRefusals};
 use super::link::{Heard, Link};
@@ -315,6 +316,7 @@ impl<'a> Driver<'a> {
     /// Tells the broker which disk effects have completed, also those that complete at once meanwhile.
     fn complete(&mut self) {
         self.backend.disk.collect();
+        self.tell_of_failed_forces();
         let mut end_ns = None;
         while let Some((id, result)) = self.backend.disk.take_completion() {
             self.tell(Event::Completed { id, result });
@@ -337,6 +339,20 @@ impl<'a> Driver<'a> {
                 connection.warmed();
                 self.backend.flush_later(id);
             }
+        }
+    }
+
+    fn tell_of_failed_forces(&mut self) {
+        while let Some(FailedForce { path, error }) = self.backend.disk.take_failed_force() {
+            self.broker.force_failed(None, &path, &error);
+            self.tell(Event::Wake);
+        }
+        let is_standby = self.pairing.as_ref().is_some_and(|pairing| pairing.status.is_some());
+        while (self.backend.ready || is_standby)
+            && let Some((copy, FailedForce { path, error })) = self.backend.copies.next_failed_force()
+        {
+            self.broker.force_failed(Some(copy), &path, &error);
+            self.tell(Event::Wake);
         }
     }
 

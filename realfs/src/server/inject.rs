@@ -26,6 +26,11 @@
 //! | `fail` | the effect is not carried out and fails with EIO. After a failed write the next force fails too |
 //! | `claim` | the effect is not carried out, but the broker is told that it was: the device lies |
 //!
+//! # Idle files
+//!
+//! The rule `fail idle-force …` is about the forces before idle files are closed, which are no effects.
+//! `PLIMSOLL_INJECT_IDLE_MS`: a file is idle after so many milliseconds.
+//!
 //! # A slow disk
 //!
 //! `PLIMSOLL_INJECT_FORCE_MS`: each force of a file takes so many milliseconds longer.
@@ -39,19 +44,21 @@ use super::disk;
 use crate::calls;
 use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::effect::{Completion, Effect, FileId, IoError, IoErrorKind, Outcome};
-use rustix::fd::OwnedFd;
+use rustix::fd::{BorrowedFd, OwnedFd};
 use rustix::io::Errno;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::ops::{Deref, DerefMut};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 const RULES: &str = "PLIMSOLL_INJECT";
 const FORCED: &str = "PLIMSOLL_INJECT_FORCED";
-const EFFECTS: [&str; 10] =
-    ["write", "reserve", "truncate", "force", "force-dir", "create", "open", "rename", "remove", "read"];
+const IDLE_MS: &str = "PLIMSOLL_INJECT_IDLE_MS";
+const IDLE_FORCE: &str = "idle-force";
+const EFFECTS: [&str; 11] =
+    ["write", "reserve", "truncate", "force", IDLE_FORCE, "force-dir", "create", "open", "rename", "remove", "read"];
 
 /// The real disk, and the rules.
 pub(crate) struct Disk {
@@ -126,9 +133,13 @@ impl Disk {
         let parsed = rules.map(|rule| {
             Rule::parse(rule).ok_or_else(|| io::Error::other(format!("{RULES}: {rule:?} is not a rule; see inject.rs")))
         });
+        let rules: Vec<Rule> = parsed.collect::<io::Result<_>>()?;
+        let (idle_rules, rules) = rules.into_iter().partition(|rule| rule.effect == IDLE_FORCE);
+        let mut real = disk::Disk::new(root, shown.clone(), threads, descriptors, wake)?;
+        close_unused_by_rules(&mut real, shown.clone(), idle_rules);
         Ok(Disk {
-            rules: parsed.collect::<io::Result<_>>()?,
-            real: disk::Disk::new(root, shown.clone(), threads, descriptors, wake)?,
+            rules,
+            real,
             paths: BTreeMap::new(),
             completed: VecDeque::new(),
             held: BTreeSet::new(),
@@ -144,7 +155,7 @@ impl Disk {
     /// See [`disk::Disk::enqueue`].
     pub(crate) fn enqueue(&mut self, id: EffectId, effect: Effect) {
         let (kind, path, file) = self.about(&effect);
-        let place = format!("{}/{path}", self.data.file_name().unwrap_or_default().display());
+        let place = place_of(&self.data, &path);
         let rule = self.rules.iter_mut().find_map(|rule| rule.concerns(kind, &place));
         match rule {
             Some((Action::CrashBefore, rule)) => self.crash(&rule),
@@ -292,6 +303,7 @@ impl Rule {
             return None;
         }
         let action = match (action, bytes) {
+            _ if effect == IDLE_FORCE && action != "fail" => return None,
             ("crash-before", None) => Action::CrashBefore,
             ("crash-within", Some(bytes)) if effect == "write" => Action::CrashWithin(bytes),
             ("crash-after", None) => Action::CrashAfter,
@@ -321,6 +333,24 @@ impl Rule {
         let now = self.seen == self.n || (self.and_later && self.seen > self.n);
         now.then(|| (self.action, self.text.clone()))
     }
+}
+
+/// A path as rules see it.
+fn place_of(data: &Path, path: &str) -> String {
+    format!("{}/{path}", data.file_name().unwrap_or_default().display())
+}
+
+fn close_unused_by_rules(real: &mut disk::Disk, data: Arc<Path>, rules: Vec<Rule>) {
+    let period_ns = std::env::var(IDLE_MS).ok().and_then(|text| text.parse::<u64>().ok()).map(|ms| ms * 1_000_000);
+    let rules = Mutex::new(rules);
+    let force = move |fd: BorrowedFd<'_>, path: &str| {
+        let place = place_of(&data, path);
+        let rule = rules.lock().expect("no panic").iter_mut().find_map(|rule| rule.concerns(IDLE_FORCE, &place));
+        let Some((_, rule)) = rule else { return calls::force(fd) };
+        say(&rule);
+        Err(Errno::IO)
+    };
+    real.close_unused_with(period_ns, Arc::new(force));
 }
 
 /// Prints to standard error, where whoever runs the test sees it.

@@ -1,6 +1,7 @@
 //! What a broker's process has before any event loop runs, and the steps that each kind of start takes.
 
 use super::copies::Directories;
+use super::descriptors;
 use super::directory::Directory;
 use super::driver::{Driver, Pairing, Shared};
 use super::entrance::Entrance;
@@ -17,7 +18,7 @@ use plimsoll_core::engine::effect::{FieldValue, Report};
 use plimsoll_core::engine::format::layout;
 use std::io::{self, ErrorKind};
 use std::net::TcpListener;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Why no broker runs.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -93,8 +94,8 @@ impl Process {
     pub(super) fn monitor_standby(&mut self, status: &StandbyStatus) -> Result<(), Refusal> {
         self.listen_for_http()?;
         if let (Some(page), None) = (&self.page, &self.monitoring) {
-            let ProcessOptions { http, http_allowed, data, log, .. } = &self.options;
-            let started = StandbyServer::start(page, http, http_allowed, status.clone(), data.clone(), *log);
+            let options = http_options(&self.options, self.options.data.clone());
+            let started = StandbyServer::start(page, options, status.clone());
             self.monitoring = Some(started.map_err(|error| halted(format!("cannot serve --http: {error}")))?);
         }
         Ok(())
@@ -141,7 +142,7 @@ impl Process {
         prepare: impl FnOnce(&mut Broker),
     ) -> Result<(i32, bool), Refusal> {
         self.monitoring = None;
-        let (data, log) = (directories.path.clone(), self.options.log);
+        let data = directories.path.clone();
         let addresses = entrance.addresses();
         directories.sign(&addresses.join(", "));
         entrance.listeners.extend(self.listen_for_operator(&directories.first, &data));
@@ -158,12 +159,17 @@ impl Process {
         let run = || {
             let mut driver = Driver::new(broker, shared, (entrance, addresses), storage)?;
             if let Some(page) = page.take() {
-                http::serve(page, &options.http, &options.http_allowed, driver.connector(), data, log)?;
+                http::serve(page, http_options(options, data), driver.connector())?;
             }
             Ok((driver.run()?, driver.broker().returns_as_standby()))
         };
         run().map_err(|error: io::Error| halted(format!("cannot run the event loop: {error}")))
     }
+}
+
+fn http_options(options: &ProcessOptions, data: PathBuf) -> http::Options<'_> {
+    let connections_max = descriptors::http_connections(options);
+    http::Options { address: &options.http, allowed: &options.http_allowed, connections_max, data, log: options.log }
 }
 
 fn cannot_listen(address: &HttpAddress, error: &io::Error) -> Refusal {

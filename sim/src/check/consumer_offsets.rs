@@ -14,9 +14,15 @@ pub(crate) type Commits = BTreeMap<(String, String, usize), i64>;
 /// What the user `monitor` may observe.
 const VISIBLE: (Group, &str) = (Group::Assigned, "orders");
 
+/// The key of the record at the last offset, if that has no commit.
+const PLACEHOLDER: &[u8] = b"\0\x02\0\x0d__placeholder";
+
 /// Judges a record, and applies it to what its reader knows. `is_monitor`: the reader is that user. Otherwise it may
 /// see everything.
 pub(crate) fn take(history: &History, commits: &mut Commits, record: &Record, is_monitor: bool) -> Check {
+    if record.key.as_deref() == Some(PLACEHOLDER) && record.value.is_none() {
+        return Ok(());
+    }
     let Some(Commit { group, topic, partition, offset }) = Commit::parse(record) else {
         return broken("P5", format!("__consumer_offsets has the malformed {record:?}"));
     };

@@ -61,6 +61,11 @@ pub(super) fn message(history: &History, disks: Disks<'_>, claim: Claim, offset:
 
 /// The disks have a value of the cell that a reader may see from now on.
 pub(super) fn cell(history: &History, disks: Disks<'_>, claim: Claim, cell: Cell) -> Check {
+    let is_in_coordinator = matches!(cell, Cell::Committed(group) if group != Group::Ordered);
+    if is_in_coordinator && history.is_coordinator_damaged() {
+        history.excuses.waive(promise_of(cell), Excuse::UnhealedDamage, 1);
+        return Ok(());
+    }
     let possible = history.logs[claim.log].cells.possible(cell, Moment::MAX);
     let has_it = |disk: &SimDisk| stored_value(history, claim.log, cell, disk).is_none_or(|it| possible.contains(&it));
     // A later write, which needs no copies, may have been answered first.
@@ -77,7 +82,7 @@ pub(super) fn verify(
     has_it: &dyn Fn(&SimDisk) -> bool,
     subject: &dyn Fn() -> String,
 ) -> Check {
-    if !history.is_live(claim.log) || !history.excuses.must_check(promise, history.unhealed_damage()) {
+    if !history.is_live(claim.log) || !history.excuses.must_check(promise, history.unhealed_damage(claim.log)) {
         return Ok(());
     }
     let said =
@@ -88,9 +93,12 @@ pub(super) fn verify(
     if claim.level < Level::Replicated {
         return Ok(());
     }
-    // A reply can wait behind others while a copy that had it is rebuilt. All other copies are still checked.
-    let is_rebuilt =
-        |disk: &SimDisk| history.process.lost_copy > claim.sent && disk.cached_names(layout::TOPICS_OLD).is_some();
+    // A reply can wait behind others while a copy that had it is made anew. It is then between two renames.
+    let is_rebuilt = |disk: &SimDisk| {
+        let is_switching =
+            disk.cached_names(layout::TOPICS_OLD).is_some() && disk.cached_names(layout::TOPICS).is_none();
+        history.process.lost_copy > claim.sent && is_switching
+    };
     let is_met = disks.are_enough(has_it);
     let excuse = Excuse::RebuiltCopy.when(!is_met && disks.are_enough(|disk| has_it(disk) || is_rebuilt(disk)));
     if history.excuses.must_check("P18", excuse) && !is_met {

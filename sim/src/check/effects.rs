@@ -38,7 +38,7 @@ pub(crate) fn succeeded(history: &History, config: &Config, effect: &Effect, dis
     // A log under a temporary name is being created or deleted.
     let Some((dir, base)) = paths::segment(path).filter(|(dir, _)| !dir.contains(layout::TMP)) else { return Ok(()) };
     let Some(folder) = dir.strip_prefix("topics/") else { return Ok(()) };
-    if !history.excuses.must_check(promise, history.unhealed_damage()) {
+    if !history.excuses.must_check(promise, history.damage.excuse_beside(path)) {
         return Ok(());
     }
     let journal = journal_in(history, dir);

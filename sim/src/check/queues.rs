@@ -269,7 +269,7 @@ pub(super) fn needs_no_worker(history: &History, log: usize, queue: Queue, offse
     if is_of_share_group && durability::journal(known, queue, disk).is_some_and(|it| offset < it.begins) {
         return true;
     }
-    !history.excuses.must_check("P6", history.unhealed_damage())
+    !history.excuses.must_check("P6", history.unhealed_damage(log))
         || has_letter(history, Job { log, queue, offset }, disk)
 }
 
@@ -296,7 +296,7 @@ pub(super) fn letters_delivered(
     delivery: &Delivery,
     disk: &SimDisk,
 ) -> Check {
-    if !history.is_live(log) || !history.excuses.must_check("P4", history.unhealed_damage()) {
+    if !history.is_live(log) || !history.excuses.must_check("P4", history.unhealed_damage(log)) {
         return Ok(());
     }
     let has_them = |letters: &LogImage| {

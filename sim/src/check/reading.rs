@@ -107,7 +107,7 @@ fn has_its_time(history: &mut History, log: usize, offset: u64, time: i64) -> Ch
 fn has_no_news(history: &mut History, sent: &Sent, log: usize, assumed_end: u64) -> Check {
     history.count("partitions omitted by sessions");
     let end = history.logs[log].durable_end(sent.moment);
-    if history.is_live(log) && must_get_all(history, log, assumed_end..end) && assumed_end < end {
+    if history.is_live(log) && assumed_end < end_to_get(history, sent, log, assumed_end..end) {
         let name = history.address(log);
         return broken("P6", format!("a session omits {name}, whose end has moved from {assumed_end} to {end}"));
     }
@@ -124,10 +124,11 @@ fn is_of_kafka(delivery: &Delivery) -> bool {
     delivery.stable.is_some() || delivery.assumed_end.is_some()
 }
 
-/// Whether a reader has to get these durable offsets.
-fn must_get_all(history: &History, log: usize, offsets: Range<u64>) -> bool {
-    let may_be_hidden = history.plan_of(log).shows_only_replicated && !offsets.is_empty();
-    history.excuses.must_check("P6", Excuse::NotVisible.when(may_be_hidden))
+/// How far a reader has to get these durable offsets.
+fn end_to_get(history: &History, sent: &Sent, log: usize, offsets: Range<u64>) -> u64 {
+    let visible_end = history.visible_end(log, sent.moment).max(offsets.start);
+    let must_get_all = history.excuses.must_check("P6", Excuse::NotVisible.when(visible_end < offsets.end));
+    if must_get_all { offsets.end } else { visible_end }
 }
 
 fn in_order(history: &mut History, sent: &Sent, log: usize, from: u64, delivery: &Delivery, disk: &SimDisk) -> Check {
@@ -142,7 +143,8 @@ fn in_order(history: &mut History, sent: &Sent, log: usize, from: u64, delivery:
             false if is_poll => history.told_end_min(log, sent.moment),
             false => history.stable_min(log, sent.moment),
         };
-        if !delivery.is_crowded_out && (is_poll || must_get_all(history, log, from..end)) {
+        if !delivery.is_crowded_out {
+            let end = if is_poll { end } else { end_to_get(history, sent, log, from..end) };
             for offset in from..end {
                 if history.logs[log].entries.get(&offset).is_some_and(|entry| entry.retry_for.is_none()) {
                     removal::may_be_gone(history, log, offset, disk)?;

@@ -20,6 +20,9 @@ pub(super) fn judge(
     let Some(refusal) = outcome.refusal() else {
         return if sent.has_rights { Ok(()) } else { broken("P14", format!("a guest may do {operation:?}")) };
     };
+    if may_mean_over_capacity(refusal) {
+        history.process.over_capacity = history.tick();
+    }
     // Any part can refuse a transaction, and any partition a request for its topic.
     let is_joint = sent.call.is_transaction || sent.call.is_for_topic;
     let causes = if is_joint { &sent.call.operations[..] } else { std::slice::from_ref(operation) };
@@ -79,7 +82,7 @@ fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &O
         Refusal::OverMemory => config.memory_bytes > 0,
         Refusal::QueueFull if has_waited_for_reprieves(history, sent, operation) => true,
         Refusal::TooFewCopies => disks.machine.is_some(),
-        Refusal::Corrupt => history.is_damaged || process.had_io_error,
+        Refusal::Corrupt => process.had_io_error || may_meet_damage(history, operation),
         _ => match operation {
             Operation::Log(log, op) => {
                 !history.is_live(*log) || has_cause_in_log(history, disks, sent, *log, op, refusal)
@@ -100,6 +103,24 @@ fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &O
                 false
             }
         },
+    }
+}
+
+fn may_meet_damage(history: &History, operation: &Operation) -> bool {
+    match operation {
+        Operation::Log(log, op) => {
+            let needs_coordinator = matches!(op, LogOp::Commit { .. } | LogOp::GetCommitted { .. });
+            history.is_damaged(*log) || (needs_coordinator && history.is_coordinator_damaged())
+        }
+        Operation::Topic(topic, _) => history.topics[*topic].logs.iter().any(|log| history.is_damaged(*log)),
+        _ => history.is_coordinator_damaged() || operation.log().is_some_and(|log| history.is_damaged(log)),
+    }
+}
+
+fn may_mean_over_capacity(refusal: &Refusal) -> bool {
+    match refusal {
+        Refusal::AnyOf(all) => all.iter().any(may_mean_over_capacity),
+        other => *other == Refusal::OverCapacity,
     }
 }
 
@@ -173,7 +194,9 @@ fn has_cause_in_log(
         (Refusal::OutOfRange, LogOp::Read { from: at, .. } | LogOp::Seek { to: at } | LogOp::Purge { before: at }) => {
             *at > known.durable_end(sent.moment)
                 || known.gone.contains_key(at)
-                || !history.excuses.must_check("P6", Excuse::NotVisible.when(plan.shows_only_replicated))
+                || !history
+                    .excuses
+                    .must_check("P6", Excuse::NotVisible.when(*at > history.visible_end(log, sent.moment)))
                 || removal::may_be_gone(history, log, *at, disks.primary).is_ok()
         }
         _ => false,

@@ -166,11 +166,7 @@ fn protector(history: &History, log: usize, offset: u64, entry: Entry, disk: &Si
     let batch = &history.batches[history.messages[entry.message].batch];
     match history.plan_of(log).retention {
         Retention::Everything | Retention::Reject => Some("no policy removes it".into()),
-        Retention::ByAge => {
-            // A retry is later than its job, but the clock may have been set back in between.
-            let made_ms = batch.made_ms - entry.retry_for.map_or(0, |_| history.set_back_ms);
-            (history.wall_max_ms < made_ms + RETAIN_MS).then(|| "it is too young".into())
-        }
+        Retention::ByAge => (history.forward_ms < batch.made_forward_ms + RETAIN_MS).then(|| "it is too young".into()),
         Retention::ByBytes => {
             (bytes_max(history, log, offset + 1, disk) < RETAIN_BYTES).then(|| "too little is left".into())
         }
@@ -215,7 +211,7 @@ fn bytes_max(history: &History, log: usize, from: u64, disk: &SimDisk) -> u64 {
     let is_uncompressed = history.plan_of(log).record_rule == Some(RecordRule::Uncompressed);
     let mut bytes = known.transactional.len() as u64 * (TRANSACTION_BYTES_MAX + 4 * history.padding_bytes);
     if known.has_retries {
-        if !history.excuses.must_check("P12", history.unhealed_damage()) {
+        if !history.excuses.must_check("P12", history.unhealed_damage(log)) {
             return u64::MAX;
         }
         // Each dead letter can have come back once, with one more header.

@@ -97,7 +97,7 @@ fn assigned(history: &mut History, disks: Disks<'_>, sent: &Sent, queue: Queue, 
         let has_it = |log: &usize| durability::stored_value(history, *log, cell, disks.primary) == Some(YES);
         let all = &history.topic_of(log).logs;
         let may_be_partial = all.iter().any(|log| history.logs[*log].opened.contains(&queue));
-        if !may_be_partial && history.excuses.must_check("P15", history.unhealed_damage()) && !has_it(&log) {
+        if !may_be_partial && history.excuses.must_check("P15", history.unhealed_damage(log)) && !has_it(&log) {
             return broken(
                 "P15",
                 format!("{} is assigned, and lacks the queue {}", history.address(log), queue.name()),
@@ -192,7 +192,7 @@ fn reset(history: &mut History, disks: Disks<'_>, sent: &Sent, first: Job, outco
 fn is_stored(history: &History, disks: Disks<'_>, sent: &Sent, first: Job) -> Check {
     let Job { log, queue, offset: to } = first;
     let (known, disk) = (&history.logs[log], disks.primary);
-    if !history.is_live(log) || !history.excuses.must_check("P15", history.unhealed_damage()) {
+    if !history.is_live(log) || !history.excuses.must_check("P15", history.unhealed_damage(log)) {
         return Ok(());
     }
     let journal = durability::journal(known, queue, disk).unwrap_or_default();

@@ -52,7 +52,7 @@ pub(super) fn answered(
     if sent.call.is_for_topic && is_empty && may_be_paused_everywhere(history, log, sent.moment) {
         return Ok(());
     }
-    let excuse = history.unhealed_damage().or(history.excuses.covering(Excuse::UsedUpBallast, sent.moment));
+    let excuse = history.unhealed_damage(log).or(history.excuses.covering(Excuse::UsedUpBallast, sent.moment));
     let must_be_stored = history.excuses.must_check("P12", excuse);
     let value = durability::stored_value(history, log, COMMITTED, disk).expect("it is stored");
     let names = disk.forced_names(&layout::groups(&history.logs[log].dir())).unwrap_or_default();

@@ -53,7 +53,8 @@ pub(super) fn explains(history: &History, sent: &Sent, operation: &Operation, re
         (Operation::Transaction(op), Refusal::NoTopic) => op.log().is_some_and(|log| !history.is_live(log)),
         // A commit waits while it is unknown whether a partition has its records.
         (Operation::Transaction(TransactionOp::Step(number, _)), Refusal::AnyOf(_)) => {
-            history.is_damaged || has_lost_log(*number)
+            let is_damaged = history.logs_of_transaction(*number).into_iter().any(|log| history.is_damaged(log));
+            is_damaged || history.is_coordinator_damaged() || has_lost_log(*number)
         }
         (Operation::Log(log, LogOp::GetCommitted { group }), Refusal::Unstable) => {
             sent.call.requires_stable && may_be_unstable(history, *log, *group, sent.moment)

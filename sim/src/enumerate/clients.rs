@@ -45,7 +45,7 @@ impl Clients {
 
     pub(super) fn clock_shows(&mut self, now: Now) {
         (self.history.now_ns, self.history.wall_ms) = (now.monotonic_ns, now.wall_ms);
-        self.history.wall_max_ms = self.history.wall_max_ms.max(now.wall_ms);
+        self.history.note_clock(now.wall_ms);
     }
 
     /// Returns the bytes of the request.

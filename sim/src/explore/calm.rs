@@ -1,7 +1,7 @@
 //! The second phase: the faults have stopped, or only a minority of the copies stays broken. Every consumer gets all
 //! that it is owed (P6), publishing resumes, and space is freed (P22). The broker is not restarted for that.
 
-use super::state::{Flow, MILLIS, PROGRESS_MS, World, fail};
+use super::state::{Flow, MILLIS, MONTH_MS, PROGRESS_MS, World, fail};
 use crate::check::durability::stored_value;
 use crate::check::{queues, space};
 use crate::clients::{KAFKA, LINE, REDIS};
@@ -45,6 +45,10 @@ impl World {
             self.consume_whole_topics()?;
         }
         let logs = self.history.live_logs();
+        // Messages and stamps of tombstones get a time that is far ahead. Their space is freed all the same.
+        if self.has_wild_clock {
+            self.set_clock_by(MONTH_MS);
+        }
         for log in logs.iter().copied() {
             self.publishing_resumes(log)?;
             // Each queue has to pass the retries of the others.
@@ -52,6 +56,9 @@ impl World {
                 self.drain(log, queue)?;
             }
             self.groups_finish(log)?;
+        }
+        if self.has_wild_clock {
+            self.set_clock_by(-MONTH_MS);
         }
         if self.dice.percent("a static member restarts", self.plan.with(Feature::KafkaGroups, 10)) {
             self.static_member_restarts()?;
@@ -104,11 +111,12 @@ impl World {
     pub(super) fn eventually(&mut self, mut attempt: impl FnMut(&mut World) -> Flow<Option<String>>) -> Flow {
         let (end_ns, mut pause_ms) = (self.now_ns() + PROGRESS_MS * MILLIS, 10);
         self.history.excuses.check("P22");
+        let began = self.history.tick();
         while let Some(obstacle) = attempt(self)? {
             if self.now_ns() >= end_ns || !self.machine.is_running() {
                 return fail("P22", format!("after {} s {obstacle}", PROGRESS_MS / 1000));
             }
-            if self.is_calm && self.is_total_capacity_used_up() {
+            if self.is_calm && self.history.process.over_capacity > began && self.is_total_capacity_used_up() {
                 self.history.excuses.waive("P22", Excuse::UsedUpCapacity, 1);
                 self.lift_total_capacity();
             }

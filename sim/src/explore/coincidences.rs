@@ -61,7 +61,7 @@ impl World {
                 world.history.logs[key.log].destroyed.extend(key.neighbours.clone());
             }
             // A repair would correct one.
-            world.vandalize(&|disk| {
+            world.vandalize(&path, &|disk| {
                 let mut vandal = Vandal::new(disk);
                 vandal.flip(&path, position, 0x40);
                 vandal.flip(&path, position + 1, 0x40);
@@ -169,7 +169,7 @@ impl World {
             let Some((path, position)) = world.middle_of_frame(log, last) else { return Ok(()) };
             world.crash(Hazard::Kill);
             world.strike(Hazard::Damage, format_args!("{path} is cut ({position}), and its watermark is old"));
-            world.vandalize(&|disk| {
+            world.vandalize(&path, &|disk| {
                 let mut vandal = Vandal::new(disk);
                 vandal.restore_file(&before, &watermark);
                 vandal.truncate(&path, position);
@@ -193,7 +193,8 @@ impl World {
         happen(self)?;
         self.recover_fully()?;
         self.machine.config.check_before_ready_bytes = unread;
-        (self.is_calm, self.history.is_damaged) = (false, false);
+        self.is_calm = false;
+        self.history.damage.clear();
         Ok(())
     }
 
@@ -204,9 +205,9 @@ impl World {
         self.process.is_hindered = true;
     }
 
-    /// Damages the primary.
-    fn vandalize(&mut self, change: &dyn Fn(&mut SimDisk)) {
-        self.history.is_damaged = true;
+    /// Damages the log of this file in the primary.
+    fn vandalize(&mut self, path: &str, change: &dyn Fn(&mut SimDisk)) {
+        self.history.damage.add(self.primary(), path);
         self.history.count("files damaged");
         self.machine.tamper(self.primary(), change);
     }

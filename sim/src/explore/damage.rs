@@ -197,13 +197,13 @@ impl World {
         self.history.excuses.waive("P21", Excuse::RepairedTransaction, repaired);
         self.restart_producers(Excuse::DestroyedRecord);
         self.history.acted(log, Feature::Repair);
-        self.history.is_damaged = true;
         self.may_need_repair = self.dice.percent("a start is tried first", 60);
         if !self.may_need_repair {
             self.repair()?;
         }
         self.recover_fully()?;
-        (self.history.is_damaged, self.may_need_repair) = (false, false);
+        self.history.damage.clear();
+        self.may_need_repair = false;
         Ok(())
     }
 
@@ -303,6 +303,7 @@ impl World {
         self.note(format_args!("{}: {path} has flipped bits at {positions:?}", self.machine.name_of(place)));
         self.history.meetings.struck(self.history.logs[log].topic, Hazard::Damage);
         self.history.count("files damaged");
+        self.history.damage.add(place, &path);
         // This bit turns no digit into another, so no file names a newer format afterwards.
         for position in positions {
             self.machine.tamper(place, &|disk| Vandal::new(disk).flip(&path, position as u64, 0x40));

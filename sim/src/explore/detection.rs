@@ -30,7 +30,7 @@ impl World {
         let mut machine = self.second_machine(disk.clone());
         machine.start();
         if machine.run_until(Machine::is_ready) {
-            self.history.wall_max_ms = self.history.wall_max_ms.max(machine.now.wall_ms);
+            self.history.note_clock(machine.now.wall_ms);
             let survival = Survival { promise: Some("P7"), ..Survival::DURABLE };
             survival::started(&mut self.history, machine.disk(CopyId(0)), survival)?;
             return Ok(());

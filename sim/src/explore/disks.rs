@@ -244,9 +244,13 @@ impl World {
         Ok(())
     }
 
+    fn damaged_format(&self) -> Option<Excuse> {
+        Excuse::UnhealedDamage.when(self.history.damage.is_in(layout::FORMAT))
+    }
+
     /// See [`format::gaps_are_listed`].
     pub(super) fn gaps_are_listed(&self, place: CopyId) -> Flow {
-        if place != self.machine.store_id() && self.history.excuses.must_check("P1", self.history.unhealed_damage()) {
+        if place != self.machine.store_id() && self.history.excuses.must_check("P1", self.damaged_format()) {
             format::gaps_are_listed(&self.machine.name_of(place), self.machine.disk(place), Layer::Platter)?;
         }
         Ok(())
@@ -256,7 +260,7 @@ impl World {
     pub(super) fn features_are_listed(&self, place: CopyId) -> Flow {
         let has_transactions = !self.history.kafka.all.is_empty();
         if (self.history.has_compression || has_transactions || self.history.access.is_used)
-            && self.history.excuses.must_check("P1", self.history.unhealed_damage())
+            && self.history.excuses.must_check("P1", self.damaged_format())
         {
             let check = |name: &str, disk: &SimDisk, durable: Layer| {
                 if has_transactions {
@@ -297,7 +301,7 @@ impl World {
         }
         let mut history = self.history.clone();
         history.sole_member = None;
-        history.wall_max_ms = history.wall_max_ms.max(alone.now.wall_ms);
+        history.note_clock(alone.now.wall_ms);
         history
             .transactions
             .extend(self.history.open.values().map(|it| it.call.clone()).filter(|it| it.is_transaction));

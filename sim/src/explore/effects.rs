@@ -72,7 +72,9 @@ impl World {
         let (effect, path) =
             (self.machine.peek(runnable).expect("it can run").0.clone(), self.machine.path_of(runnable));
         let phase = self.phase_of(&effect, kind, &path);
-        if clean_mark::concerns(&effect) && self.history.excuses.must_check("P10", self.history.unhealed_damage()) {
+        if clean_mark::concerns(&effect)
+            && self.history.excuses.must_check("P10", self.history.damage.excuse_beside(&path))
+        {
             clean_mark::check(&effect, || path.clone(), |path| self.disk().read_file(path))?;
         }
         Ok(Some(OnPrimary { effect, path, phase }))
@@ -117,7 +119,7 @@ impl World {
                 if is_ready
                     && self.machine.delayed.is_empty()
                     && effects::must_halt(kind, path, error)
-                    && self.history.excuses.must_check("P10", self.history.unhealed_damage())
+                    && self.history.excuses.must_check("P10", self.history.damage.excuse_beside(path))
                     && self.machine.is_running() =>
             {
                 fail("P10", format!("the broker does not halt after a failed {} of {path}", kind.as_str()))

@@ -154,7 +154,7 @@ impl World {
         let on_one_disk = u32::from(!self.plan.has_copies());
         let endings = [
             ("nothing", if self.plan.is_dense { 5000 } else { 130 }),
-            ("weeks", 1),
+            ("weeks", u32::from(!self.has_wild_clock)),
             ("a rush", 12 * u32::from(is_small)),
             ("a review", 30),
             ("slow readers", 4),

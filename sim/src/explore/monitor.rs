@@ -87,6 +87,10 @@ impl World {
             let Some(fetched) = records::decode_from(&part.bytes("records"), from) else {
                 return fail("P5", "a batch of __consumer_offsets is malformed");
             };
+            let last = fetched.records.last().map(|(offset, _)| offset + 1);
+            if fetched.next == Some(part.int("end")) && last != fetched.next {
+                return fail("P22", "a monitor waits for ever for a record at the last offset of __consumer_offsets");
+            }
             for (_, record) in &fetched.records {
                 consumer_offsets::take(&self.history, &mut commits, record, monitor.is_limited)?;
                 self.history.count("records of __consumer_offsets");
@@ -114,7 +118,7 @@ impl World {
             // Compaction has moved the start since the last request.
             OFFSET_OUT_OF_RANGE => part.int("start") > body["topics"][0]["partitions"][0].int("offset"),
             KAFKA_STORAGE_ERROR => self.is_disturbed(),
-            CORRUPT_MESSAGE => self.history.is_damaged || self.history.process.had_io_error,
+            CORRUPT_MESSAGE => self.history.is_coordinator_damaged() || self.history.process.had_io_error,
             _ => false,
         };
         self.history.excuses.check("P14");

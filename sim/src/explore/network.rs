@@ -68,12 +68,21 @@ impl World {
     fn judge_failed_sign_in(&mut self, number: usize, connection: ConnectionId) -> Flow {
         let is_closed = self.machine.received(connection).is_none();
         self.observe()?;
-        let has_refused = self.machine.config.memory_bytes > 0 && self.process.lacked_memory;
-        let excuse = Excuse::EvictedClient.when(is_closed && (has_refused || self.process.evicts_clients));
+        let excuse = if is_closed { self.use_eviction() } else { None };
         if self.history.excuses.must_check("P14", excuse) {
             return fail("P14", format!("{} can't sign in with SCRAM", self.clients[number].name));
         }
         Ok(())
+    }
+
+    /// Each client that the broker has turned away for lack of memory excuses one closed connection, if it has said so.
+    pub(super) fn use_eviction(&mut self) -> Option<Excuse> {
+        let is_told =
+            self.process.evicts_clients || (self.process.lacked_memory && self.machine.config.memory_bytes > 0);
+        let turned_away = self.machine.broker().map_or(0, |broker| broker.clients_turned_away());
+        let is_unused = is_told && self.process.evictions_used < turned_away;
+        self.process.evictions_used += u64::from(is_unused);
+        Excuse::EvictedClient.when(is_unused)
     }
 
     fn connect(&mut self, number: usize) -> Flow {
@@ -118,7 +127,7 @@ impl World {
         self.partner_keeps_up()?;
         let now = self.machine.now();
         (self.history.now_ns, self.history.wall_ms) = (now.monotonic_ns, now.wall_ms);
-        self.history.wall_max_ms = self.history.wall_max_ms.max(now.wall_ms);
+        self.history.note_clock(now.wall_ms);
         self.note_full_disk();
         self.read_reports()?;
         for number in 0..self.clients.len() {
@@ -141,14 +150,15 @@ impl World {
             let process = self.history.process;
             let is_sharing = client.open.iter().any(|moment| self.history.open[moment].call.share.is_some());
             let lacks_code = is_sharing && (!process.has_served_shares || process.had_io_error);
-            let excuse =
-                Excuse::EvictedClient.when(self.process.evicts_clients).or(Excuse::NoErrorCode.when(lacks_code));
             // A Kafka client that may know of no standby is made to ask for Metadata again.
             let learns_of_standby = client.codec.protocol() == Feature::Kafka
                 && self.partner.as_ref().is_some_and(|partner| connection <= partner.alone_up_to);
             let is_expected = !self.machine.is_running() || process.is_stopping || learns_of_standby;
-            if !is_expected && self.history.excuses.must_check("P14", excuse) {
-                return fail("P14", format!("the broker closes the connection of {}", client.name));
+            if !is_expected {
+                let excuse = self.use_eviction().or(Excuse::NoErrorCode.when(lacks_code));
+                if self.history.excuses.must_check("P14", excuse) {
+                    return fail("P14", format!("the broker closes the connection of {}", self.clients[number].name));
+                }
             }
             self.disconnect(number);
             return Ok(false);

@@ -145,7 +145,7 @@ impl World {
         self.copies.was_stopped |= was_ready && ended == Ended::Stopped;
         // Somebody else has filled the disk, so a start may lack room.
         let is_hindered = (self.process.is_hindered || process.was_full) && (!was_ready || process.is_stopping);
-        let excuse = self.history.unhealed_damage().filter(|_| was_ready);
+        let excuse = Excuse::VanishedFile.when(was_ready && self.process.has_lost_file);
         if ended == Ended::Stopped || !self.history.excuses.must_check("P10", excuse) || process.had_io_error {
             return Ok(());
         }
@@ -164,9 +164,22 @@ impl World {
             _ if was_ready => {
                 fail(if process.was_full { "P11" } else { "P10" }, format!("without a failure: {ended:?}"))
             }
-            _ if self.history.is_damaged => fail("P20", format!("a start does not heal: {ended:?}")),
+            _ if self.history.damage.exists() => fail("P20", format!("a start does not heal: {ended:?}")),
             _ => fail("P8", format!("nothing is damaged, and a start fails: {ended:?}")),
         }
+    }
+
+    /// The same among damage, where a start may fail. A broker that serves must go on.
+    pub(super) fn judge_halt_among_damage(&mut self) -> Flow {
+        let (Some(ended @ Ended::Halted(_)), Some(_)) = (&self.machine.ended, self.process.ready) else {
+            return Ok(());
+        };
+        let (process, excuse) = (self.history.process, Excuse::VanishedFile.when(self.process.has_lost_file));
+        let stops_without_room = process.is_stopping && process.was_full;
+        if self.history.excuses.must_check("P10", excuse) && !process.had_io_error && !stops_without_room {
+            return fail("P10", format!("no file has vanished, and a broker that serves halts: {ended:?}"));
+        }
+        Ok(())
     }
 
     /// A copy has served while the primary and the store were away, and the store is newer (docs/pair.md).
@@ -201,10 +214,11 @@ impl World {
             }
             (self.copies.primary, self.copies.needed) = (choice.first.0, choice.membership.needed);
             self.process.left_out = choice.copies.iter().filter(|it| it.left_out.is_some()).map(|it| it.copy).collect();
+            let damage = Excuse::UnhealedDamage.when(self.history.damage.is_at(choice.first));
             // It must have all that was replicated even before it fetches from the others, which can fail meanwhile.
             if self.expected.is_none()
                 && self.copies.served_from != Some(choice.first)
-                && self.history.excuses.must_check("P18", self.history.unhealed_damage())
+                && self.history.excuses.must_check("P18", damage)
             {
                 // Without a ballast there is no reserve, so the operator has to make room for a start.
                 if self.machine.config.ballast_bytes == 0 {
@@ -235,8 +249,10 @@ impl World {
                 }
                 "COPY_LOST" => {
                     let has_counted = self.process.counted.remove(field(&report, "directory"));
+                    let is_lost =
+                        |place: &CopyId| has_counted && self.machine.name_of(*place) == field(&report, "directory");
                     if let Some(extent) = &mut self.havoc {
-                        extent.has_stale_copy |= has_counted;
+                        extent.stale.extend(self.machine.places().into_iter().filter(is_lost));
                     }
                     self.history.process.lost_copy = self.history.tick();
                 }
@@ -252,7 +268,7 @@ impl World {
                     }
                 }
                 "COPY_HEALED" => self.history.count("files healed"),
-                "CORRUPT_RECORD" | "DAMAGED" if !self.history.is_damaged && !self.history.process.had_io_error => {
+                "CORRUPT_RECORD" | "DAMAGED" if !self.history.damage.exists() && !self.history.process.had_io_error => {
                     return fail("P1", format!("nothing is damaged, and the broker prints {report}"));
                 }
                 _ => {}
@@ -266,7 +282,7 @@ impl World {
         let process = self.history.process;
         // With little memory a copy that is only slow is given up too (P13).
         self.machine.config.memory_bytes == 0
-            && !(self.process.is_hindered || process.had_io_error || process.was_full || self.history.is_damaged)
+            && !(self.process.is_hindered || process.had_io_error || process.was_full || self.history.damage.exists())
     }
 
     fn count_copies(&mut self) {
@@ -280,6 +296,7 @@ impl World {
         self.copies.is_store_ahead |= has_store && directories == 1;
         if self.are_copies_complete() {
             self.copies.is_store_ahead = false;
+            self.history.process.completed.get_or_insert(now);
             let started = self.history.process.started;
             self.history.kafka.epochs_lost.take_if(|lost| *lost < started);
             (self.copies.were_complete, self.copies.lost, self.copies.missed) = (true, 0, 0);
@@ -300,7 +317,8 @@ impl World {
             None => self.survival_in_a_copy(),
         };
         self.history.excuses.check("P8");
-        if survival.level != Some(Level::Written) {
+        // A stop forces the journals.
+        if survival.level != Some(Level::Written) && (survival.is_lossy() || !was_stopped) {
             self.history.grant(Excuse::LostDeliveryCount);
         }
         let has_history = self.plan.has_copies() || self.history.has_lost_data;

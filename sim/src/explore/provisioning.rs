@@ -3,7 +3,6 @@
 use super::administrators::{Open, Request, TOPIC, USER};
 use super::state::{Flow, World, fail};
 use crate::check::access::{self, PROMISE};
-use crate::excuse::Excuse;
 use crate::feature::Hazard;
 use crate::history::History;
 use crate::history::call::Moment;
@@ -16,6 +15,7 @@ use crate::machine::{Condition, Machine};
 use crate::promise::{Check, broken};
 use plimsoll_core::engine::copies::Needed;
 use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::engine::format::layout;
 use serde_json::{Value, json};
 
 /// The values of [`Entry::Credential`].
@@ -247,7 +247,9 @@ impl World {
     pub(super) fn is_disturbed(&self) -> bool {
         let process = self.history.process;
         let has_failed = process.was_full || process.had_io_error || self.process.lacked_memory;
-        has_failed || process.is_stopping || self.history.is_damaged
+        let is_damaged =
+            self.history.is_coordinator_damaged() || self.history.damage.concerns_folder(layout::KAFKA_ACCESS);
+        has_failed || process.is_stopping || is_damaged
     }
 
     /// The user keeps its connection for as long as the broker does. Otherwise it signs in with this password.
@@ -299,7 +301,7 @@ impl World {
         let is_ending = !self.machine.is_running() || process.is_stopping || process.had_io_error;
         // A Kafka client is made to ask for Metadata again when a standby comes.
         let is_expected = is_ending || self.partner.is_some();
-        let excuse = Excuse::EvictedClient.when(self.process.evicts_clients || self.process.lacked_memory);
+        let excuse = if is_expected { None } else { self.use_eviction() };
         if !is_expected && self.history.excuses.must_check("P14", excuse) {
             return fail("P14", format!("the broker closes the connection of {who}"));
         }

@@ -22,11 +22,13 @@ use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::effect::{ConnectionId, CopyId};
 use plimsoll_core::engine::protocol::Level;
+use plimsoll_core::engine::settings::Setting;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::rc::Rc;
 
+pub(super) const MONTH_MS: i64 = 30 * 24 * 3_600_000;
 pub(super) const MILLIS: u64 = 1_000_000;
 /// How long the broker may take to make progress once it can (P22).
 pub(super) const PROGRESS_MS: u64 = 60_000;
@@ -76,6 +78,8 @@ pub(super) struct World {
     /// The page cache has been right since a process was last ready.
     pub(super) has_page_cache: bool,
     pub(super) has_right_clock: bool,
+    /// It is set by months. Then ids don't expire, because the checkers know of no window.
+    pub(super) has_wild_clock: bool,
     /// Nothing is drawn that interrupts a start.
     pub(super) is_calm: bool,
     /// The next start may be refused for damage.
@@ -112,6 +116,10 @@ pub(super) struct Process {
     pub(super) slow_until_ns: BTreeMap<String, u64>,
     /// It has said that clients use too much memory (P13).
     pub(super) evicts_clients: bool,
+    /// How many closed connections that has excused.
+    pub(super) evictions_used: u64,
+    /// A file or a directory of its primary was removed while it ran.
+    pub(super) has_lost_file: bool,
     /// It has said that it refuses requests for lack of memory.
     pub(super) lacked_memory: bool,
     /// Until then it may take the disk for full.
@@ -226,6 +234,11 @@ impl World {
         mutation.plant(&mut config);
         change(&mut config);
         let has_right_clock = !dice.percent("a clock from before 2026", 25);
+        let has_wild_clock = dice.percent_aside("a wild clock", plan.against(Hazard::Clock, 20).min(50));
+        if has_wild_clock {
+            config.transactional_id_expiry_ms = 1000 * MONTH_MS as u64;
+            config.topic_defaults.set(Setting::DedupMs, Some(1000 * MONTH_MS as u64));
+        }
         let mut history = History::default();
         history.has_store = plan.has_store;
         (history.topics, history.padding_bytes) = (plan.draw_topics(&mut dice), config.pad_forces.into());
@@ -252,6 +265,7 @@ impl World {
             expected: Some(Survival::DURABLE),
             has_page_cache: true,
             has_right_clock,
+            has_wild_clock,
             is_calm: false,
             may_need_repair: false,
             havoc: None,

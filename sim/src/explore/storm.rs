@@ -1,6 +1,6 @@
 //! The first phase: clients act while faults happen.
 
-use super::state::{Flow, World};
+use super::state::{Flow, MONTH_MS, World};
 use crate::clients::LINE;
 use crate::clients::actions::{ACTIONS, Action, Actor};
 use crate::feature::{Feature, Hazard};
@@ -270,11 +270,20 @@ impl World {
     }
 
     fn set_clock(&mut self) -> Flow {
-        let by_ms = self.dice.pick("by ms", &[3000, 100, -100, -3000, 600_000]);
+        let mut by_ms = self.dice.pick("by ms", &[3000, 100, -100, -3000, 600_000]);
+        if self.has_wild_clock && self.dice.percent_aside("by a month", 60) {
+            by_ms = if by_ms > 100 { MONTH_MS } else { -MONTH_MS };
+        }
+        self.set_clock_by(by_ms);
+        Ok(())
+    }
+
+    pub(super) fn set_clock_by(&mut self, by_ms: i64) {
         self.strike(Hazard::Clock, format_args!("the clock is set by {by_ms} ms"));
         self.machine.now.wall_ms += by_ms;
         self.has_right_clock = false;
         self.history.clock_went_back((-by_ms).max(0));
-        Ok(())
+        self.history.wall_ms = self.machine.now.wall_ms;
+        self.history.note_clock(self.machine.now.wall_ms);
     }
 }

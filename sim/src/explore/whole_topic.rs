@@ -30,14 +30,19 @@ impl World {
 
     /// When the topic has nothing more for the group, none of its partitions has (P6).
     fn fetch_from_all(&mut self, logs: &[usize]) -> Flow {
-        let ends: Vec<u64> = logs.iter().map(|log| self.history.logs[*log].durable_end(u64::MAX)).collect();
+        let mut ends = Vec::new();
+        for log in logs.iter().copied() {
+            let (end, visible_end) =
+                (self.history.logs[log].durable_end(u64::MAX), self.history.visible_end(log, u64::MAX));
+            let must_get_all = self.history.excuses.must_check("P6", Excuse::NotVisible.when(visible_end < end));
+            ends.push(if must_get_all { end } else { visible_end });
+        }
         let fetch = LogOp::Fetch { max: 20 };
         let mut outcomes = self.ask_all(logs, &fetch)?;
         while outcomes.iter().any(|outcome| matches!(outcome, Outcome::Delivered(it) if it.span().is_some())) {
             outcomes = self.ask_all(logs, &fetch)?;
         }
-        let excuse = Excuse::NotVisible.when(self.history.plan_of(logs[0]).shows_only_replicated);
-        if outcomes[0].refusal().is_some() || !self.history.excuses.must_check("P6", excuse) {
+        if outcomes[0].refusal().is_some() {
             return Ok(());
         }
         for (log, end) in logs.iter().copied().zip(ends) {

@@ -145,6 +145,17 @@ impl History {
         self.stable_end(log, self.kafka.last_break..before, level)
     }
 
+    /// Everything below this offset is visible to a request of that moment, unless a transaction holds it back.
+    pub(crate) fn visible_end(&self, log: usize, before: Moment) -> u64 {
+        if !self.plan_of(log).shows_only_replicated {
+            return u64::MAX;
+        }
+        let answered = self.last_replicated(log, self.process.started..before).map_or(0, |replicated| replicated.end);
+        // A copy is complete when it has all that the process has found.
+        let is_complete = self.process.completed.is_some_and(|completed| completed < before);
+        if is_complete { answered.max(self.logs[log].durable_end(self.process.started)) } else { answered }
+    }
+
     /// Whether this process may not know yet how far the readers of this log get.
     pub(crate) fn may_await_copies(&self, log: usize, before: Moment) -> bool {
         let needs_copies = self.plan_of(log).shows_only_replicated || (self.has_store && self.has_transactions(log));

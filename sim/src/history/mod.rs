@@ -2,6 +2,7 @@
 
 pub(crate) mod access;
 pub(crate) mod call;
+mod damage;
 mod excuses;
 mod fates;
 pub(crate) mod log;
@@ -33,6 +34,8 @@ pub(crate) struct History {
     pub(crate) wall_ms: i64,
     /// The latest time that the wall clock has ever shown.
     pub(crate) wall_max_ms: i64,
+    /// What the wall clock would show if it had only ever been set forward.
+    pub(crate) forward_ms: i64,
     pub(crate) topics: Vec<Topic>,
     pub(crate) logs: Vec<Log>,
     pub(crate) messages: Vec<Message>,
@@ -80,8 +83,7 @@ pub(crate) struct History {
     pub(crate) excuses: excuses::Excuses,
     /// A start has gone back to an earlier state, or a repair has given something up.
     pub(crate) has_lost_data: bool,
-    /// A file is damaged and not healed yet, so the disks can't be compared with replies.
-    pub(crate) is_damaged: bool,
+    pub(crate) damage: damage::Damage,
     pub(crate) meetings: Meetings,
     /// How often something has happened that the checks are there for.
     pub(crate) census: BTreeMap<&'static str, u64>,
@@ -119,6 +121,10 @@ pub(crate) struct Circumstances {
     pub(crate) fenced_before: u64,
     /// The last moment at which a copy was given up.
     pub(crate) lost_copy: Moment,
+    /// The last moment at which it has refused a request, perhaps for a capacity.
+    pub(crate) over_capacity: Moment,
+    /// When all its copies were first complete.
+    pub(crate) completed: Option<Moment>,
 }
 
 #[derive(Clone, Debug)]
@@ -146,6 +152,8 @@ pub(crate) struct Batch {
     pub(crate) made: Moment,
     /// The broker has not accepted it before this time.
     pub(crate) made_ms: i64,
+    /// The same by [`History::forward_ms`].
+    pub(crate) made_forward_ms: i64,
     /// Its offset can't be lower.
     pub(crate) offset_min: u64,
     /// How often it was sent and not refused.
@@ -218,11 +226,6 @@ impl History {
         }
     }
 
-    /// The excuse for any comparison with the disks.
-    pub(crate) fn unhealed_damage(&self) -> Option<Excuse> {
-        Excuse::UnhealedDamage.when(self.is_damaged)
-    }
-
     /// When a client has made this message.
     pub(crate) fn made(&self, message: usize) -> Moment {
         self.batches[self.messages[message].batch].made
@@ -233,7 +236,8 @@ impl History {
         let (batch, first, made) = (self.batches.len(), self.messages.len(), self.tick());
         self.messages.extend(messages.into_iter().map(|(content, due_ms)| Message { batch, content, due_ms }));
         let (messages, offset_min) = (first..self.messages.len(), self.logs[log].durable_end(made));
-        self.batches.push(Batch { log, messages, made, made_ms: self.wall_ms, offset_min, ..Batch::default() });
+        let (made_ms, made_forward_ms) = (self.wall_ms, self.wall_ms + self.set_back_ms);
+        self.batches.push(Batch { log, messages, made, made_ms, made_forward_ms, offset_min, ..Batch::default() });
         self.logs[log].batches.push(batch);
         batch
     }
@@ -358,6 +362,12 @@ impl History {
 
     pub(crate) fn count(&mut self, what: &'static str) {
         *self.census.entry(what).or_default() += 1;
+    }
+
+    /// The clock of a broker has shown this time.
+    pub(crate) fn note_clock(&mut self, wall_ms: i64) {
+        self.wall_max_ms = self.wall_max_ms.max(wall_ms);
+        self.forward_ms = self.forward_ms.max(wall_ms + self.set_back_ms);
     }
 
     /// The wall clock was set back. A publish that is still under way gets an earlier time.

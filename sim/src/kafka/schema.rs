@@ -77,9 +77,11 @@ static TABLE: [Row; 58] = [
          forgotten@7:[ name@0-12:str id@13:uuid partitions:*i32 ] rack@11:str",
         "throttle:i32 error@7:i16 session@7:i32 topics:[ name@0-12:str id@13:uuid partitions:[ index:i32 error:i16 end:i64 stable:i64
          start@5:i64 aborted:[ producer:i64 first:i64 ] replica@11:i32 records:bytes ] ]"),
-    ("ListOffsets", 2, 1, 11, 6,
-        "replica:i32- isolation@2:i8 topics:[ name:str partitions:[ index:i32 epoch@4:i32- time:i64 ] ] timeout@10:i32",
-        "throttle@2:i32 topics:[ name:str partitions:[ index:i32 error:i16 time:i64 offset:i64 epoch@4:i32 ] ]"),
+    ("ListOffsets", 2, 0, 11, 6,
+        "replica:i32- isolation@2:i8 topics:[ name:str partitions:[ index:i32 epoch@4:i32- time:i64 count@0-0:i32 ] ]
+         timeout@10:i32",
+        "throttle@2:i32 topics:[ name:str partitions:[ index:i32 error:i16 offsets@0-0:*i64 time@1:i64 offset@1:i64
+         epoch@4:i32 ] ]"),
     ("Metadata", 3, 0, 12, 9,
         "topics:[ id@10:uuid name:str ] creates@4:i8 of_cluster@8-10:i8 of_topics@8:i8",
         "throttle@3:i32 brokers:[ node:i32 host:str port:i32 rack@1:str? ] cluster@2:str? controller@1:i32 topics:[ error:i16 name:str?

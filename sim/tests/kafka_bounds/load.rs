@@ -1,11 +1,12 @@
 //! Many clients at once send small requests that take much memory. They take turns, and all are answered (P13).
 
-use crate::{Rig, join_of, request, sync_of};
+use crate::{Rig, UNCOUNTED_BYTES_MAX, join_of, request, sync_of};
 use allocation_counter::measure;
 use bytes::Bytes;
 use plimsoll_core::config::Config;
 use plimsoll_core::effect::ConnectionId;
 use plimsoll_core::event::Event;
+use plimsoll_sim::kafka::acls::{self, ALLOW, LITERAL, READ};
 use plimsoll_sim::kafka::compression::{GZIP, LZ4, NONE, ZSTD};
 use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
 use plimsoll_sim::kafka::wire;
@@ -50,6 +51,57 @@ fn p13_descriptions_and_lists_of_large_state_take_turns() {
     ] {
         rig.all_get(name, LARGE_BYTES, |_| request(name, &body));
     }
+}
+
+#[test]
+fn p13_lag_monitors_take_turns() {
+    let mut rig = small_rig();
+    let client = rig.connect();
+    assert_eq!(rig.line("ALTER @t partitions=100\n"), "ALTERED t\n");
+    let partitions = Vec::from_iter((0..100).map(|index| json!({"index": index})));
+    for _ in 0..300 {
+        rig.call(client, "OffsetCommit", &json!({"group": "g", "topics": [{"name": "t", "partitions": partitions}]}));
+    }
+    let fetch = json!({"max": 1 << 20, "topics": [{"name": "__consumer_offsets", "partitions": [{"max": 1 << 20}]}]});
+    rig.uncounted_max = 0;
+    rig.all_get("Fetch", 50_000, |_| wire::request(wire::api("Fetch"), 12, 0, &fetch));
+    assert!(rig.uncounted_max <= 2 * UNCOUNTED_BYTES_MAX, "{} bytes", rig.uncounted_max);
+}
+
+#[test]
+fn p13_lists_of_acls_credentials_and_configs_take_turns() {
+    let mut rig = Rig::with_users(MEMORY_BYTES);
+    let client = rig.connect();
+    let all = Vec::from_iter((0..1000).map(|index| acls::acl("app", ALLOW, READ, LITERAL, &format!("{index:0200}"))));
+    assert_eq!(acls::error(&rig.exchange(client, &acls::create(&all))), 0);
+    let credential = |index| {
+        json!({"user": format!("{index:0100}"), "mechanism": 1, "iterations": 4096, "salt": "salt",
+        "salted": "s".repeat(32)})
+    };
+    let upsertions = Vec::from_iter((0..1000).map(credential));
+    assert_eq!(acls::error(&rig.call(client, "AlterUserScramCredentials", &json!({"upsertions": upsertions}))), 0);
+    for index in 0..200 {
+        let configs = json!([{"config": "share.auto.offset.reset", "value": "earliest"}]);
+        let name = format!("{index:01000}");
+        rig.call(
+            client,
+            "IncrementalAlterConfigs",
+            &json!({"resources": [{"kind": 32, "name": name, "configs": configs}]}),
+        );
+        rig.call(client, "OffsetCommit", &json!({"group": name, "topics": [{"name": "t", "partitions": [{}]}]}));
+    }
+    for (name, body) in [
+        (
+            "DescribeAcls",
+            json!({"kind": 1, "name": null, "pattern": 1, "principal": null, "host": null, "operation": 1,
+            "permission": 1}),
+        ),
+        ("DescribeUserScramCredentials", json!({"users": null})),
+        ("ListConfigResources", json!({})),
+    ] {
+        rig.all_get(name, LARGE_BYTES / 2, |_| request(name, &body));
+    }
+    rig.all_get("KAFKAUSERS", LARGE_BYTES, |_| b"KAFKAUSERS\n".into());
 }
 
 #[test]

@@ -106,3 +106,29 @@ fn p19_a_change_is_answered_as_done_only_when_a_takeover_keeps_it() {
     new.wait_until_ready();
     assert_has_all_changes(new.address());
 }
+
+#[test]
+fn p19_a_redrive_that_was_not_replicated_can_be_repeated_and_brings_no_job_back_twice() {
+    let site = Site::new();
+    let [primary, _standby] = site.start();
+    let mut connection = Connection::open(primary.address());
+    for request in ["CREATE @jobs", "OPEN @jobs q start", "PUB @jobs REPLICATED a"] {
+        let reply = connection.ask(request);
+        assert!(!reply.starts_with("ERR"), "{request}: {reply}");
+    }
+    assert_eq!([connection.ask("RESERVE @jobs q 1 1000 30000"), connection.line()], ["MSG 0 a", "END 1"]);
+    assert!(connection.ask("REJECT @jobs q 0").starts_with("REJECTED"));
+    while connection.ask("STATUS @jobs.dead").contains("NO_TOPIC") {
+        thread::yield_now();
+    }
+
+    site.s3.inject("PUT ", Fault::Refuse(403, "AccessDenied"), u64::MAX);
+    let (code, said, error) = command(primary.address(), "queue redrive --topic jobs");
+    assert!(code == 7 && said.contains("UNKNOWN 1: sent, but not confirmed"), "{said}{error}");
+    let lines = primary.lines().len();
+    site.s3.heal();
+    primary.wait_for_line_after(lines, COMPLETE);
+    let (code, _, error) = command(primary.address(), "queue redrive --topic jobs");
+    assert_eq!(code, 0, "{error}");
+    assert_eq!(primary.read_all(Some("jobs")), [b"a", b"a"]);
+}

@@ -136,6 +136,7 @@ impl Budget {
             let fields = [("bytes", FieldValue::Number(bytes)), ("peer", FieldValue::Text(caller.peer().into()))];
             cx.report("CLIENT_OVER_MEMORY", fields);
         }
+        cx.statistics.evicted_clients += 1;
         sessions.evict(cx, caller.connection());
         true
     }

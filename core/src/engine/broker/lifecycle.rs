@@ -203,6 +203,7 @@ impl Broker {
         partitions.find_missing_queues(cx);
         partitions.add_paused_groups(cx);
         partitions.all_mut().for_each(|partition| partition.started(cx));
+        self.clock.started(cx, partitions);
         self.commit_log.open(cx, partitions, started.kept);
         self.coordinator.started(cx, partitions, &origin);
         cx.notify(Notice::TopicsChanged);

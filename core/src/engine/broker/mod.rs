@@ -10,6 +10,7 @@ mod backpressure;
 mod budget;
 mod capacity;
 mod catalogue;
+mod clock;
 mod consumer_offsets;
 mod dead_letters;
 mod dispatch;
@@ -32,9 +33,10 @@ use crate::engine::context::tasks::Tasks;
 use crate::engine::coordinator::Coordinator;
 use crate::engine::copies::handover::Handover;
 use crate::engine::copies::{Choice, Given, Location, Succession};
-use crate::engine::effect::{ConnectionId, CopyId, Effect, Effects, Outcome};
+use crate::engine::effect::{ConnectionId, CopyId, Effect, Effects, FieldValue, IoError, Outcome};
 use crate::engine::event::{Event, Now};
 use crate::engine::format::compression::Decoders;
+use crate::engine::format::layout;
 use crate::engine::io::Home;
 use crate::engine::maintenance::Maintenance;
 use crate::engine::maintenance::replication::Replication;
@@ -43,11 +45,12 @@ use crate::engine::partition::Partitions;
 pub use crate::engine::session::InheritedClients;
 use crate::engine::session::Sessions;
 use alloc::boxed::Box;
-use alloc::string::String;
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use backpressure::Published;
 use budget::Budget;
 use catalogue::Catalogue;
+use clock::ClockWatch;
 use dead_letters::DeadLetters;
 use lifecycle::{Lifecycle, Recovery, Wanted};
 use listing::Listing;
@@ -83,6 +86,7 @@ pub struct Broker {
     catalogue: Catalogue,
     lifecycle: Lifecycle,
     budget: Budget,
+    clock: ClockWatch,
     waits: Waits,
     published: Published,
     dead_letters: DeadLetters,
@@ -119,6 +123,7 @@ impl Broker {
             catalogue: Catalogue::new(),
             lifecycle: Lifecycle::default(),
             budget: Budget::default(),
+            clock: ClockWatch::default(),
             waits: Waits::default(),
             published: Published::default(),
             dead_letters: DeadLetters::default(),
@@ -154,6 +159,20 @@ impl Broker {
     pub fn replace_copy(&mut self, copy: CopyId, found: Result<Location, String>) {
         if let Some(replication) = self.replication.as_mut().filter(|_| !self.cx.has_ended()) {
             replication.replace(&mut self.cx, copy, found);
+        }
+    }
+
+    /// Says that the backend has forced a file of its own accord, to close its descriptor, and that this has failed.
+    /// `copy`: only after `READY`, or for a standby. Pass an [`Event::Wake`] next.
+    pub fn force_failed(&mut self, copy: Option<CopyId>, path: &str, error: &IoError) {
+        match (copy, &mut self.replication) {
+            _ if self.cx.has_ended() => {}
+            (Some(copy), Some(replication)) => replication.lose(&mut self.cx, copy, &error.to_string()),
+            // Its next force fails too, and nothing depends on such a file before that.
+            _ if path.ends_with(layout::TMP) || path.ends_with(layout::INDEX_SUFFIX) => {
+                self.cx.report("WARN", [("message", FieldValue::Text(error.to_string()))]);
+            }
+            _ => self.cx.halt("closing an idle file", error),
         }
     }
 
@@ -259,6 +278,7 @@ impl Broker {
 
     fn handle_one(&mut self, now: Now, event: Event, effects: &mut dyn Effects) {
         self.cx.io.set_now(now);
+        self.clock.look(&self.cx);
         self.apply(event);
         self.dispatch();
         if self.replication.is_some() || self.cx.io.next_deadline().is_some() {
@@ -293,6 +313,11 @@ impl Broker {
     /// How many bytes of `--memory` are in use (P13).
     pub fn memory_bytes(&self) -> u64 {
         self.cx.memory.used()
+    }
+
+    /// How many connections it has closed, or not admitted, for a limit (P13).
+    pub fn clients_turned_away(&self) -> u64 {
+        self.cx.statistics.evicted_clients + self.sessions.turned_away()
     }
 
     /// The configuration that is in effect.
@@ -354,7 +379,7 @@ impl Broker {
         waiting.into_iter().for_each(|operation| drop(self.unpark(operation)));
         self.published.disconnected(connection);
         self.partitions.disconnect(&mut self.cx, &caller);
-        self.coordinator.disconnected(&mut self.cx, &mut self.partitions, connection);
+        self.coordinator.disconnected(&mut self.cx, &mut self.partitions, &caller);
         self.maintenance.disconnected(&mut self.cx, connection);
         paired::primary(&mut self.pair).into_iter().for_each(|primary| primary.disconnected(connection));
     }

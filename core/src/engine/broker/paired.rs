@@ -40,6 +40,7 @@ impl Paired<'_> {
                 standby.link_event(cx, event);
                 let link = pair.as_mut().expect("it is a standby").link();
                 link.note_differences(cx);
+                cx.may_lack_users = link.has_other_users();
                 if link.forwarder.len() > 0 {
                     cx.notify(Notice::Wake(Cause::Topics));
                 }

@@ -60,6 +60,8 @@ pub(crate) struct Context {
     /// See [`Broker::lacks_store`](crate::engine::broker::Broker::lacks_store).
     pub(crate) lacks_store: bool,
     pub(crate) former_partner: FormerPartner,
+    /// It is a standby, and its primary has other users.
+    pub(crate) may_lack_users: bool,
     /// The broker is the primary of a pair, so the replies to [changes](crate::engine::protocol::change) wait.
     pub(crate) holds_changes: bool,
     /// The largest message that any topic takes. Connections read no larger one.
@@ -103,6 +105,7 @@ impl Context {
             has_copies: false,
             lacks_store: false,
             former_partner: FormerPartner::default(),
+            may_lack_users: false,
             holds_changes: false,
             draining_until: None,
             statistics: Statistics::default(),

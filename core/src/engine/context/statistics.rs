@@ -12,6 +12,8 @@ pub(crate) struct Statistics {
     pub(crate) forced_messages: Histogram,
     /// How many producers were forgotten because memory was short (P16).
     pub(crate) forgotten_producers: u64,
+    /// Connections that were closed because clients had used up their memory.
+    pub(crate) evicted_clients: u64,
 }
 
 impl Default for Statistics {
@@ -21,6 +23,7 @@ impl Default for Statistics {
             forces: Histogram::of_times(),
             forced_messages: Histogram::of_counts(),
             forgotten_producers: 0,
+            evicted_clients: 0,
         }
     }
 }

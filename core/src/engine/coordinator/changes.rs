@@ -1,7 +1,11 @@
-//! Which members of a group differ from those that are stored.
+//! Which members and topics of a group differ from those that are stored.
 
-use alloc::collections::BTreeSet;
+use crate::engine::protocol::AssignedPartitions;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use siphasher::sip::SipHasher24;
 
 /// The ids of the members that have joined, changed or left. The default stands for all.
 #[derive(Default)]
@@ -16,12 +20,27 @@ impl Changes {
         self.0.take_if(|ids| ids.len() > members);
     }
 
-    pub(super) fn note_all(&mut self) {
-        self.0 = None;
-    }
-
     /// The caller stores these members. `None`: all.
     pub(super) fn take(&mut self) -> Option<BTreeSet<String>> {
         self.0.replace(BTreeSet::new())
+    }
+}
+
+/// For each topic of a classic group, a hash of the assigned partitions that are stored.
+#[derive(Default)]
+pub(super) struct StoredTopics(BTreeMap<Arc<str>, u64>);
+
+impl StoredTopics {
+    /// The caller stores these. Returns the topics that differ from the last ones, and the names of those that are gone.
+    pub(super) fn replace(&mut self, topics: &AssignedPartitions) -> (AssignedPartitions, Vec<Arc<str>>) {
+        let (mut before, mut changed) = (core::mem::take(&mut self.0), AssignedPartitions::new());
+        for (name, indexes) in topics {
+            let hash = SipHasher24::new().hash(&Vec::from_iter(indexes.iter().flat_map(|index| index.to_be_bytes())));
+            if before.remove(name) != Some(hash) {
+                changed.insert(name.clone(), indexes.clone());
+            }
+            self.0.insert(name.clone(), hash);
+        }
+        (changed, before.into_keys().collect())
     }
 }

@@ -11,10 +11,11 @@
 //! A start restores a group as stable or as preparing. If 0.4.0 has stored it, that generation can be outdated, so
 //! clients may have ids and generation numbers that the group does not know: see [`Standing`].
 
-use super::changes::Changes;
+use super::changes::{Changes, StoredTopics};
 use crate::engine::budget::reserve::Addition;
 use crate::engine::context::Context;
 use crate::engine::error::{KafkaError, RequestError};
+use crate::engine::format::group_edits::Edits;
 use crate::engine::format::group_members::{StoredGeneration, StoredMember};
 use crate::engine::format::group_parts::Text;
 use crate::engine::log::create::new_log_id;
@@ -58,13 +59,17 @@ pub(super) struct Group {
     /// See [`Group::take_change`].
     has_changed: bool,
     changes: Changes,
+    stored_topics: StoredTopics,
 }
 
 struct Member {
     /// Its last request.
     join: JoinGroup,
     host: String,
+    /// It counts only while the group is stable. The next one is stored as edits of this.
     assignment: Bytes,
+    /// How it differs from what is stored, unless [`Group::changes`] has it.
+    edits: Edits,
     /// Its operation that waits for the others: to join while the group is preparing, and to sync while it is completing.
     waiting: Option<Ticket>,
     /// When it is removed, unless it waits or is heard of.
@@ -91,6 +96,22 @@ impl Member {
         self.join.protocols.iter().find(|(name, _)| name == protocol).map(|(_, metadata)| metadata)
     }
 
+    /// Takes over the edits of its earlier self, and adds those between the two. Returns false if edits won't do.
+    fn follow(&mut self, old: &mut Member) -> bool {
+        let (before, now) = (&old.join, &self.join);
+        let is_alike = old.standing != Standing::Absent
+            && (&old.host, &before.client, &before.who.instance) == (&self.host, &now.client, &now.who.instance)
+            && (before.session_ms, before.rebalance_ms) == (now.session_ms, now.rebalance_ms)
+            && before.protocols.iter().map(|(name, _)| name).eq(now.protocols.iter().map(|(name, _)| name));
+        let mut edits = core::mem::take(&mut old.edits);
+        let mut pairs = (1..).zip(before.protocols.iter().zip(&now.protocols));
+        let fits = is_alike && pairs.all(|(field, ((_, before), (_, now)))| edits.add(field, before, now));
+        if fits {
+            self.edits = edits;
+        }
+        fits
+    }
+
     fn heard(&mut self, cx: &Context) {
         self.expires = cx.now().after_ms(self.join.session_ms);
     }
@@ -114,7 +135,8 @@ impl Group {
     }
 
     pub(super) fn memory(&self) -> u64 {
-        let members: usize = self.members.values().map(|it| bytes_of(&it.join) + it.replaced.len()).sum();
+        let bytes = |member: &Member| bytes_of(&member.join) + member.replaced.len() + member.edits.as_bytes().len();
+        let members: usize = self.members.values().map(bytes).sum();
         if self.len() == 0 {
             0
         } else {
@@ -175,7 +197,7 @@ impl Group {
             client: member.join.client.clone(),
             host: member.host.clone(),
             metadata: member.metadata(&self.protocol).filter(|_| is_decided).cloned().unwrap_or_default(),
-            assignment: if is_decided { member.assignment.clone() } else { Bytes::new() },
+            assignment: if self.state == GroupState::Stable { member.assignment.clone() } else { Bytes::new() },
             ..MemberView::default()
         };
         GroupView {
@@ -229,14 +251,24 @@ impl Group {
 
     pub(super) fn render_all(&mut self, lineage: u64, topics: AssignedPartitions) -> Text {
         self.changes.take();
+        self.stored_topics.replace(&topics);
+        self.members.values_mut().for_each(|member| member.edits = Edits::default());
         StoredGeneration { lineage, topics, ..self.to_stored(self.members.iter()) }.render()
     }
 
-    pub(super) fn render_changes(&mut self, lineage: u64) -> Option<Text> {
+    pub(super) fn render_changes(&mut self, lineage: u64, topics: &AssignedPartitions) -> Option<Text> {
         let ids = self.changes.take()?;
         let stored = self.to_stored(ids.iter().filter_map(|id| self.members.get_key_value(id)));
+        let mut edited: BTreeMap<Edits, Vec<usize>> = BTreeMap::new();
+        for (position, (id, member)) in self.members.iter_mut().enumerate() {
+            let edits = core::mem::take(&mut member.edits);
+            if !edits.as_bytes().is_empty() && !ids.contains(id) {
+                edited.entry(edits).or_default().push(position);
+            }
+        }
         let left = ids.into_iter().filter(|id| !self.members.contains_key(id)).collect();
-        Some(StoredGeneration { lineage, left, ..stored }.render())
+        let (topics, dropped_topics) = self.stored_topics.replace(topics);
+        Some(StoredGeneration { lineage, topics, dropped_topics, left, edited, ..stored }.render())
     }
 
     /// With these members, and without lineage and topics.
@@ -282,8 +314,8 @@ impl Group {
                 can_skip_assignment: false,
             };
             let standing = if member.is_absent { Standing::Absent } else { Standing::Restored };
-            let expires = Instant::default();
-            members.insert(id, Member { join, host, assignment, waiting: None, expires, replaced, standing });
+            let (expires, edits) = (Instant::default(), Edits::default());
+            members.insert(id, Member { join, host, assignment, edits, waiting: None, expires, replaced, standing });
         }
         let state = if stored.is_rebalancing { GroupState::Preparing } else { GroupState::Stable };
         Group {
@@ -341,22 +373,27 @@ impl Group {
             return Ok(Some(Reply::MemberIdRequired(id)));
         }
         self.expected.remove(&id);
-        for changed in before.iter().chain([&id]) {
-            self.changes.note(changed, self.members.len());
-        }
         self.kind = join.kind.clone();
         let host = format!("/{}", op.caller.address());
         let mut member = Member {
             join: join.clone(),
             host,
             assignment: Bytes::new(),
+            edits: Edits::default(),
             waiting: None,
             expires,
             replaced: String::new(),
             standing: Standing::Present,
         };
         let (leader, mut goes_on) = (self.leader.clone(), false);
-        if let Some((before, mut old)) = before.and_then(|id| self.members.remove_entry(&id)) {
+        let count = self.members.len();
+        let mut old = before.and_then(|id| self.members.remove_entry(&id));
+        if !old.as_mut().is_some_and(|(before, old)| *before == id && member.follow(old)) {
+            for changed in old.iter().map(|(before, _)| before).chain([&id]) {
+                self.changes.note(changed, count);
+            }
+        }
+        if let Some((before, mut old)) = old {
             old.answer(cx, |_| Err(if is_new { KafkaError::FencedInstance } else { KafkaError::Rebalancing }));
             let is_same = old.join.protocols == join.protocols;
             goes_on = match self.state {
@@ -449,7 +486,10 @@ impl Group {
     /// Step 2. A static member that has not joined keeps its place until its session ends.
     fn complete(&mut self, cx: &mut Context) {
         self.has_changed = true;
-        self.changes.note_all();
+        let count = self.members.len();
+        for (id, _) in self.members.iter().filter(|(_, it)| it.waiting.is_none()) {
+            self.changes.note(id, count);
+        }
         self.members.retain(|_, member| member.waiting.is_some() || member.join.who.instance.is_some());
         self.until = Some(cx.now().after_ms(self.rebalance_ms().max(1)));
         let joined = || self.members.iter().filter(|(_, member)| member.waiting.is_some()).map(|(id, _)| id);
@@ -462,7 +502,6 @@ impl Group {
         (self.leader, self.protocol) = (leader.clone(), self.vote());
         (self.state, self.generation) = (GroupState::Completing, self.generation % i32::MAX + 1);
         self.generation_ms = cx.io.now().wall_ms;
-        self.members.values_mut().for_each(|member| member.assignment = Bytes::new());
         let views = [self.view(false), self.view(true)];
         for (id, member) in &mut self.members {
             if member.waiting.is_none() {
@@ -527,16 +566,28 @@ impl Group {
         }
         member.waiting = Some(operation);
         if who.member == self.leader {
-            for (id, assignment) in assignments {
-                self.members.get_mut(id).into_iter().for_each(|member| member.assignment = assignment.clone());
-            }
+            self.assign(assignments);
             self.assignment_bytes = self.members.values().map(|member| member.assignment.len()).sum();
             (self.state, self.until) = (GroupState::Stable, None);
-            self.changes.note_all();
             self.has_changed = true;
             self.members.values_mut().for_each(|member| member.answer(cx, |member| Ok(result(member))));
         }
         Ok(None)
+    }
+
+    fn assign(&mut self, assignments: &[(String, Bytes)]) {
+        let count = self.members.len();
+        let of_members = assignments.iter().filter(|(id, _)| self.members.contains_key(id));
+        let mut by_id = BTreeMap::new();
+        by_id.extend(of_members.map(|(id, assignment)| (id, assignment)));
+        for (id, member) in &mut self.members {
+            let assignment = by_id.get(id).copied().cloned().unwrap_or_default();
+            if !member.edits.add(0, &member.assignment, &assignment) {
+                member.edits = Edits::default();
+                self.changes.note(id, count);
+            }
+            member.assignment = assignment;
+        }
     }
 
     /// Whether it is a group of consumers that waits for the assignments of this member.

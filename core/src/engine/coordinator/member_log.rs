@@ -96,7 +96,8 @@ impl MemberLog {
         group: &mut Members,
         lineage: u64,
     ) {
-        let (target, mut rest) = self.change(cx, disk, group, lineage).unwrap_or_else(|| {
+        let change = self.change(cx, disk, || group.render_changes(lineage, || store.assigned_to(name)));
+        let (target, mut rest) = change.unwrap_or_else(|| {
             let text = group.render_all(lineage, store.assigned_to(name));
             let is_short = text.len_max() <= part_bytes(cx).min(cx.io.scaled(INLINE_BYTES) as usize);
             let slot = usize::from(self.root == Root::Parts { slot: 0 });
@@ -110,12 +111,12 @@ impl MemberLog {
     }
 
     /// `None`: the whole group has to be written.
-    fn change(&self, cx: &Context, disk: &Disk, group: &mut Members, lineage: u64) -> Option<(Target, Text)> {
+    fn change(&self, cx: &Context, disk: &Disk, render: impl FnOnce() -> Option<Text>) -> Option<(Target, Text)> {
         let Root::Parts { slot } = self.root else { return None };
         if self.change_bytes_left == 0 && !disk.is_full() {
             return None;
         }
-        let text = group.render_changes(lineage).filter(|text| text.len_max() <= part_bytes(cx))?;
+        let text = render().filter(|text| text.len_max() <= part_bytes(cx))?;
         Some((Target::Change(PartKey { slot, index: self.parts }), text))
     }
 

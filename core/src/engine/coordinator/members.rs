@@ -103,8 +103,11 @@ impl Members {
     }
 
     /// The text of what has changed since the last one. `None`: call [`Members::render_all`].
-    pub(super) fn render_changes(&mut self, lineage: u64) -> Option<Text> {
-        either!(self, group => group.render_changes(lineage))
+    pub(super) fn render_changes(&mut self, lineage: u64, topics: impl FnOnce() -> AssignedPartitions) -> Option<Text> {
+        match self {
+            Members::Classic(group) => group.render_changes(lineage, &topics()),
+            Members::Modern(group) => group.render_changes(lineage),
+        }
     }
 
     pub(super) fn keep_alive(&mut self, cx: &Context, id: &str) {

@@ -59,7 +59,7 @@ use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::layout::KAFKA_COMMITS;
 use crate::engine::format::names;
 use crate::engine::io::{LogKey, TaskId};
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
+use crate::engine::operation::{Caller, Cause, HandlerResult, Operation, Outcome};
 use crate::engine::partition::{NotPublished, Partitions};
 use crate::engine::protocol::{
     Commit, GroupReport, GroupType, KafkaGroupCommand, RecordChange, Reply, ShareCommand, TopicPartition,
@@ -203,8 +203,11 @@ impl Coordinator {
         self.version += 1;
     }
 
-    pub(crate) fn disconnected(&mut self, cx: &mut Context, partitions: &mut Partitions, connection: ConnectionId) {
-        self.share_sessions.disconnected(cx, partitions, connection);
+    pub(crate) fn disconnected(&mut self, cx: &mut Context, partitions: &mut Partitions, caller: &Caller) {
+        self.share_sessions.disconnected(cx, partitions, caller);
+        if let Some(at) = self.share_sessions.deadline() {
+            cx.timers.advance(&mut self.timer, at, Timer::Members);
+        }
     }
 
     /// Whether a share session of this connection has jobs.
@@ -241,8 +244,9 @@ impl Coordinator {
             self.change(cx, partitions, &name, |group, cx| group.expire(cx));
         }
         self.emptied.expire(cx);
-        let next = self.deadlines.first().map(|(at, _)| *at).into_iter().chain(self.emptied.deadline()).min();
-        cx.timers.reset(&mut self.timer, next, Timer::Members);
+        self.share_sessions.expire(cx, partitions);
+        let next = [self.deadlines.first().map(|(at, _)| *at), self.emptied.deadline(), self.share_sessions.deadline()];
+        cx.timers.reset(&mut self.timer, next.into_iter().flatten().min(), Timer::Members);
         self.write_generations(cx, partitions);
     }
 

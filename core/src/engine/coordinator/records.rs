@@ -14,7 +14,7 @@ use crate::engine::kafka_configs::GroupConfig;
 use crate::engine::operation::{Operation, Outcome};
 use crate::engine::partition::{NotPublished, Partitions};
 use crate::engine::protocol::RecordChange;
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::sync::Arc;
 
@@ -25,7 +25,7 @@ const RECORD_BYTES: usize = 1536;
 const LINE_BYTES: usize = 128;
 
 static NO_RECORD: GroupRecord =
-    GroupRecord { configs: BTreeMap::new(), is_share_group: false, queues: BTreeMap::new() };
+    GroupRecord { configs: BTreeMap::new(), is_share_group: false, queues: BTreeMap::new(), awaited: BTreeSet::new() };
 
 /// See the module.
 pub(super) struct Records {
@@ -93,6 +93,11 @@ impl Records {
                     record.queues.entry(*topic_id).or_insert_with(|| queue.clone()).is_own |= queue.is_own;
                 }
             }
+            RecordChange::AwaitTopics { added, removed } => {
+                record.awaited.retain(|name| !removed.contains(name));
+                let room = QUEUES_MAX.saturating_sub(record.awaited.len());
+                record.awaited.extend(added.iter().take(room).cloned());
+            }
             RecordChange::RemoveQueue { topic_id } => drop(record.queues.remove(topic_id)),
             RecordChange::DeleteShareGroup => {
                 record = GroupRecord { configs: record.configs, ..GroupRecord::default() }
@@ -128,6 +133,7 @@ fn memory_of(group: &str, record: &GroupRecord) -> u64 {
         return 0;
     }
     let configs = record.configs.iter().map(|(name, value)| name.len() + value.len());
-    let lines = configs.chain(record.queues.values().map(|queue| queue.topic.len()));
+    let topics = record.queues.values().map(|queue| &queue.topic).chain(&record.awaited);
+    let lines = configs.chain(topics.map(|name| name.len()));
     (RECORD_BYTES + group.len() + lines.map(|bytes| LINE_BYTES + bytes).sum::<usize>()) as u64
 }

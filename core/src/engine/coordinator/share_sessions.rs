@@ -1,7 +1,8 @@
 //! Share sessions: the partitions that a member of a share group fetches from, and the order of its requests.
 //!
 //! A member is a named consumer of the group's work queues. Its requests can come over any connection of its user. Its
-//! session ends with the connection that has opened it, and its jobs go to others then.
+//! session ends with the connection that has opened it, and its jobs go to others then. But if the broker has closed
+//! that only for a new sign-in, the session waits for its member as long as it has jobs.
 
 use super::records::topic_exists;
 use crate::engine::access::Right;
@@ -18,12 +19,13 @@ use crate::engine::format::group_record::GroupRecord;
 use crate::engine::format::names;
 use crate::engine::io::LogKey;
 use crate::engine::kafka_configs::GroupConfig;
-use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome};
+use crate::engine::operation::{Caller, Cause, Consumer, HandlerResult, Operation, Outcome};
 use crate::engine::partition::{Holding, Partition, Partitions};
 use crate::engine::protocol::{
     Acknowledgement, AcquireLimits, Reply, SessionView, ShareCommand, Ticket, TopicIdPartition, TopicPartition,
     Verdict, command,
 };
+use crate::engine::units::Instant;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
@@ -38,6 +40,8 @@ const SESSIONS_PER_CONNECTION_MAX: usize = 2000;
 /// The memory for a session with the longest names, and for each partition and queue that it has.
 const SESSION_BYTES: usize = 2560;
 const ENTRY_BYTES: usize = 64;
+/// How often a session without a connection is checked for jobs.
+const ORPHAN_MS: u64 = 5_000;
 
 /// A group, and a member with its user.
 type SessionKey = (Arc<str>, Consumer);
@@ -47,6 +51,8 @@ type SessionKey = (Arc<str>, Consumer);
 pub(super) struct ShareSessions {
     sessions: BTreeMap<SessionKey, Session>,
     by_connection: BTreeMap<ConnectionId, BTreeSet<SessionKey>>,
+    /// The closed connections whose sessions wait for their members, each with the time of its next check.
+    orphans: BTreeMap<ConnectionId, Instant>,
     /// The memory of the sessions of each user.
     by_user: BTreeMap<String, Account>,
 }
@@ -105,10 +111,47 @@ impl ShareSessions {
         Ok(Outcome::Done(result?))
     }
 
-    pub(super) fn disconnected(&mut self, cx: &mut Context, partitions: &mut Partitions, connection: ConnectionId) {
+    pub(super) fn disconnected(&mut self, cx: &mut Context, partitions: &mut Partitions, caller: &Caller) {
+        if caller.may_return() {
+            self.keep_if_working(cx, partitions, caller.connection());
+        } else {
+            self.close_all(cx, partitions, caller.connection());
+        }
+    }
+
+    /// When to call [`ShareSessions::expire`].
+    pub(super) fn deadline(&self) -> Option<Instant> {
+        self.orphans.values().copied().min()
+    }
+
+    pub(super) fn expire(&mut self, cx: &mut Context, partitions: &mut Partitions) {
+        for (connection, _) in Vec::from_iter(self.orphans.extract_if(.., |_, at| *at <= cx.now())) {
+            self.keep_if_working(cx, partitions, connection);
+        }
+    }
+
+    fn keep_if_working(&mut self, cx: &mut Context, partitions: &mut Partitions, connection: ConnectionId) {
+        if self.has_jobs(partitions, connection) {
+            self.orphans.insert(connection, cx.now().after_ms(ORPHAN_MS));
+        } else {
+            self.close_all(cx, partitions, connection);
+        }
+    }
+
+    fn close_all(&mut self, cx: &mut Context, partitions: &mut Partitions, connection: ConnectionId) {
         for key in self.by_connection.remove(&connection).unwrap_or_default() {
             self.close(cx, partitions, &key);
         }
+    }
+
+    /// A session without a connection gets that of its member's next request.
+    fn adopt(&mut self, key: &SessionKey, connection: ConnectionId) {
+        let Some(session) = self.sessions.get_mut(key).filter(|it| self.orphans.contains_key(&it.connection)) else {
+            return;
+        };
+        self.by_connection.entry(session.connection).or_default().remove(key);
+        self.by_connection.entry(connection).or_default().insert(key.clone());
+        session.connection = connection;
     }
 
     /// Whether a member would lose jobs if this connection were closed.
@@ -133,6 +176,7 @@ impl ShareSessions {
             self.check_room(cx, op, usize::from(!self.sessions.contains_key(&key)), added.len())?;
             self.open(cx, op, &key);
         }
+        self.adopt(&key, op.id.connection);
         let session = self.sessions.get(&key).ok_or(KafkaError::NoSession)?;
         if epoch == ShareCommand::LAST_EPOCH {
             return Ok(&self.sessions[&key]);

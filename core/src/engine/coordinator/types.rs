@@ -127,7 +127,7 @@ impl Coordinator {
     ) -> Result<Outcome, NotPublished> {
         match change {
             RecordChange::Configs(_) => {}
-            RecordChange::AddQueues(_) => self.check_type(name, GroupType::Share)?,
+            RecordChange::AddQueues(_) | RecordChange::AwaitTopics { .. } => self.check_type(name, GroupType::Share)?,
             RecordChange::RemoveQueue { .. } | RecordChange::DeleteShareGroup => self.check_idle_share_group(name)?,
         }
         // A restart must not bring back the members of an earlier type (P23).

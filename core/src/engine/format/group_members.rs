@@ -4,7 +4,9 @@
 //! generation <lineage> <number> <time> <protocol type> <protocol> <leader>
 //! rebalancing
 //! topic <name> <partition>...
+//! no-topic <name>
 //! left <id>
+//! edit <position>[-<position>],... <edit>...
 //! member <id> <client> <host> <session ms> <rebalance ms> <assignment>
 //! instance <name> <replaced id>
 //! absent
@@ -12,11 +14,14 @@
 //! ```
 //!
 //! The last three belong to the member before them. A change is appended to the text: it repeats the first line, and
-//! has only the members that differ. A text with any other line counts as a group without members.
+//! has only the topics and members that differ. `edit` has [small changes](super::group_edits) to members, by their
+//! positions in the order of the ids after that change. A text with any other line counts as a group without members.
 
+use super::group_edits::{Edit, Edits};
 use super::group_parts::{Text, bytes, push_line, text};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
+use alloc::rc::Rc;
 use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -39,6 +44,10 @@ pub(crate) struct StoredGeneration {
     pub(crate) members: Vec<StoredMember>,
     /// In a change, the ids of the members that are gone.
     pub(crate) left: Vec<String>,
+    /// In a change, the topics that are no longer assigned.
+    pub(crate) dropped_topics: Vec<Arc<str>>,
+    /// In a change, the positions of the members that have these edits.
+    pub(crate) edited: BTreeMap<Edits, Vec<usize>>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -69,8 +78,19 @@ impl StoredGeneration {
             let indexes: Vec<String> = indexes.iter().map(u32::to_string).collect();
             push_line(&mut out.end, &format!("topic {topic}"), &indexes);
         }
+        for topic in &self.dropped_topics {
+            out.end.extend(format!("no-topic {topic}\n").bytes());
+        }
         for id in &self.left {
             push_line(&mut out.end, "left", &[id]);
+        }
+        for (edits, positions) in &self.edited {
+            let runs = positions.chunk_by(|one, next| one + 1 == *next).map(|run| match run {
+                [first, .., last] => format!("{first}-{last}"),
+                _ => run[0].to_string(),
+            });
+            out.end.extend(format!("edit {}", Vec::from_iter(runs).join(",")).bytes());
+            out.end.extend(edits.as_bytes().iter().chain(b"\n"));
         }
         for member in &self.members {
             let (session_ms, rebalance_ms) = (member.session_ms.to_string(), member.rebalance_ms.to_string());
@@ -100,6 +120,8 @@ pub(crate) struct GenerationParser {
     stored: StoredGeneration,
     members: BTreeMap<String, StoredMember>,
     last_id: String,
+    /// Those of the last change, by the positions of their members.
+    edits: BTreeMap<usize, Rc<[Edit]>>,
 }
 
 impl GenerationParser {
@@ -107,6 +129,7 @@ impl GenerationParser {
     pub(crate) fn take_line(&mut self, words: &[&str]) -> Option<()> {
         match *words {
             ["generation", lineage, number, began_ms, kind, protocol, leader] => {
+                self.apply_edits()?;
                 self.stored = StoredGeneration {
                     lineage: lineage.parse().ok()?,
                     number: number.parse().ok()?,
@@ -122,6 +145,19 @@ impl GenerationParser {
             ["topic", name, ref indexes @ ..] => {
                 let indexes = indexes.iter().map(|index| index.parse().ok()).collect::<Option<_>>()?;
                 self.stored.topics.insert(name.into(), indexes);
+            }
+            ["no-topic", name] => drop(self.stored.topics.remove(name)),
+            ["edit", positions, ref edits @ ..] => {
+                let edits: Rc<[Edit]> = edits.iter().map(|word| Edit::parse(word)).collect::<Option<_>>()?;
+                for run in positions.split(',') {
+                    let (first, last) = run.split_once('-').unwrap_or((run, run));
+                    let (first, last): (usize, usize) = (first.parse().ok()?, last.parse().ok()?);
+                    // The lines of new members follow, but an edited one is known already.
+                    if last.checked_sub(first)? >= self.members.len() {
+                        return None;
+                    }
+                    self.edits.extend((first..=last).map(|position| (position, edits.clone())));
+                }
             }
             ["left", id] => drop(self.members.remove(&text(id)?)),
             ["member", id, client, host, session_ms, rebalance_ms, assignment] => {
@@ -149,7 +185,8 @@ impl GenerationParser {
     }
 
     /// `None`: no group can have these members.
-    pub(crate) fn finish(self) -> Option<StoredGeneration> {
+    pub(crate) fn finish(mut self) -> Option<StoredGeneration> {
+        self.apply_edits()?;
         let stored = StoredGeneration { members: self.members.into_values().collect(), ..self.stored };
         let is_valid = if stored.is_rebalancing {
             stored.members.first()?.protocols.iter().any(|(name, _)| stored.all_know(name))
@@ -157,6 +194,21 @@ impl GenerationParser {
             stored.members.iter().any(|member| member.id == stored.leader) && stored.all_know(&stored.protocol)
         };
         is_valid.then_some(stored)
+    }
+
+    fn apply_edits(&mut self) -> Option<()> {
+        let mut members = self.members.values_mut().enumerate();
+        for (position, edits) in core::mem::take(&mut self.edits) {
+            let (_, member) = members.find(|(at, _)| *at == position)?;
+            for edit in edits.iter() {
+                let field = match edit.field {
+                    0 => &mut member.assignment,
+                    field => &mut member.protocols.get_mut(field - 1)?.1,
+                };
+                *field = edit.apply(field)?;
+            }
+        }
+        Some(())
     }
 
     fn last_member(&mut self) -> Option<&mut StoredMember> {

@@ -7,11 +7,12 @@
 //! config <name> <value>
 //! share
 //! queue <topic id> <topic> created|joined
+//! awaits <topic>
 //! ```
 
 use super::group_parts::{name_in_key, push_keyed, push_line, text};
 use super::message::{Batch, Message};
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -26,6 +27,8 @@ pub(crate) struct GroupRecord {
     pub(crate) is_share_group: bool,
     /// By the ids of their topics. A work queue of the same name in any other topic is not the group's.
     pub(crate) queues: BTreeMap<u128, UsedQueue>,
+    /// The escaped names of the topics to which it has subscribed before they existed, until they have their queues.
+    pub(crate) awaited: BTreeSet<Arc<str>>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -59,6 +62,9 @@ impl GroupRecord {
         for (id, UsedQueue { topic, is_own }) in &self.queues {
             value.extend(format!("queue {id} {topic} {}\n", if *is_own { "created" } else { "joined" }).bytes());
         }
+        for topic in &self.awaited {
+            value.extend(format!("awaits {topic}\n").bytes());
+        }
         push_keyed(batch, KEY_PREFIX, group, &value);
     }
 
@@ -76,6 +82,7 @@ impl GroupRecord {
                     let queue = UsedQueue { topic: topic.into(), is_own: origin == "created" };
                     record.queues.insert(id.parse().ok()?, queue);
                 }
+                ["awaits", topic] => drop(record.awaited.insert(topic.into())),
                 // A later release can add lines.
                 _ => {}
             }

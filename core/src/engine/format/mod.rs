@@ -18,6 +18,7 @@ pub(crate) mod features;
 pub mod frame;
 pub(crate) mod gaps;
 pub(crate) mod group_commit;
+pub(crate) mod group_edits;
 pub(crate) mod group_members;
 pub(crate) mod group_parts;
 pub(crate) mod group_record;

@@ -16,4 +16,4 @@ pub(crate) use change::{ConfigChange, Edit};
 pub(crate) use describe::{BrokerDefaults, DescribedConfig, TopicConfig};
 pub(crate) use group::{GroupConfig, GroupValues, ShareStart};
 pub(crate) use stored::{KafkaConfigs, RecordRules};
-pub(crate) use table::{MIN_INSYNC_REPLICAS, Values};
+pub(crate) use table::Values;

@@ -16,9 +16,10 @@
 //! - Messages without a key stay. So do those that work queues act on: a retry is older than its offset says, and a scheduled message
 //!   must not go silently (P6).
 
+use super::age::Ages;
 use super::read::{self, Wanted};
 use super::walk::{self, SegmentPosition};
-use super::{Checked, Log, LogHandle, Segment};
+use super::{Checked, Log, LogHandle};
 use crate::engine::budget::account::Part;
 use crate::engine::error::RequestError;
 use crate::engine::format::frame::{self, Frame, LogId};
@@ -64,13 +65,22 @@ pub(crate) struct Keys {
     pub(crate) end: u64,
     /// Otherwise the pass only settles transactions, and all messages stay.
     pub(crate) compacts: bool,
-    /// A tombstone with a stamp of this time or before has stayed long enough.
-    expired_ms: i64,
-    /// The time of the oldest stamp of a tombstone that has to stay for now.
+    pub(crate) expired: Expired,
+    /// The times of the oldest and the newest stamp of a tombstone that has to stay for now.
     pub(crate) oldest_stamp_ms: Cell<Option<i64>>,
+    pub(crate) newest_stamp_ms: Cell<Option<i64>>,
     memory: Part,
     /// For the one compressed batch that the pass works on.
     batch_memory: RefCell<Part>,
+}
+
+/// Which tombstones with a stamp have stayed long enough. Either is enough.
+#[derive(Clone, Copy)]
+pub(crate) struct Expired {
+    /// Those with a stamp of this time or before.
+    pub(crate) until_ms: i64,
+    /// Those below this offset. The clock may have been ahead when they got their stamps.
+    pub(crate) below: u64,
 }
 
 /// What a pass does with a message.
@@ -86,7 +96,7 @@ pub(super) enum Fate {
 }
 
 impl Keys {
-    pub(crate) fn new(log: &LogHandle, expired_ms: i64, memory: Part, batch_memory: Part) -> Keys {
+    pub(crate) fn new(log: &LogHandle, expired: Expired, memory: Part, batch_memory: Part) -> Keys {
         Keys {
             log: log.id(),
             latest: BTreeMap::new(),
@@ -95,8 +105,9 @@ impl Keys {
             has_skipped: Cell::new(false),
             end: 0,
             compacts: true,
-            expired_ms,
+            expired,
             oldest_stamp_ms: Cell::new(None),
+            newest_stamp_ms: Cell::new(None),
             memory,
             batch_memory: batch_memory.into(),
         }
@@ -104,7 +115,8 @@ impl Keys {
 
     /// For a pass that only settles the transactions below `end`.
     pub(crate) fn none(log: &LogHandle, end: u64) -> Keys {
-        Keys { end, compacts: false, ..Keys::new(log, i64::MIN, Part::default(), Part::default()) }
+        let nothing = Expired { until_ms: i64::MIN, below: 0 };
+        Keys { end, compacts: false, ..Keys::new(log, nothing, Part::default(), Part::default()) }
     }
 
     /// Reads the keys of these messages, but no more than `max` different ones. A deleted key counts twice.
@@ -145,7 +157,7 @@ impl Keys {
         }
         match stamp.filter(|stamp| offset < stamp.end) {
             None => Fate::NeedsStamp,
-            Some(stamp) if stamp.since_ms <= self.expired_ms => Fate::Expired,
+            Some(stamp) if stamp.since_ms <= self.expired.until_ms || offset < self.expired.below => Fate::Expired,
             Some(stamp) => {
                 self.note(stamp);
                 Fate::Stays
@@ -167,6 +179,7 @@ impl Keys {
     /// A tombstone with this stamp stays.
     pub(super) fn note(&self, Stamp { since_ms, .. }: Stamp) {
         self.oldest_stamp_ms.update(|oldest| Some(oldest.map_or(since_ms, |oldest| oldest.min(since_ms))));
+        self.newest_stamp_ms.update(|newest| newest.max(Some(since_ms)));
     }
 }
 
@@ -305,15 +318,14 @@ impl LogHandle {
     /// too often.
     pub(crate) fn to_compact(&self, clean: u64, lag_ms: u64) -> (u64, bool) {
         let log = self.borrow();
-        let wall_ms = log.io.now().wall_ms;
-        let newest_ms = if lag_ms == 0 { i64::MAX } else { wall_ms.saturating_sub_unsigned(lag_ms) };
+        let mut ages = Ages::of(&log, log.io.now());
         let (mut end, mut old_bytes, mut new_bytes, mut is_overdue) = (clean, 0, 0, false);
-        for (segment, after) in log.segments.closed() {
+        for (at, (segment, after)) in log.segments.closed().enumerate() {
             if after.base <= clean {
                 old_bytes += segment.end;
-            } else if after.base <= log.stable() && segment.index.time_max_ms() <= Some(newest_ms) {
+            } else if after.base <= log.stable() && (lag_ms == 0 || ages.newest_ms(at) >= lag_ms as i64) {
                 (end, new_bytes) = (after.base, new_bytes + segment.end);
-                is_overdue |= log.is_overdue(segment, wall_ms);
+                is_overdue |= log.is_overdue(&mut ages, at);
             } else {
                 break;
             }
@@ -356,10 +368,9 @@ impl LogHandle {
 }
 
 impl Log {
-    /// Whether a segment has a message that is older than `compact-max-lag-ms`.
-    pub(super) fn is_overdue(&self, segment: &Segment, wall_ms: i64) -> bool {
-        let limit_ms = self.rules.compact_max_lag_ms.map(|lag_ms| wall_ms.saturating_sub_unsigned(lag_ms));
-        segment.index.time_min_ms().zip(limit_ms).is_some_and(|(oldest_ms, limit_ms)| oldest_ms <= limit_ms)
+    /// Whether the segment at this index has a message that is older than `compact-max-lag-ms`.
+    pub(super) fn is_overdue(&self, ages: &mut Ages<'_>, at: usize) -> bool {
+        self.rules.compact_max_lag_ms.is_some_and(|lag_ms| ages.oldest_ms(at) >= Some(lag_ms as i64))
     }
 
     /// A segment was healed, and may have replaced values again. Their tombstones must stay until a pass has read

@@ -11,6 +11,7 @@
 pub(crate) mod abort_room;
 mod activity;
 pub(crate) mod admit;
+mod age;
 pub(crate) mod anchor;
 pub(crate) mod ballast;
 pub(crate) mod capacity;
@@ -70,8 +71,10 @@ use crate::engine::format::layout;
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::{Io, LogKey};
 use crate::engine::protocol::Level;
+use crate::engine::units::Instant;
 use abort_room::AbortRoom;
 use activity::Activity;
+pub(crate) use age::CLOCK_SLACK_MS;
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -386,6 +389,7 @@ impl Log {
             kept: None,
             heals: 0,
             checked: Checked::Whole,
+            begun: Instant(self.io.now().monotonic_ns),
         });
         self.checkpoint_transactions();
         self.store_closed();

@@ -25,6 +25,7 @@ use crate::engine::event::Now;
 use crate::engine::format::layout;
 use crate::engine::format::producers::{self, Closed};
 use crate::engine::io::Io;
+use crate::engine::log::age::Ages;
 use crate::engine::log::{Log, LogHandle, Roll, Segment, Trouble, dedup};
 use crate::engine::protocol::Ticket;
 use crate::engine::units::Instant;
@@ -175,11 +176,14 @@ impl LogHandle {
         let log = &mut *self.borrow_mut();
         log.retention.due = true;
         let is_empty = log.next() == log.active().base;
-        let is_old = log.oldest_ms(now.wall_ms).is_some_and(|oldest| log.active().is_older_than(oldest));
+        let (mut ages, active) = (Ages::of(log, now), log.segments.len() - 1);
+        let is_old = log.is_too_old(&mut ages, active) || log.is_overdue(&mut ages, active);
+        // It can only age when it is closed.
+        let is_stuck = log.active().is_ahead(now) && log.rules.retain_ms.is_some();
         let roll_ns = log.rules.roll_ms.map(|ms| ms.saturating_mul(1_000_000));
         let since_ns = log.retention.active_since_ns.unwrap_or(now.monotonic_ns);
         let is_due = roll_ns.is_some_and(|roll_ns| now.monotonic_ns - since_ns >= roll_ns);
-        if !is_empty && !log.activity.is_retired() && (is_due || is_old || log.is_overdue(log.active(), now.wall_ms)) {
+        if !is_empty && !log.activity.is_retired() && (is_due || is_old || is_stuck) {
             log.want_roll();
         }
     }
@@ -249,11 +253,10 @@ impl Log {
 
     /// The log start that the policies allow: the oldest segments are removed as long as any policy wants that. The
     /// active segment always stays, unless it `is_closing`.
-    fn policy_start(&self, wall_ms: i64, is_closing: bool) -> u64 {
+    fn policy_start(&self, now: Now, is_closing: bool) -> u64 {
         let bytes_kept = self.rules.retain_bytes;
-        let oldest_ms = self.oldest_ms(wall_ms);
         // This runs for every ACK. Most topics have no policy, and some have many segments.
-        if bytes_kept.is_none() && oldest_ms.is_none() && !self.rules.retain_consumed {
+        if bytes_kept.is_none() && self.rules.retain_ms.is_none() && !self.rules.retain_consumed {
             return self.start();
         }
         let consumed = self.retention.consumed.filter(|_| self.rules.retain_consumed);
@@ -261,12 +264,13 @@ impl Log {
         let active_bytes = if is_closing { self.active().end } else { self.commit.written_position };
         let mut bytes = self.size.bytes() - self.active().end + active_bytes;
         let (mut start, first_unstable) = (self.start(), self.first_unstable());
+        let mut ages = Ages::of(self, now);
         for (at, segment) in self.segments.iter().enumerate() {
             let next = self.segments.get(at + 1).map(|next| next.base).or(is_closing.then_some(self.next()));
             let Some(next) = next.filter(|next| *next > segment.base) else { break };
             bytes -= segment.end;
             let goes = bytes_kept.is_some_and(|kept| bytes >= kept)
-                || oldest_ms.is_some_and(|oldest| segment.is_older_than(oldest))
+                || self.is_too_old(&mut ages, at)
                 || consumed.is_some_and(|consumed| next <= consumed);
             if !goes || first_unstable.is_some_and(|first| first < next) {
                 break;
@@ -276,9 +280,9 @@ impl Log {
         start.max(self.start())
     }
 
-    /// Messages from before this time are too old.
-    fn oldest_ms(&self, wall_ms: i64) -> Option<i64> {
-        self.rules.retain_ms.map(|ms| wall_ms.saturating_sub(ms as i64))
+    /// Whether `retain-age` keeps no message of the segment at this index.
+    fn is_too_old(&self, ages: &mut Ages<'_>, at: usize) -> bool {
+        self.rules.retain_ms.is_some_and(|retain_ms| ages.newest_ms(at) > retain_ms as i64)
     }
 
     /// Asks for the removal of the oldest segments, until this many bytes are free. If that takes the active segment
@@ -313,7 +317,7 @@ impl Log {
             return None;
         }
         if mem::take(&mut self.retention.due) || self.retention.allowed > self.start() {
-            self.retention.allowed = self.policy_start(self.io.now().wall_ms, false);
+            self.retention.allowed = self.policy_start(self.io.now(), false);
             // The policies may allow more as soon as that transaction has ended.
             self.retention.due =
                 self.has_transactions() && self.first_unstable().is_some_and(|first| first < self.active().base);
@@ -418,7 +422,7 @@ impl Log {
 pub(crate) async fn prepare_at_roll(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
     let start = {
         let mut log = log.borrow_mut();
-        let start = log.policy_start(io.now().wall_ms, true);
+        let start = log.policy_start(io.now(), true);
         log.retention.allowed = start;
         if start <= log.retention.prepared || log.retention.preparing {
             return Ok(());

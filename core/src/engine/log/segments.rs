@@ -3,6 +3,7 @@
 use super::index::Index;
 use crate::engine::effect::FileId;
 use crate::engine::format::frame::Salt;
+use crate::engine::units::Instant;
 use alloc::collections::VecDeque;
 use core::ops::{Deref, Range};
 
@@ -87,6 +88,8 @@ pub(crate) struct Segment {
     /// How often it was healed or rewritten since the start. That can move its frames.
     pub(crate) heals: u32,
     pub(crate) checked: Checked,
+    /// When this process has begun it, or found it. No earlier segment has got a message since.
+    pub(crate) begun: Instant,
 }
 
 /// What is known about the frames of a segment.
@@ -98,11 +101,4 @@ pub(crate) enum Checked {
     Whole,
     /// Some of them can't be read.
     Damaged,
-}
-
-impl Segment {
-    /// Whether every message in it was accepted before this time.
-    pub(crate) fn is_older_than(&self, oldest_ms: i64) -> bool {
-        self.index.time_max_ms().is_none_or(|newest| newest < oldest_ms)
-    }
 }

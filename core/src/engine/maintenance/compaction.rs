@@ -12,7 +12,7 @@ use crate::engine::context::timers::Timer;
 use crate::engine::error::RequestError;
 use crate::engine::io::{Home, PartitionId, TaskId};
 use crate::engine::log::LogHandle;
-use crate::engine::log::compact::{KEY_BYTES, Keys, Reader};
+use crate::engine::log::compact::{Expired, KEY_BYTES, Keys, Reader};
 use crate::engine::log::pack::Keep;
 use crate::engine::partition::{PackCandidate, Partition, Partitions};
 use crate::engine::units::{Instant, Offset};
@@ -49,8 +49,11 @@ pub(super) struct Compaction {
 struct Progress {
     /// No message below this offset replaces another one any more.
     clean: u64,
-    /// The time of the oldest stamp of a tombstone below that offset.
+    /// The times of the oldest and the newest stamp of a tombstone below that offset.
     oldest_stamp_ms: Option<i64>,
+    newest_stamp_ms: Option<i64>,
+    /// When a pass has ended, and at which offset. The tombstones below that have had their stamps since then.
+    stamped: Option<(Instant, u64)>,
     /// No pass begins for tombstones alone before this time.
     tombstones_not_before: Instant,
     not_before: Instant,
@@ -58,6 +61,16 @@ struct Progress {
     has_merge_failed: bool,
     /// Replaced values have stayed below `clean`. They must go if the topic gets a `compact-max-lag-ms`.
     has_skipped: bool,
+}
+
+impl Progress {
+    fn expired(&self, cx: &Context, tombstone_ms: u64) -> Expired {
+        let wall_ms = cx.io.now().wall_ms;
+        // Such a stamp says nothing about its age, so the monotonic clock has to.
+        let is_ahead = self.newest_stamp_ms > Some(wall_ms);
+        let stamped = self.stamped.filter(|(since, _)| is_ahead && since.after_ms(tombstone_ms) <= cx.now());
+        Expired { until_ms: wall_ms.saturating_sub_unsigned(tombstone_ms), below: stamped.map_or(0, |(_, end)| end) }
+    }
 }
 
 struct Pass {
@@ -122,11 +135,11 @@ impl Compaction {
             let (progress, log) = (self.topics.entry(partition.id()).or_default(), partition.log());
             let must_catch_up = log.has_max_lag() && core::mem::take(&mut progress.has_skipped);
             if log.take_compaction_restart() || must_catch_up {
-                progress.clean = 0;
+                (progress.clean, progress.stamped) = (0, None);
             }
             let (end, is_worthwhile) = log.to_compact(progress.clean, lag_ms);
-            let expired_ms = cx.io.now().wall_ms.saturating_sub_unsigned(tombstone_ms);
-            let has_expired = progress.oldest_stamp_ms.is_some_and(|since_ms| since_ms <= expired_ms);
+            let expired = progress.expired(cx, tombstone_ms);
+            let has_expired = expired.below > 0 || progress.oldest_stamp_ms.is_some_and(|ms| ms <= expired.until_ms);
             let is_due = is_worthwhile || (has_expired && progress.tombstones_not_before <= cx.now());
             // New segments wait for a pass that is due, so that rolls can't keep it from beginning. No merge mixes new
             // and old.
@@ -144,7 +157,7 @@ impl Compaction {
                     progress.tombstones_not_before = cx.now().after_ms(tombstone_ms / TOMBSTONE_PASSES);
                 }
                 let new = progress.clean..end;
-                self.begin(cx, log, new, expired_ms);
+                self.begin(cx, log, new, expired);
                 return None;
             }
             let becomes_overdue = end > progress.clean && log.has_max_lag();
@@ -160,7 +173,7 @@ impl Compaction {
     fn forget_uncompacted(&mut self, partitions: &Partitions) {
         self.topics.retain(|id, progress| match partitions.get(*id) {
             Some(partition) if partition.compaction().is_none() => {
-                (progress.clean, progress.oldest_stamp_ms) = (0, None);
+                (progress.clean, progress.oldest_stamp_ms, progress.stamped) = (0, None, None);
                 partition.log().has_transactions()
             }
             compacted => compacted.is_some(),
@@ -203,7 +216,7 @@ impl Compaction {
             return Some(to_merge);
         }
         if log.take_compaction_restart() {
-            progress.clean = 0;
+            (progress.clean, progress.stamped) = (0, None);
         }
         self.pass = Some(Pass { found: None, rewriting: None });
         log.begin_pass();
@@ -212,11 +225,11 @@ impl Compaction {
         None
     }
 
-    fn begin(&mut self, cx: &mut Context, log: &LogHandle, new: Range<u64>, expired_ms: i64) {
+    fn begin(&mut self, cx: &mut Context, log: &LogHandle, new: Range<u64>, expired: Expired) {
         self.last = log.key().partition;
         self.pass = Some(Pass { found: None, rewriting: None });
         log.begin_pass();
-        let mut keys = Keys::new(log, expired_ms, cx.memory.part(Use::State), cx.memory.part(Use::Caches));
+        let mut keys = Keys::new(log, expired, cx.memory.part(Use::State), cx.memory.part(Use::Caches));
         let max = cx.io.scaled(KEYS_MAX).min(cx.memory.left(Use::State) / 4 / KEY_BYTES).max(1);
         let shared = log.clone();
         self.tasks.spawn(cx, log.in_use(), |io| async move {
@@ -241,6 +254,10 @@ impl Compaction {
                 let progress = self.topics.entry(self.last).or_default();
                 if keys.compacts {
                     (progress.clean, progress.oldest_stamp_ms) = (keys.end, keys.oldest_stamp_ms.get());
+                    progress.newest_stamp_ms = keys.newest_stamp_ms.get();
+                    if progress.stamped.is_none_or(|(_, end)| end <= keys.expired.below) {
+                        progress.stamped = Some((cx.now(), keys.end));
+                    }
                     progress.has_skipped |= keys.has_skipped.get();
                 }
                 if let Some(log) = partitions.get(self.last).map(Partition::log)

@@ -106,6 +106,7 @@ struct State {
     is_connected: Cell<bool>,
     is_cut_off: Cell<bool>,
     has_ended: Cell<bool>,
+    may_return: Cell<bool>,
     /// By the number of the operation, each with the memory that it takes.
     blocks: RefCell<BTreeMap<u64, (Block, u64)>>,
     /// The part of that memory which a read has given back while it waits for its turn.
@@ -167,6 +168,11 @@ impl Caller {
         self.0.is_cut_off.get()
     }
 
+    /// Whether the broker closes the connection only to have the client sign in again.
+    pub(crate) fn may_return(&self) -> bool {
+        self.0.may_return.get()
+    }
+
     /// Whether it has closed its sending side.
     pub(crate) fn has_ended(&self) -> bool {
         self.0.has_ended.get()
@@ -219,6 +225,7 @@ impl CallerControl {
             is_connected: Cell::new(true),
             is_cut_off: Cell::new(false),
             has_ended: Cell::new(false),
+            may_return: Cell::new(false),
             blocks: RefCell::default(),
             unused_bytes: Cell::new(0),
             usage: RefCell::default(),
@@ -244,6 +251,10 @@ impl CallerControl {
 
     pub(crate) fn end_input(&self) {
         self.state().has_ended.set(true);
+    }
+
+    pub(crate) fn expect_return(&self) {
+        self.state().may_return.set(true);
     }
 
     pub(crate) fn cut_off(&self) {

@@ -150,6 +150,10 @@ impl Link {
         }
     }
 
+    pub(crate) fn has_other_users(&self) -> bool {
+        self.differences.iter().any(|difference| difference.setting == compared::USERS)
+    }
+
     /// Tells the operator what is new in them.
     pub(super) fn set_differences(&mut self, cx: &Context, differences: Vec<Difference>) {
         let text = |text: &str| FieldValue::Text(text.into());

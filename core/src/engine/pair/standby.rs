@@ -17,6 +17,7 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::event::LinkEvent;
 use crate::engine::format::alive::{Alive, Stage};
 use crate::engine::format::frame::LogId;
+use crate::engine::format::stamp::Stamp;
 use crate::engine::format::topic_file;
 use crate::engine::io::{Home, Io, IoResult, TaskId};
 use crate::engine::log::ballast;
@@ -352,6 +353,8 @@ impl Standby {
                 self.found_primary = cx.now();
             }
             self.link.aim(Some(LinkTarget { key: *set, addresses: Some(alive.link_addresses.clone()) }));
+            // Even if its primary is never heard, a store with an earlier set is then known to be put back.
+            self.succession.known().confirmed.get_or_insert(Confirmed { set: *set, run: 0, stamp: Stamp::default() });
             // The survey may have set messages aside.
             (self.own_set, self.counted) = (None, None);
             if alive.stage == Stage::Abandoned && self.link.last().is_none() {
@@ -659,7 +662,8 @@ impl Standby {
             Some(Situation::Incomplete { .. }) => "the primary has not finished its first copy in the store",
             Some(Situation::Emptied) => {
                 "the store is empty or damaged; check --pair, mount it, or start the machine that has the data and see \
-                 its output"
+                 its output; if its disk is lost too, start it empty and without --require-data, and this machine sets \
+                 its mirror aside"
             }
             Some(Situation::Newer) => NEWER,
             Some(Situation::Behind { .. }) if !self.unreadable.is_empty() => NEWER,

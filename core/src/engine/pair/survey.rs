@@ -188,8 +188,9 @@ async fn find_taken(
         let Some(ends) = ends else {
             return Ok(Err(format!(
                 "{directory} and {name} have different messages, and no takeover leads from one to the other; to \
-                 serve those of the directory, give --pair an empty store, and start this machine first; to stand by \
-                 for those of the store, give --data an empty directory"
+                 serve those of the directory, give --pair an empty store, start this machine first, and the other \
+                 with an empty --data; to stand by for those of the store, give --data an empty directory; `plimsoll \
+                 export --data` reads either old one"
             )));
         };
         if !may_heal(&from).await {

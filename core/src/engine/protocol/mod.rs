@@ -152,6 +152,22 @@ pub(crate) trait Codec {
     fn take_suspect(&mut self) -> Option<SuspectedProducer> {
         None
     }
+
+    /// The request that has ended the connection, if the client could not be told why.
+    fn take_unserved(&mut self) -> Option<UnservedRequest> {
+        None
+    }
+}
+
+/// See [`Codec::take_unserved`].
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct UnservedRequest {
+    pub(crate) name: alloc::string::String,
+    pub(crate) version: i16,
+    /// As it names itself.
+    pub(crate) client: alloc::string::String,
+    /// The first and the last version that are served.
+    pub(crate) served: Option<(i16, i16)>,
 }
 
 /// What a codec may need to know of its broker, beside the [`Limits`]. It does not change while the broker runs.

@@ -39,6 +39,7 @@ use crate::engine::recovery::in_place;
 use crate::engine::recovery::inspect::{FoundSegment, TopicFindings};
 use crate::engine::recovery::new_segment::write_segment;
 use crate::engine::recovery::reading::read_whole;
+use crate::engine::units::Instant;
 use crate::engine::units::Offset;
 use alloc::collections::VecDeque;
 use alloc::rc::Rc;
@@ -121,6 +122,7 @@ pub(crate) async fn restore(
             kept: None,
             heals: 0,
             checked: if segment.is_checked { Checked::Whole } else { Checked::NotYet },
+            begun: Instant(io.now().monotonic_ns),
         });
     }
     let recovered = Recovered {

@@ -1,7 +1,7 @@
 //! Keeps the sessions of provisioned users in step with their ACLs and credentials (`acl/`).
 
 use super::Sessions;
-use super::connection::Session;
+use super::connection::{Session, SignOut};
 use crate::engine::acl::{ProvisionedUser, Standing};
 use crate::engine::context::Context;
 use crate::engine::operation::Principal;
@@ -49,7 +49,9 @@ impl Sessions {
                 session.caller.set_principal(Principal::Provisioned(user));
                 session.forget_readable(cx);
             } else {
-                session.sign_out(cx);
+                let had = session.proofs.credential.as_ref().map(|credential| credential.algorithm);
+                let is_replaced = user.credentials.iter().any(|credential| Some(credential.algorithm) == had);
+                session.sign_out(cx, if is_replaced { SignOut::Replaced } else { SignOut::Removed });
             }
             self.turns.add(session);
         }

@@ -14,8 +14,8 @@ use crate::engine::effect::{Effect, FileId};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::operation::{CallerControl, Operation, Output, Principal};
 use crate::engine::protocol::{
-    Codec, FanOut, Form, Input, Limits, Next, Request, Script, Step, SuspectedProducer, Ticket, Traits, codec_for,
-    is_for_standby,
+    Codec, FanOut, Form, Input, Limits, Next, Request, Script, Step, SuspectedProducer, Ticket, Traits,
+    UnservedRequest, codec_for, is_for_standby,
 };
 use crate::engine::scram::Credential;
 use crate::engine::units::Instant;
@@ -49,6 +49,13 @@ enum Overdue {
     Idle,
 }
 
+/// What has become of the password or credential with which a client has signed in.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum SignOut {
+    Removed,
+    Replaced,
+}
+
 /// How far a connection is closed.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Stage {
@@ -78,6 +85,8 @@ pub(super) struct Session {
     stage: Stage,
     /// It is closed because it has taken too much memory.
     is_evicted: bool,
+    /// See [`Session::sign_out`].
+    drops_refusals: bool,
     /// Whether the backend reads from the connection.
     is_reading: bool,
     last_request: Instant,
@@ -117,6 +126,7 @@ impl Session {
             scripts: Scripts::default(),
             stage: Stage::Open,
             is_evicted: false,
+            drops_refusals: false,
             is_reading: true,
             last_request: cx.now(),
             stuck_since: cx.now(),
@@ -154,14 +164,28 @@ impl Session {
         self.codec.iter_mut().for_each(|codec| codec.set_traits(traits(cx)));
     }
 
-    /// Its user is gone, or has another password. It is closed after the replies to what it had sent.
-    pub(super) fn sign_out(&mut self, cx: &mut Context) {
+    /// It is closed after the replies to what is done already.
+    ///
+    /// The old password may have been stored with a new salt. Then a refusal would be false, and clients give up at one.
+    /// So a request that can't go on gets no reply. Kafka's refusals would be about topics, so it never gets one.
+    pub(super) fn sign_out(&mut self, cx: &mut Context, why: SignOut) {
         self.close();
+        self.drops_refusals = why == SignOut::Replaced || self.speaks_kafka();
         let refusal = RequestError::new(Code::Denied, "the user was removed or has another password");
         for waiting in self.caller.waiting() {
+            self.drop_reply_if_signed_out(waiting.request);
             cx.notify(Notice::Refuse(waiting, refusal.clone()));
         }
+        if why == SignOut::Replaced {
+            self.caller.expect_return();
+        }
         self.caller.set_principal(Principal::Unknown);
+    }
+
+    fn drop_reply_if_signed_out(&mut self, operation: u64) {
+        if self.drops_refusals {
+            self.replies.end_at(scripts::split(operation).0);
+        }
     }
 
     /// Whether nothing ties it to this broker: each request that has begun has its whole reply.
@@ -311,6 +335,7 @@ impl Session {
             let is_first = |number| self.replies.are_due_before(number);
             match self.scripts.advance(cx.io.now(), self.caller.blocks_scripts(), is_first)? {
                 (number, Step::Run(index, next)) => {
+                    self.drop_reply_if_signed_out(number);
                     let request = scripts::operation(number, index);
                     return Some(Ok((Ticket { connection: self.caller.connection(), request }, next)));
                 }
@@ -556,6 +581,12 @@ impl Session {
     pub(super) fn take_suspect(&mut self, now: Instant) -> Option<SuspectedProducer> {
         let is_due = self.suspected_at().is_some_and(|at| at <= now) && !self.is_waiting_for_replies();
         self.codec.as_mut().filter(|_| is_due)?.take_suspect()
+    }
+
+    /// The request because of which it is being closed.
+    #[inline]
+    pub(super) fn take_unserved(&mut self) -> Option<UnservedRequest> {
+        self.codec.as_mut().filter(|_| self.stage != Stage::Open)?.take_unserved()
     }
 
     pub(super) fn disarm(&mut self, cx: &mut Context) {

@@ -13,6 +13,7 @@
 //! | `pacing.rs` | when those have to wait for memory |
 //! | `turns.rs` | who is served next, and how a turn makes operations of its input |
 //! | `sign_in.rs`, `rights.rs`, `acls.rs`, `audit.rs` | users |
+//! | `unserved.rs` | tells the operator of requests that close their connection |
 
 mod acls;
 mod audit;
@@ -25,6 +26,7 @@ mod rights;
 mod scripts;
 mod sign_in;
 mod turns;
+mod unserved;
 
 pub(crate) use audit::{audit_configs, audit_kafka_group, audit_provisioning, audit_request, audit_transaction_abort};
 pub use inheritance::InheritedClients;
@@ -48,10 +50,11 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use audit::Refusals;
 use bytes::Bytes;
-use connection::{SESSION_BYTES, Session};
+use connection::{SESSION_BYTES, Session, SignOut};
 use newcomers::{Newcomer, Newcomers};
 use sign_in::{Credential, SignIn, SignIns, Verdict};
 use turns::{Step, Turn, Turns};
+use unserved::Unserved;
 
 /// How many operators can connect when all places are taken.
 const OPERATORS: usize = 8;
@@ -80,6 +83,7 @@ pub(crate) struct Sessions {
     pub(crate) has_store: bool,
     sign_ins: SignIns,
     refusals: Refusals,
+    unserved: Unserved,
     /// How many clients have connected.
     connections: u64,
     /// How many operations were refused, in the order of [`Code::ALL`].
@@ -96,6 +100,7 @@ impl Sessions {
             has_store: false,
             sign_ins: SignIns::new(),
             refusals: Refusals::default(),
+            unserved: Unserved::default(),
             connections: 0,
             refused: [0; Code::ALL.len()],
         }
@@ -160,6 +165,11 @@ impl Sessions {
             report_refused_connection(cx, &refusal);
         }
         self.turn_away(cx, id);
+    }
+
+    /// How many connections had no place.
+    pub(crate) fn turned_away(&self) -> u64 {
+        self.refused[Code::TooManyConnections as usize]
     }
 
     fn turn_away(&mut self, cx: &Context, connection: ConnectionId) {
@@ -317,6 +327,9 @@ impl Sessions {
                 Step::Run(op) => return Some(op),
                 Step::Answered => self.deliver(cx),
                 Step::End { is_cut_short } => {
+                    if let Some(request) = session.take_unserved() {
+                        self.unserved.report(cx, &session.caller, request);
+                    }
                     session.await_copies(cx);
                     session.send_due(cx);
                     if is_cut_short && (session.input_bytes() > 0 || session.has_scripts()) {
@@ -475,12 +488,16 @@ impl Sessions {
                 cx.outbox.answer(op.id, reply);
             }
             // The password may be right. A client would give up if it were told otherwise.
-            Verdict::Refused(_) if session.proofs.has_early_challenge => {
+            Verdict::Refused(_) if session.proofs.has_early_challenge || cx.may_lack_users => {
                 session.close();
                 if sign_in::user(cx, &name).is_some() {
                     self.refusals.count(cx, &op.caller, &name, "AUTH");
                 }
-                cx.outbox.refuse(op.id, RequestError::new(Code::Starting, "not all users are known yet; try again"));
+                let sentence = match cx.may_lack_users {
+                    true => "this standby has other users than its primary; sign in there",
+                    false => "not all users are known yet; try again",
+                };
+                cx.outbox.refuse(op.id, RequestError::new(Code::Starting, sentence));
             }
             Verdict::Refused(reason) => {
                 let refusal = self.refuse_sign_in(cx, &op, &name, reason);
@@ -524,7 +541,8 @@ impl Sessions {
             let user = users.get(&was.name).filter(|is| is.hash == was.hash && keeps_verifier).cloned();
             match user {
                 Some(user) => session.caller.set_principal(Principal::User(user)),
-                None => session.sign_out(cx),
+                None if users.get(&was.name).is_some() => session.sign_out(cx, SignOut::Replaced),
+                None => session.sign_out(cx, SignOut::Removed),
             }
         }
         self.update_provisioned(cx);

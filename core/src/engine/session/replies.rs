@@ -90,7 +90,7 @@ pub(super) struct Replies {
     changes: changes::Changes,
     /// The number of the operation in the first slot.
     first: u64,
-    /// Scripts from this number on get no reply.
+    /// Requests from this number on get no reply.
     end: Option<u64>,
     /// Bytes of replies that are in a slot and not emitted yet.
     owed: u64,
@@ -210,17 +210,19 @@ impl Replies {
 
     /// Stores a reply that is encoded already.
     pub(super) fn answer_with(&mut self, number: u64, bytes: Vec<u8>) {
-        let is_dropped = self.end.is_some_and(|end| end <= number);
-        self.fill(number, |_| ReplySlot::Bytes(if is_dropped { Vec::new() } else { bytes }));
+        self.fill(number, |_| ReplySlot::Bytes(bytes));
     }
 
-    /// The script with this number sends no reply, so no later one may.
+    /// The request with this number gets no reply, so no later one may.
     pub(super) fn end_at(&mut self, number: u64) {
         self.end = Some(self.end.map_or(number, |end| end.min(number)));
-        for slot in self.slots.iter_mut().skip(number.saturating_sub(self.first) as usize) {
-            if let ReplySlot::Bytes(bytes) = slot {
-                self.owed -= core::mem::take(bytes).len() as u64;
-            }
+    }
+
+    /// Empties those among the first `due` slots that are not to be sent.
+    #[cold]
+    fn drop_from(&mut self, end: u64, due: usize) {
+        for slot in self.slots.iter_mut().take(due).skip(end.saturating_sub(self.first) as usize) {
+            self.owed -= core::mem::replace(slot, ReplySlot::Bytes(Vec::new())).bytes();
         }
     }
 
@@ -312,6 +314,9 @@ impl Replies {
         let due = due.min(self.changes.replies_before(self.first));
         if due == 0 {
             return;
+        }
+        if let Some(end) = self.end {
+            self.drop_from(end, due);
         }
         self.first += due as u64;
         let mut send = |part: ReplyPart| {

@@ -79,6 +79,11 @@ impl Directory {
         let mut others: Vec<String> = self.folders().iter().map(|folder| names::unescape(folder).into()).collect();
         others.sort();
         match others.is_empty() {
+            true if self.root.join(layout::TOPICS_NEW).exists() => format!(
+                "{} has only an unfinished copy or the mirror of a standby; to get its messages when the primary and \
+                 the store are lost, start an empty primary with an empty store, and this standby sets them aside",
+                self.root.display()
+            ),
             true => format!("{} is not a data directory: it has no topics", self.root.display()),
             false => format!("{} has no topic {topic}; it has {}", self.root.display(), others.join(", ")),
         }

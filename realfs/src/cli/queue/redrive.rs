@@ -107,7 +107,7 @@ fn summary(args: &Args, tally: &Tally, has_failed: bool) -> Result<(), Failure> 
     }
     writeln!(out)?;
     if tally.unknown > 0 {
-        writeln!(out, "UNKNOWN {}: sent, but the reply did not come; run it again", tally.unknown)?;
+        writeln!(out, "UNKNOWN {}: sent, but not confirmed; they may have come back, so run it again", tally.unknown)?;
     }
     Ok(out.flush()?)
 }

@@ -26,8 +26,6 @@ use std::sync::Arc;
 use tokio::sync::Semaphore;
 use utoipa::IntoParams;
 
-/// How many clients can follow at the same time. The other connections stay free for short requests.
-const FOLLOWERS_MAX: usize = 128;
 /// How many bytes of events are about to be sent to one client. Otherwise a few slow ones would take all the room for answers.
 const BYTES_AHEAD: u64 = 256 << 10;
 /// How many messages are read at once: at first, and at most.
@@ -39,11 +37,16 @@ const NO_MESSAGE: &[u8] = b": no message yet\n\n";
 
 /// Places for clients that follow a topic.
 #[derive(Clone)]
-pub(crate) struct Followers(Arc<Semaphore>);
+pub(crate) struct Followers {
+    places: Arc<Semaphore>,
+    count: usize,
+}
 
-impl Default for Followers {
-    fn default() -> Followers {
-        Followers(Arc::new(Semaphore::new(FOLLOWERS_MAX)))
+impl Followers {
+    /// Half of all connections stay free for short requests.
+    pub(crate) fn new(connections_max: usize) -> Followers {
+        let count = connections_max.div_ceil(2);
+        Followers { places: Arc::new(Semaphore::new(count)), count }
     }
 }
 
@@ -99,8 +102,9 @@ pub(super) async fn follow(call: Call) -> Result<Events, Refusal> {
     let Place { offset, cursor } = call.query_from(&[])?;
     let resumed = call.last_event.as_deref().map(Next::after).transpose()?;
     let requested = resumed.or(cursor.map(Next::Cursor)).or(offset.map(|offset| Next::Offset(offset.0)));
-    let Ok(place) = call.gateway.followers.0.clone().try_acquire_owned() else {
-        let sentence = format!("{FOLLOWERS_MAX} clients follow a topic already; try again later");
+    let Followers { places, count } = call.gateway.followers.clone();
+    let Ok(place) = places.try_acquire_owned() else {
+        let sentence = format!("{count} clients follow a topic already; try again later");
         return Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, &sentence));
     };
     let (start, next) = match requested {

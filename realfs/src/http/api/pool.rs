@@ -8,14 +8,15 @@ use std::ops::{Deref, DerefMut};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// How many connections are kept.
-const KEPT_MAX: usize = 32;
-/// For how long. After that a user who was removed, or has a new password, is not let in any more.
+/// How long a connection is kept. After that a user who was removed, or has a new password, is not let in any more.
 const KEPT_FOR: Duration = Duration::from_secs(30);
 
 /// Connections that nobody uses now.
-#[derive(Clone, Default)]
-pub(crate) struct Pool(Arc<Mutex<Vec<Kept>>>);
+#[derive(Clone)]
+pub(crate) struct Pool {
+    kept: Arc<Mutex<Vec<Kept>>>,
+    kept_max: usize,
+}
 
 struct Kept {
     caller: Caller,
@@ -32,6 +33,16 @@ pub(crate) struct Lent {
 }
 
 impl Pool {
+    /// The share of descriptors for HTTP has room for one in eight.
+    pub(crate) fn new(connections_max: usize) -> Pool {
+        Pool { kept: Arc::default(), kept_max: connections_max / 8 }
+    }
+
+    /// It keeps a connection from one step of the request to the next.
+    pub(crate) fn of_one_request() -> Pool {
+        Pool { kept: Arc::default(), kept_max: 1 }
+    }
+
     pub(super) async fn lend(&self, access: &Access, caller: &Caller, has_partitions: bool) -> Result<Lent, Refusal> {
         let kept = self.take(caller, has_partitions);
         let kept = match kept {
@@ -46,7 +57,7 @@ impl Pool {
     }
 
     fn take(&self, caller: &Caller, has_partitions: bool) -> Option<Kept> {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|kept| kept.made.elapsed() < KEPT_FOR);
         while let Some(at) =
             all.iter().position(|kept| kept.has_partitions == has_partitions && kept.caller.is_same(caller))
@@ -63,8 +74,8 @@ impl Pool {
 impl Drop for Lent {
     fn drop(&mut self) {
         if let Some(mut kept) = self.kept.take().filter(|kept| kept.made.elapsed() < KEPT_FOR) {
-            let mut all = self.pool.0.lock().unwrap_or_else(PoisonError::into_inner);
-            if all.len() < KEPT_MAX && kept.client.is_ready() {
+            let mut all = self.pool.kept.lock().unwrap_or_else(PoisonError::into_inner);
+            if all.len() < self.pool.kept_max && kept.client.is_ready() {
                 all.push(kept);
             }
         }

@@ -469,6 +469,20 @@ fn the_error_of_forcing_an_unused_file_reaches_the_brokers_next_force() {
         bench.disk.end_unused_force(file, 1, Err(failure("fdatasync", "a", Errno::IO)));
         let force = waiting.unwrap_or_else(|| bench.emit(Effect::Force { file }));
         assert!(bench.wait(force).is_err(), "{waits_already}");
+        assert_eq!(bench.disk.take_failed_force().is_some(), !waits_already);
+    }
+}
+
+#[test]
+fn p10_a_failed_force_that_makes_room_is_told_unless_the_file_was_removed() {
+    for (errno, is_told) in [(Errno::IO, true), (Errno::NOSPC, true), (Errno::NOENT, false)] {
+        let mut bench = Bench::new(1);
+        bench.disk.close_unused_with(None, Arc::new(move |_, _| Err(errno)));
+        let file = bench.create(1, "a");
+        bench.done(write(file, 0, b"x"));
+        bench.create(2, "b");
+        bench.done(Effect::CloseFile { file });
+        assert_eq!(bench.disk.take_failed_force().map(|failed| failed.path), is_told.then(|| "a".into()));
     }
 }
 

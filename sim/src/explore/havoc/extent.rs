@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Default)]
 pub(crate) struct Extent {
-    /// Some copy was behind when a process ended or a file was damaged.
-    pub(crate) has_stale_copy: bool,
+    /// The copies that were behind when a process ended or a file was damaged.
+    pub(crate) stale: BTreeSet<CopyId>,
     pub(super) census: Census,
     /// Files that were hit before the store had them. Only the running broker can write them again.
     pub(super) not_in_store: BTreeSet<String>,
@@ -22,8 +22,9 @@ pub(crate) struct Extent {
     /// Where each file was damaged.
     pub(super) hits: BTreeMap<String, BTreeSet<CopyId>>,
     pub(super) last_path: String,
-    /// A stale copy can't heal it: a segment was removed under the broker, or has values that may be deleted.
-    pub(super) needs_current_copy: bool,
+    /// The folders of segments that a stale copy can't heal: one was removed under the broker, or has values that may
+    /// be deleted.
+    pub(super) need_current_copy: BTreeSet<String>,
     /// The records whose last whole copy was damaged.
     pub(super) destroyed: BTreeSet<Record>,
     /// The records that were damaged in a file which was about to replace a whole one.
@@ -31,7 +32,7 @@ pub(crate) struct Extent {
 }
 
 impl Extent {
-    pub(super) fn before(history: &History, primary: &SimDisk, has_stale_copy: bool) -> Extent {
+    pub(super) fn before(history: &History, primary: &SimDisk, stale: BTreeSet<CopyId>) -> Extent {
         let mut owed = Vec::new();
         for log in history.live_logs() {
             let known = &history.logs[log];
@@ -41,13 +42,17 @@ impl Extent {
                 }
             }
         }
-        Extent { has_stale_copy, owed, first_new_message: history.messages.len(), ..Extent::default() }
+        Extent { stale, owed, first_new_message: history.messages.len(), ..Extent::default() }
     }
 
     pub(crate) fn note_end_of_process(&mut self, store: CopyId) {
         for file in std::mem::take(&mut self.not_in_store) {
             self.hits.entry(file).or_default().insert(store);
         }
+    }
+
+    pub(super) fn has_stale_copy(&self) -> bool {
+        !self.stale.is_empty()
     }
 
     pub(super) fn places_hit(&self, path: &str) -> BTreeSet<CopyId> {
@@ -61,7 +66,8 @@ impl Extent {
     /// Whether the broker may refuse: a record is whole nowhere, or no current copy has a small file.
     pub(super) fn is_beyond_healing(&self, primary: CopyId, places: usize) -> bool {
         let without_history = self.places_without_history();
-        if without_history.len() == places || (!without_history.is_empty() && self.has_stale_copy) {
+        let is_in_no_current_copy = |hit: &BTreeSet<CopyId>| (hit | &self.stale).len() == places;
+        if !without_history.is_empty() && is_in_no_current_copy(&without_history) {
             return true;
         }
         for (path, hit) in self.hits.iter().filter(|(path, _)| !path.starts_with(layout::HISTORY)) {
@@ -72,12 +78,20 @@ impl Extent {
             // Without its id nobody knows to which log the other small files of a copy belong.
             let dir = layout::parent(path).trim_end_matches("/groups");
             let nameless = &self.places_hit(&layout::log_toml(dir)) & &self.places_hit(&layout::watermark(dir));
-            if (hit | &nameless).len() == places || (hit.contains(&primary) && self.has_stale_copy) {
+            let useless = hit | &nameless;
+            if useless.len() == places || (hit.contains(&primary) && is_in_no_current_copy(&useless)) {
+                return true;
+            }
+        }
+        for folder in &self.need_current_copy {
+            // The log's small files say whether its segments in a copy are of any use.
+            let in_log = self.hits.iter().filter(|(path, _)| layout::is_in(path, layout::parent(folder)));
+            if !self.stale.is_empty() && is_in_no_current_copy(&in_log.flat_map(|(_, hit)| hit).copied().collect()) {
                 return true;
             }
         }
         let has_lost_membership = !self.places_hit(layout::COPIES).is_disjoint(&self.places_hit("copies.spare"));
-        has_lost_membership || !self.destroyed.is_empty() || (self.needs_current_copy && self.has_stale_copy)
+        has_lost_membership || !self.destroyed.is_empty()
     }
 
     /// Whether the files are whole that say which copies are current, and what was removed.

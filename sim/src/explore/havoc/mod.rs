@@ -23,18 +23,20 @@ use crate::disk::Vandal;
 use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
 use crate::machine::{Condition, Ended};
+use plimsoll_core::engine::effect::CopyId;
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::format::names::escape;
 use plimsoll_core::engine::protocol::Level;
+use std::collections::BTreeSet;
 
 const HEALED: Survival = Survival { promise: Some("P20"), ..Survival::DURABLE };
 
 impl World {
     /// All copies must be complete.
     pub(super) fn havoc(&mut self) -> Flow {
-        let has_stale_copy = self.dice.percent("a copy is left behind", 30);
-        if has_stale_copy {
-            self.leave_one_copy_behind()?;
+        let mut stale = BTreeSet::new();
+        if self.dice.percent("a copy is left behind", 30) {
+            stale.insert(self.leave_one_copy_behind()?);
         } else {
             // The commit log has the newest messages for a while.
             self.clients_act_meanwhile(&[0, 5, 20])?;
@@ -44,10 +46,7 @@ impl World {
         self.wait(1100)?;
         self.until_quiet(None)?;
         self.mend_copies();
-        self.havoc = Some(Extent::before(&self.history, self.disk(), has_stale_copy));
-        self.history.is_damaged = true;
-        self.history.excuses.waive("P18", Excuse::UnhealedDamage, self.copies.stranded.len());
-        self.copies.stranded.clear();
+        self.havoc = Some(Extent::before(&self.history, self.disk(), stale));
 
         self.damage_several_times()?;
         if self.dice.percent("the operator repairs at once", 5) {
@@ -91,6 +90,7 @@ impl World {
             self.extent().hits.entry(file.into()).or_default().insert(primary);
             if self.disk().read_file(file).is_some() {
                 self.machine.tamper(primary, &|disk| Vandal::new(disk).delete(file));
+                self.history.damage.add(primary, file);
             }
         }
     }
@@ -99,7 +99,7 @@ impl World {
         self.havoc.as_mut().expect("a round has begun")
     }
 
-    fn leave_one_copy_behind(&mut self) -> Flow {
+    fn leave_one_copy_behind(&mut self) -> Flow<CopyId> {
         let copies = self.other_places();
         let copy = copies[self.dice.below("copy", copies.len())];
         self.strike(Hazard::BrokenCopy, format_args!("{} is left behind", self.machine.name_of(copy)));
@@ -119,7 +119,8 @@ impl World {
         }
         self.machine.set_condition(copy, Condition::Fails);
         self.process.is_hindered = true;
-        self.clients_act_meanwhile(&[25, 5, 60])
+        self.clients_act_meanwhile(&[25, 5, 60])?;
+        Ok(copy)
     }
 
     fn damage_several_times(&mut self) -> Flow {
@@ -182,6 +183,7 @@ impl World {
 
     /// However the last process has ended.
     fn restart_as_it_is(&mut self) -> Flow {
+        self.judge_halt_among_damage()?;
         let ended = self.machine.ended.take();
         self.note(format_args!("a process starts; the last one: {ended:?}"));
         self.look_for_stale_copies();
@@ -226,7 +228,13 @@ impl World {
 
     fn go_on_after_healing(&mut self) -> Flow {
         self.note_lost_history();
-        (self.havoc, self.history.is_damaged) = (None, false);
+        // A message that is on one disk alone goes with the damage there.
+        let history = &self.history;
+        let lost =
+            self.copies.stranded.extract_if(.., |(home, it)| history.damage.is_at(*home) && history.is_damaged(it.log));
+        history.excuses.waive("P18", Excuse::DestroyedRecord, lost.count());
+        self.havoc = None;
+        self.history.damage.clear();
         self.history.acted_on_all(Feature::Repair);
         for place in self.machine.places() {
             self.serves_alone(&self.machine.name_of(place), self.durable_content(place), HEALED)?;

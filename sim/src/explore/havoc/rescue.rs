@@ -57,7 +57,7 @@ impl World {
             return fail("P20", format!("after a repair the copies do not become complete: {:?}", self.machine.ended));
         }
         for log in self.history.live_logs() {
-            let may_be_outdated = self.history.outdates_copies(log) && self.extent().needs_current_copy;
+            let may_be_outdated = self.history.outdates_copies(log) && !self.extent().need_current_copy.is_empty();
             let excuse = lost_history.or(Excuse::MayBeDeleted.when(may_be_outdated));
             let image = LogImage::read(&self.history.logs[log].folder(), self.disk());
             for (_, record) in self.extent().owed.clone().into_iter().filter(|(of, _)| *of == log) {

@@ -32,7 +32,7 @@ impl World {
             let folder = known.folder();
             // Only a current watermark can say that a tail is torn.
             let has_line = |disk: &SimDisk| line(known, disk).is_some();
-            let may_look_torn = has_line(&primary) || (!extent.has_stale_copy && disks.iter().any(has_line));
+            let may_look_torn = has_line(&primary) || (extent.stale.is_empty() && disks.iter().any(has_line));
             let last_base = disks.iter().flat_map(|disk| bases(known, disk)).max().unwrap_or(0);
             let owed = extent.owed.iter().filter(|(of, it)| *of == log && it.offset >= last_base);
             // A marker is owed to nobody, but its loss hides what follows it too.

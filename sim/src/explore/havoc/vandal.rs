@@ -29,6 +29,7 @@ impl World {
         } else {
             self.strike(Hazard::Damage, format_args!("{}: all of {path} is removed", self.machine.name_of(place)));
             self.machine.remove_tree(place, &path);
+            self.history.damage.add(place, &path);
         }
         self.history.count("files damaged");
         let mut gone = &before - &self.whole_records(false);
@@ -80,7 +81,10 @@ impl World {
             1 << self.dice.below("bit", 8)
         };
         let is_in_use = place == self.primary() && self.machine.is_running() && path.ends_with(layout::LOG_SUFFIX);
-        self.extent().needs_current_copy |= deed == "is removed" && is_in_use;
+        if deed == "is removed" && is_in_use {
+            self.extent().need_current_copy.insert(layout::parent(path).into());
+        }
+        self.process.has_lost_file |= deed == "is removed" && place == self.primary();
         self.strike(Hazard::Damage, format_args!("{}: {path} {deed} ({at})", self.machine.name_of(place)));
         let has_sectors = place != self.machine.store_id() && !is_only_in_page_cache(self.machine.disk(place), path);
         self.machine.tamper(place, &|disk: &mut SimDisk| {
@@ -120,14 +124,17 @@ impl World {
         }
         let is_compacted =
             name.ends_with(layout::LOG_SUFFIX) && self.is_compacted(layout::parent(layout::parent(&name)));
+        self.history.damage.add(place, &name);
         let extent = self.extent();
-        extent.needs_current_copy |= is_compacted;
+        if is_compacted {
+            extent.need_current_copy.insert(layout::parent(&name).into());
+        }
         let mut records = extent.census.in_file(file, content);
         if name != file {
             extent.in_transit.extend(records.clone());
         }
         let was_hit = extent.hits.keys().any(|other| layout::parent(other) == layout::parent(&name));
-        records.retain(|record| (was_hit || extent.has_stale_copy) && extent.in_transit.contains(record));
+        records.retain(|record| (was_hit || extent.has_stale_copy()) && extent.in_transit.contains(record));
         extent.hits.entry(name).or_default().insert(place);
         records
     }
@@ -145,12 +152,14 @@ impl World {
     /// Notes whether a copy is behind now: it is of an earlier epoch or run, or the broker does not count it yet.
     pub(super) fn look_for_stale_copies(&mut self) {
         let (epochs, run) = progress_of(self.disk());
-        let mut is_stale = self.process.ready.is_some() && !self.are_copies_complete();
         for copy in self.other_places() {
+            let is_uncounted =
+                self.process.ready.is_some() && !self.process.counted.contains(&self.machine.name_of(copy));
             let (its_epochs, its_run) = progress_of(&self.machine.content_of(copy));
-            is_stale |= its_epochs < epochs || (its_run.is_some() && its_run < run);
+            if is_uncounted || its_epochs < epochs || (its_run.is_some() && its_run < run) {
+                self.extent().stale.insert(copy);
+            }
         }
-        self.extent().has_stale_copy |= is_stale;
         // Without a ballast, a start on a full disk gives up the spare.
         if self.disk().read_file(layout::HISTORY_SPARE).is_none() {
             let primary = self.primary();
@@ -160,7 +169,7 @@ impl World {
 
     /// A copy that is behind can have the last whole copy of a record in its page cache alone.
     pub(super) fn lose_power_among_damage(&mut self) {
-        let may_lose = self.extent().has_stale_copy && !self.extent().hits.is_empty();
+        let may_lose = self.extent().has_stale_copy() && !self.extent().hits.is_empty();
         let before = if may_lose { self.whole_records(false) } else { BTreeSet::new() };
         self.crash(Hazard::PowerLoss);
         let after = self.whole_records(true);

@@ -103,8 +103,20 @@ pub(crate) enum RecordChange {
     RemoveQueue {
         topic_id: u128,
     },
+    /// See [`GroupRecord::awaited`](crate::engine::format::group_record::GroupRecord::awaited).
+    AwaitTopics {
+        added: BTreeSet<Arc<str>>,
+        removed: BTreeSet<Arc<str>>,
+    },
     /// Its configs stay, as in Kafka.
     DeleteShareGroup,
+}
+
+impl RecordChange {
+    /// Whether it is the everyday work of a member, and not of an administrator.
+    pub(crate) fn is_of_member(&self) -> bool {
+        matches!(self, RecordChange::AddQueues(_) | RecordChange::AwaitTopics { .. })
+    }
 }
 
 /// A share session whose epoch has advanced.

@@ -1,7 +1,8 @@
 //! The records of `__consumer_offsets`, which lag monitors read. Each is derived from a commit when it is fetched.
 //!
 //! A key has version 1 of Kafka's `OffsetCommitKey`, and a value version 3 of its `OffsetCommitValue`. The other
-//! messages in the log of commits are left out, as if compaction had removed them.
+//! messages in the log of commits are left out, as if compaction had removed them. But monitors wait until they have
+//! read the last offset, so that always has a record: if no commit, then the tombstone of a group that does not exist.
 
 use super::authorized;
 use super::prelude::*;
@@ -11,6 +12,7 @@ use crate::engine::format::frame::{self, Salt};
 use crate::engine::format::group_commit::GroupCommit;
 use crate::engine::format::message::{Batch, Head, Nulls};
 use crate::engine::format::names;
+use crate::engine::protocol::script::Need;
 use crate::engine::protocol::{Item, Messages, Slice};
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
@@ -18,6 +20,13 @@ use bytes::{BufMut, Bytes};
 
 const KEY_VERSION: i16 = 1;
 const VALUE_VERSION: i16 = 3;
+/// That of Kafka's `GroupMetadataKey`.
+const GROUP_KEY_VERSION: i16 = 2;
+const NO_GROUP: &[u8] = b"__placeholder";
+
+/// A fetch reads at most so much at once, because a parsed commit takes many times its stored bytes (P13).
+pub(super) const READ_BYTES_MAX: usize = 128 << 10;
+const EXPANSION_MAX: usize = 16;
 
 /// A commit for a partition, or its deletion.
 struct Stored {
@@ -31,25 +40,37 @@ struct Stored {
 /// commits whose group and topic it may see.
 pub(super) async fn translate(exchange: &Exchange, slice: &mut Slice, from: u64) -> Outcome {
     let (mut commits, read_bytes) = (Vec::new(), slice.messages.stored_bytes());
+    exchange.client.set_memory_usage(exchange.memory() + read_bytes);
+    exchange.client.need(Need::Response((EXPANSION_MAX * read_bytes) as u64), 0).await;
+    let mut last_ms = exchange.client.wall_ms() as i64;
     core::mem::take(&mut slice.messages).for_each(|item| {
-        if let Item::Message { offset, message, .. } = item
-            && let Some(commit) = GroupCommit::parse(&message)
+        let Item::Message { offset, message, .. } = item else { return };
+        last_ms = message.timestamp_ms;
+        if let Some(commit) = GroupCommit::parse(&message)
             && let Some(partition) = commit.key.partition
         {
             commits.push(Stored { offset, time_ms: message.timestamp_ms, partition, commit });
         }
     });
-    exchange.client.set_memory_usage(exchange.memory() + 2 * read_bytes + size_of_val(&commits[..]));
+    let memory = exchange.memory() + EXPANSION_MAX * read_bytes;
+    exchange.client.set_memory_usage(memory);
     exchange.client.pause(meter::bytes(read_bytes)).await;
-    let (mut visible, mut messages) = (BTreeMap::new(), Messages::default());
+    let (mut visible, mut messages, mut end) = (BTreeMap::new(), Messages::default(), from);
     for stored in commits {
-        exchange.next_entry().await;
         let key = &stored.commit.key;
         if may_see(exchange, &mut visible, Resource::Group, key.group.clone()).await?
             && may_see(exchange, &mut visible, Resource::Topic, names::unescape(&key.topic).into()).await?
         {
             messages.push_frames(frame_of(&stored), stored.offset..stored.offset + 1);
+            end = stored.offset + 1;
         }
+        exchange.client.set_memory_usage(memory);
+        exchange.client.pause(meter::REQUEST).await;
+    }
+    if slice.next >= slice.limit && slice.next > end {
+        let mut key = GROUP_KEY_VERSION.to_be_bytes().to_vec();
+        put_string(&mut key, NO_GROUP);
+        messages.push_frames(frame(slice.next - 1, last_ms, &key, &[]), slice.next - 1..slice.next);
     }
     if messages.is_empty() && slice.next > from {
         messages.push_gap(from..slice.next);
@@ -88,11 +109,16 @@ fn frame_of(Stored { offset, time_ms, partition, commit }: &Stored) -> Bytes {
         put_string(&mut value, &committed.metadata);
         value.put_i64(*time_ms);
     }
-    let (head, nulls) = (Head { key: Some(&key), ..Head::default() }, Nulls { value: value.is_empty(), ..Nulls::NONE });
+    frame(*offset, *time_ms, &key, &value)
+}
+
+/// An empty value is null.
+fn frame(offset: u64, time_ms: i64, key: &[u8], value: &[u8]) -> Bytes {
+    let (head, nulls) = (Head { key: Some(key), ..Head::default() }, Nulls { value: value.is_empty(), ..Nulls::NONE });
     let (mut batch, mut frame) = (Batch::default(), Vec::new());
-    batch.push_with_nulls(&head, &nulls, value.len(), |out| out.extend_from_slice(&value));
+    batch.push_with_nulls(&head, &nulls, value.len(), |out| out.extend_from_slice(value));
     let (kind_byte, body) = batch.single();
-    frame::encode(&mut frame, Salt(0), *offset, *offset, kind_byte, *time_ms, |out| out.extend_from_slice(body));
+    frame::encode(&mut frame, Salt(0), offset, offset, kind_byte, time_ms, |out| out.extend_from_slice(body));
     frame.into()
 }
 

@@ -80,9 +80,8 @@ pub(super) struct Connection {
     /// The same for the last batch that was refused because the broker did not serve yet. The producer may have sent
     /// that to the other broker of a pair since.
     pub(super) redirected: BTreeMap<(TopicPartition, u64), u32>,
-    /// Its client has said so in ApiVersions.
-    pub(super) is_librdkafka: bool,
-    pub(super) is_java: bool,
+    /// By what its client has said in ApiVersions.
+    pub(super) may_be_librdkafka: bool,
     pub(super) suspect: Option<SuspectedProducer>,
     /// No further request is run.
     pub(super) is_ended: bool,

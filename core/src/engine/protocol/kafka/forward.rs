@@ -31,12 +31,7 @@ pub(super) async fn forward(exchange: &Exchange, request: &[u8]) -> Forwarded {
     if request.len() > REQUEST_BYTES_MAX {
         return Forwarded::NotSent;
     }
-    let mut input = Vec::new();
-    // Some responses depend on it.
-    if exchange.connection.borrow().is_java {
-        input = with_length(&[&header(API_VERSIONS, 3)[..], b"\0\x12apache-kafka-java\x020\0"].concat());
-    }
-    input.extend(with_length(request));
+    let input = with_length(request);
     match exchange.client.call(command::Forward { input: input.into() }).await {
         Ok(output) => frames(&output).last().map_or(Forwarded::NoResponse, |last| Forwarded::Response(last.into())),
         Err(_) => Forwarded::NotSent,

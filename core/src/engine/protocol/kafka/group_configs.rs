@@ -64,7 +64,8 @@ pub(super) async fn alter(
     let of_queues = GroupConfig::OF_QUEUES.into_iter().filter(|(config, _)| changes.contains_key(config.name));
     let changed_settings = Vec::from_iter(of_queues.map(|(_, setting)| setting));
     for queue in record.queues.values().filter(|_| !changed_settings.is_empty()) {
-        exchange.command(command::Authorize { right: Right::Manage, topic: queue.topic.clone() }).await?;
+        let allowed = exchange.command(command::Authorize { right: Right::Manage, topic: queue.topic.clone() }).await;
+        allowed.map_err(without_topic_name)?;
     }
     if validate_only {
         return Ok(());
@@ -77,7 +78,18 @@ pub(super) async fn alter(
         for &setting in &changed_settings {
             change.add(setting, settings.get(setting));
         }
-        configure(exchange, group, &queue.topic, change).await.or_else(unless_deleted)?;
+        configure(exchange, group, &queue.topic, change).await.or_else(unless_deleted).map_err(without_topic_name)?;
     }
     Ok(())
+}
+
+/// The client has named only the group, and may not see its topics (P14).
+fn without_topic_name(failure: Failure) -> Failure {
+    if failure.code != TOPIC_AUTHORIZATION_FAILED {
+        return failure;
+    }
+    Failure::new(
+        failure.code,
+        "this config changes the group's work queues, so it needs the right to manage its topics",
+    )
 }

@@ -1,6 +1,7 @@
 //! What the heartbeats of the consumer protocol and of share groups have in common.
 
 use super::authorized::check_acl;
+use super::awaited_topics;
 use super::dead_letters;
 use super::groups::{await_stored, check_id, group_command};
 use super::pattern::Pattern;
@@ -13,6 +14,8 @@ use crate::engine::error::Code;
 use crate::engine::format::consumer_group::{SubscribedTopic, SubscribedTopics, Subscription};
 use crate::engine::format::{layout, names};
 use crate::engine::protocol::{GroupType, HeartbeatResult, MemberHeartbeat, Membership, command};
+use alloc::collections::BTreeSet;
+use alloc::sync::Arc;
 
 /// The memory for a topic while a subscription is resolved, beside its name (P13).
 const TOPIC_BYTES: usize = 256;
@@ -58,7 +61,9 @@ pub(super) async fn respond(exchange: &mut Exchange, group: &str, heartbeat: Out
     };
     let topics = membership.assignment.iter().flatten();
     let topics = Vec::from_iter(topics.map(|it| AssignedTopic { topic_id: it.topic_id, partitions: &it.indexes }));
-    let misreads_id = exchange.connection.borrow().is_librdkafka && membership.epoch >= EPOCH_WITHOUT_ZERO_BYTE;
+    // From version 1 on a client makes its own id. Before that, Java's takes whatever a response has.
+    let can_do_without = exchange.version > 0 || exchange.connection.borrow().may_be_librdkafka;
+    let misreads_id = can_do_without && membership.epoch >= EPOCH_WITHOUT_ZERO_BYTE;
     exchange.response.write(&HeartbeatResponse {
         member_id: if misreads_id && knows_id { None } else { Some(&membership.member) },
         member_epoch: membership.epoch,
@@ -84,10 +89,18 @@ async fn run(exchange: &mut Exchange, group: &str, mut heartbeat: MemberHeartbea
         )
         .await?
         {
-            HeartbeatResult::Accepted(membership) => return Ok(membership),
+            HeartbeatResult::Accepted(membership) => {
+                if heartbeat.group_type == GroupType::Share && heartbeat.epoch < 0 {
+                    // The member has left in any case.
+                    let _ = awaited_topics::forget_if_unwanted(exchange, group).await;
+                }
+                return Ok(membership);
+            }
             HeartbeatResult::Resolve(resolution) => resolution,
         };
-        resolution.topics = topics_of(exchange, &resolution.subscription).await.map_err(Failure::at_coordinator)?;
+        let mut missing = BTreeSet::new();
+        let topics = topics_of(exchange, &resolution.subscription, &mut missing).await;
+        resolution.topics = topics.map_err(Failure::at_coordinator)?;
         if heartbeat.group_type == GroupType::Share {
             // A queue that begins at the end must exist before a member believes that it gets all new messages.
             for (topic_id, failure) in
@@ -99,13 +112,23 @@ async fn run(exchange: &mut Exchange, group: &str, mut heartbeat: MemberHeartbea
                 resolution.topics.remove(&topic_id);
                 resolution.version = None;
             }
+            match awaited_topics::update(exchange, group, missing, &resolution.topics).await {
+                Err(failure) if !share_queues::may_pass(&failure) => return Err(failure),
+                Err(_) => resolution.version = None,
+                Ok(()) => {}
+            }
         }
         heartbeat.resolution = Some(resolution);
     }
 }
 
-/// A pattern skips the topics that the user may not consume. To name one is an error.
-async fn topics_of(exchange: &mut Exchange, subscription: &Subscription) -> Outcome<SubscribedTopics> {
+/// A pattern skips the topics that the user may not consume. To name one is an error. `missing` gets the named topics
+/// that don't exist.
+async fn topics_of(
+    exchange: &mut Exchange,
+    subscription: &Subscription,
+    missing: &mut BTreeSet<Arc<str>>,
+) -> Outcome<SubscribedTopics> {
     let mut topics = SubscribedTopics::new();
     for name in &subscription.names {
         exchange.kept_bytes += TOPIC_BYTES + name.len();
@@ -117,6 +140,7 @@ async fn topics_of(exchange: &mut Exchange, subscription: &Subscription) -> Outc
             (name, Ok(view)) if view.may_consume => {
                 topics.insert(view.id, SubscribedTopic { name, partitions: view.partitions });
             }
+            (name, Err(error)) if error.is(Code::NoTopic) => drop(missing.insert(name)),
             (_, Err(error)) if !error.is(Code::Denied) => {}
             // This refuses it, and tells the operator.
             _ => drop(exchange.authorize(Right::Consume, name).await?),

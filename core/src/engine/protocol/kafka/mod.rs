@@ -7,6 +7,7 @@
 
 mod assignment;
 mod authorized;
+mod awaited_topics;
 mod cluster;
 mod commits;
 mod configs;
@@ -31,6 +32,7 @@ mod prelude;
 mod produced;
 mod provisioning;
 mod records;
+mod request_names;
 mod requests;
 #[cfg(test)]
 mod sample;
@@ -49,8 +51,9 @@ use crate::engine::effect::ConnectionId;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::event::RECEIVED_BYTES_MAX;
 use crate::engine::protocol::{
-    Codec, Form, Input, Level, Limits, Next, Order, Reply, Script, SuspectedProducer, Traits, command,
+    Codec, Form, Input, Level, Limits, Next, Order, Reply, Script, SuspectedProducer, Traits, UnservedRequest, command,
 };
+use alloc::boxed::Box;
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -64,6 +67,7 @@ use requests::{API_VERSIONS, APIS, PRODUCE};
 /// The most bytes of a Produce, as in Kafka, and of any other request. They also count as the memory of their client (P13).
 const PRODUCE_BYTES_MAX: usize = 100 << 20;
 const OTHER_BYTES_MAX: usize = 8 << 20;
+const CLIENT_ID_CHARS_SHOWN: usize = 100;
 
 message::request! {
     struct RequestHeader {
@@ -78,6 +82,7 @@ message::request! {
 pub(super) struct KafkaCodec {
     connection: Rc<RefCell<Connection>>,
     traits: Traits,
+    unserved: Option<Box<UnservedRequest>>,
 }
 
 impl Codec for KafkaCodec {
@@ -133,6 +138,10 @@ impl Codec for KafkaCodec {
         self.connection.borrow_mut().suspect.take()
     }
 
+    fn take_unserved(&mut self) -> Option<UnservedRequest> {
+        self.unserved.take().map(|request| *request)
+    }
+
     fn set_traits(&mut self, traits: Traits) {
         self.traits = traits;
         // They wait for changes in the broker before this one.
@@ -143,10 +152,10 @@ impl Codec for KafkaCodec {
 impl KafkaCodec {
     pub(super) fn new(connection: ConnectionId) -> KafkaCodec {
         let connection = Rc::new(RefCell::new(Connection::new(connection)));
-        KafkaCodec { connection, traits: Traits::default() }
+        KafkaCodec { connection, traits: Traits::default(), unserved: None }
     }
 
-    fn script_for(&self, bytes: Bytes) -> Option<Script> {
+    fn script_for(&mut self, bytes: Bytes) -> Option<Script> {
         let (connection, length, mut request) = (self.connection.clone(), bytes.len(), Reader::new(bytes.clone()));
         let Traits { has_copies, message_bytes_max, is_standby, .. } = self.traits;
         let safest = if has_copies { Level::Replicated } else { Level::Durable };
@@ -181,13 +190,22 @@ impl KafkaCodec {
         // The client id is never in the flexible form.
         let RequestHeader { request_api_key: key, request_api_version: mut version, correlation_id, client_id } =
             request.read()?;
-        let api = APIS.iter().find(|api| api.key == key)?;
+        let api = APIS.iter().find(|api| api.key == key);
+        let Some(api) = api.filter(|api| api.versions.contains(&version) || key == API_VERSIONS) else {
+            self.unserved = Some(Box::new(UnservedRequest {
+                name: request_names::of(key),
+                version,
+                client: client_id.chars().take(CLIENT_ID_CHARS_SHOWN).collect(),
+                served: api.map(|api| (*api.versions.start(), *api.versions.end())),
+            }));
+            return None;
+        };
         if !requests::is_greeting(key) {
             self.connection.borrow_mut().suspect.take_if(|suspect| *suspect == SuspectedProducer::Unnamed);
         }
         if !api.versions.contains(&version) {
             // A client begins with the highest version of this request that it knows, and is told the others in the oldest form.
-            version = (key == API_VERSIONS).then_some(-1)?;
+            version = -1;
         }
         (request.version, request.is_flexible) = (version, api.is_flexible(version));
         (response.version, response.is_flexible) = (version, api.is_flexible(version));

@@ -3,6 +3,7 @@
 use super::prelude::*;
 use crate::engine::acl::{Acl, Change, ENTRIES_MAX, Pattern, Registry, WILDCARD, show_host};
 use crate::engine::error::{Code, RequestError};
+use crate::engine::protocol::script::Need;
 use crate::engine::protocol::{Reply, Request, command};
 use crate::engine::scram::Algorithm;
 use alloc::format;
@@ -76,7 +77,12 @@ pub(super) enum Purpose {
 /// All provisioned users.
 pub(super) async fn list(exchange: &Exchange, purpose: Purpose) -> Outcome<Registry> {
     match run(exchange, command::ListProvisioned { is_durable: purpose == Purpose::Describe }.into()).await? {
-        Reply::Provisioned(registry) => Ok(*registry),
+        Reply::Provisioned(registry) => {
+            if purpose == Purpose::Describe {
+                exchange.client.need(Need::Response(registry.memory()), 0).await;
+            }
+            Ok(*registry)
+        }
         _ => unreachable!("the command has no other reply"),
     }
 }

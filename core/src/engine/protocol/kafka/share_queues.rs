@@ -52,7 +52,8 @@ pub(super) fn may_pass(failure: &Failure) -> bool {
 
 /// Makes it a share group with a work queue in each of these topics. Returns the topics in which that has failed.
 ///
-/// A topic that was created after `subscribed_ms` has only new jobs, so its queue begins at the start.
+/// A topic that the group has awaited, or that was created after `subscribed_ms`, has only new jobs. So its queue begins
+/// at the start.
 pub(super) async fn ensure(
     exchange: &Exchange,
     group: &str,
@@ -95,7 +96,7 @@ pub(super) async fn ensure(
     for (topic_id, is_new) in lacking {
         let topic = &topics[&topic_id];
         let since_ms = subscribed_ms.filter(|_| !record.queues.contains_key(&topic_id));
-        let start = if !is_new || is_newer(exchange, topic, since_ms).await {
+        let start = if !is_new || record.awaited.contains(&topic.name) || is_newer(exchange, topic, since_ms).await {
             ShareStart::Earliest
         } else {
             ShareStart::of(&record)

@@ -6,6 +6,7 @@ use crate::engine::acl::{ProvisionedUser, show_host};
 use crate::engine::budget::meter;
 use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::protocol::command;
+use crate::engine::protocol::script::Need;
 use crate::engine::protocol::script::{Order, Script};
 use alloc::vec::Vec;
 
@@ -21,6 +22,7 @@ fn script(with_cause: bool) -> Script {
         let mut out = Vec::new();
         match client.call(command::ListProvisioned { is_durable: true }).await {
             Ok(registry) => {
+                client.need(Need::Response(registry.memory()), 0).await;
                 for user in registry.users() {
                     let acls = write_user(&mut out, user);
                     client.set_memory_usage(out.capacity());

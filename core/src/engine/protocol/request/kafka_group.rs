@@ -89,8 +89,8 @@ commands! {
     GetRecord verb "GROUP", needs Observe, returns GroupRecord { Reply::GroupRecord(record) => *record };
 
     ChangeRecord { change: RecordChange }
-        verb "GROUP", needs if matches!(change, RecordChange::AddQueues(_)) { Consume } else { Manage },
-        changes !matches!(change, RecordChange::AddQueues(_));
+        verb "GROUP", needs if change.is_of_member() { Consume } else { Manage },
+        changes !change.is_of_member();
 
     /// Describes the work queue of the group's name in each partition of the topic with this escaped name. `None`: the
     /// partition lacks the queue, or is not served.

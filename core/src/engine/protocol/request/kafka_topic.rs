@@ -13,11 +13,21 @@ use crate::engine::protocol::{
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+/// What the audit log calls a request that is refused for the lack of this right.
+fn verb_of(right: Right) -> &'static str {
+    match right {
+        Right::Publish | Right::Transact => "PUB",
+        Consume => "READ",
+        Observe => "STATUS",
+        _ => "ALTER",
+    }
+}
+
 commands! {
     KafkaTopicCommand for Request::KafkaTopic { topic: Arc<str> };
 
     /// Does nothing but check a right. The topic need not exist.
-    Authorize { right: Right } verb "ALTER", needs *right;
+    Authorize { right: Right } verb verb_of(*right), needs *right;
 
     /// Creates a missing topic as an XADD would. With `--auto-create on`, the right to publish is enough.
     EnsureTopic verb "CREATE", needs Manage;

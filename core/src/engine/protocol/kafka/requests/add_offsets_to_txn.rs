@@ -33,7 +33,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 
 async fn add(exchange: &Exchange, request: &AddOffsetsToTxnRequest) -> Outcome {
     let id = authorized_id(exchange, &request.transactional_id).await?;
-    if exchange.connection.borrow().is_librdkafka {
+    if exchange.connection.borrow().may_be_librdkafka {
         exchange.connection.borrow_mut().suspect = Some(SuspectedProducer::Named(id.clone()));
     }
     let producer = ProducerEpoch { id: request.producer_id, epoch: request.producer_epoch };

@@ -10,6 +10,9 @@ pub(super) const API: Api =
 /// would expect a new epoch for each transaction.
 const FEATURES: [&str; 3] = ["group.version", "share.version", "transaction.version"];
 
+/// librdkafka always has a name, but the programs that contain it choose any. So only other clients can be told.
+const OTHER_CLIENTS: [&str; 5] = ["apache-kafka-java", "kgo", "sarama", "kafka-python", "aiokafka"];
+
 request! {
     struct ApiVersionsRequest {
         client_software_name: String [3..],
@@ -49,14 +52,11 @@ response! {
 }
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
-    let ApiVersionsRequest { client_software_name: name, client_software_version: version } =
-        exchange.request.read()?;
-    // Its bindings give names of their own, and most add its version to theirs.
-    if name.starts_with("confluent-kafka") || name.contains("rdkafka") || version.contains("rdkafka") {
+    let ApiVersionsRequest { client_software_name: name, .. } = exchange.request.read()?;
+    if !name.is_empty() && !OTHER_CLIENTS.contains(&name.as_str()) {
         let connection = &mut *exchange.connection.borrow_mut();
-        (connection.is_librdkafka, connection.suspect) = (true, Some(SuspectedProducer::Unnamed));
+        (connection.may_be_librdkafka, connection.suspect) = (true, Some(SuspectedProducer::Unnamed));
     }
-    exchange.connection.borrow_mut().is_java = name == "apache-kafka-java";
     let mut api_keys = Vec::new();
     for Api { key, versions, .. } in exchange.apis {
         api_keys.push(ApiVersion { api_key: *key, min_version: *versions.start(), max_version: *versions.end() });

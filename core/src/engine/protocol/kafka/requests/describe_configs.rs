@@ -1,9 +1,7 @@
 //! DescribeConfigs reads the configs of topics and groups, and the common ones of the broker.
 
 use crate::engine::acl::AclOperation;
-use crate::engine::kafka_configs::{
-    BrokerConfig, DescribedConfig, GroupConfig, GroupValues, MIN_INSYNC_REPLICAS, Values,
-};
+use crate::engine::kafka_configs::{BrokerConfig, DescribedConfig, GroupConfig, GroupValues, Values};
 use crate::engine::protocol::command;
 use crate::engine::protocol::kafka::authorized::check_cluster;
 use crate::engine::protocol::kafka::decode::Reader;
@@ -83,14 +81,12 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     exchange
         .response
         .write(&DescribeConfigsResponse { results: Streamed::new(request.resources.len()), ..Default::default() });
-    // `kafka-topics.sh` asks in this way, and reports a topic that has fewer replicas than `min.insync.replicas`.
-    let compares_replicas = exchange.connection.borrow().is_java && !request.include_synonyms;
     for ResourceRequest { resource_type, resource_name, configuration_keys: keys } in request.resources {
         exchange.next_entry().await;
         let mut described = match resource_type {
             configs::TOPIC => {
                 let all = configs::of_topic(exchange, &resource_name).await;
-                all.map(|all| all.into_iter().map(|config| of_topic(config, compares_replicas)).collect())
+                all.map(|all| all.into_iter().map(of_topic).collect())
             }
             configs::GROUP => group_configs::own_values(exchange, &resource_name).await.map(of_group),
             configs::BROKER => {
@@ -139,11 +135,7 @@ struct Entry {
     values: Vec<(String, Origin)>,
 }
 
-/// `compares_replicas`: its client gets the `min.insync.replicas` that takes effect, and not the one that was set.
-fn of_topic(mut config: DescribedConfig, compares_replicas: bool) -> Entry {
-    if compares_replicas && config.definition.name == MIN_INSYNC_REPLICAS {
-        config.values[0].0 = "1".into();
-    }
+fn of_topic(config: DescribedConfig) -> Entry {
     Entry { name: config.definition.name, config_type: type_of(config.definition.values), values: config.values }
 }
 

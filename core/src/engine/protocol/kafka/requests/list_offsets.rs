@@ -8,7 +8,7 @@ use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::transactions::isolation;
 
 pub(super) const API: Api =
-    Api { key: 2, versions: 1..=11, flexible_from: Some(6), handle: |exchange| Box::pin(handle(exchange)) };
+    Api { key: 2, versions: 0..=11, flexible_from: Some(6), handle: |exchange| Box::pin(handle(exchange)) };
 
 /// The times that stand for a place.
 const END: i64 = -1;
@@ -35,6 +35,7 @@ request! {
         partition_index: i32,
         current_leader_epoch: i32 [4..] = -1,
         timestamp: i64,
+        max_num_offsets: i32 [0] = 1,
     }
 }
 
@@ -46,14 +47,15 @@ response! {
 
     struct TopicResponse<'a> {
         name: &'a str,
-        partitions: Streamed<PartitionResponse>,
+        partitions: Streamed<PartitionResponse<'a>>,
     }
 
-    struct PartitionResponse {
+    struct PartitionResponse<'a> {
         partition_index: i32,
         error_code: i16,
-        timestamp: i64,
-        offset: i64,
+        old_style_offsets: &'a [i64] [0],
+        timestamp: i64 [1..],
+        offset: i64 [1..],
         leader_epoch: i32 [4..] = -1,
     }
 }
@@ -66,7 +68,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         exchange.next_entry().await;
         exchange.response.write(&TopicResponse { name, partitions: Streamed::new(partitions.len()) });
         let escaped = topic(name);
-        for &PartitionRequest { partition_index, current_leader_epoch, timestamp } in partitions {
+        for &PartitionRequest { partition_index, current_leader_epoch, timestamp, max_num_offsets } in partitions {
             exchange.next_entry().await;
             let query = match timestamp {
                 END => OffsetQuery::End,
@@ -74,15 +76,20 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
                 LATEST_TIME => OffsetQuery::Latest,
                 time_ms => OffsetQuery::Time(time_ms),
             };
-            let mut located =
-                locate(exchange, place(&escaped, partition_index), current_leader_epoch, query, isolation).await;
+            let find =
+                |query| locate(exchange, place(&escaped, partition_index), current_leader_epoch, query, isolation);
+            // Version 0 can't say that no message is so new. The end comes first, so that it skips no new one.
+            let end = if exchange.version == 0 && timestamp >= 0 { find(OffsetQuery::End).await.offset } else { -1 };
+            let mut located = find(query).await;
             // There is no tiered storage.
             if [LAST_TIERED, FIRST_TO_UPLOAD].contains(&timestamp) {
                 (located.offset, located.leader_epoch) = (-1, -1);
             }
+            let offset = if located.offset < 0 && located.error_code == 0 { end } else { located.offset };
             exchange.response.write(&PartitionResponse {
                 partition_index,
                 error_code: located.error_code,
+                old_style_offsets: &[offset][..usize::from(offset >= 0 && max_num_offsets > 0)],
                 timestamp: located.timestamp,
                 offset: located.offset,
                 leader_epoch: located.leader_epoch,

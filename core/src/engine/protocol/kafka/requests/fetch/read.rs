@@ -55,6 +55,8 @@ pub(super) async fn slice(
         Some(id) => name_of(id).ok_or_else(|| Failure::new(UNKNOWN_TOPIC_ID, "")),
         None => topic(&entry.topic.name),
     };
+    let is_offsets = name.as_ref().is_ok_and(|name| &**name == layout::CONSUMER_OFFSETS);
+    let bytes_max = if is_offsets { bytes_max.min(consumer_offsets::READ_BYTES_MAX) } else { bytes_max };
     let command = command::ReadSlice {
         place: place(&name, entry.index)?,
         expected: ExpectedLeader { topic_id, leader_epoch: entry.position.leader_epoch },
@@ -71,7 +73,7 @@ pub(super) async fn slice(
         exchange.connection.borrow_mut().has_outdated_topics = true;
     }
     let mut slice = result?;
-    if slice.has_commits && name.is_ok_and(|name| &*name == layout::CONSUMER_OFFSETS) {
+    if slice.has_commits && is_offsets {
         consumer_offsets::translate(exchange, &mut slice, offset).await?;
     }
     let marks = Marks {
