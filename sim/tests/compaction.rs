@@ -61,6 +61,27 @@ fn p6_a_tombstone_stays_for_its_time_after_the_values_that_it_has_replaced() {
 }
 
 #[test]
+fn p22_compaction_goes_on_after_a_clock_that_was_ahead_is_corrected() {
+    const MONTH_MS: i64 = 30 * 24 * 3_600_000;
+    for restarts in [false, true] {
+        let mut k = compacted(small(), "compact-lag-ms=10000 compact-max-lag-ms=10000 tombstone-ms=60000");
+        k.h.step_wall_ms(MONTH_MS);
+        fill(&mut k, "abc A");
+        k.h.advance_ms(20_000);
+        fill(&mut k, "d");
+        k.h.step_wall_ms(-MONTH_MS);
+        fill(&mut k, "B c");
+        if restarts {
+            k.restart();
+        }
+        k.h.advance_ms(30_000);
+        assert_eq!(left(&mut k), "3A 6d 9B 10c");
+        k.h.advance_ms(120_000);
+        assert_eq!(left(&mut k), "6d 10c");
+    }
+}
+
+#[test]
 fn p6_the_age_of_a_tombstone_survives_restarts_and_backups() {
     let mut k = compacted(small(), "tombstone-ms=60000");
     fill(&mut k, "abc A");

@@ -34,6 +34,8 @@ const SHORT_ALLOCATIONS_MAX: u64 = 20_000;
 const LONG_EVENTS_MAX: usize = 3;
 /// Even those steps do little for each entry.
 const ALLOCATIONS_AN_ENTRY_MAX: u64 = 12;
+/// A change of ACLs or credentials is applied in one step, with a record and an audit line for each entry.
+const ALLOCATIONS_A_CHANGE_MAX: u64 = 40;
 
 #[test]
 #[expect(clippy::disallowed_methods, reason = "it chooses only how many seeds run")]
@@ -51,7 +53,8 @@ fn p13_requests_of_extreme_shapes_are_counted_and_take_short_turns() {
                 if shape.is_of_member() {
                     shape.topic_id = rig.join();
                 }
-                let checked = rig.check(&shape.request(), shape.entries);
+                let each_max = if needs_users { ALLOCATIONS_A_CHANGE_MAX } else { ALLOCATIONS_AN_ENTRY_MAX };
+                let checked = rig.check_within(&shape.request(), each_max * shape.entries);
                 failures.extend(checked.err().map(|what| format!("seed {seed}, {shape}: {what}")));
             }
         }
@@ -393,6 +396,11 @@ impl Rig {
 
     /// Sends a request, and takes its response, of which the last byte comes late.
     fn check(&mut self, request: &[u8], entries: u64) -> Result<(), String> {
+        self.check_within(request, ALLOCATIONS_AN_ENTRY_MAX * entries)
+    }
+
+    /// `extra_max`: how many more allocations a long event may have than a short one.
+    fn check_within(&mut self, request: &[u8], extra_max: u64) -> Result<(), String> {
         let connection = self.connect();
         self.send(connection, request);
         // That ends the wait of a fetch.
@@ -408,7 +416,7 @@ impl Rig {
         if self.uncounted_max > UNCOUNTED_BYTES_MAX {
             return Err(format!("{} bytes were not counted", self.uncounted_max));
         }
-        let is_too_long = |allocations: &u64| *allocations > SHORT_ALLOCATIONS_MAX + ALLOCATIONS_AN_ENTRY_MAX * entries;
+        let is_too_long = |allocations: &u64| *allocations > SHORT_ALLOCATIONS_MAX + extra_max;
         if self.long_events.len() > LONG_EVENTS_MAX || self.long_events.iter().any(is_too_long) {
             return Err(format!("events had {:?} allocations", self.long_events));
         }

@@ -303,7 +303,10 @@ fn with_metadata(mut member: Value, bytes: usize) -> Value {
 fn p13_old_generations_are_compacted_and_a_group_that_ends_leaves_no_part() {
     for metadata_bytes in [10, 2000] {
         let (mut k, first) = with_member(small());
-        let last = (0..40).fold(with_metadata(first, metadata_bytes), |member, _| join(&mut k, member));
+        let last = (0..40).fold(first, |mut member, round| {
+            member["protocols"][0]["metadata"] = ["%", "#"][round % 2].repeat(metadata_bytes).into();
+            join(&mut k, member)
+        });
         k.h.advance_ms(5000);
         assert!(k.offsets((KAFKA_COMMITS, 0)).len() < 10);
         k.restart();

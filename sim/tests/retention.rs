@@ -342,14 +342,49 @@ fn p12_retain_ms_removes_older_messages_also_from_an_idle_topic() {
     h.advance_ms(10_000);
     assert_eq!((log_files(&h), status(&mut h, "start")), (vec!["7".to_owned()], 7));
     publish(&mut h, "default", 7, 1);
-    // If the wall clock is set back, messages are kept longer. If it is set forward, they are removed earlier. Nothing
-    // else happens.
+    // If the wall clock is set back, the time that passes counts. If it is set forward, messages are removed earlier.
     h.step_wall_ms(-3_600_000);
-    h.advance_ms(20_000);
+    h.advance_ms(9_000);
     assert_eq!(status(&mut h, "start"), 7);
+    h.advance_ms(11_000);
+    assert_eq!(status(&mut h, "start"), 8);
+    publish(&mut h, "default", 8, 1);
     h.step_wall_ms(7_200_000);
     h.advance_ms(2_000);
+    assert_eq!(status(&mut h, "start"), 9);
+}
+
+const MONTH_MS: i64 = 30 * 24 * 3_600_000;
+
+#[test]
+fn p22_a_message_from_the_future_stops_no_retention_however_often_the_broker_restarts() {
+    let config = small_with(&[(Setting::RetainMs, 10_000)]);
+    let mut h = started(config.clone());
+    h.step_wall_ms(MONTH_MS);
+    publish(&mut h, "default", 0, 1);
+    h.step_wall_ms(-MONTH_MS);
+    h.advance_ms(2_000);
+    publish(&mut h, "default", 1, 7);
+    assert!(reports(&h, "WARN").iter().any(|line| line.contains("the clock was set back by 259")));
+    for _ in 0..4 {
+        h.kill_and_restart(config.clone());
+        h.advance_ms(4_000);
+    }
+    assert!(reports(&h, "WARN").iter().any(|line| line.contains("a message of default is 259")));
     assert_eq!(status(&mut h, "start"), 8);
+}
+
+#[test]
+fn p12_a_clock_that_is_wrongly_behind_makes_no_message_older() {
+    let mut h = started(small_with(&[(Setting::RetainMs, 60_000)]));
+    publish(&mut h, "default", 0, 7);
+    h.step_wall_ms(-MONTH_MS);
+    h.advance_ms(20_000);
+    publish(&mut h, "default", 7, 7);
+    h.advance_ms(20_000);
+    h.step_wall_ms(MONTH_MS);
+    h.advance_ms(15_000);
+    assert_eq!(status(&mut h, "start"), 0);
 }
 
 #[test]

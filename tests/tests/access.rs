@@ -93,7 +93,8 @@ fn users_do_what_they_may_and_a_reload_changes_that_for_open_connections() {
     assert!(sought.status.success(), "{}", printed(&sought));
     broker.wait_for_line("AUDIT action=SEEK topic=orders group=g to=start user=biller peer=127.0.0.1:");
 
-    // Another password, and other rights.
+    // The same password with another salt, and other rights.
+    assert!(run(["user", "remove", "shop", "--users", text(&users)]).status.success());
     add_user(&users, "shop", &["--publish", "orders", "--manage", "orders"]);
     broker.reload();
     broker.wait_for_line("AUDIT action=USER_CHANGED user=shop");

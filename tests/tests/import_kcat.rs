@@ -4,6 +4,8 @@ use crate::export::run;
 use plimsoll_client::{Client, Delivered, Options};
 use plimsoll_tests::broker::Broker;
 use serde_json::{Value, json};
+use std::thread;
+use std::time::{Duration, Instant};
 use tempfile::TempDir;
 
 const INPUT: &[u8] = include_bytes!("../data/inputs/import-from-kcat.jsonl");
@@ -71,6 +73,36 @@ fn by_key_ignores_the_old_partitions() {
     assert_eq!(shop.messages("shop#1").iter().filter(|message| message["key"] == "anna").count(), 2);
 }
 
+/// A dump with one old value for each of these keys.
+fn dump(keys: std::ops::Range<u64>) -> Vec<u8> {
+    let line = |key| json!({"topic": "shop", "partition": 0, "offset": key, "ts": 1000, "key": format!("k{key}"), "payload": "old"});
+    keys.map(|key| format!("{}\n", line(key))).collect::<String>().into()
+}
+
+const COMPACTED_AT_ONCE: &str = "--compact yes --compact-max-lag 1ms --tombstone-age 1ms";
+
+#[test]
+fn a_repetition_brings_back_no_value_that_compaction_has_removed() {
+    // What survives of the first import: a part, or nothing. The last key is erased.
+    for overwritten in [0..20, 10..49, 0..49] {
+        let shop = Shop::new(COMPACTED_AT_ONCE);
+        assert_eq!(shop.import("", &dump(0..50)), (50, 0));
+        shop.change(overwritten.clone(), &[5, 49]);
+        let before = shop.messages("shop");
+        assert_eq!(shop.import("", &dump(0..50)).0, 0, "{overwritten:?}");
+        assert_eq!(shop.messages("shop"), before);
+    }
+}
+
+#[test]
+fn lines_that_only_look_deleted_are_not_left_out_in_silence() {
+    let shop = Shop::new(COMPACTED_AT_ONCE);
+    shop.change(100..110, &[100, 101]);
+    let (code, _, error) = shop.run("import @shop", &dump(0..50));
+    assert!(code == 1 && error.contains("4 messages left out") && error.contains("--first-time"), "{error}");
+    assert_eq!(shop.import("--first-time", &dump(0..50)), (4, 46));
+}
+
 /// A broker with the topic `shop`.
 struct Shop {
     broker: Broker,
@@ -88,6 +120,19 @@ impl Shop {
 
     fn run(&self, command: &str, input: &[u8]) -> (i32, String, String) {
         run(self.broker.address(), &command.split_whitespace().collect::<Vec<_>>(), input)
+    }
+
+    /// Gives keys a new value, erases others, and waits until compaction has removed what that replaces.
+    fn change(&self, overwritten: std::ops::Range<u64>, erased: &[u64]) {
+        let values = overwritten.map(|key| json!({"key": format!("k{key}"), "value": "new"}));
+        let tombstones =
+            erased.iter().map(|key| json!({"key": format!("k{key}"), "value": "", "nulls": {"value": true}}));
+        self.import("", values.chain(tombstones).map(|line| format!("{line}\n")).collect::<String>().as_bytes());
+        let deadline = Instant::now() + Duration::from_secs(30);
+        while self.messages("shop").iter().any(|message| message["value"] == "") {
+            assert!(Instant::now() < deadline, "the tombstones stay");
+            thread::sleep(Duration::from_millis(50));
+        }
     }
 
     /// How many messages were stored, and how many left out.

@@ -111,3 +111,29 @@ fn a_dead_letter_that_cannot_be_stored_is_told() {
     );
     assert!(broker.stop().success());
 }
+
+#[test]
+fn a_broker_says_when_it_begins_empty_and_which_variable_it_does_not_know() {
+    let place = tempfile::tempdir().unwrap();
+    let lines_of_start = || {
+        let mut command = serve(plimsoll_tests::broker::binary(), "data".as_ref(), &[]);
+        command.current_dir(place.path()).env("PLIMSOLL_DATA_DIR", "x").env("PLIMSOLL_SERVICE_HOST", "127.0.0.1");
+        Broker::spawn(command).lines()
+    };
+    let new = format!("NEW_DATA_DIRECTORY path={}", place.path().canonicalize().unwrap().join("data").display());
+    let lines = lines_of_start();
+    assert!(lines.contains(&new), "{lines:?}");
+    let warnings = Vec::from_iter(lines.iter().filter(|line| line.contains("the variable")));
+    assert!(matches!(warnings[..], [only] if only.contains("did you mean PLIMSOLL_DATA?")), "{lines:?}");
+    assert!(!lines_of_start().contains(&new));
+}
+
+#[test]
+fn every_command_has_a_manual_page() {
+    let listed = String::from_utf8(run(["manual", "--list"]).stdout).unwrap();
+    for command in ["switch-over", "set-aside", "queue work"] {
+        assert!(listed.lines().any(|line| line == command), "{listed}");
+        let page = String::from_utf8(run(["manual"].into_iter().chain(command.split(' '))).stdout).unwrap();
+        assert!(page.contains(&format!(".TH plimsoll-{} 1", command.replace(' ', "-"))), "{page}");
+    }
+}

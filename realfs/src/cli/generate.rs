@@ -28,8 +28,11 @@ Examples:
   plimsoll manual | man -l -
   plimsoll manual serve > plimsoll-serve.1")]
 pub(crate) struct ManualArgs {
-    /// The verb [default: plimsoll itself]
-    verb: Option<String>,
+    /// The command, such as `serve` or `queue work` [default: plimsoll itself]
+    verb: Vec<String>,
+    /// Print every command that has a page, one on each line
+    #[arg(long)]
+    list: bool,
     /// Print the table of the broker's lines as JSON, for docs/reference
     #[arg(long, hide = true)]
     printed_lines: bool,
@@ -53,18 +56,29 @@ pub(crate) fn manual(args: ManualArgs, command: Command) -> i32 {
         let rows = PRINTED_LINES.iter().map(|(lines, level, meaning)| json!([lines, level.as_str(), meaning]));
         return exit_code("manual", write_out(Value::from_iter(rows).to_string().as_bytes()));
     }
-    exit_code("manual", page(args.verb.as_deref(), command))
+    if args.list {
+        return exit_code("manual", write_out(list(&command, "").as_bytes()));
+    }
+    exit_code("manual", page(&args.verb, command))
 }
 
-fn page(verb: Option<&str>, mut command: Command) -> Result<(), Failure> {
+/// The commands below this one, each after `words`.
+fn list(command: &Command, words: &str) -> String {
+    let mut lines = String::new();
+    for inner in command.get_subcommands().filter(|inner| !inner.is_hide_set()) {
+        let words = format!("{words}{}", inner.get_name());
+        lines += &format!("{words}\n{}", list(inner, &format!("{words} ")));
+    }
+    lines
+}
+
+fn page(words: &[String], mut command: Command) -> Result<(), Failure> {
     command.build();
-    let command = match verb {
-        None => command,
-        Some(verb) => command
-            .find_subcommand(verb)
-            .cloned()
-            .ok_or_else(|| Failure::Usage(format!("there is no verb {verb}; `plimsoll --help` lists them")))?,
-    };
+    for word in words {
+        let wrong =
+            || Failure::Usage(format!("there is no verb {}; `plimsoll manual --list` lists them", words.join(" ")));
+        command = command.find_subcommand(word).cloned().ok_or_else(wrong)?;
+    }
     let mut page = Vec::new();
     clap_mangen::Man::new(command).render(&mut page)?;
     write_out(&page)

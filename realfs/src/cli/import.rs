@@ -56,7 +56,7 @@ If an import was interrupted, run it again: messages that the topic has already 
 log (from kcat: topic and partition) and the offset in each line, and compared with it. That needs the right to \
 consume. A line without log and offset is published each time. Run one import into a topic at a time.
 
-Exit codes: 0 all stored, 1 the broker refused a message or did not reach the level, 2 usage or a wrong line, 6 cannot connect, 7 the connection was lost.")]
+Exit codes: 0 all stored, 1 the broker refused a message or did not reach the level, or a line needs --first-time, 2 usage or a wrong line, 6 cannot connect, 7 the connection was lost.")]
 pub(crate) struct Args {
     /// One JSON object on each line, as from `export`, `consume --format json` or `kcat -J` [default: standard input]
     #[arg(value_name = "FILE")]
@@ -71,6 +71,9 @@ pub(crate) struct Args {
     /// Put each record from kcat into the partition of its key, instead of the one that it had in Kafka
     #[arg(long)]
     by_key: bool,
+    /// For a compacted topic: it has never had the lines that it lacks, so import them although their keys may look replaced or deleted
+    #[arg(long)]
+    first_time: bool,
     /// Print the summary on standard error as one JSON object
     #[arg(long)]
     json: bool,
@@ -91,6 +94,7 @@ pub(super) fn rescue(file: &Path, topic: String, connection: &Connection) -> i32
         level: LevelArg::Replicated,
         in_flight: IN_FLIGHT,
         by_key: false,
+        first_time: false,
         json: false,
         at,
     })
@@ -124,7 +128,7 @@ fn import(args: &Args) -> Result<i32, Failure> {
             )));
         }
     }
-    let compacted = Compacted::of(&mut client, &name)?;
+    let compacted = Compacted::of(&mut client, &name, args.first_time)?;
     let size = args.file.as_ref().and_then(|path| path.metadata().ok()).map_or(0, |metadata| metadata.len());
     // With --json standard error has one object.
     let bar = if args.json { ProgressBar::hidden() } else { progress::begin("import", Unit::Bytes, size) };
@@ -155,7 +159,15 @@ fn import(args: &Args) -> Result<i32, Failure> {
         }
         failure => failure,
     });
-    let code = exit_code("import", failure.or(unreplicated).map_or(Ok(()), Err));
+    let doubt = summary.is_in_doubt().then(|| {
+        Failure::Refused(format!(
+            "{} left out: compaction may have removed their keys after an earlier import; if the topic has never had \
+             them, run the command again with --first-time",
+            messages(summary.perhaps_deleted)
+        ))
+    });
+    let is_only_in_doubt = doubt.is_some() && failure.is_none() && unreplicated.is_none();
+    let code = exit_code("import", failure.or(unreplicated).or(doubt).map_or(Ok(()), Err));
     let (first_offset, last_offset) = summary.ranges.offsets().unzip();
     if args.json {
         let mut object = json!({
@@ -206,6 +218,7 @@ fn import(args: &Args) -> Result<i32, Failure> {
     }
     match (code, without_origin) {
         (0, _) => {}
+        _ if is_only_in_doubt => {}
         (exit::USAGE, 0) => text += "; correct the input, and run the command again",
         (_, 0) => text += "; run the same command again for the rest",
         (_, n) => {

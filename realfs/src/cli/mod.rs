@@ -10,6 +10,7 @@ mod copy;
 mod demo;
 mod doctor;
 mod dump;
+mod environment;
 mod exec;
 mod export;
 mod failure;
@@ -164,6 +165,13 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> i32 {
             return error.exit_code();
         }
     };
+    // The broker prints them as its other warnings.
+    if !matches!(cli.command, Command::Serve(_)) {
+        let is_about_settings = matches!(cli.command, Command::Config(_));
+        for unknown in environment::unknown().iter().filter(|unknown| is_about_settings || unknown.is_near_miss()) {
+            failure::complain("warning", unknown.sentence());
+        }
+    }
     match cli.command {
         Command::Serve(args) => serve::run(args),
         Command::Config(args) => config::run(args),

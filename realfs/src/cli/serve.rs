@@ -1,5 +1,6 @@
 //! `plimsoll serve`: runs the broker.
 
+use super::environment;
 use super::failure::complain;
 use super::settings::{self, Given};
 use crate::exit;
@@ -34,6 +35,7 @@ pub(crate) fn run(args: Args) -> i32 {
         .map_err(|sentence| Refusal { exit_code: exit::USAGE, sentence })
         .and_then(|resolved| {
             let first = resolved.options.clone();
+            environment::unknown().iter().for_each(|unknown| first.log.warn(unknown.sentence()));
             let (data, has_copies) = (first.data.clone(), !first.copies.is_empty());
             let hint = if first.config.serve_healthy { "" } else { "; with --serve-healthy the other topics are served" };
             let served = server::serve_process(resolved.options, Box::new(move || settings::reload(&args.given, &first)));

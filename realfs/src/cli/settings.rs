@@ -498,6 +498,11 @@ fn variable(name: &str) -> String {
     format!("PLIMSOLL_{}", name.replace('-', "_").to_uppercase())
 }
 
+/// Those of all settings.
+pub(super) fn variables() -> impl Iterator<Item = String> {
+    SETTINGS.iter().map(|setting| variable(setting.name))
+}
+
 /// Every setting with its value and where that comes from.
 pub(crate) struct Resolved {
     pub(crate) options: ProcessOptions,

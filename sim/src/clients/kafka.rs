@@ -71,6 +71,8 @@ fn version(name: &str, sent: &Sent, history: &History) -> i16 {
         {
             3..=4
         }
+        // Version 0 has a list of offsets.
+        ("ListOffsets", _) => 1..=*wire::api(name).versions.end(),
         // Earlier versions can't name a member.
         ("TxnOffsetCommit", _) => 3..=3,
         ("Metadata", _) => 7..=12,

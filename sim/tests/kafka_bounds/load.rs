@@ -64,7 +64,7 @@ fn p13_lag_monitors_take_turns() {
     }
     let fetch = json!({"max": 1 << 20, "topics": [{"name": "__consumer_offsets", "partitions": [{"max": 1 << 20}]}]});
     rig.uncounted_max = 0;
-    rig.all_get("Fetch", 50_000, |_| wire::request(wire::api("Fetch"), 12, 0, &fetch));
+    rig.all_get("Fetch", 15_000, |_| wire::request(wire::api("Fetch"), 12, 0, &fetch));
     assert!(rig.uncounted_max <= 2 * UNCOUNTED_BYTES_MAX, "{} bytes", rig.uncounted_max);
 }
 

@@ -366,3 +366,15 @@ fn groups_shows_the_member_in_each_log_of_dead_letters() {
     let listed = String::from_utf8(listed.stdout).unwrap();
     assert_eq!(listed.matches("Stable").count(), 3, "{listed}");
 }
+
+#[test]
+fn no_text_of_a_user_turns_around() {
+    let data = tempfile::tempdir().unwrap();
+    let (broker, page) = broker_with_page(data.path(), &[]);
+    let text = "\u{202e}evil".as_bytes();
+    let message = Publication { key: Some(text), ..Publication::new(text) };
+    connect(&broker).store(None, Level::Durable, &message).unwrap();
+    let mut browser = Browser::open(&format!("http://{page}/#topic/default/messages"), 1400);
+    browser.wait_for(r"document.body.textContent.split('\\u{202e}evil').length > 2");
+    browser.wait_for(r"!document.body.textContent.includes('\u202e')");
+}

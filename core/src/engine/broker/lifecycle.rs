@@ -178,6 +178,9 @@ impl Broker {
         let took_ns = cx.now().ns_since(lifecycle.begun);
         lifecycle.start_result = StartResult { took_ns, topics, bytes_read, torn_tails: started.torn_tails };
         cx.enter(Phase::Serving);
+        if started.is_new && !cx.config.directory.is_empty() {
+            cx.report("NEW_DATA_DIRECTORY", [("path", FieldValue::Text(cx.config.directory.clone()))]);
+        }
         cx.report("READY", []);
         for damaged in started.quarantined {
             partitions.quarantine(damaged.topic, damaged.log_number, damaged.damage);

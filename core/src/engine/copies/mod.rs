@@ -736,6 +736,7 @@ impl Copies {
     /// A copy can't be used any more. Returns the task that was making it.
     pub(crate) fn lose(&mut self, id: CopyId, now_ns: u64) -> Option<TaskId> {
         let copy = self.copies.get_mut(&id).expect("a copy that was configured");
+        let was_following = matches!(copy.state, State::Member | State::Whole);
         self.is_unsettled |= copy.state == State::Member || (copy.state == State::Whole && self.run_task.is_some());
         copy.state = State::Lost { again_ns: now_ns + copy.pause_ns };
         copy.pause_ns = (copy.pause_ns * 2).min(RETRY_NS_MAX);
@@ -751,9 +752,12 @@ impl Copies {
         let run = self.membership.run;
         if self.is_unsettled
             && self.complete_directories() < self.membership.enough()
-            && self.recorder().get().epoch().broken_run != run
+            && (was_following || self.recorder().get().epoch().broken_run != run)
         {
-            self.recorder().change(|history| history.epoch_mut().broken_run = run);
+            self.recorder().change(|history| {
+                let epoch = history.epoch_mut();
+                (epoch.broken_run, epoch.losses) = (run, epoch.losses + 1);
+            });
         }
         self.hold_names(id, false);
         task

@@ -41,6 +41,9 @@ pub(crate) struct Epoch {
     pub(crate) last_run: (LogId, u64),
     /// A run that went on after it had lost a copy, so that its copies can be far behind. 0: there is none.
     pub(crate) broken_run: u64,
+    /// How many copies were lost in broken runs. A copy whose history has the same number was not among them. It is
+    /// stored in place of the last run, so only until the epoch has ended.
+    pub(crate) losses: u64,
     /// A repair began it. A copy that the repair did not reach can have messages that it has given up.
     pub(crate) is_repair: bool,
 }
@@ -257,7 +260,7 @@ impl History {
     /// followed an epoch, and a backup has no copies.
     fn forget_runs(&mut self) {
         for epoch in &mut self.epochs {
-            epoch.last_run = Default::default();
+            (epoch.last_run, epoch.losses) = Default::default();
         }
     }
 
@@ -281,7 +284,8 @@ impl History {
     pub(crate) fn render(&self) -> String {
         let hex = |id: &LogId| format!("{:032x}", u128::from_be_bytes(*id));
         let mut text = format!("removals-since {}\n", self.removals_since);
-        for Epoch { number, id, last_run: (set, run), broken_run, is_repair } in &self.epochs {
+        for Epoch { number, id, last_run: (set, run), broken_run, losses, is_repair } in &self.epochs {
+            let run = if *set == LogId::default() { losses } else { run };
             text += &format!("epoch {number} {} {} {run} {broken_run} {is_repair}\n", hex(id), hex(set));
         }
         for (id, log) in &self.logs {
@@ -313,13 +317,18 @@ impl History {
             let (name, rest) = line.split_once(' ')?;
             match (name, &rest.split(' ').collect::<Vec<_>>()[..]) {
                 ("removals-since", [epoch]) => history.removals_since = int(epoch)?,
-                ("epoch", [number, own, set, run, broken, is_repair]) => history.epochs.push(Epoch {
-                    number: int(number)?,
-                    id: id(own)?,
-                    last_run: (id(set)?, int(run)?),
-                    broken_run: int(broken)?,
-                    is_repair: is_repair.parse().ok()?,
-                }),
+                ("epoch", [number, own, set, run, broken, is_repair]) => {
+                    let (set, run) = (id(set)?, int(run)?);
+                    let (run, losses) = if set == LogId::default() { (0, run) } else { (run, 0) };
+                    history.epochs.push(Epoch {
+                        number: int(number)?,
+                        id: id(own)?,
+                        last_run: (set, run),
+                        broken_run: int(broken)?,
+                        losses,
+                        is_repair: is_repair.parse().ok()?,
+                    });
+                }
                 ("log", [log, dir, starts @ ..]) => {
                     let start =
                         |word: &&str| word.split_once(':').and_then(|(epoch, first)| int(epoch).zip(int(first)));

@@ -101,7 +101,9 @@ impl Source {
 
     /// Whether it followed the primary until this epoch ended.
     fn has_followed(&self, epoch: &Epoch) -> bool {
-        self.is_of(epoch.last_run) && epoch.broken_run != epoch.last_run.1
+        let knows_losses = |history: &History| history.epoch().is(epoch) && history.epoch().losses == epoch.losses;
+        let has_outlasted_others = epoch.losses > 0 && self.history.as_ref().is_some_and(knows_losses);
+        self.is_of(epoch.last_run) && (epoch.broken_run != epoch.last_run.1 || has_outlasted_others)
     }
 
     /// If it has neither a history nor copies, it counts as of epoch 0 as far as its records agree with the primary's.

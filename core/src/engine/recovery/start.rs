@@ -49,6 +49,8 @@ pub(crate) struct Started {
     pub(crate) has_damaged: bool,
     /// How many logs had a torn tail.
     pub(crate) torn_tails: u64,
+    /// The directory had no topic, not even the default one.
+    pub(crate) is_new: bool,
     /// The addresses of the copies that the directory has had, and that this start was not given.
     pub(crate) omitted_copies: Vec<String>,
     /// If a store is among them: the link addresses of the other machine of its pair.
@@ -144,6 +146,7 @@ pub(crate) async fn start(
         .await
         .map_err(|trouble| halt(trouble, "recovery"))?;
     skip_used_sequences(&mut logs);
+    let is_new = logs.is_empty() && quarantined.is_empty();
     let is_default = |topic: &str| topic == layout::DEFAULT_TOPIC;
     if !logs.iter().any(|log| is_default(&log.topic)) && !quarantined.iter().any(|other| is_default(&other.topic)) {
         let made = room.retry(&io, async || default_topic(&io, &config, &storage).await).await;
@@ -161,6 +164,7 @@ pub(crate) async fn start(
         has_history,
         has_damaged,
         torn_tails,
+        is_new,
         omitted_copies: Vec::new(),
         former_partner: Vec::new(),
     })

@@ -15,7 +15,7 @@ use super::super::record::Content;
 use super::ids::{Index, Origin, after};
 use super::line::Line;
 use super::reader::Reader;
-use super::replaced::{Compacted, compaction_key};
+use super::replaced::{Compacted, Verdict, compaction_key};
 use indicatif::ProgressBar;
 use plimsoll_client::wire::encode_publish_with_nulls;
 use plimsoll_client::{Error, Level, Position, Publication, Publisher, TopicStatus};
@@ -36,10 +36,20 @@ pub(super) struct Summary {
     pub(super) left_out: u64,
     /// Lines that were not published, because a compacted topic has replaced them.
     pub(super) replaced: u64,
+    /// Those of them whose keys the topic may as well never have had.
+    pub(super) perhaps_deleted: u64,
     /// Stored messages that could not be compared, because the topic has removed the message that may have been the same.
     pub(super) removed_earlier: u64,
     pub(super) unknown: u64,
     pub(super) refused_label: Option<u64>,
+}
+
+impl Summary {
+    /// Whether lines were left out on a guess, and the rest of the input does not look like a plain repetition.
+    pub(super) fn is_in_doubt(&self) -> bool {
+        let is_repetition = self.stored == 0 && self.left_out + self.replaced > self.perhaps_deleted;
+        self.perhaps_deleted > 0 && !is_repetition
+    }
 }
 
 struct InFlight {
@@ -119,9 +129,10 @@ impl Topic {
     /// Whether compaction has replaced the message of a line that the topic lacks. If so, it is counted.
     pub(super) fn has_replaced(&mut self, line: &Line) -> Result<bool, Failure> {
         let (Some(origin), Some(compacted)) = (self.first_origin(line), &mut self.compacted) else { return Ok(false) };
-        let is_replaced = compacted.has_replaced(&mut self.reader, &self.logs, line, origin)?;
-        self.summary.replaced += u64::from(is_replaced);
-        Ok(is_replaced)
+        let verdict = compacted.judge(&mut self.reader, &self.logs, line, origin)?;
+        self.summary.replaced += u64::from(verdict != Verdict::Keep);
+        self.summary.perhaps_deleted += u64::from(verdict == Verdict::PerhapsDeleted);
+        Ok(verdict != Verdict::Keep)
     }
 
     pub(super) fn publish(&mut self, line: Line) -> Result<(), Failure> {

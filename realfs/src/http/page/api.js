@@ -1,5 +1,7 @@
 // Requests to /api/….
 
+import { unturned } from "./format.js";
+
 /**
  * @typedef {object} Message
  * @property {number} offset
@@ -30,4 +32,4 @@ export async function api(operation, body) {
 }
 
 /** @param {unknown} error */
-export const sentence = (error) => (error instanceof Error ? error.message : String(error));
+export const sentence = (error) => unturned(error instanceof Error ? error.message : String(error));

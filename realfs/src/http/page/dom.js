@@ -1,11 +1,14 @@
 // What all parts of the page are made of: elements, links, tables, the dialog. Text is never read as HTML.
 
 import { sentence } from "./api.js";
-import { count } from "./format.js";
+import { count, unturned } from "./format.js";
 
 /** @typedef {Node | string | null} Child */
 /** @typedef {Record<string, string | number | boolean | null | undefined | ((event: Event) => unknown)>} Properties */
 /** @typedef {{nodes: Child[], update: () => void}} View A part of the page. `update` is called when there are new numbers. */
+
+/** The attributes whose text people read. */
+const SHOWN = ["title", "aria-label", "data-head", "placeholder"];
 
 /**
  * Properties that are functions are listeners, such as `onclick`. All others are attributes.
@@ -15,9 +18,11 @@ import { count } from "./format.js";
 function filled(node, properties, children) {
   for (const [key, value] of Object.entries(properties ?? {})) {
     if (typeof value === "function") node.addEventListener(key.slice(2), value);
+    else if (typeof value === "string" && SHOWN.includes(key)) node.setAttribute(key, unturned(value));
     else if (value !== false && value !== null && value !== undefined) node.setAttribute(key, value === true ? "" : String(value));
   }
-  node.append(...children.flat().filter((child) => child !== null));
+  const present = children.flat().filter((child) => child !== null);
+  node.append(...present.map((child) => (typeof child === "string" ? unturned(child) : child)));
   return node;
 }
 
@@ -123,7 +128,7 @@ let toastTimer = 0;
 
 /** @param {string} text */
 export function toast(text) {
-  byId("toast").textContent = text;
+  byId("toast").textContent = unturned(text);
   clearTimeout(toastTimer);
   toastTimer = setTimeout(() => { byId("toast").textContent = ""; }, 6000);
 }
@@ -142,10 +147,10 @@ export const actButton = (text, key, act) => button(text, key, (event) => {
 /** Asks before it acts. @param {{title: string, body: (Node | string)[], yes: string, danger?: boolean, act: Act}} question */
 export function confirmed({ title, body, yes, danger, act }) {
   const dialog = /** @type {HTMLDialogElement} */ (byId("dialog")), doIt = /** @type {HTMLButtonElement} */ (byId("dialog-yes"));
-  byId("dialog-title").textContent = title;
+  byId("dialog-title").textContent = unturned(title);
   byId("dialog-body").replaceChildren(...body.map((part) => (typeof part === "string" ? el("p", null, part) : part)));
   byId("dialog-error").textContent = "";
-  doIt.textContent = yes;
+  doIt.textContent = unturned(yes);
   doIt.className = danger ? "danger" : "main";
   doIt.disabled = false;
   byId("dialog-no").onclick = () => dialog.close();

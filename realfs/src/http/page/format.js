@@ -2,6 +2,10 @@
 
 export const NAMES = new Intl.Collator("en", { numeric: true });
 
+/** Spells out the characters that would turn the text around them, so that "evil" can't show as "live". @param {string} text */
+export const unturned = (text) =>
+  text.replace(/\p{Bidi_Control}/gu, (found) => `\\u{${found.charCodeAt(0).toString(16)}}`);
+
 /** The name of a message or a job, as every command takes it. @param {{partition: number, offset: number}} of */
 export const position = (of) => `${of.partition}:${of.offset ?? "?"}`;
 

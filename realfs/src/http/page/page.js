@@ -4,7 +4,7 @@
 
 import { broker, isInternal, learn } from "./broker.js";
 import { byId } from "./dom.js";
-import { bytes, many } from "./format.js";
+import { bytes, many, unturned } from "./format.js";
 import { kafkaGroupView, orderedGroupView } from "./group.js";
 import { groupsView } from "./groups.js";
 import { jobView } from "./job.js";
@@ -51,7 +51,7 @@ function open() {
   byId("to-groups").ariaCurrent = String(isAboutGroups);
   byId("to-topics").ariaCurrent = String(!isAboutGroups);
   view = viewAt(parts);
-  document.title = [...parts.slice(1, 3).reverse(), "Plimsoll"].join(" – ");
+  document.title = unturned([...parts.slice(1, 3).reverse(), "Plimsoll"].join(" – "));
   byId("main").replaceChildren(...view.nodes.filter((node) => node !== null));
   view.update();
   if (wasOnTab) /** @type {HTMLElement | null} */ (document.querySelector(".tabs [aria-current]"))?.focus();
@@ -60,7 +60,7 @@ function open() {
 
 /** Says why the numbers on the page are old. @param {string} text Empty: they are not. */
 function trouble(text) {
-  byId("trouble").textContent = text;
+  byId("trouble").textContent = unturned(text);
   byId("main").classList.toggle("stale", text !== "");
 }
 

@@ -155,8 +155,11 @@ impl World {
         for copy in self.other_places() {
             let is_uncounted =
                 self.process.ready.is_some() && !self.process.counted.contains(&self.machine.name_of(copy));
-            let (its_epochs, its_run) = progress_of(&self.machine.content_of(copy));
-            if is_uncounted || its_epochs < epochs || (its_run.is_some() && its_run < run) {
+            let content = self.machine.content_of(copy);
+            let (its_epochs, its_run) = progress_of(&content);
+            // The news that another copy was lost may not have reached it.
+            let lacks_news = last_epoch(&content) != last_epoch(self.disk());
+            if is_uncounted || lacks_news || its_epochs < epochs || (its_run.is_some() && its_run < run) {
                 self.extent().stale.insert(copy);
             }
         }
@@ -225,4 +228,9 @@ fn progress_of(disk: &SimDisk) -> (Option<usize>, Option<u64>) {
     let epochs = count(layout::HISTORY).max(count(layout::HISTORY_SPARE));
     let membership = disk.read_file(layout::COPIES).and_then(|file| Membership::parse(&file).ok());
     (epochs, membership.map(|it| if it.begun > 0 { it.begun } else { it.run }))
+}
+
+fn last_epoch(disk: &SimDisk) -> Option<String> {
+    let file = disk.read_file(layout::HISTORY).or_else(|| disk.read_file(layout::HISTORY_SPARE))?;
+    String::from_utf8_lossy(&file).lines().rfind(|line| line.starts_with("epoch ")).map(String::from)
 }

@@ -91,7 +91,7 @@ fn p14_a_successor_without_users_follows_a_removal_on_the_other_machine() {
         let client = site.machines[1].connect_as(Identity::Unknown);
         site.machines[1].send(client, "AUTH anna secret\n");
         site.until(|all| all[1].has_reply(client));
-        assert!(site.machines[1].take_replies(client).unwrap().starts_with("ERR DENIED"));
+        assert!(site.machines[1].unread[&client].starts_with(b"ERR DENIED"));
         site.kill(1);
         site.start(1);
         site.until_serves(1);

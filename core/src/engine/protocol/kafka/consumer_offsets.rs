@@ -24,8 +24,9 @@ const VALUE_VERSION: i16 = 3;
 const GROUP_KEY_VERSION: i16 = 2;
 const NO_GROUP: &[u8] = b"__placeholder";
 
-/// A fetch reads at most so much at once, because a parsed commit takes many times its stored bytes (P13).
-pub(super) const READ_BYTES_MAX: usize = 128 << 10;
+/// A fetch reads at most so much at once, because a parsed commit takes many times its stored bytes, and it
+/// keeps them while it waits for its turn (P13).
+pub(super) const READ_BYTES_MAX: usize = 32 << 10;
 const EXPANSION_MAX: usize = 16;
 
 /// A commit for a partition, or its deletion.

@@ -159,7 +159,12 @@ where
     Theirs: Request<Response: Debug> + Debug,
 {
     // Kafka 4 has removed the schemas of Produce 0 to 2, which only get an error. The simulator's client has them.
-    let first = if api.key == PRODUCE { 3 } else { *api.versions.start() };
+    // So it has that of ListOffsets 0.
+    let first = match api.key {
+        PRODUCE => 3,
+        key if key == super::list_offsets::API.key => 1,
+        _ => *api.versions.start(),
+    };
     for version in first..=*api.versions.end() - i16::from(NEWER_THAN_JUDGE.contains(&api.key)) {
         assert_eq!(api.is_flexible(version), Theirs::header_version(version) == 2, "key {}", api.key);
         for seed in 0..SEEDS {
