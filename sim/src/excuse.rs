@@ -107,7 +107,7 @@ excuses! {
     FailedForce, "failed-force", "there, unless a force had failed before";
     /// The next delivery of each job that was delivered before. A kill, a stop and a switch-over excuse none.
     LostDeliveryCount, "lost-delivery-count",
-        "After a power loss, a halt or the loss of a disk, or without room on it, the delivery count may be too low";
+        "After a power loss, a halt, damage or a lost disk, or without room, the delivery count may be too low";
     /// The jobs that existed while the disk was full.
     LostReason, "lost-reason", "Without room, a restart can also lose the reason that a worker gave for a failure.";
     /// The requests that were sent while there was no such room.

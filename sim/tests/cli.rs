@@ -208,7 +208,7 @@ fn a_report_does_not_replace_its_tape() {
 #[test]
 fn p17_the_printed_command_shows_two_results_again() {
     let dir = dir();
-    let said = expect(dir.path(), "run --mutant outside-entropy --twice", 13);
+    let said = expect(dir.path(), "run --mutant outside-entropy --twice --seed 1", 13);
     let command = said.lines().find_map(|line| line.strip_prefix("  reproduce: plimsoll-sim ")).unwrap();
     expect(dir.path(), command, 13);
 }

@@ -304,8 +304,9 @@ fn p13_old_generations_are_compacted_and_a_group_that_ends_leaves_no_part() {
     for metadata_bytes in [10, 2000] {
         let (mut k, first) = with_member(small());
         let last = (0..40).fold(first, |mut member, round| {
-            member["protocols"][0]["metadata"] = ["%", "#"][round % 2].repeat(metadata_bytes).into();
-            join(&mut k, member)
+            // So no generation is stored as a small change.
+            member["session"] = (10_000 + round).into();
+            join(&mut k, with_metadata(member, metadata_bytes))
         });
         k.h.advance_ms(5000);
         assert!(k.offsets((KAFKA_COMMITS, 0)).len() < 10);

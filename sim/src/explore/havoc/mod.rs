@@ -234,6 +234,7 @@ impl World {
             self.copies.stranded.extract_if(.., |(home, it)| history.damage.is_at(*home) && history.is_damaged(it.log));
         history.excuses.waive("P18", Excuse::DestroyedRecord, lost.count());
         self.havoc = None;
+        self.history.grant(Excuse::LostDeliveryCount);
         self.history.damage.clear();
         self.history.acted_on_all(Feature::Repair);
         for place in self.machine.places() {

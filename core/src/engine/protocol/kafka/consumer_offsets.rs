@@ -12,7 +12,6 @@ use crate::engine::format::frame::{self, Salt};
 use crate::engine::format::group_commit::GroupCommit;
 use crate::engine::format::message::{Batch, Head, Nulls};
 use crate::engine::format::names;
-use crate::engine::protocol::script::Need;
 use crate::engine::protocol::{Item, Messages, Slice};
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
@@ -24,10 +23,8 @@ const VALUE_VERSION: i16 = 3;
 const GROUP_KEY_VERSION: i16 = 2;
 const NO_GROUP: &[u8] = b"__placeholder";
 
-/// A fetch reads at most so much at once, because a parsed commit takes many times its stored bytes, and it
-/// keeps them while it waits for its turn (P13).
+/// A fetch reads at most so much at once, because its commits are translated in one step, and grow by that (P13).
 pub(super) const READ_BYTES_MAX: usize = 32 << 10;
-const EXPANSION_MAX: usize = 16;
 
 /// A commit for a partition, or its deletion.
 struct Stored {
@@ -40,34 +37,28 @@ struct Stored {
 /// Replaces the messages of a slice of the log of commits, which was read `from` this offset. The client gets only the
 /// commits whose group and topic it may see.
 pub(super) async fn translate(exchange: &Exchange, slice: &mut Slice, from: u64) -> Outcome {
-    let (mut commits, read_bytes) = (Vec::new(), slice.messages.stored_bytes());
-    exchange.client.set_memory_usage(exchange.memory() + read_bytes);
-    exchange.client.need(Need::Response((EXPANSION_MAX * read_bytes) as u64), 0).await;
-    let mut last_ms = exchange.client.wall_ms() as i64;
-    core::mem::take(&mut slice.messages).for_each(|item| {
-        let Item::Message { offset, message, .. } = item else { return };
-        last_ms = message.timestamp_ms;
-        if let Some(commit) = GroupCommit::parse(&message)
-            && let Some(partition) = commit.key.partition
-        {
-            commits.push(Stored { offset, time_ms: message.timestamp_ms, partition, commit });
+    let (mut visible, read_bytes) = (BTreeMap::new(), slice.messages.stored_bytes());
+    slice.messages.clone().for_each(|item| {
+        if let Some(stored) = Stored::of(&item) {
+            visible.extend(stored.resources().map(|resource| (resource, false)));
         }
     });
-    let memory = exchange.memory() + EXPANSION_MAX * read_bytes;
-    exchange.client.set_memory_usage(memory);
+    exchange.client.set_memory_usage(exchange.memory() + 2 * read_bytes);
     exchange.client.pause(meter::bytes(read_bytes)).await;
-    let (mut visible, mut messages, mut end) = (BTreeMap::new(), Messages::default(), from);
-    for stored in commits {
-        let key = &stored.commit.key;
-        if may_see(exchange, &mut visible, Resource::Group, key.group.clone()).await?
-            && may_see(exchange, &mut visible, Resource::Topic, names::unescape(&key.topic).into()).await?
-        {
+    for ((resource, name), may_see) in &mut visible {
+        *may_see = authorized::operations(exchange, *resource, name).await? & AclOperation::Describe.bit() != 0;
+    }
+    // No pause follows before the response has them, so only one fetch at a time has translated commits.
+    let (mut messages, mut end, mut last_ms) = (Messages::default(), from, exchange.client.wall_ms() as i64);
+    core::mem::take(&mut slice.messages).for_each(|item| {
+        if let Item::Message { message, .. } = &item {
+            last_ms = message.timestamp_ms;
+        }
+        if let Some(stored) = Stored::of(&item).filter(|it| it.resources().iter().all(|resource| visible[resource])) {
             messages.push_frames(frame_of(&stored), stored.offset..stored.offset + 1);
             end = stored.offset + 1;
         }
-        exchange.client.set_memory_usage(memory);
-        exchange.client.pause(meter::REQUEST).await;
-    }
+    });
     if slice.next >= slice.limit && slice.next > end {
         let mut key = GROUP_KEY_VERSION.to_be_bytes().to_vec();
         put_string(&mut key, NO_GROUP);
@@ -81,19 +72,18 @@ pub(super) async fn translate(exchange: &Exchange, slice: &mut Slice, from: u64)
     Ok(())
 }
 
-/// `known` has the answers so far.
-async fn may_see(
-    exchange: &Exchange,
-    known: &mut BTreeMap<(Resource, Arc<str>), bool>,
-    resource: Resource,
-    name: Arc<str>,
-) -> Outcome<bool> {
-    if let Some(answer) = known.get(&(resource, name.clone())) {
-        return Ok(*answer);
+impl Stored {
+    fn of(item: &Item<'_>) -> Option<Stored> {
+        let Item::Message { offset, message, .. } = item else { return None };
+        let commit = GroupCommit::parse(message)?;
+        Some(Stored { offset: *offset, time_ms: message.timestamp_ms, partition: commit.key.partition?, commit })
     }
-    let answer = authorized::operations(exchange, resource, &name).await? & AclOperation::Describe.bit() != 0;
-    known.insert((resource, name), answer);
-    Ok(answer)
+
+    /// A client gets it only if it may see both.
+    fn resources(&self) -> [(Resource, Arc<str>); 2] {
+        let key = &self.commit.key;
+        [(Resource::Group, key.group.clone()), (Resource::Topic, names::unescape(&key.topic).into())]
+    }
 }
 
 fn frame_of(Stored { offset, time_ms, partition, commit }: &Stored) -> Bytes {
