@@ -304,12 +304,13 @@ fn p13_old_generations_are_compacted_and_a_group_that_ends_leaves_no_part() {
     for metadata_bytes in [10, 2000] {
         let (mut k, first) = with_member(small());
         let last = (0..40).fold(first, |mut member, round| {
-            // So no generation is stored as a small change.
+            // So the member is stored whole in each generation.
             member["session"] = (10_000 + round).into();
             join(&mut k, with_metadata(member, metadata_bytes))
         });
         k.h.advance_ms(5000);
-        assert!(k.offsets((KAFKA_COMMITS, 0)).len() < 10);
+        let left = k.offsets((KAFKA_COMMITS, 0));
+        assert!(4 * left.len() < *left.last().unwrap() as usize, "{metadata_bytes}: {left:?}");
         k.restart();
         assert_eq!([error(&mut k, "Heartbeat", &last), error(&mut k, "LeaveGroup", &last)], [0, 0]);
         k.restart();

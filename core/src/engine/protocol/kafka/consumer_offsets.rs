@@ -43,11 +43,13 @@ pub(super) async fn translate(exchange: &Exchange, slice: &mut Slice, from: u64)
             visible.extend(stored.resources().map(|resource| (resource, false)));
         }
     });
-    exchange.client.set_memory_usage(exchange.memory() + 2 * read_bytes);
+    exchange.read_bytes.set(2 * read_bytes);
+    exchange.client.set_memory_usage(exchange.memory());
     exchange.client.pause(meter::bytes(read_bytes)).await;
     for ((resource, name), may_see) in &mut visible {
         *may_see = authorized::operations(exchange, *resource, name).await? & AclOperation::Describe.bit() != 0;
     }
+    exchange.read_bytes.set(0);
     // No pause follows before the response has them, so only one fetch at a time has translated commits.
     let (mut messages, mut end, mut last_ms) = (Messages::default(), from, exchange.client.wall_ms() as i64);
     core::mem::take(&mut slice.messages).for_each(|item| {

@@ -165,7 +165,7 @@ pub(super) struct Exchange {
 impl Exchange {
     /// All that the request makes the broker hold now (P13).
     pub(super) fn memory(&self) -> usize {
-        self.kept_bytes + self.request.memory() + self.response.memory()
+        self.kept_bytes + self.read_bytes.get() + self.request.memory() + self.response.memory()
     }
 
     /// Counts its memory and its work, and lets other clients have their turns (P13). A loop over the entries of a
