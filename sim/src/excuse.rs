@@ -68,6 +68,9 @@ excuses! {
     /// The members of that moment, if the broker can rightly keep them or end them.
     EndedMembership, "ended-membership", "After a restore, a repair or a takeover its members join again.";
 
+    /// One halt of a successor, if its predecessor still ran without the store. Its next start must succeed.
+    LateClaim, "late-claim", "If the old broker's request to claim the store is delayed past a takeover, both halt.";
+
     // ---- damage ----
 
     /// Comparisons with the files of the damaged log, until the end of the heal or the repair. Damage to the commit

@@ -3,6 +3,7 @@
 use super::administrators::{Open, Request, TOPIC, USER};
 use super::state::{Flow, World, fail};
 use crate::check::access::{self, PROMISE};
+use crate::excuse::Excuse;
 use crate::feature::Hazard;
 use crate::history::History;
 use crate::history::call::Moment;
@@ -286,6 +287,11 @@ impl World {
         }
         self.observe()?;
         if result == Err(Failure::Silence) {
+            // The broker can't tell whether the password is right.
+            if self.history.damage.concerns_folder(layout::KAFKA_ACCESS) {
+                self.history.excuses.waive("P14", Excuse::UnhealedDamage, 1);
+                return Ok(());
+            }
             return self.judge_silence(USER);
         }
         access::authenticated(&self.history, password, result.is_ok(), sent)?;

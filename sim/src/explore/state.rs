@@ -124,6 +124,8 @@ pub(super) struct Process {
     pub(super) lacked_memory: bool,
     /// Until then it may take the disk for full.
     pub(super) full_until_ns: u64,
+    /// The broker from which it has taken over was about to claim the store, which can't be undone.
+    pub(super) may_lose_claim: bool,
     /// It knows that another directory may have served before it.
     pub(super) takes_over: bool,
     pub(super) sequences: Sequences,

@@ -107,7 +107,7 @@ pub(super) struct Proofs {
     pub(super) certified: Vec<String>,
     /// With this it has signed in.
     pub(super) credential: Option<Credential>,
-    /// It got its challenge of SCRAM before the provisioned users were known, so the salt may have been a decoy.
+    /// It got its challenge of SCRAM while the provisioned users were not known, so the salt may have been a decoy.
     pub(super) has_early_challenge: bool,
 }
 

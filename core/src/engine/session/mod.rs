@@ -394,7 +394,8 @@ impl Sessions {
                 return Ok(Outcome::BLOCKING);
             }
             SessionCommand::BeginScram { user, algorithm } => {
-                session.proofs.has_early_challenge = cx.provisioned.standing() == Standing::Unknown;
+                let standing = cx.provisioned.standing();
+                session.proofs.has_early_challenge = matches!(standing, Standing::Unknown | Standing::Unreadable);
                 let Some(challenge) = sign_in::challenge(cx, user, *algorithm) else {
                     // The client would check the broker's signature, which needs the verifier.
                     let reason = "this broker has no users, so connect without SASL, or start it with --users";

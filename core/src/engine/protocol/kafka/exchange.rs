@@ -152,6 +152,8 @@ pub(super) struct Exchange {
     /// How many steps were taken for entries, and for how many of them and of the entries themselves it has paused.
     pub(super) steps: Cell<u64>,
     pub(super) paused_for: Cell<u64>,
+    /// The memory of messages that it has read, and keeps while it runs other commands.
+    pub(super) read_bytes: Cell<usize>,
     /// The level of `acks=all`, and of commits.
     pub(super) safest: Level,
     /// The largest message of a topic without a limit of its own.

@@ -173,6 +173,7 @@ impl KafkaCodec {
             kept_bytes: length,
             steps: Cell::new(0),
             paused_for: Cell::new(0),
+            read_bytes: Cell::new(0),
             safest,
             message_bytes_max,
             redirection: None,
