@@ -286,15 +286,14 @@ impl World {
             self.machine.disconnect(connection);
         }
         self.observe()?;
-        if result == Err(Failure::Silence) {
+        if result != Err(Failure::Silence) {
+            access::authenticated(&self.history, password, result.is_ok(), sent)?;
+        } else if self.history.damage.concerns_folder(layout::KAFKA_ACCESS) {
             // The broker can't tell whether the password is right.
-            if self.history.damage.concerns_folder(layout::KAFKA_ACCESS) {
-                self.history.excuses.waive("P14", Excuse::UnhealedDamage, 1);
-                return Ok(());
-            }
-            return self.judge_silence(USER);
+            self.history.excuses.waive("P14", Excuse::UnhealedDamage, 1);
+        } else {
+            self.judge_silence(USER)?;
         }
-        access::authenticated(&self.history, password, result.is_ok(), sent)?;
         if result.is_err() {
             self.wait(SIGN_IN_PAUSE_MS)?;
         }

@@ -63,9 +63,10 @@ fn p13_lag_monitors_take_turns() {
         rig.call(client, "OffsetCommit", &json!({"group": "g", "topics": [{"name": "t", "partitions": partitions}]}));
     }
     let fetch = json!({"max": 1 << 20, "topics": [{"name": "__consumer_offsets", "partitions": [{"max": 1 << 20}]}]});
-    rig.uncounted_max = 0;
+    let before = rig.allocated - rig.broker.memory_bytes() as i64;
+    rig.uncounted_max = before;
     rig.all_get("Fetch", 15_000, |_| wire::request(wire::api("Fetch"), 12, 0, &fetch));
-    assert!(rig.uncounted_max <= 2 * UNCOUNTED_BYTES_MAX, "{} bytes", rig.uncounted_max);
+    assert!(rig.uncounted_max - before <= UNCOUNTED_BYTES_MAX, "{before} bytes, and then {}", rig.uncounted_max);
 }
 
 #[test]

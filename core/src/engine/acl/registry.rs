@@ -118,15 +118,29 @@ pub(crate) struct Provisioned {
     registry: Registry,
     standing: Standing,
     memory: Part,
+    /// How often their log had to be read again.
+    pub(crate) rereads: u32,
 }
 
 impl Provisioned {
     pub(crate) fn new(memory: &Memory) -> Provisioned {
-        Provisioned { registry: Registry::default(), standing: Standing::Unknown, memory: memory.part(Use::State) }
+        Provisioned {
+            registry: Registry::default(),
+            standing: Standing::Unknown,
+            rereads: 0,
+            memory: memory.part(Use::State),
+        }
     }
 
     pub(crate) fn registry(&self) -> &Registry {
         &self.registry
+    }
+
+    /// Whether they are not known yet, or a read has failed that may well succeed at the next attempt.
+    pub(crate) fn may_be_known_soon(&self) -> bool {
+        const REREADS_MAX: u32 = 5;
+        self.standing == Standing::Unknown
+            || (self.standing == Standing::Unreadable && (1..=REREADS_MAX).contains(&self.rereads))
     }
 
     pub(crate) fn standing(&self) -> Standing {

@@ -121,6 +121,7 @@ impl Provisioning<'_> {
             && let Some(partition) = self.partitions.named(KAFKA_ACCESS).filter(|_| self.cx.is_serving())
         {
             let log = partition.log().clone();
+            self.cx.provisioned.rereads = self.cx.provisioned.rereads.saturating_add(1);
             self.tasks.spawn(self.cx, log.in_use(), |io| async move {
                 io.sleep(RETRY_NS).await;
                 Ended::Provisioned(Box::new(load(&io, &log).await))

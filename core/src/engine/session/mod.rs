@@ -32,7 +32,6 @@ pub(crate) use audit::{audit_configs, audit_kafka_group, audit_provisioning, aud
 pub use inheritance::InheritedClients;
 
 use crate::engine::access::{self, Identity, Users};
-use crate::engine::acl::Standing;
 use crate::engine::budget::limits::Limit;
 use crate::engine::budget::memory::Use;
 use crate::engine::context::{Context, Phase};
@@ -394,8 +393,7 @@ impl Sessions {
                 return Ok(Outcome::BLOCKING);
             }
             SessionCommand::BeginScram { user, algorithm } => {
-                let standing = cx.provisioned.standing();
-                session.proofs.has_early_challenge = matches!(standing, Standing::Unknown | Standing::Unreadable);
+                session.proofs.has_early_challenge = cx.provisioned.may_be_known_soon();
                 let Some(challenge) = sign_in::challenge(cx, user, *algorithm) else {
                     // The client would check the broker's signature, which needs the verifier.
                     let reason = "this broker has no users, so connect without SASL, or start it with --users";
