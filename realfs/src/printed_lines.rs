@@ -25,7 +25,8 @@ pub(crate) const PRINTED_LINES: &[(&[&str], Urgency, &str)] = &[
     (&["PAGE address=…"], Info,
         "The [web page](monitoring.md) answers."),
     (&["NEW_DATA_DIRECTORY path=…"], Info,
-        "The broker has found no data there, and begins empty. If you expected messages, check `--data` and the working directory."),
+        "The broker has found no data there, and begins empty. If you expected messages, check `--data` and the \
+         working directory."),
     (&["READY address=…"], Info,
         "The broker serves; one line for each address."),
     (&["OPERATOR peer=… operation=…"], Info,

@@ -124,7 +124,8 @@ excuses! {
 
     // ---- limits ----
 
-    /// A request that is refused because `--total-capacity` is used up. The operator then raises it.
+    /// A request that is refused, or a dead letter that waits, because `--total-capacity` is used up. The operator
+    /// then raises it.
     UsedUpCapacity, "used-up-capacity", "What exceeds a limit gets a reply that names the limit";
     /// One closed connection for each that the broker has counted as turned away for lack of memory.
     EvictedClient, "evicted-client",

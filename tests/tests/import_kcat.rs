@@ -75,11 +75,15 @@ fn by_key_ignores_the_old_partitions() {
 
 /// A dump with one old value for each of these keys.
 fn dump(keys: std::ops::Range<u64>) -> Vec<u8> {
-    let line = |key| json!({"topic": "shop", "partition": 0, "offset": key, "ts": 1000, "key": format!("k{key}"), "payload": "old"});
+    let line = |offset| {
+        let key = format!("k{offset}");
+        json!({"topic": "shop", "partition": 0, "offset": offset, "ts": 1000, "key": key, "payload": "old"})
+    };
     keys.map(|key| format!("{}\n", line(key))).collect::<String>().into()
 }
 
-const COMPACTED_AT_ONCE: &str = "--compact yes --compact-max-lag 1ms --tombstone-age 1ms";
+/// The broker remembers no ids, as after a day.
+const COMPACTED_AT_ONCE: &str = "--compact yes --compact-max-lag 1ms --tombstone-age 1ms --dedup-sequences off";
 
 #[test]
 fn a_repetition_brings_back_no_value_that_compaction_has_removed() {
@@ -95,12 +99,23 @@ fn a_repetition_brings_back_no_value_that_compaction_has_removed() {
 }
 
 #[test]
-fn lines_that_only_look_deleted_are_not_left_out_in_silence() {
+fn the_rest_of_a_partial_import_is_stored_beside_erased_keys() {
     let shop = Shop::new(COMPACTED_AT_ONCE);
-    shop.change(100..110, &[100, 101]);
-    let (code, _, error) = shop.run("import @shop", &dump(0..50));
-    assert!(code == 1 && error.contains("4 messages left out") && error.contains("--first-time"), "{error}");
-    assert_eq!(shop.import("--first-time", &dump(0..50)), (4, 46));
+    assert_eq!(shop.import("", &dump(20..40)), (20, 0));
+    shop.change(0..1, &[25, 39]);
+    // All but the erased keys, and the one that has a newer value.
+    assert_eq!(shop.import("", &dump(0..50)), (29, 18));
+    assert_eq!(shop.import("", &dump(0..50)), (0, 47));
+    assert_eq!(shop.import("--overwrite", &dump(0..50)), (3, 47));
+}
+
+#[test]
+fn a_purged_topic_can_be_filled_again() {
+    let shop = Shop::new(COMPACTED_AT_ONCE);
+    assert_eq!(shop.import("", &dump(0..3000)), (3000, 0));
+    assert_eq!(shop.run("topic purge shop end", b"").0, 0);
+    assert_eq!(shop.import("", &dump(0..10)), (10, 0));
+    assert_eq!(shop.import("", &dump(0..3000)), (2990, 10));
 }
 
 /// A broker with the topic `shop`.

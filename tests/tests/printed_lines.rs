@@ -124,7 +124,7 @@ fn a_broker_says_when_it_begins_empty_and_which_variable_it_does_not_know() {
     let lines = lines_of_start();
     assert!(lines.contains(&new), "{lines:?}");
     let warnings = Vec::from_iter(lines.iter().filter(|line| line.contains("the variable")));
-    assert!(matches!(warnings[..], [only] if only.contains("did you mean PLIMSOLL_DATA?")), "{lines:?}");
+    assert!(matches!(warnings[..], [only] if only.ends_with("the nearest name is PLIMSOLL_DATA")), "{lines:?}");
     assert!(!lines_of_start().contains(&new));
 }
 

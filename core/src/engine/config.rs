@@ -117,7 +117,7 @@ macro_rules! settings {
             pub threshold_divisor: u64,
             /// Random bytes from outside, from which the log ids of new topics are derived.
             pub entropy: [u8; 16],
-            /// Where the data directory is. The core never uses this path. It tells it to the operator, and to a backup.
+            /// Where the data directory is. The core only tells it to the operator, and to a backup.
             pub directory: String,
             /// The settings that the backend applies. The core only compares them with those of the other machine.
             pub process: ProcessSettings,

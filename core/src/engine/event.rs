@@ -112,7 +112,8 @@ pub enum LinkEvent {
     Received(Vec<u8>),
     /// Nobody listens any more where the other broker was reached last.
     Refused,
-    /// The backend has tried the addresses of [`Broker::former_partner`](crate::engine::broker::Broker::former_partner).
+    /// The backend has tried the addresses of
+    /// [`Broker::former_partner`](crate::engine::broker::Broker::former_partner).
     Probed {
         /// Whether a process of a pair listens at one of them.
         is_running: bool,

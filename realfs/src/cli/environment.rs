@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use std::env;
 
 const PREFIX: &str = "PLIMSOLL_";
-/// Those that are read without a flag, and those that a worker's command gets.
-const WITHOUT_FLAG: [&str; 10] =
-    ["PASSWORD", "COMPLETE", "DELIVERIES", "GROUP", "KEY", "OFFSET", "OMITTED", "PARTITION", "POSITION", "TIME_MS"];
+/// Those that a shell's completion sets, and those that a worker's command gets.
+const NO_SETTINGS: [&str; 9] =
+    ["COMPLETE", "DELIVERIES", "GROUP", "KEY", "OFFSET", "OMITTED", "PARTITION", "POSITION", "TIME_MS"];
 /// How the names of a worker's other variables begin, and those with which the project's tests run the program.
 const BEGINNINGS: [&str; 11] = [
     "TOPIC",
@@ -40,7 +40,7 @@ impl Unknown {
 
     pub(super) fn sentence(&self) -> String {
         format!(
-            "the variable {PREFIX}{} is unknown, and has no effect; did you mean {PREFIX}{}?",
+            "the variable {PREFIX}{} is unknown, and has no effect; the nearest name is {PREFIX}{}",
             self.name, self.nearest
         )
     }
@@ -56,7 +56,8 @@ fn unknown_among(variables: impl Iterator<Item = (String, String)>) -> Vec<Unkno
     let mut names = BTreeSet::new();
     for (variable, value) in variables {
         let Some(name) = variable.strip_prefix(PREFIX) else { continue };
-        if !is_of_kubernetes(&variable, &value) && !BEGINNINGS.iter().any(|beginning| name.starts_with(beginning)) {
+        let is_own = NO_SETTINGS.contains(&name) || BEGINNINGS.iter().any(|beginning| name.starts_with(beginning));
+        if !is_own && !is_of_kubernetes(&variable, &value) {
             names.insert(name.to_owned());
         }
     }
@@ -64,12 +65,12 @@ fn unknown_among(variables: impl Iterator<Item = (String, String)>) -> Vec<Unkno
     if names.is_empty() {
         return Vec::new();
     }
-    let mut known: BTreeSet<String> = WITHOUT_FLAG.map(String::from).into();
+    let mut known = BTreeSet::from(["PASSWORD".to_owned()]);
     known.extend(settings::variables().filter_map(|variable| variable.strip_prefix(PREFIX).map(String::from)));
     add_variables(&super::command(), &mut known);
     let mut unknown = Vec::new();
     for name in names.difference(&known) {
-        let similar = known.iter().map(|other| (strsim::jaro_winkler(name, other), other));
+        let similar = known.iter().map(|other| (strsim::jaro_winkler(&name.to_uppercase(), other), other));
         let (similarity, nearest) = similar.max_by(|one, other| one.0.total_cmp(&other.0)).expect("some are known");
         unknown.push(Unknown { name: name.clone(), nearest: nearest.clone(), similarity });
     }
@@ -103,7 +104,7 @@ mod tests {
 
     #[test]
     fn a_wrong_name_gets_the_nearest_one() {
-        assert_eq!(nearest("ADRESS=x DATA_DIR=x SEGMENT_BYTE=1"), ["ADDRESS", "DATA", "SEGMENT_BYTES"]);
+        assert_eq!(nearest("ADRESS=x DATA_DIR=x retain_age=1"), ["ADDRESS", "DATA", "RETAIN_AGE"]);
         assert_eq!(nearest("PORT=7717").len(), 1);
         assert_eq!(nearest("DATA=x CONFIG=x CA=x PASSWORD=x HEADER_a=x TOPIC=x").len(), 0);
     }

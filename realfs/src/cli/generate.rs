@@ -74,9 +74,11 @@ fn list(command: &Command, words: &str) -> String {
 
 fn page(words: &[String], mut command: Command) -> Result<(), Failure> {
     command.build();
-    for word in words {
-        let wrong =
-            || Failure::Usage(format!("there is no verb {}; `plimsoll manual --list` lists them", words.join(" ")));
+    // The page of `queue work` is called plimsoll-queue-work.
+    let (listed, name) = (list(&command, ""), words.join("-").replace(' ', "-"));
+    let wanted = listed.lines().find(|line| line.replace(' ', "-") == name).map_or(words.join(" "), String::from);
+    for word in wanted.split_whitespace() {
+        let wrong = || Failure::Usage(format!("there is no verb {wanted}; `plimsoll manual --list` lists them"));
         command = command.find_subcommand(word).cloned().ok_or_else(wrong)?;
     }
     let mut page = Vec::new();

@@ -6,6 +6,7 @@
 
 mod ids;
 mod kcat;
+mod ledger;
 mod line;
 pub(super) mod reader;
 mod replaced;
@@ -56,7 +57,7 @@ If an import was interrupted, run it again: messages that the topic has already 
 log (from kcat: topic and partition) and the offset in each line, and compared with it. That needs the right to \
 consume. A line without log and offset is published each time. Run one import into a topic at a time.
 
-Exit codes: 0 all stored, 1 the broker refused a message or did not reach the level, or a line needs --first-time, 2 usage or a wrong line, 6 cannot connect, 7 the connection was lost.")]
+Exit codes: 0 all stored, 1 the broker refused a message or did not reach the level, 2 usage or a wrong line, 6 cannot connect, 7 the connection was lost.")]
 pub(crate) struct Args {
     /// One JSON object on each line, as from `export`, `consume --format json` or `kcat -J` [default: standard input]
     #[arg(value_name = "FILE")]
@@ -71,9 +72,9 @@ pub(crate) struct Args {
     /// Put each record from kcat into the partition of its key, instead of the one that it had in Kafka
     #[arg(long)]
     by_key: bool,
-    /// For a compacted topic: it has never had the lines that it lacks, so import them although their keys may look replaced or deleted
+    /// For a compacted topic: also publish the lines whose keys were written or deleted since
     #[arg(long)]
-    first_time: bool,
+    overwrite: bool,
     /// Print the summary on standard error as one JSON object
     #[arg(long)]
     json: bool,
@@ -94,7 +95,7 @@ pub(super) fn rescue(file: &Path, topic: String, connection: &Connection) -> i32
         level: LevelArg::Replicated,
         in_flight: IN_FLIGHT,
         by_key: false,
-        first_time: false,
+        overwrite: false,
         json: false,
         at,
     })
@@ -128,12 +129,13 @@ fn import(args: &Args) -> Result<i32, Failure> {
             )));
         }
     }
-    let compacted = Compacted::of(&mut client, &name, args.first_time)?;
+    let compacted = Compacted::of(&mut client, &name)?;
     let size = args.file.as_ref().and_then(|path| path.metadata().ok()).map_or(0, |metadata| metadata.len());
     // With --json standard error has one object.
     let bar = if args.json { ProgressBar::hidden() } else { progress::begin("import", Unit::Bytes, size) };
     let publisher = Publisher::new(client, Some(&name), args.level.level(), args.in_flight as usize, false);
-    let topic = Topic::new(publisher, args.level.level(), logs, compacted, bar.clone());
+    let mut topic = Topic::new(publisher, args.level.level(), logs, compacted, bar.clone());
+    topic.overwrites = args.overwrite;
     let keeps_partitions = has_partitions && !args.by_key;
     let mut import = Import { topic, keeps_partitions, letters_of, payload_bytes_max, without_origin: 0, line: 0 };
     let stopped = import.lines(BufReader::with_capacity(1 << 20, bar.wrap_read(input))).err();
@@ -159,15 +161,7 @@ fn import(args: &Args) -> Result<i32, Failure> {
         }
         failure => failure,
     });
-    let doubt = summary.is_in_doubt().then(|| {
-        Failure::Refused(format!(
-            "{} left out: compaction may have removed their keys after an earlier import; if the topic has never had \
-             them, run the command again with --first-time",
-            messages(summary.perhaps_deleted)
-        ))
-    });
-    let is_only_in_doubt = doubt.is_some() && failure.is_none() && unreplicated.is_none();
-    let code = exit_code("import", failure.or(unreplicated).or(doubt).map_or(Ok(()), Err));
+    let code = exit_code("import", failure.or(unreplicated).map_or(Ok(()), Err));
     let (first_offset, last_offset) = summary.ranges.offsets().unzip();
     if args.json {
         let mut object = json!({
@@ -184,6 +178,9 @@ fn import(args: &Args) -> Result<i32, Failure> {
             "unknown": summary.unknown,
             "seconds": begun.elapsed().as_secs_f64(),
         });
+        if let Some(error) = &summary.unrecorded {
+            object["unrecorded"] = error.to_string().into();
+        }
         if has_partitions {
             object["partitions"] = summary.ranges.json();
         }
@@ -216,9 +213,14 @@ fn import(args: &Args) -> Result<i32, Failure> {
             summary.removed_earlier
         );
     }
+    if let Some(error) = &summary.unrecorded {
+        text += &format!(
+            "; a later repetition could bring deleted keys back, because {} is refused: {error}",
+            ledger::TOPIC
+        );
+    }
     match (code, without_origin) {
         (0, _) => {}
-        _ if is_only_in_doubt => {}
         (exit::USAGE, 0) => text += "; correct the input, and run the command again",
         (_, 0) => text += "; run the same command again for the rest",
         (_, n) => {

@@ -301,6 +301,10 @@ impl World {
                     world.expect("confirmations are answered", |world| world.history.open.is_empty())?;
                 }
             }
+            // No client is refused then, but the operator is told.
+            if world.process.letters_wait {
+                world.history.process.over_capacity = world.history.tick();
+            }
             let (offset, name) =
                 (queues::unfinished(&world.history, log, queue, world.disk()), world.history.address(log));
             Ok(offset.map(|offset| format!("the queue {} of {name} still owes offset {offset}", queue.name())))

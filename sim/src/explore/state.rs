@@ -122,6 +122,8 @@ pub(super) struct Process {
     pub(super) has_lost_file: bool,
     /// It has said that it refuses requests for lack of memory.
     pub(super) lacked_memory: bool,
+    /// It has said that dead letters can't be stored.
+    pub(super) letters_wait: bool,
     /// Until then it may take the disk for full.
     pub(super) full_until_ns: u64,
     /// The broker from which it has taken over was about to claim the store, which can't be undone.

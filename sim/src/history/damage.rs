@@ -17,6 +17,13 @@ impl Damage {
         self.files.insert((place, path.into()));
     }
 
+    /// A broker has made its copies of a directory that lacks what is damaged.
+    pub(crate) fn spread_to(&mut self, places: &[CopyId]) {
+        for (_, path) in self.files.clone() {
+            self.files.extend(places.iter().map(|place| (*place, path.clone())));
+        }
+    }
+
     pub(crate) fn clear(&mut self) {
         self.files.clear();
     }

@@ -31,7 +31,7 @@ impl Changes {
 pub(super) struct StoredTopics(BTreeMap<Arc<str>, u64>);
 
 impl StoredTopics {
-    /// The caller stores these. Returns the topics that differ from the last ones, and the names of those that are gone.
+    /// The caller stores these. Returns the topics that have changed, and the names of those that are gone.
     pub(super) fn replace(&mut self, topics: &AssignedPartitions) -> (AssignedPartitions, Vec<Arc<str>>) {
         let (mut before, mut changed) = (core::mem::take(&mut self.0), AssignedPartitions::new());
         for (name, indexes) in topics {

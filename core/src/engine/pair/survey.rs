@@ -31,8 +31,8 @@ pub(super) enum Situation {
     /// The same, but it has handed over, or the other machine has begun to take over. Or the last heartbeat is from
     /// another host, and this machine may be an image of that one.
     Yielded(Alive),
-    /// It has messages, and the store was put back to an earlier time. Only the other machine knows whether it has taken
-    /// over since.
+    /// It has messages, and the store was put back to an earlier time. Only the other machine knows whether it has
+    /// taken over since.
     Unfenced,
     /// The store has the complete data of another machine.
     Behind { set: LogId, alive: Alive },
@@ -164,7 +164,7 @@ async fn refuse_home(io: &Io, given: &Given) -> Situation {
     Situation::Refused(format!("{} can't be used: {reason}", home.name))
 }
 
-/// What the store has of each of these directories. The inner error is a sentence: it does not descend from one of them.
+/// What the store has of each of these directories. The inner error is a sentence: it descends from none.
 async fn find_taken(
     io: &Io,
     given: &Given,

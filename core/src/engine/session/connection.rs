@@ -86,7 +86,7 @@ pub(super) struct Session {
     /// It is closed because it has taken too much memory.
     is_evicted: bool,
     /// See [`Session::sign_out`].
-    drops_refusals: bool,
+    pub(super) drops_refusals: bool,
     /// Whether the backend reads from the connection.
     is_reading: bool,
     last_request: Instant,
@@ -166,7 +166,7 @@ impl Session {
 
     /// It is closed after the replies to what is done already.
     ///
-    /// The old password may have been stored with a new salt. Then a refusal would be false, and clients give up at one.
+    /// The old password may have been stored with a new salt. Then a refusal would be false, and final.
     /// So a request that can't go on gets no reply. Kafka's refusals would be about topics, so it never gets one.
     pub(super) fn sign_out(&mut self, cx: &mut Context, why: SignOut) {
         self.close();

@@ -359,6 +359,12 @@ impl Sessions {
             return Ok(());
         }
         let caller = &op.caller;
+        // It had the right when it sent this request, so that is no attempt to audit.
+        if *caller.principal() == Principal::Unknown
+            && self.by_id.get(&op.id.connection).is_some_and(|it| it.drops_refusals)
+        {
+            return Err(RequestError::new(Code::Denied, "the user was removed or has another password"));
+        }
         if cx.memory.is_tight(Use::State) {
             let principal = caller.principal();
             cx.memory.set_user(principal.is_among_others(cx.config.users.as_ref()).then(|| principal.name()));

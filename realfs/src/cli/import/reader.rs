@@ -6,7 +6,7 @@ use super::super::failure::Failure;
 use super::super::record::Content;
 use super::ids::Id;
 use indicatif::ProgressBar;
-use plimsoll_client::{Batch, Client, Delivered, Level, Position, Publisher, TopicStatus};
+use plimsoll_client::{Batch, Client, Delivered, Level, Message, Position, Publisher, TopicStatus};
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, RandomState};
 use std::ops::Range;
@@ -76,34 +76,34 @@ impl Reader {
         range: Range<u64>,
         mut found: impl FnMut(Id, Position),
     ) -> Result<(), Failure> {
-        self.visit(partition, range, |delivered| {
-            let Delivered::Message(message) = delivered else { return };
+        self.visit(partition, range, |message| {
             if let Some(id) = message.id() {
                 found(id, Position::new(partition, message.offset));
             }
         })
     }
 
-    /// Calls `found` with each message and each gap.
+    /// Calls `found` with each message.
     pub(super) fn visit(
         &mut self,
         partition: u32,
         mut range: Range<u64>,
-        mut found: impl FnMut(&Delivered<'_>),
+        mut found: impl FnMut(&Message<'_>),
     ) -> Result<(), Failure> {
         while !range.is_empty() {
             let left = range.end - range.start;
             self.bar.set_message(format!("searching the topic, {left} messages left"));
             let before = range.start;
             for delivered in self.read(partition, range.start, left.min(MESSAGES_A_SEARCH))?.iter() {
-                let (first, next) = match &delivered {
-                    Delivered::Message(message) => (message.offset, message.offset + 1),
-                    Delivered::Gap { first, next } => (*first, *next),
+                range.start = match delivered {
+                    Delivered::Message(message) => {
+                        if message.offset < range.end {
+                            found(&message);
+                        }
+                        message.offset + 1
+                    }
+                    Delivered::Gap { next, .. } => next,
                 };
-                if first < range.end {
-                    found(&delivered);
-                }
-                range.start = next;
             }
             if range.start == before {
                 range.start = self.logs[partition as usize].durable;

@@ -6,7 +6,7 @@ use super::ids::{Id, Origin};
 use super::line::Line;
 use super::reader::Reader;
 use crate::clock;
-use plimsoll_client::{Client, Delivered, Error, Message, Position, TopicStatus};
+use plimsoll_client::{Client, Error, Message, Position, TopicStatus};
 use plimsoll_core::engine::format::job;
 use std::collections::HashMap;
 use std::hash::{BuildHasher, RandomState};
@@ -17,40 +17,14 @@ pub(super) struct Compacted {
     tombstone_ms: i64,
     hasher: RandomState,
     is_scanned: bool,
+    /// Whether it lacks some of its offsets.
+    has_removed: bool,
     /// The last message of each key, by a hash of the key.
     keys: HashMap<[u64; 2], Last>,
-    /// The highest sequence of each producer, and how many messages were removed before it in its partition.
-    sequences: HashMap<u64, (u32, u64)>,
-    /// How many messages compaction has removed, and a time at which all of them had come.
-    removed: u64,
-    removed_until_ms: i64,
-    /// The logs of other topics that lines have come from.
-    sources: HashMap<u64, Source>,
-    /// The user knows that the topic has never had the lines that it lacks.
-    is_first_time: bool,
-}
-
-/// How far earlier imports from a log have got.
-struct Source {
-    /// Its highest offset of which the topic has an import.
-    last_imported: Option<u64>,
-    /// So many later lines can have been imported too, and removed since.
-    unexplained_removals: u64,
-}
-
-/// Whether the topic has replaced the message of a line.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Verdict {
-    Keep,
-    Replaced,
-    /// Its key is gone, or was never there. Nothing in the topic tells which.
-    PerhapsDeleted,
-}
-
-impl Verdict {
-    fn replaced_if(is_replaced: bool) -> Verdict {
-        if is_replaced { Verdict::Replaced } else { Verdict::Keep }
-    }
+    /// The highest sequence of each producer.
+    sequences: HashMap<u64, u32>,
+    /// For each log that lines have come from: its highest offset of which the topic has an import.
+    last_imported: HashMap<u64, Option<u64>>,
 }
 
 #[derive(Clone, Copy)]
@@ -62,6 +36,10 @@ struct Last {
 }
 
 impl Last {
+    fn is_newer_than(&self, line: &Line) -> bool {
+        line.sent_ms.is_some_and(|line_ms| self.sent_ms.or(self.time_ms) > Some(line_ms))
+    }
+
     /// If the source has grown, a key's later message can come from another log than the line, so their offsets tell
     /// nothing. But an import has an id, and keeps the time of its source.
     fn may_be_later_import(&self, line: &Line) -> bool {
@@ -73,39 +51,34 @@ impl Last {
 
 impl Compacted {
     /// `None`: the topic is not compacted.
-    pub(super) fn of(client: &mut Client, topic: &str, is_first_time: bool) -> Result<Option<Compacted>, Error> {
+    pub(super) fn of(client: &mut Client, topic: &str) -> Result<Option<Compacted>, Error> {
         let settings = client.settings(Some(topic))?;
         let value = |wanted: &str| settings.iter().find(|(name, ..)| name == wanted).map(|(_, value, _)| &value[..]);
         if value("compact").is_none_or(|compact| compact == "no") {
             return Ok(None);
         }
         let tombstone_ms = value("tombstone-ms").and_then(|ms| ms.parse().ok()).unwrap_or(0);
-        Ok(Some(Compacted { tombstone_ms, is_first_time, ..Compacted::default() }))
+        Ok(Some(Compacted { tombstone_ms, ..Compacted::default() }))
     }
 
     /// Whether the topic has a later message of the line's key, or may have deleted that key since. `origin` is where
     /// the message was first, and the topic does not have it.
-    pub(super) fn judge(
+    pub(super) fn has_replaced(
         &mut self,
         reader: &mut Reader,
         logs: &[TopicStatus],
         line: &Line,
         origin: Origin,
-    ) -> Result<Verdict, Failure> {
-        let Some(key) = compaction_key(&line.content) else { return Ok(Verdict::Keep) };
+    ) -> Result<bool, Failure> {
+        let Some(key) = compaction_key(&line.content) else { return Ok(false) };
         if !self.is_scanned {
             self.scan(reader, logs)?;
         }
         let own = (0..).zip(logs).find(|(_, status)| status.log == Some(origin.log));
         let Some(last) = self.keys.get(&self.hash(key)).copied() else {
-            return match own {
-                Some((partition, status)) => {
-                    Ok(Verdict::replaced_if(self.may_be_deleted(reader, partition, status, line)?))
-                }
-                None => Ok(self.judge_foreign(line, origin, None)),
-            };
+            return own.map_or(Ok(false), |(partition, status)| self.may_be_deleted(reader, partition, status, line));
         };
-        Ok(Verdict::replaced_if(match (last.id.and_then(|id| Origin::of(origin.log, id)), own) {
+        Ok(match (last.id.and_then(|id| Origin::of(origin.log, id)), own) {
             (Some((imported, _)), _) => imported.offset > origin.offset,
             // After a takeover or a restore, a later message can have a lower offset.
             (None, Some((partition, _))) => {
@@ -113,41 +86,17 @@ impl Compacted {
                     || line.time_ms.is_some_and(|line_ms| last.time_ms > Some(line_ms))
             }
             (None, None) if last.may_be_later_import(line) => true,
-            (None, None) => return Ok(self.judge_foreign(line, origin, Some(last))),
-        }))
+            // Compaction may have removed an import of this line that the ledger lacks.
+            (None, None) if self.has_removed && last.is_newer_than(line) => true,
+            // An earlier import has passed this line, and the key was written after that.
+            (None, None) => self.last_imported(origin.log) > Some(origin.offset),
+        })
     }
 
-    /// For a line of another topic, whose key has no import from the same log. `last`: what the key has now.
-    fn judge_foreign(&mut self, line: &Line, origin: Origin, last: Option<Last>) -> Verdict {
-        let now_ms = clock::now_ms();
-        // A publisher can choose any time. One in the future says nothing.
-        let line_ms = line.time_ms.or(line.sent_ms).filter(|line_ms| *line_ms <= now_ms).unwrap_or(i64::MIN);
-        let may_be_replaced = match last {
-            Some(last) => last.time_ms >= Some(line_ms),
-            // The tombstone of a younger line would still be there.
-            None => self.removed > 0 && now_ms.saturating_sub(line_ms) >= self.tombstone_ms,
-        };
-        let may_guess = may_be_replaced && !self.is_first_time && line_ms <= self.removed_until_ms;
-        let (is_first_time, source) = (self.is_first_time, self.source(origin.log));
-        if source.last_imported > Some(origin.offset) {
-            // An earlier import has passed this line, and the key was written or deleted after that.
-            return Verdict::replaced_if(last.is_some() || (may_be_replaced && !is_first_time));
-        }
-        // Compaction may have removed the end of an earlier import, or all of it.
-        if !may_guess || source.unexplained_removals == 0 {
-            return Verdict::Keep;
-        }
-        source.unexplained_removals -= 1;
-        if last.is_some() { Verdict::Replaced } else { Verdict::PerhapsDeleted }
-    }
-
-    fn source(&mut self, log: u64) -> &mut Source {
-        self.sources.entry(log).or_insert_with(|| {
-            let imports = self.sequences.iter().filter_map(|(producer, (sequence, removed_before))| {
-                Origin::of(log, (*producer, *sequence)).map(|(origin, _)| (origin.offset, *removed_before))
-            });
-            let (last_imported, removed_before) = imports.max().unzip();
-            Source { last_imported, unexplained_removals: self.removed - removed_before.unwrap_or(0) }
+    fn last_imported(&mut self, log: u64) -> Option<u64> {
+        *self.last_imported.entry(log).or_insert_with(|| {
+            let origins = self.sequences.iter().filter_map(|(producer, last)| Origin::of(log, (*producer, *last)));
+            origins.map(|(origin, _)| origin.offset).max()
         })
     }
 
@@ -170,30 +119,22 @@ impl Compacted {
 
     fn scan(&mut self, reader: &mut Reader, logs: &[TopicStatus]) -> Result<(), Failure> {
         for (partition, status) in (0..).zip(logs) {
-            let (mut removed, mut is_after_gap) = (0, false);
-            reader.visit(partition, status.start..status.next, |delivered| match delivered {
-                Delivered::Gap { first, next } => (removed, is_after_gap) = (removed + (next - first), true),
-                Delivered::Message(message) => {
-                    if std::mem::take(&mut is_after_gap) {
-                        self.removed_until_ms = self.removed_until_ms.max(message.time_ms().unwrap_or(i64::MAX));
-                    }
-                    self.note(partition, message, removed);
-                }
+            let mut messages = 0;
+            reader.visit(partition, status.start..status.next, |message| {
+                messages += 1;
+                self.note(partition, message);
             })?;
-            self.removed += removed;
-            if is_after_gap {
-                self.removed_until_ms = i64::MAX;
-            }
+            self.has_removed |= messages < status.next;
         }
         self.is_scanned = true;
         Ok(())
     }
 
-    fn note(&mut self, partition: u32, message: &Message<'_>, removed_before: u64) {
+    fn note(&mut self, partition: u32, message: &Message<'_>) {
         let id = message.id();
         if let Some((producer, sequence)) = id {
             let highest = self.sequences.entry(producer).or_default();
-            *highest = (sequence, removed_before).max(*highest);
+            *highest = sequence.max(*highest);
         }
         let Some(key) = message.key().filter(|_| !is_job(message)) else { return };
         let found = Last {

@@ -13,9 +13,10 @@ use super::super::failure::Failure;
 use super::super::positions::Ranges;
 use super::super::record::Content;
 use super::ids::{Index, Origin, after};
+use super::ledger::Ledger;
 use super::line::Line;
 use super::reader::Reader;
-use super::replaced::{Compacted, Verdict, compaction_key};
+use super::replaced::{Compacted, compaction_key};
 use indicatif::ProgressBar;
 use plimsoll_client::wire::encode_publish_with_nulls;
 use plimsoll_client::{Error, Level, Position, Publication, Publisher, TopicStatus};
@@ -36,20 +37,12 @@ pub(super) struct Summary {
     pub(super) left_out: u64,
     /// Lines that were not published, because a compacted topic has replaced them.
     pub(super) replaced: u64,
-    /// Those of them whose keys the topic may as well never have had.
-    pub(super) perhaps_deleted: u64,
     /// Stored messages that could not be compared, because the topic has removed the message that may have been the same.
     pub(super) removed_earlier: u64,
     pub(super) unknown: u64,
+    /// Why the [`Ledger`] could not be used.
+    pub(super) unrecorded: Option<Error>,
     pub(super) refused_label: Option<u64>,
-}
-
-impl Summary {
-    /// Whether lines were left out on a guess, and the rest of the input does not look like a plain repetition.
-    pub(super) fn is_in_doubt(&self) -> bool {
-        let is_repetition = self.stored == 0 && self.left_out + self.replaced > self.perhaps_deleted;
-        self.perhaps_deleted > 0 && !is_repetition
-    }
 }
 
 struct InFlight {
@@ -65,6 +58,10 @@ pub(super) struct Topic {
     /// The partitions, as they were before the import.
     logs: Vec<TopicStatus>,
     compacted: Option<Compacted>,
+    /// Only a compacted topic has one, from the first line with a key that comes from another topic.
+    ledger: Option<Ledger>,
+    /// Lines are published although the topic has replaced them.
+    pub(super) overwrites: bool,
     summary: Summary,
     /// For each partition: after the last message that is known to be there. A new message gets at least this offset.
     ends: BTreeMap<u32, u64>,
@@ -101,6 +98,8 @@ impl Topic {
             reader: Reader::new(publisher.with_receipts(), &logs, bar),
             level,
             compacted,
+            ledger: None,
+            overwrites: false,
             summary: Summary::default(),
             ends: (0..).zip(logs.iter().map(|log| log.next)).collect(),
             input_ends: BTreeMap::new(),
@@ -119,20 +118,29 @@ impl Topic {
 
     /// Whether the topic has the message of this line. If so, it counts as left out.
     pub(super) fn has(&mut self, line: &Line) -> Result<bool, Failure> {
+        if self.ledger.is_none() && self.origin_to_record(line).is_some() {
+            self.ledger = Some(Ledger::read(self.reader.publisher.settled_client()?, &self.logs)?);
+        }
+        if self.ledger.as_ref().is_some_and(Ledger::is_due) {
+            self.settle()?;
+        }
         let found = self.find(line)?;
         if let Some(position) = found {
             self.leave_out(position);
+            self.record(line);
         }
         Ok(found.is_some())
     }
 
     /// Whether compaction has replaced the message of a line that the topic lacks. If so, it is counted.
     pub(super) fn has_replaced(&mut self, line: &Line) -> Result<bool, Failure> {
+        let recorded = self.origin_to_record(line).zip(self.ledger.as_ref());
+        let was_imported = recorded.is_some_and(|(origin, ledger)| ledger.has(line, origin));
         let (Some(origin), Some(compacted)) = (self.first_origin(line), &mut self.compacted) else { return Ok(false) };
-        let verdict = compacted.judge(&mut self.reader, &self.logs, line, origin)?;
-        self.summary.replaced += u64::from(verdict != Verdict::Keep);
-        self.summary.perhaps_deleted += u64::from(verdict == Verdict::PerhapsDeleted);
-        Ok(verdict != Verdict::Keep)
+        let is_replaced =
+            !self.overwrites && (was_imported || compacted.has_replaced(&mut self.reader, &self.logs, line, origin)?);
+        self.summary.replaced += u64::from(is_replaced);
+        Ok(is_replaced)
     }
 
     pub(super) fn publish(&mut self, line: Line) -> Result<(), Failure> {
@@ -144,11 +152,14 @@ impl Topic {
         self.check_receipts()
     }
 
-    /// Waits until every message is stored.
+    /// Waits until every message is stored, and recorded.
     pub(super) fn settle(&mut self) -> Result<(), Failure> {
         while !self.in_flight.is_empty() {
             self.reader.publisher.settle()?;
             self.check_receipts()?;
+        }
+        if let Some(ledger) = &mut self.ledger {
+            ledger.write(self.reader.publisher.settled_client()?)?;
         }
         Ok(())
     }
@@ -169,8 +180,21 @@ impl Topic {
                 self.count_stored(&sent, position);
             }
         }
+        self.summary.unrecorded = self.ledger.and_then(|ledger| ledger.refusal);
         let told = self.reader.publisher.summary();
         (Summary { level: told.level, unknown: told.unknown, refused_label: told.refused_label, ..self.summary }, error)
+    }
+
+    /// `None`: compaction leaves this line's message alone, or the topic's own offsets tell what has become of it.
+    fn origin_to_record(&self, line: &Line) -> Option<Origin> {
+        let may_vanish = self.compacted.is_some() && compaction_key(&line.content).is_some();
+        line.origin.filter(|origin| may_vanish && self.own_position(*origin).is_none())
+    }
+
+    fn record(&mut self, line: &Line) {
+        if let (Some(origin), Some(ledger)) = (self.origin_to_record(line), &mut self.ledger) {
+            ledger.add(line, origin);
+        }
     }
 
     // ---- finding ----
@@ -352,7 +376,12 @@ impl Topic {
                 continue;
             }
             let was_removed = self.reader.is_removed(position)?;
-            if was_removed && self.compacted.is_some() && compaction_key(&sent.line.content).is_some() {
+            if was_removed
+                && !self.overwrites
+                && self.compacted.is_some()
+                && compaction_key(&sent.line.content).is_some()
+            {
+                self.record(&sent.line);
                 self.summary.replaced += 1;
             } else {
                 self.send(sent.line, was_removed)?;
@@ -368,6 +397,7 @@ impl Topic {
     fn count_stored(&mut self, sent: &InFlight, position: Position) {
         self.ends.insert(position.partition, position.offset + 1);
         self.input_ends.insert(position.partition, position.offset + 1);
+        self.record(&sent.line);
         self.summary.stored += 1;
         self.summary.removed_earlier += u64::from(sent.was_removed);
         self.summary.ranges.add(position, 1);

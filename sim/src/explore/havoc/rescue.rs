@@ -98,6 +98,7 @@ impl World {
         self.restart_as_it_is()?;
         self.run_until(5000, World::are_copies_complete)?;
         self.machine.config.serve_healthy = false;
+        self.history.damage.spread_to(&self.machine.places());
         let excuse = Excuse::LostHistory.when(!self.extent().knows_the_past());
         if !self.is_serving() || !self.history.excuses.must_check("P20", excuse) {
             return Ok(());

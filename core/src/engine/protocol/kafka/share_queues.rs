@@ -52,8 +52,8 @@ pub(super) fn may_pass(failure: &Failure) -> bool {
 
 /// Makes it a share group with a work queue in each of these topics. Returns the topics in which that has failed.
 ///
-/// A topic that the group has awaited, or that was created after `subscribed_ms`, has only new jobs. So its queue begins
-/// at the start.
+/// A topic that the group has awaited, or that was created after `subscribed_ms`, has only new jobs. So its queue
+/// begins at the start.
 pub(super) async fn ensure(
     exchange: &Exchange,
     group: &str,
