@@ -376,11 +376,14 @@ fn p22_a_message_from_the_future_stops_no_retention_however_often_the_broker_res
 
 #[test]
 fn p12_a_clock_that_is_wrongly_behind_makes_no_message_older() {
-    let mut h = started(small_with(&[(Setting::RetainMs, 60_000)]));
+    // A start reads no closed segment.
+    let config = Config { check_before_ready_bytes: 1, scrub_rate: 0, ..small_with(&[(Setting::RetainMs, 60_000)]) };
+    let mut h = started(config.clone());
     publish(&mut h, "default", 0, 7);
     h.step_wall_ms(-MONTH_MS);
     h.advance_ms(20_000);
-    publish(&mut h, "default", 7, 7);
+    publish(&mut h, "default", 7, 14);
+    h.kill_and_restart(config);
     h.advance_ms(20_000);
     h.step_wall_ms(MONTH_MS);
     h.advance_ms(15_000);

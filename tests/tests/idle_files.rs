@@ -13,7 +13,7 @@ use std::process::Command;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-const COMPLETE: &str = "COPIES needed=1 complete=2";
+const COMPLETE: &str = "COPIES needed=2 complete=2";
 const IDLE: Duration = Duration::from_millis(20);
 
 /// Its files are idle after [`IDLE`].
@@ -46,7 +46,7 @@ fn connections_of_no_kind_take_the_descriptors_of_files() {
     command.envs(inner.get_envs().filter_map(|(name, value)| Some((name, value?))));
     let broker = Broker::spawn(command);
     let mut producer = Connection::open(broker.address());
-    assert!(producer.ask("PUB DURABLE one").starts_with("DURABLE"));
+    assert!(producer.ask("PUB DURABLE one").ends_with(" DURABLE"));
     wait_until_closed(&broker, "/topics/");
 
     let page = page_of(&broker.wait_for_line("PAGE"));
@@ -62,7 +62,7 @@ fn connections_of_no_kind_take_the_descriptors_of_files() {
     sleep(Duration::from_millis(500));
     let count = open_files(&broker).len();
     assert!(count <= 256 - 64, "{count} descriptors");
-    assert!(producer.ask("PUB DURABLE two").starts_with("DURABLE"));
+    assert!(producer.ask("PUB DURABLE two").ends_with(" DURABLE"));
     drop(crowd);
     assert_eq!(values(&broker), ["one", "two"]);
     assert_eq!(request(&page, "GET /readyz", &[], "").0, 200);
@@ -73,7 +73,7 @@ fn p11_without_any_descriptor_a_publish_to_an_idle_topic_does_not_halt() {
     let scratch = tempfile::tempdir().unwrap();
     let broker = Broker::spawn(hasty(scratch.path(), "", &[]));
     let mut producer = Connection::open(broker.address());
-    assert!(producer.ask("PUB DURABLE one").starts_with("DURABLE"));
+    assert!(producer.ask("PUB DURABLE one").ends_with(" DURABLE"));
     sleep(IDLE * 10);
     wait_until_closed(&broker, "/topics/");
     let (pid, maximum) = (Pid::from_raw(broker.pid() as i32), rustix::process::getrlimit(Resource::Nofile).maximum);
@@ -82,13 +82,13 @@ fn p11_without_any_descriptor_a_publish_to_an_idle_topic_does_not_halt() {
     sleep(Duration::from_millis(500));
     prlimit(pid, Resource::Nofile, before).unwrap();
     let reply = producer.line();
-    assert!(reply.starts_with("DURABLE") || reply.starts_with("ERR DISK_FULL"), "{reply}");
+    assert!(reply.ends_with(" DURABLE") || reply.starts_with("ERR DISK_FULL"), "{reply}");
     let deadline = Instant::now() + PATIENCE;
-    while !producer.ask("PUB DURABLE three").starts_with("DURABLE") {
+    while !producer.ask("PUB DURABLE three").ends_with(" DURABLE") {
         assert!(Instant::now() < deadline, "{:?}", broker.lines());
         sleep(IDLE);
     }
-    let expected: &[&str] = if reply.starts_with("DURABLE") { &["one", "two", "three"] } else { &["one", "three"] };
+    let expected: &[&str] = if reply.ends_with(" DURABLE") { &["one", "two", "three"] } else { &["one", "three"] };
     assert_eq!(values(&broker), expected);
 }
 
@@ -96,7 +96,7 @@ fn p11_without_any_descriptor_a_publish_to_an_idle_topic_does_not_halt() {
 fn p10_a_failed_force_before_a_close_halts_the_broker() {
     let scratch = tempfile::tempdir().unwrap();
     let broker = Broker::spawn(hasty(scratch.path(), "fail idle-force 1 of topics/orders/", &[]));
-    assert!(Connection::open(broker.address()).ask("PUB @orders DURABLE one").starts_with("DURABLE"));
+    assert!(Connection::open(broker.address()).ask("PUB @orders DURABLE one").ends_with(" DURABLE"));
     let line = broker.wait_for_line("HALTED");
     assert!(line.contains("closing an idle file") && line.contains("topics/orders/"), "{line}");
     assert_eq!(broker.wait().code(), Some(4));
@@ -112,7 +112,7 @@ fn p18_a_copy_whose_force_before_a_close_fails_is_made_again() {
     let broker = Broker::spawn(hasty(&data, rule, &["--copy", copy.to_str().unwrap()]));
     broker.wait_for_line(COMPLETE);
     let lines = broker.lines().len();
-    assert!(Connection::open(broker.address()).ask("PUB @orders REPLICATED one").starts_with("REPLICATED"));
+    assert!(Connection::open(broker.address()).ask("PUB @orders REPLICATED one").ends_with(" REPLICATED"));
     assert!(broker.wait_for_line("COPY_LOST").contains("fdatasync"));
     broker.wait_for_line_after(lines, COMPLETE);
     publish(&broker, &["--topic", "orders", "--level", "replicated", "two"]);
@@ -135,7 +135,7 @@ fn p19_the_standby_takes_over_after_a_failed_force_before_a_close() {
     first.wait_until_ready();
     let mut second = launch("second");
     first.wait_for_line("PAIR_READY");
-    assert!(Connection::open(first.address()).ask("PUB @orders REPLICATED one").starts_with("REPLICATED"));
+    assert!(Connection::open(first.address()).ask("PUB @orders REPLICATED one").ends_with(" REPLICATED"));
     assert_eq!(first.wait().code(), Some(4));
     second.wait_until_ready();
     assert_eq!(second.read_all(Some("orders")), [b"one"]);
@@ -155,7 +155,7 @@ fn p12_retention_and_deletions_meet_closed_files_without_harm() {
     for round in 0..60 {
         for topic in ["kept", "deleted"] {
             let reply = producer.ask(&format!("PUB @{topic} REPLICATED {}", "x".repeat(20_000)));
-            assert!(reply.starts_with("REPLICATED"), "{reply}");
+            assert!(reply.ends_with(" REPLICATED"), "{reply}");
         }
         sleep(Duration::from_millis(round % 30));
         assert!(!producer.ask("DELETE @deleted").starts_with("ERR"));

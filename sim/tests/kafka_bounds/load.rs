@@ -66,7 +66,8 @@ fn p13_lag_monitors_take_turns() {
     let before = rig.allocated - rig.broker.memory_bytes() as i64;
     rig.uncounted_max = before;
     rig.all_get("Fetch", 15_000, |_| wire::request(wire::api("Fetch"), 12, 0, &fetch));
-    assert!(rig.uncounted_max - before <= UNCOUNTED_BYTES_MAX, "{before} bytes, and then {}", rig.uncounted_max);
+    // One fetch at a time has its commits twice.
+    assert!(rig.uncounted_max - before <= 2 * UNCOUNTED_BYTES_MAX, "{before} bytes, and then {}", rig.uncounted_max);
 }
 
 #[test]

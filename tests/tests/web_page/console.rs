@@ -368,7 +368,7 @@ fn groups_shows_the_member_in_each_log_of_dead_letters() {
 }
 
 #[test]
-fn no_text_of_a_user_turns_around() {
+fn the_page_lets_no_text_of_a_user_turn_around() {
     let data = tempfile::tempdir().unwrap();
     let (broker, page) = broker_with_page(data.path(), &[]);
     let text = "\u{202e}evil".as_bytes();

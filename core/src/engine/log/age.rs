@@ -62,7 +62,9 @@ impl<'a> Ages<'a> {
     fn later_time_ms(&mut self, at: usize) -> Option<i64> {
         self.searched = self.searched.max(at + 1);
         while let Some(later) = self.log.segments.get(self.searched) {
-            let time_ms = later.index.time_min_ms().or(later.index.time_max_ms());
+            // Of a segment that was not read only the newest time is known.
+            let is_known = |time_ms: &i64| *time_ms > i64::MIN;
+            let time_ms = later.index.time_min_ms().filter(is_known).or(later.index.time_max_ms().filter(is_known));
             if time_ms.is_some() && !later.is_ahead(self.now) {
                 return time_ms;
             }
