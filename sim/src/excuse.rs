@@ -68,16 +68,11 @@ excuses! {
     /// The members of that moment, if the broker can rightly keep them or end them.
     EndedMembership, "ended-membership", "After a restore, a repair or a takeover its members join again.";
 
-    /// One halt of a successor, if its predecessor still ran without the store. Its next start must succeed.
-    LateClaim, "late-claim", "If the old broker's request to claim the store is delayed past a takeover, both halt.";
-
     // ---- damage ----
 
     /// Comparisons with the files of the damaged log, until the end of the heal or the repair. Damage to the commit
     /// log concerns every log.
     UnhealedDamage, "unhealed-damage", "Until then an old message can be damaged unnoticed; its reader gets an error.";
-    /// The halt of a broker under which a file or a directory of its primary was removed.
-    VanishedFile, "vanished-file", "If a directory or a file that is being written vanishes, the broker may halt";
     /// The records whose last whole copy was damaged, and the progress that they stored.
     DestroyedRecord, "destroyed-record", "A repair gives up damaged records, and keeps the others.";
     /// The last messages, if they decay before anything shows that they were forced. That looks like a torn tail.
@@ -136,6 +131,13 @@ excuses! {
     /// As many of the oldest producers as the broker counts.
     ForgottenProducer, "forgotten-producer",
         "When memory is short, the broker forgets the producers that were silent longest, and says so.";
+
+    // ---- halts ----
+
+    /// The halt of a broker under which a file or a directory of its primary was removed.
+    VanishedFile, "vanished-file", "If a directory or a file that is being written vanishes, the broker may halt";
+    /// One halt of a successor, if its predecessor still ran without the store. Its next start must succeed.
+    LateClaim, "late-claim", "If the old broker's request to claim the store is delayed past a takeover, both halt.";
 }
 
 impl Excuse {
