@@ -5,8 +5,11 @@ use crate::kafka_client::{Kafka, at, only_partition, request};
 use crate::kafka_members::take_written_bytes;
 use plimsoll_core::access::{Identity, Users};
 use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_sim::copies::Machine;
+use plimsoll_sim::disk::{Options, POSIX};
 use plimsoll_sim::kafka::codes::*;
-use plimsoll_sim::kafka::wire::Parts;
+use plimsoll_sim::kafka::wire::{self, Parts};
 use serde_json::{Value, json};
 
 const HEARTBEAT: &str = "ConsumerGroupHeartbeat";
@@ -354,4 +357,21 @@ fn an_empty_group_with_commits_keeps_its_type() {
     assert!(a.with("epoch", -1).beat(&mut k).is_ok());
     let group = describe(&mut k);
     assert_eq!((group.int("error"), group.text("state")), (0, "Empty"));
+}
+
+/// librdkafka would read a high epoch as a part of the id, and could not commit. Copies cause such epochs.
+#[test]
+fn a_response_with_a_high_epoch_has_no_member_id_whatever_the_client_is_called() {
+    for software in ["librdkafka", "ClickHouse", "apache-kafka-java"] {
+        let mut machine = Machine::new(plain(), Needed::Majority, 2, &Options::new(&POSIX));
+        machine.start();
+        assert!(machine.run_until(|machine| machine.is_ready() && machine.runnable().is_empty()));
+        let client = machine.connect();
+        machine.send_bytes(client, &request("ApiVersions", &json!({"software": software, "version": "1"})));
+        machine.send_bytes(client, &wire::request(wire::api(HEARTBEAT), 1, 0, &Member::new("m").0));
+        machine.run_until(|machine| machine.runnable().is_empty());
+        let received = machine.received(client).unwrap();
+        let (_, response) = std::iter::from_fn(|| wire::take(received)).nth(1).expect("two responses");
+        assert!(response.int("epoch") >= 1 << 24 && response["member"].is_null(), "{software}: {response}");
+    }
 }

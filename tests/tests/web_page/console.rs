@@ -374,7 +374,7 @@ fn the_page_lets_no_text_of_a_user_turn_around() {
     let text = "\u{202e}evil".as_bytes();
     let message = Publication { key: Some(text), ..Publication::new(text) };
     connect(&broker).store(None, Level::Durable, &message).unwrap();
-    let mut browser = Browser::open(&format!("http://{page}/#topic/default/messages"), 1400);
+    let mut browser = Browser::open(&format!("http://{page}/#topic/default"), 1400);
     browser.wait_for(r"document.body.textContent.split('\\u{202e}evil').length > 2");
     browser.wait_for(r"!document.body.textContent.includes('\u202e')");
 }
