@@ -17,7 +17,7 @@
 //!   only to a descriptor that was open at the time of the failure. With all descriptors closed, the kernel may forget the error together
 //!   with the inode. A later force then succeeds although the bytes are lost. So if all files have unforced writes, one of them is forced
 //!   before its descriptor is closed. If that force fails, the broker is told
-//!   ([`Disk::take_failed_force`]), and the next force that it asks for fails too.
+//!   (`Disk::take_failed_force`), and the next force that it asks for fails too.
 //! - A file whose name was removed or was given to another file. Its path no longer leads to it.
 //!
 //! A file also loses its descriptor when it was not used for some seconds.
