@@ -18,8 +18,11 @@ const IDLE: Duration = Duration::from_millis(20);
 
 /// Its files are idle after [`IDLE`].
 fn hasty(data: &Path, rules: &str, args: &[&str]) -> Command {
-    let mut command =
-        serve(injecting_binary(), data, &[&["--ballast-bytes", "0", "--idle-anchor", "10ms"], args].concat());
+    let mut command = serve(
+        injecting_binary(),
+        data,
+        &[&["--ballast-bytes", "0", "--idle-anchor", "10ms", "--auto-create", "on"], args].concat(),
+    );
     command.env("PLIMSOLL_INJECT_IDLE_MS", IDLE.as_millis().to_string()).env("PLIMSOLL_INJECT", rules);
     command
 }
