@@ -167,7 +167,7 @@ fn p12_retention_and_deletions_meet_closed_files_without_harm() {
     assert!(!broker.lines().iter().any(|line| line.starts_with("COPY_LOST")), "{:?}", broker.lines());
     assert!(broker.stop().success());
     for directory in [data, copy] {
-        let (code, said, error) = run("127.0.0.1:1", &["verify", "--data", directory.to_str().unwrap()], b"");
+        let (code, said, error) = run("127.0.0.1:1", &["verify", directory.to_str().unwrap()], b"");
         assert_eq!(code, 0, "{said}{error}");
     }
 }
