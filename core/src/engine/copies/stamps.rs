@@ -91,10 +91,6 @@ async fn force_next(first: &Io, copies: &SharedCopies) -> IoResult<Stamp> {
         };
         copies.borrow_mut().stream.ignored = Some(opened.file);
         first.write(opened.file, 0, Bytes::from(stamp.render() + &stored.unwrap_or_default().render())).await?;
-        // At first the spare lines may have the last stamp of the epoch before, which the store still has.
-        if !is_new {
-            first.write(opened.file, stamp.spare_position(), stamp.render().into()).await?;
-        }
         first.force(opened.file).await.map(|()| opened)
     };
     match written.await {
