@@ -134,10 +134,10 @@ excuses! {
 
     // ---- halts ----
 
-    /// The halt of a broker under which a file or a directory of its primary was removed.
+    /// The halt of a broker whose primary has lost an active segment, a watermark or a temporary file.
     VanishedFile, "vanished-file", "If a directory or a file that is being written vanishes, the broker may halt";
-    /// One halt of a successor, if its predecessor still ran without the store. Its next start must succeed.
-    LateClaim, "late-claim", "If the old broker's request to claim the store is delayed past a takeover, both halt.";
+    /// Nothing: a successor goes on after a late claim of the old broker. Released programs can name this row.
+    LateClaim, "late-claim", "The machine that has claimed the store last.";
 }
 
 impl Excuse {

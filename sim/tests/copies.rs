@@ -23,6 +23,7 @@ mod healing;
 mod indexes;
 mod kafka_transactions;
 mod kafka_txn;
+mod late_claim;
 mod outages;
 mod outcomes;
 mod removals;

@@ -6,7 +6,7 @@ use plimsoll_tests::broker::{Broker, Connection, PATIENCE, injecting_binary, las
 use plimsoll_tests::web::{page_of, request};
 use rustix::process::{Pid, Resource, Rlimit, prlimit};
 use std::fs;
-use std::io::Write;
+use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
 use std::process::Command;
@@ -40,14 +40,43 @@ fn wait_until_closed(broker: &Broker, part_of_path: &str) {
     }
 }
 
-#[test]
-fn connections_of_no_kind_take_the_descriptors_of_files() {
-    let scratch = tempfile::tempdir().unwrap();
-    let inner = hasty(scratch.path(), "", &["--http", "127.0.0.1:0"]);
+/// It has room for nine HTTP connections.
+fn with_256_descriptors(data: &Path) -> Broker {
+    let inner = hasty(data, "", &["--http", "127.0.0.1:0"]);
     let mut command = Command::new("sh");
     command.args(["-c", r#"ulimit -n 256 && exec "$@""#, "sh"]).arg(inner.get_program()).args(inner.get_args());
     command.envs(inner.get_envs().filter_map(|(name, value)| Some((name, value?))));
-    let broker = Broker::spawn(command);
+    Broker::spawn(command)
+}
+
+#[test]
+fn silent_http_connections_give_their_places_to_a_health_check() {
+    let scratch = tempfile::tempdir().unwrap();
+    let broker = with_256_descriptors(scratch.path());
+    let page = page_of(&broker.wait_for_line("PAGE"));
+    // Each nine of them could stay for 10 s.
+    let mut crowd = Vec::new();
+    for number in 0..45 {
+        let mut stream = TcpStream::connect(&page).unwrap();
+        if number % 2 == 0 {
+            write!(stream, "GET /healthz HTTP/1.1\r\nHost: {page}\r\n\r\n").unwrap();
+        }
+        crowd.push(stream);
+    }
+    let begun = Instant::now();
+    assert_eq!(request(&page, "GET /healthz", &[], "").0, 200);
+    assert!(begun.elapsed() < Duration::from_secs(15), "{:?}", begun.elapsed());
+    for mut stream in crowd.into_iter().step_by(2) {
+        let mut status = [0; 12];
+        stream.read_exact(&mut status).unwrap();
+        assert_eq!(&status, b"HTTP/1.1 200");
+    }
+}
+
+#[test]
+fn connections_of_no_kind_take_the_descriptors_of_files() {
+    let scratch = tempfile::tempdir().unwrap();
+    let broker = with_256_descriptors(scratch.path());
     let mut producer = Connection::open(broker.address());
     assert!(producer.ask("PUB DURABLE one").ends_with(" DURABLE"));
     wait_until_closed(&broker, "/topics/");

@@ -124,6 +124,7 @@ fn p18_require_data_refuses_to_begin_anew_and_allows_a_takeover() {
         let refused = serve(binary(), &data, flags).output().unwrap();
         let told = String::from_utf8_lossy(&refused.stdout);
         assert!(refused.status.code() == Some(5) && told.contains("mount the disks"), "{told}");
+        assert!(!data.exists() && !copy.exists());
     }
     let broker = start(&data, &[&copy]);
     publish(&broker);

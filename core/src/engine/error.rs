@@ -217,6 +217,8 @@ pub(crate) enum KafkaError {
     /// ACLs and credentials need a broker with users.
     NoUsers,
     OutOfOrder,
+    /// A batch of a transaction has the sequence of one from an earlier transaction.
+    SequenceOfEndedTransaction,
     OldProducerEpoch,
     /// The topic remembers too few publishes to recognise a repeat.
     NoDedup,

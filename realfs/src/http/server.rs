@@ -18,13 +18,14 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use rustix::net::sockopt;
 use std::convert::Infallible;
 use std::io;
+use std::mem;
 use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Once};
 use std::time::Duration;
-use tokio::sync::Semaphore;
-use tokio::time::{sleep, timeout};
+use tokio::sync::{Semaphore, watch};
+use tokio::time::{Instant, sleep, timeout};
 use tower_service::Service;
 
 /// How many requests of the page are answered at the same time in threads, and how many in tasks. Each needs a
@@ -41,6 +42,8 @@ const CONNECTION_TIME: Duration = Duration::from_secs(120);
 const GRACE: Duration = Duration::from_secs(30);
 /// A client that has taken nothing for so long is disconnected.
 const STALL_MS: u32 = 30_000;
+/// While a client waits for a place, connections are closed that have had no request for so long.
+const IDLE_WHEN_CROWDED: Duration = Duration::from_millis(500);
 /// How long nobody is accepted after the process has run out of descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(200);
 /// The first byte that a TLS client sends.
@@ -89,28 +92,69 @@ pub(super) fn start(
 
 async fn accept(listener: tokio::net::TcpListener, site: Arc<Site>) {
     let places = Arc::new(Semaphore::new(site.connections_max));
+    let is_crowded = watch::Sender::new(false);
     loop {
+        let Ok((stream, peer)) = listener.accept().await else {
+            sleep(ACCEPT_PAUSE).await;
+            continue;
+        };
+        let is_full = places.available_permits() == 0;
+        is_crowded.send_if_modified(|is_crowded| mem::replace(is_crowded, is_full) != is_full);
         let place = places.clone().acquire_owned().await.expect("it is never closed");
-        match listener.accept().await {
-            Ok((stream, peer)) => {
-                let site = site.clone();
-                tokio::spawn(async move {
-                    talk(stream, peer, &site).await;
-                    drop(place);
-                });
+        is_crowded.send_if_modified(mem::take);
+        let (site, activity) = (site.clone(), Activity::new(is_crowded.subscribe()));
+        tokio::spawn(async move {
+            talk(stream, peer, &site, &activity).await;
+            drop(place);
+        });
+    }
+}
+
+/// Tells when a connection has to give its place to a client that waits, which may be a health check.
+struct Activity {
+    is_crowded: watch::Receiver<bool>,
+    /// `None`: a request is being answered.
+    idle_since: watch::Sender<Option<Instant>>,
+}
+
+impl Activity {
+    fn new(is_crowded: watch::Receiver<bool>) -> Activity {
+        Activity { is_crowded, idle_since: watch::Sender::new(Some(Instant::now())) }
+    }
+
+    fn begin_request(&self) {
+        self.idle_since.send_replace(None);
+    }
+
+    /// A busy client is told in a response, because closing its connection could cut off its next request.
+    fn end_request(&self, headers: &mut HeaderMap) {
+        self.idle_since.send_replace(Some(Instant::now()));
+        if *self.is_crowded.borrow() {
+            headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
+        }
+    }
+
+    async fn until_idle_and_crowded(&self) {
+        let mut is_crowded = self.is_crowded.clone();
+        while is_crowded.wait_for(|is_crowded| *is_crowded).await.is_ok() {
+            let idle = self.idle_since.borrow().map_or(Duration::ZERO, |since| since.elapsed());
+            if idle >= IDLE_WHEN_CROWDED {
+                return;
             }
-            Err(_) => sleep(ACCEPT_PAUSE).await,
+            sleep(IDLE_WHEN_CROWDED - idle).await;
         }
     }
 }
 
 /// Answers the requests of one connection. How it ends matters only to the client.
-async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: &Site) {
+async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: &Site, activity: &Activity) {
     // An error means that the client has left already.
     let _ = sockopt::set_tcp_user_timeout(&stream, STALL_MS);
     let mut first = [0];
-    if timeout(REQUEST_TIME, stream.peek(&mut first)).await.is_err() {
-        return;
+    tokio::select! {
+        biased;
+        _ = stream.peek(&mut first) => {}
+        _ = timeout(REQUEST_TIME, activity.until_idle_and_crowded()) => return,
     }
     if let ([TLS_HANDSHAKE], Some(log)) = (first, site.log) {
         warn_of_tls(log, peer);
@@ -118,12 +162,14 @@ async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: &Site) {
     let follows = &AtomicBool::new(false);
     let service = service_fn(|request: Request<Incoming>| async move {
         let (head, body) = request.into_parts();
+        activity.begin_request();
         let mut response = answer(&head, body, peer, site).await.into_response();
         let status = response.status();
         let headers = response.headers_mut();
         follows.fetch_or(has_events(headers), Ordering::Relaxed);
         add_headers(status, headers);
         cors::add_headers(&head, &site.allowed, headers);
+        activity.end_request(headers);
         Ok::<_, Infallible>(response)
     });
     let connection = http1::Builder::new()
@@ -131,13 +177,16 @@ async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: &Site) {
         .header_read_timeout(REQUEST_TIME)
         .serve_connection(TokioIo::new(stream), service);
     let mut connection = pin!(connection);
-    if timeout(CONNECTION_TIME, connection.as_mut()).await.is_err() {
-        connection.as_mut().graceful_shutdown();
-        if follows.load(Ordering::Relaxed) {
-            let _ = connection.await;
-        } else {
-            let _ = timeout(GRACE, connection).await;
-        }
+    tokio::select! {
+        biased;
+        _ = connection.as_mut() => return,
+        _ = timeout(CONNECTION_TIME, activity.until_idle_and_crowded()) => {}
+    }
+    connection.as_mut().graceful_shutdown();
+    if follows.load(Ordering::Relaxed) {
+        let _ = connection.await;
+    } else {
+        let _ = timeout(GRACE, connection).await;
     }
 }
 

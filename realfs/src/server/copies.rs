@@ -158,6 +158,9 @@ impl Opened {
         let choice = match copies.run(chooser(given), patience, &|| false, &|report| options.log.print(report)) {
             Ok(choice) => choice,
             Err(sentence) => {
+                for (copy, directory) in &opened {
+                    directory.remove_if_unused(&paths[copy.0 as usize]);
+                }
                 copies.locked.extend(opened.into_iter().map(|(copy, directory)| (copy, Arc::new(directory))));
                 copies.release();
                 return Err(Refused::Unsafe(sentence));

@@ -4,7 +4,7 @@ use crate::calls;
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::recovery;
 use rustix::fd::{AsFd, OwnedFd};
-use rustix::fs::{self, FlockOperation, Mode, OFlags};
+use rustix::fs::{self, AtFlags, FlockOperation, Mode, OFlags};
 use rustix::io::Errno;
 use std::io::{Read, Write};
 use std::path::Path;
@@ -34,6 +34,8 @@ pub(crate) struct Directory {
     pub(crate) root: OwnedFd,
     /// The locked file. The lock ends when it is closed.
     lock: std::fs::File,
+    /// This process has created it.
+    is_new: bool,
 }
 
 impl Directory {
@@ -52,7 +54,8 @@ impl Directory {
     /// See [`Unopened`].
     pub(crate) fn open(path: &Path) -> Result<Directory, Unopened> {
         let shown = path.display();
-        match fs::mkdir(path, Mode::RWXU) {
+        let made = fs::mkdir(path, Mode::RWXU);
+        match made {
             Ok(()) | Err(Errno::EXIST) => {}
             Err(Errno::NOENT) => return Err(Unopened::Unusable(without_parent(path))),
             // In a read-only parent this fails even if the directory exists. Opening it below shows whether it can be used.
@@ -74,7 +77,7 @@ impl Directory {
         });
         let mut lock = std::fs::File::from(lock.map_err(Unopened::Unusable)?);
         match fs::flock(lock.as_fd(), FlockOperation::NonBlockingLockExclusive) {
-            Ok(()) => Ok(Directory { root, lock }),
+            Ok(()) => Ok(Directory { root, lock, is_new: made.is_ok() }),
             Err(Errno::WOULDBLOCK) => {
                 let mut holder = String::new();
                 let _ = lock.read_to_string(&mut holder);
@@ -84,6 +87,15 @@ impl Directory {
                 )))
             }
             Err(errno) => Err(Unopened::Unusable(format!("cannot lock {shown}/{}: {}", layout::LOCK, words(errno)))),
+        }
+    }
+
+    /// For a start that is refused. A directory that it has left would look like the place of a broker's data.
+    pub(super) fn remove_if_unused(&self, path: &Path) {
+        let has_only_lock = || std::fs::read_dir(path).is_ok_and(|entries| entries.count() == 1);
+        if self.is_new && self.is_at(path) && has_only_lock() {
+            // If this fails, the next start finds an empty directory, which does no harm.
+            let _ = fs::unlinkat(&self.root, layout::LOCK, AtFlags::empty()).and_then(|()| fs::rmdir(path));
         }
     }
 

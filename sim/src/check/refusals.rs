@@ -32,7 +32,7 @@ pub(super) fn judge(
         Refusal::OverMemory | Refusal::QueueFull => "P13",
         Refusal::Corrupt | Refusal::OutOfRange | Refusal::NoTopic => "P1",
         Refusal::OutOfOrder => "P16",
-        Refusal::Fenced | Refusal::Unstable => "P24",
+        Refusal::Fenced | Refusal::Unstable | Refusal::UsedSequence => "P24",
         _ => "P14",
     };
     let excuse = history.excuses.covering(Excuse::UsedUpBallast, sent.moment);

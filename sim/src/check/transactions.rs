@@ -63,10 +63,15 @@ pub(super) fn explains(history: &History, sent: &Sent, operation: &Operation, re
             Refusal::Fenced => history.may_be_fenced(number),
             // A batch gets this code also while the coordinator is loading.
             Refusal::TooFewCopies => true,
+            Refusal::UsedSequence | Refusal::OutOfOrder if reuses_sequence(history, operation) => true,
             Refusal::OutOfOrder => history.kafka.grant_of(number).sent < history.kafka.last_break,
             _ => false,
         }),
     }
+}
+
+fn reuses_sequence(history: &History, operation: &Operation) -> bool {
+    matches!(operation, Operation::Log(_, LogOp::Publish { batch, .. }) if history.batches[*batch].reuses_sequence)
 }
 
 fn may_be_unstable(history: &History, log: usize, group: Group, since: Moment) -> bool {

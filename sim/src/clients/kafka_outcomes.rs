@@ -37,6 +37,7 @@ pub(super) fn failure(error: i64, reply: &Value) -> Option<Outcome> {
         PRODUCER_FENCED | INVALID_PRODUCER_EPOCH | INVALID_PRODUCER_ID_MAPPING => Fenced,
         UNSTABLE_OFFSET_COMMIT => Unstable,
         OUT_OF_ORDER_SEQUENCE_NUMBER => OutOfOrder,
+        UNKNOWN_PRODUCER_ID => UsedSequence,
         NON_EMPTY_GROUP | GROUP_ID_NOT_FOUND => Conflict,
         INCONSISTENT_GROUP_PROTOCOL | UNRELEASED_INSTANCE_ID | INVALID_RECORD_STATE => Conflict,
         SHARE_SESSION_NOT_FOUND | INVALID_SHARE_SESSION_EPOCH => NoSession,

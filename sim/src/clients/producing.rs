@@ -157,7 +157,7 @@ impl Actor<'_> {
         batch
     }
 
-    fn batch_of(&mut self, log: usize, count: usize) -> usize {
+    pub(super) fn batch_of(&mut self, log: usize, count: usize) -> usize {
         let first = self.history.messages.len();
         let messages = (first..first + count).map(|number| self.message(log, number)).collect();
         self.history.add_batch(log, messages)

@@ -70,10 +70,31 @@ impl Actor<'_> {
         if !self.history.logs_of_transaction(transaction).contains(&log) {
             self.plan(transaction, Step::AddLog(log));
         }
-        let batch = self.new_batch(log);
+        let batch = match self.take_sequence_back(producer, transaction, log) {
+            Some(batch) => batch,
+            None => self.new_batch(log),
+        };
         let publish = self.client.transactor.add_batch(self.history, transaction, batch);
         self.client.transactor.planned.push_back(publish);
         Some(())
+    }
+
+    /// When librdkafka aborts, it takes back the sequences of batches whose responses it has not got. Returns a batch
+    /// of the same size as the producer's last one in this log, if that was aborted.
+    fn take_sequence_back(&mut self, producer: usize, transaction: usize, log: usize) -> Option<usize> {
+        let own = self.history.kafka.all.iter().enumerate().filter(|(_, it)| it.producer == producer);
+        let batches = own.flat_map(|(number, it)| it.batches.iter().map(move |batch| (number, *batch)));
+        let (earlier, last) = batches.filter(|(_, batch)| self.history.batches[*batch].log == log).last()?;
+        let is_aborted = earlier != transaction && self.history.kafka.all[earlier].is_abort_sent;
+        if !is_aborted || !self.dice.percent_aside("the sequence is used again", 30) {
+            return None;
+        }
+        let count = self.history.batches[last].messages.len();
+        *self.client.transactor.sequences.get_mut(&log)? -= count as i32;
+        let batch = self.batch_of(log, count);
+        self.history.batches[batch].reuses_sequence = true;
+        self.history.count("sequences used again after an abort");
+        Some(batch)
     }
 
     /// The position of the client's own consumer, if that has one.

@@ -145,9 +145,7 @@ impl World {
         self.copies.was_stopped |= was_ready && ended == Ended::Stopped;
         // Somebody else has filled the disk, so a start may lack room.
         let is_hindered = (self.process.is_hindered || process.was_full) && (!was_ready || process.is_stopping);
-        let has_lost_claim = self.process.may_lose_claim && self.machine.halt == Some(HaltKind::Superseded);
-        let excuse = Excuse::VanishedFile.when(self.process.has_lost_file).or(Excuse::LateClaim.when(has_lost_claim));
-        let excuse = excuse.filter(|_| was_ready);
+        let excuse = Excuse::VanishedFile.when(self.process.has_lost_file && was_ready);
         if ended == Ended::Stopped || !self.history.excuses.must_check("P10", excuse) || process.had_io_error {
             return Ok(());
         }

@@ -118,7 +118,7 @@ pub(super) struct Process {
     pub(super) evicts_clients: bool,
     /// How many closed connections that has excused.
     pub(super) evictions_used: u64,
-    /// A file or a directory of its primary was removed while it ran.
+    /// A file that it writes was removed from its primary.
     pub(super) has_lost_file: bool,
     /// It has said that it refuses requests for lack of memory.
     pub(super) lacked_memory: bool,
@@ -126,8 +126,6 @@ pub(super) struct Process {
     pub(super) letters_wait: bool,
     /// Until then it may take the disk for full.
     pub(super) full_until_ns: u64,
-    /// The broker from which it has taken over was about to claim the store, which can't be undone.
-    pub(super) may_lose_claim: bool,
     /// It knows that another directory may have served before it.
     pub(super) takes_over: bool,
     pub(super) sequences: Sequences,

@@ -45,7 +45,6 @@ impl World {
         successor.wait(self.replacement_ms() * MILLIS);
         let is_contested = self.dice.percent("the old broker lives", 50);
         self.strike(Hazard::LostDisk, format_args!("another machine takes over"));
-        let old_one_claims = is_contested && !self.process.counted.contains("store");
         if is_contested {
             // What the store lacks now, the new broker lacks.
             match self.race(&mut successor) {
@@ -58,7 +57,7 @@ impl World {
         }
         self.expected = Some(self.replicated_survives("P19"));
         let mut old = self.move_to(successor);
-        (self.process.is_hindered, self.process.may_lose_claim) = (is_contested, old_one_claims);
+        self.process.is_hindered = is_contested;
         // Otherwise the old broker could take the store back between two attempts.
         self.serve()?;
         if old.is_running() {

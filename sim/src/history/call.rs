@@ -556,6 +556,8 @@ pub(crate) enum Refusal {
     Conflict,
     OutOfRange,
     OutOfOrder,
+    /// An earlier transaction has used the batch's sequence.
+    UsedSequence,
     Denied,
     Corrupt,
     OldLeaderEpoch,

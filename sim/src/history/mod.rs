@@ -147,7 +147,7 @@ pub(crate) struct Batch {
     pub(crate) codec: i16,
     /// The batch of the same producer that has to be stored before it.
     pub(crate) follows: Option<usize>,
-    /// Its producer has a bug: an earlier batch of another size had the same sequence.
+    /// An earlier batch had the same sequence: one of another size, or one of an aborted transaction.
     pub(crate) reuses_sequence: bool,
     pub(crate) made: Moment,
     /// The broker has not accepted it before this time.

@@ -47,7 +47,7 @@ pub(crate) async fn make_copy(
         catch_up(&to, &copies, id).await.map_err(copy_failed)?;
         return stamps::begin(&first, &copies, id).await;
     }
-    admit(&first, &copies, id).await.map_err(Unmade::Copy)?;
+    admit_despite_late_claim(&first, &copies, id).await.map_err(Unmade::Copy)?;
     prepare(&to, &copies, id).await.map_err(copy_failed)?;
     if !copies.borrow_mut().get_mut(id).is_store {
         ballast::make_reserve(&to, reserve_bytes).await.map_err(copy_failed)?;
@@ -80,6 +80,18 @@ async fn catch_up(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), Trou
     let position = copies.borrow().stream.position;
     until(|| copies.borrow_mut().making(id).applied() >= position).await;
     Ok(())
+}
+
+/// Crash story: *the claim that came late*. The old broker may have read the store during a takeover, and claim it
+/// afterwards. It halts then, because the store has a new id, so its successor must not halt too. A process for which
+/// the store has never counted therefore reads it a second time. That is as safe as a restart.
+async fn admit_despite_late_claim(first: &Io, copies: &SharedCopies, id: CopyId) -> IoResult<()> {
+    let admitted = admit(first, copies, id).await;
+    let has_never_counted = copies.borrow().store_run == 0;
+    match admitted {
+        Err(error) if error.kind == IoErrorKind::Superseded && has_never_counted => admit(first, copies, id).await,
+        admitted => admitted,
+    }
 }
 
 /// Fails if the copy is not what it was (`location.rs`). Claims a store.

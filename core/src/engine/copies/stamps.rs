@@ -53,13 +53,15 @@ pub(super) async fn begin(first: &Io, copies: &SharedCopies, id: CopyId) -> Resu
 /// Steps 1 and 2. After an error it is unknown which stamp the directory has.
 pub(crate) async fn upload_next(first: Io, copies: SharedCopies) -> IoResult<()> {
     let position = copies.borrow().stream.position;
+    // Marks that come during the force belong to the next upload.
+    copies.borrow_mut().marks.uploaded_to = Some(position);
     let stamp = force_next(&first, &copies).await?;
     let copies = &mut *copies.borrow_mut();
     let store = copies.copies.values_mut().find(|copy| copy.is_store && copy.is_complete());
     if let Some(follower) = store.and_then(|store| store.follower.as_mut())
         && follower.upload(first.now().monotonic_ns, stamp, position)
     {
-        (copies.stamps.sent, copies.marks.uploaded_to) = (Some(stamp), Some(position));
+        copies.stamps.sent = Some(stamp);
     }
     Ok(())
 }
@@ -91,6 +93,10 @@ async fn force_next(first: &Io, copies: &SharedCopies) -> IoResult<Stamp> {
         };
         copies.borrow_mut().stream.ignored = Some(opened.file);
         first.write(opened.file, 0, Bytes::from(stamp.render() + &stored.unwrap_or_default().render())).await?;
+        // At first the spare lines may have the last stamp of the epoch before, which the store still has.
+        if !is_new {
+            first.write(opened.file, stamp.spare_position(), stamp.render().into()).await?;
+        }
         first.force(opened.file).await.map(|()| opened)
     };
     match written.await {

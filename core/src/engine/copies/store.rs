@@ -51,7 +51,7 @@ pub(crate) async fn read_text(io: &Io, path: &str) -> IoResult<Option<String>> {
 
 /// `None`: it is missing or damaged.
 pub(super) async fn read_stamp(io: &Io) -> IoResult<Option<Stamp>> {
-    Ok(read_text(io, layout::STAMP).await?.and_then(|text| Stamp::parse(text.lines().next()?)))
+    Ok(read_whole(io, layout::STAMP).await?.and_then(|file| Stamp::of_file(&file)))
 }
 
 /// Whether a store lacks what it has once kept of a directory with the same id. Then it may lack a takeover too.

@@ -1,11 +1,15 @@
 //! The file `stamp`, in the primary directory and in an object store: how many uploads there were in one epoch.
 //!
 //! It is a line of a fixed length, so it can be overwritten in place. In the directory a second one follows: the last
-//! stamp that the store is known to have kept, or zeros.
+//! stamp that the store is known to have kept, or zeros. Two spare lines in sectors of their own take the stamps in
+//! turn, because a torn sector can show a valid earlier one.
 
 use super::frame::LogId;
 use alloc::format;
 use alloc::string::String;
+
+/// Where the spare lines are.
+const SPARE_POSITIONS: [usize; 2] = [4096, 8192];
 
 /// The content of the file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -25,6 +29,26 @@ impl Stamp {
         format!("{fields} {:08x}\n", crc32c::crc32c(fields.as_bytes()))
     }
 
+    /// Where its spare line goes, so that the one of the stamp before it stays.
+    pub(crate) fn spare_position(self) -> u64 {
+        SPARE_POSITIONS[(self.count % 2) as usize] as u64
+    }
+
+    /// The first line of a file, or a later stamp of the same epoch in a spare line.
+    pub(crate) fn of_file(file: &[u8]) -> Option<Stamp> {
+        let at = |position: usize| {
+            let line = file.get(position..)?.split(|byte| *byte == b'\n').next()?;
+            Stamp::parse(str::from_utf8(line).ok()?)
+        };
+        let mut latest = at(0)?;
+        for spare in SPARE_POSITIONS.into_iter().filter_map(at) {
+            if latest.is_before(spare) {
+                latest = spare;
+            }
+        }
+        Some(latest)
+    }
+
     /// `None`: it is torn or damaged.
     pub(crate) fn parse(text: &str) -> Option<Stamp> {
         let mut words = text.split(' ');
@@ -37,6 +61,18 @@ impl Stamp {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn p18_a_first_line_that_shows_an_earlier_stamp_does_not_count() {
+        let stamp = |epoch, count| Stamp { epoch: [epoch; 16], count };
+        let mut file = stamp(1, 3).render().into_bytes();
+        assert_eq!(Stamp::of_file(&file), Some(stamp(1, 3)));
+        for spare in [stamp(1, 16), stamp(2, 17)] {
+            file.resize(spare.spare_position() as usize, 0);
+            file.extend(spare.render().bytes());
+        }
+        assert_eq!(Stamp::of_file(&file), Some(stamp(1, 16)));
+    }
 
     #[test]
     fn what_was_written_is_read_and_no_damage_gives_another_stamp() {

@@ -7,6 +7,7 @@ use crate::engine::context::notice::Notice;
 use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::frame::Kind;
 use crate::engine::format::record_batch::producer_id_of;
+use crate::engine::format::transaction::TransactionKey;
 use crate::engine::log::admit::{Admission, BROKER, Sender};
 use crate::engine::log::capacity::OverTotal;
 use crate::engine::log::commit::Answer;
@@ -109,6 +110,9 @@ impl Partition {
         serial: Option<u64>,
         last_batch: &mut Option<LastBatchId>,
     ) -> Result<Admission, RequestError> {
+        if serial.is_some_and(|serial| self.repeats_ended_transaction(batch, serial)) {
+            return Err(KafkaError::SequenceOfEndedTransaction.into());
+        }
         if let Some(refusal) = self.log().out_of_order(batch) {
             return Err(refusal.into());
         }
@@ -136,6 +140,16 @@ impl Partition {
             self.log().note_kafka_producer(producer);
         }
         Ok(admission)
+    }
+
+    /// Whether the batch that was stored with this sequence is no part of the transaction with this serial (P24).
+    ///
+    /// When librdkafka aborts, it uses the sequences of batches without a response again, though they may be stored.
+    /// If the new batch counted as a repetition, its transaction would commit without it.
+    fn repeats_ended_transaction(&self, batch: &Publish, serial: u64) -> bool {
+        let (Some((number, _)), Some(first)) = (batch.id, self.log().known(batch)) else { return false };
+        let open = self.log().open_transaction(TransactionKey { producer_id: producer_id_of(number), serial });
+        open.is_none_or(|open| first.offset < open.first_offset)
     }
 
     /// Whether this is a new batch of a producer that has a transaction open here.

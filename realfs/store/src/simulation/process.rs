@@ -150,7 +150,9 @@ impl Process {
                 _ => {}
             }
         }
-        errors.into_values().next().map_or(Ok(()), Err)
+        // Without its claim a process reads what its successor has left. So a file can be missing before the first
+        // change is refused.
+        errors.into_values().min_by_key(|error| error.kind == IoErrorKind::NotFound).map_or(Ok(()), Err)
     }
 
     /// Changes [`Process::files`], and returns the effects that do the same. At most one of them is a change.

@@ -84,7 +84,8 @@ impl World {
         if deed == "is removed" && is_in_use {
             self.extent().need_current_copy.insert(layout::parent(path).into());
         }
-        self.process.has_lost_file |= deed == "is removed" && place == self.primary();
+        self.process.has_lost_file |=
+            deed == "is removed" && place == self.primary() && is_being_written(self.machine.disk(place), path);
         self.strike(Hazard::Damage, format_args!("{}: {path} {deed} ({at})", self.machine.name_of(place)));
         let has_sectors = place != self.machine.store_id() && !is_only_in_page_cache(self.machine.disk(place), path);
         self.machine.tamper(place, &|disk: &mut SimDisk| {
@@ -233,4 +234,13 @@ fn progress_of(disk: &SimDisk) -> (Option<usize>, Option<u64>) {
 fn last_epoch(disk: &SimDisk) -> Option<String> {
     let file = disk.read_file(layout::HISTORY).or_else(|| disk.read_file(layout::HISTORY_SPARE))?;
     String::from_utf8_lossy(&file).lines().rfind(|line| line.starts_with("epoch ")).map(String::from)
+}
+
+/// Whether a file is one that changes in place, or one that is about to get its name.
+fn is_being_written(disk: &SimDisk, path: &str) -> bool {
+    let is_later_segment = |other: &String| {
+        other.ends_with(layout::LOG_SUFFIX) && layout::parent(other) == layout::parent(path) && other.as_str() > path
+    };
+    let is_active_segment = path.ends_with(layout::LOG_SUFFIX) && !disk.tree().keys().any(is_later_segment);
+    is_active_segment || path.ends_with("/watermark") || path.ends_with(layout::TMP)
 }

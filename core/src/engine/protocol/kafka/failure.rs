@@ -56,6 +56,7 @@ pub(super) const SECURITY_DISABLED: i16 = 54;
 pub(super) const OPERATION_NOT_ATTEMPTED: i16 = 55;
 pub(super) const KAFKA_STORAGE_ERROR: i16 = 56;
 pub(super) const SASL_AUTHENTICATION_FAILED: i16 = 58;
+pub(super) const UNKNOWN_PRODUCER_ID: i16 = 59;
 pub(super) const NON_EMPTY_GROUP: i16 = 68;
 pub(super) const GROUP_ID_NOT_FOUND: i16 = 69;
 pub(super) const FETCH_SESSION_ID_NOT_FOUND: i16 = 70;
@@ -166,6 +167,11 @@ impl Failure {
         let (code, message) = match refusal {
             KafkaError::NoUsers => (SECURITY_DISABLED, "this broker has no users; start it with --users"),
             KafkaError::OutOfOrder => (OUT_OF_ORDER_SEQUENCE_NUMBER, "an earlier batch of this producer is missing"),
+            // librdkafka aborts and gets a new epoch after this code. After OUT_OF_ORDER_SEQUENCE_NUMBER it would give up.
+            KafkaError::SequenceOfEndedTransaction => (
+                UNKNOWN_PRODUCER_ID,
+                "an earlier transaction has used this sequence; nothing was stored; abort, and go on with a new epoch",
+            ),
             KafkaError::OldProducerEpoch => (INVALID_PRODUCER_EPOCH, "this producer has a later epoch"),
             KafkaError::NoDedup => {
                 (POLICY_VIOLATION, "an idempotent producer needs a topic with dedup-sequences of at least 5")
