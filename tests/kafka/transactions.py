@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import signal
 import subprocess
 import sys
 from pathlib import Path
@@ -32,6 +33,27 @@ def test_a_transaction_stays_open_through_a_kill() -> None:
     producer.commit_transaction(WAIT)
     equal(values(broker, "read_committed"), [b"committed", b"plain"])
     equal((broker.read("t"), committed(broker.port, "g", "t", 1)), ({2: "committed", 3: "plain"}, {0: 1}))
+
+
+def test_a_batch_with_the_sequence_of_an_aborted_one_is_not_lost() -> None:
+    broker = Broker()
+    hasty = {"socket.timeout.ms": 1000, "retry.backoff.ms": 5000, "retry.backoff.max.ms": 5000}
+    producer = begun(broker, "shop", b"answered", hasty)
+    broker.process.send_signal(signal.SIGSTOP)
+    producer.produce("t", b"unanswered", partition=0)
+    equal(producer.flush(3), 1)
+    broker.process.send_signal(signal.SIGCONT)
+    until("the batch is stored", lambda: b"unanswered" in values(broker, "read_uncommitted"))
+    producer.abort_transaction(WAIT)
+
+    producer.begin_transaction()
+    producer.produce("t", b"order", partition=0)
+    assert error_of(lambda: producer.commit_transaction(WAIT)).txn_requires_abort()
+    producer.abort_transaction(WAIT)
+    producer.begin_transaction()
+    producer.produce("t", b"order", partition=0)
+    producer.commit_transaction(WAIT)
+    equal(values(broker, "read_committed"), [b"order"])
 
 
 def test_a_successor_and_a_timeout_fence_a_producer() -> None:

@@ -175,7 +175,8 @@ impl<'a> Driver<'a> {
         let shares = Shares::of(limit, u64::from(options.config.connections_max) + (LINGERING + ACCEPTS) as u64);
         if (shares.sockets as u64) < u64::from(options.config.connections_max) {
             options.log.warn(format!(
-                "the process may have {limit} descriptors, enough for {} clients at once, and {} of HTTP; more than that wait to be accepted; raise ulimit -n",
+                "the process may have {limit} descriptors, enough for {} clients at once, and {} of HTTP; more \
+                 than that wait to be accepted; raise ulimit -n",
                 shares.sockets, shares.http_connections
             ));
         }

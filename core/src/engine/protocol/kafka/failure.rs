@@ -167,7 +167,7 @@ impl Failure {
         let (code, message) = match refusal {
             KafkaError::NoUsers => (SECURITY_DISABLED, "this broker has no users; start it with --users"),
             KafkaError::OutOfOrder => (OUT_OF_ORDER_SEQUENCE_NUMBER, "an earlier batch of this producer is missing"),
-            // librdkafka aborts and gets a new epoch after this code. After OUT_OF_ORDER_SEQUENCE_NUMBER it would give up.
+            // librdkafka then aborts and gets a new epoch. After OUT_OF_ORDER_SEQUENCE_NUMBER it would give up.
             KafkaError::SequenceOfEndedTransaction => (
                 UNKNOWN_PRODUCER_ID,
                 "an earlier transaction has used this sequence; nothing was stored; abort, and go on with a new epoch",
