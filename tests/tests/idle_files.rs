@@ -56,17 +56,16 @@ fn silent_http_connections_give_their_places_to_a_health_check() {
     let page = page_of(&broker.wait_for_line("PAGE"));
     // Each nine of them could stay for 10 s.
     let mut crowd = Vec::new();
-    for number in 0..45 {
+    for number in 0..63 {
         let mut stream = TcpStream::connect(&page).unwrap();
-        if number % 2 == 0 {
-            write!(stream, "GET /healthz HTTP/1.1\r\nHost: {page}\r\n\r\n").unwrap();
-        }
+        let whole = format!("GET /healthz HTTP/1.1\r\nHost: {page}\r\n\r\n");
+        stream.write_all([&whole, "GET /hea", ""][number % 3].as_bytes()).unwrap();
         crowd.push(stream);
     }
     let begun = Instant::now();
     assert_eq!(request(&page, "GET /healthz", &[], "").0, 200);
     assert!(begun.elapsed() < Duration::from_secs(15), "{:?}", begun.elapsed());
-    for mut stream in crowd.into_iter().step_by(2) {
+    for mut stream in crowd.into_iter().step_by(3) {
         let mut status = [0; 12];
         stream.read_exact(&mut status).unwrap();
         assert_eq!(&status, b"HTTP/1.1 200");

@@ -1,11 +1,13 @@
 //! `plimsoll import` with what `kcat -J` 1.7.1 printed for a topic of Kafka 4.4 that has three partitions.
 
+use crate::access::{add_user, text};
 use crate::export::run;
 use plimsoll_client::{Client, Delivered, Options};
 use plimsoll_tests::broker::Broker;
 use serde_json::{Value, json};
-use std::thread;
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
+use std::{fs, thread};
 use tempfile::TempDir;
 
 const INPUT: &[u8] = include_bytes!("../data/inputs/import-from-kcat.jsonl");
@@ -111,30 +113,93 @@ fn the_rest_of_a_partial_import_is_stored_beside_erased_keys() {
 
 #[test]
 fn a_purged_topic_can_be_filled_again() {
-    let shop = Shop::new(COMPACTED_AT_ONCE);
-    assert_eq!(shop.import("", &dump(0..3000)), (3000, 0));
-    assert_eq!(shop.run("topic purge shop end", b"").0, 0);
-    assert_eq!(shop.import("", &dump(0..10)), (10, 0));
-    assert_eq!(shop.import("", &dump(0..3000)), (2990, 10));
+    for (flags, count) in [(COMPACTED_AT_ONCE, 3000), ("--compact yes", 3000), ("--compact yes", 50)] {
+        let shop = Shop::new(flags);
+        assert_eq!(shop.import("", &dump(0..count)), (count, 0));
+        assert_eq!(shop.run("topic purge shop end", b"").0, 0);
+        assert_eq!(shop.import("", &dump(0..10)), (10, 0));
+        assert_eq!(shop.import("", &dump(0..count)), (count - 10, 10));
+    }
+}
+
+/// A dump of words such as `key=value`, which all have this time.
+fn dump_of(words: &str, time_ms: i64) -> Vec<u8> {
+    let mut lines = String::new();
+    for (offset, word) in words.split(' ').enumerate() {
+        let (key, value) = word.split_once('=').unwrap();
+        let line =
+            json!({"topic": "shop", "partition": 0, "offset": offset, "ts": time_ms, "key": key, "payload": value});
+        lines += &format!("{line}\n");
+    }
+    lines.into()
+}
+
+/// The broker still remembers the ids of the messages that compaction removes.
+const COMPACTED_WITH_IDS: &str = "--compact yes --compact-max-lag 1ms --tombstone-age 1ms";
+
+#[test]
+fn a_source_that_was_created_again_brings_its_newer_values() {
+    for flags in ["--compact yes", COMPACTED_WITH_IDS] {
+        let shop = Shop::new(flags);
+        let (old, new) = (dump_of("c=0 a=1 b=1 c=1", 1000), dump_of("c=2 b=2 a=2 d=2 d=3", 2000));
+        shop.import("", &old);
+        shop.wait_for_messages(if flags == COMPACTED_WITH_IDS { 3 } else { 4 });
+        for dump in [&new, &old, &new] {
+            shop.import("", dump);
+            assert_eq!(shop.state(), "a=2 b=2 c=2 d=3", "{flags}");
+        }
+    }
+}
+
+#[test]
+fn overwrite_leaves_the_last_value_of_the_input_whatever_compaction_has_done() {
+    for flags in ["--compact yes", COMPACTED_WITH_IDS, COMPACTED_AT_ONCE] {
+        let (shop, dump) = (Shop::new(flags), dump_of("a=1 a=2 b=1 b=2 c=1", 1000));
+        shop.import("", &dump);
+        assert_eq!(shop.run("pub @shop --key b live", b"").0, 0);
+        shop.wait_for_messages(if flags == "--compact yes" { 6 } else { 3 });
+        for _ in 0..2 {
+            shop.import("--overwrite", &dump);
+            assert_eq!(shop.state(), "a=2 b=2 c=1", "{flags}");
+        }
+    }
+}
+
+#[test]
+fn without_rights_for_the_records_a_later_line_of_the_import_protects_an_erased_key() {
+    let secrets = tempfile::tempdir().unwrap();
+    let (users, password) = (secrets.path().join("users"), secrets.path().join("password"));
+    add_user(&users, "clerk", &["--publish", "shop", "--consume", "shop"]);
+    fs::write(&password, "secret of clerk").unwrap();
+    let shop = Shop::of_broker(&["--users", text(&users)], COMPACTED_AT_ONCE);
+    let as_clerk = format!("--address {} --user clerk --password-file {}", shop.broker.address(), text(&password));
+    assert_eq!(shop.import(&as_clerk, &dump(0..50)), (50, 0));
+    shop.change(0..0, &[5, 20]);
+    assert_eq!(shop.import(&as_clerk, &dump(0..60)), (10, 48));
 }
 
 /// A broker with the topic `shop`.
 struct Shop {
     broker: Broker,
-    _data: TempDir,
+    data: TempDir,
 }
 
 impl Shop {
     fn new(flags: &str) -> Shop {
+        Shop::of_broker(&[], flags)
+    }
+
+    fn of_broker(args: &[&str], flags: &str) -> Shop {
         let data = tempfile::tempdir().unwrap();
-        let shop = Shop { broker: Broker::start(data.path(), &[]), _data: data };
+        let shop = Shop { broker: Broker::start(data.path(), args), data };
         let (code, _, error) = shop.run(&format!("topic create shop {flags}"), b"");
         assert_eq!(code, 0, "{error}");
         shop
     }
 
     fn run(&self, command: &str, input: &[u8]) -> (i32, String, String) {
-        run(self.broker.address(), &command.split_whitespace().collect::<Vec<_>>(), input)
+        let operator = format!("unix:{}", self.data.path().join("socket").display());
+        run(&operator, &command.split_whitespace().collect::<Vec<_>>(), input)
     }
 
     /// Gives keys a new value, erases others, and waits until compaction has removed what that replaces.
@@ -148,6 +213,21 @@ impl Shop {
             assert!(Instant::now() < deadline, "the tombstones stay");
             thread::sleep(Duration::from_millis(50));
         }
+    }
+
+    fn wait_for_messages(&self, count: usize) {
+        let deadline = Instant::now() + Duration::from_secs(30);
+        while self.messages("shop").len() != count {
+            assert!(Instant::now() < deadline, "{:?}", self.messages("shop"));
+            thread::sleep(Duration::from_millis(50));
+        }
+    }
+
+    /// The last value of each key, as `key=value`.
+    fn state(&self) -> String {
+        let text = |field: &Value| field.as_str().unwrap().to_owned();
+        let last = BTreeMap::from_iter(self.messages("shop").iter().map(|it| (text(&it["key"]), text(&it["value"]))));
+        Vec::from_iter(last.iter().map(|(key, value)| format!("{key}={value}"))).join(" ")
     }
 
     /// How many messages were stored, and how many left out.

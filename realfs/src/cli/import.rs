@@ -215,7 +215,8 @@ fn import(args: &Args) -> Result<i32, Failure> {
     }
     if let Some(error) = &summary.unrecorded {
         text += &format!(
-            "; a later repetition could bring deleted keys back, because {} is refused: {error}",
+            "; if these lines were imported before, deleted keys may be back, because {} needs the rights observe, \
+             consume, publish and manage, and is refused: {error}",
             ledger::TOPIC
         );
     }

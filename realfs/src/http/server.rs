@@ -159,9 +159,10 @@ async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: &Site, acti
     if let ([TLS_HANDSHAKE], Some(log)) = (first, site.log) {
         warn_of_tls(log, peer);
     }
-    let follows = &AtomicBool::new(false);
+    let (has_asked, follows) = (&AtomicBool::new(false), &AtomicBool::new(false));
     let service = service_fn(|request: Request<Incoming>| async move {
         let (head, body) = request.into_parts();
+        has_asked.store(true, Ordering::Relaxed);
         activity.begin_request();
         let mut response = answer(&head, body, peer, site).await.into_response();
         let status = response.status();
@@ -185,7 +186,7 @@ async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: &Site, acti
     connection.as_mut().graceful_shutdown();
     if follows.load(Ordering::Relaxed) {
         let _ = connection.await;
-    } else {
+    } else if has_asked.load(Ordering::Relaxed) {
         let _ = timeout(GRACE, connection).await;
     }
 }

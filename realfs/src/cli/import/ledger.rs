@@ -21,12 +21,15 @@ const RECORDS_A_READ: u64 = 100;
 
 type Fingerprint = [u8; 8];
 
+#[derive(Default)]
 pub(super) struct Ledger {
     key: String,
     /// What earlier imports have recorded.
     earlier: HashSet<Fingerprint>,
     unwritten: Vec<Fingerprint>,
     has_topic: bool,
+    /// The whole topic was purged at some time, so what lies before its start is wanted again.
+    pub(super) is_refill: bool,
     /// Why the broker has refused to read or to write it. The import goes on without it then.
     pub(super) refusal: Option<Error>,
 }
@@ -35,14 +38,15 @@ impl Ledger {
     /// Reads the records for the topic with these partitions.
     pub(super) fn read(client: &mut Client, logs: &[TopicStatus]) -> Result<Ledger, Error> {
         let key = logs[0].log.unwrap_or_default().to_string();
-        let mut ledger =
-            Ledger { key, earlier: HashSet::new(), unwritten: Vec::new(), has_topic: false, refusal: None };
+        let mut ledger = Ledger { key, ..Ledger::default() };
         match ledger.read_records(client) {
             Err(error) if error.is(Code::NoTopic) => {}
             result => ledger.note_refusal(result)?,
         }
         // Who has purged the whole topic wants it filled again, also if that takes several attempts.
-        if logs.iter().all(|log| log.start == log.next) && !ledger.earlier.is_empty() {
+        let is_purged = logs.iter().all(|log| log.start == log.next);
+        ledger.is_refill |= is_purged && logs.iter().any(|log| log.start > 0);
+        if is_purged && !ledger.earlier.is_empty() {
             ledger.earlier.clear();
             let written = ledger.write_record(client, RESET);
             ledger.note_refusal(written)?;
@@ -77,6 +81,7 @@ impl Ledger {
     fn take_record(&mut self, value: &[u8]) {
         if value == RESET {
             self.earlier.clear();
+            self.is_refill = true;
         }
         self.earlier.extend(value.as_chunks().0);
     }
@@ -84,6 +89,10 @@ impl Ledger {
     /// Whether an earlier import has stored this line.
     pub(super) fn has(&self, line: &Line, origin: Origin) -> bool {
         self.earlier.contains(&fingerprint(line, origin))
+    }
+
+    pub(super) fn has_records(&self) -> bool {
+        !self.earlier.is_empty()
     }
 
     /// The topic has this line.

@@ -19,6 +19,8 @@ pub(super) struct Compacted {
     is_scanned: bool,
     /// Whether it lacks some of its offsets.
     has_removed: bool,
+    /// When it has got its newest message.
+    newest_ms: Option<i64>,
     /// The last message of each key, by a hash of the key.
     keys: HashMap<[u64; 2], Last>,
     /// The highest sequence of each producer.
@@ -93,6 +95,39 @@ impl Compacted {
         })
     }
 
+    /// Whether an import that has left a trace came past this line, so that its key can have been erased since.
+    pub(super) fn was_passed(&mut self, line: &Line, origin: Origin) -> bool {
+        self.has_removed && !self.is_older_than(line) && self.last_imported(origin.log) > Some(origin.offset)
+    }
+
+    /// Whether the line is newer than its key's last message or, without one, than all messages. Call
+    /// [`Compacted::has_replaced`] first.
+    pub(super) fn is_older_than(&self, line: &Line) -> bool {
+        let last = compaction_key(&line.content).and_then(|key| self.keys.get(&self.hash(key)));
+        line.sent_ms > last.map_or(self.newest_ms, |last| last.sent_ms.or(last.time_ms))
+    }
+
+    /// For `--overwrite`: whether a line has to be published so that its key has its value. `found`: where the topic
+    /// has it. After one such line, all later ones of its key have to follow.
+    pub(super) fn needs_overwrite(
+        &mut self,
+        reader: &mut Reader,
+        logs: &[TopicStatus],
+        line: &Line,
+        found: Option<Position>,
+    ) -> Result<bool, Failure> {
+        let Some(key) = compaction_key(&line.content) else { return Ok(false) };
+        if !self.is_scanned {
+            self.scan(reader, logs)?;
+        }
+        let hash = self.hash(key);
+        if self.keys.get(&hash).is_some_and(|last| Some(last.position) == found) {
+            return Ok(false);
+        }
+        self.keys.remove(&hash);
+        Ok(true)
+    }
+
     fn last_imported(&mut self, log: u64) -> Option<u64> {
         *self.last_imported.entry(log).or_insert_with(|| {
             let origins = self.sequences.iter().filter_map(|(producer, last)| Origin::of(log, (*producer, *last)));
@@ -132,6 +167,7 @@ impl Compacted {
 
     fn note(&mut self, partition: u32, message: &Message<'_>) {
         let id = message.id();
+        self.newest_ms = self.newest_ms.max(message.time_ms());
         if let Some((producer, sequence)) = id {
             let highest = self.sequences.entry(producer).or_default();
             *highest = sequence.max(*highest);

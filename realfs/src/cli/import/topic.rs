@@ -125,6 +125,11 @@ impl Topic {
             self.settle()?;
         }
         let found = self.find(line)?;
+        if let Some(compacted) = self.compacted.as_mut().filter(|_| self.overwrites)
+            && compacted.needs_overwrite(&mut self.reader, &self.logs, line, found)?
+        {
+            return Ok(false);
+        }
         if let Some(position) = found {
             self.leave_out(position);
             self.record(line);
@@ -134,11 +139,17 @@ impl Topic {
 
     /// Whether compaction has replaced the message of a line that the topic lacks. If so, it is counted.
     pub(super) fn has_replaced(&mut self, line: &Line) -> Result<bool, Failure> {
-        let recorded = self.origin_to_record(line).zip(self.ledger.as_ref());
-        let was_imported = recorded.is_some_and(|(origin, ledger)| ledger.has(line, origin));
+        let ledger = self.origin_to_record(line).and(self.ledger.as_ref());
         let (Some(origin), Some(compacted)) = (self.first_origin(line), &mut self.compacted) else { return Ok(false) };
-        let is_replaced =
-            !self.overwrites && (was_imported || compacted.has_replaced(&mut self.reader, &self.logs, line, origin)?);
+        let is_replaced = if self.overwrites {
+            false
+        } else if ledger.is_some_and(|ledger| ledger.has(line, origin)) {
+            true
+        } else if compacted.has_replaced(&mut self.reader, &self.logs, line, origin)? {
+            !self.is_of_new_source(line)
+        } else {
+            ledger.is_some_and(|ledger| ledger.refusal.is_some()) && compacted.was_passed(line, origin)
+        };
         self.summary.replaced += u64::from(is_replaced);
         Ok(is_replaced)
     }
@@ -189,6 +200,12 @@ impl Topic {
     fn origin_to_record(&self, line: &Line) -> Option<Origin> {
         let may_vanish = self.compacted.is_some() && compaction_key(&line.content).is_some();
         line.origin.filter(|origin| may_vanish && self.own_position(*origin).is_none())
+    }
+
+    /// A source that was created again uses its offsets again. Only for a line that the ledger lacks.
+    fn is_of_new_source(&self, line: &Line) -> bool {
+        let has_records = self.origin_to_record(line).and(self.ledger.as_ref()).is_some_and(Ledger::has_records);
+        has_records && self.compacted.as_ref().is_some_and(|compacted| compacted.is_older_than(line))
     }
 
     fn record(&mut self, line: &Line) {
@@ -360,7 +377,7 @@ impl Topic {
 
     /// The broker remembers the ids of removed messages too, and answers `OK` with the old offset. Then nothing was stored.
     fn check_receipts(&mut self) -> Result<(), Failure> {
-        let mut duplicates = Vec::new();
+        let (mut duplicates, mut overtakers) = (Vec::new(), Vec::new());
         for (label, position) in self.reader.publisher.take_positions() {
             let sent = self.in_flight.remove(&label).expect("each receipt is of a line");
             if let Some(origin) = self.first_origin(&sent.line) {
@@ -368,7 +385,14 @@ impl Topic {
                 self.imported.insert(origin.id(sent.variant), position);
                 self.variant_max = self.variant_max.max(sent.variant);
             }
-            if self.is_new(position) { self.count_stored(&sent, position) } else { duplicates.push((sent, position)) }
+            if !self.is_new(position) {
+                duplicates.push((sent, position));
+                continue;
+            }
+            self.count_stored(&sent, position);
+            if !duplicates.is_empty() {
+                overtakers.push(sent);
+            }
         }
         for (sent, position) in duplicates {
             if self.is_import_of(&sent.line, position)? {
@@ -376,11 +400,11 @@ impl Topic {
                 continue;
             }
             let was_removed = self.reader.is_removed(position)?;
-            if was_removed
-                && !self.overwrites
-                && self.compacted.is_some()
-                && compaction_key(&sent.line.content).is_some()
-            {
+            let key = compaction_key(&sent.line.content).filter(|_| self.compacted.is_some());
+            let replaces_it =
+                |other: &InFlight| other.line.number > sent.line.number && compaction_key(&other.line.content) == key;
+            let is_overtaken = key.is_some() && overtakers.iter().chain(self.in_flight.values()).any(replaces_it);
+            if is_overtaken || (key.is_some() && was_removed && !self.is_wanted_again(&sent.line, position)) {
                 self.record(&sent.line);
                 self.summary.replaced += 1;
             } else {
@@ -388,6 +412,13 @@ impl Topic {
             }
         }
         Ok(())
+    }
+
+    /// For a line whose id a message has had that a compacted topic has removed from this position.
+    fn is_wanted_again(&self, line: &Line, position: Position) -> bool {
+        let is_purged = self.logs.get(position.partition as usize).is_some_and(|log| position.offset < log.start);
+        let is_refill = self.origin_to_record(line).and(self.ledger.as_ref()).is_some_and(|ledger| ledger.is_refill);
+        self.overwrites || (is_purged && is_refill) || self.is_of_new_source(line)
     }
 
     fn is_new(&self, position: Position) -> bool {
