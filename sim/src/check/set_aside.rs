@@ -4,6 +4,7 @@ use crate::disk::SimDisk;
 use crate::history::History;
 use crate::promise::{Broken, broken};
 use crate::stored::image::LogImage;
+use crate::stored::{Layer, StoredLog};
 use plimsoll_core::engine::effect::{Effect, FileId};
 use plimsoll_core::engine::format::set_aside::{self, OnlyHere};
 use plimsoll_core::engine::format::{layout, names};
@@ -29,9 +30,11 @@ impl Answered {
     pub(crate) fn are_kept(&self, old: &SimDisk, new: &SimDisk, returned: &SimDisk) -> Result<u64, Broken> {
         let (folders, mut count) = (folders_in(returned), 0);
         for (log, messages) in &self.0 {
+            // After a kill, the old primary still finds the start that its retention had written and not yet forced.
+            let start = StoredLog::new(Layer::Cache, log).start_in(Layer::Cache, old);
             let (old, new) = (LogImage::read(log, old), LogImage::read(log, new));
             let kept: Vec<_> = folders.iter().map(|(list, disk)| (list, LogImage::read(log, disk))).collect();
-            for (offset, message) in messages {
+            for (offset, message) in messages.range(start..) {
                 let has = |image: &LogImage| image.messages.get(offset).and_then(History::number_in) == Some(*message);
                 let is_reused = new.messages.contains_key(offset) || new.markers.contains(offset);
                 if !has(&old) || has(&new) || (*offset < new.end && !is_reused) {
