@@ -24,6 +24,9 @@ TIMES, CLOCK_MS_MIN = {"Time", "Timestamp", "LogAppendTime", "StartTimestamp", "
 # A pattern for the whole line of a difference, and why it is accepted.
 KNOWN = [
     (r"Produce [012]: .* \.Closed: Kafka true, .*", "Produce 0 to 2 get an error; Kafka closes the connection"),
+    (r"ListOffsets 0: .* \.Closed: Kafka true, .*", "version 0 is served, for Burrow"),
+    (r".*: \+repeat in the next transaction: Produce .*\.ErrorCode: Kafka 0, Plimsoll 59",
+     "a batch with the sequence of an ended transaction is refused, because it may have other records"),
     (r".*: Produce .*\.LogStartOffset: Kafka 0, Plimsoll -1", "Produce does not tell the start of the log"),
     (r".*: \+?repeat.*: Produce .*\.LogAppendTime: .*, Plimsoll -1",
      "a repeated batch is answered without a time, as the first one is"),

@@ -16,16 +16,18 @@ use super::transfer::{
 };
 use super::{Copies, HELD_NS, SharedCopies, stamps, store, until};
 use crate::engine::config::Config;
-use crate::engine::effect::{CopyId, IoError, IoErrorKind};
+use crate::engine::effect::{CopyId, Effect, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::{layout, topic_file};
 use crate::engine::heal::aside::{Aside, report};
 use crate::engine::heal::small::Target;
 use crate::engine::heal::source::Source;
+use crate::engine::io::opened::Opened;
 use crate::engine::io::{Io, IoResult, side_by_side};
 use crate::engine::log::ballast;
 use crate::engine::log::{Trouble, files};
 use crate::engine::recovery::data_format::write_format;
+use crate::engine::recovery::reading::read_whole;
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
@@ -47,7 +49,7 @@ pub(crate) async fn make_copy(
         catch_up(&to, &copies, id).await.map_err(copy_failed)?;
         return stamps::begin(&first, &copies, id).await;
     }
-    admit_despite_late_claim(&first, &copies, id).await.map_err(Unmade::Copy)?;
+    admit(&first, &copies, id).await.map_err(Unmade::Copy)?;
     prepare(&to, &copies, id).await.map_err(copy_failed)?;
     if !copies.borrow_mut().get_mut(id).is_store {
         ballast::make_reserve(&to, reserve_bytes).await.map_err(copy_failed)?;
@@ -80,18 +82,6 @@ async fn catch_up(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), Trou
     let position = copies.borrow().stream.position;
     until(|| copies.borrow_mut().making(id).applied() >= position).await;
     Ok(())
-}
-
-/// Crash story: *the claim that came late*. The old broker may have read the store during a takeover, and claim it
-/// afterwards. It halts then, because the store has a new id, so its successor must not halt too. A process for which
-/// the store has never counted therefore reads it a second time. That is as safe as a restart.
-async fn admit_despite_late_claim(first: &Io, copies: &SharedCopies, id: CopyId) -> IoResult<()> {
-    let admitted = admit(first, copies, id).await;
-    let has_never_counted = copies.borrow().store_run == 0;
-    match admitted {
-        Err(error) if error.kind == IoErrorKind::Superseded && has_never_counted => admit(first, copies, id).await,
-        admitted => admitted,
-    }
 }
 
 /// Fails if the copy is not what it was (`location.rs`). Claims a store.
@@ -138,9 +128,11 @@ async fn admit(first: &Io, copies: &SharedCopies, id: CopyId) -> IoResult<()> {
         }
         there => there.map_err(store::explain)?,
     };
-    store::claim(first, &to, &name, own, there).await?;
-    copies.borrow_mut().get_mut(id).membership = there.unwrap_or_default();
-    Ok(())
+    let claimed = store::claim(first, &to, &name, own, there).await;
+    if claimed.as_ref().err().is_none_or(|error| error.kind == IoErrorKind::Superseded) {
+        copies.borrow_mut().get_mut(id).membership = there.unwrap_or_default();
+    }
+    claimed
 }
 
 /// Removes what an earlier attempt has left, or a broker that has served from this directory. One that never was a copy says so from now on.
@@ -290,6 +282,11 @@ async fn note_unreadable(first: &Io, copies: &SharedCopies, path: &str) {
     } else if path.ends_with(layout::INDEX_SUFFIX) {
         // A reader builds it again.
         let _ = first.remove(path).await;
+    } else if path == layout::SETTINGS && !copies.borrow().is_in_pair() && read_whole(first, path).await.is_err() {
+        // Only a pair writes it again. To that an empty file is a damaged one too, so this needs no force.
+        if let Ok(Some((opened, _))) = Opened::open(first, path).await {
+            let _ = first.call(Effect::Truncate { file: opened.file, length: 0 }).await;
+        }
     }
 }
 

@@ -819,6 +819,12 @@ impl Copies {
         (copy.state, copy.pause_ns) = (State::Lost { again_ns: 0 }, RETRY_NS);
     }
 
+    /// Whether a store was last seen as this directory's takeover has left it: with a run of which it was no part.
+    pub(crate) fn is_just_taken_over(&self, id: CopyId) -> bool {
+        let (own, there) = (self.membership, self.copies[&id].membership);
+        self.store_run == 0 && there.set == own.set && there.run == own.stored && there.run > there.stored
+    }
+
     /// The copies that can be made now. One that still has effects in flight would not answer.
     pub(crate) fn to_make(&self, now_ns: u64) -> Vec<CopyId> {
         let is_due = |copy: &Copy| {

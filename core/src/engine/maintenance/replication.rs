@@ -438,6 +438,11 @@ impl Replication {
         if error.kind != IoErrorKind::Superseded {
             return self.lose(cx, id, &error.to_string());
         }
+        // Crash story: *the claim that came late*. To read the store again is as safe as a restart.
+        if self.copies.borrow().is_just_taken_over(id) {
+            self.give_up(cx, id);
+            return self.copies.borrow_mut().retry_now(id);
+        }
         // Another broker has taken over, or is about to. It has everything that was answered REPLICATED. Before the
         // store has everything, the broker does not know what that is.
         let was_complete = self.copies.borrow_mut().get_mut(id).state == State::Member;
