@@ -84,7 +84,7 @@ impl Actor<'_> {
     fn take_sequence_back(&mut self, producer: usize, transaction: usize, log: usize) -> Option<usize> {
         let own = self.history.kafka.all.iter().enumerate().filter(|(_, it)| it.producer == producer);
         let batches = own.flat_map(|(number, it)| it.batches.iter().map(move |batch| (number, *batch)));
-        let (earlier, last) = batches.filter(|(_, batch)| self.history.batches[*batch].log == log).last()?;
+        let (earlier, last) = batches.rev().find(|(_, batch)| self.history.batches[*batch].log == log)?;
         let is_aborted = earlier != transaction && self.history.kafka.all[earlier].is_abort_sent;
         if !is_aborted || !self.dice.percent_aside("the sequence is used again", 30) {
             return None;
