@@ -1,10 +1,10 @@
 //! A primary that returns as the standby keeps every durable message that its successor lacks (P19).
 
+use super::removal::was_removed_by_retention;
 use crate::disk::SimDisk;
 use crate::history::History;
 use crate::promise::{Broken, broken};
 use crate::stored::image::LogImage;
-use crate::stored::{Layer, StoredLog};
 use plimsoll_core::engine::effect::{Effect, FileId};
 use plimsoll_core::engine::format::set_aside::{self, OnlyHere};
 use plimsoll_core::engine::format::{layout, names};
@@ -15,12 +15,18 @@ use std::collections::BTreeMap;
 pub(crate) struct Answered(BTreeMap<String, BTreeMap<u64, usize>>);
 
 impl Answered {
-    /// Call this before the history learns what the successor has.
-    pub(crate) fn in_history(history: &History) -> Answered {
+    /// Call this before the history learns what the successor has. `old`: the directory of the primary.
+    pub(crate) fn in_history(history: &History, old: &SimDisk) -> Answered {
         let mut logs = BTreeMap::new();
-        for log in history.live_logs().into_iter().map(|log| &history.logs[log]) {
-            let durable = log.entries.iter().filter(|(_, entry)| entry.level >= Level::Durable);
-            logs.insert(log.folder(), durable.map(|(offset, entry)| (*offset, entry.message)).collect());
+        for log in history.live_logs() {
+            let mut messages = BTreeMap::new();
+            for (offset, entry) in &history.logs[log].entries {
+                // After a kill, the old primary still finds the start that its retention had written and not yet forced.
+                if entry.level >= Level::Durable && !was_removed_by_retention(history, log, *offset, old) {
+                    messages.insert(*offset, entry.message);
+                }
+            }
+            logs.insert(history.logs[log].folder(), messages);
         }
         Answered(logs)
     }
@@ -30,11 +36,9 @@ impl Answered {
     pub(crate) fn are_kept(&self, old: &SimDisk, new: &SimDisk, returned: &SimDisk) -> Result<u64, Broken> {
         let (folders, mut count) = (folders_in(returned), 0);
         for (log, messages) in &self.0 {
-            // After a kill, the old primary still finds the start that its retention had written and not yet forced.
-            let start = StoredLog::new(Layer::Cache, log).start_in(Layer::Cache, old);
             let (old, new) = (LogImage::read(log, old), LogImage::read(log, new));
             let kept: Vec<_> = folders.iter().map(|(list, disk)| (list, LogImage::read(log, disk))).collect();
-            for (offset, message) in messages.range(start..) {
+            for (offset, message) in messages {
                 let has = |image: &LogImage| image.messages.get(offset).and_then(History::number_in) == Some(*message);
                 let is_reused = new.messages.contains_key(offset) || new.markers.contains(offset);
                 if !has(&old) || has(&new) || (*offset < new.end && !is_reused) {

@@ -63,7 +63,7 @@ pub(super) fn explains(history: &History, sent: &Sent, operation: &Operation, re
             Refusal::Fenced => history.may_be_fenced(number),
             // A batch gets this code also while the coordinator is loading.
             Refusal::TooFewCopies => true,
-            Refusal::UsedSequence | Refusal::OutOfOrder if reuses_sequence(history, operation) => true,
+            Refusal::UsedSequence => reuses_sequence(history, operation),
             Refusal::OutOfOrder => history.kafka.grant_of(number).sent < history.kafka.last_break,
             _ => false,
         }),

@@ -395,7 +395,7 @@ impl World {
         self.history.count("takeovers in a pair");
         self.history.count("starts");
         self.disconnect_all();
-        let answered = Answered::in_history(&self.history);
+        let answered = Answered::in_history(&self.history, self.machine.last_served());
         self.expected = Some(self.replicated_survives("P19"));
         let Partner { mut machine, wire, .. } = self.partner.take().expect("the world has a pair");
         advance_to(&mut machine.now, self.now_ns());
@@ -409,9 +409,8 @@ impl World {
         self.partner_may_crash();
         self.pair_becomes_ready()?;
         let returned = &self.partner.as_ref().expect("it is back").machine;
-        let old = returned.pair.as_ref().and_then(|pair| pair.left_behind.as_ref()).expect("it has served");
         self.history.excuses.check("P19");
-        let count = answered.are_kept(old, &new, returned.disk(CopyId(0)))?;
+        let count = answered.are_kept(returned.last_served(), &new, returned.disk(CopyId(0)))?;
         *self.history.census.entry("messages set aside").or_default() += count;
         Ok(())
     }

@@ -18,7 +18,7 @@ pub(crate) struct Paired {
     /// The directory from which the last process has served.
     first: Option<CopyId>,
     /// That directory as the next process has found it.
-    pub(crate) left_behind: Option<SimDisk>,
+    left_behind: Option<SimDisk>,
     last_refusal: Option<String>,
     has_decided_to_serve: bool,
 }
@@ -117,6 +117,12 @@ impl Machine {
             pair.target = target.cloned();
         }
         pair.outbox = message.or(pair.outbox.take());
+    }
+
+    /// The directory from which it has served last, as that process has left it.
+    pub(crate) fn last_served(&self) -> &SimDisk {
+        let pair = self.pair.as_ref().expect("it is in a pair");
+        pair.first.map(|first| self.disk(first)).or(pair.left_behind.as_ref()).expect("it has served")
     }
 
     /// `None`: no broker runs.

@@ -97,6 +97,8 @@ const RETRY_NS_MAX: u64 = 30_000_000_000;
 const PAIR_RETRY_NS_MAX: u64 = 5_000_000_000;
 /// A copy that waits for the operator is looked at this often.
 const HELD_NS: u64 = 2_000_000_000;
+/// After a takeover, the old broker and each other standby can have one claim of the store under way.
+const LATE_CLAIMS_MAX: u32 = 3;
 /// Healing waits so many times `--copy-timeout` for a read from a copy, because the answer may save a message.
 const HEALING_PATIENCE: u64 = 6;
 /// A store is given up only after so many times `--copy-timeout`. Networks fail for seconds, and to make the copy again, the broker has to read all its
@@ -335,6 +337,8 @@ pub(crate) struct Copies {
     pub(crate) stamps: Stamps,
     /// The run in which the store has last begun to count.
     store_run: u64,
+    /// How often another process has taken the claim from this one.
+    lost_claims: u32,
 }
 
 impl Copies {
@@ -377,6 +381,7 @@ impl Copies {
             backlog: None,
             stamps: Stamps::default(),
             store_run: 0,
+            lost_claims: 0,
             membership: choice.membership,
             copies: copies.collect(),
             stream: Stream::default(),
@@ -819,10 +824,16 @@ impl Copies {
         (copy.state, copy.pause_ns) = (State::Lost { again_ns: 0 }, RETRY_NS);
     }
 
-    /// Whether a store was last seen as this directory's takeover has left it: with a run of which it was no part.
-    pub(crate) fn is_just_taken_over(&self, id: CopyId) -> bool {
-        let (own, there) = (self.membership, self.copies[&id].membership);
-        self.store_run == 0 && there.set == own.set && there.run == own.stored && there.run > there.stored
+    /// Another process has claimed the store. If this one has just taken over, that can be a machine which has lost
+    /// (crash story: *the claim that came late*). Counts that, and returns whether to read the store again.
+    pub(crate) fn may_claim_again(&mut self, id: CopyId) -> bool {
+        let store = &self.copies[&id];
+        // Every effect that was under way fails for the same claim.
+        if !matches!(store.state, State::Lost { .. }) {
+            self.lost_claims += 1;
+        }
+        let has_counted = self.store_run > 0;
+        !has_counted && store.membership.is_just_taken_by(&self.membership) && self.lost_claims <= LATE_CLAIMS_MAX
     }
 
     /// The copies that can be made now. One that still has effects in flight would not answer.

@@ -71,6 +71,12 @@ impl Membership {
         !self.first && (1..self.run).contains(&self.begun)
     }
 
+    /// Whether a store is as the takeover by this directory has left it. Only a takeover writes a run into a store
+    /// without raising its `stored`.
+    pub(crate) fn is_just_taken_by(&self, directory: &Membership) -> bool {
+        self.set == directory.set && self.run == directory.stored && self.run > self.stored
+    }
+
     /// How many directories a start or a new run needs, so that one of them has every message that was answered `REPLICATED`.
     pub fn enough(&self) -> u64 {
         (self.directories + 1).saturating_sub(self.needed)

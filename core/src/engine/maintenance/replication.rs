@@ -438,8 +438,8 @@ impl Replication {
         if error.kind != IoErrorKind::Superseded {
             return self.lose(cx, id, &error.to_string());
         }
-        // Crash story: *the claim that came late*. To read the store again is as safe as a restart.
-        if self.copies.borrow().is_just_taken_over(id) {
+        // To read the store again is as safe as a restart.
+        if self.copies.borrow_mut().may_claim_again(id) {
             self.give_up(cx, id);
             return self.copies.borrow_mut().retry_now(id);
         }

@@ -1,5 +1,6 @@
-//! Tests of a pair whose operator slips.
+//! Tests of a pair whose operator slips, or whose store is late.
 
+mod late_claim;
 mod lost_store;
 mod settings;
 
