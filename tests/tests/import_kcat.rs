@@ -152,6 +152,16 @@ fn a_source_that_was_created_again_brings_its_newer_values() {
 }
 
 #[test]
+fn a_line_whose_id_is_still_remembered_is_not_sent_again_behind_a_later_value() {
+    let shop = Shop::new(COMPACTED_WITH_IDS);
+    shop.import("", &dump_of("a=1", 1000));
+    assert_eq!(shop.run("topic purge shop end", b"").0, 0);
+    // The broker takes the first line for a duplicate, and has stored the second by the time that import knows it.
+    assert_eq!(shop.import("", &dump_of("a=1 a=2", 1000)).0, 1);
+    assert_eq!(shop.state(), "a=2");
+}
+
+#[test]
 fn overwrite_leaves_the_last_value_of_the_input_whatever_compaction_has_done() {
     for flags in ["--compact yes", COMPACTED_WITH_IDS, COMPACTED_AT_ONCE] {
         let (shop, dump) = (Shop::new(flags), dump_of("a=1 a=2 b=1 b=2 c=1", 1000));

@@ -18,7 +18,6 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use rustix::net::sockopt;
 use std::convert::Infallible;
 use std::io;
-use std::mem;
 use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -98,10 +97,14 @@ async fn accept(listener: tokio::net::TcpListener, site: Arc<Site>) {
             sleep(ACCEPT_PAUSE).await;
             continue;
         };
-        let is_full = places.available_permits() == 0;
-        is_crowded.send_if_modified(|is_crowded| mem::replace(is_crowded, is_full) != is_full);
-        let place = places.clone().acquire_owned().await.expect("it is never closed");
-        is_crowded.send_if_modified(mem::take);
+        let place = if let Ok(place) = places.clone().try_acquire_owned() {
+            place
+        } else {
+            is_crowded.send_replace(true);
+            let place = places.clone().acquire_owned().await.expect("it is never closed");
+            is_crowded.send_replace(false);
+            place
+        };
         let (site, activity) = (site.clone(), Activity::new(is_crowded.subscribe()));
         tokio::spawn(async move {
             talk(stream, peer, &site, &activity).await;

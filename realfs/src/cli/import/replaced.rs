@@ -97,12 +97,12 @@ impl Compacted {
 
     /// Whether an import that has left a trace came past this line, so that its key can have been erased since.
     pub(super) fn was_passed(&mut self, line: &Line, origin: Origin) -> bool {
-        self.has_removed && !self.is_older_than(line) && self.last_imported(origin.log) > Some(origin.offset)
+        self.has_removed && !self.is_news(line) && self.last_imported(origin.log) > Some(origin.offset)
     }
 
     /// Whether the line is newer than its key's last message or, without one, than all messages. Call
     /// [`Compacted::has_replaced`] first.
-    pub(super) fn is_older_than(&self, line: &Line) -> bool {
+    pub(super) fn is_news(&self, line: &Line) -> bool {
         let last = compaction_key(&line.content).and_then(|key| self.keys.get(&self.hash(key)));
         line.sent_ms > last.map_or(self.newest_ms, |last| last.sent_ms.or(last.time_ms))
     }

@@ -139,16 +139,19 @@ impl Topic {
 
     /// Whether compaction has replaced the message of a line that the topic lacks. If so, it is counted.
     pub(super) fn has_replaced(&mut self, line: &Line) -> Result<bool, Failure> {
-        let ledger = self.origin_to_record(line).and(self.ledger.as_ref());
-        let (Some(origin), Some(compacted)) = (self.first_origin(line), &mut self.compacted) else { return Ok(false) };
+        let ledger = self.ledger_of(line);
+        let is_unrecorded = ledger.is_some_and(|ledger| ledger.refusal.is_some());
+        let Some(origin) = self.first_origin(line) else { return Ok(false) };
+        let is_recorded = ledger.is_some_and(|ledger| ledger.has(line, origin));
+        let Some(compacted) = &mut self.compacted else { return Ok(false) };
         let is_replaced = if self.overwrites {
             false
-        } else if ledger.is_some_and(|ledger| ledger.has(line, origin)) {
+        } else if is_recorded {
             true
         } else if compacted.has_replaced(&mut self.reader, &self.logs, line, origin)? {
             !self.is_of_new_source(line)
         } else {
-            ledger.is_some_and(|ledger| ledger.refusal.is_some()) && compacted.was_passed(line, origin)
+            is_unrecorded && compacted.was_passed(line, origin)
         };
         self.summary.replaced += u64::from(is_replaced);
         Ok(is_replaced)
@@ -202,10 +205,15 @@ impl Topic {
         line.origin.filter(|origin| may_vanish && self.own_position(*origin).is_none())
     }
 
+    /// `None`: no import of this line is recorded.
+    fn ledger_of(&self, line: &Line) -> Option<&Ledger> {
+        self.origin_to_record(line).and(self.ledger.as_ref())
+    }
+
     /// A source that was created again uses its offsets again. Only for a line that the ledger lacks.
     fn is_of_new_source(&self, line: &Line) -> bool {
-        let has_records = self.origin_to_record(line).and(self.ledger.as_ref()).is_some_and(Ledger::has_records);
-        has_records && self.compacted.as_ref().is_some_and(|compacted| compacted.is_older_than(line))
+        let has_records = self.ledger_of(line).is_some_and(Ledger::has_records);
+        has_records && self.compacted.as_ref().is_some_and(|compacted| compacted.is_news(line))
     }
 
     fn record(&mut self, line: &Line) {
@@ -417,7 +425,7 @@ impl Topic {
     /// For a line whose id a message has had that a compacted topic has removed from this position.
     fn is_wanted_again(&self, line: &Line, position: Position) -> bool {
         let is_purged = self.logs.get(position.partition as usize).is_some_and(|log| position.offset < log.start);
-        let is_refill = self.origin_to_record(line).and(self.ledger.as_ref()).is_some_and(|ledger| ledger.is_refill);
+        let is_refill = self.ledger_of(line).is_some_and(|ledger| ledger.is_refill);
         self.overwrites || (is_purged && is_refill) || self.is_of_new_source(line)
     }
 
