@@ -579,7 +579,7 @@ impl Disk {
         effect: EffectId,
         inline: bool,
         operation: &'static str,
-        call: impl FnOnce(rustix::fd::BorrowedFd<'_>) -> Result<(), Errno> + Send + 'static,
+        call: impl FnOnce(rustix::fd::BorrowedFd<'_>) -> Result<(), Errno> + Send + Sync + 'static,
     ) {
         if inline {
             let result = call(fd.as_fd()).map_err(|errno| failure(operation, self.shown(id), errno));
@@ -653,7 +653,7 @@ impl Disk {
         self.pump(id);
     }
 
-    fn run(&mut self, class: Class, job: impl FnOnce() -> Finished + Send + 'static) {
+    fn run(&mut self, class: Class, job: impl FnOnce() -> Finished + Send + Sync + 'static) {
         self.out += 1;
         self.reads_out += usize::from(class == Class::Read);
         self.pool.run(class, job);

@@ -17,7 +17,7 @@ pub(super) enum Class {
 /// So many short jobs share the waking of one thread, which takes as long as a few of them.
 const JOBS_FOR_A_THREAD: usize = 12;
 
-type Job<T> = Box<dyn FnOnce() -> T + Send>;
+type Job<T> = Box<dyn FnOnce() -> T + Send + Sync>;
 
 /// Some threads that run jobs. Each job returns a `T`.
 pub(super) struct Pool<T> {
@@ -74,7 +74,7 @@ impl<T: Send + 'static> Pool<T> {
     }
 
     /// Adds a job to the queue.
-    pub(super) fn run(&self, class: Class, job: impl FnOnce() -> T + Send + 'static) {
+    pub(super) fn run(&self, class: Class, job: impl FnOnce() -> T + Send + Sync + 'static) {
         let mut todo = lock(&self.shared.todo);
         match class {
             Class::Commit => todo.commits.push_back(Box::new(job)),
@@ -84,7 +84,7 @@ impl<T: Send + 'static> Pool<T> {
     }
 
     /// Adds a short job of the class `Commit`. It begins when there are several, or when the owner looks for results.
-    pub(super) fn run_with_others(&mut self, job: impl FnOnce() -> T + Send + 'static) {
+    pub(super) fn run_with_others(&mut self, job: impl FnOnce() -> T + Send + Sync + 'static) {
         self.held.push(Box::new(job));
         if self.held.len() == JOBS_FOR_A_THREAD {
             self.release_held();

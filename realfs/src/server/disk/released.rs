@@ -9,6 +9,12 @@ use std::sync::Arc;
 /// A completed effect: its id and its result.
 pub type Completion = (EffectId, Result<Outcome, IoError>);
 
+// Released programs may share it between threads. A private field could take that away unnoticed.
+const _: () = {
+    const fn is_shareable<T: Send + Sync>() {}
+    is_shareable::<Disk>();
+};
+
 impl Disk {
     /// Begins to carry out an effect. [`Disk::next_completion`] returns its completion, even if it is done at once.
     pub fn submit(&mut self, id: EffectId, effect: Effect) {
