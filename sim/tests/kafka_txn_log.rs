@@ -520,6 +520,42 @@ fn p24_retention_before_the_first_record_of_a_transaction_does_not_abort_it_afte
     assert_eq!(k.txn_end(&producer, COMMIT), 0);
 }
 
+/// Crash story: the watermark that lagged behind the producers.
+#[test]
+fn p24_no_power_loss_during_a_removal_aborts_a_transaction_that_has_lost_nothing() {
+    let mut k = with_topic(lazy());
+    let (producer, mut other) = (k.txn_init("a"), k.txn_init("b"));
+    assert_eq!(k.txn_add(&producer, &[T]), [0]);
+    close_segments(&mut k);
+    k.expect("PURGE @t 2", "PURGED 2");
+    let purge = |k: &mut Kafka| {
+        k.txn(&mut other, T, &one(), COMMIT);
+        k.h.advance_ms(100);
+        k.expect("PURGE @t 4", "PURGED 4");
+    };
+    for disk in power_losses(&mut k, purge) {
+        let mut k = Kafka::on(disk, lazy());
+        k.restart();
+        k.txn_append(&mut producer.clone(), T, &one());
+        assert_eq!(k.txn_end(&producer, COMMIT), 0);
+    }
+}
+
+#[test]
+fn p24_a_start_that_divides_a_segment_aborts_no_transaction_that_has_lost_nothing() {
+    let mut k = Kafka::new(Config { copy_whole_bytes_max: 0, ..plain() });
+    k.expect("CREATE @t flush-interval-ms=100000", "CREATED t");
+    let mut producer = k.txn_init("a");
+    assert_eq!(k.txn_add(&producer, &[T]), [0]);
+    k.expect("PUB @t DURABLE a", "OK 0 DURABLE");
+    k.expect("PUB @t WRITTEN b\nPURGE @t 1", "OK 1 WRITTEN | PURGED 1");
+    k.restart();
+    assert!(k.h.disk.file("topics/t/log/00000000000000000000.log").is_none(), "the first part was removed");
+    k.restart();
+    k.txn_append(&mut producer, T, &one());
+    assert_eq!(k.txn_end(&producer, COMMIT), 0);
+}
+
 #[test]
 fn the_operator_learns_that_a_new_producer_has_aborted_a_transaction() {
     let mut k = with_topic(plain());

@@ -241,6 +241,22 @@ impl TransactionIndex {
         self.known_from = self.known_from.max(offset);
     }
 
+    /// For an index that was rebuilt from the frames that are left. `whole` is an index of the same log that has seen the
+    /// removed frames. If they had no records of an open transaction, nothing was missed.
+    pub(crate) fn rule_out_missed_records(&mut self, whole: &TransactionIndex) {
+        if whole.open().all(|open| open.first_offset >= self.known_from) {
+            self.known_from = whole.known_from;
+        }
+    }
+
+    /// The index from which a start reads all frames from `offset` on. It keeps only what those frames can't show:
+    /// whether an open transaction has had records before them.
+    pub(crate) fn emptied_at(&self, offset: u64) -> TransactionIndex {
+        let mut empty = TransactionIndex { is_stored_empty: self.is_stored(), known_from: offset, ..Self::default() };
+        empty.rule_out_missed_records(self);
+        empty
+    }
+
     /// Frees what is known about the frames below `start`. None of them may still have records of a transaction. If one
     /// comes back, nothing says that it was committed, so it counts as aborted.
     pub(crate) fn forget_below(&mut self, start: u64) {

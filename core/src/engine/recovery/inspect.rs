@@ -233,6 +233,8 @@ pub struct TopicFindings {
     pub(crate) transactions: TransactionIndex,
     /// The `producers` file knows of frames of transactions above the persisted watermark.
     pub(crate) is_producers_ahead: bool,
+    /// The transactions of such a file, if the log has turned out to have all these frames.
+    pub(crate) confirmed_transactions: Option<TransactionIndex>,
     /// It calls the last segment closed, as it can in a backup by 0.6.5 or earlier.
     pub(crate) is_last_segment_described: bool,
     /// The `producers` file has all remembered publishes below this offset.
@@ -280,6 +282,7 @@ impl TopicFindings {
             dedup: Dedup::default(),
             transactions: TransactionIndex::default(),
             is_producers_ahead: false,
+            confirmed_transactions: None,
             is_last_segment_described: false,
             stored_below: 0,
             producers_bytes: 0,
@@ -623,6 +626,8 @@ struct Segments {
     read_from: usize,
     /// What the `producers` file says.
     producers: Producers,
+    /// Its transactions, if they reach beyond the persisted watermark.
+    unconfirmed: Option<TransactionIndex>,
     /// How many publishes are remembered. `None`: the settings of its topic were not looked up yet.
     window: Option<Window>,
 }
@@ -774,7 +779,7 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
     // The publishes in closed segments, and those whose messages were removed. If this file is damaged, don't continue
     // without it: repeated messages would be stored twice (P16).
     let path = layout::producers(&dir);
-    let mut producers = Producers::default();
+    let (mut producers, mut unconfirmed) = (Producers::default(), None);
     if has_producers && let Some(file) = read_whole(io, &path).await? {
         topic.dedup.is_stored = true;
         topic.producers_bytes = file.len() as u64;
@@ -787,7 +792,7 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
         }
         // The log may lack a marker that the file has counted. Then only the frames tell what is committed (P24).
         if topic.transactions.end() > topic.line {
-            (topic.transactions, topic.is_producers_ahead) = (TransactionIndex::default(), true);
+            (unconfirmed, topic.is_producers_ahead) = (Some(mem::take(&mut topic.transactions)), true);
             producers.closed.clear();
         }
     }
@@ -829,7 +834,7 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
     }
     Ok(Unread {
         log: topic,
-        segments: Some(Segments { listed, read_from: 0, producers, window: None }),
+        segments: Some(Segments { listed, read_from: 0, producers, unconfirmed, window: None }),
         queues: Vec::new(),
     })
 }
@@ -859,7 +864,7 @@ async fn read_segments_of(
 ) -> Result<TopicFindings, IoError> {
     topic.pending = redo.borrow_mut().take(&topic.toml.log_id);
     let is_commit_log = topic.name == layout::COMMIT_LOG;
-    let Some(Segments { listed, read_from, producers, window }) = segments else { return Ok(topic) };
+    let Some(Segments { listed, read_from, producers, unconfirmed, window }) = segments else { return Ok(topic) };
     let (begun, before_ms) = (io.now().monotonic_ns, topic.elapsed_ms);
     let (stride, dir) = (config.index_stride_bytes, topic.dir());
     let window = match window {
@@ -939,6 +944,11 @@ async fn read_segments_of(
                 return Ok(topic.damaged(reason, path, scanned.end, expected));
             }
             None => {
+                // Crash story: *the watermark that lagged behind the producers*.
+                if let Some(stored) = unconfirmed.filter(|it| it.end() <= topic.own_end && first <= producers.below) {
+                    topic.transactions.rule_out_missed_records(&stored);
+                    topic.confirmed_transactions = Some(stored);
+                }
                 topic.redo(window);
                 return Ok(judge(topic, path, scanned));
             }

@@ -24,7 +24,6 @@ use crate::engine::effect::{FieldValue, FileId, Report};
 use crate::engine::format::frame::{self, Salt};
 use crate::engine::format::layout;
 use crate::engine::format::scan::{Scan, Step};
-use crate::engine::format::transaction_index::TransactionIndex;
 use crate::engine::format::watermark::Slot;
 use crate::engine::format::{offset_file, packed, producers};
 use crate::engine::io::{Io, Owner};
@@ -90,7 +89,7 @@ pub(crate) async fn restore(
         if found.dedup.is_stored
             && let Some(file) = read_whole(io, &producers).await.map_err(Trouble::Halt)?
         {
-            let file = without_transactions_if_ahead(found, &file).unwrap_or(file);
+            let file = corrected_if_ahead(found, &file).unwrap_or(file);
             replace(io, &dir, &producers, Bytes::from(file)).await?;
         }
         let text = Bytes::from(found.toml.render());
@@ -140,16 +139,17 @@ pub(crate) async fn restore(
     Ok(LogHandle::recovered(parts, recovered))
 }
 
-/// Replaces a `producers` file that is ahead of its log, which a later start would believe once the log has grown. With
-/// the new one a start reads all segments. `None`: the file can stay.
-fn without_transactions_if_ahead(found: &TopicFindings, file: &[u8]) -> Option<Vec<u8>> {
+/// Replaces a `producers` file that is ahead of the watermark, which a later start would believe once the log has grown.
+/// The new one has only confirmed transactions, and with it a start reads all segments. `None`: the file can stay.
+fn corrected_if_ahead(found: &TopicFindings, file: &[u8]) -> Option<Vec<u8>> {
     if !found.is_producers_ahead {
         return None;
     }
     let mut known = producers::parse(file, &found.toml.log_id)?;
     known.keep_below(found.end);
     known.closed.clear();
-    Some(producers::encode(&known, &found.toml.log_id))
+    let transactions = found.confirmed_transactions.clone().unwrap_or_default();
+    Some(producers::encode_with_transactions(&known, &transactions, &found.toml.log_id))
 }
 
 /// For a log whose `producers` file describes the last segment as closed: the empty one after it is lost.
@@ -347,8 +347,7 @@ async fn copy_tail(
 /// it without reading it.
 async fn store_publishes(io: &Io, found: &mut TopicFindings, dir: &str) -> Result<(), Trouble> {
     // All closed segments are below the start too, so the file describes none of them.
-    // The next start reads all frames that are left, so it needs no transactions either.
-    let (transactions, now_ms) = (TransactionIndex::default(), io.now().wall_ms);
+    let (transactions, now_ms) = (found.transactions.emptied_at(found.line), io.now().wall_ms);
     if let Some(file) =
         found.dedup.encode_below(found.line, Vec::new(), &transactions, &found.toml.log_id, now_ms, None)
     {
