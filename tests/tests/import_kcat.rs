@@ -162,6 +162,35 @@ fn a_line_whose_id_is_still_remembered_is_not_sent_again_behind_a_later_value() 
 }
 
 #[test]
+fn an_old_dump_of_a_source_that_was_created_again_replaces_no_newer_value() {
+    let shop = Shop::new("--compact yes");
+    shop.import("", &dump_of("a=new b=new", 2000));
+    shop.import("", &dump_of("c=old a=old b=old a=older", 1000));
+    assert_eq!(shop.state(), "a=new b=new c=old");
+}
+
+#[test]
+fn a_line_that_is_older_than_a_live_value_stays_out_also_after_that_is_erased() {
+    let shop = Shop::new(COMPACTED_AT_ONCE);
+    assert_eq!(shop.run("pub @shop --key k0 live", b"").0, 0);
+    assert_eq!(shop.import("", &dump(0..2)), (1, 0));
+    assert_eq!(shop.state(), "k0=live k1=old");
+    shop.change(0..0, &[0]);
+    let (_, _, summary) = shop.run("import @shop", &dump(0..2));
+    assert!(summary.contains("may have been deleted since: 1 (--overwrite stores them)"), "{summary}");
+    assert_eq!(shop.state(), "k1=old");
+}
+
+#[test]
+fn the_rest_of_an_interrupted_import_brings_back_no_key_that_was_erased_meanwhile() {
+    let shop = Shop::new(COMPACTED_AT_ONCE);
+    shop.import("", &dump_of("k0=1 k1=1", 1000));
+    shop.change(0..0, &[1]);
+    shop.import("", &dump_of("k0=1 k1=1 k0=2 k1=2 k2=2", 1000));
+    assert_eq!(shop.state(), "k0=2 k2=2");
+}
+
+#[test]
 fn overwrite_leaves_the_last_value_of_the_input_whatever_compaction_has_done() {
     for flags in ["--compact yes", COMPACTED_WITH_IDS, COMPACTED_AT_ONCE] {
         let (shop, dump) = (Shop::new(flags), dump_of("a=1 a=2 b=1 b=2 c=1", 1000));

@@ -201,9 +201,11 @@ fn import(args: &Args) -> Result<i32, Failure> {
     if left_out > 0 {
         text += &format!("; left out, because the topic has them already: {left_out}");
     }
-    if summary.replaced > 0 {
+    if summary.replaced > 0 && args.overwrite {
+        text += &format!("; left out, because a later line has their key: {}", summary.replaced);
+    } else if summary.replaced > 0 {
         text += &format!(
-            "; left out, because their keys were written or may have been deleted since: {}",
+            "; left out, because their keys were written or may have been deleted since: {} (--overwrite stores them)",
             summary.replaced
         );
     }

@@ -86,7 +86,7 @@ impl Ledger {
         self.earlier.extend(value.as_chunks().0);
     }
 
-    /// Whether an earlier import has stored this line.
+    /// Whether an earlier import has stored this line, or found it replaced.
     pub(super) fn has(&self, line: &Line, origin: Origin) -> bool {
         self.earlier.contains(&fingerprint(line, origin))
     }
@@ -95,7 +95,7 @@ impl Ledger {
         !self.earlier.is_empty()
     }
 
-    /// The topic has this line.
+    /// The topic has this line, or has replaced it.
     pub(super) fn add(&mut self, line: &Line, origin: Origin) {
         if !self.has(line, origin) {
             self.unwritten.push(fingerprint(line, origin));

@@ -8,7 +8,7 @@ use super::reader::Reader;
 use crate::clock;
 use plimsoll_client::{Client, Error, Message, Position, TopicStatus};
 use plimsoll_core::engine::format::job;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::hash::{BuildHasher, RandomState};
 
 /// What a compacted topic had of each key before the import.
@@ -27,6 +27,10 @@ pub(super) struct Compacted {
     sequences: HashMap<u64, u32>,
     /// For each log that lines have come from: its highest offset of which the topic has an import.
     last_imported: HashMap<u64, Option<u64>>,
+    /// The keys that an earlier import has left with a value, and that somebody has erased since.
+    erased: HashSet<[u64; 2]>,
+    /// The logs whose offsets have stood for other messages before, because their topic was created again.
+    pub(super) recreated: HashSet<u64>,
 }
 
 #[derive(Clone, Copy)]
@@ -73,26 +77,47 @@ impl Compacted {
         origin: Origin,
     ) -> Result<bool, Failure> {
         let Some(key) = compaction_key(&line.content) else { return Ok(false) };
-        if !self.is_scanned {
-            self.scan(reader, logs)?;
-        }
+        self.scan_once(reader, logs)?;
         let own = (0..).zip(logs).find(|(_, status)| status.log == Some(origin.log));
         let Some(last) = self.keys.get(&self.hash(key)).copied() else {
-            return own.map_or(Ok(false), |(partition, status)| self.may_be_deleted(reader, partition, status, line));
+            return match own {
+                Some((partition, status)) => self.may_be_deleted(reader, partition, status, line),
+                None => Ok(self.erased.contains(&self.hash(key)) && !self.is_young(line.sent_ms)),
+            };
         };
         Ok(match (last.id.and_then(|id| Origin::of(origin.log, id)), own) {
-            (Some((imported, _)), _) => imported.offset > origin.offset,
+            (Some((imported, _)), _) => {
+                imported.offset > origin.offset || (self.recreated.contains(&origin.log) && last.is_newer_than(line))
+            }
             // After a takeover or a restore, a later message can have a lower offset.
             (None, Some((partition, _))) => {
                 (last.position.partition == partition && last.position.offset > origin.offset)
                     || line.time_ms.is_some_and(|line_ms| last.time_ms > Some(line_ms))
             }
-            (None, None) if last.may_be_later_import(line) => true,
-            // Compaction may have removed an import of this line that the ledger lacks.
-            (None, None) if self.has_removed && last.is_newer_than(line) => true,
+            (None, None) if last.may_be_later_import(line) || last.is_newer_than(line) => true,
             // An earlier import has passed this line, and the key was written after that.
             (None, None) => self.last_imported(origin.log) > Some(origin.offset),
         })
+    }
+
+    /// Takes note of a line that an earlier import has recorded, and that the topic no longer has.
+    pub(super) fn note_removed(
+        &mut self,
+        reader: &mut Reader,
+        logs: &[TopicStatus],
+        line: &Line,
+    ) -> Result<(), Failure> {
+        let Some(key) = compaction_key(&line.content) else { return Ok(()) };
+        self.scan_once(reader, logs)?;
+        let hash = self.hash(key);
+        // Retention and a purge remove keys too.
+        let is_only_compacted = logs.iter().all(|log| log.start == 0);
+        if is_only_compacted && !line.content.nulls.value && !self.keys.contains_key(&hash) {
+            self.erased.insert(hash);
+        } else {
+            self.erased.remove(&hash);
+        }
+        Ok(())
     }
 
     /// Whether an import that has left a trace came past this line, so that its key can have been erased since.
@@ -117,9 +142,7 @@ impl Compacted {
         found: Option<Position>,
     ) -> Result<bool, Failure> {
         let Some(key) = compaction_key(&line.content) else { return Ok(false) };
-        if !self.is_scanned {
-            self.scan(reader, logs)?;
-        }
+        self.scan_once(reader, logs)?;
         let hash = self.hash(key);
         if self.keys.get(&hash).is_some_and(|last| Some(last.position) == found) {
             return Ok(false);
@@ -147,12 +170,20 @@ impl Compacted {
         let Some(Origin { offset, .. }) = line.origin.filter(|origin| origin.offset < status.next) else {
             return Ok(false);
         };
-        let is_young = line.time_ms.is_some_and(|time_ms| clock::now_ms().saturating_sub(time_ms) < self.tombstone_ms);
         // Retention and a purge remove tombstones of any age.
-        Ok(offset < status.start || (!is_young && reader.is_removed(Position::new(partition, offset))?))
+        Ok(offset < status.start
+            || (!self.is_young(line.time_ms) && reader.is_removed(Position::new(partition, offset))?))
     }
 
-    fn scan(&mut self, reader: &mut Reader, logs: &[TopicStatus]) -> Result<(), Failure> {
+    /// Whether a tombstone from after this time would still be there.
+    fn is_young(&self, time_ms: Option<i64>) -> bool {
+        time_ms.is_some_and(|time_ms| clock::now_ms().saturating_sub(time_ms) < self.tombstone_ms)
+    }
+
+    fn scan_once(&mut self, reader: &mut Reader, logs: &[TopicStatus]) -> Result<(), Failure> {
+        if self.is_scanned {
+            return Ok(());
+        }
         for (partition, status) in (0..).zip(logs) {
             let mut messages = 0;
             reader.visit(partition, status.start..status.next, |message| {

@@ -144,16 +144,23 @@ impl Topic {
         let Some(origin) = self.first_origin(line) else { return Ok(false) };
         let is_recorded = ledger.is_some_and(|ledger| ledger.has(line, origin));
         let Some(compacted) = &mut self.compacted else { return Ok(false) };
+        // The topic lacks this line, so any import with its id is of another message.
+        if !self.imported.positions(origin.id(0)).is_empty() {
+            compacted.recreated.insert(origin.log);
+        }
         let is_replaced = if self.overwrites {
             false
         } else if is_recorded {
+            compacted.note_removed(&mut self.reader, &self.logs, line)?;
             true
         } else if compacted.has_replaced(&mut self.reader, &self.logs, line, origin)? {
             !self.is_of_new_source(line)
         } else {
             is_unrecorded && compacted.was_passed(line, origin)
         };
-        self.summary.replaced += u64::from(is_replaced);
+        if is_replaced {
+            self.count_replaced(line);
+        }
         Ok(is_replaced)
     }
 
@@ -214,6 +221,12 @@ impl Topic {
     fn is_of_new_source(&self, line: &Line) -> bool {
         let has_records = self.ledger_of(line).is_some_and(Ledger::has_records);
         has_records && self.compacted.as_ref().is_some_and(|compacted| compacted.is_news(line))
+    }
+
+    /// The record keeps the line out when the message that has replaced it is gone too.
+    fn count_replaced(&mut self, line: &Line) {
+        self.record(line);
+        self.summary.replaced += 1;
     }
 
     fn record(&mut self, line: &Line) {
@@ -413,10 +426,10 @@ impl Topic {
                 |other: &InFlight| other.line.number > sent.line.number && compaction_key(&other.line.content) == key;
             let is_overtaken = key.is_some() && overtakers.iter().chain(self.in_flight.values()).any(replaces_it);
             if is_overtaken || (key.is_some() && was_removed && !self.is_wanted_again(&sent.line, position)) {
-                self.record(&sent.line);
-                self.summary.replaced += 1;
+                self.count_replaced(&sent.line);
             } else {
-                self.send(sent.line, was_removed)?;
+                let may_be_repetition = was_removed && !self.is_of_new_source(&sent.line);
+                self.send(sent.line, may_be_repetition)?;
             }
         }
         Ok(())
