@@ -21,7 +21,7 @@ impl Answered {
         for log in history.live_logs() {
             let mut messages = BTreeMap::new();
             for (offset, entry) in &history.logs[log].entries {
-                // After a kill, the old primary still finds the start that its retention had written and not yet forced.
+                // After a kill, the old primary still finds the start that retention had written and not forced.
                 if entry.level >= Level::Durable && !was_removed_by_retention(history, log, *offset, old) {
                     messages.insert(*offset, entry.message);
                 }

@@ -241,8 +241,8 @@ impl TransactionIndex {
         self.known_from = self.known_from.max(offset);
     }
 
-    /// For an index that was rebuilt from the frames that are left. `whole` is an index of the same log that has seen the
-    /// removed frames. If they had no records of an open transaction, nothing was missed.
+    /// For an index that was rebuilt from the frames that are left. `whole` is an index of the same log that has seen
+    /// the removed frames. If they had no records of an open transaction, nothing was missed.
     pub(crate) fn rule_out_missed_records(&mut self, whole: &TransactionIndex) {
         if whole.open().all(|open| open.first_offset >= self.known_from) {
             self.known_from = whole.known_from;

@@ -139,7 +139,7 @@ pub(crate) async fn restore(
     Ok(LogHandle::recovered(parts, recovered))
 }
 
-/// Replaces a `producers` file that is ahead of the watermark, which a later start would believe once the log has grown.
+/// Replaces a `producers` file that is ahead of the watermark: a later start would believe it once the log has grown.
 /// The new one has only confirmed transactions, and with it a start reads all segments. `None`: the file can stay.
 fn corrected_if_ahead(found: &TopicFindings, file: &[u8]) -> Option<Vec<u8>> {
     if !found.is_producers_ahead {
