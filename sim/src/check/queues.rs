@@ -34,8 +34,9 @@ pub(super) fn delivered(history: &mut History, sent: &Sent, op: QueueOp, job: Jo
     let known = &mut history.logs[job.log];
     known.taken.insert((job.queue, job.offset), granted);
     if let (QueueOp::Reserve { lease_ms, .. }, false) = (op, sent.is_contested) {
-        let lease_ms = lease_ms.min(history.timeouts_ms.get(&job.queue).copied().unwrap_or(lease_ms));
-        let lease = Lease { client: sent.client, granted, until_ns: sent.at_ns + lease_ms * 1_000_000 };
+        let after = |ms: u64| sent.at_ns + ms * 1_000_000;
+        let deadline_ns = history.timeouts_ms.get(&job.queue).map_or(u64::MAX, |timeout_ms| after(*timeout_ms));
+        let lease = Lease { client: sent.client, granted, until_ns: after(lease_ms).min(deadline_ns), deadline_ns };
         known.leases.insert((job.queue, job.offset), lease);
     }
     let entry = known.entries[&job.offset];

@@ -7,7 +7,6 @@ use super::{format, topics};
 use crate::disk::SimDisk;
 use crate::feature::Feature;
 use crate::history::call::{LogOp, Moment, Operation, Outcome, Queue, QueueOp, Refusal, ShareOp};
-use crate::history::log::Lease;
 use crate::history::members::JOINS;
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, Sent};
@@ -149,7 +148,9 @@ fn acknowledged(
         }
         _ if holder.is_some() => {
             let until_ns = sent.at_ns + queue.lease_ms_min() * 1_000_000;
-            history.logs[log].leases.entry((queue, offset)).and_modify(|lease| *lease = Lease { until_ns, ..*lease });
+            if let Some(lease) = history.logs[log].leases.get_mut(&(queue, offset)) {
+                lease.until_ns = until_ns.min(lease.deadline_ns);
+            }
             history.count("leases renewed");
         }
         _ => {}

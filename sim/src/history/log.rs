@@ -81,6 +81,8 @@ pub(crate) struct Lease {
     pub(crate) client: usize,
     pub(crate) granted: Moment,
     pub(crate) until_ns: u64,
+    /// When the queue's timeout may end it, however often it is renewed.
+    pub(crate) deadline_ns: u64,
 }
 
 /// What the replies have said about the deliveries of a job.
