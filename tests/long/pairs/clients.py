@@ -38,8 +38,10 @@ def settings(addresses: str) -> dict[str, Any]:
 
 
 def committed_reader(addresses: str, group: str, topic: str, **more: Any) -> Consumer:
-    consumer = Consumer({**settings(addresses), "group.id": group, "isolation.level": "read_committed", "logger": log,
-                         "auto.offset.reset": "earliest", "enable.auto.commit": False, **more})
+    # Longer than a takeover, or both brokers count as down. librdkafka 2.16 can deadlock then (its issue 5476).
+    timeouts = {"socket.timeout.ms": 10_000, "socket.connection.setup.timeout.ms": 10_000}
+    consumer = Consumer({**settings(addresses), **timeouts, "group.id": group, "isolation.level": "read_committed",
+                         "logger": log, "auto.offset.reset": "earliest", "enable.auto.commit": False, **more})
     consumer.assign([TopicPartition(topic, partition) for partition in range(PARTITIONS)])
     return consumer
 
