@@ -35,3 +35,10 @@ fn p18_p19_p22_faults_of_the_store() {
 fn p18_p19_p22_faults_of_the_link() {
     is_clean_with_faults_in(Place::Link);
 }
+
+#[test]
+fn p22_the_standby_dies_just_before_the_primary_hands_over() {
+    let case = Case::all().into_iter().find(|case| case.to_string() == "kill/standby/switching/reboot").unwrap();
+    let verdict = single_fault::run(case, 5_521_135, &|_| {}).verdict;
+    assert_eq!(verdict, Verdict::Clean);
+}

@@ -1,6 +1,6 @@
 //! By when, and at which level, somebody must serve. The times are those of docs/pair.md.
 
-use super::case::{Fault, Place, Step};
+use super::case::{Fault, Moment, Place, Step};
 use super::faults::{SLOW_DISK_MS, SLOW_STORE_MS, Struck};
 use super::load::Service;
 use super::site::{STORE_DELAY_MS, Site};
@@ -35,6 +35,8 @@ impl Expectation {
         let silence_ms = match (has_lost_store, is_unheard || site.serving().is_none()) {
             (true, _) => WITHOUT_STORE_MS + SLOW_POLLS_MS,
             (_, true) => NEVER_HEARD_MS + POLLS_MS,
+            // The primary still serves, but has agreed to hand over.
+            _ if case.moment == Moment::SwitchOver && case.place == Place::Standby => NEVER_TAKEN_MS + POLLS_MS,
             _ => HEARD_MS + POLLS_MS,
         };
         let work_ms = match (case.fault, case.place) {
