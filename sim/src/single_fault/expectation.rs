@@ -32,11 +32,13 @@ impl Expectation {
         let case = struck.case;
         let has_lost_store = struck.machine.is_some() && matches!(case.fault, Fault::Refusal | Fault::LostRequest);
         let is_unheard = site.nodes.iter().any(|node| !node.is_serving && !node.has_heard);
+        // The primary still serves at the moment of the fault, but has agreed to hand over.
+        let hands_over_in_vain =
+            case.moment == Moment::SwitchOver && case.place == Place::Standby && site.now_ms() == struck.at_ms;
         let silence_ms = match (has_lost_store, is_unheard || site.serving().is_none()) {
             (true, _) => WITHOUT_STORE_MS + SLOW_POLLS_MS,
             (_, true) => NEVER_HEARD_MS + POLLS_MS,
-            // The primary still serves, but has agreed to hand over.
-            _ if case.moment == Moment::SwitchOver && case.place == Place::Standby => NEVER_TAKEN_MS + POLLS_MS,
+            _ if hands_over_in_vain => NEVER_TAKEN_MS + POLLS_MS,
             _ => HEARD_MS + POLLS_MS,
         };
         let work_ms = match (case.fault, case.place) {

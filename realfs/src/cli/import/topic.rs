@@ -140,7 +140,7 @@ impl Topic {
     /// Whether compaction has replaced the message of a line that the topic lacks. If so, it is counted.
     pub(super) fn has_replaced(&mut self, line: &Line) -> Result<bool, Failure> {
         let ledger = self.ledger_of(line);
-        let is_unrecorded = ledger.is_some_and(|ledger| ledger.refusal.is_some());
+        let is_ledger_refused = ledger.is_some_and(|ledger| ledger.refusal.is_some());
         let Some(origin) = self.first_origin(line) else { return Ok(false) };
         let is_recorded = ledger.is_some_and(|ledger| ledger.has(line, origin));
         let Some(compacted) = &mut self.compacted else { return Ok(false) };
@@ -156,7 +156,7 @@ impl Topic {
         } else if compacted.has_replaced(&mut self.reader, &self.logs, line, origin)? {
             !self.is_of_new_source(line)
         } else {
-            is_unrecorded && compacted.was_passed(line, origin)
+            is_ledger_refused && compacted.was_passed(line, origin)
         };
         if is_replaced {
             self.count_replaced(line);
@@ -212,7 +212,7 @@ impl Topic {
         line.origin.filter(|origin| may_vanish && self.own_position(*origin).is_none())
     }
 
-    /// `None`: no import of this line is recorded.
+    /// `None` for a line of a kind that is never recorded.
     fn ledger_of(&self, line: &Line) -> Option<&Ledger> {
         self.origin_to_record(line).and(self.ledger.as_ref())
     }
