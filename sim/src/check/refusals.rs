@@ -17,6 +17,9 @@ pub(super) fn judge(
     operation: &Operation,
     outcome: &Outcome,
 ) -> Check {
+    if let Operation::Log(log, LogOp::Publish { batch, .. }) = *operation {
+        judge_retry(history, sent.client, log, batch, outcome)?;
+    }
     let Some(refusal) = outcome.refusal() else {
         return if sent.has_rights { Ok(()) } else { broken("P14", format!("a guest may do {operation:?}")) };
     };
@@ -58,6 +61,22 @@ pub(super) fn judge(
     Ok(())
 }
 
+/// A batch behind one that is to be tried again is not out of order. librdkafka would raise its epoch, and send the
+/// batches that wait for copies as new ones (P16).
+fn judge_retry(history: &mut History, client: usize, log: usize, batch: usize, outcome: &Outcome) -> Check {
+    let before = history.logs[log].batch_to_retry.remove(&client);
+    match outcome {
+        Outcome::Refused(Refusal::TooFewCopies | Refusal::AnyOf(_)) => {
+            history.logs[log].batch_to_retry.insert(client, batch);
+        }
+        Outcome::Refused(Refusal::OutOfOrder) if before.is_some() && before == history.batches[batch].follows => {
+            return broken("P16", format!("batch {batch} is out of order, but the one before it is to be tried again"));
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
 fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &Operation, refusal: &Refusal) -> bool {
     let (config, process) = (disks.config, history.process);
     match refusal {
@@ -69,6 +88,7 @@ fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &O
         _ if !sent.has_rights => false,
         // P22 bounds how long these last.
         Refusal::Loading | Refusal::OldLeaderEpoch | Refusal::Rejoin | Refusal::JoinAs(_) => true,
+        Refusal::UnknownEnd | Refusal::Unstable if may_need_leader_lease(history, disks, sent, operation) => true,
         Refusal::UnknownEnd => {
             let is_poll = sent.call.wait_ms == 0 && sent.on_logs().all(|(_, op)| !matches!(op, LogOp::Publish { .. }));
             is_poll && sent.on_logs().any(|(log, _)| history.may_await_copies(log, sent.moment))
@@ -104,6 +124,17 @@ fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &O
             }
         },
     }
+}
+
+/// Whether the primary of a pair answers this only while it knows that it has no successor.
+fn may_need_leader_lease(history: &History, disks: Disks<'_>, sent: &Sent, operation: &Operation) -> bool {
+    let is_in_pair = disks.machine.is_some_and(|machine| machine.pair.is_some());
+    is_in_pair
+        && match *operation {
+            Operation::Log(log, LogOp::Read { from, .. }) => from > history.logs[log].durable_end(sent.moment),
+            Operation::Log(_, LogOp::GetCommitted { .. }) => sent.call.requires_stable,
+            _ => false,
+        }
 }
 
 fn may_meet_damage(history: &History, operation: &Operation) -> bool {

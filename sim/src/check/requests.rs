@@ -100,6 +100,7 @@ pub(crate) fn disconnected(history: &mut History, client: usize) {
         log.leases.retain(|_, lease| lease.client != client);
         log.group_users.entry(client).and_modify(|until| *until = now.min(*until));
         log.fetched.remove(&client);
+        log.batch_to_retry.remove(&client);
     }
 }
 

@@ -162,6 +162,8 @@ pub(crate) struct Log {
     pub(crate) consumed: BTreeMap<Group, u64>,
     /// For each client: how far the ordered group was delivered to it.
     pub(crate) fetched: BTreeMap<usize, u64>,
+    /// For each client: the batch of its last reply on this connection, if it is to try that again.
+    pub(crate) batch_to_retry: BTreeMap<usize, usize>,
     /// The clients that have asked for the ordered group, each with the end of its connection. `Moment::MAX`: it lasts.
     pub(crate) group_users: BTreeMap<usize, Moment>,
     pub(crate) leases: BTreeMap<(Queue, u64), Lease>,

@@ -4,6 +4,7 @@
 //! Architecture invariant: nothing here knows a session, a partition, the storage or the broker.
 
 pub(crate) mod former_partner;
+pub(crate) mod leader_lease;
 pub(crate) mod notice;
 pub(crate) mod statistics;
 pub(crate) mod tasks;
@@ -16,6 +17,7 @@ use crate::engine::budget::limits::{Limit, Limits};
 use crate::engine::budget::memory::{Memory, Use};
 use crate::engine::config::Config;
 use crate::engine::context::former_partner::FormerPartner;
+use crate::engine::context::leader_lease::LeaderLease;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::statistics::Statistics;
 use crate::engine::context::timers::Timers;
@@ -60,6 +62,7 @@ pub(crate) struct Context {
     /// See [`Broker::lacks_store`](crate::engine::broker::Broker::lacks_store).
     pub(crate) lacks_store: bool,
     pub(crate) former_partner: FormerPartner,
+    pub(crate) leader_lease: LeaderLease,
     /// It is a standby, and its primary has other users.
     pub(crate) may_lack_users: bool,
     /// The broker is the primary of a pair, so the replies to [changes](crate::engine::protocol::change) wait.
@@ -105,6 +108,7 @@ impl Context {
             has_copies: false,
             lacks_store: false,
             former_partner: FormerPartner::default(),
+            leader_lease: LeaderLease::default(),
             may_lack_users: false,
             holds_changes: false,
             draining_until: None,

@@ -20,6 +20,7 @@ use crate::engine::budget::meter;
 use crate::engine::budget::reserve::Addition;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
+use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::BATCH_BYTES_CEILING;
 use crate::engine::format::group_commit::{CommitKey, CommitValue, GroupCommit};
 use crate::engine::format::layout::{CONSUMER_OFFSETS, KAFKA_COMMITS};
@@ -270,7 +271,9 @@ impl Store {
                 commits.push(Commit { place, offset, leader_epoch: None, metadata });
             }
         }
-        Reply::Commits(Box::new(GroupCommits { commits, unreadable, set_aside, unstable }))
+        let has_transactions = cx.io.enabled_features().contains(FrameFeatures::KAFKA_TRANSACTIONS);
+        let may_be_outdated = has_transactions && cx.leader_lease.has_expired(cx.now());
+        Reply::Commits(Box::new(GroupCommits { commits, unreadable, set_aside, unstable, may_be_outdated }))
     }
 
     /// When the newest partition was created among the topics that the group is known to read.

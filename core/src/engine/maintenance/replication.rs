@@ -19,6 +19,7 @@ use crate::engine::io::{Home, Io, IoResult, Owner, TaskId};
 use crate::engine::log::history::Recorder;
 use crate::engine::log::{LogHandle, Trouble};
 use crate::engine::operation::{Cause, ReplyAt};
+use crate::engine::pair::TAKEOVER_AFTER_MS_MIN;
 use crate::engine::partition::Partitions;
 use crate::engine::protocol::Level;
 use crate::engine::recovery::reading::list_or_nothing;
@@ -61,8 +62,13 @@ pub(crate) struct Replication {
 /// The result of a task.
 enum Ended {
     Listing(CopyId, IoResult<Vec<DirEntry>>),
-    /// With the last stamp that was sent before it.
-    Heartbeat(CopyId, Option<Stamp>, IoResult<()>),
+    Heartbeat {
+        store: CopyId,
+        began: Instant,
+        /// The last one that was sent before it.
+        stamp: Option<Stamp>,
+        written: IoResult<()>,
+    },
     Stamp(IoResult<()>),
     Release(IoResult<()>),
     Making(CopyId, Result<(), Unmade>),
@@ -216,10 +222,15 @@ impl Replication {
                 self.lose(cx, copy, "its topics have vanished");
             }
             Some(Ended::Listing(..)) => {}
-            Some(Ended::Heartbeat(store, stamp, written)) => {
+            Some(Ended::Heartbeat { store, began, stamp, written }) => {
                 self.heartbeat = None;
                 match written {
-                    Ok(()) => self.copies.borrow_mut().stamps.stored = stamp,
+                    Ok(()) => {
+                        self.copies.borrow_mut().stamps.stored = stamp;
+                        if self.alive.is_some() {
+                            cx.leader_lease.extend(began.after_ms(TAKEOVER_AFTER_MS_MIN));
+                        }
+                    }
                     Err(error) => self.failed(cx, partitions, store, &error),
                 }
             }
@@ -420,8 +431,10 @@ impl Replication {
         if self.is_releasing() || self.health(cx).stalled_ms > 0 || self.heartbeat.is_some() {
             return;
         }
-        let (alive, stamp) = (self.alive.clone(), self.copies.borrow().stamps.sent);
-        let write = |io: Io| async move { Ended::Heartbeat(store, stamp, show_life(io.on_copy(store), alive).await) };
+        let (alive, began, stamp) = (self.alive.clone(), cx.now(), self.copies.borrow().stamps.sent);
+        let write = |io: Io| async move {
+            Ended::Heartbeat { store, began, stamp, written: show_life(io.on_copy(store), alive).await }
+        };
         self.heartbeat = Some(self.tasks.spawn(cx, None, write));
     }
 

@@ -18,7 +18,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 /// The other broker counts as linked for so long after a message. The standby asks four times a second.
-const LINKED_MS: u64 = 2_000;
+pub(super) const LINKED_MS: u64 = 2_000;
 
 /// An obstacle that both sides can see.
 pub(super) const STILL_COPYING: &str = "the standby is still copying from the store";

@@ -2,11 +2,11 @@
 
 use super::agreement::Agreement;
 use super::keeper::{Inheritance, Keeper};
-use super::link::{Link, LinkTarget, PairStatus, STILL_COPYING, node_of, other_node};
+use super::link::{LINKED_MS, Link, LinkTarget, PairStatus, STILL_COPYING, node_of, other_node};
 use super::message::{Message, State, Topics};
 use super::proxy::Proxy;
 use super::set_aside;
-use super::watch::patience;
+use super::watch::{TAKEOVER_AFTER_MS_MIN, patience};
 use crate::engine::config::Config;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::{Context, Phase};
@@ -89,6 +89,7 @@ impl Primary {
     pub(crate) fn started(&mut self, cx: &mut Context, agreement: Agreement) {
         self.keeper = Some(Keeper::new(cx, &mut self.link, agreement));
         self.link.proxy.is_offered = true;
+        cx.leader_lease.extend(cx.now().after_ms(TAKEOVER_AFTER_MS_MIN));
     }
 
     /// The operator has changed this machine's settings. Returns those to go by.
@@ -160,6 +161,7 @@ impl Primary {
         if standby.state != State::Standby || cx.has_ended() {
             return BTreeSet::new();
         }
+        cx.leader_lease.extend(cx.now().after_ms(LINKED_MS));
         if let Some(keeper) = self.keeper.as_mut().filter(|_| cx.is_serving()) {
             keeper.heard(cx, &mut self.link, &standby);
         }

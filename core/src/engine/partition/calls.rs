@@ -91,6 +91,7 @@ impl Partition {
         // A consumer has missed nothing if retention has removed only markers and aborted records after its offset.
         let start = self.log().start();
         let offset = if offset < start { self.log().skip_hidden(offset).min(start) } else { offset };
+        self.topic.check_leader_lease(cx, offset)?;
         self.topic.check_range(offset)?;
         self.watches.add(watch);
         let (log, leader_epoch) = (self.log().clone(), self.log().storage().leader_epoch());
@@ -201,6 +202,9 @@ impl Partition {
             OffsetQuery::Start => return at(self.log().start().0),
             OffsetQuery::End => return at(visible.max(self.log().start()).0),
             OffsetQuery::EndOfEpoch(epoch) => {
+                if epoch > leader_epoch {
+                    cx.leader_lease.check(cx.now())?;
+                }
                 return at(self.end_of_epoch(epoch).unwrap_or(self.log().durable().0));
             }
             OffsetQuery::Time(time_ms) => Some(time_ms),

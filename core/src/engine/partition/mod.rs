@@ -243,7 +243,10 @@ impl Partition {
     /// Where a READ begins, and whether there are messages for it.
     pub(crate) fn locate(&self, cx: &Context, from: ReadFrom) -> Result<(Offset, bool), RequestError> {
         let offset = match from {
-            ReadFrom::Offset(offset) => self.topic.check_durable(Offset(offset))?,
+            ReadFrom::Offset(offset) => {
+                self.topic.check_leader_lease(cx, Offset(offset))?;
+                self.topic.check_durable(Offset(offset))?
+            }
             ReadFrom::End => self.log().decided_end(),
         };
         let offset = self.log().skip_hidden(offset);

@@ -193,6 +193,7 @@ impl Reads {
         (offset, bytes_max): (Offset, u64),
         decodes_all: bool,
     ) -> HandlerResult {
+        topic.check_leader_lease(cx, offset)?;
         topic.check_range(offset)?;
         let nothing = Reply::Frames { first: offset.0, frames: None };
         let (visible, active) = (topic.visible(cx)?, topic.log.active_base());

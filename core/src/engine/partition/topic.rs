@@ -133,6 +133,12 @@ impl PartitionState {
         Err(RequestError::new(Code::Starting, message))
     }
 
+    /// Call this before a reader is told that its offset is outside the log.
+    #[inline]
+    pub(super) fn check_leader_lease(&self, cx: &Context, offset: Offset) -> Result<(), RequestError> {
+        if offset <= self.log.durable() { Ok(()) } else { cx.leader_lease.check(cx.now()) }
+    }
+
     /// Fails for an offset above the durable watermark.
     pub(super) fn check_durable(&self, offset: Offset) -> Result<Offset, RequestError> {
         if offset <= self.log.durable() { Ok(offset) } else { Err(self.out_of_range(offset)) }

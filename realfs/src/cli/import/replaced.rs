@@ -29,7 +29,8 @@ pub(super) struct Compacted {
     last_imported: HashMap<u64, Option<u64>>,
     /// The keys that an earlier import has left with a value, and that somebody has erased since.
     erased: HashSet<[u64; 2]>,
-    /// The logs whose offsets have stood for other messages before, because their topic was created again.
+    /// The logs whose offsets have stood for other messages before, because their topic was created again. This
+    /// shows in the topic, and keeps an old dump out. The ledger shows the same for a new dump, and lets that in.
     pub(super) recreated: HashSet<u64>,
 }
 

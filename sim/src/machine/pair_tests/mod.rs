@@ -1,6 +1,7 @@
 //! Tests of a pair whose operator slips, or whose store is late.
 
 mod late_claim;
+mod leader_lease;
 mod lost_store;
 mod settings;
 

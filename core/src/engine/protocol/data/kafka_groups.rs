@@ -73,6 +73,8 @@ pub(crate) struct GroupCommits {
     pub(crate) set_aside: Vec<String>,
     /// The partitions for which an unfinished transaction has an offset (KIP-447).
     pub(crate) unstable: Vec<TopicPartition>,
+    /// A successor's transactions may have replaced any of the commits.
+    pub(crate) may_be_outdated: bool,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]

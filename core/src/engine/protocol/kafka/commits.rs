@@ -58,6 +58,8 @@ pub(super) struct Committed {
     set_aside: BTreeSet<String>,
     /// The partitions for which an unfinished transaction has an offset, by the escaped names of their topics.
     unstable: BTreeMap<Arc<str>, BTreeSet<u32>>,
+    /// See [`GroupCommits::may_be_outdated`].
+    may_be_outdated: bool,
 }
 
 impl Committed {
@@ -69,7 +71,8 @@ impl Committed {
     pub(super) fn get(&self, topic: &str, index: i32, require_stable: bool) -> Outcome<Option<&Commit>> {
         let is_set_aside = |name: &str| self.set_aside.contains(&*names::folder(name));
         let escaped = names::escape(topic);
-        if require_stable && self.unstable.get(&*escaped).is_some_and(|indexes| indexes.contains(&(index as u32))) {
+        let is_unstable = self.unstable.get(&*escaped).is_some_and(|indexes| indexes.contains(&(index as u32)));
+        if require_stable && (is_unstable || self.may_be_outdated) {
             return Err(Failure::new(UNSTABLE_OFFSET_COMMIT, ""));
         }
         match self.topics.get(topic).and_then(|commits| commits.get(&index)) {
@@ -88,7 +91,7 @@ impl Committed {
 
 pub(super) async fn committed(exchange: &Exchange, group: &str) -> Outcome<Committed> {
     group_command(exchange, command::Settle { group: group.into() }).await?;
-    let GroupCommits { commits, unreadable, set_aside, unstable: pending } =
+    let GroupCommits { commits, unreadable, set_aside, unstable: pending, may_be_outdated } =
         group_command(exchange, command::ListCommits { group: group.into() }).await?;
     let readable = commits.into_iter().map(|commit| (commit.place.clone(), Some(commit)));
     let mut topics: BTreeMap<String, BTreeMap<i32, Option<Commit>>> = BTreeMap::new();
@@ -99,7 +102,7 @@ pub(super) async fn committed(exchange: &Exchange, group: &str) -> Outcome<Commi
     for place in pending {
         unstable.entry(place.topic).or_default().insert(place.index);
     }
-    Ok(Committed { topics, set_aside: set_aside.into_iter().collect(), unstable })
+    Ok(Committed { topics, set_aside: set_aside.into_iter().collect(), unstable, may_be_outdated })
 }
 
 /// Deletes these commits, or the group. Returns the topics that were left out because members subscribe to them.

@@ -75,9 +75,9 @@ pub(super) struct Connection {
     pub(super) fetches: FetchSessions,
     /// The memory of `topics` and `sasl`.
     bytes: usize,
-    /// The sequence of the first batch that was refused, by partition and producer. Later batches are on their way already.
-    pub(super) refused: BTreeMap<(TopicPartition, u64), u32>,
-    /// The same for the last batch that was refused because the broker did not serve yet. The producer may have sent
+    /// By partition and producer. Later batches are on their way already.
+    pub(super) refused: BTreeMap<(TopicPartition, u64), RefusedBatches>,
+    /// The sequence of the last batch that was refused because the broker did not serve yet. The producer may have sent
     /// that to the other broker of a pair since.
     pub(super) redirected: BTreeMap<(TopicPartition, u64), u32>,
     /// By what its client has said in ApiVersions.
@@ -119,6 +119,14 @@ impl Connection {
         let batches = self.refused.len() + self.redirected.len();
         self.bytes + self.fetches.memory() + batches * (MAP_ENTRY_BYTES + names::ESCAPED_BYTES_MAX)
     }
+}
+
+/// The batches of one producer that were refused in a row, by their sequences.
+pub(super) struct RefusedBatches {
+    pub(super) first: u32,
+    pub(super) last: u32,
+    /// The error of the last one.
+    pub(super) code: i16,
 }
 
 /// Which token of a sign-in comes next.

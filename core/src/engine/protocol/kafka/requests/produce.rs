@@ -7,7 +7,7 @@ use crate::engine::budget::meter;
 use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::protocol::kafka::decode::SharedBytes;
-use crate::engine::protocol::kafka::exchange::{place, topic};
+use crate::engine::protocol::kafka::exchange::{RefusedBatches, place, topic};
 use crate::engine::protocol::kafka::prelude::*;
 use crate::engine::protocol::kafka::produced::{Checked, Produced, id_in};
 use crate::engine::protocol::kafka::transactions::authorized_id;
@@ -228,7 +228,7 @@ async fn prepare(
     // must not overtake it.
     if let Some((key, sequence)) = &part.order {
         let refused = &mut exchange.connection.borrow_mut().refused;
-        if refused.get(key).is_some_and(|first| first < sequence) {
+        if refused.get(key).is_some_and(|earlier| earlier.first < *sequence) {
             return Err(Failure::of(KafkaError::OutOfOrder));
         }
         refused.remove(key);
@@ -308,17 +308,35 @@ fn result_of_append(reply: Result<Reply, RequestError>, wanted: &Outcome<Level>)
     Ok(appended)
 }
 
-fn finish(exchange: &mut Exchange, part: &mut Part, result: Outcome<Appended>) {
-    // The log or the coordinator knows the producers to which it gives the other errors.
-    let is_unknown = |failure: &Failure| {
-        ![NOT_ENOUGH_REPLICAS_AFTER_APPEND, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE]
-            .contains(&failure.code)
-    };
-    if let Some((key, sequence)) = part.order.take().filter(|_| result.as_ref().is_err_and(is_unknown)) {
-        let connection = &mut *exchange.connection.borrow_mut();
-        connection.refused.entry(key).or_insert(sequence);
-        connection.is_ended |= connection.refused.len() > REFUSED_MAX;
+fn finish(exchange: &mut Exchange, part: &mut Part, mut result: Outcome<Appended>) {
+    if let (Some((key, sequence)), Err(failure)) = (part.order.take(), &mut result) {
+        note_refusal(exchange, key, sequence, failure);
     }
     exchange.kept_bytes += result.as_ref().err().map_or(0, |failure| failure.message.len());
     part.result = Some(result);
+}
+
+/// Remembers a refused batch. If it is only out of order because the one before it is to be tried again, it gets the
+/// error of that one.
+///
+/// At OUT_OF_ORDER_SEQUENCE_NUMBER librdkafka raises its epoch, and sends all batches without an acknowledgement as new
+/// ones. One that is stored and waits for copies would be there twice (P16).
+fn note_refusal(exchange: &Exchange, key: (TopicPartition, u64), sequence: u32, failure: &mut Failure) {
+    const RETRIABLE: [i16; 4] =
+        [NOT_ENOUGH_REPLICAS, KAFKA_STORAGE_ERROR, NOT_LEADER_OR_FOLLOWER, UNKNOWN_TOPIC_OR_PARTITION];
+    // The log or the coordinator knows the producers to which it gives these.
+    const FOR_KNOWN_PRODUCERS: [i16; 4] =
+        [NOT_ENOUGH_REPLICAS_AFTER_APPEND, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE];
+    let connection = &mut *exchange.connection.borrow_mut();
+    if let Some(earlier) = connection.refused.get_mut(&key) {
+        // A producer that repeats this batch without the first has given that one up, and must learn of the gap.
+        let is_behind = earlier.last < sequence;
+        if failure.code == OUT_OF_ORDER_SEQUENCE_NUMBER && is_behind && RETRIABLE.contains(&earlier.code) {
+            *failure = Failure::new(earlier.code, "an earlier batch was refused; nothing was stored; try again");
+        }
+        (earlier.last, earlier.code) = (sequence, failure.code);
+    } else if !FOR_KNOWN_PRODUCERS.contains(&failure.code) {
+        connection.refused.insert(key, RefusedBatches { first: sequence, last: sequence, code: failure.code });
+        connection.is_ended |= connection.refused.len() > REFUSED_MAX;
+    }
 }
