@@ -54,8 +54,8 @@ pub(super) struct PackState {
     pub(super) cancelled: bool,
     /// See [`Log::restart_compaction`].
     pub(super) is_healed: bool,
-    /// A power loss may bring the old file of a segment back. See [`name::finish`].
-    pub(super) has_unsafe_name: bool,
+    /// The base offsets of the segments whose old file a power loss may bring back. See [`name::finish`].
+    pub(super) unsafe_names: Vec<u64>,
     /// How many segments were packed since the start.
     pub(super) packed: u64,
     /// How many bytes this has freed.
@@ -104,6 +104,8 @@ pub(crate) enum Packed {
     Done { new: NewFile, live: u64 },
     /// The log uses the merged file. These are the old ones.
     Merged(Vec<FileId>),
+    /// The log uses a copy of a segment whose name was unsafe. This is the old file.
+    Copied(FileId),
     /// The old file stays, because the new one would be larger.
     Skipped { live: u64 },
     /// The old file stays, because the directory does not list [`FrameFeatures::BATCH_GAPS`] yet.
@@ -151,6 +153,11 @@ impl LogHandle {
     pub(crate) fn begin_packing(&self, base: u64) {
         let log = &mut *self.borrow_mut();
         (log.packing.segment, log.packing.cancelled) = (Some(base), false);
+    }
+
+    /// A segment that needs [`name::finish_later`]. Until then no other may be rewritten.
+    pub(crate) fn segment_with_unsafe_name(&self) -> Option<u64> {
+        self.borrow().packing.unsafe_names.first().copied()
     }
 
     pub(crate) fn is_packing(&self) -> bool {
@@ -242,10 +249,6 @@ pub(crate) fn within(offsets: &[u64], range: Range<u64>) -> &[u64] {
 
 /// Rewrites the segment at `base`.
 pub(crate) async fn pack(io: Io, log: LogHandle, base: u64, keep: Keep) -> Packed {
-    if log.borrow().packing.has_unsafe_name {
-        let detail = "the start had no room to finish an earlier rewrite; make room, and restart the broker".into();
-        return Packed::Failed(IoError { kind: IoErrorKind::Other, detail });
-    }
     let next = log.borrow().segments.iter().map(|segment| segment.base).find(|next| *next > base);
     match (&keep, next) {
         (_, None) => Packed::GivenUp,
@@ -430,7 +433,7 @@ async fn flush(io: &Io, file: FileId, out: &mut Output, written: u64) -> Result<
 }
 
 fn damaged(position: u64, base: u64, what: &str) -> IoError {
-    let kind = crate::engine::effect::IoErrorKind::Other;
+    let kind = IoErrorKind::Other;
     IoError { kind, detail: format!("segment {base} has damage at position {position} ({what}); run plimsoll verify") }
 }
 

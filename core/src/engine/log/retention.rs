@@ -51,7 +51,7 @@ pub(super) struct Retention {
     pub(super) preparing: bool,
     /// The log start that is written with every slot from now on. Readers see it when it is anchored.
     pub(super) recorded: u64,
-    removing: bool,
+    pub(super) removing: bool,
     /// A snapshot is being made, and needs every file.
     pub(super) keeps_files: bool,
     /// The policies must be checked again, because a segment was closed, a group has moved on, time has passed, …

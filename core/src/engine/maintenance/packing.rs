@@ -131,6 +131,16 @@ impl Packing {
             Keep::Latest(_) | Keep::All { .. } => !partition.log().is_retired(),
         });
         let log = partition.map(|partition| partition.log().clone()).filter(|log| !log.is_packing_cancelled());
+        // That segment comes first. The chosen one is found again later.
+        if let Some(log) = log.clone()
+            && let Some(base) = log.segment_with_unsafe_name()
+        {
+            log.begin_packing(base);
+            self.tasks.spawn(cx, log.in_use(), |io| async move {
+                (id, Offset(base), pack::name::finish_later(io, log, base).await)
+            });
+            return true;
+        }
         self.tasks.spawn(cx, log.as_ref().and_then(|log| log.in_use()), |io| async move {
             match log {
                 Some(log) => (id, base, pack::pack(io, log, base.0, keep).await),
@@ -176,6 +186,10 @@ impl Packing {
             Packed::Merged(old) => {
                 self.due.entry(id).or_default();
                 cx.notify(Notice::CloseFiles(old));
+            }
+            Packed::Copied(old) => {
+                self.due.entry(id).or_default();
+                cx.notify(Notice::CloseFiles([old].into()));
             }
             Packed::GivenUp if log.is_packing_cancelled() => _ = self.due.entry(id).or_default(),
             Packed::GivenUp | Packed::NeedsFeature => {}

@@ -6,11 +6,11 @@
 //!
 //! At every step the name stands for a whole file. The marker needs no force: after a power loss all names are durable.
 
-use super::READ_BYTES;
+use super::{Packed, READ_BYTES};
 use crate::engine::effect::FileId;
 use crate::engine::format::layout;
 use crate::engine::io::{Io, IoResult};
-use crate::engine::log::{LogHandle, Trouble, files};
+use crate::engine::log::{LogHandle, Trouble, clean, files};
 use alloc::format;
 use alloc::string::String;
 
@@ -37,43 +37,95 @@ pub(super) async fn replace(io: &Io, segment: &str) -> IoResult<()> {
 /// Replaces a segment by its copy, if `leftover` is its marker. `all`: the leftovers that the start has found.
 ///
 /// The old file has made room for the copy. If something else has taken that room, the result is `Full`. Then the
-/// marker must stay, and no segment is rewritten before the next start.
+/// marker must stay, and no segment is rewritten before [`finish_later`].
 pub(crate) async fn finish(io: &Io, log: &LogHandle, leftover: &str, all: &[String]) -> Result<(), Trouble> {
     let Some(path) = leftover.strip_suffix(MARKER) else { return Ok(()) };
-    let base = path.rsplit('/').next().and_then(layout::parse_segment);
-    let Some(at) = log.borrow().segments.iter().position(|segment| Some(segment.base) == base) else { return Ok(()) };
+    let Some(base) = path.rsplit('/').next().and_then(layout::parse_segment) else { return Ok(()) };
+    let Some(old) = file_of(log, base) else { return Ok(()) };
     let is_renamed = !all.contains(&layout::tmp(path));
     if !is_renamed {
         return Ok(());
     }
-    log.borrow_mut().packing.has_unsafe_name = true;
-    let (old, copy_path) = (log.borrow().segments[at].file, format!("{path}{COPY}"));
-    io.remove(&copy_path).await.map_err(Trouble::Halt)?;
-    let new = io.create(copy_path.clone()).await.map_err(Trouble::full_or_halt)?;
-    if let Err(trouble) = copy(io, old, new).await {
-        io.close(new);
-        io.remove(&copy_path).await.map_err(Trouble::Halt)?;
-        return Err(trouble);
-    }
-    io.rename(&copy_path, path).await.map_err(Trouble::Halt)?;
-    io.force_dir(layout::parent(path)).await.map_err(Trouble::Halt)?;
-    let mut log = log.borrow_mut();
-    log.segments.at_mut(at).file = new;
-    log.packing.has_unsafe_name = false;
-    log.storage.indexes.forget(old);
+    log.borrow_mut().packing.unsafe_names.push(base);
+    let Some(new) = write_copy(io, log, path, old).await? else { return Ok(()) };
+    use_copy(io, log, base, new).await.map_err(Trouble::Halt)?;
     io.close(old);
     Ok(())
 }
 
-async fn copy(io: &Io, from: FileId, to: FileId) -> Result<(), Trouble> {
+/// Does what the start had no room for, while the broker serves. The segment must be the one that is being packed.
+pub(crate) async fn finish_later(io: Io, log: LogHandle, base: u64) -> Packed {
+    // The copy would take the name of a segment that is going, or lack what is healed meanwhile.
+    if log.borrow().retention.removing || log.borrow().mending.segment == Some(base) {
+        return Packed::GivenUp;
+    }
+    match clean::clear(&io, &log).await {
+        Ok(()) => {}
+        Err(Trouble::Full(error)) => return Packed::Failed(error),
+        Err(Trouble::Halt(error)) => return Packed::Halt(error),
+    }
+    let path = layout::segment(log.dir(), base);
+    let Some(old) = file_of(&log, base) else {
+        log.borrow_mut().packing.unsafe_names.retain(|other| *other != base);
+        return remove_marker(&io, &path).await.map_or_else(Packed::Halt, |()| Packed::GivenUp);
+    };
+    let new = match write_copy(&io, &log, &path, old).await {
+        Ok(Some(new)) => new,
+        Ok(None) => return Packed::GivenUp,
+        // Nothing relies on the copy yet, so no error of it is a reason to halt.
+        Err(trouble) => return Packed::Failed(trouble.into_error()),
+    };
+    let finished = async {
+        use_copy(&io, &log, base, new).await?;
+        remove_marker(&io, &path).await
+    };
+    finished.await.map_or_else(Packed::Halt, |()| Packed::Copied(old))
+}
+
+fn file_of(log: &LogHandle, base: u64) -> Option<FileId> {
+    log.borrow().segments.iter().find(|segment| segment.base == base).map(|segment| segment.file)
+}
+
+/// Writes and forces the copy of a segment. `None`: packing was cancelled.
+async fn write_copy(io: &Io, log: &LogHandle, segment: &str, old: FileId) -> Result<Option<FileId>, Trouble> {
+    let path = format!("{segment}{COPY}");
+    io.remove(&path).await.map_err(Trouble::Halt)?;
+    let new = io.create(path.clone()).await.map_err(Trouble::full_or_halt)?;
+    let copied = copy(io, log, old, new).await;
+    if matches!(copied, Ok(true)) {
+        return Ok(Some(new));
+    }
+    io.close(new);
+    io.remove(&path).await.map_err(Trouble::Halt)?;
+    copied.map(|_| None)
+}
+
+/// Returns false if packing was cancelled.
+async fn copy(io: &Io, log: &LogHandle, from: FileId, to: FileId) -> Result<bool, Trouble> {
     let mut position = 0;
-    loop {
+    while !log.is_packing_cancelled() {
         let bytes = io.read(from, position, READ_BYTES as u32).await.map_err(Trouble::Halt)?;
         let length = bytes.len() as u64;
         if length == 0 {
-            return io.force(to).await.map_err(Trouble::Halt);
+            io.force(to).await.map_err(Trouble::Halt)?;
+            return Ok(true);
         }
         io.write(to, position, bytes).await.map_err(Trouble::full_or_halt)?;
         position += length;
     }
+    Ok(false)
+}
+
+/// Gives the name of the segment to its copy. The caller closes the old file.
+async fn use_copy(io: &Io, log: &LogHandle, base: u64, new: FileId) -> IoResult<()> {
+    let path = layout::segment(log.dir(), base);
+    io.rename(&format!("{path}{COPY}"), &path).await?;
+    io.force_dir(layout::parent(&path)).await?;
+    let log = &mut *log.borrow_mut();
+    log.packing.unsafe_names.retain(|other| *other != base);
+    let segment = log.segments.find_mut(|segment| segment.base == base).expect("retention keeps it");
+    segment.heals += 1;
+    let old = core::mem::replace(&mut segment.file, new);
+    log.storage.indexes.forget(old);
+    Ok(())
 }
