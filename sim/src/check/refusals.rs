@@ -133,6 +133,9 @@ fn may_need_leader_lease(history: &History, disks: Disks<'_>, sent: &Sent, opera
         && match *operation {
             Operation::Log(log, LogOp::Read { from, .. }) => from > history.logs[log].durable_end(sent.moment),
             Operation::Log(_, LogOp::GetCommitted { .. }) => sent.call.requires_stable,
+            Operation::Log(_, LogOp::Publish { batch, .. }) => {
+                history.batches[batch].follows.is_some() || history.batches[batch].transaction.is_some()
+            }
             _ => false,
         }
 }

@@ -31,6 +31,8 @@ CLIENTS, STORE = "10.0.0.2", "10.0.0.3"
 PATIENCE = 120
 # The waits double from the third takeover in a row, so a longer row would only make the test slow.
 ROW_MAX = 4
+# By then librdkafka has given up a broker, and has asked its bootstrap servers again.
+REBOOTSTRAP_SECONDS = 40
 
 
 @contextmanager
@@ -46,6 +48,16 @@ def cut(*ways: tuple[str, str]) -> Iterator[None]:
 
 def cut_off(machine: Machine, *hosts: str) -> AbstractContextManager[None]:
     return cut(*((HOSTS[machine.name], host) for host in hosts))
+
+
+@contextmanager
+def returning_to_clients(primary: Machine, standby: Machine) -> Iterator[None]:
+    """In the end, clients that have followed the takeover reach only the old primary, which does not know of it."""
+    with cut_off(primary, HOSTS[standby.name], STORE):
+        with cut_off(primary, CLIENTS):
+            yield
+        with cut_off(standby, CLIENTS):
+            time.sleep(REBOOTSTRAP_SECONDS)
 
 
 @contextmanager
@@ -96,6 +108,7 @@ FAULTS = {
     "freeze": Fault(5, "unordered", lambda primary, _: frozen(primary), is_hang=True),
     "cut-primary": Fault(4, "unordered", lambda it, peer: cut_off(it, HOSTS[peer.name], STORE, CLIENTS), is_hang=True),
     "cut-but-clients": Fault(4, "unordered", lambda it, peer: cut_off(it, HOSTS[peer.name], STORE), is_hang=True),
+    "stale-primary": Fault(1, "unordered", returning_to_clients, (2, 4), is_hang=True),
     "cut-primary-store": Fault(1, "unordered", lambda primary, _: cut_off(primary, STORE), is_hang=True),
     "cut-link": Fault(3, "none", lambda primary, standby: cut_off(primary, HOSTS[standby.name]), (7, 10)),
     "cut-store": Fault(3, "none", lambda *_: cut(*((host, STORE) for host in HOSTS.values())), (7, 12)),
@@ -104,11 +117,13 @@ FAULTS = {
     "short-freeze": Fault(3, "possible", lambda primary, _: frozen(primary), (3, 6), is_hang=True),
     "kill-both": Fault(1, "possible", killed),
 }
+# In "stale-primary" a consumer can lose both brokers at once, and librdkafka 2.16 may deadlock then (its issue 5476).
+USUAL_FAULTS = [name for name in FAULTS if name != "stale-primary"]
 
 
 def plan(rounds: int, chance: random.Random) -> Iterator[str]:
     """Draws without putting back, so that a run has every fault."""
-    names = os.environ.get("PAIR_FAULTS", ",".join(FAULTS)).split(",")
+    names = os.environ.get("PAIR_FAULTS", ",".join(USUAL_FAULTS)).split(",")
     deck: list[str] = []
     row = 0
     for _ in range(rounds):
@@ -158,7 +173,7 @@ class Test:
     def round(self, name: str, chance: random.Random) -> str:
         fault, pair = FAULTS[name], self.pair
         pause, seconds = chance.uniform(0.5, 2), chance.uniform(*fault.seconds)
-        must_clients_follow = chance.random() < 0.5
+        must_clients_follow = chance.random() < 0.5 or name == "stale-primary"
         since, before, told = now(), pair.takeovers(), ""
         time.sleep(pause)
         primary, standby = pair.settle(PATIENCE)

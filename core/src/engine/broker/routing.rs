@@ -127,7 +127,8 @@ impl Broker {
                     if let Some(instead) = self.backpressure().await_late_store(op, publish, options.wait_ms) {
                         return instead;
                     }
-                    let outcome = self.kafka().run_in_partition(op, place, command)?;
+                    let appended = self.kafka().run_in_partition(op, place, command);
+                    let outcome = appended.map_err(|refusal| self.cx.leader_lease.qualify(self.cx.now(), refusal))?;
                     self.backpressure().batch_stored(op, place, publish, options.wait_ms);
                     Ok(outcome)
                 }
@@ -138,7 +139,10 @@ impl Broker {
                 sessions.consume_as(op.id.connection, member);
                 coordinator.run_share_session(cx, partitions, op, group, member, command)
             }
-            Request::KafkaTransaction { id, command } => self.kafka().run_for_transaction(op, id, command),
+            Request::KafkaTransaction { id, command } => {
+                let result = self.kafka().run_for_transaction(op, id, command);
+                result.map_err(|refusal| self.cx.leader_lease.qualify(self.cx.now(), refusal))
+            }
             Request::At { indexes, request } => {
                 let request = partitioned::at_positions(partitions, indexes, request)?;
                 self.route_and_audit(op, &request)

@@ -1,7 +1,8 @@
 //! For how long the primary of a pair knows that its standby has not taken over.
 //!
 //! A primary that is cut off goes on serving, and a client can come to it from the successor. If it were told that its
-//! position does not exist, or got an old commit, it would read messages again. So those answers need the lease.
+//! position does not exist, or got an old commit, it would read messages again. If it were told that its sequence or
+//! its producer's epoch is wrong, it would store batches twice or give up. So those answers need the lease.
 //!
 //! The lease is no fence, and decides nothing about who serves: only the store does (P19).
 
@@ -27,11 +28,18 @@ impl LeaderLease {
     /// Call this before you answer a client that has read more than this broker has.
     #[cold]
     pub(crate) fn check(&self, now: Instant) -> Result<(), RequestError> {
-        if !self.has_expired(now) {
-            return Ok(());
-        }
-        let sentence = "this broker does not have that position, but it reaches neither its store nor its standby, \
-                        which may have taken over; try again, or ask the other machine";
-        Err(RequestError::new(Code::Starting, sentence))
+        if self.has_expired(now) { Err(may_be_superseded()) } else { Ok(()) }
     }
+
+    /// For the refusal of a Kafka producer, whose sequence, epoch or transaction can be right at a successor.
+    #[cold]
+    pub(crate) fn qualify(&self, now: Instant, refusal: RequestError) -> RequestError {
+        if refusal.for_kafka().is_some() && self.has_expired(now) { may_be_superseded() } else { refusal }
+    }
+}
+
+fn may_be_superseded() -> RequestError {
+    let sentence = "this broker reaches neither its store nor its standby, which may have taken over, so it can't \
+                    answer that; try again, or ask the other machine";
+    RequestError::new(Code::Starting, sentence)
 }

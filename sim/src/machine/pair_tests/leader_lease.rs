@@ -1,9 +1,11 @@
-//! A reader comes from the successor to a primary that does not know of it.
+//! A client comes from the successor to a primary that does not know of it.
 
 use super::{Site, retaining};
-use crate::kafka::codes::{NOT_LEADER_OR_FOLLOWER, OFFSET_OUT_OF_RANGE, UNSTABLE_OFFSET_COMMIT};
+use crate::kafka::codes::*;
+use crate::kafka::records::{self, Record};
 use crate::kafka::wire::{self, Parts};
 use crate::machine::Condition;
+use plimsoll_core::engine::pair::TAKEOVER_AFTER_MS_MIN;
 use serde_json::{Value, json};
 
 /// What a reader is told whose offset and leader epoch are beyond those of the broker.
@@ -103,4 +105,27 @@ fn without_transactions_a_consumer_gets_its_commit_from_a_primary_that_is_alone(
     site.set_store_of_primary(Condition::Hangs);
     site.run_for_a_while();
     assert_eq!(site.answers(), Answers { stable_commit: 0, ..without_lease() });
+}
+
+#[test]
+fn p16_a_primary_that_wakes_up_takes_no_producer_for_wrong() {
+    let mut site = Site::with_transactions();
+    let produce = |site: &mut Site, sequence| {
+        let record = Record { time: 1, key: None, value: Some(b"a".to_vec()), headers: Vec::new() };
+        let partition = json!({"records": wire::from_bytes(&records::batch((7, 0, sequence), &[record]))});
+        let body = json!({"topics": [{"name": "default", "partitions": [partition]}]});
+        site.call("Produce", 9, &body).partitions().next().unwrap().int("error")
+    };
+    let commit = |site: &mut Site| {
+        site.call("EndTxn", 3, &json!({"transaction": "t", "producer": 7, "epoch": 9, "commit": 1})).int("error")
+    };
+    assert_eq!([produce(&mut site, 0), produce(&mut site, 5)], [0, OUT_OF_ORDER_SEQUENCE_NUMBER]);
+    assert_eq!(commit(&mut site), INVALID_PRODUCER_ID_MAPPING);
+
+    // That is too short for the store to count as silent.
+    site.wire.is_cut = true;
+    site.set_store_of_primary(Condition::Hangs);
+    site.machines[0].wait(TAKEOVER_AFTER_MS_MIN * 1_000_000);
+    assert_eq!(produce(&mut site, 5), NOT_LEADER_OR_FOLLOWER);
+    assert_eq!(commit(&mut site), COORDINATOR_NOT_AVAILABLE);
 }
