@@ -152,7 +152,10 @@ class Clients:
                 retried(producer.init_transactions)
                 consumer = committed_reader(self.addresses, "billing", "orders")
                 while self._is_consuming:
-                    if orders := [it for it in consumer.consume(100, 2 * PAUSE) if not it.error()]:
+                    records = consumer.consume(100, 2 * PAUSE)
+                    for error in filter(None, (it.error() for it in records)):
+                        log.warning("transactions: %s", error)
+                    if orders := [it for it in records if not it.error()]:
                         while not self._transact(producer, consumer, orders):
                             pass
             except KafkaException as error:

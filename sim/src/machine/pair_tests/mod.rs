@@ -3,6 +3,7 @@
 mod late_claim;
 mod leader_lease;
 mod lost_store;
+mod redirection;
 mod settings;
 
 use super::{Machine, Paired, Reach, Store, Wire};

@@ -74,6 +74,12 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     }
     for (group_id, GroupRequest { member_id, member_epoch, topics: wanted, .. }) in groups {
         let known = committed_for(exchange, &group_id, member_id.unwrap_or_default(), member_epoch).await;
+        // At these codes librdkafka never asks again, and its consumer waits for ever. It repeats a request that gets
+        // no response.
+        let is_elsewhere = [NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE].contains(&known.error_code());
+        if is_elsewhere && exchange.connection.borrow().may_be_librdkafka {
+            return None;
+        }
         let mut partitions: BTreeMap<String, BTreeSet<i32>> = BTreeMap::new();
         match (&known, wanted) {
             // Version 1 can report an error only in the partitions.
