@@ -8,10 +8,10 @@ use crate::driver::{START_TIME, process::Process};
 use bytes::Bytes;
 use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::access::Identity;
+use plimsoll_core::engine::api::{ByLevel, Level};
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::effect::ConnectionId;
 use plimsoll_core::engine::event::Event;
-use plimsoll_core::engine::protocol::{ByLevel, Level};
 
 /// Messages of one level.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

@@ -1,7 +1,7 @@
 //! The errors that a request can be answered with. An I/O error is none of them: it halts the broker, or is turned into
 //! one of these.
 
-use crate::engine::protocol::GroupType;
+use crate::engine::group_type::GroupType;
 use alloc::string::String;
 use core::fmt;
 
@@ -171,7 +171,7 @@ pub(crate) enum ErrorKind {
     RedisNoGroup,
     /// [`Code::OverMemory`]: the result of a query was dropped, and its script repeats it. No client gets this.
     ResultDropped,
-    /// A [change](crate::engine::protocol::change) has taken effect, and a takeover can undo it. It counts as
+    /// A [change](crate::engine::api::change) has taken effect, and a takeover can undo it. It counts as
     /// [`Code::NoCopies`], but has a word of its own: to clients that code means that nothing was changed.
     NotReplicated,
     Kafka(KafkaError),
@@ -211,7 +211,7 @@ impl From<Code> for ErrorKind {
 }
 
 /// The errors that only Kafka's protocol has. Most are ordinary steps of it, such as a rebalance, so the metrics don't
-/// count them as refusals. `protocol/kafka/failure.rs` has their numbers, and a message for those without a sentence.
+/// count them as refusals. `wire/kafka/failure.rs` has their numbers, and a message for those without a sentence.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum KafkaError {
     /// ACLs and credentials need a broker with users.

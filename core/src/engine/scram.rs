@@ -1,6 +1,6 @@
 //! The keys and proofs of SCRAM (RFC 5802, RFC 7677), with which Kafka's clients sign in without sending a password.
 //!
-//! `protocol/kafka/scram.rs` has the messages, and `session/sign_in.rs` decides who gets in.
+//! `wire/kafka/scram.rs` has the messages, and `session/sign_in.rs` decides who gets in.
 
 use crate::engine::secret::Secret;
 use alloc::string::{String, ToString};

@@ -1,7 +1,8 @@
 //! Offers a codec of the engine as a released [`Codec`](super::Codec).
 
 use super::{Form, Input, Next, Reply, Script, convert};
-use crate::engine::{self, protocol::Next as EngineNext};
+use crate::engine;
+use crate::engine::wire::Next as EngineNext;
 use crate::error::{RequestError, RequestErrorV2};
 use alloc::vec::Vec;
 
@@ -16,7 +17,7 @@ pub(super) struct Adapter<C> {
     encodes_last_cause: bool,
 }
 
-impl<C: engine::protocol::Codec> Adapter<C> {
+impl<C: engine::wire::Codec> Adapter<C> {
     pub(super) fn new(codec: C) -> Adapter<C> {
         Adapter { codec, script: None, last_error: None, encodes_last_cause: false }
     }
@@ -75,7 +76,7 @@ macro_rules! released_codec {
     ($name:ident) => {
         const _: () = {
             use alloc::vec::Vec;
-            use $crate::engine::protocol::Codec as _;
+            use $crate::engine::wire::Codec as _;
             use $crate::error::{RequestError, RequestErrorV2};
             use $crate::protocol::{Codec, Features, Form, Input, Limits, Next, Reply, Script};
 

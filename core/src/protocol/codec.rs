@@ -1,7 +1,9 @@
 //! The released interface of a codec.
 
 use super::form::StreamForm;
-use crate::engine::protocol::{Features, Input, Limits, Script, Traits};
+use crate::engine::api::Input;
+use crate::engine::scripts::Script;
+use crate::engine::wire::{Features, Limits, Traits};
 use crate::error::{RequestError, RequestErrorV2};
 use crate::protocol::{Compound, Reply, Request};
 use alloc::boxed::Box;

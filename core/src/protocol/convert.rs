@@ -2,9 +2,12 @@
 
 use super::form::StreamForm;
 use super::{Call, Form, Reply, Request, Transaction};
+use crate::engine::api::{
+    self as engine, BrokerCommand, GroupCommand, LogCommand, QueueCommand, SessionCommand, SettingValue, TopicCommand,
+    TopicRef, name_of,
+};
 use crate::engine::error::RequestError;
-use crate::engine::protocol::{self as engine, SettingValue, TopicRef, name_of};
-use crate::engine::protocol::{BrokerCommand, GroupCommand, LogCommand, QueueCommand, SessionCommand, TopicCommand};
+use crate::engine::wire;
 use alloc::boxed::Box;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -184,32 +187,32 @@ pub(super) fn reply(from: &Reply) -> Result<engine::Reply, RequestError> {
     })
 }
 
-pub(super) fn released_form(form: engine::Form) -> Form {
+pub(super) fn released_form(form: wire::Form) -> Form {
     let stream_form = match form {
-        engine::Form::Nothing => return Form::Nothing,
-        engine::Form::Id => return Form::Id,
-        engine::Form::Stream(form) => *form,
+        wire::Form::Nothing => return Form::Nothing,
+        wire::Form::Id => return Form::Id,
+        wire::Form::Stream(form) => *form,
     };
     Form::Stream(Box::new(match stream_form {
-        engine::redis::StreamForm::Id => StreamForm::Id,
-        engine::redis::StreamForm::Number => StreamForm::Number,
-        engine::redis::StreamForm::Forced => StreamForm::Forced,
-        engine::redis::StreamForm::Executed(adds) => StreamForm::Executed(adds),
+        wire::redis::StreamForm::Id => StreamForm::Id,
+        wire::redis::StreamForm::Number => StreamForm::Number,
+        wire::redis::StreamForm::Forced => StreamForm::Forced,
+        wire::redis::StreamForm::Executed(adds) => StreamForm::Executed(adds),
     }))
 }
 
 /// `None`: no command has that form any more, so the reply gets the usual one.
-pub(super) fn engine_form(form: &Form) -> Option<engine::Form> {
+pub(super) fn engine_form(form: &Form) -> Option<wire::Form> {
     let stream_form = match form {
-        Form::Nothing => return Some(engine::Form::Nothing),
-        Form::Id => return Some(engine::Form::Id),
+        Form::Nothing => return Some(wire::Form::Nothing),
+        Form::Id => return Some(wire::Form::Id),
         Form::Stream(form) => &**form,
     };
-    Some(engine::Form::Stream(Box::new(match stream_form {
-        StreamForm::Id => engine::redis::StreamForm::Id,
-        StreamForm::Number => engine::redis::StreamForm::Number,
-        StreamForm::Forced => engine::redis::StreamForm::Forced,
-        StreamForm::Executed(adds) => engine::redis::StreamForm::Executed(adds.clone()),
+    Some(wire::Form::Stream(Box::new(match stream_form {
+        StreamForm::Id => wire::redis::StreamForm::Id,
+        StreamForm::Number => wire::redis::StreamForm::Number,
+        StreamForm::Forced => wire::redis::StreamForm::Forced,
+        StreamForm::Executed(adds) => wire::redis::StreamForm::Executed(adds.clone()),
         _ => return None,
     })))
 }

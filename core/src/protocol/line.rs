@@ -4,14 +4,14 @@
 mod tests;
 
 #[doc(hidden)]
-pub use crate::engine::protocol::Limits;
-pub use crate::engine::protocol::line::{
+pub use crate::engine::wire::Limits;
+pub use crate::engine::wire::line::{
     HEADERS_MAX, LINE_BYTES_BESIDE_PAYLOAD, SKIPPED_BYTES_MAX, encode_end, encode_gap, encode_message, usages,
 };
 
 use super::adapter::{Adapter, released_codec};
 use super::{Reply, convert};
-use crate::engine::protocol::line as engine;
+use crate::engine::wire::line as engine;
 use alloc::vec::Vec;
 
 /// The codec of one connection. Bytes can arrive in pieces of any size, and the result is always the same.

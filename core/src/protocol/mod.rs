@@ -15,11 +15,13 @@ pub mod redis;
 mod reply;
 mod request;
 
-pub use crate::engine::protocol::{
-    Attributes, Awaited, Body, BodyReader, ByLevel, Claim, ConsumerStatus, Content, Features, GroupStatus, Hello,
-    Input, Item, LEVELS, Level, Limits, Messages, PendingState, PendingStatus, Publish, QueueStatus, REDRIVE_QUEUE,
-    ReadFrom, Script, ScrubStatus, SeekTo, Ticket, TopicRef, TopicStatus, Traits, WaitingKind, WaitingState,
+pub use crate::engine::api::{
+    Attributes, Awaited, Body, BodyReader, ByLevel, Claim, ConsumerStatus, Content, GroupStatus, Hello, Input, Item,
+    LEVELS, Level, Messages, PendingState, PendingStatus, Publish, QueueStatus, ReadFrom, ScrubStatus, SeekTo, Ticket,
+    TopicRef, TopicStatus, WaitingKind, WaitingState,
 };
+pub use crate::engine::scripts::{REDRIVE_QUEUE, Script};
+pub use crate::engine::wire::{Features, Limits, Traits};
 pub use crate::format::percent;
 pub use codec::{Codec, Form, Next};
 pub use compound::{Compound, Join};

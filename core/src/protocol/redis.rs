@@ -7,7 +7,7 @@ pub use super::form::{Reader, StreamForm};
 
 use super::Limits;
 use super::adapter::{Adapter, released_codec};
-use crate::engine::protocol::redis as engine;
+use crate::engine::wire::redis as engine;
 
 /// The codec of one connection.
 #[derive(Debug)]

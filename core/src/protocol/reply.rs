@@ -1,12 +1,12 @@
 //! The released replies.
 
-use crate::engine::effect::FileRange;
-use crate::engine::format::frame::Salt;
-use crate::engine::metric::Measured;
-use crate::engine::protocol::{
+use crate::engine::api::{
     ConsumerStatus, GroupStatus, Hello, Level, Messages, PendingStatus, QueueStatus, ScrubStatus, TopicStatus,
     WaitingState,
 };
+use crate::engine::effect::FileRange;
+use crate::engine::format::frame::Salt;
+use crate::engine::metric::Measured;
 use crate::error::RequestError;
 use crate::queue_settings::QueueSettings;
 use crate::settings::{Definition, Origin};

@@ -1,7 +1,7 @@
 //! The released requests.
 
-use crate::engine::protocol as engine;
-use crate::engine::protocol::{
+use crate::engine::api as engine;
+use crate::engine::api::{
     Awaited, Claim, Level, PartRole, Publish, ReadFrom, SeekTo, TopicRef, TransactionPart, WaitingKind, name_of,
 };
 use crate::engine::secret::Secret;

@@ -13,7 +13,7 @@ use super::topics;
 use clap::{Arg, ArgMatches, Command, Subcommand};
 use plimsoll_client::{Cause, Client, Error};
 use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::protocol::REDRIVE_QUEUE;
+use plimsoll_core::engine::scripts::REDRIVE_QUEUE;
 use plimsoll_core::engine::settings::{Definition, SETTINGS, Setting, Settings};
 use std::collections::BTreeSet;
 use std::io::Write;

@@ -7,7 +7,7 @@ use crate::history::History;
 use crate::history::call::Moment;
 use crate::history::register::{Entry, NONE, YES};
 use crate::promise::{Check, broken};
-use plimsoll_core::engine::protocol::Level;
+use plimsoll_core::engine::api::Level;
 
 pub(crate) const PROMISE: &str = "P14";
 

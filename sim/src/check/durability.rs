@@ -10,9 +10,9 @@ use crate::machine::Machine;
 use crate::promise::{Check, broken};
 use crate::stored::image::{self, LogImage};
 use crate::stored::{self, Journal, Layer};
+use plimsoll_core::engine::api::Level;
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::protocol::Level;
 use plimsoll_core::engine::settings::Setting;
 
 /// The disks of the broker that has answered.

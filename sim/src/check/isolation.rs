@@ -13,7 +13,7 @@ use crate::history::transactions::Fate;
 use crate::history::{History, Sent};
 use crate::promise::{Broken, Check, broken};
 use crate::stored::image::{Ending, LogImage};
-use plimsoll_core::engine::protocol::Level;
+use plimsoll_core::engine::api::Level;
 use std::collections::BTreeSet;
 use std::fmt;
 

@@ -6,7 +6,7 @@ use crate::history::call::{Moment, Queue};
 use crate::history::log::Entry;
 use crate::promise::{Broken, Check, broken};
 use crate::stored::image::Content;
-use plimsoll_core::engine::protocol::Level;
+use plimsoll_core::engine::api::Level;
 
 /// The header of a retry.
 const QUEUE_HEADER: &str = "plimsoll-queue";

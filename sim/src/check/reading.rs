@@ -10,7 +10,7 @@ use crate::history::log::RecordRule;
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, Sent};
 use crate::promise::{Check, broken};
-use plimsoll_core::engine::protocol::Level;
+use plimsoll_core::engine::api::Level;
 use std::ops::Range;
 
 pub(super) fn delivered(

@@ -17,7 +17,7 @@ use crate::history::log::Replicated;
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, Sent};
 use crate::promise::{Check, broken};
-use plimsoll_core::engine::protocol::Level;
+use plimsoll_core::engine::api::Level;
 
 /// A client sends a request. Returns the moment that names it.
 pub(crate) fn sent(history: &mut History, client: usize, has_rights: bool, call: Call) -> Moment {

@@ -15,7 +15,7 @@ use crate::history::transactions::{Fate, Fence, Grant};
 use crate::history::{History, Sent};
 use crate::promise::{Check, broken};
 use crate::stored::image::LogImage;
-use plimsoll_core::engine::protocol::Level;
+use plimsoll_core::engine::api::Level;
 use std::collections::BTreeSet;
 
 /// Notes what a request allows the broker to do from now on.

@@ -3,7 +3,7 @@
 use crate::feature::Feature;
 use crate::history::call::{LogOp, Operation, Outcome, QueueOp, Refusal, TopicOp};
 use crate::history::{History, Sent};
-use plimsoll_core::engine::protocol::Level;
+use plimsoll_core::engine::api::Level;
 
 /// An outcome for each operation. The error says why a client could not use the reply.
 pub(crate) type Decoded = Result<Vec<Outcome>, String>;

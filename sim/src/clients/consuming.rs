@@ -7,7 +7,7 @@ use crate::feature::Feature;
 use crate::history::call::{Call, Group, LATE_COMMIT, LogOp, MemberOp, Membership, Operation, Queue, QueueOp, Reader};
 use crate::history::log::FollowerStep;
 use crate::history::register::{Cell, YES};
-use plimsoll_core::engine::protocol::Level;
+use plimsoll_core::engine::api::Level;
 
 impl Actor<'_> {
     pub(super) fn read(&mut self) -> Option<Call> {

@@ -11,8 +11,8 @@ use crate::history::register::Cell;
 use crate::history::{History, PublishId, Sent};
 use crate::stored::image::{Content, text};
 use percent_encoding::percent_decode_str;
+use plimsoll_core::engine::api::Level;
 use plimsoll_core::engine::format::names::escape;
-use plimsoll_core::engine::protocol::Level;
 
 pub(super) struct Line {
     pub(super) names_topics: bool,

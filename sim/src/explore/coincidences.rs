@@ -10,12 +10,12 @@ use crate::kafka::compression::NONE;
 use crate::machine::Condition;
 use crate::stored::image::{Content, LogImage};
 use crate::stored::{Layer, StoredLog};
+use plimsoll_core::engine::api::Level;
 use plimsoll_core::engine::copies::Needed;
 use plimsoll_core::engine::effect::CopyId;
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::format::names::escape;
 use plimsoll_core::engine::format::watermark::Watermark;
-use plimsoll_core::engine::protocol::Level;
 use std::ops::Range;
 
 /// Messages without a key fill segments. They have this size, and at most so many are published in a row.

@@ -1,8 +1,8 @@
 //! What a client asks and is told, in words that belong to no protocol.
 
 use crate::stored::image::Content;
+use plimsoll_core::engine::api::Level;
 use plimsoll_core::engine::format::names;
-use plimsoll_core::engine::protocol::Level;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 

@@ -18,7 +18,7 @@ use call::{
 };
 use log::{Log, Topic, TopicPlan};
 use members::Members;
-use plimsoll_core::engine::protocol::Level;
+use plimsoll_core::engine::api::Level;
 use register::{Cell, NONE};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;

@@ -8,7 +8,7 @@
 //! | `replay.rs` | puts them together from their log |
 //!
 //! `format/access_record.rs` has the stored form, and `broker/provisioning.rs` stores and loads it.
-//! `protocol/kafka/requests/operations.rs` says which operations each request needs.
+//! `wire/kafka/requests/operations.rs` says which operations each request needs.
 
 mod change;
 mod registry;

@@ -1,13 +1,13 @@
 //! Fits the producers that wait for `REPLICATED` to a store that is slow or has failed. A producer repeats what is not
 //! answered in time, and without an id that is stored twice.
 
+use crate::engine::api::{Publish, TopicPartition};
 use crate::engine::context::Context;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::KafkaError;
 use crate::engine::maintenance::replication::Replication;
 use crate::engine::operation::{Block, Cause, HandlerResult, Operation, Outcome, Wait};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::{Publish, TopicPartition};
 use crate::engine::session::Sessions;
 use alloc::collections::BTreeMap;
 

@@ -1,11 +1,11 @@
 //! For Kafka's clients, `__consumer_offsets` is another name of the log of commits, which they can only read. The
-//! offsets are the same, and `protocol/kafka/consumer_offsets.rs` gives the records Kafka's format.
+//! offsets are the same, and `wire/kafka/consumer_offsets.rs` gives the records Kafka's format.
 
+use crate::engine::api::ExpectedLeader;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout::{CONSUMER_OFFSETS, KAFKA_COMMITS};
 use crate::engine::pair::TopicRow;
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::ExpectedLeader;
 use alloc::format;
 
 /// The two names have ids that differ in this bit.

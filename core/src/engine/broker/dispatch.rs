@@ -1,6 +1,7 @@
 //! Dispatch: passes each completion, timer and notice to the owner that it concerns.
 
 use super::{Broker, Ended, paired, reprieves};
+use crate::engine::api::Reply;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
@@ -12,7 +13,6 @@ use crate::engine::log::Progress;
 use crate::engine::operation::Cause;
 use crate::engine::pair::{Pair, Tap};
 use crate::engine::partition::Partition;
-use crate::engine::protocol::Reply;
 use alloc::vec::Vec;
 
 impl Broker {

@@ -3,6 +3,7 @@
 use super::listing::{Content, Listing};
 use super::metrics::{List, OfBroker};
 use super::{Broker, Ended, kafka, paired, provisioning};
+use crate::engine::api::{Awaited, BrokerCommand, Hello, Level, ReadFrom, Reply, TopicRef, command, name_of};
 use crate::engine::budget::meter;
 use crate::engine::coordinator::NotDone;
 use crate::engine::error::{Code, RequestError};
@@ -13,7 +14,6 @@ use crate::engine::log::create::new_log_id;
 use crate::engine::log::defaults;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, ReplyAt, Wait};
 use crate::engine::partition::{Read, Source};
-use crate::engine::protocol::{Awaited, BrokerCommand, Hello, Level, ReadFrom, Reply, TopicRef, command, name_of};
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 

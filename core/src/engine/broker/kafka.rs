@@ -3,6 +3,10 @@
 use super::catalogue::Catalogue;
 use super::consumer_offsets;
 use crate::engine::access::Right;
+use crate::engine::api::{
+    Cluster, ExpectedLeader, KafkaGroupCommand, KafkaTopicCommand, Node, PartitionCommand, Reply, TopicPartition,
+    TransactionCommand, command,
+};
 use crate::engine::budget::meter;
 use crate::engine::commit_log::CommitLog;
 use crate::engine::context::Context;
@@ -14,10 +18,6 @@ use crate::engine::log::admit::only_for_commits;
 use crate::engine::log::defaults;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
 use crate::engine::partition::{NotPublished, Partition, Partitions, Publisher};
-use crate::engine::protocol::{
-    Cluster, ExpectedLeader, KafkaGroupCommand, KafkaTopicCommand, Node, PartitionCommand, Reply, TopicPartition,
-    TransactionCommand, command,
-};
 use crate::engine::session::{audit_kafka_group, audit_request, audit_transaction_abort};
 use crate::engine::units::Offset;
 use alloc::boxed::Box;

@@ -6,6 +6,7 @@
 
 use super::metrics::List;
 use crate::engine::access::Right;
+use crate::engine::api::{Reply, ScrubStatus, TopicStatus};
 use crate::engine::budget::memory::{Memory, Use};
 use crate::engine::budget::meter;
 use crate::engine::budget::permits::{Lane, Permit, Waiter};
@@ -14,7 +15,6 @@ use crate::engine::format::layout;
 use crate::engine::io::Io;
 use crate::engine::operation::{Operation, Output};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::{Reply, ScrubStatus, TopicStatus};
 use alloc::string::String;
 use alloc::vec::Vec;
 

@@ -3,6 +3,7 @@
 //! A row has the name, the kind, the help text, and the function that finds the value. Gateways make their pages from
 //! the same rows ([`SCOPES`]).
 
+use crate::engine::api::{GroupStatus, LEVELS, Level, QueueReport, QueueStatus, ScrubStatus, TopicStatus};
 use crate::engine::budget::limits::Limit;
 use crate::engine::context::Context;
 use crate::engine::coordinator::TransactionStatus;
@@ -14,7 +15,6 @@ use crate::engine::metric::Kind::{Counter, Gauge, Histogram as Buckets};
 use crate::engine::metric::{Decimal, Histogram, Kind, Measured, Metric, Value};
 use crate::engine::pair::{Difference, PairStatus};
 use crate::engine::partition::Partition;
-use crate::engine::protocol::{GroupStatus, LEVELS, Level, QueueReport, QueueStatus, ScrubStatus, TopicStatus};
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
 use alloc::string::String;

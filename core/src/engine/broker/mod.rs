@@ -538,8 +538,8 @@ mod tests {
 
     #[test]
     fn a_client_gets_the_code_that_stands_for_an_added_one() {
+        use crate::engine::api::Ticket;
         use crate::engine::error::{ErrorKind, RequestError};
-        use crate::engine::protocol::Ticket;
         let mut rig = Rig::start(Config::default(), Files::default());
         assert_eq!(rig.ask("FETCH group 1 1000\n"), "");
         let error = RequestError::new(ErrorKind::DelayTooLong, "a sentence");

@@ -1,6 +1,7 @@
 //! Connects the broker's side of a pair (`pair/`) with its sessions, its topics and its copies.
 
 use super::kafka;
+use crate::engine::api::{BrokerCommand, Reply, TransactionPage};
 use crate::engine::context::notice::Notice;
 use crate::engine::context::{Context, Phase};
 use crate::engine::coordinator::Coordinator;
@@ -11,7 +12,6 @@ use crate::engine::maintenance::replication::Replication;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Wait};
 use crate::engine::pair::{Pair, Primary, Topics};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::{BrokerCommand, Reply, TransactionPage};
 use crate::engine::session::Sessions;
 use alloc::format;
 use alloc::vec::Vec;

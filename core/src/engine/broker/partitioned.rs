@@ -1,15 +1,15 @@
 //! Finds the partitions for the requests of a client that has sent `ENABLE partitions`.
 
+use crate::engine::api::{
+    BrokerCommand, FanOut, GroupCommand, Label, LogCommand, PartitionList, PartitionName, QueueCommand, Reply, Request,
+    SeekTo, TopicCommand, TopicRef, Transaction, command, name_of,
+};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::RequestError;
 use crate::engine::format::names;
 use crate::engine::operation::{Consumer, HandlerResult, Operation, Outcome, Output, Wait};
 use crate::engine::partition::{LogSet, Partitions};
-use crate::engine::protocol::{
-    BrokerCommand, FanOut, GroupCommand, Label, LogCommand, PartitionList, PartitionName, QueueCommand, Reply, Request,
-    SeekTo, TopicCommand, TopicRef, Transaction, command, name_of,
-};
 use crate::engine::session::audit_request;
 use alloc::boxed::Box;
 use alloc::vec::Vec;

@@ -10,6 +10,7 @@
 
 use super::capacity;
 use super::waits::{Parked, Waits};
+use crate::engine::api::{JobsCommand, PartitionCommand, Publish, Request, name_of};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
@@ -19,7 +20,6 @@ use crate::engine::log::LogHandle;
 use crate::engine::log::admit::frame_bytes;
 use crate::engine::operation::Cause;
 use crate::engine::partition::{Partition, Partitions};
-use crate::engine::protocol::{JobsCommand, PartitionCommand, Publish, Request, name_of};
 use crate::engine::units::Instant;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;

@@ -5,6 +5,10 @@ use super::kafka::{KafkaCommands, not_published};
 use super::partitioned::{self};
 use super::waits::Parked;
 use super::{Broker, capacity};
+use crate::engine::api::{
+    BrokerCommand, GroupCommand, KafkaTopicCommand, Label, Level, LogCommand, PartitionCommand, Publish, QueueCommand,
+    Reply, Request, ShareCommand, Ticket, TopicCommand, TopicPartition, TopicRef, Transaction, command, name_of,
+};
 use crate::engine::budget::limits::Limit;
 use crate::engine::commit_log::NotBegun;
 use crate::engine::context::Context;
@@ -14,10 +18,6 @@ use crate::engine::format::{layout, names};
 use crate::engine::log::admit::{frame_bytes, only_for_commits};
 use crate::engine::operation::{Block, Caller, Cause, Consumer, HandlerResult, Operation, Outcome, Output, Wait};
 use crate::engine::partition::{Publisher, no_topic, several};
-use crate::engine::protocol::{
-    BrokerCommand, GroupCommand, KafkaTopicCommand, Label, Level, LogCommand, PartitionCommand, Publish, QueueCommand,
-    Reply, Request, ShareCommand, Ticket, TopicCommand, TopicPartition, TopicRef, Transaction, command, name_of,
-};
 use crate::engine::session::audit_request;
 use crate::engine::settings::{Setting, Settings};
 use crate::engine::topic::Topic;

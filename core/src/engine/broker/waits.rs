@@ -1,11 +1,11 @@
 //! The operations that wait because they can't be carried out yet, by their ids. A partition has only the ids of those
 //! that wait for it.
 
+use crate::engine::api::{Request, Ticket};
 use crate::engine::context::Context;
 use crate::engine::context::timers::Timer;
 use crate::engine::operation::{Cause, Operation, Waiters};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::{Request, Ticket};
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;

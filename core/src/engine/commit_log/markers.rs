@@ -3,6 +3,7 @@
 
 use super::transaction::carried_bytes;
 use super::{CommitLog, Record, make_room};
+use crate::engine::api::{Content, Level, Publish};
 use crate::engine::context::Context;
 use crate::engine::format::commit_record::FRAMES_HEAD_BYTES;
 use crate::engine::format::frame::{LENGTH_MAX, PREFIX_BYTES};
@@ -12,7 +13,6 @@ use crate::engine::log::LogHandle;
 use crate::engine::log::admit::{Admission, BROKER, frame_bytes};
 use crate::engine::operation::Cause;
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::{Content, Level, Publish};
 use alloc::vec::Vec;
 
 /// What all markers of a transaction say.

@@ -23,6 +23,7 @@ mod create;
 mod markers;
 mod transaction;
 
+use crate::engine::api::Level;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
@@ -34,7 +35,6 @@ use crate::engine::log::storage::Ack;
 use crate::engine::log::{Boundary, LogHandle, LogStorage};
 use crate::engine::operation::{Cause, ReplyAt};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::Level;
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::VecDeque;
 use alloc::rc::Rc;

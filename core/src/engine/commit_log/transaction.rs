@@ -6,6 +6,7 @@
 //! 3. The record is forced. From now on a start applies all parts. The barriers are lifted, and the reply is sent.
 
 use super::{CommitLog, Record, make_room};
+use crate::engine::api::{GroupCommand, Level, Publish, QueueCommand, Request, Transaction, name_of};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::error::{Code, RequestError};
@@ -18,7 +19,6 @@ use crate::engine::log::capacity::OverTotal;
 use crate::engine::log::storage::Ack;
 use crate::engine::operation::{Cause, Consumer, Operation, Outcome, ReplyAt};
 use crate::engine::partition::{Confirmation, Partitions};
-use crate::engine::protocol::{GroupCommand, Level, Publish, QueueCommand, Request, Transaction, name_of};
 use crate::engine::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;

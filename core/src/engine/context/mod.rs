@@ -12,6 +12,7 @@ pub(crate) mod timers;
 
 use crate::engine::access::Right;
 use crate::engine::acl::Provisioned;
+use crate::engine::api::Level;
 use crate::engine::budget::account::InUse;
 use crate::engine::budget::limits::{Limit, Limits};
 use crate::engine::budget::memory::{Memory, Use};
@@ -27,7 +28,6 @@ use crate::engine::format::names;
 use crate::engine::io::{Io, LogKey, PartitionId, Progress};
 use crate::engine::log::Trouble;
 use crate::engine::operation::{Operation, Outbox, ReplyAt};
-use crate::engine::protocol::Level;
 use crate::engine::units::Instant;
 use alloc::collections::BTreeSet;
 use alloc::format;
@@ -65,7 +65,7 @@ pub(crate) struct Context {
     pub(crate) leader_lease: LeaderLease,
     /// It is a standby, and its primary has other users.
     pub(crate) may_lack_users: bool,
-    /// The broker is the primary of a pair, so the replies to [changes](crate::engine::protocol::change) wait.
+    /// The broker is the primary of a pair, so the replies to [changes](crate::engine::api::change) wait.
     pub(crate) holds_changes: bool,
     /// The largest message that any topic takes. Connections read no larger one.
     pub(crate) message_bytes_max: u32,

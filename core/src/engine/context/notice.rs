@@ -1,11 +1,11 @@
 //! What one owner tells the others. No owner calls another one back: it leaves a notice in the
 //! [`Context`](crate::engine::context::Context) and returns. `broker/dispatch.rs` says who gets each.
 
+use crate::engine::api::{Publish, Request, Ticket};
 use crate::engine::effect::{CopyId, FileId, IoError};
 use crate::engine::error::RequestError;
 use crate::engine::io::{LogKey, PartitionId, TaskId};
 use crate::engine::operation::{Cause, Operation, ReplyAt, Wait};
-use crate::engine::protocol::{Publish, Request, Ticket};
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
 use alloc::string::String;

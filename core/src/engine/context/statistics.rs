@@ -1,7 +1,7 @@
 //! What is counted across all partitions while the broker runs. `broker/metrics.rs` shows it.
 
+use crate::engine::api::{ByLevel, Level};
 use crate::engine::metric::Histogram;
-use crate::engine::protocol::{ByLevel, Level};
 
 /// The times of publishes and forces, and other counts.
 pub(crate) struct Statistics {

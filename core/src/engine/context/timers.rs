@@ -1,8 +1,8 @@
 //! The timers of all owners, in one list. The broker passes each to its owner when it is due.
 
+use crate::engine::api::Ticket;
 use crate::engine::effect::ConnectionId;
 use crate::engine::io::{LogKey, PartitionId};
-use crate::engine::protocol::Ticket;
 use crate::engine::units::Instant;
 use alloc::collections::BTreeSet;
 

@@ -1,6 +1,6 @@
 //! Which members and topics of a group differ from those that are stored.
 
-use crate::engine::protocol::AssignedPartitions;
+use crate::engine::api::AssignedPartitions;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::sync::Arc;

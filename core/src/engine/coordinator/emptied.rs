@@ -1,10 +1,11 @@
 //! The groups whose last member has left a short time ago. Tools can list, describe and delete them even if they have
 //! no commit. They are only in memory, and the oldest are forgotten early if there are many (P13).
 
+use crate::engine::api::GroupView;
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::Use;
 use crate::engine::context::Context;
-use crate::engine::protocol::{GroupType, GroupView};
+use crate::engine::group_type::GroupType;
 use crate::engine::units::Instant;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;

@@ -6,12 +6,12 @@
 use super::group::Group;
 use super::members::Members;
 use super::modern::ModernGroup;
+use crate::engine::api::AssignedPartitions;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::format::consumer_group::ConsumersParser;
 use crate::engine::format::group_members::GenerationParser;
 use crate::engine::format::group_parts::{PartKey, Root};
-use crate::engine::protocol::AssignedPartitions;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 

@@ -13,6 +13,7 @@
 use super::member_log::{MemberLog, part_bytes};
 use super::members::Members;
 use super::store::{CommitBatch, Store, own_partition};
+use crate::engine::api::Ticket;
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
@@ -26,7 +27,6 @@ use crate::engine::log::LogHandle;
 use crate::engine::log::storage::Disk;
 use crate::engine::operation::{Cause, Operation};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::Ticket;
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::sync::Arc;

@@ -12,6 +12,9 @@
 //! clients may have ids and generation numbers that the group does not know: see [`Standing`].
 
 use super::changes::{Changes, StoredTopics};
+use crate::engine::api::{
+    AssignedPartitions, GroupState, GroupView, JoinGroup, MemberIdentity, MemberView, Reply, SyncResult, Ticket,
+};
 use crate::engine::budget::reserve::Addition;
 use crate::engine::context::Context;
 use crate::engine::error::{KafkaError, RequestError};
@@ -20,9 +23,6 @@ use crate::engine::format::group_members::{StoredGeneration, StoredMember};
 use crate::engine::format::group_parts::Text;
 use crate::engine::log::create::new_log_id;
 use crate::engine::operation::Operation;
-use crate::engine::protocol::{
-    AssignedPartitions, GroupState, GroupView, JoinGroup, MemberIdentity, MemberView, Reply, SyncResult, Ticket,
-};
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;

@@ -2,10 +2,11 @@
 
 use super::group::Group;
 use super::modern::ModernGroup;
+use crate::engine::api::{AssignedPartitions, Commit, GroupView, MemberIdentity};
 use crate::engine::context::Context;
 use crate::engine::error::KafkaError;
 use crate::engine::format::group_parts::Text;
-use crate::engine::protocol::{AssignedPartitions, Commit, GroupType, GroupView, MemberIdentity};
+use crate::engine::group_type::GroupType;
 use crate::engine::units::Instant;
 
 /// See the module.

@@ -48,6 +48,9 @@ pub(crate) use lineage::Origin;
 pub(crate) use transactions::{NotDone, Storage, TransactionStatus};
 
 use crate::engine::access::Right;
+use crate::engine::api::{
+    Commit, GroupReport, KafkaGroupCommand, RecordChange, Reply, ShareCommand, TopicPartition, subscribed_topics,
+};
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
@@ -58,13 +61,10 @@ use crate::engine::effect::ConnectionId;
 use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::layout::KAFKA_COMMITS;
 use crate::engine::format::names;
+use crate::engine::group_type::GroupType;
 use crate::engine::io::{LogKey, TaskId};
 use crate::engine::operation::{Caller, Cause, HandlerResult, Operation, Outcome};
 use crate::engine::partition::{NotPublished, Partitions};
-use crate::engine::protocol::{
-    Commit, GroupReport, GroupType, KafkaGroupCommand, RecordChange, Reply, ShareCommand, TopicPartition,
-    subscribed_topics,
-};
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};

@@ -3,6 +3,7 @@
 //! A change is one message, so a crash leaves the old record or the new one. It holds from the moment it is appended.
 
 use super::store::{CommitBatch, Store};
+use crate::engine::api::RecordChange;
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
@@ -13,7 +14,6 @@ use crate::engine::format::group_record::{GroupRecord, UsedQueue};
 use crate::engine::kafka_configs::GroupConfig;
 use crate::engine::operation::{Operation, Outcome};
 use crate::engine::partition::{NotPublished, Partitions};
-use crate::engine::protocol::RecordChange;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::sync::Arc;

@@ -6,6 +6,10 @@
 
 use super::records::topic_exists;
 use crate::engine::access::Right;
+use crate::engine::api::{
+    Acknowledgement, AcquireLimits, Reply, SessionView, ShareCommand, Ticket, TopicIdPartition, TopicPartition,
+    Verdict, command,
+};
 use crate::engine::budget::account::{Account, Part};
 use crate::engine::budget::limits::Limit;
 use crate::engine::budget::memory::Use;
@@ -21,10 +25,6 @@ use crate::engine::io::LogKey;
 use crate::engine::kafka_configs::GroupConfig;
 use crate::engine::operation::{Caller, Cause, Consumer, HandlerResult, Operation, Outcome};
 use crate::engine::partition::{Holding, Partition, Partitions};
-use crate::engine::protocol::{
-    Acknowledgement, AcquireLimits, Reply, SessionView, ShareCommand, Ticket, TopicIdPartition, TopicPartition,
-    Verdict, command,
-};
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};

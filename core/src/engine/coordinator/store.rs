@@ -13,6 +13,9 @@
 
 use super::index::{Index, KEY_BYTES};
 use crate::engine::access::Right;
+use crate::engine::api::{
+    AssignedPartitions, Commit, Content, GroupCommits, GroupOffset, Level, Publish, Reply, TopicPartition,
+};
 use crate::engine::budget::account::Part;
 use crate::engine::budget::limits::Limit;
 use crate::engine::budget::memory::Use;
@@ -32,9 +35,6 @@ use crate::engine::log::commit::Answer;
 use crate::engine::log::{LastBatchId, LogHandle};
 use crate::engine::operation::{Cause, Operation, Outcome, Output};
 use crate::engine::partition::{NotPublished, Partition, Partitions, Publisher};
-use crate::engine::protocol::{
-    AssignedPartitions, Commit, Content, GroupCommits, GroupOffset, Level, Publish, Reply, TopicPartition,
-};
 use crate::engine::units::Offset;
 use alloc::borrow::Cow;
 use alloc::boxed::Box;

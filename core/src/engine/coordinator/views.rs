@@ -2,12 +2,13 @@
 
 use super::Coordinator;
 use super::modern::ModernGroup;
+use crate::engine::api::{GroupState, GroupView, Reply};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::KafkaError;
+use crate::engine::group_type::GroupType;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::{GroupState, GroupType, GroupView, Reply};
 use alloc::collections::BTreeSet;
 
 impl Coordinator {

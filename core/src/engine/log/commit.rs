@@ -16,6 +16,7 @@
 //!   waits no longer than the configured limit and half the time of a recent force, and never for a lone producer.
 //! - **Sharing.** While other logs need forces too, the commit log takes the place of the force ([`share`](super::share)).
 
+use crate::engine::api::{ByLevel, Level, Ticket};
 use crate::engine::budget::account::InUse;
 use crate::engine::budget::memory::Use;
 use crate::engine::config::Config;
@@ -29,7 +30,6 @@ use crate::engine::log::recent::{Recent, RecentBatches};
 use crate::engine::log::rules::Flush;
 use crate::engine::log::storage::Sharing;
 use crate::engine::log::{Log, LogHandle, Roll, SlotRole, Trouble};
-use crate::engine::protocol::{ByLevel, Level, Ticket};
 use crate::engine::units::Instant;
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;

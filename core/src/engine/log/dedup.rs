@@ -18,6 +18,7 @@
 //! A repeated publish that is no longer remembered is stored as a new one. Refusing it would lose messages of a
 //! producer that starts its sequences again, and so would answering `OK`.
 
+use crate::engine::api::Publish;
 use crate::engine::budget::account::Part;
 use crate::engine::config::Config;
 use crate::engine::error::KafkaError;
@@ -29,7 +30,6 @@ use crate::engine::format::record_batch::producer_id_of;
 use crate::engine::format::transaction_index::TransactionIndex;
 use crate::engine::io::Io;
 use crate::engine::log::{Log, LogHandle, Trouble, clean, files};
-use crate::engine::protocol::Publish;
 use crate::engine::settings::{Policy, Setting};
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;

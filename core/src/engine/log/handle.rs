@@ -3,6 +3,7 @@
 use super::commit::{Answer, Waiter};
 use super::rules::Rules;
 use super::{Boundary, LogHandle, LogStorage, Roll, Segment, Shared};
+use crate::engine::api::{Level, Ticket, TopicStatus};
 use crate::engine::budget::account::InUse;
 use crate::engine::config::Config;
 use crate::engine::context::Context;
@@ -10,7 +11,6 @@ use crate::engine::effect::FileId;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::{frame, layout};
 use crate::engine::io::LogKey;
-use crate::engine::protocol::{Level, Ticket, TopicStatus};
 use crate::engine::units::Offset;
 use alloc::rc::{Rc, Weak};
 use alloc::vec::Vec;

@@ -1,6 +1,6 @@
 //! The marks of a log, which say how far its messages have come.
 
-use crate::engine::protocol::{ByLevel, Level};
+use crate::engine::api::{ByLevel, Level};
 
 /// The log start offset, and an exclusive end for each level: a message has reached a level when that end is above its
 /// offset.

@@ -64,13 +64,13 @@ pub(crate) use segments::{Checked, Segment};
 pub(crate) use storage::LogStorage;
 pub(crate) use watermark_file::SlotRole;
 
+use crate::engine::api::Level;
 use crate::engine::config::Config;
 use crate::engine::effect::{FileId, IoError, IoErrorKind};
 use crate::engine::format::frame::{LogId, Salt};
 use crate::engine::format::layout;
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::{Io, LogKey};
-use crate::engine::protocol::Level;
 use crate::engine::units::Instant;
 use abort_room::AbortRoom;
 use activity::Activity;

@@ -3,7 +3,7 @@
 
 use super::LogHandle;
 use super::commit::{Answer, Waiter};
-use crate::engine::protocol::{Level, Ticket};
+use crate::engine::api::{Level, Ticket};
 use crate::engine::units::Instant;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;

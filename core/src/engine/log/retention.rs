@@ -21,13 +21,13 @@
 //! after its first record, so `drop-oldest` gives these a short *reprieve*, in all partitions of that transaction.
 //! `broker/reprieves.rs` bounds how long publishers wait for it.
 
+use crate::engine::api::Ticket;
 use crate::engine::event::Now;
 use crate::engine::format::layout;
 use crate::engine::format::producers::{self, Closed};
 use crate::engine::io::Io;
 use crate::engine::log::age::Ages;
 use crate::engine::log::{Log, LogHandle, Roll, Segment, Trouble, dedup};
-use crate::engine::protocol::Ticket;
 use crate::engine::units::Instant;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;

@@ -1,10 +1,10 @@
 //! The limits and policies of a log, in one value. The owner of the log computes it, so the log itself does not need
 //! the settings.
 
+use crate::engine::api::Level;
 use crate::engine::config::Config;
 use crate::engine::format::layout;
 use crate::engine::log::dedup::Window;
-use crate::engine::protocol::Level;
 use crate::engine::settings::{Policy, Setting};
 
 /// For a topic they come from its settings, for a journal from the configuration.

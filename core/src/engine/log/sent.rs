@@ -5,10 +5,10 @@
 
 use super::LogHandle;
 use super::read::{self, Wanted};
+use crate::engine::api::{Isolation, Item, StoredItem};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::record_batch::RecordBatch;
 use crate::engine::io::Io;
-use crate::engine::protocol::{Isolation, Item, StoredItem};
 use alloc::collections::VecDeque;
 use alloc::rc::Rc;
 use core::cell::RefCell;

@@ -14,10 +14,10 @@ use super::commit::{Commit, HELD_BYTES_MAX};
 use super::coverage::Boundary;
 use super::recent::{self, Recent};
 use super::{Log, LogHandle, Roll};
+use crate::engine::api::Level;
 use crate::engine::budget::memory::Use;
 use crate::engine::format::commit_record;
 use crate::engine::log::storage::Sharing;
-use crate::engine::protocol::Level;
 use alloc::vec::Vec;
 use bytes::Bytes;
 

@@ -8,12 +8,12 @@
 //!   `maintenance/aborts.rs` keeps old aborts from filling it.
 
 use super::{Log, LogHandle};
+use crate::engine::api::Level;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::Frame;
 use crate::engine::format::layout;
 use crate::engine::format::transaction::{Fate, Marker, TransactionKey};
 use crate::engine::format::transaction_index::{ABORTED_BYTES, Checkpoint, OpenTransaction, TransactionIndex};
-use crate::engine::protocol::Level;
 use crate::engine::units::Offset;
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;

@@ -10,6 +10,7 @@
 //! After a power loss in step 2 some files list the feature, and there is no such frame. A start that reads one of them
 //! lists it in the others.
 
+use crate::engine::api::Reply;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
@@ -20,7 +21,6 @@ use crate::engine::format::features::FrameFeatures;
 use crate::engine::io::{Home, Io, TaskId};
 use crate::engine::log::{LogStorage, Trouble};
 use crate::engine::operation::{Cause, HandlerResult, Outcome};
-use crate::engine::protocol::Reply;
 use crate::engine::recovery::data_format;
 use crate::engine::units::Instant;
 use alloc::rc::Rc;

@@ -13,6 +13,7 @@ pub(crate) mod replication;
 mod scrub;
 mod snapshot;
 
+use crate::engine::api::ScrubStatus;
 use crate::engine::context::Context;
 use crate::engine::copies::{CopyStatus, SharedCopies};
 use crate::engine::effect::{ConnectionId, IoError, IoErrorKind};
@@ -22,7 +23,6 @@ use crate::engine::io::{IoResult, PartitionId, TaskId};
 use crate::engine::log::LogStorage;
 use crate::engine::operation::{HandlerResult, Operation};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::ScrubStatus;
 use crate::engine::units::Instant;
 use alloc::rc::Rc;
 use alloc::string::String;

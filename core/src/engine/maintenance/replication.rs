@@ -3,6 +3,7 @@
 //!
 //! Architecture invariant: nothing here knows a session or the broker. It gets the partitions as an argument.
 
+use crate::engine::api::Level;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
@@ -21,7 +22,6 @@ use crate::engine::log::{LogHandle, Trouble};
 use crate::engine::operation::{Cause, ReplyAt};
 use crate::engine::pair::TAKEOVER_AFTER_MS_MIN;
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::Level;
 use crate::engine::recovery::reading::list_or_nothing;
 use crate::engine::units::{Instant, Offset};
 use alloc::format;

@@ -9,6 +9,7 @@
 
 use super::Activity;
 use super::healing::Healing;
+use crate::engine::api::ScrubStatus;
 use crate::engine::context::Context;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
@@ -20,7 +21,6 @@ use crate::engine::io::{Home, Io, PartitionId, TaskId};
 use crate::engine::log::LogHandle;
 use crate::engine::log::check::{Check, Progress};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::ScrubStatus;
 use crate::engine::units::{Instant, Offset};
 
 /// A client that has sent a request within this time counts as active.

@@ -16,6 +16,7 @@
 //! - The broker stops. Then the snapshot stays where it is, and the next start removes it, as after a crash.
 
 use super::disk_full::retry_writes;
+use crate::engine::api::{Reply, Ticket};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
@@ -28,7 +29,6 @@ use crate::engine::log::files;
 use crate::engine::log::snapshot::{self, LogSnapshot, SnapshotError};
 use crate::engine::operation::{Cause, HandlerResult, Outcome};
 use crate::engine::partition::{Partition, Partitions};
-use crate::engine::protocol::{Reply, Ticket};
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;

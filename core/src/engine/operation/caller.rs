@@ -5,10 +5,10 @@
 use super::consumer::Consumer;
 use crate::engine::access::{User, Users, host};
 use crate::engine::acl::ProvisionedUser;
+use crate::engine::api::Ticket;
 use crate::engine::effect::ConnectionId;
 use crate::engine::io::{LogKey, PartitionId};
 use crate::engine::log::LastBatchId;
-use crate::engine::protocol::Ticket;
 use crate::engine::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;

@@ -17,9 +17,9 @@ pub(crate) use outbox::{Outbox, Output, ReplyAt};
 pub(crate) use waiters::{Cause, Waiters};
 
 use crate::engine::acl::Needs;
+use crate::engine::api::{Reply, Request, Ticket};
 use crate::engine::config::Config;
 use crate::engine::error::RequestError;
-use crate::engine::protocol::{Reply, Request, Ticket};
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -42,7 +42,7 @@ pub(crate) struct Operation {
     pub(crate) knows_partitions: bool,
     /// It was passed to one partition, but takes the messages of any (`partition/rotation.rs`).
     pub(crate) is_in_rotation: bool,
-    /// It is a [change](crate::engine::protocol::change) in a pair. Its session waits for the copies, so its result
+    /// It is a [change](crate::engine::api::change) in a pair. Its session waits for the copies, so its result
     /// is due when it is durable.
     pub(crate) is_held_change: bool,
     /// What ACLs must allow, if its caller is a provisioned user. Only requests of Kafka's have any.

@@ -1,8 +1,8 @@
 //! The one way from an operation to its session.
 
+use crate::engine::api::{FanOut, Label, Level, Reply, Ticket, not_replicated};
 use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::names;
-use crate::engine::protocol::{FanOut, Label, Level, Reply, Ticket, not_replicated};
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
 use alloc::vec::Vec;

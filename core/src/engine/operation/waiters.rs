@@ -1,8 +1,8 @@
 //! Lists of waiting operations, by what they wait for. Each partition has its own, and the broker has one for the rest.
 
+use crate::engine::api::Ticket;
 use crate::engine::effect::ConnectionId;
 use crate::engine::io::{LogKey, PartitionId};
-use crate::engine::protocol::Ticket;
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::string::String;
 use alloc::sync::Arc;

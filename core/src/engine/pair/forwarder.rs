@@ -2,10 +2,10 @@
 //! error code. So the standby has its primary answer them.
 
 use super::forwarded::{Forwarded, Forwarding, REQUESTS_MAX};
+use crate::engine::api::{Reply, Ticket};
 use crate::engine::context::Context;
 use crate::engine::log::create::new_log_id;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Principal, Wait};
-use crate::engine::protocol::{Reply, Ticket};
 use crate::engine::units::Instant;
 use alloc::collections::BTreeMap;
 use alloc::string::String;

@@ -5,9 +5,9 @@
 use super::compared::Difference;
 use crate::engine::access::Users;
 use crate::engine::acl::Registry;
+use crate::engine::api::TopicView;
 use crate::engine::format::access_record::{self, Record};
 use crate::engine::format::stamp::Stamp;
-use crate::engine::protocol::TopicView;
 use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::String;

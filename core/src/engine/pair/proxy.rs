@@ -5,7 +5,7 @@ use super::forwarded::{Forwarded, REQUESTS_MAX};
 use crate::engine::access::Identity;
 use crate::engine::effect::{ConnectionId, Effect, EffectId, Effects, ReplyPart};
 use crate::engine::event::{Event, RECEIVED_BYTES_MAX};
-use crate::engine::protocol::{count_forwardable, count_responses};
+use crate::engine::wire::{count_forwardable, count_responses};
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use bytes::Bytes;

@@ -1,6 +1,10 @@
 //! The operations on one partition that only Kafka's clients need.
 
 use super::Partition;
+use crate::engine::api::{
+    Content, FoundOffset, Isolation, Level, Messages, OffsetQuery, ProduceRules, ProducerEpoch, ProducerView, Publish,
+    Reply, Slice, SliceLimits, Watch,
+};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
@@ -14,10 +18,6 @@ use crate::engine::log::dedup::LastBatch;
 use crate::engine::log::read::{self, Wanted};
 use crate::engine::log::sent;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
-use crate::engine::protocol::{
-    Content, FoundOffset, Isolation, Level, Messages, OffsetQuery, ProduceRules, ProducerEpoch, ProducerView, Publish,
-    Reply, Slice, SliceLimits, Watch,
-};
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;

@@ -4,6 +4,7 @@
 //! A group of the topic that has no commit in this partition has consumed nothing of it.
 
 use super::Partition;
+use crate::engine::api::{DeliveryCounter, GroupOffset, GroupStatus, TopicPartition};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
@@ -12,7 +13,6 @@ use crate::engine::format::group_commit::{CommitValue, SHOWN_PREFIX, shown_name}
 use crate::engine::format::names;
 use crate::engine::log::LogHandle;
 use crate::engine::log::count::LastGap;
-use crate::engine::protocol::{DeliveryCounter, GroupOffset, GroupStatus, TopicPartition};
 use crate::engine::topic::TopicGroups;
 use crate::engine::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet};

@@ -1,6 +1,7 @@
 //! What the commit log needs of a partition.
 
 use super::Partition;
+use crate::engine::api::Level;
 use crate::engine::context::Context;
 use crate::engine::error::RequestError;
 use crate::engine::format::names::folder;
@@ -9,7 +10,6 @@ use crate::engine::log::storage::Ack;
 use crate::engine::log::{Boundary, Progress};
 use crate::engine::operation::{Cause, Operation};
 use crate::engine::partition::queue::Confirmation;
-use crate::engine::protocol::Level;
 use crate::engine::units::Offset;
 use alloc::collections::BTreeSet;
 

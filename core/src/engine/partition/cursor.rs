@@ -14,12 +14,12 @@
 //! takes the higher of the two offsets. So a SEEK or DELETE waits until the commit log has no record of the group (crash
 //! story: *the record that was stale*).
 
+use crate::engine::api::Ticket;
 use crate::engine::effect::ConnectionId;
 use crate::engine::log::count::LastGap;
 use crate::engine::log::read::Hint;
 use crate::engine::log::storage::{Requester, Sharing};
 use crate::engine::operation::{Block, Caller, Consumer};
-use crate::engine::protocol::Ticket;
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::VecDeque;
 use alloc::string::String;

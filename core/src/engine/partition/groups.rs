@@ -7,6 +7,7 @@
 use super::cursor::{Group, Holder, Purpose};
 use super::group_file::Commit;
 use super::topic::{PartitionState, report_damage};
+use crate::engine::api::{GroupStatus, Level, Reply, SeekTo, command};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
@@ -18,7 +19,6 @@ use crate::engine::log::Trouble;
 use crate::engine::log::read::{self, Delivered, Wanted};
 use crate::engine::log::storage::{Ack, Requester};
 use crate::engine::operation::{Caller, Cause, Consumer, HandlerResult, Operation, Outcome, ReplyAt};
-use crate::engine::protocol::{GroupStatus, Level, Reply, SeekTo, command};
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};

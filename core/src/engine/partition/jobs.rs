@@ -1,13 +1,13 @@
 //! The steps of scripts that concern the work queues of one partition.
 
 use super::Partition;
+use crate::engine::api::{JobsCommand, Reply};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names;
 use crate::engine::operation::{Cause, Consumer, Operation, Outcome, Wait};
 use crate::engine::partition::{NotPublished, Publisher};
-use crate::engine::protocol::{JobsCommand, Reply};
 use crate::engine::units::Offset;
 use alloc::format;
 

@@ -3,13 +3,13 @@
 use super::queue::check_settings;
 use super::queues::{Creation, no_queue};
 use super::{Partition, Partitions};
+use crate::engine::api::{NewQueue, PartitionName, QueueScope, Reply};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::{layout, names};
 use crate::engine::io::PartitionId;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
-use crate::engine::protocol::{NewQueue, PartitionName, QueueScope, Reply};
 use crate::engine::topic::Topic;
 use crate::engine::units::Offset;
 use alloc::boxed::Box;

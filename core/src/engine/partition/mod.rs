@@ -61,6 +61,9 @@ pub(crate) use table::Partitions;
 pub(crate) use topic::{no_topic, several};
 pub(crate) use upkeep::PackCandidate;
 
+use crate::engine::api::{
+    Awaited, Contents, Extent, GroupStatus, Level, Publish, QueueReport, ReadFrom, Ticket, TopicStatus, WatchList,
+};
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::Use;
 use crate::engine::context::notice::Notice;
@@ -74,9 +77,6 @@ use crate::engine::io::{Home, IoResult, LogKey, PartitionId, TaskId, Work};
 use crate::engine::log::rules::Rules;
 use crate::engine::log::{Driver, LogHandle, Progress, defaults};
 use crate::engine::operation::{Caller, Cause, HandlerResult, Operation, Outcome, Waiters};
-use crate::engine::protocol::{
-    Awaited, Contents, Extent, GroupStatus, Level, Publish, QueueReport, ReadFrom, Ticket, TopicStatus, WatchList,
-};
 use crate::engine::settings::Setting;
 use crate::engine::units::{Instant, Offset};
 use alloc::string::String;

@@ -1,8 +1,8 @@
 //! When `__consumer_offsets` is another name of the log of commits (`broker/consumer_offsets.rs`).
 
 use super::Partitions;
+use crate::engine::api::TopicPartition;
 use crate::engine::format::layout::{CONSUMER_OFFSETS, KAFKA_COMMITS};
-use crate::engine::protocol::TopicPartition;
 use alloc::borrow::Cow;
 
 impl Partitions {

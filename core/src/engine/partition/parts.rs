@@ -2,11 +2,11 @@
 
 use super::topic::{Part, no_partition};
 use super::{Partition, Partitions};
+use crate::engine::api::{Content, Publish, TopicPartition};
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names;
 use crate::engine::io::PartitionId;
-use crate::engine::protocol::{Content, Publish, TopicPartition};
 use crate::engine::topic::{Description, Topic};
 use alloc::format;
 use alloc::rc::Rc;

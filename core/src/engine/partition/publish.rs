@@ -2,6 +2,7 @@
 //! the log can take the message is decided in `log/admit.rs`.
 
 use super::Partition;
+use crate::engine::api::{AppendOptions, Content, Level, Publish};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::error::{KafkaError, RequestError};
@@ -13,7 +14,6 @@ use crate::engine::log::capacity::OverTotal;
 use crate::engine::log::commit::Answer;
 use crate::engine::log::{LastBatchId, LogHandle};
 use crate::engine::operation::{Cause, Operation, Outcome, Output};
-use crate::engine::protocol::{AppendOptions, Content, Level, Publish};
 use crate::engine::units::Offset;
 
 /// Why a publish has no offset.

@@ -1,6 +1,10 @@
 //! Reading without a group: READ, READRAW, FIND, and the first and the last message.
 
 use super::topic::{PartitionState, report_damage};
+use crate::engine::api::{
+    Description, Item, Messages, ReadFrom, Reply, Request, Ticket, TopicRef, TopicStatus, WaitingState, command,
+    name_of,
+};
 use crate::engine::budget::account::InUse;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
@@ -11,10 +15,6 @@ use crate::engine::log::LogHandle;
 use crate::engine::log::read::{self, Hint, Wanted};
 use crate::engine::log::sent::Times;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
-use crate::engine::protocol::{
-    Description, Item, Messages, ReadFrom, Reply, Request, Ticket, TopicRef, TopicStatus, WaitingState, command,
-    name_of,
-};
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
 use alloc::rc::Rc;

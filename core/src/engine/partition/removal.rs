@@ -13,6 +13,7 @@
 //! others, so step 4 begins only when all have lost their names.
 
 use super::queue::Queue;
+use crate::engine::api::{Reply, Ticket};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::error::{Code, RequestError};
@@ -21,7 +22,6 @@ use crate::engine::format::layout::LogName;
 use crate::engine::io::{Io, side_by_side};
 use crate::engine::log::history::remove;
 use crate::engine::log::{LogHandle, LogStorage, Trouble, create, files};
-use crate::engine::protocol::{Reply, Ticket};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;

@@ -9,12 +9,12 @@
 use super::cursor::Group;
 use super::log_set::{FILES_AT_ONCE, LogSet};
 use super::{Partition, Partitions};
+use crate::engine::api::{Awaited, GroupCommand, Label, NewQueue, QueueCommand, Reply, Request};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output, Wait};
-use crate::engine::protocol::{Awaited, GroupCommand, Label, NewQueue, QueueCommand, Reply, Request};
 use alloc::vec::Vec;
 
 /// What the logs have answered, as long as none has delivered.

@@ -2,6 +2,7 @@
 
 use super::Partition;
 use super::topic::PartitionState;
+use crate::engine::api::{Level, Reply, SettingValue, Ticket};
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::Use;
 use crate::engine::context::Context;
@@ -14,7 +15,6 @@ use crate::engine::io::{Home, Io, TaskId};
 use crate::engine::kafka_configs::{ConfigChange, KafkaConfigs, TopicConfig};
 use crate::engine::log::{LogHandle, Trouble, clean, defaults, files};
 use crate::engine::operation::{Cause, Outcome};
-use crate::engine::protocol::{Level, Reply, SettingValue, Ticket};
 use crate::engine::settings::{Change, Setting, Settings, all_effective};
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;

@@ -2,11 +2,11 @@
 
 use super::Partition;
 use super::queue::{Holding, Reserve};
+use crate::engine::api::{Acknowledgement, AcquireLimits, Acquired, Label, QueueProgress, TopicIdPartition};
 use crate::engine::context::Context;
 use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::io::LogKey;
 use crate::engine::operation::{Caller, Cause, Consumer, HandlerResult, Operation, Outcome, Output};
-use crate::engine::protocol::{Acknowledgement, AcquireLimits, Acquired, Label, QueueProgress, TopicIdPartition};
 use crate::engine::units::{Instant, Offset};
 
 impl Partition {

@@ -2,11 +2,11 @@
 //! that were created by the topic's name. The others keep their scope.
 
 use super::{Partition, Partitions};
+use crate::engine::api::{GroupCommand, QueueCommand, Request};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::format::names;
 use crate::engine::operation::{Cause, Outcome};
-use crate::engine::protocol::{GroupCommand, QueueCommand, Request};
 use crate::engine::topic::{QueueTemplate, Template};
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;

@@ -1,14 +1,13 @@
 //! A partition alone: without a broker, sessions or a codec.
 
 use super::*;
+use crate::engine::api::{Attributes, Body, Content, QueueStatus, Reply, Request, command};
 use crate::engine::config::Config;
 use crate::engine::effect::Effect;
 use crate::engine::event::Now;
 use crate::engine::io::{Owner, poll};
 use crate::engine::log::{LogStorage, Parts, create};
 use crate::engine::operation::{CallerControl, HandlerResult, Output, Principal};
-use crate::engine::protocol::QueueStatus;
-use crate::engine::protocol::{Attributes, Body, Content, Reply, Request, command};
 use crate::engine::settings::{Setting, Settings};
 use crate::engine::testing::Files;
 use crate::engine::units::Instant;

@@ -1,6 +1,7 @@
 //! What maintenance and replication need of a partition.
 
 use super::Partition;
+use crate::engine::api::Level;
 use crate::engine::context::Context;
 use crate::engine::format::offset_file::encode_offset;
 use crate::engine::heal::small::SmallFile;
@@ -8,7 +9,6 @@ use crate::engine::io::LogKey;
 use crate::engine::log::pack::{self, Keep};
 use crate::engine::log::snapshot::LogSnapshot;
 use crate::engine::log::{LogHandle, Progress};
-use crate::engine::protocol::Level;
 use crate::engine::settings::Setting;
 use crate::engine::units::{Instant, Offset};
 use alloc::string::String;

@@ -5,15 +5,15 @@
 use super::rights::{self, Grants, Missing};
 use crate::engine::access::{Right, Users, host};
 use crate::engine::acl::{Change, show_host};
+use crate::engine::api::{
+    GroupCommand, KafkaGroupCommand, LogCommand, QueueCommand, RecordChange, Request, SeekTo, TopicCommand, name_of,
+};
 use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::FieldValue;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::{group_commit, layout, names};
 use crate::engine::operation::{Caller, Operation, Principal};
-use crate::engine::protocol::{
-    GroupCommand, KafkaGroupCommand, LogCommand, QueueCommand, RecordChange, Request, SeekTo, TopicCommand, name_of,
-};
 use crate::engine::topic::Topics;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;

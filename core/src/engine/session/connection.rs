@@ -4,6 +4,7 @@ use super::replies::Replies;
 use super::scripts::{self, Scripts};
 use crate::engine::access::Identity;
 use crate::engine::acl::Needs;
+use crate::engine::api::{FanOut, Input, Request, SuspectedProducer, Ticket};
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::Use;
 use crate::engine::config::Config;
@@ -13,12 +14,10 @@ use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{Effect, FileId};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::operation::{CallerControl, Operation, Output, Principal};
-use crate::engine::protocol::{
-    Codec, FanOut, Form, Input, Limits, Next, Request, Script, Step, SuspectedProducer, Ticket, Traits,
-    UnservedRequest, codec_for, is_for_standby,
-};
 use crate::engine::scram::Credential;
+use crate::engine::scripts::{Script, Step};
 use crate::engine::units::Instant;
+use crate::engine::wire::{Codec, Form, Limits, Next, Traits, UnservedRequest, codec_for, is_for_standby};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;

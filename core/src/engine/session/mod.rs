@@ -32,6 +32,7 @@ pub(crate) use audit::{audit_configs, audit_kafka_group, audit_provisioning, aud
 pub use inheritance::InheritedClients;
 
 use crate::engine::access::{self, Identity, Users};
+use crate::engine::api::{Reply, Request, SessionCommand, SuspectedProducer, Ticket};
 use crate::engine::budget::limits::Limit;
 use crate::engine::budget::memory::Use;
 use crate::engine::context::{Context, Phase};
@@ -39,10 +40,10 @@ use crate::engine::effect::{ConnectionId, Effect, FileId, ReplyPart};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::io::TaskId;
 use crate::engine::operation::{Block, Caller, CallerControl, HandlerResult, Operation, Outcome, Output, Principal};
-use crate::engine::protocol::{Reply, Request, SessionCommand, SuspectedProducer, Ticket, codec_for};
 use crate::engine::sorted_map::{Key, SortedMap};
 use crate::engine::topic::Topics;
 use crate::engine::units::Instant;
+use crate::engine::wire::codec_for;
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;

@@ -1,12 +1,13 @@
 //! Decides when the scripts of a session need a [permit](crate::engine::budget::permits), and counts the results of
 //! their queries (P13).
 
+use crate::engine::api::ResultSize;
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::{Memory, Use};
 use crate::engine::budget::permits::{Lane, Permit, Waiter};
 use crate::engine::effect::ConnectionId;
 use crate::engine::operation::Output;
-use crate::engine::protocol::{Need, ResultSize};
+use crate::engine::scripts::Need;
 use core::mem;
 
 /// A reply of this size never needs a permit.

@@ -3,9 +3,10 @@
 
 mod changes;
 
+use crate::engine::api::{Label, Level, Reply};
 use crate::engine::effect::{FileId, FileRange, ReplyPart};
 use crate::engine::error::RequestError;
-use crate::engine::protocol::{Codec, Form, Label, Level, Reply};
+use crate::engine::wire::{Codec, Form};
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use bytes::Bytes;

@@ -1,13 +1,13 @@
-//! Checks the right that the tables in `protocol/request/` name for a command, and those for its other topics.
+//! Checks the right that the tables in `api/request/` name for a command, and those for its other topics.
 
 use crate::engine::access::{Right, Rights};
 use crate::engine::acl::{AclOperation, CLUSTER, Need, Needs, ProvisionedUser, Resource};
-use crate::engine::format::{group_commit, names};
-use crate::engine::operation::Operation;
-use crate::engine::protocol::{
+use crate::engine::api::{
     BrokerCommand, ConfigCommand, KafkaGroupCommand, KafkaTopicCommand, PartitionCommand, RecordChange, Request,
     SessionCommand, TopicCommand, TopicRef, TransactionCommand, name_of,
 };
+use crate::engine::format::{group_commit, names};
+use crate::engine::operation::Operation;
 use crate::engine::topic::Topics;
 
 /// What a client lacks for a request. A topic has the name that the request gives it: to show that it is a partition

@@ -2,12 +2,13 @@
 
 use super::pacing::Pacing;
 use crate::engine::acl::Needs;
+use crate::engine::api::{Appended, Reply};
 use crate::engine::budget::memory::Memory;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::event::Now;
 use crate::engine::operation::Output;
-use crate::engine::protocol::{Appended, Need, Order, Reply, Script, Step};
+use crate::engine::scripts::{Need, Order, Script, Step};
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
 use core::mem;

@@ -1,11 +1,12 @@
 //! Turns: the order in which sessions are served and how much each may do, so that none waits long because of another one (P13).
 
 use super::connection::Session;
+use crate::engine::api::{BrokerCommand, KafkaTopicCommand, Request, SessionCommand, Ticket};
 use crate::engine::budget::meter;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::ConnectionId;
 use crate::engine::operation::Operation;
-use crate::engine::protocol::{BrokerCommand, Form, KafkaTopicCommand, Next, Request, SessionCommand, Ticket};
+use crate::engine::wire::{Form, Next};
 use alloc::collections::VecDeque;
 use core::mem;
 

@@ -3,7 +3,7 @@
 use crate::engine::context::Context;
 use crate::engine::effect::FieldValue;
 use crate::engine::operation::Caller;
-use crate::engine::protocol::UnservedRequest;
+use crate::engine::wire::UnservedRequest;
 use alloc::collections::BTreeSet;
 use alloc::format;
 

@@ -3,20 +3,17 @@ mod transactions;
 use super::*;
 use crate::engine::effect::{FileId, FileRange};
 use crate::engine::metric::{Decimal, Histogram, Measured, Value};
-use crate::engine::protocol::line::{HEAD_BYTES_MAX, parse_number};
 use crate::engine::secret::Secret;
+use crate::engine::wire::line::{HEAD_BYTES_MAX, parse_number};
 use crate::error::{Code, RequestError};
 use crate::format::frame;
 use crate::format::message::{Batch, Head, Message};
-use crate::protocol::Codec;
-use crate::protocol::{Attributes, Content, Level, Publish, Request, Transaction};
+use crate::protocol::{Attributes, Codec, Content, Level, Publish, Request, Transaction};
 use crate::protocol::{
-    Body, ByLevel, Claim, ConsumerStatus, GroupStatus, Hello, Messages, PendingState, PendingStatus, QueueStatus,
-    ReadFrom, ScrubStatus, SeekTo, TopicRef, TopicStatus, decoding, percent,
+    Body, ByLevel, Claim, ConsumerStatus, GroupStatus, Hello, Input, Messages, Next, PendingState, PendingStatus,
+    QueueStatus, ReadFrom, ScrubStatus, SeekTo, TopicRef, TopicStatus, decoding, percent,
 };
-use crate::protocol::{Input, Next};
-use crate::settings::SETTINGS;
-use crate::settings::{Change, Origin, Setting, Settings};
+use crate::settings::{Change, Origin, SETTINGS, Setting, Settings};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::rc::Rc;

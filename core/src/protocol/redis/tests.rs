@@ -1,14 +1,14 @@
 mod multi;
 
 use super::*;
-use crate::engine::protocol::line::LINE_BYTES_BESIDE_PAYLOAD;
-use crate::engine::protocol::redis::BESIDE_STRING;
+use crate::engine::wire::line::LINE_BYTES_BESIDE_PAYLOAD;
+use crate::engine::wire::redis::BESIDE_STRING;
 use crate::error::{Code, RequestError};
 use crate::format::frame;
-use crate::protocol::Codec;
 use crate::protocol::line::LineCodec;
-use crate::protocol::{Form, GroupStatus, Level, Messages, Request, ScrubStatus, TopicStatus, decoding};
-use crate::protocol::{Input, Next, Reply};
+use crate::protocol::{
+    Codec, Form, GroupStatus, Input, Level, Messages, Next, Reply, Request, ScrubStatus, TopicStatus, decoding,
+};
 use crate::settings::Origin;
 use crate::settings::SETTINGS;
 use alloc::format;

@@ -3,13 +3,13 @@
 
 use super::{Catalogue, logs_at_once};
 use crate::engine::access::Right;
+use crate::engine::api::Reply;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::format::names;
 use crate::engine::log::defaults::LETTERS_KNOWN;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::Reply;
 use crate::engine::settings::{Setting, Settings};
 use alloc::collections::BTreeSet;
 use alloc::string::String;

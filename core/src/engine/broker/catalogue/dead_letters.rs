@@ -10,6 +10,7 @@
 //! A crash or a full disk leaves the note. The next change to any of these logs then takes steps 2 and 3 for it.
 
 use super::{Catalogue, new_toml};
+use crate::engine::api::{Reply, Ticket};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
@@ -18,7 +19,6 @@ use crate::engine::format::{layout, names};
 use crate::engine::kafka_configs::KafkaConfigs;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::{Reply, Ticket};
 use crate::engine::settings::{Change, Settings};
 use crate::engine::topic::Topic;
 use alloc::format;

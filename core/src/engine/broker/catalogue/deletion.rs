@@ -1,6 +1,7 @@
 //! Deletes a topic with all its partitions. The steps are in `partition/removal.rs`.
 
 use super::{Catalogue, Ended};
+use crate::engine::api::Ticket;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::{Context, Phase};
 use crate::engine::error::{Code, RequestError};
@@ -9,7 +10,6 @@ use crate::engine::format::names;
 use crate::engine::io::PartitionId;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::engine::partition::{Closed, Partition, Partitions, Removed, no_topic};
-use crate::engine::protocol::Ticket;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;

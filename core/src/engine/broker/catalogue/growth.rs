@@ -8,6 +8,7 @@
 //! If a step fails, the pending partitions are removed before the client is refused.
 
 use super::{Catalogue, Ended, logs_at_once, new_toml};
+use crate::engine::api::{Reply, Ticket};
 use crate::engine::budget::memory::{Room, Use};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
@@ -23,7 +24,6 @@ use crate::engine::log::create::{self, new_log_id};
 use crate::engine::log::{LogHandle, Parts, Trouble, files};
 use crate::engine::operation::Cause;
 use crate::engine::partition::{Partition, Partitions, not_created};
-use crate::engine::protocol::{Reply, Ticket};
 use crate::engine::settings::{Change, Setting, Settings};
 use crate::engine::topic::{Description, Template};
 use alloc::boxed::Box;

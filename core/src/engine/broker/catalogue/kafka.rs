@@ -2,6 +2,7 @@
 
 use super::growth::lacks_partition;
 use super::{CREATION_BYTES, Catalogue, settings_of_new};
+use crate::engine::api::{ConfigCommand, Reply, TopicConfigs};
 use crate::engine::broker::{capacity, consumer_offsets};
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
@@ -13,7 +14,6 @@ use crate::engine::log::admit::only_for_commits;
 use crate::engine::log::defaults;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
 use crate::engine::partition::{Partitions, check_settings};
-use crate::engine::protocol::{ConfigCommand, Reply, TopicConfigs};
 use crate::engine::session::audit_configs;
 use crate::engine::settings::{Setting, Settings};
 use alloc::string::String;

@@ -9,6 +9,7 @@ mod kafka;
 mod settings;
 
 use super::capacity;
+use crate::engine::api::Reply;
 use crate::engine::budget::limits::Limit;
 use crate::engine::budget::memory::{Room, Use};
 use crate::engine::budget::meter;
@@ -29,7 +30,6 @@ use crate::engine::log::memory::NEW_LOG_BYTES;
 use crate::engine::log::{LogHandle, Parts, Trouble};
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::engine::partition::{Partition, Partitions, Removed, check_settings, not_created};
-use crate::engine::protocol::Reply;
 use crate::engine::settings::{Change, Setting, Settings};
 use crate::engine::topic::Description;
 use crate::engine::units::Instant;

@@ -2,7 +2,8 @@
 
 use super::member::{ENTRY_BYTES, MEMBER_BYTES};
 use super::{GROUP_BYTES, ModernGroup, TOPIC_BYTES};
-use crate::engine::protocol::{GroupType, MemberHeartbeat};
+use crate::engine::api::MemberHeartbeat;
+use crate::engine::group_type::GroupType;
 
 impl ModernGroup {
     /// For a member that joins, or that changes its subscription.

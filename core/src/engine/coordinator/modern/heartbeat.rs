@@ -2,14 +2,15 @@
 
 use super::ModernGroup;
 use super::member::Member;
+use crate::engine::api::{HeartbeatResult, MemberHeartbeat, Membership, Resolution};
 use crate::engine::budget::meter;
 use crate::engine::budget::reserve::Addition;
 use crate::engine::context::Context;
 use crate::engine::coordinator::group::new_id;
 use crate::engine::error::KafkaError;
 use crate::engine::format::consumer_group::{Subscription, distinct};
+use crate::engine::group_type::GroupType;
 use crate::engine::operation::Operation;
-use crate::engine::protocol::{GroupType, HeartbeatResult, MemberHeartbeat, Membership, Resolution};
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;

@@ -1,9 +1,9 @@
 //! One member of a modern group, and how its partitions follow its target (P25).
 
+use crate::engine::api::MemberHeartbeat;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::KafkaError;
 use crate::engine::format::consumer_group::{MemberState, Subscription, TopicIdPartition};
-use crate::engine::protocol::MemberHeartbeat;
 use crate::engine::units::Instant;
 use alloc::collections::BTreeSet;
 use alloc::string::String;
@@ -30,7 +30,7 @@ pub(super) struct Member {
     /// That of its last heartbeat. `None`: only the disk tells of it.
     pub(super) connection: Option<ConnectionId>,
     pub(super) user: String,
-    /// See [`Resolution::version`](crate::engine::protocol::Resolution::version).
+    /// See [`Resolution::version`](crate::engine::api::Resolution::version).
     pub(super) resolved: Option<u64>,
     /// When it got its subscription, by the wall clock.
     pub(super) subscribed_ms: i64,

@@ -15,11 +15,12 @@ mod views;
 pub(super) use heartbeat::Conditions;
 
 use super::changes::Changes;
+use crate::engine::api::{AssignedPartitions, Commit, MemberIdentity};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::KafkaError;
 use crate::engine::format::consumer_group::{Assignor, SubscribedTopics, TopicIdPartition, distinct, used_topics};
-use crate::engine::protocol::{AssignedPartitions, Commit, GroupType, MemberIdentity};
+use crate::engine::group_type::GroupType;
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};

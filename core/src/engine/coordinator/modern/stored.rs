@@ -4,7 +4,7 @@ use super::ModernGroup;
 use super::member::Member;
 use crate::engine::format::consumer_group::{ConsumersWriter, StoredConsumers, Subscription, distinct};
 use crate::engine::format::group_parts::Text;
-use crate::engine::protocol::GroupType;
+use crate::engine::group_type::GroupType;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;

@@ -2,9 +2,8 @@
 
 use super::ModernGroup;
 use super::member::Member;
-use crate::engine::protocol::{
-    GroupState, GroupType, GroupView, MemberDetails, MemberView, TopicAssignment, TopicIdPartition,
-};
+use crate::engine::api::{GroupState, GroupView, MemberDetails, MemberView, TopicAssignment, TopicIdPartition};
+use crate::engine::group_type::GroupType;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 use alloc::vec::Vec;

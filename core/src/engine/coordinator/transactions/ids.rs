@@ -2,6 +2,7 @@
 
 use super::crowds::Crowds;
 use super::delays::DelayGuard;
+use crate::engine::api::{Reply, Ticket};
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::Use;
 use crate::engine::context::Context;
@@ -12,7 +13,6 @@ use crate::engine::log::LastBatchId;
 use crate::engine::log::abort_room::Outcomes;
 use crate::engine::log::storage::Sharing;
 use crate::engine::operation::Operation;
-use crate::engine::protocol::{Reply, Ticket};
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};

@@ -28,6 +28,7 @@ mod views;
 
 pub(crate) use views::TransactionStatus;
 
+use crate::engine::api::TopicPartition;
 use crate::engine::commit_log::CommitLog;
 use crate::engine::context::Context;
 use crate::engine::error::{KafkaError, RequestError};
@@ -35,7 +36,6 @@ use crate::engine::format::transactional_id::Parts;
 use crate::engine::log::{LastBatchId, LogHandle};
 use crate::engine::operation::{Cause, HandlerResult, Outcome};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::TopicPartition;
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;

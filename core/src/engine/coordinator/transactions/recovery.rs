@@ -13,6 +13,7 @@
 use super::changes::{REVOKED_EPOCH, ms_since};
 use super::ids::{Change, Entry};
 use super::markers::PendingMarker;
+use crate::engine::api::TopicPartition;
 use crate::engine::budget::meter;
 use crate::engine::commit_log::Decision;
 use crate::engine::context::Context;
@@ -22,7 +23,6 @@ use crate::engine::format::layout::KAFKA_COMMITS;
 use crate::engine::format::transaction::TransactionKey;
 use crate::engine::io::LogKey;
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::TopicPartition;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, btree_map};
 use alloc::vec::Vec;

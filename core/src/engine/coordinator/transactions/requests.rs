@@ -3,6 +3,7 @@
 use super::changes::{AbortReason, REVOKED_EPOCH, Requester, answer, ms_since, report_abort, wait_for_room};
 use super::ids::{Entry, ID_BYTES, memory_of};
 use super::{NotDone, Storage, partitions_of};
+use crate::engine::api::{Commit, Content, MemberIdentity, Publish, Reply, TopicPartition, TransactionCommand};
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
 use crate::engine::budget::reserve::Addition;
@@ -12,12 +13,10 @@ use crate::engine::coordinator::{Coordinator, load_cause};
 use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::format::record_batch::PRODUCER_BITS;
 use crate::engine::format::transactional_id::{IdState, Parts, ProducerEpoch, Stage};
+use crate::engine::group_type::GroupType;
 use crate::engine::log::create::new_log_id;
 use crate::engine::operation::{Cause, Operation, Outcome};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::{
-    Commit, Content, GroupType, MemberIdentity, Publish, Reply, TopicPartition, TransactionCommand,
-};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::sync::Arc;

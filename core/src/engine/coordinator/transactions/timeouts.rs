@@ -3,6 +3,7 @@
 use super::changes::AbortReason;
 use super::ids::Entry;
 use super::{Storage, Transactions};
+use crate::engine::api::SuspectedProducer;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::context::timers::Timer;
@@ -12,7 +13,6 @@ use crate::engine::effect::ConnectionId;
 use crate::engine::format::transactional_id::push_id;
 use crate::engine::io::LogKey;
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::SuspectedProducer;
 use crate::engine::units::Instant;
 use alloc::vec::Vec;
 

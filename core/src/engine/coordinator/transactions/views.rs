@@ -3,6 +3,7 @@
 use super::changes::ms_since;
 use super::{NotDone, Transactions, partitions_of};
 use crate::engine::access::Right;
+use crate::engine::api::{Reply, TopicPartition, TransactionPage, TransactionState, TransactionView};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::coordinator::Coordinator;
@@ -11,7 +12,6 @@ use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::transactional_id::{ProducerEpoch, Stage};
 use crate::engine::operation::{Operation, Outcome};
 use crate::engine::partition::Partitions;
-use crate::engine::protocol::{Reply, TopicPartition, TransactionPage, TransactionState, TransactionView};
 use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;

@@ -4,13 +4,13 @@
 //! capacities and from the limits of the queue, and have [space of their own](crate::engine::log::abort_room).
 
 use super::{Admission, BROKER, frame_bytes};
+use crate::engine::api::{Content, Publish};
 use crate::engine::effect::ConnectionId;
 use crate::engine::format::frame;
 use crate::engine::format::producers::First;
 use crate::engine::format::record_batch::flag;
 use crate::engine::format::transaction::{MARKER_BYTES, Marker, TransactionKey};
 use crate::engine::log::{LastBatchId, Log, LogHandle, Roll};
-use crate::engine::protocol::{Content, Publish};
 
 impl LogHandle {
     /// As [`LogHandle::admit`] for a patient sender, with a transactional batch. Its frame gets `serial`.

@@ -2,6 +2,7 @@
 //! unpacking it. A plain batch goes through the cache too if it has gaps, or is large and taken bit by bit.
 
 use super::{Chunk, Hint, Sink, file_of};
+use crate::engine::api::Isolation;
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
 use crate::engine::effect::FileId;
@@ -11,7 +12,6 @@ use crate::engine::format::record_batch::{RecordBatch, flag, wire};
 use crate::engine::io::Io;
 use crate::engine::log::unpacked::{BatchLocation, Piece};
 use crate::engine::log::walk::Walked;
-use crate::engine::protocol::Isolation;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use bytes::{BufMut, Bytes};

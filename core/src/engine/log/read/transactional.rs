@@ -1,10 +1,10 @@
 //! How a reader takes the frames of Kafka's transactions (P24).
 
 use super::{Chunk, Hint, Sink, file_of};
+use crate::engine::api::Isolation;
 use crate::engine::format::frame::Frame;
 use crate::engine::format::record_batch::{RecordBatch, wire};
 use crate::engine::format::transaction::Fate;
-use crate::engine::protocol::Isolation;
 
 /// A reader jumps over so many hidden offsets. For fewer it walks on, because it has probably read their bytes.
 const JUMP_OFFSETS_MIN: u64 = 1024;

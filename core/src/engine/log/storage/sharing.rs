@@ -1,10 +1,10 @@
 //! What logs and groups leave for the commit log, and what they need to know of it.
 
+use crate::engine::api::{Level, Ticket};
 use crate::engine::budget::account::InUse;
 use crate::engine::format::commit_record;
 use crate::engine::io::{LogKey, PartitionId};
 use crate::engine::log::gather::{Gather, LastBatchId};
-use crate::engine::protocol::{Level, Ticket};
 use crate::engine::units::Offset;
 use alloc::collections::BTreeSet;
 use alloc::string::String;

@@ -6,6 +6,7 @@
 //! | after that | is confirmed | is dying, and the start moves it to the dead letters |
 
 use super::Queue;
+use crate::engine::api::{Acknowledgement, Level, Reply, Verdict};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
@@ -15,7 +16,6 @@ use crate::engine::format::queue_state::Extension;
 use crate::engine::log::commit::Answer;
 use crate::engine::operation::{Consumer, HandlerResult, Operation, Outcome, Output, ReplyAt};
 use crate::engine::partition::topic::PartitionState;
-use crate::engine::protocol::{Acknowledgement, Level, Reply, Verdict};
 use crate::engine::units::Offset;
 use alloc::format;
 use alloc::vec::Vec;

@@ -7,11 +7,11 @@
 //! | ready | next, when a consumer asks |
 //! | taken | pending in [`LeaseTable`](super::lease_table::LeaseTable). It is still here only if it holds back a key |
 
+use crate::engine::api::WaitingState;
 use crate::engine::budget::account::{Account, Part};
 use crate::engine::budget::meter;
 use crate::engine::format::backlog::{Entry, Index};
 use crate::engine::io::Io;
-use crate::engine::protocol::WaitingState;
 use crate::engine::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 

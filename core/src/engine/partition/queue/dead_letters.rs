@@ -15,6 +15,7 @@
 
 use super::journal::Journal;
 use super::lease_table::LeaseTable;
+use crate::engine::api::{Body, Content, Level, Publish};
 use crate::engine::context::Context;
 use crate::engine::context::notice::{DeadLetter, Notice};
 use crate::engine::context::tasks::Tasks;
@@ -25,7 +26,6 @@ use crate::engine::io::{Home, TaskId};
 use crate::engine::log::admit::Appended;
 use crate::engine::log::read::{self, Stored};
 use crate::engine::partition::topic::{PartitionState, report_damage};
-use crate::engine::protocol::{Body, Content, Level, Publish};
 use crate::engine::units::{Instant, Offset};
 use alloc::boxed::Box;
 use alloc::collections::btree_map::{BTreeMap, Entry};

@@ -4,6 +4,7 @@
 
 use super::Queue;
 use super::lease_table::{Bounds, Delivery, Reader, Taken};
+use crate::engine::api::{Claim, Messages, Reply, Ticket, command};
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
@@ -16,7 +17,6 @@ use crate::engine::log::LogHandle;
 use crate::engine::log::read::{self, Wanted};
 use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome, Output, Wait};
 use crate::engine::partition::topic::{PartitionState, no_topic, report_damage};
-use crate::engine::protocol::{Claim, Messages, Reply, Ticket, command};
 use crate::engine::queue_settings::QueueSetting;
 use crate::engine::units::{Instant, Offset};
 use alloc::boxed::Box;

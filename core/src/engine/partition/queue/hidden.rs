@@ -5,10 +5,10 @@
 
 use super::Queue;
 use super::lease_table::{Bounds, Reader, Taken};
+use crate::engine::api::Ticket;
 use crate::engine::context::Context;
 use crate::engine::format::journal::Run;
 use crate::engine::partition::topic::PartitionState;
-use crate::engine::protocol::Ticket;
 use crate::engine::units::{Instant, Offset};
 use alloc::vec::Vec;
 use core::ops::Range;

@@ -2,9 +2,9 @@
 //! come back twice, or come back and count as discarded. A hold is not stored, and ends with its script.
 
 use super::Queue;
+use crate::engine::api::Reply;
 use crate::engine::effect::ConnectionId;
 use crate::engine::operation::Operation;
-use crate::engine::protocol::Reply;
 use crate::engine::units::Offset;
 use alloc::collections::BTreeSet;
 use alloc::rc::{Rc, Weak};

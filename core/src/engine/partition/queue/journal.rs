@@ -8,6 +8,7 @@
 //! last page is forced. (Crash story: *the page that was not there yet*.)
 
 use super::lease_table::LeaseTable;
+use crate::engine::api::{Level, Ticket};
 use crate::engine::context::Context;
 use crate::engine::format::frame;
 use crate::engine::format::journal::{Run, encode_confirm};
@@ -17,7 +18,6 @@ use crate::engine::log::commit::Answer;
 use crate::engine::log::rules::Rules;
 use crate::engine::log::{Driver, LogHandle};
 use crate::engine::operation::{Cause, Outcome, Output};
-use crate::engine::protocol::{Level, Ticket};
 use crate::engine::units::Offset;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;

@@ -17,6 +17,9 @@
 use super::backlog::Backlog;
 use super::overdue::Overdue;
 use super::run_times::RunTimes;
+use crate::engine::api::{
+    Claim, ConsumerStatus, PendingJob, PendingState, PendingStatus, QueueStatus, RunTime, Ticket,
+};
 use crate::engine::budget::account::{Account, Part};
 use crate::engine::effect::ConnectionId;
 use crate::engine::event::Now;
@@ -25,9 +28,6 @@ use crate::engine::format::cancellations::Cancellations;
 use crate::engine::format::journal::{self, Dying, Kept, Reason, Replayed, Run};
 use crate::engine::format::queue_state::{ENTRY_BYTES, Errors, QueueState};
 use crate::engine::operation::Consumer;
-use crate::engine::protocol::{
-    Claim, ConsumerStatus, PendingJob, PendingState, PendingStatus, QueueStatus, RunTime, Ticket,
-};
 use crate::engine::units::{Instant, Offset};
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};

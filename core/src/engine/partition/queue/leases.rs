@@ -4,6 +4,7 @@
 
 use super::Queue;
 use super::lease_table::TimedOut;
+use crate::engine::api::{Level, Reply};
 use crate::engine::budget::memory::Use;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
@@ -17,7 +18,6 @@ use crate::engine::log::admit::Appended;
 use crate::engine::log::commit::Answer;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output};
 use crate::engine::partition::topic::PartitionState;
-use crate::engine::protocol::{Level, Reply};
 use crate::engine::units::Offset;
 use alloc::collections::BTreeSet;
 use alloc::format;

@@ -11,6 +11,7 @@
 
 use super::Queue;
 use super::delivery::DAMAGED_MS;
+use crate::engine::api::Item;
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
@@ -26,7 +27,6 @@ use crate::engine::log::admit::Appended;
 use crate::engine::log::read::{self, Wanted};
 use crate::engine::operation::Cause;
 use crate::engine::partition::topic::{PartitionState, report_damage};
-use crate::engine::protocol::Item;
 use crate::engine::units::{Instant, Offset};
 use alloc::format;
 use alloc::string::String;

@@ -1,10 +1,10 @@
 //! The consumers of a work queue that commands for streams have named. Redis lists a consumer until it is deleted, also while it has no
 //! message. These are kept only in memory.
 
+use crate::engine::api::ConsumerStatus;
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::Use;
 use crate::engine::context::Context;
-use crate::engine::protocol::ConsumerStatus;
 use crate::engine::units::Instant;
 use alloc::collections::BTreeMap;
 use alloc::rc::Rc;

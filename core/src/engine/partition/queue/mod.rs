@@ -42,6 +42,7 @@ pub(super) use delivery::{Claiming, Reserve};
 pub(super) use settings::check_settings;
 
 use super::topic::PartitionState;
+use crate::engine::api::{ConsumerStatus, Level, PendingJob, QueueContents, QueueReport, QueueStatus, Ticket};
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
@@ -56,7 +57,6 @@ use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::{Home, LogKey, TaskId};
 use crate::engine::log::{Driver, LogHandle, Progress, Trouble};
 use crate::engine::operation::{Caller, Cause, Consumer, Operation};
-use crate::engine::protocol::{ConsumerStatus, Level, PendingJob, QueueContents, QueueReport, QueueStatus, Ticket};
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;

@@ -4,6 +4,7 @@
 //! message keeps the header with its time, and [`Entry::PROMOTED`] tells the last check before a delivery to ignore it.
 
 use super::Queue;
+use crate::engine::api::{Level, Reply};
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::backlog::Entry;
@@ -13,7 +14,6 @@ use crate::engine::log::admit::Appended;
 use crate::engine::log::commit::Answer;
 use crate::engine::operation::{HandlerResult, Operation, Outcome, Output};
 use crate::engine::partition::topic::PartitionState;
-use crate::engine::protocol::{Level, Reply};
 use crate::engine::units::Offset;
 use alloc::format;
 

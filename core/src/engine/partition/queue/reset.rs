@@ -4,6 +4,7 @@
 //! records, which stay until a list has repeated them (`journal.rs`).
 
 use super::Queue;
+use crate::engine::api::{Level, QueueProgress, Reply};
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
@@ -13,7 +14,6 @@ use crate::engine::format::features::FrameFeatures;
 use crate::engine::log::commit::Answer;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output};
 use crate::engine::partition::topic::PartitionState;
-use crate::engine::protocol::{Level, QueueProgress, Reply};
 use crate::engine::units::Offset;
 use alloc::collections::BTreeSet;
 use alloc::format;

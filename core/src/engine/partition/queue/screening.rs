@@ -1,13 +1,13 @@
 //! The last check before a delivery. However a message was taken, it does not go out early, too late, or to the wrong queue (P15).
 
 use super::Queue;
+use crate::engine::api::{Item, Messages, Ticket};
 use crate::engine::context::Context;
 use crate::engine::format::backlog::Entry;
 use crate::engine::format::journal;
 use crate::engine::format::queue_state::Extension;
 use crate::engine::log::admit::Appended;
 use crate::engine::partition::topic::PartitionState;
-use crate::engine::protocol::{Item, Messages, Ticket};
 use crate::engine::queue_settings::QueueSetting;
 use crate::engine::units::Offset;
 use alloc::vec::Vec;

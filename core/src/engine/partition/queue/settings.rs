@@ -2,6 +2,7 @@
 
 use super::Queue;
 use super::lease_table::Backoff;
+use crate::engine::api::Reply;
 use crate::engine::context::Context;
 use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::format::topic_file::TopicToml;
@@ -10,7 +11,6 @@ use crate::engine::io::TaskId;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::engine::partition::settings::{not_stored, refusal, store};
 use crate::engine::partition::topic::PartitionState;
-use crate::engine::protocol::Reply;
 use crate::engine::queue_settings::{QUEUE_SETTINGS, QueueChange, QueueSetting, QueueSettings};
 use alloc::boxed::Box;
 use alloc::format;

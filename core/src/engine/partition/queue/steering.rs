@@ -2,6 +2,7 @@
 
 use super::Queue;
 use super::lease_table::Reader;
+use crate::engine::api::{Claim, Level, Reply};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
@@ -11,7 +12,6 @@ use crate::engine::log::admit::Appended;
 use crate::engine::log::commit::Answer;
 use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome, Output};
 use crate::engine::partition::topic::PartitionState;
-use crate::engine::protocol::{Claim, Level, Reply};
 use crate::engine::units::Offset;
 use alloc::format;
 

@@ -13,12 +13,12 @@
 //! Redis's consumers keep the jobs that have failed, so they would wait for ever. Only the first rule holds for them.
 
 use super::Queue;
+use crate::engine::api::Reply;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::format::journal::Reason;
 use crate::engine::operation::{Caller, Cause, Consumer, Operation, Outcome};
 use crate::engine::partition::topic::PartitionState;
-use crate::engine::protocol::Reply;
 use crate::engine::units::{Instant, Offset};
 
 /// How long a request waits while its worker has to finish jobs. Their confirmations may be queued behind it.

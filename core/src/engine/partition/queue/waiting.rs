@@ -1,6 +1,7 @@
 //! WAITING and CANCEL: the messages that no consumer has. Also finds one job, whoever has it.
 
 use super::{Queue, dead_letters};
+use crate::engine::api::{JobInQueue, Letters, Level, Reply, Stage, WaitingKind, WaitingState};
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
@@ -11,7 +12,6 @@ use crate::engine::log::admit::Appended;
 use crate::engine::log::commit::Answer;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output, Wait};
 use crate::engine::partition::topic::PartitionState;
-use crate::engine::protocol::{JobInQueue, Letters, Level, Reply, Stage, WaitingKind, WaitingState};
 use crate::engine::units::Offset;
 use alloc::format;
 use alloc::vec::Vec;

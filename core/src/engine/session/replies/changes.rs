@@ -1,15 +1,17 @@
-//! In a pair, holds the replies to [changes](crate::engine::protocol::change) until these are replicated (P19).
+//! In a pair, holds the replies to [changes](crate::engine::api::change) until these are replicated (P19).
 //!
 //! Such a reply is in its slot like any other, and is only not sent. So the next requests of the connection run
 //! meanwhile, and all changes of a pipeline wait at the same time.
 
 use super::{Replies, ReplySlot};
+use crate::engine::api::{Fallback, Ticket, may_mean_done, not_replicated};
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::ConnectionId;
 use crate::engine::operation::{Output, ReplyAt};
-use crate::engine::protocol::{Codec, Fallback, Finished, Ticket, may_mean_done, not_replicated};
+use crate::engine::scripts::Finished;
+use crate::engine::wire::Codec;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::mem;

@@ -1,0 +1,60 @@
+//! Requests and replies as plain data: what every protocol is translated to, and what the owners of state answer.
+//!
+//! Architecture invariant: nothing here knows the bytes of a protocol. Those are in `wire/`.
+
+mod assignment;
+pub(crate) mod change;
+mod data;
+mod input;
+mod level;
+mod messages;
+mod publish;
+mod queries;
+mod reply;
+mod request;
+mod watch;
+
+pub(crate) use crate::engine::format::consumer_group::TopicIdPartition;
+pub(crate) use crate::engine::format::percent;
+pub(crate) use crate::engine::format::transactional_id::ProducerEpoch;
+pub(crate) use assignment::{Assignment, subscribed_topics};
+pub(crate) use change::{Fallback, may_mean_done, not_replicated};
+pub(crate) use data::arguments::name_of;
+pub use data::arguments::{Awaited, Claim, ReadFrom, SeekTo, Ticket, WaitingKind};
+pub(crate) use data::jobs::{
+    Failure, JobInQueue, JobState, JobStep, Letters, PendingJob, QueueReport, RunTime, Searched, Stage,
+};
+pub(crate) use data::kafka_groups::{
+    AssignedPartitions, Commit, GroupCommits, GroupOffset, GroupReport, GroupState, GroupView, JoinGroup, JoinResult,
+    MemberIdentity, MemberView, SyncResult,
+};
+pub(crate) use data::kafka_topics::{
+    AppendOptions, Appended, Cluster, DeliveryCounter, DryRun, ExpectedLeader, FoundOffset, Node, OffsetQuery,
+    ProduceRules, ProducerView, Slice, SliceLimits, TopicConfigs, TopicPartition, TopicView,
+};
+pub(crate) use data::kafka_transactions::{SuspectedProducer, TransactionPage, TransactionState, TransactionView};
+pub(crate) use data::modern_groups::{
+    Acknowledgement, AcquireLimits, Acquired, HeartbeatResult, MemberDetails, MemberHeartbeat, Membership,
+    QueueProgress, RecordChange, Resolution, SessionView, StoreWait, TopicAssignment, Verdict,
+};
+pub use data::status::{
+    ConsumerStatus, GroupStatus, Hello, PendingState, PendingStatus, QueueStatus, ScrubStatus, TopicStatus,
+    WaitingState,
+};
+pub(crate) use data::topics::{
+    Contents, Description, Extent, Label, NewQueue, PartitionList, PartitionName, QueueContents, QueueScope,
+    SettingValue,
+};
+pub use input::{Body, BodyReader, Input};
+pub use level::{ByLevel, LEVELS, Level};
+pub(crate) use messages::{Isolation, StoredItem};
+pub use messages::{Item, Messages};
+pub use publish::{Attributes, Content, Publish, TopicRef};
+pub(crate) use queries::{PARTITION_METADATA_BYTES, ResultSize};
+pub(crate) use reply::Reply;
+pub(crate) use request::{
+    AsConsumer, BrokerCommand, Command, ConfigCommand, FanOut, GroupCommand, JobsCommand, KafkaGroupCommand,
+    KafkaTopicCommand, LogCommand, PartRole, PartitionCommand, QueueCommand, Request, SessionCommand, ShareCommand,
+    TopicCommand, Transaction, TransactionCommand, TransactionPart, command,
+};
+pub(crate) use watch::{Watch, WatchList, Watcher};

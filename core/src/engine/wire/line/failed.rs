@@ -1,0 +1,137 @@
+//! Reads FAILED, RETRY, DROP and REDRIVE, and writes their replies.
+
+use super::encode::{self, encode_end, encode_reply, number};
+use super::publish::check_limits;
+use super::quote::quoted;
+use super::words::{Verb, Words, parse_position};
+use crate::engine::error::RequestError;
+use crate::engine::scripts::failed::{AT_ONCE, Action, Failed, Readers, Response, Scope};
+use crate::engine::wire::Limits;
+use crate::engine::wire::features::Features;
+use alloc::collections::BTreeSet;
+use alloc::rc::Rc;
+use alloc::vec::Vec;
+
+/// The most letters in a reply to FAILED (P13).
+const LETTERS_MAX: u64 = 1000;
+
+pub(super) static VERBS: [Verb; 4] = [
+    Verb {
+        name: "FAILED",
+        usage: "FAILED [@topic] <group>|* <from offset> <max messages> [since-creation] [key=<key>] [text=<text>]",
+    },
+    Verb { name: "RETRY", usage: "RETRY [@topic] <group>|* <offset>…|all [key=<key>] [text=<text>]" },
+    Verb { name: "DROP", usage: "DROP [@topic] <group>|* <offset>…|all [key=<key>] [text=<text>]" },
+    Verb { name: "REDRIVE", usage: "REDRIVE [@topic] <offset>…" },
+];
+
+/// `None`: it is another verb.
+pub(in crate::engine::wire) fn read(name: &[u8], rest: &[u8], limits: Limits) -> Option<Result<Failed, RequestError>> {
+    read_with(name, rest, Features::default(), limits)
+}
+
+/// The same for a connection that may have enabled partitions.
+pub(super) fn read_with(
+    name: &[u8],
+    rest: &[u8],
+    features: Features,
+    limits: Limits,
+) -> Option<Result<Failed, RequestError>> {
+    let scope = if features.partitions { Scope::AllLogs } else { Scope::Unpartitioned };
+    VERBS.iter().find(|verb| verb.is(name)).map(|verb| words(Words { verb, rest }, scope, limits))
+}
+
+fn words(mut words: Words<'_>, scope: Scope, limits: Limits) -> Result<Failed, RequestError> {
+    let topic = words.topic()?;
+    let is_redrive = words.verb.name == "REDRIVE";
+    let group = if is_redrive || words.takes("*") { None } else { Some(words.group()?) };
+    let (range, only) = (0..u64::MAX, BTreeSet::new());
+    let mut failed = Failed {
+        action: Action::Drop,
+        readers: Readers::OwnQueue,
+        topic,
+        group,
+        range,
+        only,
+        key: None,
+        text: None,
+        since_creation: false,
+        scope,
+        jobs: BTreeSet::new(),
+    };
+    if is_redrive {
+        select_offsets(&mut words, &mut failed)?;
+        // The reply has a line for each letter (P13).
+        if failed.only.len() as u64 > AT_ONCE {
+            return Err(words.wrong(format_args!("it takes at most {AT_ONCE} offsets")));
+        }
+        words.end()?;
+        let readers = Readers::All(Rc::new(move |attributes, value| check_limits(attributes, value, &limits)));
+        return Ok(Failed { action: Action::Retry, readers, ..failed });
+    }
+    if words.verb.name == "FAILED" {
+        failed.range.start = words.number("the offset")?;
+        failed.action = Action::List(words.positive("the number of messages")?.min(LETTERS_MAX));
+    } else if scope == Scope::AllLogs && words.clone().next().and_then(parse_position).is_some() {
+        while let Some(job) = words.clone().next().and_then(parse_position) {
+            failed.jobs.insert(job);
+            words.next();
+        }
+    } else if !words.takes("all") {
+        select_offsets(&mut words, &mut failed)?;
+    }
+    if words.verb.name == "RETRY" {
+        failed.action = Action::Retry;
+    }
+    while let Some(word) = words.next() {
+        if word == b"since-creation" && words.verb.name == "FAILED" && !failed.since_creation {
+            failed.since_creation = true;
+            continue;
+        }
+        if word == b"own-log" && scope == Scope::AllLogs {
+            failed.scope = Scope::OwnLog;
+            continue;
+        }
+        let (filter, value) = match (word.strip_prefix(b"key="), word.strip_prefix(b"text=")) {
+            (Some(key), _) if failed.key.is_none() => (&mut failed.key, key),
+            (_, Some(text)) if failed.text.is_none() => (&mut failed.text, text),
+            _ => return Err(words.wrong(format_args!("{} is one word too many", quoted(word)))),
+        };
+        // Probably a variable was not set, and every letter has the empty text.
+        if word == b"text=" {
+            return Err(words.wrong(format_args!("text= is empty")));
+        }
+        *filter = Some(words.decoded(word, value)?);
+    }
+    Ok(failed)
+}
+
+fn select_offsets(words: &mut Words<'_>, failed: &mut Failed) -> Result<(), RequestError> {
+    if failed.scope == Scope::AllLogs {
+        failed.scope = Scope::OwnLog;
+    }
+    failed.only = words.offsets()?.into_iter().collect();
+    failed.range.end = failed.only.last().map_or(0, |last| last.saturating_add(1));
+    Ok(())
+}
+
+pub(super) fn write(out: &mut Vec<u8>, result: Result<Response, RequestError>, with_cause: bool) {
+    match result {
+        Ok(Response::Reply(reply)) => encode_reply(out, &reply),
+        Ok(Response::Redriven(letters)) => {
+            for redriven in &letters {
+                number(out, "LETTER ", redriven.letter);
+                out.push(b' ');
+                match &redriven.stored {
+                    Ok(offset) => {
+                        number(out, "OK ", *offset);
+                        out.push(b'\n');
+                    }
+                    Err(error) => encode::error(out, error, with_cause),
+                }
+            }
+            encode_end(out, letters.len() as u64);
+        }
+        Err(error) => encode::error(out, &error, with_cause),
+    }
+}

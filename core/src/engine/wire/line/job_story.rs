@@ -1,0 +1,49 @@
+//! Reads JOB.
+
+use super::quote::quoted;
+use super::words::{Verb, Words, parse_number, parse_position};
+use crate::engine::error::RequestError;
+use crate::engine::format::producers::{Id, is_of_text};
+use crate::engine::scripts::job_search::Wanted;
+use crate::engine::scripts::job_story::{JobName, JobQuery};
+use alloc::vec::Vec;
+
+pub(super) static VERB: Verb =
+    Verb { name: "JOB", usage: "JOB [@topic] id=<id>|[<partition>:]<offset> [key=<key>] [id=<id>]" };
+
+/// `None`: it is another verb.
+pub(in crate::engine::wire) fn read(name: &[u8], rest: &[u8]) -> Option<Result<JobQuery, RequestError>> {
+    VERB.is(name).then(|| query(Words { verb: &VERB, rest }))
+}
+
+fn query(mut words: Words<'_>) -> Result<JobQuery, RequestError> {
+    let (topic, word) = (words.topic()?, words.expect("the job")?);
+    if word.starts_with(b"id=") {
+        let job = JobName::Ids(ids(&words, word)?);
+        words.end()?;
+        return Ok(JobQuery { topic, job });
+    }
+    let (partition, offset) = match (parse_position(word), parse_number(word)) {
+        (Some((index, offset)), _) => (Some(index), offset),
+        (_, Some(offset)) => (None, offset),
+        _ => return Err(words.wrong(format_args!("{} names no job", quoted(word)))),
+    };
+    let mut search: Option<Wanted> = None;
+    while let Some(word) = words.next() {
+        let wanted = search.get_or_insert_default();
+        match word.strip_prefix(b"key=") {
+            Some(key) if wanted.key.is_none() => wanted.key = Some(words.decoded(word, key)?),
+            None if word.starts_with(b"id=") && wanted.ids.is_empty() => wanted.ids = ids(&words, word)?,
+            _ => return Err(words.wrong(format_args!("{} is one word too many", quoted(word)))),
+        }
+    }
+    Ok(JobQuery { topic, job: JobName::Position { partition, offset, search } })
+}
+
+/// A person does not say whether `7:12` was published as a text or as two numbers, so the text stands for both.
+fn ids(words: &Words<'_>, word: &[u8]) -> Result<Vec<Id>, RequestError> {
+    let mut ids = Vec::from([words.id(word)?]);
+    ids.extend(words.id(&words.decoded(word, word)?).ok().filter(|id| !is_of_text(*id)));
+    ids.dedup();
+    Ok(ids)
+}

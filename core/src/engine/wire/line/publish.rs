@@ -1,0 +1,232 @@
+//! Reads the verbs that publish: PUB, PUBN and PUBB.
+
+use super::attributes::{Described, add_header};
+use super::names::{Form, LastTopic};
+use super::transaction;
+use super::words::{SKIPPED_BYTES_MAX, Verb, Words, level, line_bytes_max, line_too_long, parse_number, split_word};
+use crate::engine::api::{Attributes, Body, Content, Level, Publish, TopicRef};
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::message::Batch;
+use crate::engine::format::percent;
+use crate::engine::wire::Limits;
+use alloc::format;
+use alloc::vec::Vec;
+
+/// The verbs that publish. The last two have a body after their line.
+pub(super) static VERBS: [Verb; 3] = [
+    Verb { name: "PUB", usage: "PUB [@topic] <level> <payload>" },
+    Verb {
+        name: "PUBN",
+        usage: "PUBN [@topic] <level> <number of bytes> [key=<key>] [id=<text>|<producer>:<sequence>] [delay=<ms>|at=<ms since 1970>] [sent=<ms since 1970>] \
+                [h.<name>=<value>]… [null=<parts>] and then the bytes and a newline",
+    },
+    Verb {
+        name: "PUBB",
+        usage: "PUBB [@topic] <level> <messages> <number of bytes> [id=<producer>:<sequence>] [META] and then the bytes \
+                (before each message its length, u32; with META also its attributes and their length) and a newline",
+    },
+];
+
+/// A publish whose line was read, and whose body has not arrived yet.
+#[derive(Debug)]
+pub(super) struct Awaited {
+    pub(super) verb: &'static Verb,
+    topic: TopicRef,
+    level: Level,
+    id: Option<(u64, u32)>,
+    messages: Expected,
+}
+
+#[derive(Debug)]
+enum Expected {
+    One(Described),
+    /// With `has_attributes` (`META`) each message in the body has its own attributes.
+    Batch {
+        count: u32,
+        has_attributes: bool,
+    },
+}
+
+/// The text after `PUB`, if the line begins with this verb.
+pub(super) fn behind_pub(line: &[u8]) -> Option<&[u8]> {
+    let rest = match line {
+        [b'P' | b'p', b'U' | b'u', b'B' | b'b', rest @ ..] => rest,
+        _ => return None,
+    };
+    if rest.is_empty() { Some(rest) } else { rest.strip_prefix(b" ") }
+}
+
+/// Splits the text after `PUB ` into topic, level and payload. They are separated by exactly one space: any further
+/// spaces belong to the payload.
+pub(super) fn head<'a>(rest: &'a [u8], last: &mut LastTopic) -> Result<(TopicRef, Level, &'a [u8]), RequestError> {
+    let (mut word, mut rest) = split_word(rest);
+    let mut topic = None;
+    if let Some(name) = word.strip_prefix(b"@") {
+        topic = last.or_new(name, Form::Escaped)?;
+        (word, rest) = split_word(rest);
+    }
+    Ok((topic, level(&VERBS[0], word)?, rest))
+}
+
+/// The words of a line, if its verb has a body.
+pub(super) fn with_body(line: &[u8]) -> Option<Words<'_>> {
+    let (name, rest) = split_word(line);
+    let verb = VERBS[1..].iter().chain([&transaction::VERB]).find(|verb| verb.is(name))?;
+    Some(Words { verb, rest })
+}
+
+fn is_batch(verb: &Verb) -> bool {
+    verb.name == "PUBB"
+}
+
+/// The length of the body, as its line says. `None` if there is no valid length.
+pub(super) fn body_bytes(mut words: Words<'_>) -> Option<usize> {
+    words.next_if_topic();
+    let words_between = if is_batch(words.verb) { 2 } else { 1 };
+    for _ in 0..words_between {
+        words.next()?;
+    }
+    parse_number(words.next()?).filter(|bytes| *bytes <= SKIPPED_BYTES_MAX).map(|bytes| bytes as usize)
+}
+
+impl Awaited {
+    /// Reads the line of a publish whose body has `bytes` bytes.
+    pub(super) fn read(
+        mut words: Words<'_>,
+        bytes: usize,
+        limits: &Limits,
+        last: &mut LastTopic,
+    ) -> Result<Awaited, RequestError> {
+        let verb = words.verb;
+        let topic = words.next_if_topic().map_or(Ok(None), |name| last.or_new(name, Form::Escaped))?;
+        let level = words.level()?;
+        if is_batch(verb) {
+            let count = count_of_batch(&mut words, bytes, limits)?;
+            let mut id = None;
+            if words.clone().next().is_some_and(|word| !word.eq_ignore_ascii_case(b"META")) {
+                let word = words.next().unwrap_or_default();
+                id = Some(words.id(word)?);
+            }
+            let has_attributes = words.meta()?;
+            words.end()?;
+            return Ok(Awaited { verb, topic, level, id, messages: Expected::Batch { count, has_attributes } });
+        }
+        words.next();
+        let described = Described::read(&mut words, true)?;
+        described.check_nulls(bytes)?;
+        check_size(&described.attributes, bytes, limits)?;
+        Ok(Awaited { verb, topic, level, id: described.id, messages: Expected::One(described) })
+    }
+
+    /// Completes the publish with its body.
+    pub(super) fn with(self, body: Body, limits: &Limits) -> Result<Publish, RequestError> {
+        let Awaited { verb, topic, level, id, messages } = self;
+        let content = match messages {
+            Expected::One(Described { attributes, nulls, .. }) => Content::message(attributes, &nulls, body, id),
+            Expected::Batch { count, has_attributes } => {
+                Content::Batch(batch(verb, &body, count, has_attributes, id, limits)?)
+            }
+        };
+        Ok(Publish { topic, level, id, content })
+    }
+}
+
+/// Reads how many messages a PUBB has, and checks the limits of a batch. Whether the body really has so many is checked
+/// in [`batch`], when the body has arrived.
+fn count_of_batch(words: &mut Words<'_>, bytes: usize, limits: &Limits) -> Result<u32, RequestError> {
+    let count = words.number("the number of messages")?;
+    words.next();
+    let Limits { batch_messages_max, batch_bytes_max, .. } = limits;
+    if count == 0 {
+        return Err(RequestError::new(Code::Empty, "a batch has at least one message; nothing was stored"));
+    }
+    let Some(count) = u32::try_from(count).ok().filter(|count| count <= batch_messages_max) else {
+        return Err(RequestError::new(
+            Code::TooLarge,
+            format!(
+                "{count} messages are over the limit of {batch_messages_max} for a batch; send fewer, or start the broker with \
+                 a larger --queue-messages"
+            ),
+        ));
+    };
+    if bytes > *batch_bytes_max as usize {
+        return Err(RequestError::new(
+            Code::TooLarge,
+            format!(
+                "a batch of {bytes} bytes is over the limit of {batch_bytes_max}; send less, or start the broker with a larger \
+                 --max-publish-batch"
+            ),
+        ));
+    }
+    Ok(count)
+}
+
+/// Reads the messages in the body of a PUBB. There must be exactly `count`, each within the limit.
+fn batch(
+    verb: &'static Verb,
+    body: &Body,
+    count: u32,
+    has_attributes: bool,
+    id: Option<(u64, u32)>,
+    limits: &Limits,
+) -> Result<Batch, RequestError> {
+    let mut rest = body.reader();
+    let mut batch = Batch::with_capacity(body.len() + count as usize + 12);
+    for at in 1..=count {
+        let cut_off = || verb.wrong(format_args!("message {at} of {count} does not end within the batch"));
+        let mut described = Described::default();
+        if has_attributes {
+            let bytes = rest.sized().ok_or_else(cut_off)?;
+            let text = rest.joined(bytes);
+            described = Described::read(&mut Words { verb, rest: &text }, false)?;
+        }
+        let bytes = rest.sized().ok_or_else(cut_off)?;
+        (described.check_nulls(bytes).and_then(|()| check_size(&described.attributes, bytes, limits)))
+            .map_err(|error| RequestError::new(error.kind, format!("message {at} of the batch: {}", error.sentence)))?;
+        // The id belongs to the whole batch. It is stored with the first message.
+        let head = described.attributes.head(id.filter(|_| at == 1));
+        batch.push_with_nulls(&head, &described.nulls, bytes, |out| {
+            rest.read(bytes, |piece| out.extend_from_slice(piece));
+        });
+    }
+    match rest.left() {
+        0 => Ok(batch),
+        left => Err(verb.wrong(format_args!("{left} bytes are left behind message {count}, the last"))),
+    }
+}
+
+/// Checks that the key, headers and value of a message together are within the highest limit of all topics.
+pub(in crate::engine::wire) fn check_size(
+    attributes: &Attributes,
+    value: usize,
+    limits: &Limits,
+) -> Result<(), RequestError> {
+    let (bytes, max) = (attributes.bytes() + value, limits.payload_bytes_max);
+    if bytes > max as usize {
+        return Err(RequestError::new(
+            Code::TooLarge,
+            format!(
+                "key, headers and value have {bytes} bytes, over the limit of {max}; nothing was stored; send less, or raise \
+                 --max-payload, or the topic's max-message-bytes"
+            ),
+        ));
+    }
+    Ok(())
+}
+
+/// Checks a message that the broker has built against the limits of a PUBN.
+pub(super) fn check_limits(attributes: &Attributes, value: usize, limits: &Limits) -> Result<(), RequestError> {
+    let (mut line, mut checked) = (Vec::new(), Attributes::default());
+    percent::encode(&mut line, attributes.key.as_deref().unwrap_or_default());
+    for (name, value) in &attributes.headers {
+        line.extend_from_slice(b" h.");
+        percent::encode(&mut line, name);
+        line.push(b'=');
+        percent::encode(&mut line, value);
+        add_header(&mut checked, name.clone(), value.clone())?;
+    }
+    if line.len() > line_bytes_max(limits) {
+        return Err(line_too_long(limits));
+    }
+    check_size(attributes, value, limits)
+}
