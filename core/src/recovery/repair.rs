@@ -1,12 +1,12 @@
 //! Repair: brings a damaged data directory back into a state that a broker serves, and keeps everything that is whole.
 
 use super::tool::Tool;
-use crate::engine::recovery::repair as engine;
+use crate::engine::damage::repair as engine;
 use crate::format::frame::{Frame, LogId};
 use alloc::string::String;
 use alloc::vec::Vec;
 
-pub use crate::engine::recovery::repair::{
+pub use crate::engine::damage::repair::{
     Decisions, GroupOffset, Healed, HealedFile, Hurt, Losses, Marker, Options, Records,
 };
 

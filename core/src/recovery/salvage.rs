@@ -1,11 +1,11 @@
 //! Reads a damaged segment: every valid frame, and what is between them.
 
-use crate::engine::recovery::salvage as engine;
-use crate::engine::recovery::search::Place;
+use crate::engine::damage::salvage as engine;
+use crate::engine::format::search::Place;
 use crate::format::frame::{Frame, Salt};
 use bytes::Bytes;
 
-pub use crate::engine::recovery::salvage::Unreadable;
+pub use crate::engine::damage::salvage::Unreadable;
 
 /// What a [`Salvage`] finds next.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -8,10 +8,8 @@ use super::progress::{self, Unit};
 use super::verify::offline::{Access, Offline};
 use super::verify::shown_name;
 use crate::{escape, exit};
+use plimsoll_core::engine::damage::repair::{Decisions, GroupOffset, Healed, Hurt, Losses, Options, Repair, Repairer};
 use plimsoll_core::engine::format::{layout, names};
-use plimsoll_core::engine::recovery::repair::{
-    Decisions, GroupOffset, Healed, Hurt, Losses, Options, Repair, Repairer,
-};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::io::{self, Write};

@@ -7,10 +7,10 @@ use crate::promise::{Broken, Check, broken};
 use crate::stored::{Layer, StoredLog};
 use plimsoll_core::config::Config as ReleasedConfig;
 use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::damage::repair::{Decisions, Options, Repairer};
 use plimsoll_core::engine::effect::Effect;
 use plimsoll_core::engine::event::Now;
 use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::recovery::repair::{Decisions, Options, Repairer};
 use plimsoll_core::engine::recovery::{Inspector, Tool};
 
 /// What the tools run with.

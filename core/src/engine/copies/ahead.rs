@@ -4,18 +4,18 @@
 //! lies between, by a checkpoint of the commit log, a purge or retention. So the one that has removed more takes over.
 
 use crate::engine::format::layout;
-use crate::engine::heal::small;
 use crate::engine::io::Io;
+use crate::engine::recovery::metadata_files;
 
 /// Whether a log starts later in `copy` than in `other`. Both have repeated the same effects, so one log shows it.
 pub(super) async fn has_removed_more(copy: &Io, other: &Io) -> bool {
-    for dir in small::topic_dirs(copy).await.unwrap_or_default() {
-        let Some(id) = small::log_id(copy, &dir).await else { continue };
-        let (start, _) = small::marks(copy, &dir, &id).await;
+    for dir in metadata_files::topic_dirs(copy).await.unwrap_or_default() {
+        let Some(id) = metadata_files::log_id(copy, &dir).await else { continue };
+        let (start, _) = metadata_files::marks(copy, &dir, &id).await;
         if start == 0 {
             continue;
         }
-        let starts_later = match small::slot(other, &dir, &id).await {
+        let starts_later = match metadata_files::slot(other, &dir, &id).await {
             Some(slot) => start > slot.start,
             // Any other log may be missing because it was deleted.
             None => dir == layout::topic(layout::COMMIT_LOG),

@@ -12,21 +12,20 @@
 //! - A start from nothing needs every directory, and all of them must be empty (crash story: *the new disk and the slow one*).
 
 use super::ahead::has_removed_more;
-use super::membership::{self, MembershipError};
 use super::mirror::Succession;
 use super::store;
 use super::take_over::take_over;
 use super::transfer::{Unmade, finish_exchange};
+use crate::engine::damage::aside::{Aside, report};
 use crate::engine::effect::CopyId;
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::layout;
-use crate::engine::heal::aside::{Aside, report};
 use crate::engine::io::{Io, Numbers};
 use crate::engine::log::ballast;
-use crate::engine::log::history;
-use crate::engine::log::{Trouble, files};
+use crate::engine::log::{Trouble, files, history};
 use crate::engine::recovery::Tool;
+use crate::engine::recovery::membership::{self, MembershipError};
 use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;

@@ -9,25 +9,24 @@
 //! The old files go only when the new ones are complete and forced (crash story: *the copy that was emptied first*).
 
 use super::choose::look_at_replacement;
-use super::membership::{self, MembershipError};
-use super::supersede::{Comparison, Objection};
 use super::transfer::{
     Unmade, closed_segments, copy, copy_failed, copy_unforced, finish_exchange, force_names, link, link_by_index, list,
 };
 use super::{Copies, HELD_NS, SharedCopies, stamps, store, until};
 use crate::engine::config::Config;
+use crate::engine::damage::aside::{Aside, report};
+use crate::engine::damage::heal::old_files::{Comparison, Objection};
+use crate::engine::damage::heal::source::Source;
 use crate::engine::effect::{CopyId, Effect, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::{layout, topic_file};
-use crate::engine::heal::aside::{Aside, report};
-use crate::engine::heal::small::Target;
-use crate::engine::heal::source::Source;
 use crate::engine::io::opened::Opened;
+use crate::engine::io::reading::read_whole;
 use crate::engine::io::{Io, IoResult, side_by_side};
-use crate::engine::log::ballast;
-use crate::engine::log::{Trouble, files};
+use crate::engine::log::{Trouble, ballast, files};
 use crate::engine::recovery::data_format::write_format;
-use crate::engine::recovery::reading::read_whole;
+use crate::engine::recovery::membership::{self, MembershipError};
+use crate::engine::recovery::metadata_files::Target;
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;

@@ -15,7 +15,7 @@ use crate::engine::format::layout::{self, address_key};
 use crate::engine::format::settings_file::partner_in;
 use crate::engine::io::Io;
 use crate::engine::io::opened::Opened;
-use crate::engine::recovery::reading::{list_or_nothing, read_whole};
+use crate::engine::io::reading::{list_or_nothing, read_whole};
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;

@@ -3,11 +3,12 @@
 //! Before the broker answers without a copy, it writes a new number into all others (crash story: *the copy that had left*). First it writes to all of
 //! them that the number was tried. `choose.rs` says why.
 
-use super::{SharedCopies, State, membership};
+use super::{SharedCopies, State};
 use crate::engine::effect::{CopyId, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::io::Io;
 use crate::engine::log::Trouble;
+use crate::engine::recovery::membership;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::future::poll_fn;

@@ -1,19 +1,19 @@
 //! The second half of a scrub round: reads those files of the primary that the first half leaves out, and every file of
 //! every copy. It changes nothing. With copies, what it finds in logs goes to `mend.rs` at once.
 
-use super::{SharedCopies, State, caught_up, membership, reader};
+use super::{SharedCopies, State, caught_up, reader};
 use crate::engine::config::Config;
+use crate::engine::damage::records::Records;
 use crate::engine::effect::{CopyId, Effect, IoErrorKind};
 use crate::engine::format::frame::{HEADER_BYTES, LogId};
 use crate::engine::format::watermark::Watermark;
 use crate::engine::format::{layout, topic_file};
-use crate::engine::heal::records::Records;
-use crate::engine::heal::small::{SmallFile, Target};
 use crate::engine::io::Io;
 use crate::engine::io::opened::Opened;
-use crate::engine::log::history;
-use crate::engine::log::{LogHandle, WeakLog};
-use crate::engine::recovery::reading::read_whole;
+use crate::engine::io::reading::read_whole;
+use crate::engine::log::{LogHandle, WeakLog, history};
+use crate::engine::recovery::membership;
+use crate::engine::recovery::metadata_files::{SmallFile, Target};
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;

@@ -15,14 +15,14 @@
 //! A directory that is older than the store is refused too (crash story: *the image that was put back*). `stamps.rs`
 //! shows that within a run.
 
-use super::membership::{self, MembershipError};
 use crate::engine::effect::{Effect, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::layout;
 use crate::engine::format::stamp::Stamp;
+use crate::engine::io::reading::read_whole;
 use crate::engine::io::{Io, IoResult};
 use crate::engine::log::history;
-use crate::engine::recovery::reading::read_whole;
+use crate::engine::recovery::membership::{self, MembershipError};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;

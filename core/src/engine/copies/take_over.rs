@@ -1,6 +1,5 @@
 //! Takes over from another broker, which has a copy in an object store. `store.rs` says what that broker does then.
 
-use super::membership::{self, MembershipError};
 use super::mirror::{Confirmed, Succession};
 use super::store::{read_stamp, read_text};
 use super::transfer::{
@@ -17,6 +16,7 @@ use crate::engine::io::{Io, IoResult, side_by_side};
 use crate::engine::log::{Trouble, ballast, files};
 use crate::engine::recovery::data_format::write_format;
 use crate::engine::recovery::inspect::{Conclusion, DirectoryFindings, TopicFindings, inspect};
+use crate::engine::recovery::membership::{self, MembershipError};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;

@@ -1,4 +1,4 @@
-//! The kinds of files that a log has. `heal/small.rs` finds and reads them.
+//! The kinds of files that a log has. `recovery/metadata_files.rs` finds and reads them.
 
 use alloc::string::String;
 

@@ -11,6 +11,7 @@ mod batch_head;
 pub(crate) mod cancellations;
 pub mod commit_record;
 pub(crate) mod kafka_fields;
+pub mod search;
 // Only the facade offers it: cargo-semver-checks calls a trait sealed if that also has a hidden path.
 pub(crate) mod compression;
 pub(crate) mod consumer_group;

@@ -5,6 +5,7 @@
 //! waits for it, with a waker that does nothing. A power loss can happen at every `await`, and nowhere else in a task.
 
 pub(crate) mod opened;
+pub(crate) mod reading;
 
 use crate::engine::budget::account::{Account, Part};
 use crate::engine::budget::meter::Meter;

@@ -1,7 +1,7 @@
 //! What a log remembers to save its readers work.
 
 use crate::engine::effect::FileId;
-use crate::engine::recovery::search::Place;
+use crate::engine::format::search::Place;
 use core::ops::Range;
 
 /// Invariant: a reader can find all of this in the frames too. So none of it is stored, and a start begins without it.

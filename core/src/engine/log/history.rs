@@ -6,9 +6,9 @@
 use crate::engine::effect::{EffectId, IoError};
 use crate::engine::format::history::{History, Removal};
 use crate::engine::format::layout;
+use crate::engine::io::reading::read_whole;
 use crate::engine::io::{Io, IoResult};
 use crate::engine::log::{Trouble, files};
-use crate::engine::recovery::reading::read_whole;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;

@@ -14,14 +14,14 @@ use crate::engine::api::Reply;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
-use crate::engine::copies::{SharedCopies, membership};
+use crate::engine::copies::SharedCopies;
 use crate::engine::effect::CopyId;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::io::{Home, Io, TaskId};
 use crate::engine::log::{LogStorage, Trouble};
 use crate::engine::operation::{Cause, HandlerResult, Outcome};
-use crate::engine::recovery::data_format;
+use crate::engine::recovery::{data_format, membership};
 use crate::engine::units::Instant;
 use alloc::rc::Rc;
 

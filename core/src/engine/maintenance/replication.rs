@@ -16,13 +16,13 @@ use crate::engine::effect::{CopyId, DirEntry, EffectId, Effects, FieldValue, Hal
 use crate::engine::format::alive::{Alive, Stage};
 use crate::engine::format::layout;
 use crate::engine::format::stamp::Stamp;
+use crate::engine::io::reading::list_or_nothing;
 use crate::engine::io::{Home, Io, IoResult, Owner, TaskId};
 use crate::engine::log::history::Recorder;
 use crate::engine::log::{LogHandle, Trouble};
 use crate::engine::operation::{Cause, ReplyAt};
 use crate::engine::pair::TAKEOVER_AFTER_MS_MIN;
 use crate::engine::partition::Partitions;
-use crate::engine::recovery::reading::list_or_nothing;
 use crate::engine::units::{Instant, Offset};
 use alloc::format;
 use alloc::rc::Rc;

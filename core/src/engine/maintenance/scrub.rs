@@ -16,11 +16,11 @@ use crate::engine::context::timers::Timer;
 use crate::engine::effect::{Effect, FieldValue, IoError, IoErrorKind};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout;
-use crate::engine::heal::small::Target;
 use crate::engine::io::{Home, Io, PartitionId, TaskId};
 use crate::engine::log::LogHandle;
 use crate::engine::log::check::{Check, Progress};
 use crate::engine::partition::Partitions;
+use crate::engine::recovery::metadata_files::Target;
 use crate::engine::units::{Instant, Offset};
 
 /// A client that has sent a request within this time counts as active.

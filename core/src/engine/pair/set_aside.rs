@@ -12,7 +12,8 @@
 //!    the standby writes into the files that it has.
 
 use crate::engine::config::Config;
-use crate::engine::copies::{Succession, Unmade, copy_unforced, force_names, list, membership};
+use crate::engine::copies::{Succession, Unmade, copy_unforced, force_names, list};
+use crate::engine::damage::records;
 use crate::engine::effect::{Effect, FieldValue, IoError, IoErrorKind, Report};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::features::FrameFeatures;
@@ -20,12 +21,12 @@ use crate::engine::format::frame::LogId;
 use crate::engine::format::history::{History, Removal};
 use crate::engine::format::set_aside::{self, OnlyHere};
 use crate::engine::format::{layout, names, topic_file};
-use crate::engine::heal::{records, small};
 use crate::engine::io::opened::Opened;
+use crate::engine::io::reading::{list_or_nothing, read_whole};
 use crate::engine::io::{Io, IoResult};
 use crate::engine::log::{Trouble, ballast, files, history};
 use crate::engine::recovery::inspect::{Conclusion, Damage, DirectoryFindings, TopicFindings, inspect};
-use crate::engine::recovery::reading::{list_or_nothing, read_whole};
+use crate::engine::recovery::{membership, metadata_files};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
@@ -56,10 +57,10 @@ pub(super) async fn ends_in_store(store: &Io, image: &Io, history: Option<&Histo
     // While a file is open, the store shows one moment. Otherwise it would read its database again and again.
     let _moment = Opened::open(store, layout::COPIES).await?;
     let mut ends = BTreeMap::new();
-    for dir in small::topic_dirs(image).await? {
-        let Some(id) = small::log_id(image, &dir).await else { continue };
+    for dir in metadata_files::topic_dirs(image).await? {
+        let Some(id) = metadata_files::log_id(image, &dir).await else { continue };
         let is_deleted = history.is_some_and(|history| history.is_removed(&Removal::of_log(id)));
-        let (_, durable) = small::marks(store, &dir, &id).await;
+        let (_, durable) = metadata_files::marks(store, &dir, &id).await;
         ends.insert(id, if is_deleted { u64::MAX } else { durable });
     }
     Ok(ends)

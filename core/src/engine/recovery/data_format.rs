@@ -1,15 +1,14 @@
 //! The file `plimsoll.toml`: whether a data directory belongs to Plimsoll, and whether this version knows its format.
 
+use crate::engine::damage::repair::Marker;
 use crate::engine::effect::IoError;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::layout;
 use crate::engine::format::topic_file::{self, FileError};
 use crate::engine::io::Io;
+use crate::engine::io::reading::read_small;
 use crate::engine::log::ballast;
-use crate::engine::log::history;
-use crate::engine::log::{Trouble, files};
-use crate::engine::recovery::reading::read_small;
-use crate::engine::recovery::repair::Marker;
+use crate::engine::log::{Trouble, files, history};
 use alloc::format;
 use alloc::string::String;
 use bytes::Bytes;
@@ -20,7 +19,7 @@ pub(crate) const UNFINISHED_HEAL: &str =
     "a start was interrupted while it healed this directory; start the broker once, which finishes that";
 
 /// For a directory that has [`layout::TOPICS_NEW`] and no topics. Nothing is lost, so no backup belongs there.
-pub(super) const ONLY_A_MIRROR: &str = "it has only topics.new, so it belongs to a standby, or is a copy that was \
+pub(crate) const ONLY_A_MIRROR: &str = "it has only topics.new, so it belongs to a standby, or is a copy that was \
     still being made; use the directory of the primary, or start the standby again with --pair";
 
 /// Why the data directory can't be used. Nothing was changed.

@@ -6,12 +6,11 @@ use crate::engine::format::frame::LogId;
 use crate::engine::format::history::Removal;
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::{layout, names};
-use crate::engine::heal::small;
+use crate::engine::io::reading::list_with_retry;
 use crate::engine::io::{Io, IoResult};
-use crate::engine::log::history;
-use crate::engine::log::{Trouble, create, files};
+use crate::engine::log::{Trouble, create, files, history};
 use crate::engine::recovery::inspect::{Conclusion, DirectoryFindings, MISSING_LOG, TopicFindings};
-use crate::engine::recovery::reading::list_with_retry;
+use crate::engine::recovery::metadata_files;
 use crate::engine::recovery::room::Room;
 use crate::engine::recovery::tomls::{read_toml, read_tomls};
 use crate::engine::recovery::tool::Tool;
@@ -113,7 +112,7 @@ pub(crate) async fn was_deleted(io: &Io, folder: &str, topic_id: LogId) -> bool 
 /// watermark there.
 async fn deleted_log(io: &Io, leftover: &str) -> Option<TopicToml> {
     let toml = read_toml(io, leftover).await?;
-    small::is_finished(io, leftover, &toml.log_id).await.then_some(toml)
+    metadata_files::is_finished(io, leftover, &toml.log_id).await.then_some(toml)
 }
 
 /// The folders that `--topic` stands for: those of all partitions of a topic, or that of one.

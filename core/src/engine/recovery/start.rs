@@ -3,6 +3,7 @@
 //!
 //! All topics are read and judged before anything is changed (crash story: *a refusal that changed something*).
 
+use super::staged_heal;
 use crate::engine::config::Config;
 use crate::engine::effect::{FieldValue, Halt, HaltKind, Report};
 use crate::engine::format::features::FrameFeatures;
@@ -11,7 +12,6 @@ use crate::engine::format::journal::letters_producer;
 use crate::engine::format::queue_state::QueueState;
 use crate::engine::format::topic_file::{self, TopicToml};
 use crate::engine::format::{layout, names};
-use crate::engine::heal::stage;
 use crate::engine::io::{Io, IoResult, Owner};
 use crate::engine::log::create::{self, new_log_id};
 use crate::engine::log::{LogHandle, LogStorage, Parts, Trouble, abort_room, files, history};
@@ -101,7 +101,7 @@ pub(crate) async fn start(
         first_start(&io).await.map_err(|trouble| halt(trouble, "the first start"))?;
     }
     if found.is_some_and(|found| found.has_staged_heal) {
-        stage::finish(&io).await.map_err(|trouble| halt(trouble, "healing"))?;
+        staged_heal::finish(&io).await.map_err(|trouble| halt(trouble, "healing"))?;
     }
     if let Some(found) = found {
         adopt_features(&io, found.features).await.map_err(|trouble| halt(trouble, "healing"))?;

@@ -2,8 +2,8 @@
 
 use crate::engine::format::layout;
 use crate::engine::format::topic_file::TopicToml;
+use crate::engine::io::reading::{list_or_nothing, read_whole};
 use crate::engine::io::{Io, IoResult};
-use crate::engine::recovery::reading::{list_or_nothing, read_whole};
 use crate::engine::settings::Settings;
 use crate::engine::topic::assembly;
 use alloc::collections::BTreeMap;
@@ -37,7 +37,7 @@ fn settings_for(index: u32, first: &TopicToml) -> Option<Settings> {
 }
 
 /// The files of the wanted folders, by folder.
-pub(super) async fn read_tomls(
+pub(crate) async fn read_tomls(
     io: &Io,
     is_wanted: impl Fn(&str) -> bool,
 ) -> IoResult<BTreeMap<String, Option<TopicToml>>> {

@@ -2,8 +2,8 @@
 
 use crate::calls;
 use crate::owner::Owner;
+use plimsoll_core::engine::damage::repair::Marker;
 use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::recovery::repair::Marker;
 use rustix::io::Errno;
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, Seek, Write};

@@ -15,10 +15,9 @@
 use super::commit_records::CommitRecords;
 use super::deleted::{Missed, Verdict};
 use super::outcomes::{self, Fetch, Outcomes};
-use super::records::{Record, Records};
-use super::small;
 use super::source::{LogPair, Source};
 use crate::engine::config::Config;
+use crate::engine::damage::records::{Record, Records};
 use crate::engine::effect::{IoError, IoErrorKind};
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::{self, Kind, LogId, Salt};
@@ -31,6 +30,7 @@ use crate::engine::io::Io;
 use crate::engine::io::opened::Opened;
 use crate::engine::log::Trouble;
 use crate::engine::log::index::Index;
+use crate::engine::recovery::metadata_files;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
@@ -170,7 +170,7 @@ impl<'a> Merger<'a> {
         // The newest copy knows best what was packed. Among equals the store stays last, because it is slow.
         donors.sort_by_key(|donor| core::cmp::Reverse(donor.shared_end));
         let unread = if dir == layout::topic(layout::COMMIT_LOG) { Vec::new() } else { sources.to_vec() };
-        let removed_below = small::marks(io, dir, &id).await.0;
+        let removed_below = metadata_files::marks(io, dir, &id).await.0;
         Merger {
             io,
             config,
@@ -438,7 +438,10 @@ impl<'a> Merger<'a> {
                     offsets.end = offsets.end.min(record.offsets.end);
                     continue;
                 }
-                _ => match small::slot(&copy.io, &self.dir, &self.id).await.filter(|slot| offsets.start < slot.start) {
+                _ => match metadata_files::slot(&copy.io, &self.dir, &self.id)
+                    .await
+                    .filter(|slot| offsets.start < slot.start)
+                {
                     Some(purged) => (Found::Removed(at), purged.start),
                     None if chosen == 0 && copy.has_only_followed => continue,
                     None => {
@@ -491,7 +494,7 @@ impl Lead {
 
 /// A copy can have an earlier log of the same name.
 async fn has_log(copy: &Io, dir: &str, id: LogId) -> bool {
-    match small::log_id(copy, dir).await {
+    match metadata_files::log_id(copy, dir).await {
         Some(other) => other == id,
         None => Records::open(copy, dir, id).await.seek(0).await.is_some(),
     }

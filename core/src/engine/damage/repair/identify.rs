@@ -6,17 +6,17 @@
 
 use super::originals::{Originals, READ_BYTES};
 use super::settings;
+use crate::engine::damage::salvage::{Piece, Salvage};
 use crate::engine::effect::IoError;
 use crate::engine::format::frame::{self, Decoded, HEADER_BYTES, LogId, Salt};
 use crate::engine::format::history::Removal;
 use crate::engine::format::layout::{self, LogName};
 use crate::engine::format::producers;
+use crate::engine::format::search::derive_salt;
 use crate::engine::format::topic_file::{FileError, TopicToml};
 use crate::engine::format::watermark::{Slot, Watermark};
 use crate::engine::log::history;
 use crate::engine::recovery::redo::{Pending, Redo};
-use crate::engine::recovery::salvage::{Piece, Salvage};
-use crate::engine::recovery::search::derive_salt;
 use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::{String, ToString};

@@ -16,15 +16,15 @@
 //! Records that the copy has settled are not fetched if their marker may be after the shared history: the primary can
 //! have aborted them. `merge.rs` has the opposite case, in which the run of a marker is fetched.
 
-use super::records::Records;
 use super::source::LogPair;
+use crate::engine::damage::records::Records;
 use crate::engine::format::frame::{Frame, Kind, LogId};
 use crate::engine::format::packed::{self, RemovedRun};
 use crate::engine::format::transaction::{Fate, TransactionKey};
 use crate::engine::format::transaction_index::TransactionIndex;
 use crate::engine::format::{layout, producers};
 use crate::engine::io::Io;
-use crate::engine::recovery::reading::read_whole;
+use crate::engine::io::reading::read_whole;
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;

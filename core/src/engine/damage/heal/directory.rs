@@ -3,13 +3,13 @@
 //! Recovery alone does not see all damage. A topic or a group can vanish without a trace, and a damaged last message can
 //! look like a torn tail. So every log is compared with the copies: their names, and what follows the end of the log.
 
-use super::aside::{Aside, HealedFile, report};
+use super::deletions;
 use super::log::Suspect;
-use super::small::{self, SmallFile};
 use super::source::Source;
 use super::stage::Stage;
-use super::{deletions, records};
 use crate::engine::config::Config;
+use crate::engine::damage::aside::{Aside, HealedFile, report};
+use crate::engine::damage::records;
 use crate::engine::effect::IoError;
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::features::FrameFeatures;
@@ -19,6 +19,7 @@ use crate::engine::format::topic_file::{self, FileError, TopicToml};
 use crate::engine::format::watermark::{self, Slot, Watermark};
 use crate::engine::format::{layout, names};
 use crate::engine::io::opened::Opened;
+use crate::engine::io::reading::read_whole;
 use crate::engine::io::{Io, IoResult, side_by_side};
 use crate::engine::log::create::new_log_id;
 use crate::engine::log::history::{self, Stored};
@@ -26,9 +27,9 @@ use crate::engine::log::{Trouble, files};
 use crate::engine::recovery::inspect::{
     Conclusion, DirectoryFindings, MISSING_GROUP, MISSING_LOG, PRODUCERS_UNREADABLE, TopicFindings, inspect,
 };
+use crate::engine::recovery::metadata_files::{self, SmallFile};
 use crate::engine::recovery::partitions::was_deleted;
-use crate::engine::recovery::reading::read_whole;
-use crate::engine::recovery::repair::marker::Marker;
+use crate::engine::recovery::repair_marker::Marker;
 use crate::engine::recovery::tomls::read_toml;
 use crate::engine::settings::Setting;
 use crate::engine::topic::assembly::address;
@@ -270,12 +271,12 @@ impl Healing {
             if layout::left_behind(path).is_none() || path.ends_with(&layout::healing("")) {
                 continue;
             }
-            let Some(id) = small::log_id(&self.io, path).await else { continue };
+            let Some(id) = metadata_files::log_id(&self.io, path).await else { continue };
             // After a power loss a new file can show a stale sector of another log.
             let is_known = self.history.is_removed(&Removal::of_log(id))
                 || self.history.logs.contains_key(&id)
                 || logs().any(|log| log.toml.log_id == id);
-            if !is_known && small::is_finished(&self.io, path, &id).await {
+            if !is_known && metadata_files::is_finished(&self.io, path, &id).await {
                 self.history.add_removal(Removal::of_log(id));
                 self.is_history_unsaved = true;
             }
@@ -289,11 +290,11 @@ impl Healing {
         let mut leftovers: BTreeSet<&String> = found.values().flat_map(|log| &log.leftovers).collect();
         leftovers.extend(findings.iter().flat_map(|found| &found.leftovers));
 
-        let mut topics: BTreeSet<String> = small::topic_dirs(&self.io).await?.into_iter().collect();
+        let mut topics: BTreeSet<String> = metadata_files::topic_dirs(&self.io).await?.into_iter().collect();
         topics.extend(self.history.logs.values().map(|log| log.dir.clone()).filter(|dir| !layout::is_queue(dir)));
         topics.extend(self.needs_default.then(|| layout::topic(layout::DEFAULT_TOPIC)));
         for source in &self.sources {
-            topics.extend(small::topic_dirs(&source.io).await.unwrap_or_default());
+            topics.extend(metadata_files::topic_dirs(&source.io).await.unwrap_or_default());
         }
         topics.retain(|topic| self.only.as_ref().is_none_or(|only| only.contains(topic)));
         let listed: BTreeSet<&String> = self.history.logs.values().map(|log| &log.dir).collect();
@@ -411,12 +412,12 @@ impl Healing {
         listed: &BTreeSet<&String>,
         found: &BTreeMap<String, &TopicFindings>,
     ) -> IoResult<Vec<String>> {
-        let mut queues: BTreeSet<String> = small::queue_dirs(&lane, &topic).await?.into_iter().collect();
+        let mut queues: BTreeSet<String> = metadata_files::queue_dirs(&lane, &topic).await?.into_iter().collect();
         let parent = layout::queues(&topic);
         let inside = listed.range::<&String, _>(&parent..).take_while(|dir| layout::is_in(dir, &parent));
         queues.extend(inside.map(|dir| (*dir).clone()));
         for source in &self.sources {
-            queues.extend(small::queue_dirs(&source.io.beside(&lane), &topic).await.unwrap_or_default());
+            queues.extend(metadata_files::queue_dirs(&source.io.beside(&lane), &topic).await.unwrap_or_default());
         }
         let mut suspects = Vec::new();
         for queue in queues {
@@ -461,7 +462,7 @@ impl Healing {
         is_there: bool,
         is_leaving: bool,
     ) -> Result<bool, Trouble> {
-        let own_id = if is_there { small::log_id(&self.io, dir).await } else { None };
+        let own_id = if is_there { metadata_files::log_id(&self.io, dir).await } else { None };
         let id = if own_id.is_some() { own_id } else { self.expected_id(stage, dir).await };
         let Some(id) = id else {
             if is_there || (self.needs_default && dir == layout::topic(layout::DEFAULT_TOPIC)) {
@@ -470,8 +471,9 @@ impl Healing {
             return Ok(false);
         };
         // A creation leaves the same name. Then a copy that was ahead has the log, perhaps with parts of transactions (P21).
-        let was_finished =
-            async || small::is_finished(&self.io, &layout::tmp(dir), &id).await || self.history.logs.contains_key(&id);
+        let was_finished = async || {
+            metadata_files::is_finished(&self.io, &layout::tmp(dir), &id).await || self.history.logs.contains_key(&id)
+        };
         if !is_there && is_leaving && was_finished().await {
             // A deletion on a full disk has not got to its record.
             self.history.forget(dir);
@@ -487,7 +489,7 @@ impl Healing {
         });
         // Without a watermark and a segment nothing says where the log starts, so it is as good as missing.
         let is_gone = async || {
-            small::slot(&self.io, dir, &id).await.is_none()
+            metadata_files::slot(&self.io, dir, &id).await.is_none()
                 && records::bases(&self.io, dir).await.is_ok_and(|bases| bases.is_empty())
         };
         let is_takeover = self.is_takeover;
@@ -504,7 +506,7 @@ impl Healing {
         let mut consumed_end = log.and_then(|log| log.damage.as_ref()?.group.as_ref()).map_or(0, |(_, offset)| *offset);
         // Recovery stops at the first damage, which can come before it looks at the groups.
         if is_there && end.is_none() {
-            consumed_end = consumed_end.max(small::committed_max(&self.io, dir, &id).await);
+            consumed_end = consumed_end.max(metadata_files::committed_max(&self.io, dir, &id).await);
         }
         let (io, history) = (&self.io, &self.history);
         let suspect = Suspect {
@@ -593,7 +595,7 @@ impl Healing {
     /// Whether this log is in a copy that was away when this directory took over.
     async fn is_from_before_takeover(&self, dir: &str, id: LogId) -> bool {
         for source in self.sources.iter().filter(|source| source.has_missed_takeover(&self.history)) {
-            if small::log_id(&source.io, dir).await == Some(id) {
+            if metadata_files::log_id(&source.io, dir).await == Some(id) {
                 return true;
             }
         }
@@ -610,23 +612,23 @@ impl Healing {
         }
         let own_dir = stage.in_staged_topic(dir).unwrap_or(dir.into());
         for source in &self.sources {
-            let Some(id) = small::log_id(&source.io, dir).await.filter(is_live) else { continue };
-            let topic = small::topic_of_queue(&source.io, dir).await;
+            let Some(id) = metadata_files::log_id(&source.io, dir).await.filter(is_live) else { continue };
+            let topic = metadata_files::topic_of_queue(&source.io, dir).await;
             let is_of_last_epoch = source.ancestor(history) == Some(history.epoch()) && source.is_current(history, &id);
             let knows_removals = (is_of_last_epoch && !source.may_lack_forgotten_removals(history))
                 || source.has_known_removals(history);
             // Within an epoch `heal_growth` fetches the number of partitions too.
             let is_of_lost_growth =
-                source.has_missed_start(history) && small::is_of_lost_growth(&self.io, &source.io, dir).await;
+                source.has_missed_start(history) && metadata_files::is_of_lost_growth(&self.io, &source.io, dir).await;
             if knows_removals
                 && !source.may_undo_deletion
                 && !source.names_reused_offsets(history, dir, topic)
                 && !is_of_lost_growth
-                && !small::is_unfinished(&source.io, dir, &id).await
+                && !metadata_files::is_unfinished(&source.io, dir, &id).await
                 && !self.is_being_deleted(source, dir).await
                 && (self.mode != Mode::Start || !source.may_tear_transactions(history, dir).await)
                 // A work queue may belong to another topic of the same name.
-                && small::topic_of_queue(&self.io, &own_dir).await.zip(topic).is_none_or(|(own, other)| own == other)
+                && metadata_files::topic_of_queue(&self.io, &own_dir).await.zip(topic).is_none_or(|(own, other)| own == other)
             {
                 return Some(id);
             }

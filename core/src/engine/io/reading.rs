@@ -8,7 +8,7 @@ use bytes::Bytes;
 const READ_BYTES: u64 = 1 << 20;
 
 /// Reads a file from beginning to end. While the caller looks at one piece, the next one is already being read.
-pub(super) struct ReadAhead<'a> {
+pub(crate) struct ReadAhead<'a> {
     io: &'a Io,
     file: FileId,
     length: u64,
@@ -17,7 +17,7 @@ pub(super) struct ReadAhead<'a> {
 }
 
 impl<'a> ReadAhead<'a> {
-    pub(super) fn new(io: &'a Io, file: FileId, length: u64) -> ReadAhead<'a> {
+    pub(crate) fn new(io: &'a Io, file: FileId, length: u64) -> ReadAhead<'a> {
         let mut reader = ReadAhead { io, file, length, position: 0, pending: None };
         reader.ask();
         reader
@@ -32,7 +32,7 @@ impl<'a> ReadAhead<'a> {
         }
     }
 
-    pub(super) async fn next(&mut self) -> Result<Option<Bytes>, IoError> {
+    pub(crate) async fn next(&mut self) -> Result<Option<Bytes>, IoError> {
         let Some(id) = self.pending.take() else { return Ok(None) };
         let bytes = self.io.wait_read(id).await?;
         if bytes.is_empty() {
@@ -43,7 +43,7 @@ impl<'a> ReadAhead<'a> {
     }
 
     /// Waits for a read that was started but is not needed.
-    pub(super) async fn finish(&mut self) -> Result<(), IoError> {
+    pub(crate) async fn finish(&mut self) -> Result<(), IoError> {
         if let Some(id) = self.pending.take() {
             self.io.wait_read(id).await?;
         }
@@ -74,7 +74,7 @@ pub(crate) async fn read_whole(io: &Io, path: &str) -> Result<Option<Vec<u8>>, I
 }
 
 /// As [`read_whole`], but only up to 1 MiB.
-pub(super) async fn read_small(io: &Io, path: &str) -> Result<Option<Bytes>, IoError> {
+pub(crate) async fn read_small(io: &Io, path: &str) -> Result<Option<Bytes>, IoError> {
     try_twice(io, async || read_small_once(io, path).await).await
 }
 

@@ -19,14 +19,14 @@
 //! `merge.rs` has the opposite case, in which the run is fetched and the primary has the value.
 
 use super::outcomes::{Ending, Markers};
-use super::records::{Record, Records};
 use super::source::LogPair;
+use crate::engine::damage::records::{Record, Records};
 use crate::engine::format::frame::{Kind, LogId};
 use crate::engine::format::{layout, packed, producers};
 use crate::engine::io::Io;
+use crate::engine::io::reading::read_whole;
 use crate::engine::log::compact::{KeyHash, key_hash};
 use crate::engine::log::defaults;
-use crate::engine::recovery::reading::read_whole;
 use crate::engine::recovery::tomls::{read_toml, settings_in_force};
 use crate::engine::settings::Setting;
 use alloc::collections::BTreeMap;

@@ -4,12 +4,12 @@
 //! A log has a random id, so two logs with one id have had the same beginning. They have gone different ways only if
 //! somebody has served a second instance, or an old one. Their records show that, because each has the broker's time.
 
-use super::records::Records;
-use super::small;
+use crate::engine::damage::records::Records;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::{layout, topic_file};
 use crate::engine::io::Io;
-use crate::engine::recovery::reading::read_whole;
+use crate::engine::io::reading::read_whole;
+use crate::engine::recovery::metadata_files;
 use alloc::collections::BTreeMap;
 
 /// For each log that both have, the offset below which the backup's records may be fetched. Empty if the backup should
@@ -20,11 +20,11 @@ pub(super) async fn shared_ends(primary: &Io, backup: &Io) -> BTreeMap<LogId, u6
     if topic_file::check_data_format(&format).is_err() || topic_file::has_history(&format) {
         return ends;
     }
-    for topic in small::topic_dirs(backup).await.unwrap_or_default() {
-        let queues = small::queue_dirs(backup, &topic).await.unwrap_or_default();
+    for topic in metadata_files::topic_dirs(backup).await.unwrap_or_default() {
+        let queues = metadata_files::queue_dirs(backup, &topic).await.unwrap_or_default();
         for dir in queues.iter().chain([&topic]) {
-            if let Some(id) = small::log_id(backup, dir).await
-                && small::log_id(primary, dir).await == Some(id)
+            if let Some(id) = metadata_files::log_id(backup, dir).await
+                && metadata_files::log_id(primary, dir).await == Some(id)
             {
                 ends.insert(id, shared_end(primary, backup, dir, id).await);
             }
@@ -50,6 +50,6 @@ async fn shared_end(primary: &Io, backup: &Io, dir: &str, id: LogId) -> u64 {
         offset = first.max(end);
     }
     // A directory that was copied by hand can end in messages that a power loss has taken back.
-    let (_, durable) = small::marks(backup, dir, &id).await;
+    let (_, durable) = metadata_files::marks(backup, dir, &id).await;
     equal_end.max(durable)
 }

@@ -25,7 +25,6 @@ mod identify;
 mod kafka_commits;
 mod key_order;
 mod losses;
-pub(crate) mod marker;
 mod originals;
 mod outcomes;
 mod partitions;
@@ -37,21 +36,20 @@ mod spare;
 mod survey;
 mod transactions;
 
-pub use crate::engine::heal::aside::HealedFile;
-pub use crate::engine::heal::tool::{Healed, Healer};
+pub use crate::engine::damage::aside::HealedFile;
+pub use crate::engine::damage::heal::tool::{Healed, Healer};
+pub use crate::engine::recovery::repair_marker::Marker;
 pub use commit_log::{RecordReader, Records};
 pub use losses::Losses;
-pub use marker::Marker;
 pub use outcomes::Decisions;
 pub use plan::{Hurt, Repair};
 pub use survey::GroupOffset;
 
+use crate::engine::damage::aside::next_folder;
 use crate::engine::format::layout;
-use crate::engine::heal::aside::next_folder;
-use crate::engine::heal::stage;
 use crate::engine::io::Io;
 use crate::engine::recovery::partitions::folders_of;
-use crate::engine::recovery::tool::Tool;
+use crate::engine::recovery::{Tool, data_format, staged_heal};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::{String, ToString};
@@ -103,7 +101,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
             && !preview.damaged.iter().any(|dir| layout::is_in(dir, path))
     };
     if options.in_place {
-        stage::finish(&io).await.map_err(|trouble| told(trouble.into_error()))?;
+        staged_heal::finish(&io).await.map_err(|trouble| told(trouble.into_error()))?;
     }
     let mut marker = Marker::read(&io).await.map_err(told)?;
     let outdated = marker.as_ref().filter(|marker| !marker.is_finished).map(Marker::outdated).unwrap_or_default();
@@ -129,7 +127,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
     let mut names = topics.iter().filter(|entry| entry.is_dir && is_surveyed(&entry.name)).peekable();
     if names.peek().is_none() && preview.files.is_empty() {
         if io.list(layout::TOPICS_NEW).await.is_ok() {
-            return Err(super::data_format::ONLY_A_MIRROR.into());
+            return Err(data_format::ONLY_A_MIRROR.into());
         }
         return Err("there are no topics in it, so this is no data directory, or only a backup can help".into());
     }

@@ -5,7 +5,6 @@
 
 use super::plan::Plan;
 use crate::engine::config::Config;
-use crate::engine::copies::membership;
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::LogId;
@@ -18,6 +17,7 @@ use crate::engine::log::create::new_log_id;
 use crate::engine::log::history::{self, Recorder};
 use crate::engine::recovery::data_format::write_format;
 use crate::engine::recovery::inspect::{TopicFindings, inspect};
+use crate::engine::recovery::membership;
 
 /// Begins an epoch for the logs that were changed. The marker of the repair is still there, so a crash repeats this.
 ///

@@ -9,14 +9,14 @@
 //!    by then, it serves the logs and drops the records.
 //! 2. The logs lose their names, partition 0 first. Its leftover tells a start to remove the other partitions.
 
-use super::small;
 use super::source::Source;
 use crate::engine::effect::{FieldValue, Report};
 use crate::engine::format::frame::LogId;
 use crate::engine::format::history::{History, Removal};
 use crate::engine::io::Io;
+use crate::engine::io::reading::list_or_nothing;
 use crate::engine::log::{Trouble, create};
-use crate::engine::recovery::reading::list_or_nothing;
+use crate::engine::recovery::metadata_files;
 use crate::engine::recovery::tomls::read_toml;
 use alloc::collections::BTreeSet;
 use alloc::string::String;
@@ -40,7 +40,7 @@ pub(super) async fn find(primary: &Io, own: &History, sources: &[Source]) -> BTr
         }
         let others = sources.iter().filter(|other| other.name != source.name).map(|other| &other.io);
         for holder in [primary].into_iter().chain(others) {
-            for topic in small::topic_dirs(holder).await.unwrap_or_default() {
+            for topic in metadata_files::topic_dirs(holder).await.unwrap_or_default() {
                 deleted.extend(find_in_partition(holder, topic, &source.io, history).await);
             }
         }
@@ -57,8 +57,8 @@ async fn find_in_partition(holder: &Io, dir: String, copy: &Io, history: &Histor
         // No client has asked for that: the copy has undone a growth, which may be finished here.
         return deleted;
     }
-    for dir in small::queue_dirs(holder, &dir).await.unwrap_or_default().into_iter().chain([dir]) {
-        let Some(id) = small::log_id(holder, &dir).await else { continue };
+    for dir in metadata_files::queue_dirs(holder, &dir).await.unwrap_or_default().into_iter().chain([dir]) {
+        let Some(id) = metadata_files::log_id(holder, &dir).await else { continue };
         // A crash after the record alone undoes a deletion.
         if is_recorded(id) && lacks_log(copy, &dir, id).await {
             deleted.push(DeletedLog { partition: toml.index(), dir, id });
@@ -69,7 +69,7 @@ async fn find_in_partition(holder: &Io, dir: String, copy: &Io, history: &Histor
 
 /// Files that can't be read don't show that their log is gone.
 async fn lacks_log(copy: &Io, dir: &str, id: LogId) -> bool {
-    match small::log_id(copy, dir).await {
+    match metadata_files::log_id(copy, dir).await {
         Some(other) => other != id,
         None => list_or_nothing(copy, dir).await.is_ok_and(|entries| entries.is_empty()),
     }
@@ -78,7 +78,7 @@ async fn lacks_log(copy: &Io, dir: &str, id: LogId) -> bool {
 /// Step 2. Recovery removes the leftovers.
 pub(super) async fn unname(primary: &Io, deleted: BTreeSet<DeletedLog>) -> Result<(), Trouble> {
     for DeletedLog { dir, id, .. } in deleted {
-        if small::log_id(primary, &dir).await == Some(id) {
+        if metadata_files::log_id(primary, &dir).await == Some(id) {
             create::unname(primary, &dir).await?;
             primary.report(Report { name: "DELETION_FETCHED", fields: Vec::from([("log", FieldValue::Text(dir))]) });
         }

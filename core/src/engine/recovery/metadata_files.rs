@@ -6,9 +6,9 @@ pub(crate) use crate::engine::format::log_file::{SmallFile, Target};
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::watermark::{SEQUENCE_UNFINISHED, Slot, Watermark};
 use crate::engine::format::{layout, names, offset_file, producers};
+use crate::engine::io::reading::{list_with_retry, read_whole};
 use crate::engine::io::{Io, IoResult};
 use crate::engine::recovery::inspect::slots_of;
-use crate::engine::recovery::reading::{list_with_retry, read_whole};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -82,7 +82,7 @@ impl SmallFile {
 }
 
 /// The highest offset in the whole files of a log's groups.
-pub(super) async fn committed_max(io: &Io, dir: &str, id: &LogId) -> u64 {
+pub(crate) async fn committed_max(io: &Io, dir: &str, id: &LogId) -> u64 {
     let mut highest = 0;
     for file in SmallFile::list(io, dir).await.unwrap_or_default() {
         if let SmallFile::Group(_) = file

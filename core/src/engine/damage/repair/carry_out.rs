@@ -9,18 +9,17 @@
 //! that read its own work*).
 
 use super::epoch;
-use super::marker::Marker;
 use super::originals::{Originals, READ_BYTES};
 use super::plan::{Content, Hurt, NewSegment, Plan};
+use crate::engine::damage::salvage::{Piece, Salvage};
 use crate::engine::effect::{FileId, IoError};
-use crate::engine::format::commit_record;
 use crate::engine::format::frame::{self, Frame, Kind, LogId, Salt};
-use crate::engine::format::{layout, packed};
+use crate::engine::format::{commit_record, layout, packed};
 use crate::engine::io::Io;
 use crate::engine::io::opened::Opened;
 use crate::engine::log::files::make_dirs;
 use crate::engine::log::{Trouble, files};
-use crate::engine::recovery::salvage::{Piece, Salvage};
+use crate::engine::recovery::repair_marker::Marker;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;

@@ -14,7 +14,7 @@ use crate::engine::effect::{DirEntry, IoError};
 use crate::engine::format::layout;
 use crate::engine::io::Io;
 use crate::engine::io::opened::Opened;
-use crate::engine::recovery::reading::list_or_nothing;
+use crate::engine::io::reading::list_or_nothing;
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;

@@ -1,10 +1,10 @@
 //! Reads the frames that the commit log of a copy has for other logs.
 
-use super::records::Records;
-use super::small;
+use crate::engine::damage::records::Records;
 use crate::engine::format::frame::{self, LogId};
 use crate::engine::format::layout;
 use crate::engine::io::Io;
+use crate::engine::recovery::metadata_files;
 use crate::engine::recovery::redo::Redo;
 use core::ops::Range;
 
@@ -25,8 +25,8 @@ impl CommitRecords {
     /// `shared_end`: as [`Source::shared_end`](super::source::Source::shared_end).
     pub(crate) async fn read_freed(primary: &Io, copy: &Io, shared_end: impl FnOnce(&LogId) -> u64) -> CommitRecords {
         let dir = layout::topic(layout::COMMIT_LOG);
-        let Some(id) = small::log_id(primary, &dir).await else { return CommitRecords::default() };
-        let start = async |io| small::marks(io, &dir, &id).await.0;
+        let Some(id) = metadata_files::log_id(primary, &dir).await else { return CommitRecords::default() };
+        let start = async |io| metadata_files::marks(io, &dir, &id).await.0;
         CommitRecords::read(copy, id, start(copy).await..start(primary).await.min(shared_end(&id))).await
     }
 

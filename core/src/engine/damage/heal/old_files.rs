@@ -15,18 +15,18 @@
 //! That holds for the frames in its commit log too, which its segments may lack.
 
 use crate::engine::config::Config;
+use crate::engine::damage::heal::commit_records::CommitRecords;
+use crate::engine::damage::heal::deleted::{Missed, Verdict};
+use crate::engine::damage::heal::outcomes::{Fetch, Outcomes};
+use crate::engine::damage::heal::source::{LogPair, Source};
+use crate::engine::damage::records::{self, Record, Records};
 use crate::engine::format::frame::{Frame, Kind, LogId};
 use crate::engine::format::history::Removal;
 use crate::engine::format::{layout, packed};
-use crate::engine::heal::commit_records::CommitRecords;
-use crate::engine::heal::deleted::{Missed, Verdict};
-use crate::engine::heal::outcomes::{Fetch, Outcomes};
-use crate::engine::heal::records::{self, Record, Records};
-use crate::engine::heal::small::{self, SmallFile, Target, marks};
-use crate::engine::heal::source::{LogPair, Source};
+use crate::engine::io::reading::list_or_nothing;
 use crate::engine::io::{Io, IoResult, side_by_side};
 use crate::engine::log::history::Recorder;
-use crate::engine::recovery::reading::list_or_nothing;
+use crate::engine::recovery::metadata_files::{self, SmallFile, Target, marks};
 use crate::engine::recovery::redo::Pending;
 use crate::engine::recovery::tomls::read_toml;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -38,7 +38,7 @@ const TOPICS_AT_ONCE: usize = 8;
 
 /// Why an old file can't simply go.
 #[derive(PartialEq)]
-pub(super) enum Objection {
+pub(crate) enum Objection {
     /// The primary lacks something of the log in this directory. `None`: all of it.
     Lacks(String, Option<Target>),
     /// It has something that the primary never had, or has given up.
@@ -57,22 +57,22 @@ enum Frames {
 
 /// The comparison of one copy with the primary.
 #[derive(Clone)]
-pub(super) struct Comparison<'a> {
-    pub(super) primary: Io,
-    pub(super) copy: Io,
-    pub(super) source: &'a Source,
-    pub(super) is_store: bool,
-    pub(super) recorder: &'a Recorder,
+pub(crate) struct Comparison<'a> {
+    pub(crate) primary: Io,
+    pub(crate) copy: Io,
+    pub(crate) source: &'a Source,
+    pub(crate) is_store: bool,
+    pub(crate) recorder: &'a Recorder,
     /// The old files that are among the new ones.
-    pub(super) linked: &'a BTreeSet<String>,
+    pub(crate) linked: &'a BTreeSet<String>,
     /// The directories of logs, and the small files, that the broker knows to exist.
-    pub(super) expected: &'a BTreeSet<String>,
-    pub(super) config: &'a Config,
+    pub(crate) expected: &'a BTreeSet<String>,
+    pub(crate) config: &'a Config,
 }
 
 impl Comparison<'_> {
-    pub(super) async fn objections(&self) -> IoResult<Vec<Objection>> {
-        let topics = small::topic_dirs(&self.copy).await?;
+    pub(crate) async fn objections(&self) -> IoResult<Vec<Objection>> {
+        let topics = metadata_files::topic_dirs(&self.copy).await?;
         let all = side_by_side(&self.primary, TOPICS_AT_ONCE, topics, |lane, topic| async move {
             Comparison { copy: self.copy.beside(&lane), primary: lane, ..self.clone() }.topic(&topic).await
         });
@@ -92,11 +92,11 @@ impl Comparison<'_> {
         if redo.logs().next().is_none() && !has_failed {
             return Ok(Vec::new());
         }
-        let topics = small::topic_dirs(&self.primary).await?;
+        let topics = metadata_files::topic_dirs(&self.primary).await?;
         let all = side_by_side(&self.primary, TOPICS_AT_ONCE, topics, |lane, topic| async move {
             let mut compared = Vec::new();
-            for dir in small::queue_dirs(&lane, &topic).await?.into_iter().chain([topic]) {
-                let Some(id) = small::log_id(&lane, &dir).await else { continue };
+            for dir in metadata_files::queue_dirs(&lane, &topic).await?.into_iter().chain([topic]) {
+                let Some(id) = metadata_files::log_id(&lane, &dir).await else { continue };
                 if let Some(pending) = redo.get(&id) {
                     let pair = self.source.pair(&self.recorder.get(), &lane, self.config, &dir, id);
                     let pair = LogPair { copy: &self.copy.beside(&lane), may_predate_runs: true, ..pair };
@@ -128,17 +128,18 @@ impl Comparison<'_> {
 
     async fn topic(&self, topic: &str) -> IoResult<Vec<Objection>> {
         let (mut objections, mut is_same_topic) = (Vec::new(), true);
-        for dir in [topic.into()].into_iter().chain(small::queue_dirs(&self.copy, topic).await?) {
-            let own = small::log_id(&self.primary, &dir).await;
+        for dir in [topic.into()].into_iter().chain(metadata_files::queue_dirs(&self.copy, topic).await?) {
+            let own = metadata_files::log_id(&self.primary, &dir).await;
             let is_linked = self.linked.contains(&layout::log_toml(&dir)) && own.is_some();
-            let id = if is_linked { own } else { small::log_id(&self.copy, &dir).await.or(own) };
+            let id = if is_linked { own } else { metadata_files::log_id(&self.copy, &dir).await.or(own) };
             let is_there = own.is_some() || !list_or_nothing(&self.primary, &dir).await?.is_empty();
             let is_same = is_there && own.is_none_or(|own| Some(own) == id);
             is_same_topic &= is_same || dir != topic;
-            let of_topic = if is_there { None } else { small::topic_of_queue(&self.copy, &dir).await };
+            let of_topic = if is_there { None } else { metadata_files::topic_of_queue(&self.copy, &dir).await };
             let has_missed_start = self.source.has_missed_start(&self.recorder.get());
-            let is_of_lost_growth =
-                !is_there && has_missed_start && small::is_of_lost_growth(&self.primary, &self.copy, &dir).await;
+            let is_of_lost_growth = !is_there
+                && has_missed_start
+                && metadata_files::is_of_lost_growth(&self.primary, &self.copy, &dir).await;
             let is_outdated = !is_there && has_missed_start && dir == topic && self.is_outdated(topic, id).await;
             let is_missed = || {
                 let is_abandoned = self.source.names_reused_offsets(&self.recorder.get(), &dir, of_topic);
@@ -148,7 +149,7 @@ impl Comparison<'_> {
             };
             let found = match id {
                 Some(id) if is_same => self.log(&dir, id).await?,
-                Some(id) if small::is_unfinished(&self.copy, &dir, &id).await => Vec::new(),
+                Some(id) if metadata_files::is_unfinished(&self.copy, &dir, &id).await => Vec::new(),
                 _ if !is_there && is_missed() => Vec::from([Objection::Lacks(dir.clone(), None)]),
                 _ => self.everything(&dir).await?,
             };

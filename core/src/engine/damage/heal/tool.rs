@@ -1,11 +1,10 @@
 //! The first half of `plimsoll repair`: fetches from the copies what they have, so that less is given up.
 
-use super::aside::HealedFile;
+use super::deleted;
 use super::directory::{Healing, Mode, Unhealed};
 use super::source::Source;
-use super::{deleted, small, stage};
 use crate::engine::config::Config;
-use crate::engine::copies::membership;
+use crate::engine::damage::aside::HealedFile;
 use crate::engine::effect::CopyId;
 use crate::engine::format::history::History;
 use crate::engine::format::layout;
@@ -13,10 +12,10 @@ use crate::engine::io::Io;
 use crate::engine::log::Trouble;
 use crate::engine::log::create::new_log_id;
 use crate::engine::log::history::Recorder;
-use crate::engine::recovery::Tool;
 use crate::engine::recovery::data_format::{adopt_features, may_heal};
 use crate::engine::recovery::partitions::folders_of;
-use crate::engine::recovery::repair::marker::Marker;
+use crate::engine::recovery::repair_marker::Marker;
+use crate::engine::recovery::{Tool, membership, metadata_files, staged_heal};
 use crate::engine::settings::Setting;
 use alloc::format;
 use alloc::string::String;
@@ -84,7 +83,7 @@ async fn heal(
     }
     let listed = io.features();
     if mode == Mode::Repair {
-        stage::finish(io).await?;
+        staged_heal::finish(io).await?;
     }
     let mut sources = Vec::new();
     for (copy, name) in (0..).map(CopyId).zip(copies) {
@@ -152,10 +151,10 @@ async fn heal(
 
 /// A wrong guess would either bring deleted values back, or give up whole ones (P20).
 async fn ask_about_compaction(primary: &Io, config: &Config, healing: &Healing, sources: &[Source]) -> Option<String> {
-    let (dirs, history) = (small::topic_dirs(primary).await.ok()?, &healing.history);
+    let (dirs, history) = (metadata_files::topic_dirs(primary).await.ok()?, &healing.history);
     for dir in dirs.iter().filter(|dir| healing.only.as_ref().is_none_or(|only| only.contains(*dir))) {
-        let Some(id) = small::log_id(primary, dir).await else { continue };
-        let (start, _) = small::marks(primary, dir, &id).await;
+        let Some(id) = metadata_files::log_id(primary, dir).await else { continue };
+        let (start, _) = metadata_files::marks(primary, dir, &id).await;
         for source in sources {
             let pair = source.pair(history, primary, config, dir, id);
             if deleted::depends_on_default(&pair, start).await {

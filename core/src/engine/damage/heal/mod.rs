@@ -10,9 +10,8 @@
 //! - `stage.rs` lets a start change the commit log and the topics in one step.
 //! - `aside.rs` keeps the files that are replaced.
 //!
-//! `copies/mend.rs` heals while the broker serves. `copies/supersede.rs` keeps damage from spreading to a copy.
+//! `copies/mend.rs` heals while the broker serves. `damage/heal/old_files.rs` keeps damage from spreading to a copy.
 
-pub(crate) mod aside;
 pub(crate) mod commit_records;
 pub(crate) mod deleted;
 mod deletions;
@@ -20,9 +19,8 @@ pub(crate) mod directory;
 mod early_backup;
 mod log;
 pub(crate) mod merge;
+pub(crate) mod old_files;
 pub(crate) mod outcomes;
-pub(crate) mod records;
-pub(crate) mod small;
 pub(crate) mod source;
 pub(crate) mod stage;
 pub(crate) mod tool;

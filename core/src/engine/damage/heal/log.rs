@@ -11,23 +11,23 @@
 //! A log that is missing altogether is built under a temporary name, and then renamed. No copy is changed, so the next
 //! start can do the rest. A deferred [`Stage`] makes the same renames in the same order, but later.
 
-use super::aside::{Aside, HealedFile, joined};
 use super::merge::{Leaders, MERGES_WITH_LEADERS, Merger, Writer};
-use super::records::Records;
-use super::small::{self, SmallFile};
 use super::source::Source;
 use super::stage::Stage;
 use crate::engine::config::Config;
+use crate::engine::damage::aside::{Aside, HealedFile, joined};
+use crate::engine::damage::records::Records;
 use crate::engine::format::frame::{LogId, Salt};
 use crate::engine::format::history::History;
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
 use crate::engine::format::{layout, offset_file, producers};
 use crate::engine::io::Io;
+use crate::engine::io::reading::list_or_nothing;
 use crate::engine::log::index::Index;
 use crate::engine::log::{Trouble, files};
 use crate::engine::recovery::inspect::TopicFindings;
-use crate::engine::recovery::reading::list_or_nothing;
+use crate::engine::recovery::metadata_files::{self, SmallFile};
 use crate::engine::settings::Settings;
 use alloc::collections::BTreeSet;
 use alloc::string::String;
@@ -132,7 +132,7 @@ impl<'a> Suspect<'a> {
         let Suspect { io, history, dir, id, .. } = *self;
         // Crash story: a purge was durable, and had not reached the store. At the next start recovery read the
         // watermark, and healing could not. The store's older file replaced it, and the messages came back (P12).
-        let slot = small::slot(io, dir, &id).await.or_else(|| self.found?.slots.current());
+        let slot = metadata_files::slot(io, dir, &id).await.or_else(|| self.found?.slots.current());
         let mut plan = Plan {
             sources: Vec::new(),
             unconnected: Vec::new(),
@@ -153,7 +153,7 @@ impl<'a> Suspect<'a> {
         };
         let mut current = Vec::new();
         for (index, source) in sources.iter().enumerate() {
-            let other = small::slot(&source.io, dir, &id).await;
+            let other = metadata_files::slot(&source.io, dir, &id).await;
             // A journal starts with a checkpoint, which stands for all that was purged.
             let can_skip = layout::is_queue(dir) && source.is_current(history, &id);
             let has_gap = other.is_some_and(|other| self.ends_before(other.start)) && !can_skip;
@@ -169,7 +169,7 @@ impl<'a> Suspect<'a> {
             plan.start_in_copies = plan.start_in_copies.max(start);
             let is_trusted =
                 source.is_current(history, &id) || (self.takes_stale && source.ancestor(history).is_some());
-            if is_trusted && (other.is_some() || small::log_id(&source.io, dir).await == Some(id)) {
+            if is_trusted && (other.is_some() || metadata_files::log_id(&source.io, dir).await == Some(id)) {
                 current.push((other, source));
             }
         }
@@ -346,7 +346,7 @@ impl<'a> Suspect<'a> {
             if source.has_known_removals(history)
                 && !self.is_takeover
                 && !source.is_current(history, &id)
-                && small::log_id(&source.io, dir).await == Some(id)
+                && metadata_files::log_id(&source.io, dir).await == Some(id)
             {
                 witnesses.push(source);
             }
@@ -400,7 +400,7 @@ impl<'a> Suspect<'a> {
         let Suspect { io, history, dir, id, .. } = *self;
         let end = plan.fetched_end().max(self.end.unwrap_or(0));
         for source in plan.sources.iter().filter(|it| it.is_commit_log_ahead && !it.is_current(history, &id)) {
-            if small::log_id(&source.io, dir).await != Some(id) {
+            if metadata_files::log_id(&source.io, dir).await != Some(id) {
                 continue;
             }
             let mut known = BTreeSet::from_iter(SmallFile::list(io, dir).await.map_err(Trouble::Halt)?);

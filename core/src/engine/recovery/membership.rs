@@ -9,8 +9,8 @@ use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::layout;
 use crate::engine::format::topic_file::{self, FileError};
 use crate::engine::io::Io;
+use crate::engine::io::reading::read_whole;
 use crate::engine::log::{Trouble, files};
-use crate::engine::recovery::reading::read_whole;
 use alloc::string::String;
 use bytes::Bytes;
 
@@ -39,7 +39,7 @@ pub(crate) async fn read(io: &Io) -> Result<Option<Membership>, MembershipError>
 }
 
 /// As [`read`], for a caller that has read the file already.
-pub(super) async fn or_spare(
+pub(crate) async fn or_spare(
     io: &Io,
     main: Result<Option<Membership>, MembershipError>,
 ) -> Result<Option<Membership>, MembershipError> {

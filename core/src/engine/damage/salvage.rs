@@ -7,7 +7,7 @@ use crate::engine::format::compression::Decoders;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::{self, Frame, Invalid, Salt};
 use crate::engine::format::scan::{Scan, Step};
-use crate::engine::recovery::search::{Place, Search};
+use crate::engine::format::search::{Place, Search};
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 use bytes::Bytes;

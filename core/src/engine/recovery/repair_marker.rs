@@ -22,8 +22,8 @@
 use crate::engine::effect::IoError;
 use crate::engine::format::layout;
 use crate::engine::io::Io;
+use crate::engine::io::reading::read_whole;
 use crate::engine::log::{Trouble, files};
-use crate::engine::recovery::reading::read_whole;
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;

@@ -4,15 +4,15 @@
 //! packing shortens them.
 
 use crate::engine::budget::account::Part;
+use crate::engine::damage::salvage::{Piece, Salvage, Unreadable};
 use crate::engine::effect::FileId;
 use crate::engine::format::frame::{self, Frame, Kind, LogId, Salt};
 use crate::engine::format::packed::{self, RemovedRun};
 use crate::engine::format::{layout, message};
 use crate::engine::io::opened::Opened;
+use crate::engine::io::reading::list_with_retry;
 use crate::engine::io::{Io, IoResult};
-use crate::engine::recovery::reading::list_with_retry;
 use crate::engine::recovery::redo::Redo;
-use crate::engine::recovery::salvage::{Piece, Salvage, Unreadable};
 use alloc::borrow::ToOwned;
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::string::String;
@@ -73,7 +73,7 @@ impl Record {
 
     /// The first of these offsets at which this batch has a message, and the other one a gap. If there is none, their
     /// end. `None`: as for [`Record::rows`].
-    pub(super) async fn first_removed_in(&self, io: &Io, other: &Record, offsets: Range<u64>) -> Option<u64> {
+    pub(crate) async fn first_removed_in(&self, io: &Io, other: &Record, offsets: Range<u64>) -> Option<u64> {
         let mut other_rows = other.rows(io, offsets.clone()).await?.peekable();
         for row in self.rows(io, offsets.clone()).await? {
             while other_rows.next_if(|other| other.end <= row.start).is_some() {}
@@ -175,7 +175,7 @@ impl Records {
     }
 
     /// The frames of a log in the commit log of a copy. These are all in memory.
-    pub(super) fn of_freed(io: &Io, id: LogId, redo: &Redo, has_failed: bool) -> Records {
+    pub(crate) fn of_freed(io: &Io, id: LogId, redo: &Redo, has_failed: bool) -> Records {
         let frames = redo.get(&id).into_iter().flat_map(|pending| pending.frames());
         let in_memory = frames.map(|frame| Record::new(&frame, Vec::new())).collect();
         Records { bases: Vec::new(), in_memory, has_failed, ..Records::of_segment(io, "", id, 0, None) }
@@ -201,7 +201,7 @@ impl Records {
     }
 
     /// Gives the current record another payload, for the same offsets.
-    pub(super) fn replace_current(&mut self, payload: &[u8]) {
+    pub(crate) fn replace_current(&mut self, payload: &[u8]) {
         let old = self.record.take().expect("it was just found");
         let frame = frame::outline(old.offsets.start, payload).expect("it is a valid frame");
         self.record = Some(Record { evidence: old.evidence, ..Record::new(&frame, Vec::new()) });

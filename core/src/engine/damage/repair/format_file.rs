@@ -3,14 +3,14 @@
 use super::correction;
 use super::originals::Originals;
 use super::plan::{Content, Hurt, Plan};
+use crate::engine::damage::records::Records;
 use crate::engine::effect::IoError;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::layout;
 use crate::engine::format::topic_file::{self, FileError};
-use crate::engine::heal::records::Records;
-use crate::engine::heal::small;
 use crate::engine::io::Io;
 use crate::engine::recovery::data_format::{DataDirectory, UNFINISHED_HEAL};
+use crate::engine::recovery::metadata_files;
 use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -96,7 +96,7 @@ pub(super) async fn add_features(io: &Io, plan: &mut Plan, unread: impl Iterator
     let change = plan.changes.iter_mut().find(|change| change.path == layout::FORMAT);
     let Some(Content::Small(text)) = change.map(|change| &mut change.content) else { return };
     for dir in unread.map(|folder| layout::topic(folder)) {
-        let Some(id) = small::log_id(io, &dir).await else { continue };
+        let Some(id) = metadata_files::log_id(io, &dir).await else { continue };
         let (mut records, mut offset) = (Records::open(io, &dir, id).await, 0);
         while let Some(record) = records.seek(offset).await {
             io.add_features(FrameFeatures::of(&record.frame()));

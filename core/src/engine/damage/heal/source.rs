@@ -1,9 +1,9 @@
 //! A copy as a source for healing, and how its history relates to that of the primary.
 
 use super::commit_records::CommitRecords;
-use super::records::Records;
-use super::{early_backup, small};
+use super::early_backup;
 use crate::engine::config::Config;
+use crate::engine::damage::records::Records;
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::history::{Epoch, History, Removal};
@@ -11,6 +11,7 @@ use crate::engine::format::{layout, names};
 use crate::engine::io::Io;
 use crate::engine::log::history;
 use crate::engine::recovery::inspect::TopicFindings;
+use crate::engine::recovery::metadata_files;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
@@ -179,12 +180,12 @@ impl Source {
     /// fetch that one's commit log, but fetched a journal which spoke of messages in it. The start was refused.
     pub(super) async fn limit_if_far_ahead(&mut self, own: &History, logs: &[&TopicFindings]) {
         let dir = layout::topic(layout::COMMIT_LOG);
-        let Some(id) = small::log_id(&self.io, &dir).await else { return };
+        let Some(id) = metadata_files::log_id(&self.io, &dir).await else { return };
         let own_end = logs.iter().find(|log| log.toml.log_id == id).map(|log| log.end);
         // One that the primary has had and that is not whole is damaged, and not behind.
         let Some(own_end) = own_end.or((!own.logs.contains_key(&id)).then_some(0)) else { return };
         let shared_end = self.shared_end(own, &id);
-        let is_marked_ahead = small::marks(&self.io, &dir, &id).await.1.min(shared_end) > own_end;
+        let is_marked_ahead = metadata_files::marks(&self.io, &dir, &id).await.1.min(shared_end) > own_end;
         if !is_marked_ahead && self.has_only_followed {
             return;
         }
@@ -195,7 +196,7 @@ impl Source {
         }
         self.is_commit_log_ahead = true;
         for log in logs {
-            self.is_far_ahead |= small::marks(&self.io, &log.dir(), &log.toml.log_id).await.0 > log.end
+            self.is_far_ahead |= metadata_files::marks(&self.io, &log.dir(), &log.toml.log_id).await.0 > log.end
                 || (ahead.get(&log.toml.log_id).is_some() && self.has_deleted(log).await);
         }
     }
@@ -204,12 +205,12 @@ impl Source {
     async fn has_deleted(&self, log: &TopicFindings) -> bool {
         let (dir, id) = (log.dir(), log.toml.log_id);
         if self.history.as_ref().is_some_and(|history| history.is_removed(&Removal::of_log(id))) {
-            return small::log_id(&self.io, &dir).await != Some(id);
+            return metadata_files::log_id(&self.io, &dir).await != Some(id);
         }
         // On a full disk only a leftover shows it.
         let topic = layout::topic(&log.name);
         for leftover in BTreeSet::from([layout::tmp(&dir), dir.replacen(&topic, &layout::tmp(&topic), 1)]) {
-            if small::is_finished(&self.io, &leftover, &id).await {
+            if metadata_files::is_finished(&self.io, &leftover, &id).await {
                 return true;
             }
         }
@@ -224,7 +225,7 @@ impl Source {
     /// Crash story: a start fetched a dead letter, but not the journal that had given up its job. The job ran again,
     /// and got a second letter (P16).
     pub(super) async fn limit_dead_letters(&mut self, own: &History, logs: &[&TopicFindings]) {
-        let dirs = BTreeSet::from_iter(small::topic_dirs(&self.io).await.unwrap_or_default());
+        let dirs = BTreeSet::from_iter(metadata_files::topic_dirs(&self.io).await.unwrap_or_default());
         let served_dirs = BTreeSet::from_iter(own.logs.values().map(|log| &log.dir));
         let whole = BTreeMap::from_iter(logs.iter().map(|log| (log.dir(), *log)));
         for log in logs.iter().filter(|log| log.group.is_none()) {
@@ -236,13 +237,13 @@ impl Source {
                     continue;
                 }
                 if let Some(own_letters) = whole.get(&letters)
-                    && small::marks(&self.io, &letters, &own_letters.toml.log_id).await.0 > own_letters.end
+                    && metadata_files::marks(&self.io, &letters, &own_letters.toml.log_id).await.0 > own_letters.end
                 {
                     self.topics_without_letters.insert(log.dir());
                 }
                 let was_served_without =
                     self.has_missed_start(own) && own.logs.contains_key(id) && !served_dirs.contains(&letters);
-                let start = small::marks(&self.io, &log.dir(), id).await.0;
+                let start = metadata_files::marks(&self.io, &log.dir(), id).await.0;
                 if was_served_without || start > log.end {
                     self.letters_without_journal.insert(letters);
                     continue;
@@ -315,7 +316,7 @@ impl Source {
     }
 
     /// Whether a log that the primary lacks speaks of offsets of other logs, which are served without it.
-    /// `topic`: see [`super::small::topic_of_queue`].
+    /// `topic`: see [`super::metadata_files::topic_of_queue`].
     ///
     /// Crash story: a broker created a work queue, the commit log or the log of Kafka's commits, and its disk went missing before a copy
     /// had that. A copy took over and gave the offsets to other messages. When the disk was back, the log was fetched from it.
@@ -341,10 +342,10 @@ impl Source {
             return self.is_far_ahead;
         }
         let dir = layout::topic(layout::COMMIT_LOG);
-        let Some(id) = small::log_id(&self.io, &dir).await else { return false };
+        let Some(id) = metadata_files::log_id(&self.io, &dir).await else { return false };
         let shared_end = if own.logs.contains_key(&id) { self.shared_end(own, &id) } else { 0 };
         // The watermark can lag behind the records, and a checkpoint can have freed them.
-        small::marks(&self.io, &dir, &id).await.1 > shared_end
+        metadata_files::marks(&self.io, &dir, &id).await.1 > shared_end
             || Records::open(&self.io, &dir, id).await.seek(shared_end).await.is_some()
     }
 
