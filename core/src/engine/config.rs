@@ -9,11 +9,14 @@ use crate::engine::access::Users;
 use crate::engine::format::frame;
 use crate::engine::format::journal::PENDING_CEILING;
 use crate::engine::settings::Unit::{self, Bytes, Count, Milliseconds, Nanoseconds, Or, Words};
-use crate::engine::settings::{MS_MAX, SETTINGS, Settings};
+use crate::engine::settings::{MS_MAX, PAYLOAD_BYTES_CEILING, SETTINGS, Settings};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::RangeInclusive;
+
+/// The least value of `--takeover-after` in a pair: two heartbeats.
+pub const TAKEOVER_AFTER_MS_MIN: u64 = 4_000;
 
 /// One setting of a [`Config`].
 #[derive(Debug)]
@@ -239,7 +242,7 @@ settings! {
     "Publishing" {
         /// Maximum size of a message: of its key, headers and value together. A topic can have another
         /// (--max-message-bytes).
-        payload_bytes_max: u32 = 1 << 20, "max-payload", Bytes, 1..=frame::PAYLOAD_BYTES_CEILING as u64,
+        payload_bytes_max: u32 = 1 << 20, "max-payload", Bytes, 1..=PAYLOAD_BYTES_CEILING as u64,
             NeedsRestart("open connections have the old limit");
         /// Take messages whose value is empty or null. `off` refuses them with EMPTY.
         empty_values: bool = true, "empty-values", Words(&["off", "on"]), 0..=1, Applied;

@@ -4,9 +4,11 @@
 //! A topic keeps what was set for it. For the rest the broker's default holds, and where that says nothing, the
 //! table's.
 
-use crate::engine::format::frame::PAYLOAD_BYTES_CEILING;
 use crate::engine::setting_table::{SettingChange, SettingRow, SettingValues, setting_table};
 use core::ops::RangeInclusive;
+
+/// The highest limit that can be configured for the size of a message, however well that compresses.
+pub const PAYLOAD_BYTES_CEILING: u32 = 16 << 20;
 
 pub use crate::engine::setting_table::Unit;
 

@@ -11,9 +11,9 @@ use alloc::vec::Vec;
 pub use super::kind::{Kind, KindV2};
 pub use crate::engine::format::frame::{
     BATCH_BYTES_CEILING, HEADER_BYTES, Invalid, LAG_SATURATED, LENGTH_MAX, LENGTH_MIN, LogId, OVERHEAD_BYTES,
-    PADDING_BYTES_MIN, PAYLOAD_BYTES_CEILING, PREFIX_BYTES, Salt, encode, encode_padding, frame_size, log_number,
-    padding_bytes, seal,
+    PADDING_BYTES_MIN, PREFIX_BYTES, Salt, encode, encode_padding, frame_size, log_number, padding_bytes, seal,
 };
+pub use crate::engine::settings::PAYLOAD_BYTES_CEILING;
 
 /// A complete, valid frame, borrowed from the bytes that contain it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

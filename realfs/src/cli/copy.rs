@@ -3,7 +3,8 @@
 use super::backup::{cannot, force_dir};
 use super::failure::{Failure, complain, exit_code, output};
 use crate::server::{address_of, partner_probe};
-use plimsoll_core::engine::format::{layout, settings_file};
+use plimsoll_core::engine::copies::settings_file;
+use plimsoll_core::engine::format::layout;
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};

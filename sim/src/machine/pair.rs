@@ -3,10 +3,11 @@
 use super::{Ended, Machine, Process, Reach};
 use crate::disk::{Replay, SimDisk};
 use plimsoll_core::engine::broker::Broker;
+use plimsoll_core::engine::config::TAKEOVER_AFTER_MS_MIN;
 use plimsoll_core::engine::copies::{Choice, Chooser, Succession};
 use plimsoll_core::engine::effect::CopyId;
 use plimsoll_core::engine::event::{Event, LinkEvent};
-use plimsoll_core::engine::pair::{Decision, LinkTarget, PairStatus, TAKEOVER_AFTER_MS_MIN};
+use plimsoll_core::engine::pair::{Decision, LinkTarget, PairStatus};
 
 /// What a machine has because it is in a pair.
 pub(crate) struct Paired {

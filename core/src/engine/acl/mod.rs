@@ -7,10 +7,11 @@
 //! | `registry.rs`, `change.rs` | all provisioned users, and the changes to them |
 //! | `replay.rs` | puts them together from their log |
 //!
-//! `format/access_record.rs` has the stored form, and `broker/provisioning.rs` stores and loads it.
+//! `acl/record.rs` has the stored form, and `broker/provisioning.rs` stores and loads it.
 //! `wire/kafka/requests/operations.rs` says which operations each request needs.
 
 mod change;
+pub(crate) mod record;
 mod registry;
 mod replay;
 mod user;

@@ -1,9 +1,9 @@
 //! All provisioned users.
 
 use super::{Change, ProvisionedUser};
+use crate::engine::acl::record::Record;
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::{Memory, Use};
-use crate::engine::format::access_record::Record;
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;

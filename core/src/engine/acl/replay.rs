@@ -1,7 +1,7 @@
 //! Puts the registry together from the messages of its log.
 
 use super::Registry;
-use crate::engine::format::access_record::{self, DIGEST, RESET, Record};
+use crate::engine::acl::record::{self, DIGEST, RESET, Record};
 use crate::engine::format::message::Message;
 use alloc::string::String;
 
@@ -23,7 +23,7 @@ impl Replay {
             self.registry = Registry::default();
         } else if key == DIGEST {
             self.digest = Some((value.into(), offset + 1));
-        } else if let Some(change) = access_record::parse(&key, &value) {
+        } else if let Some(change) = record::parse(&key, &value) {
             self.registry.apply(&change);
         }
     }

@@ -3,8 +3,10 @@
 //! Architecture invariant: nothing here knows the bytes of a protocol. Those are in `wire/`.
 
 mod assignment;
+mod broker_config;
 pub(crate) mod change;
 mod data;
+mod group_config;
 mod input;
 mod level;
 mod messages;
@@ -18,6 +20,7 @@ pub(crate) use crate::engine::format::consumer_group::TopicIdPartition;
 pub(crate) use crate::engine::format::percent;
 pub(crate) use crate::engine::format::transactional_id::ProducerEpoch;
 pub(crate) use assignment::{Assignment, subscribed_topics};
+pub(crate) use broker_config::{BrokerConfig, broker_configs};
 pub(crate) use change::{Fallback, may_mean_done, not_replicated};
 pub(crate) use data::arguments::name_of;
 pub use data::arguments::{Awaited, Claim, ReadFrom, SeekTo, Ticket, WaitingKind};
@@ -45,6 +48,7 @@ pub(crate) use data::topics::{
     Contents, Description, Extent, Label, NewQueue, PartitionList, PartitionName, QueueContents, QueueScope,
     SettingValue,
 };
+pub(crate) use group_config::{GroupConfig, GroupValues, ShareStart};
 pub use input::{Body, BodyReader, Input};
 pub use level::{ByLevel, LEVELS, Level};
 pub(crate) use messages::{Isolation, StoredItem};

@@ -244,7 +244,7 @@ pub(crate) enum Reply {
 
     // ---- Kafka's groups ----
     KafkaGroups(Vec<GroupView>),
-    BrokerConfigs(Vec<crate::engine::kafka_configs::BrokerConfig>),
+    BrokerConfigs(Vec<crate::engine::api::BrokerConfig>),
     KafkaGroup(Box<GroupView>),
     MemberIdRequired(String),
     Assignment(Box<SyncResult>),

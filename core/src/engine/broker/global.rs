@@ -3,13 +3,14 @@
 use super::listing::{Content, Listing};
 use super::metrics::{List, OfBroker};
 use super::{Broker, Ended, kafka, paired, provisioning};
-use crate::engine::api::{Awaited, BrokerCommand, Hello, Level, ReadFrom, Reply, TopicRef, command, name_of};
+use crate::engine::api::{
+    Awaited, BrokerCommand, Hello, Level, ReadFrom, Reply, TopicRef, broker_configs, command, name_of,
+};
 use crate::engine::budget::meter;
 use crate::engine::coordinator::NotDone;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout;
 use crate::engine::format::names;
-use crate::engine::kafka_configs;
 use crate::engine::log::create::new_log_id;
 use crate::engine::log::defaults;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, ReplyAt, Wait};
@@ -59,9 +60,7 @@ impl Broker {
                 }
                 Ok(Outcome::Done(Reply::Cluster(Box::new(cluster))))
             }
-            BrokerCommand::DescribeBroker => {
-                Ok(Outcome::Done(Reply::BrokerConfigs(kafka_configs::of_broker(&cx.config))))
-            }
+            BrokerCommand::DescribeBroker => Ok(Outcome::Done(Reply::BrokerConfigs(broker_configs(&cx.config)))),
             BrokerCommand::EnsureCommits if partitions.named(layout::KAFKA_COMMITS).is_some() => {
                 Ok(Outcome::Done(Reply::Done))
             }

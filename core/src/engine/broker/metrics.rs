@@ -4,8 +4,8 @@
 //! the same rows ([`SCOPES`]).
 
 use crate::engine::api::{GroupStatus, LEVELS, Level, QueueReport, QueueStatus, ScrubStatus, TopicStatus};
-use crate::engine::budget::limits::Limit;
 use crate::engine::context::Context;
+use crate::engine::context::limits::Limit;
 use crate::engine::coordinator::TransactionStatus;
 use crate::engine::copies::CopyStatus;
 use crate::engine::error::Code;

@@ -1,5 +1,5 @@
 //! Stores and loads the provisioned users (`acl/`). They are the messages of a compacted log that no client can name
-//! (`format/access_record.rs`), so recovery, repair, backups and copies treat them as any others.
+//! (`acl/record.rs`), so recovery, repair, backups and copies treat them as any others.
 //!
 //! What is on disk if the power fails:
 //!
@@ -15,6 +15,7 @@ use super::catalogue::Catalogue;
 use super::kafka::not_published;
 use super::{Ended, paired};
 use crate::engine::access::Right;
+use crate::engine::acl::record::Record;
 use crate::engine::acl::{AclOperation, Change, ENTRIES_MAX, Registry, Replay, Resource, Standing};
 use crate::engine::api::{Content, Item, Level, Publish, Reply};
 use crate::engine::budget::meter;
@@ -25,7 +26,6 @@ use crate::engine::context::tasks::Tasks;
 use crate::engine::coordinator::Coordinator;
 use crate::engine::effect::FieldValue;
 use crate::engine::error::{Code, KafkaError, RequestError};
-use crate::engine::format::access_record::Record;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::layout::KAFKA_ACCESS;
 use crate::engine::format::message::Batch;

@@ -9,9 +9,9 @@ use crate::engine::api::{
     BrokerCommand, GroupCommand, KafkaTopicCommand, Label, Level, LogCommand, PartitionCommand, Publish, QueueCommand,
     Reply, Request, ShareCommand, Ticket, TopicCommand, TopicPartition, TopicRef, Transaction, command, name_of,
 };
-use crate::engine::budget::limits::Limit;
 use crate::engine::commit_log::NotBegun;
 use crate::engine::context::Context;
+use crate::engine::context::limits::Limit;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::{Code, ErrorKind, KafkaError, RequestError};
 use crate::engine::format::{layout, names};

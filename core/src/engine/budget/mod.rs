@@ -1,7 +1,6 @@
 //! Bounds on the memory, the disk space and the work that clients can cause (P13).
 
 pub(crate) mod account;
-pub(crate) mod limits;
 pub(crate) mod memory;
 pub(crate) mod meter;
 pub(crate) mod permits;

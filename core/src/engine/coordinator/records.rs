@@ -3,7 +3,7 @@
 //! A change is one message, so a crash leaves the old record or the new one. It holds from the moment it is appended.
 
 use super::store::{CommitBatch, Store};
-use crate::engine::api::RecordChange;
+use crate::engine::api::{GroupConfig, RecordChange};
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
@@ -11,7 +11,6 @@ use crate::engine::budget::reserve::Addition;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::group_record::{GroupRecord, UsedQueue};
-use crate::engine::kafka_configs::GroupConfig;
 use crate::engine::operation::{Operation, Outcome};
 use crate::engine::partition::{NotPublished, Partitions};
 use alloc::collections::{BTreeMap, BTreeSet};

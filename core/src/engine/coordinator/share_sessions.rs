@@ -7,22 +7,21 @@
 use super::records::topic_exists;
 use crate::engine::access::Right;
 use crate::engine::api::{
-    Acknowledgement, AcquireLimits, Reply, SessionView, ShareCommand, Ticket, TopicIdPartition, TopicPartition,
-    Verdict, command,
+    Acknowledgement, AcquireLimits, GroupConfig, Reply, SessionView, ShareCommand, Ticket, TopicIdPartition,
+    TopicPartition, Verdict, command,
 };
 use crate::engine::budget::account::{Account, Part};
-use crate::engine::budget::limits::Limit;
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
 use crate::engine::budget::reserve::Addition;
 use crate::engine::context::Context;
+use crate::engine::context::limits::Limit;
 use crate::engine::context::notice::Notice;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::format::group_record::GroupRecord;
 use crate::engine::format::names;
 use crate::engine::io::LogKey;
-use crate::engine::kafka_configs::GroupConfig;
 use crate::engine::operation::{Caller, Cause, Consumer, HandlerResult, Operation, Outcome};
 use crate::engine::partition::{Holding, Partition, Partitions};
 use crate::engine::units::Instant;

@@ -17,11 +17,11 @@ use crate::engine::api::{
     AssignedPartitions, Commit, Content, GroupCommits, GroupOffset, Level, Publish, Reply, TopicPartition,
 };
 use crate::engine::budget::account::Part;
-use crate::engine::budget::limits::Limit;
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
 use crate::engine::budget::reserve::Addition;
 use crate::engine::context::Context;
+use crate::engine::context::limits::Limit;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::BATCH_BYTES_CEILING;
@@ -31,9 +31,9 @@ use crate::engine::format::message::Batch;
 use crate::engine::format::names;
 use crate::engine::format::transactional_id::Parts;
 use crate::engine::io::LogKey;
+use crate::engine::log::LogHandle;
 use crate::engine::log::commit::Answer;
-use crate::engine::log::{LastBatchId, LogHandle};
-use crate::engine::operation::{Cause, Operation, Outcome, Output};
+use crate::engine::operation::{Cause, LastBatchId, Operation, Outcome, Output};
 use crate::engine::partition::{NotPublished, Partition, Partitions, Publisher};
 use crate::engine::units::Offset;
 use alloc::borrow::Cow;

@@ -34,6 +34,7 @@ mod names;
 pub(crate) mod omitted;
 mod run;
 pub(crate) mod scrub;
+pub mod settings_file;
 mod stall;
 pub(crate) mod stamps;
 mod standby;

@@ -8,11 +8,11 @@
 //! the address is durable.
 
 use super::location::{Locations, quoted};
+use crate::engine::copies::settings_file::partner_in;
 use crate::engine::effect::{FieldValue, Report};
 use crate::engine::format::frame::LogId;
 use crate::engine::format::history::History;
 use crate::engine::format::layout::{self, address_key};
-use crate::engine::format::settings_file::partner_in;
 use crate::engine::io::Io;
 use crate::engine::io::opened::Opened;
 use crate::engine::io::reading::{list_or_nothing, read_whole};

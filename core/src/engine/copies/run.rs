@@ -6,8 +6,7 @@
 use super::{SharedCopies, State};
 use crate::engine::effect::{CopyId, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
-use crate::engine::io::Io;
-use crate::engine::log::Trouble;
+use crate::engine::io::{Io, Trouble};
 use crate::engine::recovery::membership;
 use alloc::string::String;
 use alloc::vec::Vec;

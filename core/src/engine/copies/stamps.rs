@@ -19,8 +19,8 @@ use crate::engine::effect::{CopyId, Effect, FileId};
 use crate::engine::format::layout;
 use crate::engine::format::stamp::Stamp;
 use crate::engine::io::opened::Opened;
-use crate::engine::io::{Io, IoResult};
-use crate::engine::log::{Trouble, files};
+use crate::engine::io::{Io, IoResult, Trouble};
+use crate::engine::log::files;
 use bytes::Bytes;
 
 /// The stamps of one process.

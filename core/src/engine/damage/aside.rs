@@ -3,8 +3,8 @@
 use crate::engine::effect::{Effect, FieldValue, IoErrorKind, Report};
 use crate::engine::format::layout;
 use crate::engine::io::reading::list_or_nothing;
-use crate::engine::io::{Io, IoResult};
-use crate::engine::log::{Trouble, files};
+use crate::engine::io::{Io, IoResult, Trouble};
+use crate::engine::log::files;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;

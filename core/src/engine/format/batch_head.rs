@@ -14,8 +14,6 @@ pub(super) const HEAD_BYTES_MAX: usize = HEAD_BYTES + 8 + 8;
 /// Where the flags are in the head.
 pub(super) const FLAGS_FROM: usize = 5;
 pub(super) const MARKER_RECORD_BYTES: usize = 17;
-/// No topic takes a larger message, however well it compresses.
-pub(super) const MESSAGE_BYTES_MAX: u32 = 16 << 20;
 /// The most bytes of a batch's records, unpacked and as plain messages: the largest message, with the lengths of a
 /// thousand headers. Its dead letter still fits into a frame.
 pub const UNPACKED_BYTES_MAX: usize = (16 << 20) + (8 << 10);

@@ -21,8 +21,6 @@ pub const HEADER_BYTES: usize = 16;
 pub const LENGTH_MIN: u32 = PREFIX_BYTES as u32 + 1;
 /// The largest payload that a reader accepts. It is part of the format, whatever limit is configured.
 pub const LENGTH_MAX: u32 = (16 << 20) + (64 << 10);
-/// The highest limit that can be configured for the size of a message.
-pub const PAYLOAD_BYTES_CEILING: u32 = super::batch_head::MESSAGE_BYTES_MAX;
 /// The highest limit that can be configured for the size of a published batch. The messages take more bytes in the
 /// frame than in the request. In the worst case a header without a value takes 7 bytes instead of 5.
 pub const BATCH_BYTES_CEILING: u32 = 8 << 20;

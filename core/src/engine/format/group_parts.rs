@@ -196,7 +196,7 @@ pub(super) fn bytes(word: &str) -> Option<Bytes> {
     Some(percent::decode(word.as_bytes())?.into_boxed_slice().into())
 }
 
-pub(super) fn text(word: &str) -> Option<String> {
+pub(crate) fn text(word: &str) -> Option<String> {
     str::from_utf8(&bytes(word)?).ok().map(String::from)
 }
 

@@ -4,7 +4,6 @@
 //! This code only encodes and decodes. `log` writes the files, and [`recovery`](crate::engine::recovery) reads
 //! them at the start.
 
-pub(crate) mod access_record;
 pub(crate) mod alive;
 pub mod backlog;
 mod batch_head;
@@ -45,7 +44,6 @@ pub mod queue_state;
 pub mod record_batch;
 pub mod scan;
 pub mod set_aside;
-pub mod settings_file;
 pub mod sidecar;
 pub(crate) mod staged_list;
 pub(crate) mod stamp;

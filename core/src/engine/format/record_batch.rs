@@ -9,10 +9,11 @@ pub(crate) use super::batch_head::{
     PRODUCER_BITS, RECORD_BYTES_MIN, flag, marker_record, producer_id_of, producer_number, wire,
 };
 use super::compression::{self, Decoders, STEP_BYTES, Source};
-use super::frame::{Frame, Kind, LENGTH_MAX, PAYLOAD_BYTES_CEILING, PREFIX_BYTES};
+use super::frame::{Frame, Kind, LENGTH_MAX, PREFIX_BYTES};
 use super::kafka_record::Record;
 use super::{gaps, message};
 use crate::engine::budget::meter;
+use crate::engine::settings::PAYLOAD_BYTES_CEILING;
 use alloc::vec::Vec;
 use bytes::BufMut;
 use core::ops::RangeInclusive;

@@ -6,6 +6,9 @@
 
 pub(crate) mod opened;
 pub(crate) mod reading;
+mod storage_error;
+
+pub(crate) use storage_error::Trouble;
 
 use crate::engine::budget::account::{Account, Part};
 use crate::engine::budget::meter::Meter;

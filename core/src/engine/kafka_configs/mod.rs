@@ -4,16 +4,12 @@
 //! only stored if the setting can't reproduce it, such as `delete,compact`. The others are stored as text. Both are in
 //! `topic.toml`, so a change is one rename, and a crash leaves all of it or nothing.
 
-mod broker;
 mod change;
 mod describe;
-mod group;
 mod stored;
-mod table;
+pub(crate) mod table;
 
-pub(crate) use broker::{BrokerConfig, of_broker};
 pub(crate) use change::{ConfigChange, Edit};
 pub(crate) use describe::{BrokerDefaults, DescribedConfig, TopicConfig};
-pub(crate) use group::{GroupConfig, GroupValues, ShareStart};
 pub(crate) use stored::{KafkaConfigs, RecordRules};
 pub(crate) use table::Values;

@@ -1,21 +1,20 @@
 //! Every topic config of Kafka 4.4: its values, its default, and the setting that it stands for.
 
-use crate::engine::format::frame::PAYLOAD_BYTES_CEILING;
-use crate::engine::settings::Setting;
+use crate::engine::settings::{PAYLOAD_BYTES_CEILING, Setting};
 use alloc::format;
 use alloc::string::{String, ToString};
 
-pub(super) const CLEANUP_POLICY: &str = "cleanup.policy";
-pub(super) const MAX_COMPACTION_LAG: &str = "max.compaction.lag.ms";
-pub(super) const MAX_DECOMPRESSED_BYTES: &str = "max.decompressed.message.bytes";
-pub(super) const MAX_MESSAGE_BYTES: &str = "max.message.bytes";
-pub(super) const MIN_COMPACTION_LAG: &str = "min.compaction.lag.ms";
-pub(super) const MIN_INSYNC_REPLICAS: &str = "min.insync.replicas";
-pub(super) const TIMESTAMP_AFTER_MAX: &str = "message.timestamp.after.max.ms";
-pub(super) const TIMESTAMP_BEFORE_MAX: &str = "message.timestamp.before.max.ms";
-pub(super) const COMPRESSION_TYPE: &str = "compression.type";
-pub(super) const TIMESTAMP_TYPE: &str = "message.timestamp.type";
-pub(super) const LOG_APPEND_TIME: &str = "LogAppendTime";
+pub(crate) const CLEANUP_POLICY: &str = "cleanup.policy";
+pub(crate) const MAX_COMPACTION_LAG: &str = "max.compaction.lag.ms";
+pub(crate) const MAX_DECOMPRESSED_BYTES: &str = "max.decompressed.message.bytes";
+pub(crate) const MAX_MESSAGE_BYTES: &str = "max.message.bytes";
+pub(crate) const MIN_COMPACTION_LAG: &str = "min.compaction.lag.ms";
+pub(crate) const MIN_INSYNC_REPLICAS: &str = "min.insync.replicas";
+pub(crate) const TIMESTAMP_AFTER_MAX: &str = "message.timestamp.after.max.ms";
+pub(crate) const TIMESTAMP_BEFORE_MAX: &str = "message.timestamp.before.max.ms";
+pub(crate) const COMPRESSION_TYPE: &str = "compression.type";
+pub(crate) const TIMESTAMP_TYPE: &str = "message.timestamp.type";
+pub(crate) const LOG_APPEND_TIME: &str = "LogAppendTime";
 
 const UNLIMITED: &str = "9223372036854775807";
 const CODECS: [&str; 6] = ["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"];
@@ -23,7 +22,7 @@ const CODECS: [&str; 6] = ["producer", "uncompressed", "gzip", "snappy", "lz4", 
 const POLICIES: [&str; 3] = ["delete", "compact", "compact,delete"];
 
 /// A later row needs another feature of the format, because this version takes an unknown name for damage.
-pub(super) static CONFIGS: &[Definition] = &[
+pub(crate) static CONFIGS: &[Definition] = &[
     mapped(CLEANUP_POLICY, Values::Policies, Setting::Compact, Mapping::Policy),
     stored("compression.gzip.level", Values::GzipLevel, "-1"),
     stored("compression.lz4.level", Values::Int { min: 1, max: 17 }, "9"),
@@ -81,8 +80,8 @@ pub(crate) struct Definition {
     pub(crate) name: &'static str,
     pub(crate) values: Values,
     /// Without a default and a setting, it is only listed where it is set.
-    pub(super) default: Option<&'static str>,
-    pub(super) setting: Option<(Setting, Mapping)>,
+    pub(crate) default: Option<&'static str>,
+    pub(crate) setting: Option<(Setting, Mapping)>,
 }
 
 /// The values that a config can have.
@@ -101,7 +100,7 @@ pub(crate) enum Values {
 
 /// How a config stands for the number of its setting.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Mapping {
+pub(crate) enum Mapping {
     Number,
     /// Kafka turns the limit off with this number, and the setting with 0.
     Limit {
@@ -131,12 +130,12 @@ const fn long(min: i64) -> Values {
 }
 
 impl Definition {
-    pub(super) fn named(name: &str) -> Option<&'static Definition> {
+    pub(crate) fn named(name: &str) -> Option<&'static Definition> {
         CONFIGS.iter().find(|config| config.name == name)
     }
 
     /// The error says which values it can have.
-    pub(super) fn check(&self, text: &str) -> Result<(), String> {
+    pub(crate) fn check(&self, text: &str) -> Result<(), String> {
         if self.values.contain(trim(text)) {
             return Ok(());
         }
@@ -144,7 +143,7 @@ impl Definition {
     }
 
     /// The number that a valid value gives its setting, if it has one.
-    pub(super) fn setting_value(&self, text: &str) -> Option<u64> {
+    pub(crate) fn setting_value(&self, text: &str) -> Option<u64> {
         let (setting, mapping) = self.setting?;
         // A hundred years or a pebibyte is never reached, so more makes no difference.
         let max = setting.definition().max;
@@ -164,7 +163,7 @@ impl Definition {
 
 impl Mapping {
     /// The number of a setting, as Kafka writes it.
-    pub(super) fn show(self, value: u64) -> String {
+    pub(crate) fn show(self, value: u64) -> String {
         match self {
             Mapping::Policy => POLICIES[value as usize].into(),
             Mapping::Limit { off } if value == 0 => off.to_string(),
@@ -174,7 +173,7 @@ impl Mapping {
 }
 
 impl Values {
-    pub(super) fn is_list(self) -> bool {
+    pub(crate) fn is_list(self) -> bool {
         matches!(self, Values::Policies | Values::Replicas)
     }
 
@@ -212,22 +211,22 @@ impl Values {
 }
 
 /// Only white space that Rust and TOML escape alike.
-pub(super) fn trim(text: &str) -> &str {
+pub(crate) fn trim(text: &str) -> &str {
     text.trim_matches([' ', '\t', '\r', '\n'])
 }
 
-pub(super) fn number(text: &str) -> Option<i64> {
+pub(crate) fn number(text: &str) -> Option<i64> {
     trim(text).parse().ok()
 }
 
 /// The items of a list. An empty text has none.
-pub(super) fn items(list: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn items(list: &str) -> impl Iterator<Item = &str> {
     let has_items = !trim(list).is_empty();
     list.split(',').map(trim).filter(move |_| has_items)
 }
 
 /// The beginning of a client's text, for an error message.
-pub(super) fn quoted(text: &str) -> String {
+pub(crate) fn quoted(text: &str) -> String {
     format!("{:?}", text.chars().take(60).collect::<String>())
 }
 

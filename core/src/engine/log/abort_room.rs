@@ -6,10 +6,10 @@
 //! - A start that has cut or copied the last segment reserves it again, before the ballast and before any client.
 //! - If it is missing nevertheless, the log asks for it whenever space is freed, as when the ballast is removed.
 
-use super::{Log, LogHandle, Roll, Trouble};
+use super::{Log, LogHandle, Roll};
 use crate::engine::effect::{Effect, FileId};
 use crate::engine::format::transaction::MARKER_BYTES;
-use crate::engine::io::Io;
+use crate::engine::io::{Io, Trouble};
 use core::ops::{Add, Sub};
 
 /// See the module.

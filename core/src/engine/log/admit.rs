@@ -8,7 +8,7 @@ mod transactional;
 
 use super::capacity::OverTotal;
 use super::dedup::First;
-use super::{LastBatchId, Log, LogHandle, Roll};
+use super::{Log, LogHandle, Roll};
 use crate::engine::api::{Content, Publish};
 use crate::engine::budget::memory::Use;
 use crate::engine::effect::ConnectionId;
@@ -16,6 +16,7 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::format::frame::{self, Kind, Salt};
 use crate::engine::format::layout;
 use crate::engine::format::record_batch::flag;
+use crate::engine::operation::LastBatchId;
 use alloc::format;
 use alloc::vec::Vec;
 

@@ -11,8 +11,8 @@
 use crate::engine::effect::FileId;
 use crate::engine::format::layout;
 use crate::engine::format::watermark::{self, Slot};
-use crate::engine::io::Io;
-use crate::engine::log::{Log, LogHandle, Roll, SlotRole, Trouble};
+use crate::engine::io::{Io, Trouble};
+use crate::engine::log::{Log, LogHandle, Roll, SlotRole};
 use bytes::Bytes;
 
 impl LogHandle {

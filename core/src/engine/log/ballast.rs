@@ -13,8 +13,7 @@ use crate::engine::config::Config;
 use crate::engine::effect::{Effect, FileId, IoErrorKind, Outcome};
 use crate::engine::format::layout;
 use crate::engine::io::opened::Opened;
-use crate::engine::io::{Io, IoResult};
-use crate::engine::log::Trouble;
+use crate::engine::io::{Io, IoResult, Trouble};
 
 /// Both files grow in steps of this size. While they grow, their fixed parts make up for the difference.
 const STEP_BYTES: u64 = 256 << 10;

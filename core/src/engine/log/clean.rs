@@ -10,9 +10,9 @@
 //! directory is changed, [`clear`] must have returned (crash story: *the mark that stayed*). The simulator checks that
 //! for every change.
 
-use crate::engine::io::Io;
+use crate::engine::io::{Io, Trouble};
 use crate::engine::log::anchor::write_slot;
-use crate::engine::log::{LogHandle, SlotRole, Trouble};
+use crate::engine::log::{LogHandle, SlotRole};
 
 /// Marks the log as clean. Every force in its directory must have succeeded, and nothing may be under way there.
 pub(crate) async fn mark(io: &Io, log: &LogHandle) -> Result<(), Trouble> {

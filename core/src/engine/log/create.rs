@@ -12,13 +12,13 @@
 
 use super::files::{empty_dir, make, remove_tree};
 use super::watermark_file::WatermarkFile;
-use super::{Log, LogHandle, Parts, Trouble};
+use super::{Log, LogHandle, Parts};
 use crate::engine::config::Config;
 use crate::engine::effect::{Effect, FileId, IoErrorKind};
 use crate::engine::format::frame::LogId;
 use crate::engine::format::layout;
 use crate::engine::format::watermark::{self, Slot};
-use crate::engine::io::Io;
+use crate::engine::io::{Io, Trouble};
 use alloc::string::String;
 use bytes::Bytes;
 use core::hash::Hasher;

@@ -3,7 +3,7 @@
 use super::commit::{Answer, Waiter};
 use super::index::IndexEntries;
 use super::retention::{self, Step};
-use super::{LogHandle, Roll, SlotRole, Trouble, anchor, clean, dedup, roll, sidecar};
+use super::{LogHandle, Roll, SlotRole, anchor, clean, dedup, roll, sidecar};
 use crate::engine::api::{Level, Reply};
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
@@ -11,7 +11,7 @@ use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{EffectId, FileId};
 use crate::engine::error::{Code, RequestError};
-use crate::engine::io::{Home, IoResult, LogKey, TaskId, Work};
+use crate::engine::io::{Home, IoResult, LogKey, TaskId, Trouble, Work};
 use crate::engine::log::storage::Disk;
 use crate::engine::operation::{Output, ReplyAt};
 use crate::engine::units::{Instant, Offset};

@@ -1,9 +1,8 @@
 //! Creates, replaces and removes small files and directories, so that no crash leaves half a file under its final name.
 
-use super::Trouble;
 use crate::engine::effect::{Effect, IoError, IoErrorKind};
 use crate::engine::format::layout;
-use crate::engine::io::Io;
+use crate::engine::io::{Io, Trouble};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;

@@ -8,16 +8,10 @@
 //! the broker busy during a force.
 
 use crate::engine::io::LogKey;
+use crate::engine::operation::LastBatchId;
 
 /// A force waits for at most so many of the longest pauses.
 const PAUSES_MAX: u64 = 8;
-
-/// The last batch that a connection has put a message into.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct LastBatchId {
-    log: LogKey,
-    generation: u64,
-}
 
 /// Counts the connections in the batches. The next batch is expected to have as many as the last two together.
 #[derive(Debug, Default)]

@@ -11,6 +11,7 @@ use crate::engine::effect::FileId;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::{frame, layout};
 use crate::engine::io::LogKey;
+use crate::engine::operation::LastBatchId;
 use crate::engine::units::Offset;
 use alloc::rc::{Rc, Weak};
 use alloc::vec::Vec;
@@ -232,7 +233,7 @@ impl LogHandle {
     }
 
     /// Counts a connection that waits for the next force (see `gather.rs`).
-    pub(crate) fn gather(&self, batch: &mut Option<super::LastBatchId>) {
+    pub(crate) fn gather(&self, batch: &mut Option<LastBatchId>) {
         let mut log = self.borrow_mut();
         if log.is_sharing() { self.storage().sharing.expect(batch) } else { log.commit.gather.count(self.key(), batch) }
     }

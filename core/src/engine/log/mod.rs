@@ -58,7 +58,6 @@ mod watermark_file;
 
 pub(crate) use coverage::Boundary;
 pub(crate) use driver::{Driver, Progress};
-pub(crate) use gather::LastBatchId;
 pub(crate) use handle::WeakLog;
 pub(crate) use segments::{Checked, Segment};
 pub(crate) use storage::LogStorage;
@@ -66,7 +65,7 @@ pub(crate) use watermark_file::SlotRole;
 
 use crate::engine::api::Level;
 use crate::engine::config::Config;
-use crate::engine::effect::{FileId, IoError, IoErrorKind};
+use crate::engine::effect::FileId;
 use crate::engine::format::frame::{LogId, Salt};
 use crate::engine::format::layout;
 use crate::engine::format::topic_file::TopicToml;
@@ -94,35 +93,6 @@ use rules::Rules;
 use segments::Segments;
 use transactions::Transactions;
 use watermark_file::WatermarkFile;
-
-/// Why work on the disk has failed.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Trouble {
-    /// There is no disk space or no file descriptor. Nothing is damaged, and the work is tried again later (P11).
-    Full(IoError),
-    /// It is unknown what the disk holds now, so nothing may be acknowledged any more (P10).
-    Halt(IoError),
-}
-
-impl Trouble {
-    /// For a step that may be left out on a full disk.
-    pub(crate) fn unless_full(self) -> Result<(), Trouble> {
-        if let Trouble::Full(_) = self { Ok(()) } else { Err(self) }
-    }
-
-    pub(crate) fn into_error(self) -> IoError {
-        let (Trouble::Full(error) | Trouble::Halt(error)) = self;
-        error
-    }
-
-    /// For errors of creating a file and of writing. A full disk is no reason to halt.
-    pub(crate) fn full_or_halt(error: IoError) -> Trouble {
-        match error.kind {
-            IoErrorKind::NoSpace | IoErrorKind::TooManyFiles => Trouble::Full(error),
-            _ => Trouble::Halt(error),
-        }
-    }
-}
 
 /// The state of a roll, which closes the active segment and creates the next one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -16,9 +16,9 @@
 
 use crate::engine::effect::{Effect, FileId};
 use crate::engine::format::layout;
-use crate::engine::io::Io;
+use crate::engine::io::{Io, Trouble};
 use crate::engine::log::index::IndexEntries;
-use crate::engine::log::{LogHandle, Roll, SlotRole, Trouble, abort_room, anchor, clean, retention};
+use crate::engine::log::{LogHandle, Roll, SlotRole, abort_room, anchor, clean, retention};
 use alloc::rc::Rc;
 
 /// Rolls, and returns the index of the closed segment. On `Full` nothing is damaged, and the roll can be repeated.

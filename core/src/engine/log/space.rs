@@ -9,9 +9,9 @@
 //!
 //! Both kinds read as zeros, and a power loss can leave the same of both. So recovery does not tell them apart.
 
-use super::{Log, Trouble};
+use super::Log;
 use crate::engine::effect::{Effect, IoError, ZEROED_BYTES_MAX};
-use crate::engine::io::{Owner, Work};
+use crate::engine::io::{Owner, Trouble, Work};
 
 const BLOCK_BYTES: u64 = 4096;
 /// From this many bytes for each force, zeros cost more than they save.

@@ -4,6 +4,7 @@
 //! Architecture invariant: nothing here knows a session or the broker. It gets the partitions as an argument.
 
 use crate::engine::api::Level;
+use crate::engine::config::TAKEOVER_AFTER_MS_MIN;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
@@ -17,11 +18,10 @@ use crate::engine::format::alive::{Alive, Stage};
 use crate::engine::format::layout;
 use crate::engine::format::stamp::Stamp;
 use crate::engine::io::reading::list_or_nothing;
-use crate::engine::io::{Home, Io, IoResult, Owner, TaskId};
+use crate::engine::io::{Home, Io, IoResult, Owner, TaskId, Trouble};
+use crate::engine::log::LogHandle;
 use crate::engine::log::history::Recorder;
-use crate::engine::log::{LogHandle, Trouble};
 use crate::engine::operation::{Cause, ReplyAt};
-use crate::engine::pair::TAKEOVER_AFTER_MS_MIN;
 use crate::engine::partition::Partitions;
 use crate::engine::units::{Instant, Offset};
 use alloc::format;

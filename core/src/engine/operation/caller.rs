@@ -8,7 +8,6 @@ use crate::engine::acl::ProvisionedUser;
 use crate::engine::api::Ticket;
 use crate::engine::effect::ConnectionId;
 use crate::engine::io::{LogKey, PartitionId};
-use crate::engine::log::LastBatchId;
 use crate::engine::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
@@ -307,4 +306,11 @@ impl Drop for CallerControl {
         self.state().is_connected.set(false);
         self.unblock_all();
     }
+}
+
+/// The last batch that a connection has put a message into.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct LastBatchId {
+    pub(crate) log: LogKey,
+    pub(crate) generation: u64,
 }

@@ -7,11 +7,10 @@
 mod caller;
 mod consumer;
 mod outbox;
-mod paced_read;
 mod rights;
 mod waiters;
 
-pub(crate) use caller::{Block, Caller, CallerControl, Principal};
+pub(crate) use caller::{Block, Caller, CallerControl, LastBatchId, Principal};
 pub(crate) use consumer::Consumer;
 pub(crate) use outbox::{Outbox, Output, ReplyAt};
 pub(crate) use waiters::{Cause, Waiters};

@@ -8,7 +8,7 @@ use super::compared::{self, CLIENT_AUTHORITIES, Difference, PASSWORDS, USERS};
 use super::protection;
 use crate::engine::access::Users;
 use crate::engine::config::Config;
-use crate::engine::format::settings_file::{SettingsFile, Values};
+use crate::engine::copies::settings_file::{SettingsFile, Values};
 use alloc::collections::BTreeMap;
 use alloc::rc::Rc;
 use alloc::string::String;

@@ -5,7 +5,7 @@
 
 use crate::engine::access::Users;
 use crate::engine::config::{Config, ROWS};
-use crate::engine::format::settings_file::Values;
+use crate::engine::copies::settings_file::Values;
 use crate::engine::settings::{Definition, SETTINGS, Unit};
 use alloc::format;
 use alloc::string::{String, ToString};

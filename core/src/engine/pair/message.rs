@@ -5,8 +5,8 @@
 use super::compared::Difference;
 use crate::engine::access::Users;
 use crate::engine::acl::Registry;
+use crate::engine::acl::record::{self, Record};
 use crate::engine::api::TopicView;
-use crate::engine::format::access_record::{self, Record};
 use crate::engine::format::stamp::Stamp;
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -198,7 +198,7 @@ impl Message {
                 }
                 "provisioned" => {
                     let (value, key) = value.split_once(' ')?;
-                    message.topics.as_mut()?.provisioned.apply(&access_record::parse(key, value)?);
+                    message.topics.as_mut()?.provisioned.apply(&record::parse(key, value)?);
                 }
                 _ => {}
             }
@@ -218,7 +218,7 @@ mod tests {
         let row = |is_alias| Some(TopicRow { id: u128::MAX, partitions: 3, is_alias });
         let rows = [("a".into(), row(false)), ("b".into(), None), ("c".into(), row(true))].into();
         let mut provisioned = Registry::default();
-        provisioned.apply(&access_record::parse("acl shop Allow Read Topic Literal a%20b *", "1").expect("an ACL"));
+        provisioned.apply(&record::parse("acl shop Allow Read Topic Literal a%20b *", "1").expect("an ACL"));
         let message = Message {
             state: State::Released,
             address: "[::1]:7717".into(),

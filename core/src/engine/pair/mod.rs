@@ -48,7 +48,6 @@ pub(crate) use primary::Primary;
 pub(crate) use proxy::Tap;
 pub use standby::Decision;
 pub(crate) use standby::{Standby, StandbySettings};
-pub use watch::TAKEOVER_AFTER_MS_MIN;
 
 use crate::engine::context::Context;
 use alloc::boxed::Box;

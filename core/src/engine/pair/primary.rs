@@ -6,9 +6,9 @@ use super::link::{LINKED_MS, Link, LinkTarget, PairStatus, STILL_COPYING, node_o
 use super::message::{Message, State, Topics};
 use super::proxy::Proxy;
 use super::set_aside;
-use super::watch::{TAKEOVER_AFTER_MS_MIN, patience};
+use super::watch::patience;
 use crate::engine::api::{Cluster, Node};
-use crate::engine::config::Config;
+use crate::engine::config::{Config, TAKEOVER_AFTER_MS_MIN};
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::{Context, Phase};
 use crate::engine::copies::{Health, Succession, reader};

@@ -2,7 +2,7 @@
 
 use super::compared::{CLIENT_AUTHORITIES, NONE, USERS, name_of};
 use crate::engine::config::{Config, ROWS};
-use crate::engine::format::settings_file::Values;
+use crate::engine::copies::settings_file::Values;
 use crate::engine::settings::{MS_MAX, SETTINGS, Setting};
 use alloc::string::ToString;
 

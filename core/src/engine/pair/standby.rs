@@ -5,9 +5,10 @@ use super::link::{Link, LinkTarget, PairStatus, STILL_COPYING, node_of, other_no
 use super::message::{Message, State, Topics};
 use super::set_aside;
 use super::survey::{self, HOME, Mirrored, Situation, store_of};
-use super::watch::{Reason, TAKEOVER_AFTER_MS_MIN, Watch};
+use super::watch::{Reason, Watch};
 use crate::engine::access::Right;
 use crate::engine::api::{Cluster, Node, Reply};
+use crate::engine::config::TAKEOVER_AFTER_MS_MIN;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;

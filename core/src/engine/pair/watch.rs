@@ -7,8 +7,6 @@ use super::message::{Message, State};
 use crate::engine::units::Instant;
 use alloc::string::String;
 
-/// The least value of `--takeover-after` in a pair: two heartbeats.
-pub const TAKEOVER_AFTER_MS_MIN: u64 = 4_000;
 /// The silence in the store that is enough by itself. A request of a healthy primary can hang for 30 s, and then it
 /// pauses for up to 5 s.
 const STORE_ALONE_MS: u64 = 45_000;
@@ -193,6 +191,7 @@ impl Watch {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::engine::config::TAKEOVER_AFTER_MS_MIN;
 
     fn at(seconds: u64) -> Instant {
         Instant(seconds * 1_000_000_000)

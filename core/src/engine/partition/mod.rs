@@ -32,6 +32,7 @@ mod jobs;
 mod log_set;
 mod missing_queues;
 mod offsets_alias;
+mod paced_read;
 mod parts;
 mod publish;
 mod queue;

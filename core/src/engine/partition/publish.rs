@@ -9,11 +9,11 @@ use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::frame::Kind;
 use crate::engine::format::record_batch::producer_id_of;
 use crate::engine::format::transaction::TransactionKey;
+use crate::engine::log::LogHandle;
 use crate::engine::log::admit::{Admission, BROKER, Sender};
 use crate::engine::log::capacity::OverTotal;
 use crate::engine::log::commit::Answer;
-use crate::engine::log::{LastBatchId, LogHandle};
-use crate::engine::operation::{Cause, Operation, Outcome, Output};
+use crate::engine::operation::{Cause, LastBatchId, Operation, Outcome, Output};
 use crate::engine::units::Offset;
 
 /// Why a publish has no offset.

@@ -13,8 +13,8 @@
 
 use crate::engine::effect::{Effect, EffectId, IoErrorKind};
 use crate::engine::format::layout;
-use crate::engine::io::Io;
-use crate::engine::log::{LogHandle, Trouble, clean};
+use crate::engine::io::{Io, Trouble};
+use crate::engine::log::{LogHandle, clean};
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};

@@ -6,8 +6,7 @@ use super::new_segment::write_segment;
 use crate::engine::config::Config;
 use crate::engine::effect::{Effect, FileId, IoError, IoErrorKind};
 use crate::engine::format::{frame, layout};
-use crate::engine::io::Io;
-use crate::engine::log::Trouble;
+use crate::engine::io::{Io, Trouble};
 use alloc::format;
 
 const PIECE_BYTES: u64 = 1 << 20;

@@ -1,14 +1,13 @@
 //! The file `plimsoll.toml`: whether a data directory belongs to Plimsoll, and whether this version knows its format.
 
-use crate::engine::damage::repair::Marker;
+use super::repair_marker::Marker;
 use crate::engine::effect::IoError;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::layout;
 use crate::engine::format::topic_file::{self, FileError};
-use crate::engine::io::Io;
 use crate::engine::io::reading::read_small;
-use crate::engine::log::ballast;
-use crate::engine::log::{Trouble, files, history};
+use crate::engine::io::{Io, Trouble};
+use crate::engine::log::{ballast, files, history};
 use alloc::format;
 use alloc::string::String;
 use bytes::Bytes;

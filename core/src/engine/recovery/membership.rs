@@ -8,9 +8,9 @@ use crate::engine::format::copies_file::Membership;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::layout;
 use crate::engine::format::topic_file::{self, FileError};
-use crate::engine::io::Io;
 use crate::engine::io::reading::read_whole;
-use crate::engine::log::{Trouble, files};
+use crate::engine::io::{Io, Trouble};
+use crate::engine::log::files;
 use alloc::string::String;
 use bytes::Bytes;
 

@@ -2,8 +2,7 @@
 
 use crate::engine::effect::FileId;
 use crate::engine::format::layout;
-use crate::engine::io::Io;
-use crate::engine::log::Trouble;
+use crate::engine::io::{Io, Trouble};
 
 /// `fill` writes and forces the file under a temporary name. It stays open. On `Full` nothing of it is left.
 pub(super) async fn write_segment<T>(

@@ -21,9 +21,9 @@
 
 use crate::engine::effect::IoError;
 use crate::engine::format::layout;
-use crate::engine::io::Io;
 use crate::engine::io::reading::read_whole;
-use crate::engine::log::{Trouble, files};
+use crate::engine::io::{Io, Trouble};
+use crate::engine::log::files;
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;

@@ -6,9 +6,9 @@
 
 use crate::engine::config::Config;
 use crate::engine::format::layout;
-use crate::engine::io::{Io, side_by_side};
+use crate::engine::io::{Io, Trouble, side_by_side};
 use crate::engine::log::ballast::{self, Sizes};
-use crate::engine::log::{Trouble, pack};
+use crate::engine::log::pack;
 use crate::engine::recovery::inspect::{DirectoryFindings, TopicFindings};
 use alloc::string::String;
 use alloc::vec::Vec;

@@ -6,8 +6,8 @@ use crate::engine::effect::IoErrorKind;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::{layout, staged_list, topic_file};
 use crate::engine::io::reading::read_whole;
-use crate::engine::io::{Io, IoResult};
-use crate::engine::log::{Trouble, ballast, files};
+use crate::engine::io::{Io, IoResult, Trouble};
+use crate::engine::log::{ballast, files};
 use alloc::string::String;
 
 /// Finishes a heal that was interrupted after its commit point, if there is one.

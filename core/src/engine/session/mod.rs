@@ -33,8 +33,8 @@ pub use inheritance::InheritedClients;
 
 use crate::engine::access::{self, Identity, Users};
 use crate::engine::api::{Reply, Request, SessionCommand, SuspectedProducer, Ticket};
-use crate::engine::budget::limits::Limit;
 use crate::engine::budget::memory::Use;
+use crate::engine::context::limits::Limit;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{ConnectionId, Effect, FileId, ReplyPart};
 use crate::engine::error::{Code, ErrorKind, RequestError};

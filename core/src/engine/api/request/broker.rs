@@ -6,10 +6,10 @@ use super::table::commands;
 use crate::engine::access::Right::{self, Manage, Observe};
 use crate::engine::acl::{AclOperation, Change, Registry, Resource};
 use crate::engine::api::{
-    Awaited, Cluster, GroupView, Level, Messages, ReadFrom, Reply, TopicRef, TopicStatus, TransactionPage, Watcher,
+    Awaited, BrokerConfig, Cluster, GroupView, Level, Messages, ReadFrom, Reply, TopicRef, TopicStatus,
+    TransactionPage, Watcher,
 };
 use crate::engine::format::features::FrameFeatures;
-use crate::engine::kafka_configs::BrokerConfig;
 use alloc::rc::Rc;
 use alloc::sync::Arc;
 use alloc::vec::Vec;

@@ -20,10 +20,10 @@ use crate::engine::format::watermark::{self, Slot, Watermark};
 use crate::engine::format::{layout, names};
 use crate::engine::io::opened::Opened;
 use crate::engine::io::reading::read_whole;
-use crate::engine::io::{Io, IoResult, side_by_side};
+use crate::engine::io::{Io, IoResult, Trouble, side_by_side};
 use crate::engine::log::create::new_log_id;
+use crate::engine::log::files;
 use crate::engine::log::history::{self, Stored};
-use crate::engine::log::{Trouble, files};
 use crate::engine::recovery::inspect::{
     Conclusion, DirectoryFindings, MISSING_GROUP, MISSING_LOG, PRODUCERS_UNREADABLE, TopicFindings, inspect,
 };

@@ -15,8 +15,8 @@
 //! 4. The list is removed, and then the feature. Without a list there is nothing left to rename.
 
 use crate::engine::format::{layout, staged_list, topic_file};
-use crate::engine::io::{Io, IoResult};
-use crate::engine::log::{Trouble, files};
+use crate::engine::io::{Io, IoResult, Trouble};
+use crate::engine::log::files;
 use crate::engine::recovery::data_format::write_format;
 use crate::engine::recovery::staged_heal::apply;
 use alloc::string::String;

@@ -10,7 +10,8 @@ use crate::engine::format::frame;
 use crate::engine::format::producers::First;
 use crate::engine::format::record_batch::flag;
 use crate::engine::format::transaction::{MARKER_BYTES, Marker, TransactionKey};
-use crate::engine::log::{LastBatchId, Log, LogHandle, Roll};
+use crate::engine::log::{Log, LogHandle, Roll};
+use crate::engine::operation::LastBatchId;
 
 impl LogHandle {
     /// As [`LogHandle::admit`] for a patient sender, with a transactional batch. Its frame gets `serial`.

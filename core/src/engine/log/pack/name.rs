@@ -9,8 +9,8 @@
 use super::{Packed, READ_BYTES};
 use crate::engine::effect::FileId;
 use crate::engine::format::layout;
-use crate::engine::io::{Io, IoResult};
-use crate::engine::log::{LogHandle, Trouble, clean, files};
+use crate::engine::io::{Io, IoResult, Trouble};
+use crate::engine::log::{LogHandle, clean, files};
 use alloc::format;
 use alloc::string::String;
 

@@ -13,7 +13,7 @@
 //! ```
 //!
 //! A field that a version lacks has its default in a request, and is left out of a response. Tagged fields stand in
-//! the order of their tags. `decode.rs` and `encode.rs` have the types that a field can have.
+//! the order of their tags. `format/kafka_fields.rs` and `encode.rs` have the types that a field can have.
 
 /// Declares structures that implement [`Decode`](super::decode::Decode).
 macro_rules! request {

@@ -12,7 +12,7 @@ use crate::engine::api::ProduceRules;
 use crate::engine::budget::meter;
 use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::compression::{Compression, DecompressError, STEP_BYTES, Source};
-use crate::engine::format::frame::{BATCH_BYTES_CEILING, PAYLOAD_BYTES_CEILING};
+use crate::engine::format::frame::BATCH_BYTES_CEILING;
 use crate::engine::format::job::Due;
 use crate::engine::format::kafka_record::Record;
 use crate::engine::format::message::{self, Batch};
@@ -23,6 +23,7 @@ use crate::engine::format::record_batch::{
 use crate::engine::format::varint::put_varint;
 use crate::engine::kafka_configs::RecordRules;
 use crate::engine::scripts::script::{Client, Need};
+use crate::engine::settings::PAYLOAD_BYTES_CEILING;
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;

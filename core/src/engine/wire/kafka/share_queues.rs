@@ -7,15 +7,14 @@ use super::groups::{group_command, record_of};
 use super::prelude::*;
 use crate::engine::access::Right;
 use crate::engine::api::{
-    ExpectedLeader, FoundOffset, GroupState, Isolation, NewQueue, OffsetQuery, QueueProgress, RecordChange, SeekTo,
-    TopicPartition, command,
+    ExpectedLeader, FoundOffset, GroupConfig, GroupState, Isolation, NewQueue, OffsetQuery, QueueProgress,
+    RecordChange, SeekTo, ShareStart, TopicPartition, command,
 };
 use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::format::consumer_group::{SubscribedTopic, SubscribedTopics};
 use crate::engine::format::group_record::{GroupRecord, UsedQueue};
 use crate::engine::format::{layout, names};
 use crate::engine::group_type::GroupType;
-use crate::engine::kafka_configs::{GroupConfig, ShareStart};
 use crate::engine::queue_settings::{QueueChange, QueueSetting, QueueSettings};
 use crate::engine::scripts::queue_creation::create_in_topic;
 use alloc::collections::BTreeMap;

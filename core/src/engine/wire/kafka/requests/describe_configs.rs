@@ -1,9 +1,9 @@
 //! DescribeConfigs reads the configs of topics and groups, and the common ones of the broker.
 
 use crate::engine::acl::AclOperation;
-use crate::engine::api::command;
+use crate::engine::api::{BrokerConfig, GroupConfig, GroupValues, command};
 use crate::engine::format::kafka_fields::Reader;
-use crate::engine::kafka_configs::{BrokerConfig, DescribedConfig, GroupConfig, GroupValues, Values};
+use crate::engine::kafka_configs::{DescribedConfig, Values};
 use crate::engine::settings::Origin;
 use crate::engine::wire::kafka::authorized::check_cluster;
 use crate::engine::wire::kafka::prelude::*;

@@ -1,4 +1,4 @@
-//! The messages of the log [`KAFKA_ACCESS`](super::layout::KAFKA_ACCESS). Keys and values are words of text, and a null
+//! The messages of the log [`KAFKA_ACCESS`](crate::engine::format::layout::KAFKA_ACCESS). Keys and values are words of text, and a null
 //! value removes its key.
 //!
 //! | key | value |
@@ -11,10 +11,10 @@
 //! Every batch ends with a digest. A lost ACL may have denied something, and a lost removal would bring one back. So
 //! nothing counts unless the last digest fits.
 
-use super::group_parts::text;
-use super::message::{Batch, Head, Nulls};
-use super::percent;
 use crate::engine::acl::{self, Acl, AclOperation, Change, Pattern, Permission, Resource, Rule};
+use crate::engine::format::group_parts::text;
+use crate::engine::format::message::{Batch, Head, Nulls};
+use crate::engine::format::percent;
 use crate::engine::scram::{Algorithm, Credential};
 use alloc::format;
 use alloc::string::String;

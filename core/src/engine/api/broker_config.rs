@@ -1,8 +1,8 @@
 //! The configs of a Kafka broker that tools read, with the values that hold here.
 
-use super::describe::{BrokerDefaults, TopicConfig};
-use super::table::{self, Values};
 use crate::engine::config::Config;
+use crate::engine::kafka_configs::table::{self, Values};
+use crate::engine::kafka_configs::{BrokerDefaults, TopicConfig};
 use crate::engine::settings::{Origin, Setting};
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -35,7 +35,7 @@ pub(crate) struct BrokerConfig {
 }
 
 /// Sorted by name.
-pub(crate) fn of_broker(config: &Config) -> Vec<BrokerConfig> {
+pub(crate) fn broker_configs(config: &Config) -> Vec<BrokerConfig> {
     let defaults = BrokerDefaults { settings: config.topic_defaults, message_bytes_max: config.payload_bytes_max };
     let mut all = Vec::new();
     for mut described in TopicConfig::default().describe(&defaults) {

@@ -1,12 +1,12 @@
 //! Reads for a client. Its first message or batch can exceed the memory that is set aside for the reply. Such reads
 //! [take turns](crate::engine::budget::permits) when there are many (P13).
 
-use super::caller::Caller;
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::permits::{Lane, Waiter};
 use crate::engine::io::Io;
 use crate::engine::log::LogHandle;
 use crate::engine::log::read::{self, Delivered, Options, Wanted};
+use crate::engine::operation::Caller;
 use alloc::boxed::Box;
 
 /// A read may always exceed its limit by so much.
