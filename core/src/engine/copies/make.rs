@@ -3,7 +3,7 @@
 //! 1. For a moment no name changes in the first directory. All its files and directories are listed. From now on the copy follows.
 //! 2. The files are copied into a new directory, beside what the copy had before. Clients go on meanwhile: what they change in a file is
 //!    carried out in the copy when the file is there.
-//! 3. The old files are compared with the first directory, which may be damaged (`supersede.rs`).
+//! 3. The old files are compared with the first directory, which may be damaged (`damage/heal/old_files.rs`).
 //! 4. The new directory is forced, and takes the place of the old one.
 //!
 //! The old files go only when the new ones are complete and forced (crash story: *the copy that was emptied first*).

@@ -8,8 +8,8 @@
 //! - `ahead.rs`: which of several copies takes over.
 //! - `follower.rs` carries out the effects in one copy. `in_flight.rs` shows whether it hangs.
 //! - `make.rs` makes a copy while the broker serves. `location.rs` decides whether it may be there, `transfer.rs` copies the
-//!   files, and `supersede.rs` decides whether the old ones may go.
-//! - `start.rs` heals before the broker serves. `scrub.rs` finds damage later, and `mend.rs` heals it (P20).
+//!   files, and `damage/heal/old_files.rs` decides whether the old ones may go.
+//! - `start.rs` heals before the broker serves. `for_healing.rs` lets `damage/` scrub and heal later (P20).
 //! - `store.rs`: a copy in an object store. `take_over.rs`: another machine takes over from it.
 //!   `stamps.rs` shows that a directory is older than its store.
 //! - `standby.rs` decides when to take over. For a pair that is in `pair/`, with `mirror.rs`, `backlog.rs` and
@@ -24,16 +24,15 @@ mod ahead;
 mod backlog;
 mod choose;
 mod follower;
+mod for_healing;
 pub(crate) mod handover;
 mod in_flight;
 mod location;
 mod make;
-pub(crate) mod mend;
 mod mirror;
 mod names;
 pub(crate) mod omitted;
 mod run;
-pub(crate) mod scrub;
 pub mod settings_file;
 mod stall;
 pub(crate) mod stamps;
@@ -57,8 +56,6 @@ pub(crate) use take_over::show_life;
 pub(crate) use transfer::{Unmade, copy_unforced, force_names, list};
 
 use crate::engine::budget::memory::{Memory, Use};
-use crate::engine::config::Config;
-use crate::engine::damage::heal::source::Source;
 use crate::engine::effect::{CopyId, Effect, EffectId, Effects, FileId, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::layout;
@@ -98,8 +95,6 @@ const PAIR_RETRY_NS_MAX: u64 = 5_000_000_000;
 const HELD_NS: u64 = 2_000_000_000;
 /// After a takeover, the old broker and each other standby can have one claim of the store under way.
 const LATE_CLAIMS_MAX: u32 = 3;
-/// Healing waits so many times `--copy-timeout` for a read from a copy, because the answer may save a message.
-const HEALING_PATIENCE: u64 = 6;
 /// A store is given up only after so many times `--copy-timeout`. Networks fail for seconds, and to make the copy again, the broker has to read all its
 /// messages. Nobody waits for a silent store meanwhile.
 const STORE_PATIENCE: u64 = 12;
@@ -881,36 +876,6 @@ impl Copies {
 /// Waits until something is true. The broker polls the tasks of copies after each event.
 async fn until(mut is_true: impl FnMut() -> bool) {
     poll_fn(|_| if is_true() { Poll::Ready(()) } else { Poll::Pending }).await;
-}
-
-/// Waits until the copies that are answered for have everything that is there now, and returns them.
-async fn caught_up(copies: &SharedCopies) -> Vec<CopyId> {
-    let position = copies.borrow().stream.position;
-    copies.borrow_mut().hurry();
-    let is_behind = |copy: &Copy| copy.follower.as_ref().is_some_and(|follower| follower.applied() < position);
-    let is_awaited = |copy: &Copy| copy.state == State::Member && !copy.is_silent && is_behind(copy);
-    until(|| !copies.borrow().copies.values().any(is_awaited)).await;
-    copies
-        .borrow()
-        .iter()
-        .filter(|(_, copy)| copy.state == State::Member && !is_behind(copy))
-        .map(|(id, _)| id)
-        .collect()
-}
-
-/// An `Io` on a copy for a task that goes on when the copy is lost.
-pub(crate) fn reader(io: &Io, copy: CopyId, config: &Config) -> Io {
-    io.on_copy(copy).with_timeout(config.copy_timeout_ms.saturating_mul(HEALING_PATIENCE * 1_000_000))
-}
-
-/// All copies that have said to which data they belong, also those that are lost or left out.
-async fn open_sources(io: &Io, copies: &SharedCopies, config: &Config) -> Vec<Source> {
-    let known: Vec<_> = copies.borrow().iter().map(|(id, copy)| (id, copy.name.clone(), copy.membership)).collect();
-    let mut sources = Vec::new();
-    for (id, name, membership) in known.into_iter().filter(|(.., membership)| membership.set != [0; 16]) {
-        sources.push(Source::open(name, reader(io, id, config), membership).await);
-    }
-    sources
 }
 
 fn replaces(effect: &Effect, file: &str) -> bool {

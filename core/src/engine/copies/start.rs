@@ -8,11 +8,12 @@
 
 use super::handover::Handover;
 use super::location::{Location, Locations};
-use super::{SharedCopies, omitted, open_sources};
+use super::{SharedCopies, omitted};
 use crate::engine::config::Config;
 use crate::engine::damage::aside::{Aside, report};
 use crate::engine::damage::heal::directory::{Healing, Mode};
 use crate::engine::damage::records;
+use crate::engine::damage::running_copies::RunningCopies;
 use crate::engine::effect::{CopyId, FieldValue, Halt, Report};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::features::FrameFeatures;
@@ -46,7 +47,7 @@ pub(crate) async fn start(
     if let Some(copies) = &copies
         && may_heal(&io).await
     {
-        let sources = open_sources(&io, copies, &config).await;
+        let sources = copies.open_sources(&io, &config).await;
         let begun = Healing::begin(&io, Mode::Start, own, sources, new_id()).await;
         let mut begun = begun.map_err(|trouble| halt(trouble, "healing"))?;
         begun.is_takeover = copies.borrow().is_takeover;

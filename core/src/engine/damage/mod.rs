@@ -15,4 +15,6 @@ pub(crate) mod aside;
 pub(crate) mod heal;
 pub(crate) mod records;
 pub mod repair;
+pub(crate) mod running_copies;
 pub mod salvage;
+pub(crate) mod scrub;

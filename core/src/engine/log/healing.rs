@@ -1,4 +1,4 @@
-//! What a running log has to know about the healing of its files (`copies/mend.rs`).
+//! What a running log has to know about the healing of its files (`damage/heal/running.rs`).
 
 use super::index::Index;
 use super::{Checked, Log, LogHandle};

@@ -1,13 +1,13 @@
 //! Healing while the broker serves (P20): one file at a time, of those in which a reader, the scrub or the making of a
-//! copy has found damage. `copies/mend.rs` does the work. Without copies the damage is only counted.
+//! copy has found damage. `damage/heal/running.rs` does the work. Without copies the damage is only counted.
 
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::copies::SharedCopies;
-use crate::engine::copies::mend::{Mend, Mended, mend_root};
-use crate::engine::copies::scrub::{Findings, Pace, scrub_files};
 use crate::engine::damage::aside::report;
+use crate::engine::damage::heal::running::{Mend, Mended, mend_root};
+use crate::engine::damage::scrub::{Findings, Pace, scrub_files};
 use crate::engine::effect::{CopyId, FieldValue, IoError, IoErrorKind};
 use crate::engine::io::{Home, Io, LogKey, TaskId, Trouble};
 use crate::engine::log::LogHandle;

@@ -11,8 +11,9 @@ use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::copies::{
     Choice, Copies, CopyStatus, Health, Location, NotBegun, SharedCopies, State, Unmade, begin_run, end_run, make_copy,
-    reader, show_life, stamps,
+    show_life, stamps,
 };
+use crate::engine::damage::running_copies::reader;
 use crate::engine::effect::{CopyId, DirEntry, EffectId, Effects, FieldValue, Halt, HaltKind, IoError, IoErrorKind};
 use crate::engine::format::alive::{Alive, Stage};
 use crate::engine::format::layout;

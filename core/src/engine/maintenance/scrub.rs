@@ -4,7 +4,7 @@
 //! After a start, a first round checks the segments that the start has not read. One piece of one segment is read at a
 //! time, at a limited rate, and more slowly while clients send requests.
 //!
-//! A round through everything has a second half, for all other files (`copies/scrub.rs`). With copies, what is damaged
+//! A round through everything has a second half, for all other files (`damage/scrub.rs`). With copies, what is damaged
 //! is healed.
 
 use super::Activity;

@@ -10,7 +10,7 @@
 //! - `stage.rs` lets a start change the commit log and the topics in one step.
 //! - `aside.rs` keeps the files that are replaced.
 //!
-//! `copies/mend.rs` heals while the broker serves. `damage/heal/old_files.rs` keeps damage from spreading to a copy.
+//! `damage/heal/running.rs` heals while the broker serves. `damage/heal/old_files.rs` keeps damage from spreading to a copy.
 
 pub(crate) mod commit_records;
 pub(crate) mod deleted;
@@ -21,6 +21,7 @@ mod log;
 pub(crate) mod merge;
 pub(crate) mod old_files;
 pub(crate) mod outcomes;
+pub(crate) mod running;
 pub(crate) mod source;
 pub(crate) mod stage;
 pub(crate) mod tool;

@@ -1,9 +1,9 @@
 //! The second half of a scrub round: reads those files of the primary that the first half leaves out, and every file of
-//! every copy. It changes nothing. With copies, what it finds in logs goes to `mend.rs` at once.
+//! every copy. It changes nothing. With copies, what it finds in logs goes to `heal/running.rs` at once.
 
-use super::{SharedCopies, State, caught_up, reader};
 use crate::engine::config::Config;
 use crate::engine::damage::records::Records;
+use crate::engine::damage::running_copies::{RunningCopies, reader};
 use crate::engine::effect::{CopyId, Effect, IoErrorKind};
 use crate::engine::format::frame::{HEADER_BYTES, LogId};
 use crate::engine::format::watermark::Watermark;
@@ -46,14 +46,14 @@ pub(crate) struct Findings {
 /// Checks all these logs, each with its small files.
 pub(crate) async fn scrub_files(
     io: Io,
-    copies: Option<SharedCopies>,
+    copies: Option<impl RunningCopies>,
     config: Rc<Config>,
     logs: Vec<(WeakLog, Vec<SmallFile>)>,
     pace: Rc<Pace>,
 ) -> Findings {
     let mut places = Vec::from([None]);
     if let Some(copies) = &copies {
-        places.extend(caught_up(copies).await.into_iter().map(Some));
+        places.extend(copies.caught_up().await.into_iter().map(Some));
     }
     let mut findings = Findings::default();
     for place in places {
@@ -71,10 +71,10 @@ pub(crate) async fn scrub_files(
 }
 
 /// The scrub of one directory.
-struct Scrub<'a> {
+struct Scrub<'a, C> {
     io: Io,
     place: Option<CopyId>,
-    copies: Option<&'a SharedCopies>,
+    copies: Option<&'a C>,
     pace: &'a Pace,
     /// The bytes since the last pause.
     unpaced: u64,
@@ -82,10 +82,10 @@ struct Scrub<'a> {
     damaged: Vec<(LogHandle, Target)>,
 }
 
-impl Scrub<'_> {
+impl<C: RunningCopies> Scrub<'_, C> {
     /// Whether the directory answers and follows. Otherwise what it lacks is no damage.
     fn counts(&self) -> bool {
-        let is_member = |(copies, copy): (&SharedCopies, _)| copies.borrow_mut().get_mut(copy).state == State::Member;
+        let is_member = |(copies, copy): (&C, _)| copies.is_member(copy);
         !self.io.has_timed_out() && self.copies.zip(self.place).is_none_or(is_member)
     }
 
@@ -94,7 +94,7 @@ impl Scrub<'_> {
         let segments = log.written_segments();
         let (active, durable) = (log.active_base().0, log.durable().0);
         if let Some(copies) = self.copies {
-            caught_up(copies).await;
+            copies.caught_up().await;
         }
         for file in small {
             self.rest(FILE_BYTES).await;
@@ -182,7 +182,7 @@ impl Scrub<'_> {
     fn found(&mut self, log: &LogHandle, target: Target) {
         if self.counts() && !log.is_retired() {
             match self.copies {
-                Some(copies) => copies.borrow_mut().found_damage(log.dir().into(), target, self.place),
+                Some(copies) => copies.found_damage(log.dir().into(), target, self.place),
                 None => self.damaged.push((log.clone(), target)),
             }
         }
@@ -195,7 +195,7 @@ impl Scrub<'_> {
             Err(error) => error.kind == IoErrorKind::TooManyFiles,
         };
         let Some(copies) = self.copies else { return Vec::from_iter((!has_format).then_some(layout::FORMAT)) };
-        let is_store = self.place.is_some_and(|copy| copies.borrow_mut().get_mut(copy).is_store);
+        let is_store = self.place.is_some_and(|copy| copies.is_store(copy));
         let has_membership = async |path| matches!(membership::read_file(io, path).await, Ok(Some(_)));
         let has_history = async |path| matches!(history::read_file(io, path).await, Ok(Some(_)));
         let all = [

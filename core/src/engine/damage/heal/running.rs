@@ -4,13 +4,13 @@
 //! copies repeat that like any other change. So a new file gets its name only if it is complete and forced, and after a
 //! crash each directory has the old one or the new one.
 
-use super::scrub::RootDamage;
-use super::{SharedCopies, caught_up, open_sources, reader};
 use crate::engine::config::Config;
 use crate::engine::damage::aside::{Aside, HealedFile, joined, report};
 use crate::engine::damage::heal::merge::{Leaders, MERGES_WITH_LEADERS, Merger, Writer};
 use crate::engine::damage::heal::source::Source;
 use crate::engine::damage::records::Records;
+use crate::engine::damage::running_copies::{RunningCopies, reader};
+use crate::engine::damage::scrub::RootDamage;
 use crate::engine::effect::CopyId;
 use crate::engine::format::frame::Salt;
 use crate::engine::format::{layout, topic_file};
@@ -31,9 +31,9 @@ const COMPACTED_FURTHER: &str =
     "the copy has compacted more, so earlier segments must change too; stop the broker and run plimsoll repair";
 
 /// The healing of one file.
-pub(crate) struct Mend {
+pub(crate) struct Mend<C> {
     pub(crate) io: Io,
-    pub(crate) copies: SharedCopies,
+    pub(crate) copies: C,
     pub(crate) log: LogHandle,
     /// Where it was found damaged. `None` is the primary.
     pub(crate) damaged_in: BTreeSet<Option<CopyId>>,
@@ -52,16 +52,15 @@ pub(crate) enum Mended {
 /// The damaged files that were kept: the name of each copy, and where.
 type Kept = Vec<(Option<String>, Option<String>)>;
 
-impl Mend {
+impl<C: RunningCopies> Mend<C> {
     /// Heals the closed segment with these offsets. It must not be packed or removed meanwhile.
     pub(crate) async fn segment(&self, offsets: Range<u64>) -> Result<Mended, Trouble> {
         let Mend { io, copies, log, .. } = self;
         let (dir, id, config) = (String::from(log.dir()), log.id(), log.config());
         let path = layout::segment(&dir, offsets.start);
-        caught_up(copies).await;
-        let sources = open_sources(io, copies, &config).await;
-        let (sources, history): (Vec<&Source>, _) =
-            (sources.iter().collect(), copies.borrow().recorder().get().clone());
+        copies.caught_up().await;
+        let sources = copies.open_sources(io, &config).await;
+        let (sources, history): (Vec<&Source>, _) = (sources.iter().collect(), copies.recorder().get().clone());
         let open_merger = async |leaders: Option<Leaders>| {
             let mut merger = Merger::open(io, &config, &history, &sources, &dir, id).await;
             (merger.leaders, merger.runs_end) = (leaders, log.end_of_runs().max(offsets.end));
@@ -133,17 +132,17 @@ impl Mend {
             tell(io, &path, kept, "memory");
             return Ok(Mended::Done);
         }
-        copies.borrow_mut().watch(&path);
+        copies.watch(&path);
         let mut found = file.whole(io, &dir, &id).await.map(|content| (content, joined([])));
         found = found.or(known.map(|text| (text.into(), "memory".into())));
-        for copy in caught_up(copies).await {
+        for copy in copies.caught_up().await {
             if found.is_none() {
-                let name = copies.borrow_mut().get_mut(copy).name.clone();
+                let name = copies.name(copy);
                 found = file.whole(&reader(io, copy, &config), &dir, &id).await.map(|content| (content, name));
             }
         }
-        let is_removed = file.removal(id).is_some_and(|it| copies.borrow().recorder().get().is_removed(&it));
-        if is_removed || copies.borrow().has_watched_changed() {
+        let is_removed = file.removal(id).is_some_and(|it| copies.recorder().get().is_removed(&it));
+        if is_removed || copies.has_watched_changed() {
             return Ok(Mended::Done);
         }
         let Some((content, from)) = found else { return Ok(Mended::Failed("no current copy has it whole".into())) };
@@ -154,7 +153,7 @@ impl Mend {
             io.remove(&tmp).await.map_err(Trouble::Halt)?;
             files::make(io, tmp.clone(), Bytes::from(content)).await?;
             // An ACK or an ALTER has written a newer file, which must stay. One that comes later is renamed later.
-            if !copies.borrow().has_watched_changed() {
+            if !copies.has_watched_changed() {
                 self.put_in_place(&tmp, &path).await?;
                 tell(io, &path, kept, &from);
             }
@@ -170,7 +169,7 @@ impl Mend {
             kept.push((None, Aside::new(&self.io).keep(path).await?));
         }
         for copy in self.damaged_in.iter().flatten() {
-            let (name, is_store) = self.copies.borrow_mut().get_mut(*copy).name_and_kind();
+            let (name, is_store) = (self.copies.name(*copy), self.copies.is_store(*copy));
             let io = reader(&self.io, *copy, &self.log.config());
             // A copy that fails here fails to follow too.
             kept.push((Some(name), if is_store { None } else { Aside::new(&io).keep(path).await.unwrap_or_default() }));
@@ -194,14 +193,14 @@ impl Mend {
 /// Heals the files that belong to no log. The broker knows what they say.
 pub(crate) async fn mend_root(
     io: Io,
-    copies: SharedCopies,
+    copies: impl RunningCopies,
     config: Rc<Config>,
     damaged: Vec<RootDamage>,
 ) -> Result<(), Trouble> {
-    let recorder = copies.borrow().recorder();
+    let recorder = copies.recorder();
     for (path, place) in damaged {
         let on = place.map_or_else(|| io.clone(), |copy| reader(&io, copy, &config));
-        let (name, is_store) = place.map(|copy| copies.borrow_mut().get_mut(copy).name_and_kind()).unzip();
+        let (name, is_store) = place.map(|copy| (copies.name(copy), copies.is_store(copy))).unzip();
         let kept = if is_store == Some(true) { None } else { Aside::new(&on).keep(path).await.unwrap_or_default() };
         match path {
             layout::HISTORY | layout::HISTORY_SPARE => {
@@ -212,8 +211,7 @@ pub(crate) async fn mend_root(
                 Err(_) if place.is_some() => continue,
                 written => written?,
             },
-            // Only a new run writes `copies.toml`.
-            _ => copies.borrow_mut().is_run_due = true,
+            _ => copies.rewrite_membership(),
         }
         tell(&io, path, Vec::from([(name, kept)]), "memory");
     }

@@ -1,0 +1,70 @@
+//! Gives the scrub and healing what they need from the copies.
+
+use super::{Copy, SharedCopies, State, until};
+use crate::engine::config::Config;
+use crate::engine::damage::heal::source::Source;
+use crate::engine::damage::running_copies::{RunningCopies, reader};
+use crate::engine::effect::CopyId;
+use crate::engine::format::log_file::Target;
+use crate::engine::io::Io;
+use crate::engine::log::history::Recorder;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+impl RunningCopies for SharedCopies {
+    async fn caught_up(&self) -> Vec<CopyId> {
+        let position = self.borrow().stream.position;
+        self.borrow_mut().hurry();
+        let is_behind = |copy: &Copy| copy.follower.as_ref().is_some_and(|follower| follower.applied() < position);
+        let is_awaited = |copy: &Copy| copy.state == State::Member && !copy.is_silent && is_behind(copy);
+        until(|| !self.borrow().copies.values().any(is_awaited)).await;
+        self.borrow()
+            .iter()
+            .filter(|(_, copy)| copy.state == State::Member && !is_behind(copy))
+            .map(|(id, _)| id)
+            .collect()
+    }
+
+    async fn open_sources(&self, io: &Io, config: &Config) -> Vec<Source> {
+        let known: Vec<_> = self.borrow().iter().map(|(id, copy)| (id, copy.name.clone(), copy.membership)).collect();
+        let mut sources = Vec::new();
+        for (id, name, membership) in known.into_iter().filter(|(.., membership)| membership.set != [0; 16]) {
+            sources.push(Source::open(name, reader(io, id, config), membership).await);
+        }
+        sources
+    }
+
+    fn recorder(&self) -> Rc<Recorder> {
+        self.borrow().recorder()
+    }
+
+    fn name(&self, copy: CopyId) -> String {
+        self.borrow().copies[&copy].name.clone()
+    }
+
+    fn is_store(&self, copy: CopyId) -> bool {
+        self.borrow().copies[&copy].is_store
+    }
+
+    fn is_member(&self, copy: CopyId) -> bool {
+        self.borrow().copies[&copy].state == State::Member
+    }
+
+    fn watch(&self, path: &str) {
+        self.borrow_mut().watch(path);
+    }
+
+    fn has_watched_changed(&self) -> bool {
+        self.borrow().has_watched_changed()
+    }
+
+    fn found_damage(&self, dir: String, target: Target, copy: Option<CopyId>) {
+        self.borrow_mut().found_damage(dir, target, copy);
+    }
+
+    fn rewrite_membership(&self) {
+        // Only a new run writes that file.
+        self.borrow_mut().is_run_due = true;
+    }
+}
