@@ -35,7 +35,10 @@ pub mod job {
 
 /// The operations of a work queue, as its journal stores them.
 pub mod journal {
-    pub use crate::engine::format::journal::{Dying, Kept, Operation, Reason, Replayed, Run};
+    pub use crate::engine::format::journal::{
+        JournalState as Replayed, OffsetRun as Run, Operation, PendingDeadLetter as Dying, PendingMessage as Kept,
+        Reason,
+    };
 }
 
 /// The names of all directories and files.
@@ -74,7 +77,8 @@ pub mod percent {
 /// The file `producers` of a topic.
 pub mod producers {
     pub use crate::engine::format::producers::{
-        Closed, First, Id, Producers, encode, id_of_text, parse, parse_with_transactions,
+        ClosedSegment as Closed, Id, Producers, StoredPublish as First, encode, id_of_text, parse,
+        parse_with_transactions,
     };
 }
 

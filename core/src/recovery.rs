@@ -44,5 +44,7 @@ pub fn missing_partitions() -> Tool<Vec<String>> {
 /// The search for evidence behind damage: it looks for valid frames after the first invalid place in the last
 /// segment of a log, byte by byte.
 pub mod search {
-    pub use crate::engine::format::search::{Evidence, Found, Place, Search, Work, derive_salt};
+    pub use crate::engine::format::search::{
+        Evidence, FramePosition as Place, Search, SearchOutcome as Found, Work, derive_salt,
+    };
 }

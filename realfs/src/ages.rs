@@ -24,7 +24,7 @@ const UNFINISHED: [&str; 6] = [
 
 /// Where the first message from an offset on is looked for.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Place {
+struct MessageLocation {
     topic: String,
     created: String,
     /// How many segments were packed. Each time, that message may have gone.
@@ -34,7 +34,7 @@ struct Place {
 
 /// The times of messages that were read. They never change, so each is read once.
 #[derive(Default)]
-pub(crate) struct Ages(BTreeMap<Place, Times>);
+pub(crate) struct Ages(BTreeMap<MessageLocation, Times>);
 
 #[derive(Clone, Copy)]
 struct Times {
@@ -74,7 +74,7 @@ impl Ages {
             let age_ms = if offset >= durable {
                 0
             } else {
-                let place = Place { topic: topic.to_owned(), created: created.clone(), packed, offset };
+                let place = MessageLocation { topic: topic.to_owned(), created: created.clone(), packed, offset };
                 let known = used.get(&place).or_else(|| self.0.get(&place)).copied();
                 let times = match known {
                     None if begun.elapsed() < READING => time_of(client, topic, offset)?,

@@ -215,15 +215,15 @@ fn take_longer() {
 }
 
 /// A read that may take several system calls. Its buffer is not zeroed first.
-pub(crate) struct Reading {
+pub(crate) struct PartialRead {
     buffer: Vec<u8>,
     position: u64,
     length: usize,
 }
 
-impl Reading {
-    pub(crate) fn new(position: u64, length: u32) -> Reading {
-        Reading { buffer: Vec::with_capacity(length as usize), position, length: length as usize }
+impl PartialRead {
+    pub(crate) fn new(position: u64, length: u32) -> PartialRead {
+        PartialRead { buffer: Vec::with_capacity(length as usize), position, length: length as usize }
     }
 
     /// Reads from the page cache only. `None`: a part is not there and must be read from the device.

@@ -17,7 +17,7 @@ const AT_ONCE: u64 = 100;
 
 /// Which letters are wanted.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Wanted {
+pub(crate) struct LetterFilter {
     /// Only from this work queue.
     pub(crate) group: Option<String>,
     /// Only with this key.
@@ -28,7 +28,7 @@ pub(crate) struct Wanted {
     pub(crate) max: Option<u64>,
 }
 
-impl Wanted {
+impl LetterFilter {
     fn takes(&self, letter: &Letter) -> bool {
         let is = |wanted: &Option<String>, found: Option<&[u8]>| {
             wanted.as_ref().is_none_or(|wanted| found == Some(wanted.as_bytes()))
@@ -97,7 +97,7 @@ impl Letter {
 pub(crate) fn list<E: From<Error>>(
     client: &mut Client,
     topic: &str,
-    wanted: &Wanted,
+    wanted: &LetterFilter,
     tally: &mut Tally,
     mut report: impl FnMut(&Letter) -> Result<(), E>,
 ) -> Result<(), E> {
@@ -118,7 +118,7 @@ pub(crate) fn list<E: From<Error>>(
 pub(crate) fn redrive<E: From<Error>>(
     client: &mut Client,
     topic: &str,
-    wanted: &Wanted,
+    wanted: &LetterFilter,
     tally: &mut Tally,
     mut report: impl FnMut(&Letter, Result<u64, &BrokerError>) -> Result<(), E>,
 ) -> Result<(), E> {
@@ -152,7 +152,7 @@ pub(crate) fn redrive<E: From<Error>>(
 }
 
 /// Marks the letters that are wanted as dealt with, without publishing them.
-pub(crate) fn discard(client: &mut Client, topic: &str, wanted: &Wanted, tally: &mut Tally) -> Result<(), Error> {
+pub(crate) fn discard(client: &mut Client, topic: &str, wanted: &LetterFilter, tally: &mut Tally) -> Result<(), Error> {
     settle(client, topic, wanted, tally, |client, source, letters, tally| {
         tally.done += client.discard_in_own_log(Some(&source.name), &Failed::default(), &offsets(letters))?;
         Ok(())
@@ -163,7 +163,7 @@ pub(crate) fn discard(client: &mut Client, topic: &str, wanted: &Wanted, tally: 
 fn settle<E: From<Error>>(
     client: &mut Client,
     topic: &str,
-    wanted: &Wanted,
+    wanted: &LetterFilter,
     tally: &mut Tally,
     mut request: impl FnMut(&mut Client, &Source, &[Letter], &mut Tally) -> Result<(), E>,
 ) -> Result<(), E> {
@@ -205,13 +205,13 @@ fn settle<E: From<Error>>(
 /// Pages through the letters of one log that nobody has dealt with.
 struct Selection<'a> {
     source: &'a Source,
-    wanted: &'a Wanted,
+    wanted: &'a LetterFilter,
     earlier: Earlier<'a>,
     unread: Range<u64>,
 }
 
 impl<'a> Selection<'a> {
-    fn new(source: &'a Source, wanted: &'a Wanted, end: u64) -> Selection<'a> {
+    fn new(source: &'a Source, wanted: &'a LetterFilter, end: u64) -> Selection<'a> {
         Selection { source, wanted, earlier: Earlier::new(source), unread: 0..end }
     }
 

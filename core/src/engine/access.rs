@@ -51,21 +51,21 @@ impl Right {
 
 /// The topics that a right is for, by their escaped names.
 #[derive(Clone, PartialEq, Eq, Debug)]
-enum Topics {
+enum TopicPattern {
     Named(String),
     /// All whose name begins like this.
     Beginning(String),
 }
 
-impl Topics {
+impl TopicPattern {
     /// Reads `orders`, `orders.*` or `*`. `%` and two hex digits stand for a byte, such as a space, a comma or a star.
-    fn parse(text: &str) -> Result<Topics, String> {
+    fn parse(text: &str) -> Result<TopicPattern, String> {
         let (stem, is_beginning) = text.strip_suffix('*').map_or((text, false), |stem| (stem, true));
         let name = percent::decode(stem.as_bytes()).filter(|_| !stem.contains(['*', ',', ' ']));
         match name.as_deref().map(names::check) {
-            _ if text == "*" => Ok(Topics::Beginning(String::new())),
-            Some(Ok(name)) if is_beginning => Ok(Topics::Beginning(names::escape(name).into())),
-            Some(Ok(name)) => Ok(Topics::Named(names::escape(name).into())),
+            _ if text == "*" => Ok(TopicPattern::Beginning(String::new())),
+            Some(Ok(name)) if is_beginning => Ok(TopicPattern::Beginning(names::escape(name).into())),
+            Some(Ok(name)) => Ok(TopicPattern::Named(names::escape(name).into())),
             _ => Err(format!(
                 "'{}' is no topic; write orders, orders.* or *; within a name a space is %20, \
                  a comma %2C, a star %2A and % is %25",
@@ -76,22 +76,22 @@ impl Topics {
 
     fn has(&self, topic: &str) -> bool {
         match self {
-            Topics::Named(name) => name == topic,
-            Topics::Beginning(begin) => topic.starts_with(begin.as_str()),
+            TopicPattern::Named(name) => name == topic,
+            TopicPattern::Beginning(begin) => topic.starts_with(begin.as_str()),
         }
     }
 
     fn show(&self) -> String {
         match self {
-            Topics::Named(name) => name.clone(),
-            Topics::Beginning(begin) => format!("{begin}*"),
+            TopicPattern::Named(name) => name.clone(),
+            TopicPattern::Beginning(begin) => format!("{begin}*"),
         }
     }
 }
 
 /// What a user may do.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Rights([Vec<Topics>; Right::ALL.len()]);
+pub struct Rights([Vec<TopicPattern>; Right::ALL.len()]);
 
 impl Rights {
     /// Adds a right for the topics that `topics` names: `orders`, `orders.*` for all names that begin so, or `*` for
@@ -104,7 +104,7 @@ impl Rights {
         if right == Right::Provision && topics != "*" {
             return Err("the right provision names no topics; write provision=*".into());
         }
-        self.0[right as usize].push(Topics::parse(topics)?);
+        self.0[right as usize].push(TopicPattern::parse(topics)?);
         Ok(())
     }
 
@@ -116,10 +116,10 @@ impl Rights {
 
     /// Whether the user has this right for all topics.
     pub(crate) fn permit_everywhere(&self, right: Right) -> bool {
-        self.some(right, |topics| matches!(topics, Topics::Beginning(begin) if begin.is_empty()))
+        self.some(right, |topics| matches!(topics, TopicPattern::Beginning(begin) if begin.is_empty()))
     }
 
-    fn some(&self, right: Right, fits: impl Fn(&Topics) -> bool) -> bool {
+    fn some(&self, right: Right, fits: impl Fn(&TopicPattern) -> bool) -> bool {
         let has = |right: Right| self.0[right as usize].iter().any(&fits);
         match right {
             Right::Observe => Right::FOR_TOPICS.iter().any(|right| has(*right)),
@@ -131,7 +131,7 @@ impl Rights {
     pub fn show(&self) -> String {
         let given = Right::ALL.iter().zip(&self.0).filter(|(_, topics)| !topics.is_empty());
         let words = given.map(|((_, word), topics)| {
-            format!("{word}={}", topics.iter().map(Topics::show).collect::<Vec<_>>().join(","))
+            format!("{word}={}", topics.iter().map(TopicPattern::show).collect::<Vec<_>>().join(","))
         });
         words.collect::<Vec<_>>().join(" ")
     }

@@ -17,8 +17,8 @@ mod request;
 
 pub use crate::engine::api::{
     Attributes, Awaited, Body, BodyReader, ByLevel, Claim, ConsumerStatus, Content, GroupStatus, Hello, Input, Item,
-    LEVELS, Level, Messages, PendingState, PendingStatus, Publish, QueueStatus, ReadFrom, ScrubStatus, SeekTo, Ticket,
-    TopicRef, TopicStatus, WaitingKind, WaitingState,
+    LEVELS, Level, Messages, OperationId as Ticket, PendingState, PendingStatus, Publish, QueueStatus, ReadFrom,
+    ScrubStatus, SeekTo, TopicRef, TopicStatus, WaitingKind, WaitingState,
 };
 pub use crate::engine::scripts::{REDRIVE_QUEUE, Script};
 pub use crate::engine::wire::{Features, Limits, Traits};

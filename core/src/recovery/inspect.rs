@@ -3,7 +3,8 @@
 use crate::format::frame::Frame;
 
 pub use crate::engine::recovery::inspect::{
-    Conclusion, Damage, DirectoryFindings, FirstInvalid, SegmentFindings, Tail, TopicFindings, UNKNOWN_FORMAT, conclude,
+    Conclusion, Damage, DirectoryInspection as DirectoryFindings, FirstInvalid, LogInspection as TopicFindings,
+    SegmentInspection as SegmentFindings, Tail, UNKNOWN_FORMAT, conclude,
 };
 
 impl TopicFindings {

@@ -7,7 +7,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 pub use crate::engine::damage::repair::{
-    Decisions, GroupOffset, Healed, HealedFile, Hurt, Losses, Marker, Options, Records,
+    DamagedRange as Hurt, Decisions, GroupOffset, Healed, HealedFile, Losses, Options, Records, RepairMarker as Marker,
 };
 
 /// The result of a repair, or of a look at what it would do.

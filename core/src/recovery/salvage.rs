@@ -1,7 +1,7 @@
 //! Reads a damaged segment: every valid frame, and what is between them.
 
 use crate::engine::damage::salvage as engine;
-use crate::engine::format::search::Place;
+use crate::engine::format::search::FramePosition;
 use crate::format::frame::{Frame, Salt};
 use bytes::Bytes;
 
@@ -25,7 +25,7 @@ pub enum Piece<'a> {
         position: u64,
     },
     /// The end. Behind this place there is nothing, or only zeros.
-    End(Place),
+    End(FramePosition),
 }
 
 /// Walks over a segment from its beginning to its end, also behind damage.

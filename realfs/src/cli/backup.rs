@@ -15,7 +15,7 @@ mod check;
 mod copy;
 
 pub(super) use check::damage_in;
-pub(super) use copy::{Copier, Held, Pace, cannot, force_dir, held_in};
+pub(super) use copy::{Copier, DirectoryContents, Pace, cannot, force_dir, held_in};
 
 use super::connection::Connection;
 use super::failure::{Failure, complain, exit_code, output};
@@ -81,9 +81,9 @@ pub(crate) struct Args {
 const SNAPSHOT_PATIENCE: Duration = Duration::from_secs(600);
 
 /// A backup that was made.
-struct Made {
+struct BackupResult {
     path: PathBuf,
-    held: Held,
+    held: DirectoryContents,
     copied: u64,
     linked: u64,
 }
@@ -106,7 +106,7 @@ fn backup(args: &Args) -> Result<(), Failure> {
             back_up_running(client, &args.dir, args.keep, args.rate.unwrap_or(Pace::GivesWay), !args.no_verify)?
         }
     };
-    let Made { path, held, copied, linked } = made;
+    let BackupResult { path, held, copied, linked } = made;
     let seconds = begun.elapsed().as_secs_f64();
     let mut out = output();
     if args.json {
@@ -128,7 +128,13 @@ fn patience() -> Options {
 }
 
 /// Makes a backup of the broker behind this connection.
-fn back_up_running(mut client: Client, dir: &Path, keep: u32, pace: Pace, verifies: bool) -> Result<Made, Failure> {
+fn back_up_running(
+    mut client: Client,
+    dir: &Path,
+    keep: u32,
+    pace: Pace,
+    verifies: bool,
+) -> Result<BackupResult, Failure> {
     // A backup without this topic would in time replace the last one that has it.
     let damaged = client.topic_list()?.into_iter().find_map(|topic| Some((topic.name, topic.quarantined?)));
     if let Some((topic, reason)) = damaged {
@@ -160,7 +166,7 @@ fn make(
     pace: Pace,
     verifies: bool,
     end: impl FnOnce() -> Result<(), Failure>,
-) -> Result<Made, Failure> {
+) -> Result<BackupResult, Failure> {
     if !data.join(layout::FORMAT).exists() {
         let sentence = format!("{} is not a data directory: it has no {}", data.display(), layout::FORMAT);
         return Err(Failure::Directory(sentence));
@@ -218,7 +224,7 @@ fn make(
         fs::remove_dir_all(&nameless).map_err(cannot("remove", &nameless))?;
     }
     let held = held_in(&path)?;
-    Ok(Made { path, held, copied: copier.copied, linked: copier.linked })
+    Ok(BackupResult { path, held, copied: copier.copied, linked: copier.linked })
 }
 
 /// If the broker's user owns the directory of the backups, it must be able to remove one that root has made. Nobody else gets the messages.

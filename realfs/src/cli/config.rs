@@ -1,7 +1,7 @@
 //! `plimsoll config`: what `serve` would run with, and where each value comes from.
 
 use super::failure::{Failure, exit_code, output};
-use super::settings::{self, Given, Origin};
+use super::settings::{self, CommandLineSettings, Origin};
 use super::table::Table;
 use plimsoll_core::engine::config::AtReload;
 use std::io::Write;
@@ -34,7 +34,7 @@ enum Verb {
 #[derive(clap::Args, Debug)]
 struct CheckArgs {
     #[command(flatten)]
-    given: Given,
+    given: CommandLineSettings,
 }
 
 #[derive(clap::Args, Debug)]
@@ -43,7 +43,7 @@ struct ShowArgs {
     #[arg(long)]
     json: bool,
     #[command(flatten)]
-    given: Given,
+    given: CommandLineSettings,
 }
 
 /// Checks or shows.

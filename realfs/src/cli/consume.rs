@@ -10,7 +10,7 @@ use super::failure::{Failure, complain, exit_code};
 use super::first_use;
 use super::held_back::HeldBack;
 use super::partitions::in_log;
-use super::place::Place;
+use super::place::TopicAddress;
 use super::positions::MessageName;
 use super::values;
 use begin::Begin;
@@ -92,7 +92,7 @@ pub(crate) struct Args {
     #[arg(long, requires = "exec")]
     newline: bool,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 /// The broker doesn't wait for new messages when it is asked without a group. So with --follow it is asked again after

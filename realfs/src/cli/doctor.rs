@@ -16,7 +16,7 @@ use super::bench::raw::Raw;
 use super::bench::speech::Protocol;
 use super::failure::{Failure, complain, exit_code, output};
 use crate::exit;
-use crate::server::{Shares, budget, is_address, is_free, raise_limit};
+use crate::server::{DescriptorLimits, budget, is_address, is_free, raise_limit};
 use disk::Disk;
 use indicatif::HumanBytes;
 use mount::Mount;
@@ -186,7 +186,7 @@ fn facts(dir: &Path, existing: &Path, force_us: f64) -> io::Result<Facts> {
         free_bytes: space.f_bavail * space.f_frsize,
         free_files: (space.f_files > 0).then_some(space.f_favail),
         mode: if is_data { Some(opened.metadata()?.permissions().mode() & 0o777) } else { None },
-        clients: Shares::of(raise_limit(), Config::default().connections_max.into()).sockets as u64,
+        clients: DescriptorLimits::of(raise_limit(), Config::default().connections_max.into()).sockets as u64,
         memory_budget: budget(0),
         address_space: getrlimit(Resource::As).current,
     })

@@ -8,7 +8,7 @@ use plimsoll_core::engine::damage::salvage::{Piece, Salvage, Unreadable};
 use plimsoll_core::engine::format::backlog;
 use plimsoll_core::engine::format::commit_record;
 use plimsoll_core::engine::format::frame::{Frame, Kind, LogId, PREFIX_BYTES, Salt};
-use plimsoll_core::engine::format::journal::{Dying, Operation, Run};
+use plimsoll_core::engine::format::journal::{OffsetRun, Operation, PendingDeadLetter};
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::format::message::Message;
 use plimsoll_core::engine::format::offset_file;
@@ -404,8 +404,8 @@ fn backlog_fields(entry: backlog::Entry) -> Vec<(&'static str, Value)> {
     fields
 }
 
-fn runs(runs: Vec<Run>) -> Value {
-    let run = |(first, count): Run| match count {
+fn runs(runs: Vec<OffsetRun>) -> Value {
+    let run = |(first, count): OffsetRun| match count {
         1 => first.to_string(),
         _ => format!("{first}..{}", first + u64::from(count)),
     };
@@ -438,7 +438,7 @@ fn operation_fields(operation: Operation) -> Vec<(&'static str, Value)> {
     }
 }
 
-fn dying_fields(dying: Dying) -> [(&'static str, Value); 2] {
+fn dying_fields(dying: PendingDeadLetter) -> [(&'static str, Value); 2] {
     [("sequence", dying.sequence.into()), ("reason", dying.reason.as_str().into())]
 }
 

@@ -10,7 +10,7 @@ use super::connection::Connection;
 use super::failure::{Failure, complain, exit_code, messages, offsets};
 use super::held_back::HeldBack;
 use super::partitions::{self, needs_positions};
-use super::place::Place;
+use super::place::TopicAddress;
 use super::positions::{Bound, Ranges, logs_between};
 use super::progress::{self, Unit};
 use super::record::Record;
@@ -19,7 +19,7 @@ use crate::exit;
 use directory::Directory;
 use indicatif::ProgressBar;
 use merge::{Line, Merge, Page};
-use offline::{Damage, Found, Range, Topic};
+use offline::{Damage, LogItem, Range, Topic};
 use plimsoll_client::{Client, Code, Delivered, Position, SeekTo};
 use plimsoll_core::engine::format::names;
 use serde_json::json;
@@ -73,7 +73,7 @@ pub(crate) struct Args {
     #[arg(long)]
     json: bool,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 /// Exports messages.
@@ -105,7 +105,7 @@ pub(super) fn rescue(data: &Path, log: &str, from: u64, output: &Path, connectio
         data: Some(data.into()),
         unforced: false,
         json: false,
-        at: Place { topic: log.into(), connection: connection.clone() },
+        at: TopicAddress { topic: log.into(), connection: connection.clone() },
     })
 }
 
@@ -221,15 +221,15 @@ fn read_files(
     };
     files.read(Range::new(args.from.place, args.to.place), &|bytes| bar.inc(bytes), &mut |found| {
         match found {
-            Found::Message { offset, message } => keep(export, log, Record::stored(offset, &message))?,
-            Found::BehindTail { offset, message } if args.unforced => {
+            LogItem::Message { offset, message } => keep(export, log, Record::stored(offset, &message))?,
+            LogItem::BehindTail { offset, message } if args.unforced => {
                 // Another message gets this offset, so the two must not have the same identity.
                 keep(export, None, Record::stored(offset, &message))?;
             }
-            Found::BehindTail { .. } => export.summary.behind_tail += 1,
-            Found::Gap { first, next } => export.summary.removed += next - first,
-            Found::Undecided(records) => export.summary.undecided += records,
-            Found::Damage(damage) => {
+            LogItem::BehindTail { .. } => export.summary.behind_tail += 1,
+            LogItem::Gap { first, next } => export.summary.removed += next - first,
+            LogItem::Undecided(records) => export.summary.undecided += records,
+            LogItem::Damage(damage) => {
                 if !args.json {
                     bar.suspend(|| complain("export", describe(&damage)));
                 }

@@ -4,7 +4,7 @@ use super::escape;
 use super::failure::{Failure, complain, exit_code, output};
 use super::held_back::HeldBack;
 use super::partitions::{self, needs_positions};
-use super::place::Place;
+use super::place::TopicAddress;
 use super::positions::{Bound, MessageName, logs_between};
 use super::progress::{self, Unit};
 use super::scan::{Scan, Stop};
@@ -53,7 +53,7 @@ pub(crate) struct Args {
     #[arg(long)]
     json: bool,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 /// `7:1200` can be two numbers or a text, so both are looked for.

@@ -5,7 +5,7 @@ mod kafka;
 use super::escape;
 use super::failure::{Failure, complain, exit_code};
 use super::held_back::HeldBack;
-use super::partitions::Served;
+use super::partitions::ServedLogs;
 use super::place::Listing;
 use super::table::{Column, Table, When};
 use plimsoll_client::{Client, Error, GroupStatus, KAFKA_GROUP_PREFIX, KafkaGroup};
@@ -88,7 +88,7 @@ const COLUMNS: [Column<Row>; 7] = [
 fn list(client: &mut Client, listing: &Listing, out: &mut dyn Write) -> Result<(), Failure> {
     let topic = &listing.at.topic;
     let mut rows = Vec::new();
-    let served = Served::ask(client, (!listing.all).then_some(topic))?;
+    let served = ServedLogs::ask(client, (!listing.all).then_some(topic))?;
     for log in &served.logs {
         for status in client.groups(Some(log))? {
             rows.push(Row { log: log.clone(), status, state: None, member: None });

@@ -15,7 +15,7 @@ mod topic;
 use super::connection::Connection;
 use super::failure::{Failure, complain, exit_code, messages, offsets};
 use super::partitions;
-use super::place::Place;
+use super::place::TopicAddress;
 use super::progress::{self, Unit};
 use super::publish::LevelArg;
 use crate::exit;
@@ -25,7 +25,7 @@ use line::Line;
 use plimsoll_client::wire::PAYLOAD_BYTES_CEILING;
 use plimsoll_client::{Client, Code, Error, Level, Publisher, TopicStatus};
 use plimsoll_core::engine::format::{layout, names};
-use replaced::Compacted;
+use replaced::CompactedKeys;
 use serde_json::json;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -79,7 +79,7 @@ pub(crate) struct Args {
     #[arg(long)]
     json: bool,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 /// Imports messages.
@@ -89,7 +89,7 @@ pub(crate) fn run(args: Args) -> i32 {
 
 /// Imports a file that is removed afterwards, so its messages must reach the copies. Returns the exit code.
 pub(super) fn rescue(file: &Path, topic: String, connection: &Connection) -> i32 {
-    let at = Place { topic, connection: connection.clone() };
+    let at = TopicAddress { topic, connection: connection.clone() };
     run(Args {
         file: Some(file.into()),
         level: LevelArg::Replicated,
@@ -129,7 +129,7 @@ fn import(args: &Args) -> Result<i32, Failure> {
             )));
         }
     }
-    let compacted = Compacted::of(&mut client, &name)?;
+    let compacted = CompactedKeys::of(&mut client, &name)?;
     let size = args.file.as_ref().and_then(|path| path.metadata().ok()).map_or(0, |metadata| metadata.len());
     // With --json standard error has one object.
     let bar = if args.json { ProgressBar::hidden() } else { progress::begin("import", Unit::Bytes, size) };

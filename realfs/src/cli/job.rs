@@ -5,7 +5,7 @@ use super::failure::{Failure, complain, exit_code, output};
 use super::held_back::HeldBack;
 use super::hints;
 use super::partitions::{self, Log};
-use super::place::Place;
+use super::place::TopicAddress;
 use super::positions::{Bound, MessageName};
 use super::progress::{self, Unit};
 use super::scan::Scan;
@@ -54,7 +54,7 @@ pub(crate) struct Args {
     #[arg(long)]
     json: bool,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 pub(crate) fn run(args: Args) -> i32 {

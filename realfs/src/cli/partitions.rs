@@ -40,22 +40,22 @@ pub(crate) fn remove_damaged(client: &mut Client, logs: &mut Vec<Log>) -> Option
     first_error
 }
 
-/// The logs that a listing shows. A command shows them, and then calls [`Served::finish`].
-pub(crate) struct Served {
+/// The logs that a listing shows. A command shows them, and then calls [`ServedLogs::finish`].
+pub(crate) struct ServedLogs {
     pub(crate) logs: Vec<String>,
     /// Why the first damaged log is left out.
     damage: Option<Error>,
 }
 
-impl Served {
+impl ServedLogs {
     /// The logs of one topic, or of all, without those that are set aside.
-    pub(crate) fn ask(client: &mut Client, topic: Option<&str>) -> Result<Served, Error> {
+    pub(crate) fn ask(client: &mut Client, topic: Option<&str>) -> Result<ServedLogs, Error> {
         if let Some(topic) = topic {
             let mut logs = logs(client, topic)?;
             let damage = remove_damaged(client, &mut logs);
-            return Ok(Served { logs: logs.into_iter().map(|log| log.name).collect(), damage });
+            return Ok(ServedLogs { logs: logs.into_iter().map(|log| log.name).collect(), damage });
         }
-        let mut served = Served { logs: Vec::new(), damage: None };
+        let mut served = ServedLogs { logs: Vec::new(), damage: None };
         for log in client.topic_list()? {
             if log.quarantined.is_none() {
                 served.logs.push(log.name);

@@ -8,7 +8,7 @@ use plimsoll_core::engine::format::layout;
 
 /// A topic and its broker.
 #[derive(clap::Args, Debug)]
-pub(crate) struct Place {
+pub(crate) struct TopicAddress {
     /// The topic. @TOPIC is short for this
     #[arg(long, value_name = "TOPIC", value_parser = topic_name, add = topic_names::completer(), default_value = layout::DEFAULT_TOPIC)]
     pub(crate) topic: String,
@@ -25,7 +25,7 @@ pub(crate) struct Listing {
     #[command(flatten)]
     pub(crate) shown: Shown,
     #[command(flatten)]
-    pub(crate) at: Place,
+    pub(crate) at: TopicAddress,
 }
 
 /// Something of a topic: its name, and what it is.

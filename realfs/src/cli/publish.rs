@@ -16,7 +16,7 @@ use clap::ValueEnum;
 use indicatif::{ProgressBar, ProgressStyle};
 use later::Later;
 use memchr::memchr;
-use once::Once;
+use once::StoredLines;
 use outlet::Outlet;
 use plimsoll_client::wire::PAYLOAD_BYTES_CEILING;
 use plimsoll_client::{Client, Error, Hello, Level, Options, Publication, Publisher, Summary};
@@ -209,7 +209,7 @@ fn publish(args: &Args, mut client: Client, mut source: Source) -> Result<i32, F
     let topic = topic.unwrap_or(DEFAULT_TOPIC);
     if let Source::Lines { producer: Some(producer), ref mut reader, .. } = source {
         lines.check_file(args, reader).map_err(|failure| lines.locate(failure, publisher.summary()))?;
-        let (searched, once) = Once::search(publisher, topic, producer)?;
+        let (searched, once) = StoredLines::search(publisher, topic, producer)?;
         (publisher, lines.once) = (searched, Some(once));
     }
     publisher.settled_client()?.enable_partitions();
@@ -282,7 +282,7 @@ struct Lines {
     /// How many were sent, or skipped because they are empty.
     done: u64,
     empty: u64,
-    once: Option<Once>,
+    once: Option<StoredLines>,
     is_interrupted: Arc<AtomicBool>,
 }
 

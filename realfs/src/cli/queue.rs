@@ -14,7 +14,7 @@ use super::escape;
 use super::failure::{Failure, Unreplicated, complain, exit_code, output, say};
 use super::hints;
 use super::partitions::{self, Log, needs_positions};
-use super::place::Place;
+use super::place::TopicAddress;
 use super::positions::MessageName;
 use super::stdout;
 use super::table::{Column, When};
@@ -82,7 +82,7 @@ struct DeleteArgs {
     #[arg(long)]
     yes: bool,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 /// List messages that were reserved and are not confirmed, with their consumers, the ends of their leases and their last errors
@@ -110,7 +110,7 @@ struct StealArgs {
     #[arg(long, conflicts_with = "jobs")]
     delayed: bool,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 /// What `pause` and `resume` need.
@@ -119,7 +119,7 @@ struct PauseArgs {
     /// The work queue or group
     group: String,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 /// Runs the verb.

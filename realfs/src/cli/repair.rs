@@ -8,7 +8,9 @@ use super::progress::{self, Unit};
 use super::verify::offline::{Access, Offline};
 use super::verify::shown_name;
 use crate::{escape, exit};
-use plimsoll_core::engine::damage::repair::{Decisions, GroupOffset, Healed, Hurt, Losses, Options, Repair, Repairer};
+use plimsoll_core::engine::damage::repair::{
+    DamagedRange, Decisions, GroupOffset, Healed, Losses, Options, Repair, Repairer,
+};
 use plimsoll_core::engine::format::{layout, names};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -334,7 +336,7 @@ fn lost_records(repair: &Repair) -> String {
     )
 }
 
-fn is_missing_partition(hurt: &Hurt) -> bool {
+fn is_missing_partition(hurt: &DamagedRange) -> bool {
     hurt.topic.is_some() && hurt.reason == "missing-log"
 }
 
@@ -348,8 +350,8 @@ fn affected(repair: &Repair) -> BTreeSet<&str> {
         .collect()
 }
 
-fn print_hurt(out: &mut impl Write, hurt: &Hurt, losses: &Losses) -> io::Result<()> {
-    let Hurt { reason, position, bytes, lost, durable, note, .. } = hurt;
+fn print_hurt(out: &mut impl Write, hurt: &DamagedRange, losses: &Losses) -> io::Result<()> {
+    let DamagedRange { reason, position, bytes, lost, durable, note, .. } = hurt;
     match bytes {
         0 => writeln!(out, "  {reason}")?,
         _ => writeln!(out, "  {reason} at position {position}, {}", count(*bytes, "byte"))?,
@@ -395,7 +397,8 @@ fn print_wrapped(out: &mut impl Write, indent: &str, sentence: &str) -> io::Resu
 }
 
 fn lost_kafka_records(repair: &Repair) -> u64 {
-    let is_of_kafka = |hurt: &&Hurt| hurt.topic.as_deref() == Some(layout::KAFKA_COMMITS) && hurt.queue.is_none();
+    let is_of_kafka =
+        |hurt: &&DamagedRange| hurt.topic.as_deref() == Some(layout::KAFKA_COMMITS) && hurt.queue.is_none();
     repair.hurts.iter().filter(is_of_kafka).map(|hurt| hurt.lost.end - hurt.lost.start).sum()
 }
 

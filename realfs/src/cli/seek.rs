@@ -2,7 +2,7 @@
 
 use super::escape;
 use super::failure::{Failure, Unreplicated, exit_code, say};
-use super::place::Place;
+use super::place::TopicAddress;
 use super::time;
 use plimsoll_client::{Client, Code, Error, KAFKA_GROUP_PREFIX, Partition, Position, SeekTo, TopicStatus};
 
@@ -30,7 +30,7 @@ pub(crate) struct Args {
     #[arg(long)]
     create: bool,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 /// Where a group is to continue.

@@ -2,7 +2,7 @@
 
 use super::environment;
 use super::failure::complain;
-use super::settings::{self, Given};
+use super::settings::{self, CommandLineSettings};
 use crate::exit;
 use crate::server::{self, Refusal};
 
@@ -26,7 +26,7 @@ Exit codes: 0 stopped cleanly, 2 usage, 3 corrupt data (nothing was changed), 4 
 10 another broker has taken over from the object store.")]
 pub(crate) struct Args {
     #[command(flatten)]
-    given: Given,
+    given: CommandLineSettings,
 }
 
 /// Serves until the broker stops or halts.

@@ -440,12 +440,12 @@ impl Origin {
 
 /// What the command line says.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Given {
+pub(crate) struct CommandLineSettings {
     file: Option<PathBuf>,
     flags: Vec<(&'static str, String)>,
 }
 
-impl clap::Args for Given {
+impl clap::Args for CommandLineSettings {
     fn augment_args(command: Command) -> Command {
         let file = Arg::new("config")
             .long("config")
@@ -457,7 +457,7 @@ impl clap::Args for Given {
     }
 
     fn augment_args_for_update(command: Command) -> Command {
-        Given::augment_args(command)
+        CommandLineSettings::augment_args(command)
     }
 }
 
@@ -475,9 +475,9 @@ fn argument(setting: &'static Setting) -> Arg {
     }
 }
 
-impl clap::FromArgMatches for Given {
-    fn from_arg_matches(matches: &ArgMatches) -> Result<Given, clap::Error> {
-        let mut given = Given::default();
+impl clap::FromArgMatches for CommandLineSettings {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<CommandLineSettings, clap::Error> {
+        let mut given = CommandLineSettings::default();
         given.update_from_arg_matches(matches)?;
         Ok(given)
     }
@@ -504,12 +504,12 @@ pub(super) fn variables() -> impl Iterator<Item = String> {
 }
 
 /// Every setting with its value and where that comes from.
-pub(crate) struct Resolved {
+pub(crate) struct ResolvedSettings {
     pub(crate) options: ProcessOptions,
     origins: Vec<Origin>,
 }
 
-impl Resolved {
+impl ResolvedSettings {
     /// Every setting with its value and its origin, in the order of `--help`.
     pub(crate) fn rows(&self) -> impl Iterator<Item = (&'static Setting, String, &Origin)> {
         SETTINGS.iter().zip(&self.origins).map(|(setting, origin)| (setting, (setting.show)(&self.options), origin))
@@ -546,8 +546,8 @@ impl Resolved {
 ///
 /// # Errors
 /// One line: where, which setting, what is wrong with it.
-pub(crate) fn resolve(given: &Given) -> Result<Resolved, String> {
-    let mut resolved = Resolved { options: defaults(), origins: vec![Origin::Default; SETTINGS.len()] };
+pub(crate) fn resolve(given: &CommandLineSettings) -> Result<ResolvedSettings, String> {
+    let mut resolved = ResolvedSettings { options: defaults(), origins: vec![Origin::Default; SETTINGS.len()] };
     if let Some(path) = &given.file {
         let text = text::read_file(path, text::SMALL_FILE_BYTES_MAX)
             .map_err(|error| format!("the file of settings {} can't be read: {error}", path.display()))?;
@@ -579,7 +579,7 @@ pub(crate) fn resolve(given: &Given) -> Result<Resolved, String> {
 ///
 /// # Errors
 /// As [`resolve`].
-pub(crate) fn reload(given: &Given, first: &ProcessOptions) -> Result<ReloadedSettings, String> {
+pub(crate) fn reload(given: &CommandLineSettings, first: &ProcessOptions) -> Result<ReloadedSettings, String> {
     let wanted = resolve(given)?.options;
     let config = wanted.config.clone();
     // The broker decides about its own. All the rest was used once, at the start.
@@ -590,7 +590,7 @@ pub(crate) fn reload(given: &Given, first: &ProcessOptions) -> Result<ReloadedSe
     Ok(ReloadedSettings { config, kept })
 }
 
-fn read_file(resolved: &mut Resolved, path: &Path, text: &str) -> Result<(), String> {
+fn read_file(resolved: &mut ResolvedSettings, path: &Path, text: &str) -> Result<(), String> {
     let at = |position: usize| Origin::File {
         path: path.into(),
         line: 1 + text.as_bytes()[..position.min(text.len())].iter().filter(|byte| **byte == b'\n').count(),
@@ -635,16 +635,16 @@ mod tests {
     use super::*;
     use clap::{Args, FromArgMatches};
 
-    fn given(args: &[&str]) -> Result<Given, clap::Error> {
-        let command = Given::augment_args(Command::new("serve").no_binary_name(true));
-        Given::from_arg_matches(&command.try_get_matches_from(args)?)
+    fn given(args: &[&str]) -> Result<CommandLineSettings, clap::Error> {
+        let command = CommandLineSettings::augment_args(Command::new("serve").no_binary_name(true));
+        CommandLineSettings::from_arg_matches(&command.try_get_matches_from(args)?)
     }
 
-    fn resolved(args: &[&str]) -> Resolved {
+    fn resolved(args: &[&str]) -> ResolvedSettings {
         resolve(&given(args).expect("flags")).expect("settings")
     }
 
-    fn from_file(text: &str) -> Result<Resolved, String> {
+    fn from_file(text: &str) -> Result<ResolvedSettings, String> {
         let mut resolved = resolved(&[]);
         read_file(&mut resolved, Path::new("plimsoll.conf"), text)?;
         resolved.validate()?;
@@ -704,7 +704,7 @@ mod tests {
         // A pair changes other defaults too.
         for setting in SETTINGS.iter().filter(|setting| setting.name != "pair") {
             let text = (setting.show)(&changed(setting));
-            let given = Given { file: None, flags: vec![(setting.name, text)] };
+            let given = CommandLineSettings { file: None, flags: vec![(setting.name, text)] };
             let ReloadedSettings { config, kept } = reload(&given, &defaults()).expect("settings");
             let of_broker = defaults().config.reload(&config);
             let named = (of_broker.changed.len(), of_broker.kept.len() + kept.len());

@@ -4,7 +4,7 @@ use super::connection::{Connection, topic_name};
 use super::escape;
 use super::failure::{Failure, exit_code, messages, say};
 use super::pair;
-use super::partitions::{Owners, Served, merge_rows};
+use super::partitions::{Owners, ServedLogs, merge_rows};
 use super::shown::Shown;
 use super::table::{Column, Table, When};
 use super::topic::retains_consumed;
@@ -66,7 +66,7 @@ fn status_of_standby(args: &Args, error: Error) -> Result<(), Failure> {
 fn status(args: &Args) -> Result<(), Failure> {
     args.shown.print("status", &args.connection, |client, out| {
         let (mut topics, mut quarantined) = (Vec::new(), Vec::new());
-        let served = args.topic.as_deref().map(|topic| Served::ask(client, Some(topic))).transpose()?;
+        let served = args.topic.as_deref().map(|topic| ServedLogs::ask(client, Some(topic))).transpose()?;
         match &served {
             Some(served) => {
                 for log in &served.logs {
@@ -108,7 +108,7 @@ fn status(args: &Args) -> Result<(), Failure> {
             let healthy = topics.iter().map(|topic| json(topic, holders_of(topic), blockers_of(topic)));
             let objects: serde_json::Value = healthy.chain(damaged).collect();
             writeln!(out, "{}", escape::json(&objects))?;
-            return Ok(served.map_or(Ok(()), Served::finish)?);
+            return Ok(served.map_or(Ok(()), ServedLogs::finish)?);
         }
         let mut table = Table::of(&COLUMNS, &topics, args.shown.wide);
         if topics.iter().any(|topic| topic.partitions.is_some()) {
@@ -131,7 +131,7 @@ fn status(args: &Args) -> Result<(), Failure> {
                 escape::text(topic)
             )?;
         }
-        Ok(served.map_or(Ok(()), Served::finish)?)
+        Ok(served.map_or(Ok(()), ServedLogs::finish)?)
     })
 }
 

@@ -60,7 +60,7 @@ enum Verb {
 
 /// The file.
 #[derive(clap::Args, Debug)]
-struct Place {
+struct UsersFile {
     /// The file of users
     #[arg(long, value_name = "FILE", env = "PLIMSOLL_USERS")]
     users: PathBuf,
@@ -75,7 +75,7 @@ struct AddArgs {
     #[command(flatten)]
     hashing: Hashing,
     #[command(flatten)]
-    at: Place,
+    at: UsersFile,
 }
 
 #[derive(clap::Args, Debug)]
@@ -85,7 +85,7 @@ struct RightsArgs {
     #[command(flatten)]
     rights: RightFlags,
     #[command(flatten)]
-    at: Place,
+    at: UsersFile,
 }
 
 #[derive(clap::Args, Debug)]
@@ -137,7 +137,7 @@ struct PasswordArgs {
     #[command(flatten)]
     hashing: Hashing,
     #[command(flatten)]
-    at: Place,
+    at: UsersFile,
 }
 
 /// What is stored of a password.
@@ -153,7 +153,7 @@ struct RemoveArgs {
     /// The user
     name: String,
     #[command(flatten)]
-    at: Place,
+    at: UsersFile,
 }
 
 #[derive(clap::Args, Debug)]
@@ -162,7 +162,7 @@ struct ListArgs {
     #[arg(long)]
     json: bool,
     #[command(flatten)]
-    at: Place,
+    at: UsersFile,
     /// The broker that has the users of Kafka's tools: host, host:port, or unix:/path. By default PLIMSOLL_ADDRESS
     #[arg(long, value_name = "ADDR", value_parser = connection::address)]
     address: Option<String>,

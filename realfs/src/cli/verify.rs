@@ -12,7 +12,7 @@ pub(super) use offline::{Access, Offline};
 use plimsoll_core::engine::effect::HaltKind;
 use plimsoll_core::engine::format::{layout, names};
 use plimsoll_core::engine::recovery::Inspector;
-use plimsoll_core::engine::recovery::inspect::{Conclusion, DirectoryFindings, TopicFindings};
+use plimsoll_core::engine::recovery::inspect::{Conclusion, DirectoryInspection, LogInspection};
 use serde_json::{Value, json};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -66,7 +66,7 @@ pub(crate) fn run(args: Args) -> i32 {
     }
 }
 
-fn inspect(dir: &Path) -> Result<DirectoryFindings, String> {
+fn inspect(dir: &Path) -> Result<DirectoryInspection, String> {
     if !dir.join(layout::FORMAT).exists()
         && let Some((_, newest)) = backups(dir).unwrap_or_default().pop()
     {
@@ -89,12 +89,12 @@ fn inspect(dir: &Path) -> Result<DirectoryFindings, String> {
 }
 
 /// The topics that users have made.
-fn topics(findings: &DirectoryFindings) -> impl Iterator<Item = &TopicFindings> {
+fn topics(findings: &DirectoryInspection) -> impl Iterator<Item = &LogInspection> {
     findings.topics.iter().filter(|topic| topic.name != layout::COMMIT_LOG)
 }
 
 /// How many offsets of a log only the commit log has.
-fn in_commit_log(log: &TopicFindings) -> u64 {
+fn in_commit_log(log: &LogInspection) -> u64 {
     log.frames_in_commit_log().map(|frame| frame.count).sum()
 }
 
@@ -103,9 +103,9 @@ pub(super) fn shown_name(folder: &str) -> String {
     escape::text(&*names::unescape(folder))
 }
 
-fn print(out: &mut impl Write, dir: &Path, findings: &DirectoryFindings) -> io::Result<()> {
+fn print(out: &mut impl Write, dir: &Path, findings: &DirectoryInspection) -> io::Result<()> {
     let mut table = Table::new(&["topic", "status", "records", "start", "line", "end", "segments", "bytes", "groups"]);
-    let logs = || topics(findings).flat_map(TopicFindings::with_queues);
+    let logs = || topics(findings).flat_map(LogInspection::with_queues);
     for topic in logs() {
         table.row([
             shown_name(&topic.full_name()),
@@ -135,7 +135,7 @@ fn print(out: &mut impl Write, dir: &Path, findings: &DirectoryFindings) -> io::
     for folder in &findings.missing_partitions {
         writeln!(out, "missing partition: {}", shown_name(folder))?;
     }
-    let is = |topic: &TopicFindings, conclusion| topic.with_queues().any(|log| log.conclusion == conclusion);
+    let is = |topic: &LogInspection, conclusion| topic.with_queues().any(|log| log.conclusion == conclusion);
     let count = |conclusion| topics(findings).filter(|topic| is(topic, conclusion)).count();
     let commit_log_is = |conclusion| findings.commit_log().is_some_and(|log| log.conclusion == conclusion);
     let (torn, corrupt) = (count(Conclusion::TruncatedTail), count(Conclusion::Corrupt));
@@ -165,7 +165,7 @@ fn print(out: &mut impl Write, dir: &Path, findings: &DirectoryFindings) -> io::
 }
 
 /// Prints everything about a topic that is not in the table.
-fn notes(out: &mut impl Write, topic: &TopicFindings) -> io::Result<()> {
+fn notes(out: &mut impl Write, topic: &LogInspection) -> io::Result<()> {
     let slots = topic.slots();
     let one_slot = slots.running.is_some() != slots.anchored.is_some();
     let (is_commit_log, behind) = (topic.name == layout::COMMIT_LOG, in_commit_log(topic));
@@ -244,7 +244,7 @@ fn notes(out: &mut impl Write, topic: &TopicFindings) -> io::Result<()> {
     Ok(())
 }
 
-fn json(findings: &DirectoryFindings) -> Value {
+fn json(findings: &DirectoryInspection) -> Value {
     let status = if findings.refusal().is_some() || !findings.missing_partitions.is_empty() { "CORRUPT" } else { "OK" };
     json!({
         "status": status,
@@ -257,7 +257,7 @@ fn json(findings: &DirectoryFindings) -> Value {
     })
 }
 
-fn topic_json(topic: &TopicFindings) -> Value {
+fn topic_json(topic: &LogInspection) -> Value {
     let mut object = log_json(topic);
     if topic.transactions().end() > 0 {
         let mut all = Vec::new();
@@ -278,7 +278,7 @@ fn topic_json(topic: &TopicFindings) -> Value {
     object
 }
 
-fn log_json(topic: &TopicFindings) -> Value {
+fn log_json(topic: &LogInspection) -> Value {
     let slots = topic.slots();
     let segments = topic.segments();
     json!({

@@ -18,7 +18,7 @@ pub(super) const EVENTS: &str = "text/event-stream";
 
 /// A request that has arrived completely. Handlers find it in the extensions of the request.
 #[derive(Clone)]
-pub(super) struct Asked {
+pub(super) struct CompleteRequest {
     pub(super) method: Method,
     pub(super) path: String,
     pub(super) body: Bytes,
@@ -27,7 +27,7 @@ pub(super) struct Asked {
     pub(super) caller: Caller,
 }
 
-impl Asked {
+impl CompleteRequest {
     /// Fails if it is a POST without JSON. A script of another web site could send one without asking (see `guard.rs`).
     pub(super) fn check_kind(&self) -> Result<(), Refusal> {
         if self.method != Method::POST || self.is_json {

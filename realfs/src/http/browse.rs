@@ -3,7 +3,7 @@
 //! One request reads for a limited time, and returns a cursor with an offset for each log. So the page can show how far
 //! a search is, and can stop it.
 
-use super::answer::{Asked, Refusal};
+use super::answer::{CompleteRequest, Refusal};
 use super::messages::{self, FOUND_MAX, SEARCHING};
 use super::search::Filter;
 use super::{Gateway, body};
@@ -44,7 +44,7 @@ struct Search {
 }
 
 /// `/api/browse`. `next` is null after the last message, and `left` counts the offsets that were not looked at yet.
-pub(super) fn list(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
+pub(super) fn list(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let search: Search = body::parse(&asked.body)?;
     let mut client = gateway.access.connect(&asked.caller)?;
     let max = search.max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX);

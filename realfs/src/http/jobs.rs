@@ -1,6 +1,6 @@
 //! The jobs of a work queue that are ready, blocked, scheduled, running or retrying, each with its message.
 
-use super::answer::{Asked, Done, Refusal};
+use super::answer::{CompleteRequest, Done, Refusal};
 use super::api::{Scope, Targets};
 use super::messages::{self, FOUND_MAX, SEARCHING};
 use super::page_call::PageCall;
@@ -50,7 +50,7 @@ struct Search {
 type Job = (u64, Value);
 
 /// `/api/jobs`. As in `messages.rs`, one request searches for a limited time. `next` is null behind the last job.
-pub(super) fn list(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
+pub(super) fn list(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let search: Search = body::parse(&asked.body)?;
     let (mut client, begun) = (gateway.access.connect(&asked.caller)?, Instant::now());
     let max = search.max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX);
@@ -165,7 +165,7 @@ struct JobName {
 }
 
 /// `/api/job`: what has become of one job.
-pub(super) fn steps(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
+pub(super) fn steps(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let JobName { topic, position, id } = body::parse(&asked.body)?;
     let mut client = gateway.access.connect(&asked.caller)?;
     let steps = match (position.map(|text| text.parse()), id) {
@@ -187,7 +187,7 @@ struct SearchPart {
 }
 
 /// `/api/search-jobs`: one request of the broker's search, so that the page can show progress and can stop.
-pub(super) fn search(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
+pub(super) fn search(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let SearchPart { topic, name, partition, from } = body::parse(&asked.body)?;
     let mut client = gateway.access.connect(&asked.caller)?;
     let wanted = JobSearch::new().id(&name).key(name.as_bytes());
@@ -199,7 +199,7 @@ pub(super) fn search(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal>
 }
 
 /// Lets jobs run now that wait for a time.
-pub(super) fn promote(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
+pub(super) fn promote(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, Refusal> {
     let ChosenJobs { topic, queue, offsets } = body::parse(&asked.body)?;
     let (mut client, mut promoted) = (gateway.access.connect(&asked.caller)?, 0);
     let mut not_replicated = Ok(());

@@ -1,6 +1,6 @@
 //! Shows, resets and deletes a group of Kafka's clients for the page. Names are without the prefix `kafka:`.
 
-use super::answer::{Asked, Done, Refusal};
+use super::answer::{CompleteRequest, Done, Refusal};
 use super::{Gateway, body, operations};
 use plimsoll_client::Position;
 use plimsoll_core::engine::effect::FieldValue;
@@ -14,7 +14,7 @@ struct Named {
 }
 
 /// `/api/kafka-group`.
-pub(super) fn describe(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
+pub(super) fn describe(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let Named { group } = body::parse(&asked.body)?;
     let group = gateway.access.connect(&asked.caller)?.kafka_group(&group)?;
     let (mut members, mut offsets) = (Vec::new(), Vec::new());
@@ -45,7 +45,7 @@ struct Reset {
 }
 
 /// `/api/reset-kafka-group`.
-pub(super) fn reset(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
+pub(super) fn reset(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, Refusal> {
     let Reset { topic, group, to } = body::parse(&asked.body)?;
     let mut client = gateway.access.connect(&asked.caller)?;
     let commits = match to.parse::<Position>() {
@@ -57,7 +57,7 @@ pub(super) fn reset(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
 }
 
 /// `/api/delete-kafka-group`.
-pub(super) fn delete(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
+pub(super) fn delete(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, Refusal> {
     let Named { group } = body::parse(&asked.body)?;
     gateway.access.connect(&asked.caller)?.delete_kafka_group(&group)?;
     Ok(Done { answer: json!({ "deleted": group }), told: vec![("group", FieldValue::Text(group))] })

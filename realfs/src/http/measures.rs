@@ -71,7 +71,7 @@ pub(super) enum Detail {
 }
 
 /// What was measured at one moment.
-pub(super) struct Taken {
+pub(super) struct Measurement {
     pub(super) all: Vec<Measured>,
     /// See [`console::describe`].
     pub(super) console: Option<Value>,
@@ -88,7 +88,7 @@ pub(super) struct Measures {
 #[derive(Default)]
 struct Last {
     client: Option<Client>,
-    taken: Option<(Instant, Arc<Taken>)>,
+    taken: Option<(Instant, Arc<Measurement>)>,
     ages: Ages,
 }
 
@@ -99,7 +99,7 @@ impl Measures {
 
     /// What is measured now, or was half a second ago. Who has signed in gets what this user may see, and nothing that was
     /// measured for others.
-    pub(super) fn take(&self, caller: &Caller, detail: Detail) -> Arc<Taken> {
+    pub(super) fn take(&self, caller: &Caller, detail: Detail) -> Arc<Measurement> {
         if caller.login.is_some() {
             return Arc::new(self.measure(
                 caller,
@@ -130,7 +130,7 @@ impl Measures {
         connect: impl FnOnce() -> Result<Client, Error>,
         kept: &mut Option<Client>,
         ages: &mut Ages,
-    ) -> Taken {
+    ) -> Measurement {
         let usual = kept.take().map_or_else(|| connect().map(Client::with_partitions), Ok);
         let mut console = None;
         let mut ask = |client: Result<Client, Error>| -> Result<Vec<Measured>, Error> {
@@ -156,6 +156,6 @@ impl Measures {
         let is_full = all.iter().find_map(|of| value(of, "disk_full")) == Some("1");
         all.push(role(trouble.is_none(), false, false, None));
         all.extend(process::measure(&self.data, is_full));
-        Taken { all, console, trouble }
+        Measurement { all, console, trouble }
     }
 }

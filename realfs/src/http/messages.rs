@@ -3,7 +3,7 @@
 //! One request reads a limited part of the log, and says where the next one continues. So the page can show how far it is,
 //! and can stop.
 
-use super::answer::{Asked, Refusal};
+use super::answer::{CompleteRequest, Refusal};
 use super::search::Filter;
 use super::{Gateway, body};
 use plimsoll_client::{Delivered, Message};
@@ -41,7 +41,7 @@ struct Search {
 }
 
 /// `/api/messages`.
-pub(super) fn search(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
+pub(super) fn search(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let search: Search = body::parse(&asked.body)?;
     let topic = Some(search.topic.as_str());
     let begun = Instant::now();

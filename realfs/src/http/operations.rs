@@ -2,11 +2,11 @@
 //!
 //! `pending`, `letters`, `redrive` and `discard` are there for programs. The page uses `jobs.rs` and `failed.rs` instead.
 
-use super::answer::{Asked, Done, Refusal};
+use super::answer::{CompleteRequest, Done, Refusal};
 use super::api::Scope;
 use super::page_call::PageCall;
 use super::{Gateway, body, jobs};
-use crate::letters::{self, Letter, Tally, Wanted};
+use crate::letters::{self, Letter, LetterFilter, Tally};
 use plimsoll_client::wire::encode_publish_with_nulls;
 use plimsoll_client::{Client, Code, Error, Level, Nulls, Publication, SeekTo};
 use plimsoll_core::engine::effect::FieldValue;
@@ -18,7 +18,7 @@ const LISTED_MAX: usize = 200;
 /// How many letters are counted, and how many are moved by one request. The page asks again for the rest.
 const LETTERS_MAX: u64 = 10_000;
 
-fn connect(gateway: &Gateway, asked: &Asked) -> Result<Client, Refusal> {
+fn connect(gateway: &Gateway, asked: &CompleteRequest) -> Result<Client, Refusal> {
     gateway.access.connect(&asked.caller)
 }
 
@@ -36,7 +36,7 @@ struct InQueue {
 }
 
 /// Who has the messages of a work queue, for how long, and how often they were delivered.
-pub(super) fn pending(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
+pub(super) fn pending(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let InQueue { topic, queue, from } = body::parse(&asked.body)?;
     let pending = connect(gateway, asked)?.pending(Some(&topic), &queue, from, LISTED_MAX as u64)?;
     Ok(json!({ "pending": pending.iter().map(jobs::shown).collect::<Vec<_>>() }))
@@ -146,7 +146,7 @@ struct ToSteal {
 }
 
 /// Takes messages from consumers that hang.
-pub(super) fn steal(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
+pub(super) fn steal(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, Refusal> {
     let ToSteal { topic, queue, offsets } = body::parse(&asked.body)?;
     let mut client = connect(gateway, asked)?;
     let mut taken = 0;
@@ -197,14 +197,14 @@ struct Letters {
 }
 
 impl Letters {
-    fn wanted(&self) -> Wanted {
+    fn wanted(&self) -> LetterFilter {
         let Letters { queue, key, text, .. } = self;
-        Wanted { group: queue.clone(), key: key.clone(), text: text.clone(), max: Some(LETTERS_MAX) }
+        LetterFilter { group: queue.clone(), key: key.clone(), text: text.clone(), max: Some(LETTERS_MAX) }
     }
 }
 
 /// Counts dead letters, and lists the first ones.
-pub(super) fn letters(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
+pub(super) fn letters(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let letters: Letters = body::parse(&asked.body)?;
     let mut shown = Vec::new();
     let mut tally = Tally::default();
@@ -227,19 +227,19 @@ pub(super) fn letters(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal
 }
 
 /// Publishes dead letters to their topic again.
-pub(super) fn redrive(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
+pub(super) fn redrive(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, Refusal> {
     settle(gateway, asked, |client, topic, wanted, tally| letters::redrive(client, topic, wanted, tally, |_, _| Ok(())))
 }
 
 /// Marks dead letters as done without publishing them.
-pub(super) fn discard(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
+pub(super) fn discard(gateway: &Gateway, asked: &CompleteRequest) -> Result<Done, Refusal> {
     settle(gateway, asked, letters::discard)
 }
 
 fn settle(
     gateway: &Gateway,
-    asked: &Asked,
-    action: fn(&mut Client, &str, &Wanted, &mut Tally) -> Result<(), Error>,
+    asked: &CompleteRequest,
+    action: fn(&mut Client, &str, &LetterFilter, &mut Tally) -> Result<(), Error>,
 ) -> Result<Done, Refusal> {
     let letters: Letters = body::parse(&asked.body)?;
     let mut tally = Tally::default();

@@ -1,6 +1,6 @@
 //! A request of the page that is carried out by the actions of the API.
 
-use super::answer::{Asked, Refusal};
+use super::answer::{CompleteRequest, Refusal};
 use super::api::{Actions, Pool};
 use super::{Gateway, body};
 use serde::de::DeserializeOwned;
@@ -8,13 +8,13 @@ use std::sync::Arc;
 
 pub(super) struct PageCall {
     gateway: Arc<Gateway>,
-    asked: Asked,
+    asked: CompleteRequest,
     /// Its connections end with the request. Those of the API's pool may have a consumer's name, or an old password.
     pool: Pool,
 }
 
 impl PageCall {
-    pub(super) fn new(gateway: Arc<Gateway>, asked: Asked) -> Result<PageCall, Refusal> {
+    pub(super) fn new(gateway: Arc<Gateway>, asked: CompleteRequest) -> Result<PageCall, Refusal> {
         asked.check_kind()?;
         Ok(PageCall { gateway, asked, pool: Pool::of_one_request() })
     }

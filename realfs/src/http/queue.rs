@@ -1,6 +1,6 @@
 //! What the page of a work queue shows beside its jobs: its settings and its workers.
 
-use super::answer::{Asked, Refusal};
+use super::answer::{CompleteRequest, Refusal};
 use super::{Gateway, body};
 use plimsoll_client::{Client, Code, Error};
 use plimsoll_core::engine::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
@@ -16,7 +16,7 @@ struct QueueName {
 }
 
 /// `/api/queue`: its settings, each under the name of its flag.
-pub(super) fn settings(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
+pub(super) fn settings(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let QueueName { topic, queue } = body::parse(&asked.body)?;
     let held = gateway.access.connect(&asked.caller)?.configure(Some(&topic), &queue, &[])?;
     let shown = |row: &QueueDefinition| {
@@ -27,7 +27,7 @@ pub(super) fn settings(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusa
 }
 
 /// `/api/workers`: each with its jobs in all partitions, and the members of its share group.
-pub(super) fn workers(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
+pub(super) fn workers(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let QueueName { topic, queue } = body::parse(&asked.body)?;
     let mut client = gateway.access.connect(&asked.caller)?.with_partitions();
     client.enable_run_times();

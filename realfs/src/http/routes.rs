@@ -1,8 +1,8 @@
 //! The router of a broker: the page, its buttons and monitoring, joined with the API.
 
-use super::answer::{Answer, Asked, Done, Refusal};
+use super::answer::{Answer, CompleteRequest, Done, Refusal};
 use super::api::Settlement;
-use super::measures::{Detail, Taken};
+use super::measures::{Detail, Measurement};
 use super::page_call::PageCall;
 use super::{
     Gateway, api, body, browse, failed, jobs, kafka_groups, kafka_transactions, messages, operations, prometheus,
@@ -102,7 +102,7 @@ pub(super) fn router(gateway: Gateway) -> Router {
         .with_state(Arc::new(gateway))
 }
 
-type Handler<T> = fn(&Gateway, &Asked) -> Result<T, Refusal>;
+type Handler<T> = fn(&Gateway, &CompleteRequest) -> Result<T, Refusal>;
 /// Boxed, so that the code of the router is compiled once for all such routes.
 type Answering = Pin<Box<dyn Future<Output = Result<Value, Refusal>> + Send>>;
 type Route = MethodRouter<Arc<Gateway>>;
@@ -146,7 +146,7 @@ fn api_changes<F: Future<Output = Result<Done, Refusal>> + Send + 'static>(opera
 }
 
 /// Runs a handler in a task of its own, so that a change is finished and logged even if the browser has left.
-fn in_task(handler: Arc<dyn Fn(Arc<Gateway>, Asked) -> Answering + Send + Sync>) -> Route {
+fn in_task(handler: Arc<dyn Fn(Arc<Gateway>, CompleteRequest) -> Answering + Send + Sync>) -> Route {
     any(wrong_method).post(move |State(gateway): State<Arc<Gateway>>, Extension(asked)| async move {
         let task = tokio::spawn(async move {
             let _turn = gateway.page_turns.acquire().await;
@@ -163,7 +163,7 @@ fn gateway_failed() -> Refusal {
 /// Runs a handler in another thread, because the client that it uses waits for its replies.
 fn blocking(
     method: MethodFilter,
-    handler: impl Fn(&Gateway, &Asked) -> Result<Answer, Refusal> + Copy + Send + Sync + 'static,
+    handler: impl Fn(&Gateway, &CompleteRequest) -> Result<Answer, Refusal> + Copy + Send + Sync + 'static,
 ) -> Route {
     any(wrong_method).on(method, move |State(gateway): State<Arc<Gateway>>, Extension(asked)| async move {
         let answered = tokio::task::spawn_blocking(move || handler(&gateway, &asked)).await;
@@ -171,11 +171,11 @@ fn blocking(
     })
 }
 
-async fn wrong_method(Extension(asked): Extension<Asked>) -> Refusal {
+async fn wrong_method(Extension(asked): Extension<CompleteRequest>) -> Refusal {
     Refusal::new(StatusCode::METHOD_NOT_ALLOWED, &format!("{} does not take {}", asked.path, asked.method))
 }
 
-async fn not_found(Extension(asked): Extension<Asked>) -> Refusal {
+async fn not_found(Extension(asked): Extension<CompleteRequest>) -> Refusal {
     match asked.path.starts_with(api::ROOT) {
         true => api::not_found(),
         false => Refusal::new(StatusCode::NOT_FOUND, "there is nothing at this address; the page is at /"),
@@ -184,23 +184,23 @@ async fn not_found(Extension(asked): Extension<Asked>) -> Refusal {
 
 /// The page itself holds nothing secret. But if the broker has users, the browser must ask for a password now: it sends it
 /// with all later requests.
-fn page(gateway: &Gateway, asked: &Asked) -> Result<Answer, Refusal> {
+fn page(gateway: &Gateway, asked: &CompleteRequest) -> Result<Answer, Refusal> {
     match gateway.access.open(&asked.caller).and_then(|mut client| client.hello()) {
         Err(error) if error.is(Code::Denied) => Err(Refusal::at_sign_in(&error)),
         _ => Ok(Answer::new("text/html; charset=utf-8", include_str!("page/index.html"))),
     }
 }
 
-fn metrics(gateway: &Gateway, asked: &Asked) -> Result<Answer, Refusal> {
+fn metrics(gateway: &Gateway, asked: &CompleteRequest) -> Result<Answer, Refusal> {
     Ok(Answer::new(prometheus::KIND, prometheus::write(&measured(gateway, asked, Detail::Metrics)?.all)))
 }
 
-fn status_json(gateway: &Gateway, asked: &Asked) -> Result<Answer, Refusal> {
+fn status_json(gateway: &Gateway, asked: &CompleteRequest) -> Result<Answer, Refusal> {
     Ok(Answer::json(&status::write(&*measured(gateway, asked, Detail::Metrics)?)))
 }
 
 /// `/status.json`, and what else the page needs at each refresh.
-fn console_json(gateway: &Gateway, asked: &Asked) -> Result<Answer, Refusal> {
+fn console_json(gateway: &Gateway, asked: &CompleteRequest) -> Result<Answer, Refusal> {
     let taken = measured(gateway, asked, Detail::Console)?;
     let mut status = status::write(&taken);
     status["console"] = taken.console.clone().into();
@@ -216,14 +216,14 @@ struct Topics {
 }
 
 /// The last hour, if the caller may see what is measured.
-fn history(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
+fn history(gateway: &Gateway, asked: &CompleteRequest) -> Result<Value, Refusal> {
     let Topics { topics, queue } = body::parse(&asked.body)?;
     gateway.access.connect(&asked.caller)?.metrics()?;
     Ok(gateway.history.write(&Vec::from_iter(topics), queue.as_ref()))
 }
 
 /// What is measured, if the caller may see it.
-fn measured(gateway: &Gateway, asked: &Asked, detail: Detail) -> Result<Arc<Taken>, Refusal> {
+fn measured(gateway: &Gateway, asked: &CompleteRequest, detail: Detail) -> Result<Arc<Measurement>, Refusal> {
     let taken = gateway.measures.take(&asked.caller, detail);
     match &taken.trouble {
         Some(error) if error.is(Code::Denied) => Err(Refusal::of(error)),
@@ -232,7 +232,7 @@ fn measured(gateway: &Gateway, asked: &Asked, detail: Detail) -> Result<Arc<Take
 }
 
 /// Whether the broker takes requests. If not, says why, and how far its start is.
-fn ready(gateway: &Gateway, asked: &Asked) -> Result<Answer, Refusal> {
+fn ready(gateway: &Gateway, asked: &CompleteRequest) -> Result<Answer, Refusal> {
     let unavailable = |error: Error| match error.is(Code::Halted) {
         true => Refusal { status: StatusCode::SERVICE_UNAVAILABLE, ..Refusal::of(&error) },
         false => Refusal::at_sign_in(&error),
@@ -247,7 +247,7 @@ fn ready(gateway: &Gateway, asked: &Asked) -> Result<Answer, Refusal> {
 }
 
 /// Prints who has asked for what, and what came of it.
-fn log(gateway: &Gateway, asked: &Asked, done: &Result<Done, Refusal>) {
+fn log(gateway: &Gateway, asked: &CompleteRequest, done: &Result<Done, Refusal>) {
     let text = |text: &str| FieldValue::Text(text.to_owned());
     let operation = asked.path.trim_start_matches("/api/");
     let mut fields = vec![("peer", text(&asked.caller.peer.to_string())), ("operation", text(operation))];

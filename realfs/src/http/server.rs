@@ -1,6 +1,6 @@
 //! Connections of web browsers and monitoring, with limits on their number, their time and the size of what they send.
 
-use super::answer::{Answer, Asked, EVENTS, Refusal, ask_to_sign_in};
+use super::answer::{Answer, CompleteRequest, EVENTS, Refusal, ask_to_sign_in};
 use super::caller::Caller;
 use super::{Allowed, cors, guard};
 use crate::server::LogFormat;
@@ -219,7 +219,7 @@ async fn answer(head: &Parts, body: Incoming, peer: SocketAddr, site: &Site) -> 
     let caller = Caller::new(peer, &head.headers);
     let has_login = caller.login.is_some();
     let path = head.uri.path().to_owned();
-    let asked = Asked { method: head.method.clone(), path, body, is_json: guard::is_json(head), caller };
+    let asked = CompleteRequest { method: head.method.clone(), path, body, is_json: guard::is_json(head), caller };
     let mut request = Request::from_parts(head.clone(), Body::empty());
     request.extensions_mut().insert(asked);
     // A router is always ready, so it needs no `poll_ready`.

@@ -1,7 +1,7 @@
 //! The addresses for monitoring while the process is a standby, and has no broker to ask.
 
 use super::answer::{Answer, Refusal};
-use super::measures::{Taken, role};
+use super::measures::{Measurement, role};
 use super::{process, prometheus, status};
 use axum::Router;
 use axum::extract::State;
@@ -106,7 +106,7 @@ async fn metrics(State((status, data)): Standby) -> Answer {
 
 async fn status_json(State((status, data)): Standby) -> Answer {
     let (state, pair) = status.get();
-    let mut json = status::write(&Taken { all: measure((state, pair), &data), console: None, trouble: None });
+    let mut json = status::write(&Measurement { all: measure((state, pair), &data), console: None, trouble: None });
     (json["state"], json["reason"]) = ("standby".into(), reason(state).into());
     Answer::json(&json)
 }

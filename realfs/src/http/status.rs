@@ -1,12 +1,12 @@
 //! `/status.json`: the same as `/metrics`, for programs that want to know it now.
 
 use super::family::Family;
-use super::measures::{FAMILIES, Taken};
+use super::measures::{FAMILIES, Measurement};
 use plimsoll_client::{Code, Measured};
 use serde_json::{Map, Value, json};
 
 /// One object with an entry for each kind of thing: an object, or a list where there can be several.
-pub(super) fn write(taken: &Taken) -> Value {
+pub(super) fn write(taken: &Measurement) -> Value {
     let mut status = Map::new();
     let state = match &taken.trouble {
         None => "serving",

@@ -35,11 +35,11 @@ pub(super) struct Backend {
     /// The broker has recovered its data and takes clients.
     pub(super) ready: bool,
     /// Set when the process is to end.
-    pub(super) ending: Option<Ending>,
+    pub(super) ending: Option<ExitReason>,
 }
 
 /// How the process ends.
-pub(super) struct Ending {
+pub(super) struct ExitReason {
     pub(super) exit_code: i32,
     /// It ends when all replies are sent, but not before `at_least_ns` and not later than `at_most_ns`.
     pub(super) at_least_ns: u64,
@@ -165,10 +165,10 @@ impl Effects for Backend {
                     HaltKind::Superseded => exit::SUPERSEDED,
                 };
                 let at_least_ns = if self.ready { HALT_GRACE_NS } else { 0 };
-                self.ending.get_or_insert(Ending { exit_code, at_least_ns, at_most_ns: HALT_NS, since_ns: None });
+                self.ending.get_or_insert(ExitReason { exit_code, at_least_ns, at_most_ns: HALT_NS, since_ns: None });
             }
             Effect::Stopped => {
-                let ending = Ending { exit_code: 0, at_least_ns: 0, at_most_ns: STOP_NS, since_ns: None };
+                let ending = ExitReason { exit_code: 0, at_least_ns: 0, at_most_ns: STOP_NS, since_ns: None };
                 self.ending.get_or_insert(ending);
             }
             Effect::CheckPassword { password, hash } => self.passwords.check(id, password, hash),

@@ -5,8 +5,8 @@
 
 use super::Disk;
 use super::clock::{monotonic_ns, now};
-use super::copy_watch::{self, Found};
-use super::directory::{Directory, Unopened, named_twice};
+use super::copy_watch::{self, PathContent};
+use super::directory::{Directory, DirectoryError, named_twice};
 use super::disk::FailedForce;
 use super::options::ProcessOptions;
 use super::store::{FirstRead, Store, is_address};
@@ -81,7 +81,7 @@ pub(super) struct Storage {
 }
 
 /// All directories that could be opened and locked, each with a thread, and the store.
-pub(super) struct Opened {
+pub(super) struct OpenDirectories {
     paths: Vec<PathBuf>,
     opened: BTreeMap<CopyId, Directory>,
     given: Given,
@@ -89,7 +89,7 @@ pub(super) struct Opened {
 }
 
 /// Why there is no directory to serve from.
-pub(super) enum Refused {
+pub(super) enum OpenError {
     /// The broker would not be safe. The sentence is for the log.
     Unsafe(String),
     /// The directory can't be opened.
@@ -105,18 +105,18 @@ pub(super) struct LastSign {
 }
 
 /// Opens and locks all directories. `last_sign`: for a standby that takes over.
-pub(super) fn open(options: &ProcessOptions, last_sign: Option<LastSign>) -> Result<Opened, Refused> {
+pub(super) fn open(options: &ProcessOptions, last_sign: Option<LastSign>) -> Result<OpenDirectories, OpenError> {
     let paths: Vec<PathBuf> = [options.data.clone()].into_iter().chain(options.copies.iter().cloned()).collect();
     let results = open_all(&paths);
     for (path, result) in paths.iter().zip(&results) {
-        let is_same = |of: &&Directory| matches!(result, Err(Unopened::InUse(_))) && of.is_at(path);
+        let is_same = |of: &&Directory| matches!(result, Err(DirectoryError::InUse(_))) && of.is_at(path);
         if results.iter().flatten().find(is_same).is_some() {
-            return Err(Refused::Unusable(named_twice(path)));
+            return Err(OpenError::Unusable(named_twice(path)));
         }
     }
     let mut opened = BTreeMap::new();
     let (heartbeat, first_read) = last_sign.map(|sign| (sign.heartbeat, sign.read)).unzip();
-    let store = store(options, heartbeat).map_err(Refused::Unusable)?;
+    let store = store(options, heartbeat).map_err(OpenError::Unusable)?;
     let mut given = Given {
         directories: Vec::new(),
         needed: options.copies_needed,
@@ -129,30 +129,30 @@ pub(super) fn open(options: &ProcessOptions, last_sign: Option<LastSign>) -> Res
                 opened.insert(copy, directory);
                 None
             }
-            Err(Unopened::NotFree(reason)) => return Err(Refused::Unsafe(reason)),
-            Err(Unopened::InUse(sentence)) => return Err(Refused::Unusable(sentence)),
-            Err(Unopened::Unusable(sentence)) if paths.len() == 1 => return Err(Refused::Unusable(sentence)),
-            Err(Unopened::Unusable(sentence)) => Some(sentence),
+            Err(DirectoryError::NotFree(reason)) => return Err(OpenError::Unsafe(reason)),
+            Err(DirectoryError::InUse(sentence)) => return Err(OpenError::Unusable(sentence)),
+            Err(DirectoryError::Unusable(sentence)) if paths.len() == 1 => return Err(OpenError::Unusable(sentence)),
+            Err(DirectoryError::Unusable(sentence)) => Some(sentence),
         };
         given.directories.push(GivenDirectory { name: path.display().to_string(), unusable });
     }
     warn(options.log, &paths, &opened);
     let mut copies = Copies::start(&paths, &opened, options.disk_threads, descriptors::for_copies(options))
-        .map_err(|error| Refused::Unusable(format!("cannot start threads for the disks: {error}")))?;
+        .map_err(|error| OpenError::Unusable(format!("cannot start threads for the disks: {error}")))?;
     if let Some(store) = &store {
-        copies.open_store(&store.name, CopyId(paths.len() as u32), first_read).map_err(Refused::Unusable)?;
+        copies.open_store(&store.name, CopyId(paths.len() as u32), first_read).map_err(OpenError::Unusable)?;
     }
-    Ok(Opened { paths, opened, given, copies })
+    Ok(OpenDirectories { paths, opened, given, copies })
 }
 
-impl Opened {
+impl OpenDirectories {
     /// Lets the core choose the directory from which to serve.
     pub(super) fn choose(
         self,
         chooser: impl FnOnce(Given) -> Chooser,
         options: &ProcessOptions,
-    ) -> Result<Directories, Refused> {
-        let Opened { paths, mut opened, given, mut copies } = self;
+    ) -> Result<Directories, OpenError> {
+        let OpenDirectories { paths, mut opened, given, mut copies } = self;
         let (directories, store) = (given.directories.clone(), given.store.clone());
         let patience = if directories.len() == 1 && store.is_none() { Duration::MAX } else { PATIENCE };
         let choice = match copies.run(chooser(given), patience, &|| false, &|report| options.log.print(report)) {
@@ -163,7 +163,7 @@ impl Opened {
                 }
                 copies.locked.extend(opened.into_iter().map(|(copy, directory)| (copy, Arc::new(directory))));
                 copies.release();
-                return Err(Refused::Unsafe(sentence));
+                return Err(OpenError::Unsafe(sentence));
             }
         };
         let places = paths.iter().map(PathBuf::as_path).chain(store.iter().map(|store| Path::new(&store.name)));
@@ -180,7 +180,7 @@ impl Opened {
 
     /// For a broker that stands by at this address. An error is a sentence.
     pub(super) fn for_standby(self, address: &str) -> (Given, Result<Storage, String>) {
-        let Opened { paths, opened, given, mut copies } = self;
+        let OpenDirectories { paths, opened, given, mut copies } = self;
         for (copy, directory) in opened {
             directory.sign(address);
             copies.locked.insert(copy, Arc::new(directory));
@@ -219,7 +219,9 @@ pub(super) fn copy_ahead(
     const STORE: CopyId = CopyId(1);
     let paths = [data.to_path_buf()];
     let directory = Directory::open_free(data).map_err(|unopened| match unopened {
-        Unopened::NotFree(sentence) | Unopened::InUse(sentence) | Unopened::Unusable(sentence) => sentence,
+        DirectoryError::NotFree(sentence) | DirectoryError::InUse(sentence) | DirectoryError::Unusable(sentence) => {
+            sentence
+        }
     })?;
     let opened = BTreeMap::from([(CopyId(0), directory)]);
     let copies = Copies::start(&paths, &opened, disk_threads, descriptors::raise_limit() / 4);
@@ -248,7 +250,7 @@ pub(super) fn store(options: &ProcessOptions, last_sign: Option<String>) -> Resu
 }
 
 /// Opens the directories at the same time, each in a thread. A disk that hangs can't be used.
-fn open_all(paths: &[PathBuf]) -> Vec<Result<Directory, Unopened>> {
+fn open_all(paths: &[PathBuf]) -> Vec<Result<Directory, DirectoryError>> {
     if let [path] = paths {
         // Without it there is nothing to go on with.
         return vec![Directory::open_free(path)];
@@ -259,7 +261,7 @@ fn open_all(paths: &[PathBuf]) -> Vec<Result<Directory, Unopened>> {
         told
     };
     let opening: Vec<Receiver<_>> = paths.iter().map(begin).collect();
-    let late = |_| Err(Unopened::Unusable(silent()));
+    let late = |_| Err(DirectoryError::Unusable(silent()));
     opening.into_iter().map(|opening| opening.recv_timeout(PATIENCE).unwrap_or_else(late)).collect()
 }
 
@@ -289,7 +291,7 @@ fn warn(log: LogFormat, paths: &[PathBuf], opened: &BTreeMap<CopyId, Directory>)
 }
 
 /// What a thread is told.
-enum Work {
+enum CopyCommand {
     Effect(EffectId, Effect),
     /// The disk has a result.
     Look,
@@ -302,7 +304,7 @@ enum Work {
 /// A directory that has got the path of a copy, and its thread.
 struct Replacement {
     directory: Arc<Directory>,
-    thread: Sender<Work>,
+    thread: Sender<CopyCommand>,
     location: Location,
 }
 
@@ -319,13 +321,13 @@ struct Spawner {
 }
 
 impl Spawner {
-    fn spawn(&self, copy: CopyId, path: &Path, directory: &Directory) -> io::Result<Sender<Work>> {
+    fn spawn(&self, copy: CopyId, path: &Path, directory: &Directory) -> io::Result<Sender<CopyCommand>> {
         let (work, todo) = channel();
         let look = work.clone();
         let disk =
             Disk::new(directory.root.try_clone()?, path.into(), self.disk_threads, self.descriptors, move || {
                 // The thread has ended if nobody takes this.
-                let _ = look.send(Work::Look);
+                let _ = look.send(CopyCommand::Look);
             })?;
         let spawner = self.clone();
         thread::Builder::new()
@@ -343,7 +345,7 @@ impl Spawner {
 
 /// The threads for the directories from which the broker does not serve.
 pub(super) struct Copies {
-    threads: BTreeMap<CopyId, Sender<Work>>,
+    threads: BTreeMap<CopyId, Sender<CopyCommand>>,
     /// The copy in an object store. Its number follows those of the directories.
     store: Option<(CopyId, Store)>,
     /// Effects for the store. They are passed on together, because each time wakes its thread.
@@ -358,7 +360,7 @@ pub(super) struct Copies {
     /// Keeps the directories locked.
     locked: BTreeMap<CopyId, Arc<Directory>>,
     /// The paths and what the start has found there, until [`Copies::watch`].
-    unwatched: BTreeMap<CopyId, (PathBuf, Found)>,
+    unwatched: BTreeMap<CopyId, (PathBuf, PathContent)>,
     /// What the watching threads have found. `None`: there are none.
     replacements: Option<Receiver<(CopyId, Result<Replacement, String>)>>,
     /// The watching threads end when this is dropped.
@@ -464,7 +466,7 @@ impl Copies {
         let locked = std::mem::take(&mut self.locked);
         for (copy, directory) in &locked {
             if let Some(thread) = self.threads.remove(copy) {
-                let _ = thread.send(Work::Retire(directory.clone()));
+                let _ = thread.send(CopyCommand::Retire(directory.clone()));
             }
         }
         let begun = Instant::now();
@@ -476,7 +478,7 @@ impl Copies {
     /// Ends the thread of a directory.
     fn give_up(&mut self, copy: CopyId) {
         if let Some(thread) = self.threads.remove(&copy) {
-            let _ = thread.send(Work::End);
+            let _ = thread.send(CopyCommand::End);
         }
     }
 
@@ -506,7 +508,7 @@ impl Copies {
     pub(super) fn next_replacement(&mut self) -> Option<(CopyId, Result<Location, String>)> {
         let (copy, found) = self.replacements.as_ref()?.try_recv().ok()?;
         if let (Some(thread), Some(directory)) = (self.threads.remove(&copy), self.locked.remove(&copy)) {
-            let _ = thread.send(Work::Retire(directory));
+            let _ = thread.send(CopyCommand::Retire(directory));
         }
         let Replacement { directory, thread, location } = match found {
             Ok(replacement) => replacement,
@@ -522,7 +524,7 @@ impl Copies {
         if self.store.as_ref().is_some_and(|(store, _)| *store == copy) {
             self.to_store.push((id, effect));
         } else if let Some(thread) = self.threads.get(&copy) {
-            let _ = thread.send(Work::Effect(id, effect));
+            let _ = thread.send(CopyCommand::Effect(id, effect));
         } else {
             let detail = "its directory can't be used".to_owned();
             self.completed.push_back((id, Err(IoError { kind: IoErrorKind::Other, detail })));
@@ -554,7 +556,7 @@ impl Copies {
 }
 
 /// The thread of one directory.
-fn carry_out(mut disk: Disk, copy: CopyId, todo: &Receiver<Work>, spawner: &Spawner) {
+fn carry_out(mut disk: Disk, copy: CopyId, todo: &Receiver<CopyCommand>, spawner: &Spawner) {
     let Spawner { tell: done, tell_failure, waker, .. } = spawner;
     // This thread has nothing else to do during a force. What comes meanwhile is covered by the next one.
     disk.set_lone(true);
@@ -566,13 +568,13 @@ fn carry_out(mut disk: Disk, copy: CopyId, todo: &Receiver<Work>, spawner: &Spaw
         let first = if disk.fall_asleep() { todo.recv_timeout(sleep).ok() } else { None };
         for work in first.into_iter().chain(todo.try_iter()) {
             match work {
-                Work::Effect(id, effect) => {
+                CopyCommand::Effect(id, effect) => {
                     running += 1;
                     disk.enqueue(id, effect);
                 }
-                Work::Retire(directory) => retired = Some(directory),
-                Work::Look => {}
-                Work::End => return,
+                CopyCommand::Retire(directory) => retired = Some(directory),
+                CopyCommand::Look => {}
+                CopyCommand::End => return,
             }
         }
         disk.collect();

@@ -11,10 +11,10 @@ use std::time::Duration;
 const POLL: Duration = Duration::from_secs(1);
 
 /// What is at a path: a locked directory, or the reason why there is none.
-pub(super) type Found = Result<Arc<Directory>, String>;
+pub(super) type PathContent = Result<Arc<Directory>, String>;
 
 /// Calls `changed` whenever something else is at `path` than before. Returns when `owner` is gone.
-pub(super) fn watch(path: &Path, found: Found, owner: &Weak<()>, changed: impl Fn(Found)) {
+pub(super) fn watch(path: &Path, found: PathContent, owner: &Weak<()>, changed: impl Fn(PathContent)) {
     // The locks must end with the owner, and not a turn later.
     let mut current = found.map(|directory| Arc::downgrade(&directory));
     loop {

@@ -16,7 +16,7 @@ const DESCRIPTORS_OF_EIGHT: u64 = 26;
 
 /// How many descriptors sockets and files may have.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Shares {
+pub(crate) struct DescriptorLimits {
     /// Sockets open at the same time.
     pub(crate) sockets: usize,
     /// HTTP connections open at the same time.
@@ -25,15 +25,15 @@ pub(crate) struct Shares {
     pub(super) files: usize,
 }
 
-impl Shares {
+impl DescriptorLimits {
     /// Divides the `limit` of the process. Sockets get as many as are `wished`, but at most half, and HTTP gets at most
     /// a sixth. So no number of clients can keep the broker from opening its files.
-    pub(crate) fn of(limit: u64, wished: u64) -> Shares {
+    pub(crate) fn of(limit: u64, wished: u64) -> DescriptorLimits {
         let available = limit.saturating_sub(ELSEWHERE.min(limit / 3)).max(2);
         let sockets = wished.min(available / 2);
         let for_http = (available / 6).min(HTTP_CONNECTIONS_MAX / 8 * DESCRIPTORS_OF_EIGHT);
         let in_memory = |count: u64| usize::try_from(count).unwrap_or(usize::MAX);
-        Shares {
+        DescriptorLimits {
             sockets: in_memory(sockets),
             http_connections: in_memory((for_http * 8 / DESCRIPTORS_OF_EIGHT).max(1)),
             files: in_memory(available - sockets - for_http),
@@ -49,7 +49,7 @@ pub(super) fn for_copies(options: &ProcessOptions) -> u64 {
 
 /// How many HTTP connections a process with these options accepts at the same time.
 pub(super) fn http_connections(options: &ProcessOptions) -> usize {
-    Shares::of(raise_limit() - for_copies(options), 0).http_connections
+    DescriptorLimits::of(raise_limit() - for_copies(options), 0).http_connections
 }
 
 /// Raises the soft limit of descriptors to the hard limit. Returns the limit that applies now.
@@ -74,11 +74,11 @@ mod tests {
 
     #[test]
     fn clients_never_take_the_descriptors_of_files() {
-        assert_eq!(Shares::of(1 << 20, 1216).sockets, 1216);
-        assert_eq!(Shares::of(1 << 20, 1216).http_connections, 256);
-        assert_eq!(Shares::of(256, 1216), Shares { sockets: 96, http_connections: 9, files: 64 });
+        assert_eq!(DescriptorLimits::of(1 << 20, 1216).sockets, 1216);
+        assert_eq!(DescriptorLimits::of(1 << 20, 1216).http_connections, 256);
+        assert_eq!(DescriptorLimits::of(256, 1216), DescriptorLimits { sockets: 96, http_connections: 9, files: 64 });
         for limit in 0..6000 {
-            let Shares { sockets, http_connections, files } = Shares::of(limit, 1216);
+            let DescriptorLimits { sockets, http_connections, files } = DescriptorLimits::of(limit, 1216);
             assert!(sockets >= 1 && http_connections >= 1 && files >= 1, "{limit}");
             let for_http = http_connections * 3 + http_connections / 8 * 2;
             assert!(limit < 9 || sockets + for_http + files <= limit as usize, "{limit}");

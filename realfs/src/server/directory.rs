@@ -11,7 +11,7 @@ use std::path::Path;
 
 /// Why a directory can't be opened. Each has a sentence that says what is wrong.
 #[derive(Debug)]
-pub(crate) enum Unopened {
+pub(crate) enum DirectoryError {
     /// It has files of somebody else.
     NotFree(String),
     /// Another process uses it.
@@ -20,10 +20,11 @@ pub(crate) enum Unopened {
     Unusable(String),
 }
 
-impl Unopened {
+impl DirectoryError {
     /// The sentence.
     pub(crate) fn sentence(self) -> String {
-        let (Unopened::NotFree(sentence) | Unopened::InUse(sentence) | Unopened::Unusable(sentence)) = self;
+        let (DirectoryError::NotFree(sentence) | DirectoryError::InUse(sentence) | DirectoryError::Unusable(sentence)) =
+            self;
         sentence
     }
 }
@@ -40,8 +41,8 @@ pub(crate) struct Directory {
 
 impl Directory {
     /// As [`Directory::open`], but only if the directory is not somebody else's.
-    pub(crate) fn open_free(path: &Path) -> Result<Directory, Unopened> {
-        is_free(path).map_err(Unopened::NotFree)?;
+    pub(crate) fn open_free(path: &Path) -> Result<Directory, DirectoryError> {
+        is_free(path).map_err(DirectoryError::NotFree)?;
         Directory::open(path)
     }
 
@@ -51,18 +52,18 @@ impl Directory {
     /// loss could remove the others with everything in them.
     ///
     /// # Errors
-    /// See [`Unopened`].
-    pub(crate) fn open(path: &Path) -> Result<Directory, Unopened> {
+    /// See [`DirectoryError`].
+    pub(crate) fn open(path: &Path) -> Result<Directory, DirectoryError> {
         let shown = path.display();
         let made = fs::mkdir(path, Mode::RWXU);
         match made {
             Ok(()) | Err(Errno::EXIST) => {}
-            Err(Errno::NOENT) => return Err(Unopened::Unusable(without_parent(path))),
+            Err(Errno::NOENT) => return Err(DirectoryError::Unusable(without_parent(path))),
             // In a read-only parent this fails even if the directory exists. Opening it below shows whether it can be used.
             Err(_) if path.exists() => {}
             Err(errno) => {
                 let sentence = format!("cannot create the data directory {shown}: {}", words(errno));
-                return Err(Unopened::Unusable(sentence));
+                return Err(DirectoryError::Unusable(sentence));
             }
         }
         let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC;
@@ -70,23 +71,25 @@ impl Directory {
             Errno::NOTDIR => not_a_directory(path),
             errno => format!("cannot open the data directory {shown}: {}", words(errno)),
         });
-        let root = root.map_err(Unopened::Unusable)?;
+        let root = root.map_err(DirectoryError::Unusable)?;
         let lock = calls::open_lock(root.as_fd()).map_err(|errno| match errno {
             Errno::LOOP => format!("{shown}/{} is a symbolic link; remove it", layout::LOCK),
             errno => format!("cannot write in the data directory {shown}: {}", words(errno)),
         });
-        let mut lock = std::fs::File::from(lock.map_err(Unopened::Unusable)?);
+        let mut lock = std::fs::File::from(lock.map_err(DirectoryError::Unusable)?);
         match fs::flock(lock.as_fd(), FlockOperation::NonBlockingLockExclusive) {
             Ok(()) => Ok(Directory { root, lock, is_new: made.is_ok() }),
             Err(Errno::WOULDBLOCK) => {
                 let mut holder = String::new();
                 let _ = lock.read_to_string(&mut holder);
                 let holder = if holder.trim().is_empty() { "another process" } else { holder.trim() };
-                Err(Unopened::InUse(format!(
+                Err(DirectoryError::InUse(format!(
                     "the data directory {shown} is in use by {holder}; stop that or choose another with --data"
                 )))
             }
-            Err(errno) => Err(Unopened::Unusable(format!("cannot lock {shown}/{}: {}", layout::LOCK, words(errno)))),
+            Err(errno) => {
+                Err(DirectoryError::Unusable(format!("cannot lock {shown}/{}: {}", layout::LOCK, words(errno))))
+            }
         }
     }
 

@@ -33,7 +33,7 @@ pub use released::Completion;
 pub(crate) use unused::FailedForce;
 
 use super::FastMap;
-use crate::calls::{self, Reading, failure};
+use crate::calls::{self, PartialRead, failure};
 use bytes::Bytes;
 use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::effect::{self, Effect, FileId, IoError, IoErrorKind, Outcome, ZEROED_BYTES_MAX};
@@ -45,8 +45,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use together::{Force, Forced, Together};
-use unused::Unused;
+use together::{ForceGroup, RunningForce, WaitingForce};
+use unused::IdleFiles;
 
 /// Writes up to this size run in the calling thread. Copying 256 KiB into existing pages takes about 30 µs, as long as handing the work to
 /// another thread (measured).
@@ -77,10 +77,10 @@ pub struct Disk {
     dirs: FastMap<String, Names>,
     descriptors: Descriptors,
     /// Files and directories whose work waits for a descriptor.
-    waiting: VecDeque<Waiting>,
-    pool: Pool<Finished>,
+    waiting: VecDeque<WaitingWork>,
+    pool: Pool<JobResult>,
     /// Results of the threads that are still to be handled.
-    finished: VecDeque<Finished>,
+    finished: VecDeque<JobResult>,
     /// Completions for the broker.
     completed: VecDeque<effect::Completion>,
     /// What [`Disk::warm`] has finished.
@@ -91,12 +91,12 @@ pub struct Disk {
     reads_out: usize,
     names_out: usize,
     forces: Forces,
-    together: Together,
-    unused: Unused,
+    together: ForceGroup,
+    unused: IdleFiles,
 }
 
 /// Work that waits for a descriptor.
-enum Waiting {
+enum WaitingWork {
     File(FileId),
     Dir(String),
 }
@@ -194,11 +194,11 @@ enum NameWork {
 }
 
 /// The result of a job.
-enum Finished {
+enum JobResult {
     Write { file: FileId, effect: EffectId, result: Result<(), IoError> },
     Read { file: FileId, effect: EffectId, result: Result<Outcome, IoError> },
     Force { file: FileId, effect: EffectId, changes: u64, took: Duration, result: Result<(), IoError> },
-    Together(Vec<(Forced, Result<(), Errno>)>),
+    Together(Vec<(RunningForce, Result<(), Errno>)>),
     Name { dir: String, effect: EffectId, work: NameWork, result: Result<(Outcome, Option<OwnedFd>), IoError> },
     Warm { token: u64 },
     Unused { file: FileId, changes: u64, result: Result<(), IoError> },
@@ -220,7 +220,7 @@ impl Disk {
         wake: impl Fn() + Send + Sync + 'static,
     ) -> std::io::Result<Disk> {
         Ok(Disk {
-            together: Together::new(root.as_fd(), threads),
+            together: ForceGroup::new(root.as_fd(), threads),
             root: Arc::new(root),
             shown,
             files: FastMap::default(),
@@ -242,7 +242,7 @@ impl Disk {
             reads_out: 0,
             names_out: 0,
             forces: Forces { lone: false, deferred: None, slow: 0 },
-            unused: Unused::default(),
+            unused: IdleFiles::default(),
         })
     }
 
@@ -316,29 +316,29 @@ impl Disk {
         while let Some(finished) = self.finished.pop_front() {
             self.out -= 1;
             match finished {
-                Finished::Write { file, effect, result } => {
+                JobResult::Write { file, effect, result } => {
                     self.end_write(file, effect, result);
                     self.pump(file);
                 }
-                Finished::Read { file, effect, result } => {
+                JobResult::Read { file, effect, result } => {
                     self.reads_out -= 1;
                     self.change(file, |file| file.reading -= 1);
                     self.completed.push_back((effect, result));
                     self.pump(file);
                 }
-                Finished::Force { file, effect, changes, took, result } => {
+                JobResult::Force { file, effect, changes, took, result } => {
                     self.end_force(file, effect, changes, took, result);
                 }
-                Finished::Together(results) => self.end_together(results),
-                Finished::Name { dir, effect, work, result } => {
+                JobResult::Together(results) => self.end_together(results),
+                JobResult::Name { dir, effect, work, result } => {
                     self.names_out -= usize::from(!matches!(work, NameWork::Force));
                     self.end_name(dir, effect, work, result);
                 }
-                Finished::Warm { token } => {
+                JobResult::Warm { token } => {
                     self.reads_out -= 1;
                     self.warmed.push(token);
                 }
-                Finished::Unused { file, changes, result } => {
+                JobResult::Unused { file, changes, result } => {
                     self.reads_out -= 1;
                     self.end_unused_force(file, changes, result);
                 }
@@ -407,8 +407,8 @@ impl Disk {
     pub fn warm(&mut self, token: u64, fd: Arc<OwnedFd>, position: u64, length: u32) {
         self.run(Class::Read, move || {
             // If this fails, sending the range reports the error.
-            let _ = Reading::new(position, length).wait_for_all(fd.as_fd());
-            Finished::Warm { token }
+            let _ = PartialRead::new(position, length).wait_for_all(fd.as_fd());
+            JobResult::Warm { token }
         });
     }
 
@@ -490,7 +490,7 @@ impl Disk {
             let Some(file) = self.files.get_mut(&id) else { return };
             if let Ok(None) = fd {
                 if !std::mem::replace(&mut file.waiting, true) {
-                    self.waiting.push_back(Waiting::File(id));
+                    self.waiting.push_back(WaitingWork::File(id));
                 }
                 break;
             }
@@ -516,7 +516,7 @@ impl Disk {
     fn start(&mut self, id: FileId, fd: &Arc<OwnedFd>, effect: EffectId, work: Work) {
         match work {
             Work::Read { position, length } => {
-                let mut reading = Reading::new(position, length);
+                let mut reading = PartialRead::new(position, length);
                 let cached = if length <= INLINE_READ_BYTES { reading.try_cached(fd.as_fd()) } else { None };
                 if let Some(bytes) = cached {
                     self.completed.push_back((effect, Ok(Outcome::Read(bytes))));
@@ -526,7 +526,7 @@ impl Disk {
                 let (fd, shown) = (fd.clone(), self.shown(id));
                 self.run(Class::Read, move || {
                     let result = reading.wait_for_all(fd.as_fd()).map_err(|errno| failure("read", shown, errno));
-                    Finished::Read { file: id, effect, result: result.map(Outcome::Read) }
+                    JobResult::Read { file: id, effect, result: result.map(Outcome::Read) }
                 });
             }
             Work::DropCache => {
@@ -534,7 +534,7 @@ impl Disk {
                 let (fd, shown) = (fd.clone(), self.shown(id));
                 self.run(Class::Read, move || {
                     let result = calls::drop_cache(fd.as_fd()).map_err(|errno| failure("fadvise", shown, errno));
-                    Finished::Read { file: id, effect, result: result.map(|()| Outcome::Done) }
+                    JobResult::Read { file: id, effect, result: result.map(|()| Outcome::Done) }
                 });
             }
             Work::Force => match self.take_earlier_failure(id) {
@@ -589,7 +589,7 @@ impl Disk {
             let (fd, shown) = (fd.clone(), self.shown(id));
             self.run(Class::Commit, move || {
                 let result = call(fd.as_fd()).map_err(|errno| failure(operation, shown, errno));
-                Finished::Write { file: id, effect, result }
+                JobResult::Write { file: id, effect, result }
             });
         }
     }
@@ -613,7 +613,7 @@ impl Disk {
         }
         file.forcing = true;
         if self.collects_forces() && !self.is_urgent(id) {
-            return self.together.add(Force::File(id));
+            return self.together.add(WaitingForce::File(id));
         }
         match self.forces.deferred.take() {
             None if alone => self.forces.deferred = Some(id),
@@ -636,7 +636,7 @@ impl Disk {
         self.run(Class::Commit, move || {
             let begun = Instant::now();
             let result = calls::force(fd.as_fd()).map_err(|errno| failure("fdatasync", shown, errno));
-            Finished::Force { file: id, effect, changes, took: begun.elapsed(), result }
+            JobResult::Force { file: id, effect, changes, took: begun.elapsed(), result }
         });
     }
 
@@ -653,7 +653,7 @@ impl Disk {
         self.pump(id);
     }
 
-    fn run(&mut self, class: Class, job: impl FnOnce() -> Finished + Send + Sync + 'static) {
+    fn run(&mut self, class: Class, job: impl FnOnce() -> JobResult + Send + Sync + 'static) {
         self.out += 1;
         self.reads_out += usize::from(class == Class::Read);
         self.pool.run(class, job);
@@ -670,8 +670,11 @@ impl Disk {
     }
 
     /// The path of a file, for messages.
-    fn shown(&self, id: FileId) -> Shown {
-        Shown { root: self.shown.clone(), path: self.files.get(&id).map(|file| file.path.clone()).unwrap_or_default() }
+    fn shown(&self, id: FileId) -> DisplayPath {
+        DisplayPath {
+            root: self.shown.clone(),
+            path: self.files.get(&id).map(|file| file.path.clone()).unwrap_or_default(),
+        }
     }
 }
 
@@ -735,11 +738,11 @@ impl Disk {
             && let Some(next) = waiting.pop_front()
         {
             match next {
-                Waiting::File(id) => {
+                WaitingWork::File(id) => {
                     self.change(id, |file| file.waiting = false);
                     self.pump(id);
                 }
-                Waiting::Dir(dir) => {
+                WaitingWork::Dir(dir) => {
                     if let Some(names) = self.dirs.get_mut(&dir) {
                         names.waiting = false;
                     }
@@ -890,7 +893,7 @@ impl Disk {
             let is_urgent = dir == layout::TOPICS && !self.together.is_starting;
             // The parent of the data directory can be on another file system.
             if self.collects_forces() && !is_urgent && dir != layout::DATA_PARENT {
-                return self.together.add(Force::Dir(dir, effect));
+                return self.together.add(WaitingForce::Dir(dir, effect));
             }
         }
         match &mut work {
@@ -910,7 +913,7 @@ impl Disk {
     fn wait_with_names(&mut self, dir: String) {
         if let Some(names) = self.dirs.get_mut(&dir) {
             names.waiting = true;
-            self.waiting.push_back(Waiting::Dir(dir));
+            self.waiting.push_back(WaitingWork::Dir(dir));
         }
     }
 
@@ -920,9 +923,9 @@ impl Disk {
         let run = move || {
             let result = work.run(&root, &dir).map_err(|errno| {
                 let (operation, path) = work.described(&dir);
-                failure(operation, Shown { root: shown, path: path.to_owned() }, errno)
+                failure(operation, DisplayPath { root: shown, path: path.to_owned() }, errno)
             });
-            Finished::Name { dir, effect, work, result }
+            JobResult::Name { dir, effect, work, result }
         };
         self.names_out += usize::from(!is_force);
         if is_force {
@@ -1076,12 +1079,12 @@ impl NameWork {
 }
 
 /// A path in the data directory, as messages show it. The text is made only when it is printed.
-struct Shown {
+struct DisplayPath {
     root: Arc<Path>,
     path: String,
 }
 
-impl std::fmt::Display for Shown {
+impl std::fmt::Display for DisplayPath {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         if self.path.is_empty() {
             write!(f, "{}", self.root.display())

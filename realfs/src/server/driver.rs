@@ -10,15 +10,15 @@
 
 use super::Disk;
 use super::advertise;
-use super::backend::{Backend, Ending};
+use super::backend::{Backend, ExitReason};
 use super::clock::{monotonic_ns, now};
 use super::copies::Storage;
-use super::descriptors::{self, Shares};
+use super::descriptors::{self, DescriptorLimits};
 use super::directory::Directory;
 use super::disk::FailedForce;
-use super::entrance::{Connected, Entrance};
-use super::handshake::{Names, Refusal, ToldRefusals};
-use super::link::{Heard, Link};
+use super::entrance::{Entrance, StandbyClients};
+use super::handshake::{CertificateNames, HandshakeError, ToldRefusals};
+use super::link::{Link, LinkNews};
 use super::listener::{Listener, NewClient};
 use super::local::{Connector, LocalClient};
 use super::memory;
@@ -172,7 +172,8 @@ impl<'a> Driver<'a> {
         pairing.iter().for_each(|pairing| pairing.link.attach(waker.clone()));
 
         let limit = descriptors::raise_limit() - copies.descriptors;
-        let shares = Shares::of(limit, u64::from(options.config.connections_max) + (LINGERING + ACCEPTS) as u64);
+        let shares =
+            DescriptorLimits::of(limit, u64::from(options.config.connections_max) + (LINGERING + ACCEPTS) as u64);
         if (shares.sockets as u64) < u64::from(options.config.connections_max) {
             options.log.warn(format!(
                 "the process may have {limit} descriptors, enough for {} clients at once, and {} of HTTP; more \
@@ -228,7 +229,7 @@ impl<'a> Driver<'a> {
         Ok(driver)
     }
 
-    fn inherit(&mut self, Connected { sessions, connections, next_connection }: Connected) -> io::Result<()> {
+    fn inherit(&mut self, StandbyClients { sessions, connections, next_connection }: StandbyClients) -> io::Result<()> {
         self.broker.inherit_clients(sessions);
         self.next_connection = next_connection;
         for (id, mut connection) in connections {
@@ -371,9 +372,9 @@ impl<'a> Driver<'a> {
         let Some(Pairing { link, clients, .. }) = self.pairing else { return };
         while let Some(heard) = link.next() {
             self.tell(Event::Link(match heard {
-                Heard::Connected(ip) => LinkEvent::Connected { own_address: self.own_address(ip, clients) },
-                Heard::Message(bytes) => LinkEvent::Received(bytes),
-                Heard::Refused => LinkEvent::Refused,
+                LinkNews::Connected(ip) => LinkEvent::Connected { own_address: self.own_address(ip, clients) },
+                LinkNews::Message(bytes) => LinkEvent::Received(bytes),
+                LinkNews::Refused => LinkEvent::Refused,
             }));
         }
         let (target, message) = self.broker.link();
@@ -411,7 +412,7 @@ impl<'a> Driver<'a> {
         let sessions = self.broker.bequeath_clients();
         let mut connections = Vec::from_iter(self.backend.connections.extract_if(|id, _| sessions.contains(*id)));
         connections.iter_mut().try_for_each(|(_, connection)| self.poll.registry().deregister(connection.stream()))?;
-        let connected = Connected { sessions, connections, next_connection: self.next_connection };
+        let connected = StandbyClients { sessions, connections, next_connection: self.next_connection };
         Ok(Entrance { listeners: std::mem::take(&mut self.listeners), connected: Some(connected) })
     }
 
@@ -512,7 +513,7 @@ impl<'a> Driver<'a> {
                 self.backend.waiting.received(&mut connection.turn, bytes.len());
             }
             if connection.has_finished_handshake() {
-                let names = Names::of(connection.stream().certificates());
+                let names = CertificateNames::of(connection.stream().certificates());
                 if id < self.tls_since && self.cut_if_untrusted(id) {
                     continue;
                 }
@@ -543,11 +544,11 @@ impl<'a> Driver<'a> {
 
     /// Tells the broker the name that a client's certificate proves.
     #[cold]
-    fn identify(&mut self, id: ConnectionId, Names { dns, common }: Names) {
+    fn identify(&mut self, id: ConnectionId, CertificateNames { dns, common }: CertificateNames) {
         let is_user = |name: &Option<String>| name.as_ref().is_some_and(|name| self.broker.has_user(name));
         let common = common.filter(|_| !is_user(&dns));
         if is_user(&common) && !self.options.trusts_common_name {
-            self.tell_of_refusal(id, Refusal::OnlyCommonName);
+            self.tell_of_refusal(id, HandshakeError::OnlyCommonName);
         }
         // Either may name a provisioned user that the broker does not know yet.
         for name in dns.into_iter().chain(common.filter(|_| self.options.trusts_common_name)) {
@@ -556,7 +557,7 @@ impl<'a> Driver<'a> {
     }
 
     #[cold]
-    fn tell_of_refusal(&mut self, id: ConnectionId, refusal: Refusal) {
+    fn tell_of_refusal(&mut self, id: ConnectionId, refusal: HandshakeError) {
         if self.told_refusals.note(refusal, monotonic_ns()) {
             let peer = self.backend.connections.get_mut(&id).and_then(|connection| connection.stream().tls_peer());
             let client = peer.map_or("a client".to_owned(), |peer| format!("the client at {peer}"));
@@ -764,7 +765,7 @@ impl<'a> Driver<'a> {
     fn cut_if_untrusted(&mut self, id: ConnectionId) -> bool {
         let (Some(tls), Some(connection)) = (&self.tls, self.backend.connections.get_mut(&id)) else { return false };
         let Err(error) = tls.verify(connection.stream().certificates()) else { return false };
-        let Names { dns, common } = Names::of(connection.stream().certificates());
+        let CertificateNames { dns, common } = CertificateNames::of(connection.stream().certificates());
         let name = dns.or(common.filter(|_| self.options.trusts_common_name)).unwrap_or_else(|| "(unknown)".to_owned());
         let fields = [("action", "CERTIFICATE_REFUSED".to_owned()), ("user", name), ("reason", error.to_string())];
         self.backend
@@ -803,7 +804,7 @@ impl<'a> Driver<'a> {
         if let Some(until) = self.lingering.values().map(|(_, until)| *until).min() {
             also(until);
         }
-        if let Some(Ending { since_ns: Some(since_ns), at_most_ns, at_least_ns, .. }) = self.backend.ending {
+        if let Some(ExitReason { since_ns: Some(since_ns), at_most_ns, at_least_ns, .. }) = self.backend.ending {
             let at = since_ns + at_least_ns;
             also(if at > now_ns { at } else { since_ns + at_most_ns });
         }

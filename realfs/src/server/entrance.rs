@@ -9,11 +9,11 @@ use plimsoll_core::engine::effect::ConnectionId;
 #[derive(Default)]
 pub(super) struct Entrance {
     pub(super) listeners: Vec<Listener>,
-    pub(super) connected: Option<Connected>,
+    pub(super) connected: Option<StandbyClients>,
 }
 
 /// The clients that a standby had.
-pub(super) struct Connected {
+pub(super) struct StandbyClients {
     pub(super) sessions: InheritedClients,
     pub(super) connections: Vec<(ConnectionId, Connection)>,
     /// The core tells by their ids which connection is newer.

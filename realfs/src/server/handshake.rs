@@ -13,18 +13,20 @@ const QUIET_NS: u64 = 60_000_000_000;
 
 /// The names in a client's certificate.
 #[derive(Default)]
-pub(super) struct Names {
+pub(super) struct CertificateNames {
     /// The first of its subjectAltName.
     pub(super) dns: Option<String>,
     /// The CN of its subject.
     pub(super) common: Option<String>,
 }
 
-impl Names {
-    pub(super) fn of(chain: &[CertificateDer<'_>]) -> Names {
-        let Some(Ok(certificate)) = chain.first().map(webpki::EndEntityCert::try_from) else { return Names::default() };
+impl CertificateNames {
+    pub(super) fn of(chain: &[CertificateDer<'_>]) -> CertificateNames {
+        let Some(Ok(certificate)) = chain.first().map(webpki::EndEntityCert::try_from) else {
+            return CertificateNames::default();
+        };
         let dns = certificate.valid_dns_names().next().map(str::to_owned);
-        Names { dns, common: common_name(certificate.subject()) }
+        CertificateNames { dns, common: common_name(certificate.subject()) }
     }
 }
 
@@ -36,7 +38,7 @@ fn common_name(subject: &[u8]) -> Option<String> {
 
 /// Why a client is not served as it expects.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Refusal {
+pub(crate) enum HandshakeError {
     OnlyTls12,
     OlderThanTls12,
     NoCipher,
@@ -45,18 +47,18 @@ pub(crate) enum Refusal {
     OnlyCommonName,
 }
 
-impl Refusal {
+impl HandshakeError {
     /// `None`: the connection has failed for another reason.
-    pub(super) fn of(error: &io::Error) -> Option<Refusal> {
+    pub(super) fn of(error: &io::Error) -> Option<HandshakeError> {
         use PeerIncompatible::*;
         Some(match error.get_ref()?.downcast_ref()? {
             Error::PeerIncompatible(SupportedVersionsExtensionRequired | Tls12NotOfferedOrEnabled) => {
-                Refusal::OnlyTls12
+                HandshakeError::OnlyTls12
             }
-            Error::PeerIncompatible(Tls12NotOffered) => Refusal::OlderThanTls12,
-            Error::PeerIncompatible(_) => Refusal::NoCipher,
-            Error::NoCertificatesPresented => Refusal::NoCertificate,
-            Error::InvalidCertificate(_) => Refusal::BadCertificate,
+            Error::PeerIncompatible(Tls12NotOffered) => HandshakeError::OlderThanTls12,
+            Error::PeerIncompatible(_) => HandshakeError::NoCipher,
+            Error::NoCertificatesPresented => HandshakeError::NoCertificate,
+            Error::InvalidCertificate(_) => HandshakeError::BadCertificate,
             _ => return None,
         })
     }
@@ -64,17 +66,19 @@ impl Refusal {
     /// It follows the client's address.
     pub(super) fn sentence(self) -> &'static str {
         match self {
-            Refusal::OnlyTls12 => "is refused, because it does not offer TLS 1.3; --tls-min-version 1.2 allows TLS 1.2",
-            Refusal::OlderThanTls12 => "is refused, because it offers neither TLS 1.3 nor 1.2",
-            Refusal::NoCipher => {
+            HandshakeError::OnlyTls12 => {
+                "is refused, because it does not offer TLS 1.3; --tls-min-version 1.2 allows TLS 1.2"
+            }
+            HandshakeError::OlderThanTls12 => "is refused, because it offers neither TLS 1.3 nor 1.2",
+            HandshakeError::NoCipher => {
                 "is refused, because it has no cipher suite, key exchange or signature of the broker's"
             }
-            Refusal::NoCertificate => "is refused, because it has no certificate, which --tls-client-ca demands",
-            Refusal::BadCertificate => {
+            HandshakeError::NoCertificate => "is refused, because it has no certificate, which --tls-client-ca demands",
+            HandshakeError::BadCertificate => {
                 "is refused, because its certificate has expired, is not X.509 v3 with CA:FALSE, or is not signed by a \
                  CA in --tls-client-ca"
             }
-            Refusal::OnlyCommonName => {
+            HandshakeError::OnlyCommonName => {
                 "is not signed in, because only the CN of its certificate names a user; --tls-common-name on \
                  allows that"
             }
@@ -84,11 +88,11 @@ impl Refusal {
 
 /// When each kind of refusal was told last.
 #[derive(Default)]
-pub(super) struct ToldRefusals(BTreeMap<Refusal, u64>);
+pub(super) struct ToldRefusals(BTreeMap<HandshakeError, u64>);
 
 impl ToldRefusals {
     /// Returns whether this one is to be told now.
-    pub(super) fn note(&mut self, refusal: Refusal, now_ns: u64) -> bool {
+    pub(super) fn note(&mut self, refusal: HandshakeError, now_ns: u64) -> bool {
         let is_due = self.0.get(&refusal).is_none_or(|told_ns| now_ns >= told_ns + QUIET_NS);
         if is_due {
             self.0.insert(refusal, now_ns);

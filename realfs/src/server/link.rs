@@ -3,7 +3,7 @@
 //! It has threads of its own, so the event loop never waits for the other machine. But every message comes from the
 //! loop, so a broker that hangs is silent.
 
-use super::sealed::{self, Sealed};
+use super::sealed::{self, EncryptedStream};
 use mio::Waker;
 use plimsoll_core::engine::pair::LinkTarget;
 use std::collections::VecDeque;
@@ -25,7 +25,7 @@ const HANDSHAKES_MAX: usize = 16;
 const HEARD_MAX: usize = 8;
 
 /// What has happened on the link.
-pub(super) enum Heard {
+pub(super) enum LinkNews {
     /// With the address of this machine on that connection.
     Connected(IpAddr),
     Message(Vec<u8>),
@@ -52,7 +52,7 @@ struct State {
     reached: Option<String>,
     outbox: Option<Vec<u8>>,
     is_sending: bool,
-    heard: VecDeque<Heard>,
+    heard: VecDeque<LinkNews>,
     waker: Option<Arc<Waker>>,
 }
 
@@ -85,7 +85,7 @@ impl Link {
         }
     }
 
-    pub(super) fn next(&self) -> Option<Heard> {
+    pub(super) fn next(&self) -> Option<LinkNews> {
         self.0.state().heard.pop_front()
     }
 
@@ -111,9 +111,9 @@ impl State {
         self.connection.as_ref().is_some_and(|(current, _)| *current == number)
     }
 
-    fn tell(&mut self, heard: Heard) {
+    fn tell(&mut self, heard: LinkNews) {
         if self.heard.len() == HEARD_MAX {
-            let oldest = self.heard.iter().position(|heard| !matches!(heard, Heard::Connected(_)));
+            let oldest = self.heard.iter().position(|heard| !matches!(heard, LinkNews::Connected(_)));
             self.heard.remove(oldest.unwrap_or(0));
         }
         self.heard.push_back(heard);
@@ -175,7 +175,7 @@ impl Shared {
                 Err(error) => {
                     let mut state = self.state();
                     if error.kind() == ErrorKind::ConnectionRefused && state.reached.as_deref() == Some(address) {
-                        state.tell(Heard::Refused);
+                        state.tell(LinkNews::Refused);
                     }
                 }
             }
@@ -184,8 +184,8 @@ impl Shared {
     }
 
     /// Receives until the connection ends. A second standby has to wait for that.
-    fn serve(self: &Arc<Shared>, opened: Opened, target: &LinkTarget, dialled: Option<&str>) {
-        let Opened { stream, own_ip, sending, mut receiving } = opened;
+    fn serve(self: &Arc<Shared>, opened: OpenLink, target: &LinkTarget, dialled: Option<&str>) {
+        let OpenLink { stream, own_ip, sending, mut receiving } = opened;
         let mut state = self.state();
         if state.connection.is_some() || state.target.as_ref().is_none_or(|now| now.key != target.key) {
             return;
@@ -196,12 +196,12 @@ impl Shared {
             return;
         }
         (state.connection, state.reached) = (Some((number, stream)), dialled.map(str::to_owned));
-        state.tell(Heard::Connected(own_ip));
+        state.tell(LinkNews::Connected(own_ip));
         drop(state);
         while let Ok(message) = receiving.receive() {
             let mut state = self.state();
             if state.has_connection(number) {
-                state.tell(Heard::Message(message));
+                state.tell(LinkNews::Message(message));
             }
         }
         let ended = self.state().connection.take_if(|(current, _)| *current == number);
@@ -209,7 +209,7 @@ impl Shared {
         self.changed.notify_all();
     }
 
-    fn send(&self, number: u64, mut sending: Sealed) {
+    fn send(&self, number: u64, mut sending: EncryptedStream) {
         loop {
             let is_idle = |state: &mut State| state.has_connection(number) && state.outbox.is_none();
             let (mut state, _) =
@@ -231,17 +231,17 @@ impl Shared {
     }
 }
 
-struct Opened {
+struct OpenLink {
     stream: TcpStream,
     own_ip: IpAddr,
-    sending: Sealed,
-    receiving: Sealed,
+    sending: EncryptedStream,
+    receiving: EncryptedStream,
 }
 
-fn open(stream: TcpStream, target: &LinkTarget, has_dialled: bool) -> io::Result<Opened> {
+fn open(stream: TcpStream, target: &LinkTarget, has_dialled: bool) -> io::Result<OpenLink> {
     stream.set_nodelay(true)?;
     stream.set_read_timeout(Some(SILENCE))?;
     stream.set_write_timeout(Some(SILENCE))?;
     let (sending, receiving) = sealed::handshake(stream.try_clone()?, &target.key, has_dialled)?;
-    Ok(Opened { own_ip: stream.local_addr()?.ip().to_canonical(), stream, sending, receiving })
+    Ok(OpenLink { own_ip: stream.local_addr()?.ip().to_canonical(), stream, sending, receiving })
 }

@@ -49,7 +49,7 @@ use inject::Disk;
 
 pub(crate) use advertise::parse_advertised;
 pub(crate) use copies::address_of;
-pub(crate) use descriptors::{Shares, raise_limit};
+pub(crate) use descriptors::{DescriptorLimits, raise_limit};
 pub(crate) use directory::{Directory, is_free};
 pub(crate) use listener::lengthen_backlog;
 pub(crate) use local::Connector;

@@ -1,7 +1,7 @@
 //! Client connections: receiving bytes and sending replies. This file doesn't know what the bytes mean.
 
 use super::disk::Disk;
-use super::handshake::Refusal;
+use super::handshake::HandshakeError;
 use super::plaintext;
 use super::socket::Socket;
 use super::waiting::Turn;
@@ -86,7 +86,7 @@ pub(crate) enum Received {
     /// The client does not speak TLS on a TLS port, and was told so.
     Plaintext,
     /// Its TLS handshake has failed.
-    Refused(Refusal),
+    Refused(HandshakeError),
     /// The connection is broken.
     Broken,
 }
@@ -171,7 +171,7 @@ impl Connection {
                 Received::Nothing
             }
             Err(error) if error.kind() == ErrorKind::Interrupted => Received::Nothing,
-            Err(error) => Refusal::of(&error).map_or(Received::Broken, Received::Refused),
+            Err(error) => HandshakeError::of(&error).map_or(Received::Broken, Received::Refused),
         }
     }
 

@@ -31,11 +31,11 @@ const LAST_LINES: Duration = Duration::from_secs(1);
 static STANDARD: LazyLock<Output> = LazyLock::new(|| Output::new(Box::new(Blocking(io::stdout()))));
 
 /// Makes the line that says how many lines were left out. Only the caller knows its format.
-pub(super) type Tell = fn(&Counted) -> String;
+pub(super) type Tell = fn(&DroppedLines) -> String;
 
 /// Lines that were not printed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Counted {
+pub(super) enum DroppedLines {
     /// There were too many lines with this name.
     Repeated { name: &'static str, lines: u64 },
     /// The reader was too slow.
@@ -207,7 +207,7 @@ impl State {
         kinds.retain(|&name, kind| {
             let goes_on = now.saturating_duration_since(kind.since) < window;
             if !goes_on && kind.left_out > 0 {
-                told.push(tell(&Counted::Repeated { name, lines: kind.left_out }));
+                told.push(tell(&DroppedLines::Repeated { name, lines: kind.left_out }));
             }
             goes_on
         });
@@ -218,7 +218,7 @@ impl State {
     fn take(&mut self) -> String {
         let mut text = std::mem::take(&mut self.waiting);
         if let (Some(tell), lines @ 1..) = (self.tell, std::mem::take(&mut self.lost)) {
-            text += &tell(&Counted::Lost { lines });
+            text += &tell(&DroppedLines::Lost { lines });
             text.push('\n');
         }
         text
@@ -249,7 +249,7 @@ mod tests {
         (Output::new(Box::new(Pipe(sender))), receiver)
     }
 
-    fn tell(counted: &Counted) -> String {
+    fn tell(counted: &DroppedLines) -> String {
         format!("{counted:?}")
     }
 

@@ -1,6 +1,6 @@
 //! The process of a pair (`--pair`). It stands by until the core has decided, and then serves.
 
-use super::copies::{self, Refused};
+use super::copies::{self, OpenError};
 use super::driver::{Driver, Pairing, Shared};
 use super::entrance::Entrance;
 use super::link::Link;
@@ -44,12 +44,12 @@ pub(super) fn run(mut process: Process) -> Result<i32, Refusal> {
             .and_then(|opened| opened.choose(|given| Chooser::in_pair(given, succession.clone()), &process.options))
         {
             Ok(directories) => break directories,
-            Err(Refused::Unsafe(reason)) if decision == Decision::Serve && last_refusal.as_ref() == Some(&reason) => {
+            Err(OpenError::Unsafe(reason)) if decision == Decision::Serve && last_refusal.as_ref() == Some(&reason) => {
                 return Ok(process.refuse_start(reason));
             }
             // The other machine was faster, or is back.
-            Err(Refused::Unsafe(reason)) => process.options.log.warn(last_refusal.insert(reason).clone()),
-            Err(Refused::Unusable(sentence)) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
+            Err(OpenError::Unsafe(reason)) => process.options.log.warn(last_refusal.insert(reason).clone()),
+            Err(OpenError::Unusable(sentence)) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
         }
         std::thread::sleep(RETRY);
     };
@@ -93,8 +93,8 @@ fn stand_by(
     process.draw_entropy()?;
     let opened = match copies::open(&process.options, None) {
         Ok(opened) => opened,
-        Err(Refused::Unsafe(reason)) => return Ok(Some(Decision::Refuse(reason))),
-        Err(Refused::Unusable(sentence)) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
+        Err(OpenError::Unsafe(reason)) => return Ok(Some(Decision::Refuse(reason))),
+        Err(OpenError::Unusable(sentence)) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
     };
     let addresses = entrance.addresses();
     let (given, storage) = opened.for_standby(&addresses.join(", "));

@@ -11,12 +11,12 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread;
 
 /// Passwords go to the thread, and its results come back.
-type Ends = (Sender<Check>, Receiver<(EffectId, bool)>);
+type Channels = (Sender<Check>, Receiver<(EffectId, bool)>);
 
 /// The thread and its results. The thread begins with the first password.
 pub(super) struct Passwords {
     waker: Arc<Waker>,
-    thread: Option<Ends>,
+    thread: Option<Channels>,
 }
 
 /// A password, and the hash that it may have.
@@ -46,13 +46,13 @@ impl Passwords {
     }
 }
 
-fn start(waker: Arc<Waker>) -> Ends {
+fn start(waker: Arc<Waker>) -> Channels {
     let (checks, received) = channel::<Check>();
     let (results, checked) = channel();
     let work = move || {
         // Everything else that the broker does goes first.
         let _ = rustix::process::setpriority_process(None, 15);
-        let mut known = Known::default();
+        let mut known = PasswordCache::default();
         for Check { id, password, hash } in received {
             if results.send((id, known.is_right(&password, &hash))).is_err() || waker.wake().is_err() {
                 return;
@@ -69,7 +69,7 @@ fn start(waker: Arc<Waker>) -> Ends {
 /// Passwords that were right. A program that connects often should not cost a check each time. In place of a password stand two hashes with
 /// random keys, which never leave this process.
 #[derive(Default)]
-struct Known {
+struct PasswordCache {
     keys: [RandomState; 2],
     right: BTreeMap<String, [u64; 2]>,
 }
@@ -77,7 +77,7 @@ struct Known {
 /// When so many are known, all are forgotten.
 const KNOWN_MAX: usize = 10_000;
 
-impl Known {
+impl PasswordCache {
     fn is_right(&mut self, password: &Secret, hash: &Secret) -> bool {
         let short = [0, 1].map(|key| self.keys[key].hash_one(password.expose()));
         if self.right.get(hash.expose()) == Some(&short) {
@@ -106,7 +106,7 @@ mod tests {
     fn only_the_right_password_fits_the_first_time_and_later() {
         let salt = SaltString::encode_b64(&[7; 16]).unwrap();
         let hash = Argon2::default().hash_password(b"right", &salt).unwrap().to_string();
-        let (hash, mut known) = (Secret::new(hash), Known::default());
+        let (hash, mut known) = (Secret::new(hash), PasswordCache::default());
         for (password, expected) in [("wrong", false), ("right", true), ("right", true), ("wrong", false)] {
             assert_eq!(known.is_right(&Secret::new(password.into()), &hash), expected);
         }

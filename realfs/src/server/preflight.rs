@@ -2,13 +2,13 @@
 
 use super::listener::{self, UNIX};
 use super::options::{HttpAddress, ProcessOptions};
-use super::secure::{self, Secured};
+use super::secure::{self, SecurityFiles};
 use super::store::Monitor;
 use super::{copies, directory};
 use plimsoll_core::engine::access::exposure;
+use plimsoll_core::engine::config;
 use plimsoll_core::engine::copies::{Needed, Standby};
 use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::pair;
 use std::collections::BTreeSet;
 use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::Path;
@@ -40,7 +40,7 @@ pub(crate) fn check(options: &ProcessOptions) -> Result<(), String> {
 }
 
 /// Checks the values, and reads the files that they name.
-pub(super) fn settings(options: &ProcessOptions) -> Result<Secured, String> {
+pub(super) fn settings(options: &ProcessOptions) -> Result<SecurityFiles, String> {
     options.validate(&options.config)?;
     let directories = options.copies.len() as u64 + 1;
     if let Needed::Number(needed) = options.copies_needed
@@ -58,7 +58,7 @@ fn pair_settings(options: &ProcessOptions) -> Result<(), String> {
     if options.store.is_some() || options.from.is_some() || options.standby {
         return Err("--pair takes the place of --copy URL, --from and --standby; leave those out".into());
     }
-    if (1..pair::TAKEOVER_AFTER_MS_MIN).contains(&options.takeover_after_ms) {
+    if (1..config::TAKEOVER_AFTER_MS_MIN).contains(&options.takeover_after_ms) {
         return Err(
             "--takeover-after must be at least 4s in a pair: the primary writes a heartbeat every 2 seconds".into()
         );
@@ -86,7 +86,7 @@ pub(super) fn store_to_wait_for(options: &ProcessOptions) -> Result<Option<Strin
 /// What `--insecure` exposes at an address for clients. Without that flag it is an error.
 pub(super) fn client_exposure(
     options: &ProcessOptions,
-    secured: &Secured,
+    secured: &SecurityFiles,
     address: &str,
     is_local: bool,
 ) -> Result<Option<&'static str>, String> {
@@ -101,7 +101,7 @@ pub(super) fn client_exposure(
 /// The same for the HTTP address.
 pub(super) fn http_exposure(
     options: &ProcessOptions,
-    secured: &Secured,
+    secured: &SecurityFiles,
     address: SocketAddr,
 ) -> Result<Option<&'static str>, String> {
     match exposure(address.ip().is_loopback(), false, secured.users.is_some()) {

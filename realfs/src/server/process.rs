@@ -9,7 +9,7 @@ use super::listener::Listener;
 use super::memory;
 use super::options::{HttpAddress, ProcessOptions, SettingsLoader};
 use super::preflight;
-use super::secure::{self, Secured};
+use super::secure::{self, SecurityFiles};
 use super::signals::Signals;
 use crate::http::{self, StandbyServer, StandbyStatus};
 use crate::{calls, exit};
@@ -39,7 +39,7 @@ pub(super) fn halted(sentence: String) -> Refusal {
 
 pub(super) struct Process {
     pub(super) options: ProcessOptions,
-    pub(super) secured: Secured,
+    pub(super) secured: SecurityFiles,
     pub(super) signals: Signals,
     pub(super) reload: SettingsLoader,
     /// The listener of the web page, and who answers there while the process stands by.

@@ -1,6 +1,6 @@
 //! The lines for the operator on standard output, as text or JSON. `printed_lines.rs` lists them.
 
-use super::output::{self, Counted, Tell};
+use super::output::{self, DroppedLines, Tell};
 use crate::escape;
 use crate::printed_lines::Urgency;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -23,8 +23,8 @@ impl LogFormat {
     /// Prints one line. This never waits for the reader. If standard output is closed, the broker continues.
     pub(crate) fn print(self, report: &Report) {
         let tell: Tell = match self {
-            LogFormat::Text => |counted: &Counted| LogFormat::Text.line(&about(counted)),
-            LogFormat::Json => |counted: &Counted| LogFormat::Json.line(&about(counted)),
+            LogFormat::Text => |counted: &DroppedLines| LogFormat::Text.line(&about(counted)),
+            LogFormat::Json => |counted: &DroppedLines| LogFormat::Json.line(&about(counted)),
         };
         output::print(report.name, self.line(report), tell);
         if report.name == "READY" {
@@ -97,13 +97,13 @@ fn encode_in_word(character: char) -> String {
     }
 }
 
-fn about(counted: &Counted) -> Report {
+fn about(counted: &DroppedLines) -> Report {
     let lines = |lines: u64| ("lines", FieldValue::Number(lines));
     match *counted {
-        Counted::Repeated { name, lines: left_out } => {
+        DroppedLines::Repeated { name, lines: left_out } => {
             Report { name: "REPEATED", fields: vec![("event", FieldValue::Text(name.into())), lines(left_out)] }
         }
-        Counted::Lost { lines: lost } => Report { name: "LINES_LOST", fields: vec![lines(lost)] },
+        DroppedLines::Lost { lines: lost } => Report { name: "LINES_LOST", fields: vec![lines(lost)] },
     }
 }
 

@@ -17,7 +17,7 @@ const TAG_BYTES: usize = 16;
 const MESSAGE_BYTES_MAX: usize = 64 << 20;
 
 /// One direction of the connection.
-pub(super) struct Sealed {
+pub(super) struct EncryptedStream {
     stream: TcpStream,
     key: LessSafeKey,
     /// How many messages have passed.
@@ -25,7 +25,11 @@ pub(super) struct Sealed {
 }
 
 /// Returns the halves for sending and for receiving. `has_dialled` must differ on the two sides.
-pub(super) fn handshake(mut stream: TcpStream, secret: &[u8], has_dialled: bool) -> io::Result<(Sealed, Sealed)> {
+pub(super) fn handshake(
+    mut stream: TcpStream,
+    secret: &[u8],
+    has_dialled: bool,
+) -> io::Result<(EncryptedStream, EncryptedStream)> {
     let mut own = [0; RANDOM_BYTES];
     SystemRandom::new().fill(&mut own).map_err(|_| io::Error::other("no random bytes"))?;
     stream.write_all(&[&GREETING[..], &own].concat())?;
@@ -37,7 +41,7 @@ pub(super) fn handshake(mut stream: TcpStream, secret: &[u8], has_dialled: bool)
     let half = |stream, from_dialler: bool| {
         let direction = [&[u8::from(from_dialler)][..]];
         let key = UnboundKey::from(secret.expand(&direction, &CHACHA20_POLY1305).expect("one key is short enough"));
-        Sealed { stream, key: LessSafeKey::new(key), count: 0 }
+        EncryptedStream { stream, key: LessSafeKey::new(key), count: 0 }
     };
     let (mut sending, mut receiving) = (half(stream.try_clone()?, has_dialled), half(stream, !has_dialled));
     sending.send(Vec::new())?;
@@ -45,7 +49,7 @@ pub(super) fn handshake(mut stream: TcpStream, secret: &[u8], has_dialled: bool)
     Ok((sending, receiving))
 }
 
-impl Sealed {
+impl EncryptedStream {
     pub(super) fn send(&mut self, mut message: Vec<u8>) -> io::Result<()> {
         let nonce = self.next_nonce();
         self.key.seal_in_place_append_tag(nonce, Aad::empty(), &mut message).map_err(|_| forged())?;
@@ -88,7 +92,7 @@ mod tests {
     use super::*;
     use std::net::TcpListener;
 
-    fn connect(secret: &'static [u8]) -> [io::Result<(Sealed, Sealed)>; 2] {
+    fn connect(secret: &'static [u8]) -> [io::Result<(EncryptedStream, EncryptedStream)>; 2] {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let stream = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
         let accepting = std::thread::spawn(move || handshake(listener.accept().unwrap().0, b"secret", false));

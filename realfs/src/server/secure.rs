@@ -23,7 +23,7 @@ use std::sync::Arc;
 pub(crate) const USERS_BYTES_MAX: u64 = 16 << 20;
 
 /// What the files have.
-pub(super) struct Secured {
+pub(super) struct SecurityFiles {
     /// `None`: everybody may do everything.
     pub(super) users: Option<Users>,
     /// `None`: connections are not encrypted.
@@ -59,7 +59,7 @@ impl ServerTls {
 ///
 /// # Errors
 /// One sentence that names the file.
-pub(super) fn read(options: &ProcessOptions) -> Result<Secured, String> {
+pub(super) fn read(options: &ProcessOptions) -> Result<SecurityFiles, String> {
     let users = options.users.as_deref().map(read_users).transpose()?;
     let tls = options.tls_files()?;
     let secret = options.users.iter().chain(tls.iter().map(|files| &files.key));
@@ -70,7 +70,7 @@ pub(super) fn read(options: &ProcessOptions) -> Result<Secured, String> {
     let tls = tls.map(|files| server_tls(&files, options.allows_tls_12, &mut warnings)).transpose()?;
     let (chain, authorities) = tls.as_ref().map_or((&[][..], &[][..]), |tls| (&tls.chain, &tls.client_authorities));
     let process = compared::settings(options, chain, authorities);
-    Ok(Secured { users, tls, process, warnings })
+    Ok(SecurityFiles { users, tls, process, warnings })
 }
 
 /// The settings whose certificates differ. A key can't change without its certificate.

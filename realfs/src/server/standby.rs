@@ -30,7 +30,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 const STORE: CopyId = CopyId(0);
 
 /// Why the wait is over.
-pub(super) enum Over {
+pub(super) enum WaitResult {
     /// It takes over, if there was no other sign of life since this one. `None`: in any case.
     TakeOver(Option<LastSign>),
     /// The process is to stop.
@@ -95,7 +95,7 @@ pub(super) fn wait(
     silence: Option<Duration>,
     signals: &Signals,
     status: &StandbyStatus,
-) -> Result<Over, String> {
+) -> Result<WaitResult, String> {
     let log = options.log;
     let mut monitor = Monitor::open(address)?;
     log.print(&Report { name: "STANDBY", fields: vec![("store", FieldValue::Text(address.to_owned()))] });
@@ -122,7 +122,7 @@ pub(super) fn wait(
             && let Some(Ok(heartbeat)) = heartbeat
         {
             takes_over("the other broker was silent for --takeover-after");
-            return Ok(Over::TakeOver(Some(heartbeat)));
+            return Ok(WaitResult::TakeOver(Some(heartbeat)));
         }
         let silent = standby.silent_ns(now()).map(Duration::from_nanos);
         let is_near = silent.zip(silence).is_some_and(|(silent, limit)| silent + PREPARATION >= limit);
@@ -138,11 +138,11 @@ pub(super) fn wait(
         for _ in 0..10 {
             thread::sleep(INTERVAL / 10);
             if signals.is_stop() {
-                return Ok(Over::Stop);
+                return Ok(WaitResult::Stop);
             }
             if signals.take_takeover() {
                 takes_over("the signal USR1 has come");
-                return Ok(Over::TakeOver(None));
+                return Ok(WaitResult::TakeOver(None));
             }
         }
     }

@@ -1,10 +1,10 @@
 //! The start of a broker process: from its options to the running event loop.
 
-use super::copies::{self, Refused};
+use super::copies::{self, OpenError};
 use super::entrance::Entrance;
 use super::options::{ProcessOptions, Reload, Reloaded, ReloadedSettings, ServeOptions, SettingsLoader};
 use super::process::{Process, Refusal, usage};
-use super::standby::{self, Over};
+use super::standby::{self, WaitResult};
 use super::{pair, preflight};
 use crate::exit;
 use crate::http::StandbyStatus;
@@ -40,8 +40,8 @@ pub(crate) fn serve_process(options: ProcessOptions, reload: SettingsLoader) -> 
             process.monitor_standby(&status)?;
             let silence = Some(process.options.takeover_after_ms).filter(|ms| *ms > 0).map(Duration::from_millis);
             match standby::wait(&process.options, from, silence, &process.signals, &status) {
-                Ok(Over::TakeOver(sign)) => last_sign = sign,
-                Ok(Over::Stop) => return Ok(0),
+                Ok(WaitResult::TakeOver(sign)) => last_sign = sign,
+                Ok(WaitResult::Stop) => return Ok(0),
                 Err(sentence) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
             }
             process.read_secrets_again();
@@ -55,9 +55,9 @@ pub(crate) fn serve_process(options: ProcessOptions, reload: SettingsLoader) -> 
         match copies::open(options, last_sign).and_then(|opened| opened.choose(chooser, options)) {
             Ok(directories) => break (listeners, directories),
             // Another standby was faster, or the other broker is back.
-            Err(Refused::Unsafe(reason)) if standby_of.is_some() => options.log.warn(reason),
-            Err(Refused::Unsafe(reason)) => return Ok(process.refuse_start(reason)),
-            Err(Refused::Unusable(sentence)) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
+            Err(OpenError::Unsafe(reason)) if standby_of.is_some() => options.log.warn(reason),
+            Err(OpenError::Unsafe(reason)) => return Ok(process.refuse_start(reason)),
+            Err(OpenError::Unusable(sentence)) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
         }
     };
     process.serve(Entrance::new(listeners), directories, None, |_| {}).map(|(exit_code, _)| exit_code)

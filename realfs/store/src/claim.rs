@@ -8,7 +8,7 @@ use crate::content::Ledger;
 use crate::errors::{RequestError, emptied, fenced, from_database, from_store, other};
 use crate::inventory::{CLAIMS, Inventory, admin, clear_debris, mark_incomplete};
 use crate::objects::{Backend, Gate};
-use crate::place::Place;
+use crate::place::StoreLocation;
 use crate::probe::require_conditional_puts;
 use crate::verify::find_damage;
 use object_store::ObjectStoreExt;
@@ -50,7 +50,7 @@ const GARBAGE_WAL: Duration = Duration::from_secs(60);
 pub(crate) struct Claim {
     pub(crate) db: Db,
     /// Its requests fail when the claim is lost.
-    pub(crate) place: Place,
+    pub(crate) place: StoreLocation,
     /// How many claims there were, with this one.
     pub(crate) epoch: u64,
     ledger: Ledger,
@@ -61,7 +61,7 @@ pub(crate) struct Claim {
 impl Claim {
     /// Claims a store that had `known` claims when it was read. `None`: it was empty, and a database is made.
     pub(crate) async fn acquire(
-        place: &Place,
+        place: &StoreLocation,
         known: Option<u64>,
         cache: Arc<dyn DbCache>,
         ledger: Ledger,
@@ -258,7 +258,7 @@ impl Claim {
 }
 
 /// `clock_lead`: by so much objects look older to the database than they are.
-fn settings(place: &Place, clock_lead: Duration) -> Settings {
+fn settings(place: &StoreLocation, clock_lead: Duration) -> Settings {
     let collect = |time: Duration| {
         Some(GarbageCollectorDirectoryOptions { interval: Some(time), min_age: time + clock_lead, dry_run: false })
     };
@@ -292,7 +292,7 @@ fn settings(place: &Place, clock_lead: Duration) -> Settings {
 }
 
 /// The latest of the times that the database compares with its clock: of rows, of tables and of merges. In milliseconds since 1970.
-async fn newest_timestamp(place: &Place, inventory: &Inventory) -> Result<i64, RequestError> {
+async fn newest_timestamp(place: &StoreLocation, inventory: &Inventory) -> Result<i64, RequestError> {
     let Inventory { manifest, wal } = inventory;
     let merges = admin(place).read_compactions(None).await?;
     let mut ids: Vec<_> = manifest.all_sst_views().flat_map(|view| [view.id, view.sst.id.value()]).collect();

@@ -12,7 +12,7 @@
 use crate::errors::from_store;
 use crate::inventory::CONTENT;
 use crate::keys::number;
-use crate::place::Place;
+use crate::place::StoreLocation;
 use bytes::Bytes;
 use futures::TryStreamExt;
 use plimsoll_core::engine::effect::IoError;
@@ -46,7 +46,7 @@ pub(crate) struct Object {
 }
 
 impl Object {
-    pub(crate) fn path(&self, place: &Place) -> Path {
+    pub(crate) fn path(&self, place: &StoreLocation) -> Path {
         dir(place).join(self.file.to_string()).join(format!("{}-{}", self.claim, self.number))
     }
 }
@@ -76,23 +76,23 @@ impl Page {
 }
 
 /// A page of a file, and what the database has to know about it.
-type Known = (u64, u64, Page);
+type KnownPage = (u64, u64, Page);
 
 /// The objects.
 pub(crate) struct Content {
-    place: Place,
+    place: StoreLocation,
     claim: u64,
     next: u64,
     pub(crate) ledger: Ledger,
 }
 
 impl Content {
-    pub(crate) fn new(place: Place) -> Content {
+    pub(crate) fn new(place: StoreLocation) -> Content {
         Content { place, claim: 0, next: 0, ledger: Ledger::default() }
     }
 
     /// Begins to put objects for a claim, and removes those whose file is not among these. Files that are created later have higher numbers.
-    pub(crate) fn begin(&mut self, place: Place, claim: u64, files: BTreeSet<u64>, next_file: u64) {
+    pub(crate) fn begin(&mut self, place: StoreLocation, claim: u64, files: BTreeSet<u64>, next_file: u64) {
         (self.place, self.claim) = (place.clone(), claim);
         tokio::spawn(async move {
             tokio::time::sleep(place.host.intervals().content_kept).await;
@@ -107,7 +107,7 @@ impl Content {
     }
 
     /// Puts the whole pages among these into objects, if a file has many. Returns what the database has to know about each page.
-    pub(crate) async fn put(&mut self, files: BTreeMap<u64, Vec<(u64, Bytes)>>) -> Result<Vec<Known>, IoError> {
+    pub(crate) async fn put(&mut self, files: BTreeMap<u64, Vec<(u64, Bytes)>>) -> Result<Vec<KnownPage>, IoError> {
         let (mut known, mut puts) = (Vec::new(), JoinSet::new());
         for (file, pages) in files {
             // A page that is not full will be written again.
@@ -183,7 +183,7 @@ impl Ledger {
     }
 
     /// Takes in a file of an earlier claim, for which so many bytes were put.
-    pub(crate) async fn adopt(&self, place: &Place, file: u64, expected: u64) -> Result<(), IoError> {
+    pub(crate) async fn adopt(&self, place: &StoreLocation, file: u64, expected: u64) -> Result<(), IoError> {
         let found = stored_bytes(place, file).await.map_err(|error| from_store(&error))?;
         if found > 0 {
             self.lock().bytes.insert(file, found);
@@ -195,7 +195,7 @@ impl Ledger {
     }
 
     /// Whether the files whose turn it is have all their objects.
-    pub(crate) async fn audit(&self, place: &Place) -> object_store::Result<bool> {
+    pub(crate) async fn audit(&self, place: &StoreLocation) -> object_store::Result<bool> {
         let due: Vec<(u64, u64)> = {
             let Entries { bytes, cursor, .. } = &*self.lock();
             let in_turn = bytes.range(cursor + 1..).chain(bytes.range(..=cursor));
@@ -222,13 +222,13 @@ impl Ledger {
     }
 }
 
-async fn stored_bytes(place: &Place, file: u64) -> object_store::Result<u64> {
+async fn stored_bytes(place: &StoreLocation, file: u64) -> object_store::Result<u64> {
     let listed = place.objects.list(Some(&dir(place).join(file.to_string())));
     listed.try_fold(0, |sum, object| std::future::ready(Ok(sum + object.size))).await
 }
 
 /// Removes the objects of a file. Another process may have claimed the store since, and use the number for a new file. If this fails, the next claim does it.
-async fn remove(place: &Place, claim: u64, file: u64) {
+async fn remove(place: &StoreLocation, claim: u64, file: u64) {
     let dir = dir(place).join(file.to_string());
     let Ok(found) = place.objects.list_with_delimiter(Some(&dir)).await else { return };
     for object in found.objects {
@@ -240,6 +240,6 @@ async fn remove(place: &Place, claim: u64, file: u64) {
     place.remove_dir(&dir);
 }
 
-fn dir(place: &Place) -> Path {
+fn dir(place: &StoreLocation) -> Path {
     place.path(CONTENT)
 }

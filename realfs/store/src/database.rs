@@ -4,7 +4,7 @@ use crate::claim::Claim;
 use crate::content::Ledger;
 use crate::errors::{changes_too_fast, fenced, from_database, not_claimed};
 use crate::inventory::{ATTEMPTS, Inventory, refuse_foreign};
-use crate::place::Place;
+use crate::place::StoreLocation;
 use crate::verify::{READ_AHEAD_BYTES, snapshot_reader};
 use bytes::Bytes;
 use plimsoll_core::engine::effect::IoError;
@@ -25,7 +25,7 @@ pub struct FirstRead {
 }
 
 pub(crate) struct Database {
-    place: Place,
+    place: StoreLocation,
     cache: Arc<MokaCache>,
     state: State,
     /// Why a change fails without a claim.
@@ -54,7 +54,7 @@ impl Drop for Reader {
 }
 
 impl Database {
-    pub(crate) fn new(place: Place, first_read: Option<FirstRead>) -> Database {
+    pub(crate) fn new(place: StoreLocation, first_read: Option<FirstRead>) -> Database {
         let options = MokaCacheOptions { max_capacity: CACHE_BYTES, ..MokaCacheOptions::default() };
         let cache = Arc::new(MokaCache::new_with_opts(options));
         Database { place, cache, state: State::Unread, unclaimed: not_claimed(), first_read }

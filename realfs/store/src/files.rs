@@ -9,8 +9,8 @@ use crate::database::Database;
 use crate::errors::failed;
 use crate::inventory::has_debris;
 use crate::keys::{PIECE, hash_key, is_hash_of, key, number, page_key};
-use crate::place::Place;
-use crate::reading::{ReadError, Reading};
+use crate::place::StoreLocation;
+use crate::reading::{ReadError, SnapshotRead};
 use crate::versions::{SERIES_KEY, Series};
 use bytes::{Bytes, BytesMut};
 use plimsoll_core::engine::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome, Version};
@@ -93,7 +93,7 @@ struct Hashing {
 
 /// The files.
 pub(crate) struct Files {
-    place: Place,
+    place: StoreLocation,
     database: Database,
     /// When the names were read last.
     looked: Option<Instant>,
@@ -116,7 +116,7 @@ pub(crate) struct Files {
 }
 
 impl Files {
-    pub(crate) fn new(place: Place, first_read: Option<FirstRead>) -> Files {
+    pub(crate) fn new(place: StoreLocation, first_read: Option<FirstRead>) -> Files {
         Files {
             content: Content::new(place.clone()),
             database: Database::new(place.clone(), first_read),
@@ -509,7 +509,12 @@ impl Files {
     }
 
     /// Begins to read a range of an open file. The rest needs nothing of this.
-    pub(crate) async fn begin_read(&mut self, file: FileId, position: u64, length: u32) -> Result<Reading, IoError> {
+    pub(crate) async fn begin_read(
+        &mut self,
+        file: FileId,
+        position: u64,
+        length: u32,
+    ) -> Result<SnapshotRead, IoError> {
         let number = self.number_of(file)?;
         self.find_range(number, position, u64::from(length)).await
     }
@@ -518,11 +523,17 @@ impl Files {
         Ok(self.find_range(number, position, length).await?.fetch().await?)
     }
 
-    async fn find_range(&mut self, number: u64, position: u64, length: u64) -> Result<Reading, IoError> {
+    async fn find_range(&mut self, number: u64, position: u64, length: u64) -> Result<SnapshotRead, IoError> {
         let end = (position + length).min(self.files[&number].length).max(position);
         self.write().await?;
         let (place, ledger) = (self.place.clone(), self.content.ledger.clone());
-        Ok(Reading { place, snapshot: self.database.snapshot().await?, ledger, file: number, range: position..end })
+        Ok(SnapshotRead {
+            place,
+            snapshot: self.database.snapshot().await?,
+            ledger,
+            file: number,
+            range: position..end,
+        })
     }
 
     /// A hash says what was put, not what is still there. So it is trusted only while the file has all its objects, and no read of it has met damage.

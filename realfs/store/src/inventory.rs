@@ -2,7 +2,7 @@
 
 use crate::errors::{RequestError, changes_too_fast, other};
 use crate::objects::{MANIFESTS, WAL, number_of};
-use crate::place::Place;
+use crate::place::StoreLocation;
 use futures::{StreamExt, TryStreamExt, stream};
 use object_store::path::Path;
 use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt};
@@ -29,7 +29,7 @@ pub(crate) struct Inventory {
 
 impl Inventory {
     /// `None`: there is no database, or only debris of one.
-    pub(crate) async fn take(place: &Place) -> Result<Option<Inventory>, RequestError> {
+    pub(crate) async fn take(place: &StoreLocation) -> Result<Option<Inventory>, RequestError> {
         // This request also tells why a store does not work. SlateDB retries its own for ever, and the reply to a HEAD has no reason.
         let is_marked = async {
             match place.objects.get(&place.path(INCOMPLETE)).await {
@@ -42,7 +42,7 @@ impl Inventory {
     }
 
     /// The same, but does not look whether a broker has marked the store as incomplete.
-    pub(crate) async fn of_objects(place: &Place) -> Result<Option<Inventory>, RequestError> {
+    pub(crate) async fn of_objects(place: &StoreLocation) -> Result<Option<Inventory>, RequestError> {
         let mut latest = admin(place).read_manifest(None).await?;
         for _ in 0..ATTEMPTS {
             let Some(manifest) = latest else { return Ok(None) };
@@ -62,14 +62,14 @@ impl Inventory {
     }
 
     /// Whether the store has this manifest and this object of the log, or later ones. A list that lags behind is no proof of a loss.
-    pub(crate) async fn reaches(&self, place: &Place, manifest: u64, wal: u64) -> object_store::Result<bool> {
+    pub(crate) async fn reaches(&self, place: &StoreLocation, manifest: u64, wal: u64) -> object_store::Result<bool> {
         let manifest_path = place.path(MANIFESTS).join(format!("{manifest:020}.manifest"));
         Ok((self.manifest.id() >= manifest || place.objects.exists(&manifest_path).await?)
             && (self.last_wal() >= wal || place.objects.exists(&wal_path(place, wal)).await?))
     }
 
     /// Whether the store still has its objects of the write-ahead log with a higher number than this.
-    pub(crate) async fn is_wal_kept(&self, place: &Place, after: u64) -> Result<bool, RequestError> {
+    pub(crate) async fn is_wal_kept(&self, place: &StoreLocation, after: u64) -> Result<bool, RequestError> {
         let listed = list_wal(place, after).await?;
         Ok(self.wal.range(after + 1..).all(|(number, _)| listed.contains_key(number)))
     }
@@ -82,7 +82,7 @@ impl Inventory {
         self.manifest.id() == other.manifest.id() && self.wal == other.wal
     }
 
-    async fn has_wal(&self, place: &Place) -> object_store::Result<bool> {
+    async fn has_wal(&self, place: &StoreLocation) -> object_store::Result<bool> {
         let replay_after = self.manifest.replay_after_wal_id();
         if self.wal.is_empty() && replay_after > 0 {
             // The fence of each claim stays there for ever.
@@ -98,13 +98,13 @@ impl Inventory {
     }
 }
 
-pub(crate) fn admin(place: &Place) -> Admin {
+pub(crate) fn admin(place: &StoreLocation) -> Admin {
     let builder = Admin::builder(place.prefix.clone(), place.objects.clone());
     builder.with_system_clock(place.host.clock()).with_seed(place.host.random()).build()
 }
 
 /// The objects of the write-ahead log with a higher number than this.
-pub(crate) async fn list_wal(place: &Place, after: u64) -> object_store::Result<BTreeMap<u64, ObjectMeta>> {
+pub(crate) async fn list_wal(place: &StoreLocation, after: u64) -> object_store::Result<BTreeMap<u64, ObjectMeta>> {
     let listed = place.objects.list_with_offset(Some(&place.path(WAL)), &wal_path(place, after));
     let numbered = |object: ObjectMeta| Some((number_of(&object.location).filter(|number| *number > after)?, object));
     listed.try_filter_map(|object| std::future::ready(Ok(numbered(object)))).try_collect().await
@@ -113,13 +113,13 @@ pub(crate) async fn list_wal(place: &Place, after: u64) -> object_store::Result<
 /// From now on the store reads as empty.
 ///
 /// It is not repeated early: an attempt that came late would mark the next database.
-pub(crate) async fn mark_incomplete(place: &Place) -> object_store::Result<()> {
+pub(crate) async fn mark_incomplete(place: &StoreLocation) -> object_store::Result<()> {
     let note = "Objects of this store were lost or damaged. No broker can take over from it.\n";
     place.objects.without_repeats().put(&place.path(INCOMPLETE), note.into()).await.map(drop)
 }
 
 /// Fails if a place without a database has files of somebody else. What file systems keep in their root does not count.
-pub(crate) async fn refuse_foreign(place: &Place) -> Result<(), RequestError> {
+pub(crate) async fn refuse_foreign(place: &StoreLocation) -> Result<(), RequestError> {
     let listed = place.objects.list_with_delimiter(Some(&place.prefix)).await?;
     let paths = listed.common_prefixes.iter().chain(listed.objects.iter().map(|object| &object.location));
     let is_known = |name: &str| DIRS.contains(&name) || [INCOMPLETE, "lost+found"].contains(&name);
@@ -130,14 +130,14 @@ pub(crate) async fn refuse_foreign(place: &Place) -> Result<(), RequestError> {
 }
 
 /// Whether a place without a whole database has had one.
-pub(crate) async fn has_debris(place: &Place) -> Result<bool, RequestError> {
+pub(crate) async fn has_debris(place: &StoreLocation) -> Result<bool, RequestError> {
     Ok(!list_all(place).await?.is_empty() || place.objects.exists(&place.path(INCOMPLETE)).await?)
 }
 
 /// Removes the debris of a database. Returns false, and removes nothing, if there is a whole one.
 ///
 /// What is in the store if this is interrupted: the mark that it is incomplete, which goes last. Without it an older manifest could look whole.
-pub(crate) async fn clear_debris(place: &Place) -> Result<bool, RequestError> {
+pub(crate) async fn clear_debris(place: &StoreLocation) -> Result<bool, RequestError> {
     // Listed first, so that nothing of a database that is made meanwhile is among them.
     let debris = list_all(place).await?;
     if Inventory::take(place).await?.is_some() {
@@ -154,7 +154,7 @@ pub(crate) async fn clear_debris(place: &Place) -> Result<bool, RequestError> {
 }
 
 /// All objects that a broker has put.
-pub(crate) async fn list_all(place: &Place) -> object_store::Result<Vec<Path>> {
+pub(crate) async fn list_all(place: &StoreLocation) -> object_store::Result<Vec<Path>> {
     let mut all = Vec::new();
     for dir in DIRS {
         let listed: Vec<Path> = list_paths(place, dir).await?;
@@ -173,7 +173,7 @@ fn is_named_by_us(path: &Path) -> bool {
     }
 }
 
-async fn has_tables(place: &Place, manifest: &VersionedManifest) -> object_store::Result<bool> {
+async fn has_tables(place: &StoreLocation, manifest: &VersionedManifest) -> object_store::Result<bool> {
     if manifest.all_sst_views().next().is_none() {
         return Ok(true);
     }
@@ -189,10 +189,10 @@ async fn has_tables(place: &Place, manifest: &VersionedManifest) -> object_store
     Ok(true)
 }
 
-async fn list_paths<T: Default + Extend<Path>>(place: &Place, dir: &str) -> object_store::Result<T> {
+async fn list_paths<T: Default + Extend<Path>>(place: &StoreLocation, dir: &str) -> object_store::Result<T> {
     place.objects.list(Some(&place.path(dir))).map_ok(|object| object.location).try_collect().await
 }
 
-fn wal_path(place: &Place, number: u64) -> Path {
+fn wal_path(place: &StoreLocation, number: u64) -> Path {
     place.path(WAL).join(format!("{number:020}.sst"))
 }

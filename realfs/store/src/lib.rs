@@ -121,14 +121,14 @@ impl EngineStore {
     }
 }
 
-async fn poll(place: place::Place, mut todo: UnboundedReceiver<EffectId>, done: Done) {
+async fn poll(place: place::StoreLocation, mut todo: UnboundedReceiver<EffectId>, done: Done) {
     let mut last = 0;
     while let Some(id) = todo.recv().await {
         done(vec![(id, monitor::last_write(&place, &mut last).await.map(Outcome::LastWrite))]);
     }
 }
 
-async fn probe_writes(place: place::Place, mut todo: UnboundedReceiver<EffectId>, done: Done) {
+async fn probe_writes(place: place::StoreLocation, mut todo: UnboundedReceiver<EffectId>, done: Done) {
     while let Some(id) = todo.recv().await {
         done(vec![(id, probe::write(&place).await.map(|()| Outcome::Done))]);
     }
@@ -247,7 +247,7 @@ async fn force(claim: Arc<Claim>, mut waiting: UnboundedReceiver<EffectId>, done
 /// # Errors
 /// One sentence: the address is wrong, or the store refuses or does not answer.
 pub fn check(address: &str) -> Result<Checked, String> {
-    let check = async |place: &place::Place| {
+    let check = async |place: &place::StoreLocation| {
         let silent =
             |_| errors::other(format!("it has not answered for {} s; check the network", CHECK_TIME.as_secs()));
         let mut checked = tokio::time::timeout(CHECK_TIME, probe::check(place)).await.map_err(silent)??;
@@ -295,7 +295,7 @@ pub fn remove_all(address: &str) -> Result<(), String> {
 
 fn with_objects<T>(
     address: &str,
-    work: impl AsyncFnOnce(&place::Place) -> Result<T, slatedb::object_store::Error>,
+    work: impl AsyncFnOnce(&place::StoreLocation) -> Result<T, slatedb::object_store::Error>,
 ) -> Result<T, String> {
     let place = place::parse(address)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();

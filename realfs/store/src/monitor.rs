@@ -2,7 +2,7 @@
 
 use crate::errors::{from_store, other};
 use crate::inventory::list_wal;
-use crate::place::{self, Place};
+use crate::place::{self, StoreLocation};
 use object_store::ObjectMeta;
 use plimsoll_core::engine::effect::IoError;
 use std::collections::BTreeMap;
@@ -15,7 +15,7 @@ const CANCEL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Watches the write-ahead log of a store. Every change, and so every heartbeat, adds an object to it.
 pub struct Monitor {
-    place: Place,
+    place: StoreLocation,
     /// It is there until this is dropped.
     runtime: Option<Runtime>,
     last: u64,
@@ -65,14 +65,14 @@ impl Monitor {
 
 /// Carries out [`Effect::LastWrite`](plimsoll_core::engine::effect::Effect::LastWrite). `last`: the number of the last
 /// object that was seen.
-pub(crate) async fn last_write(place: &Place, last: &mut u64) -> Result<Option<String>, IoError> {
+pub(crate) async fn last_write(place: &StoreLocation, last: &mut u64) -> Result<Option<String>, IoError> {
     let found = tokio::time::timeout(PATIENCE, list_from(place, *last)).await;
     let found = found.map_err(|_| other("it does not answer"))?.map_err(|error| from_store(&error))?;
     *last = found.keys().next_back().copied().unwrap_or(0);
     Ok(describe_last(&found))
 }
 
-async fn list_from(place: &Place, first: u64) -> object_store::Result<BTreeMap<u64, ObjectMeta>> {
+async fn list_from(place: &StoreLocation, first: u64) -> object_store::Result<BTreeMap<u64, ObjectMeta>> {
     match list_wal(place, first.saturating_sub(1)).await? {
         // The numbers of a store that was rebuilt begin at 1 again.
         found if found.is_empty() && first > 1 => list_wal(place, 0).await,

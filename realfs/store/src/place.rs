@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 /// A place in an object store.
 #[derive(Clone)]
-pub(crate) struct Place {
+pub(crate) struct StoreLocation {
     /// For messages.
     pub(crate) address: String,
     pub(crate) objects: Arc<Objects>,
@@ -18,14 +18,14 @@ pub(crate) struct Place {
     pub(crate) host: Arc<dyn Host>,
 }
 
-impl Place {
+impl StoreLocation {
     pub(crate) fn path(&self, name: &str) -> Path {
         self.prefix.clone().join(name)
     }
 
     /// The same place, for a new claim.
-    pub(crate) fn with_new_gate(&self) -> Place {
-        Place { objects: Arc::new(self.objects.with_new_gate()), ..self.clone() }
+    pub(crate) fn with_new_gate(&self) -> StoreLocation {
+        StoreLocation { objects: Arc::new(self.objects.with_new_gate()), ..self.clone() }
     }
 
     pub(crate) fn is_missing_directory(&self) -> bool {
@@ -42,7 +42,7 @@ impl Place {
 }
 
 /// Reads an address. The credentials for S3 come from the usual variables of the environment (`AWS_ACCESS_KEY_ID`, ...).
-pub(crate) fn parse(address: &str) -> Result<Place, String> {
+pub(crate) fn parse(address: &str) -> Result<StoreLocation, String> {
     let wrong = |reason: &str| {
         format!("{address} is no address of a store: {reason}; use s3://bucket/prefix or file:///directory")
     };
@@ -63,7 +63,7 @@ pub(crate) fn parse(address: &str) -> Result<Place, String> {
         _ => return Err(wrong("this kind is not known")),
     };
     let prefix = Path::parse(prefix.trim_end_matches('/')).map_err(|error| wrong(&error.to_string()))?;
-    Ok(Place { address: address.to_owned(), objects: Arc::new(objects), prefix, host: Arc::new(RealHost) })
+    Ok(StoreLocation { address: address.to_owned(), objects: Arc::new(objects), prefix, host: Arc::new(RealHost) })
 }
 
 fn bucket(builder: AmazonS3Builder) -> Result<Objects, String> {

@@ -3,7 +3,7 @@
 use crate::errors::{from_store, other};
 use crate::inventory::{Inventory, list_all, refuse_foreign};
 use crate::objects::Backend;
-use crate::place::Place;
+use crate::place::StoreLocation;
 use object_store::path::Path;
 use object_store::{ObjectStore, ObjectStoreExt, PutMode};
 use plimsoll_core::engine::effect::IoError;
@@ -38,7 +38,7 @@ pub struct Checked {
 /// Crash story: the old broker wrote over the fence of the new one, and went on answering `REPLICATED`.
 ///
 /// Puts overlap only if the store `is_new`. SeaweedFS takes seconds for such puts, and a takeover would wait for them.
-pub(crate) async fn require_conditional_puts(place: &Place, is_new: bool) -> Result<(), IoError> {
+pub(crate) async fn require_conditional_puts(place: &StoreLocation, is_new: bool) -> Result<(), IoError> {
     let path = probe_path(place);
     let danger = race(place, &path, if is_new { RACERS } else { 1 }).await;
     // If this fails, a few bytes stay there.
@@ -47,11 +47,11 @@ pub(crate) async fn require_conditional_puts(place: &Place, is_new: bool) -> Res
 }
 
 /// Carries out [`Effect::ProbeWrite`](plimsoll_core::engine::effect::Effect::ProbeWrite).
-pub(crate) async fn write(place: &Place) -> Result<(), IoError> {
+pub(crate) async fn write(place: &StoreLocation) -> Result<(), IoError> {
     tokio::time::timeout(WRITE_PATIENCE, put_and_delete(place)).await.map_err(|_| other("it does not answer"))?
 }
 
-async fn put_and_delete(place: &Place) -> Result<(), IoError> {
+async fn put_and_delete(place: &StoreLocation) -> Result<(), IoError> {
     if place.objects.backend == Backend::Directory {
         // The put would create it, in an empty mount point.
         let place = place.clone();
@@ -81,7 +81,7 @@ async fn put_and_delete(place: &Place) -> Result<(), IoError> {
 }
 
 /// Makes each kind of request that a broker needs, with an object of its own.
-pub(crate) async fn check(place: &Place) -> Result<Checked, IoError> {
+pub(crate) async fn check(place: &StoreLocation) -> Result<Checked, IoError> {
     let credentials = match place.objects.backend {
         Backend::S3(credentials) => Some(credentials),
         Backend::Directory if place.is_missing_directory() => {
@@ -104,7 +104,7 @@ pub(crate) async fn check(place: &Place) -> Result<Checked, IoError> {
     Ok(Checked { credentials, has_database, put, danger: danger.or(loss) })
 }
 
-async fn try_requests(place: &Place, path: &Path) -> object_store::Result<(Duration, Option<String>)> {
+async fn try_requests(place: &StoreLocation, path: &Path) -> object_store::Result<(Duration, Option<String>)> {
     let mut danger = race(place, path, RACERS).await?;
     let listed = place.objects.list_with_delimiter(Some(&place.prefix)).await?.objects;
     let read = place.objects.get_range(path, 1..3).await?;
@@ -122,7 +122,7 @@ async fn try_requests(place: &Place, path: &Path) -> object_store::Result<(Durat
 }
 
 /// Returns what is wrong, if more than one put wins. None wins if the reply to the winner is lost.
-async fn race(place: &Place, path: &Path, racers: usize) -> object_store::Result<Option<String>> {
+async fn race(place: &StoreLocation, path: &Path, racers: usize) -> object_store::Result<Option<String>> {
     let put = || place.objects.put_opts(path, BODY.into(), PutMode::Create.into());
     let mut results = futures::future::join_all((0..racers).map(|_| put())).await;
     // A store may refuse puts that overlap, and still overwrite later.
@@ -141,6 +141,6 @@ async fn race(place: &Place, path: &Path, racers: usize) -> object_store::Result
     }))
 }
 
-fn probe_path(place: &Place) -> Path {
+fn probe_path(place: &StoreLocation) -> Path {
     place.path(&format!(".probe-{}", place.host.random_name()))
 }

@@ -4,7 +4,7 @@ use crate::content::{Ledger, Object, PAGE, Page};
 use crate::database::Snapshot;
 use crate::errors::from_store;
 use crate::keys::{PIECE, hash_key, is_hash_of, number, page_key};
-use crate::place::Place;
+use crate::place::StoreLocation;
 use bytes::{Bytes, BytesMut};
 use object_store::ObjectStoreExt;
 use plimsoll_core::engine::effect::{IoError, IoErrorKind};
@@ -23,8 +23,8 @@ impl From<ReadError> for IoError {
 }
 
 /// A read that does not depend on later changes, so others can go on meanwhile.
-pub(crate) struct Reading {
-    pub(crate) place: Place,
+pub(crate) struct SnapshotRead {
+    pub(crate) place: StoreLocation,
     pub(crate) snapshot: Snapshot,
     pub(crate) ledger: Ledger,
     pub(crate) file: u64,
@@ -32,14 +32,14 @@ pub(crate) struct Reading {
 }
 
 /// Pages that follow each other in the file and in an object.
-struct Run {
+struct PageRun {
     begin: u64,
     object: Object,
     first: u64,
     checksums: Vec<Option<u32>>,
 }
 
-impl Reading {
+impl SnapshotRead {
     pub(crate) async fn fetch(self) -> Result<Bytes, ReadError> {
         let Range { start, end } = self.range;
         if start == end {
@@ -74,18 +74,18 @@ impl Reading {
     async fn assemble(&self, range: &Range<u64>, pages: Vec<(u64, Page)>) -> Result<Bytes, ReadError> {
         let mut bytes = BytesMut::zeroed((range.end - range.start) as usize);
         let mut fill = |at: u64, with: &[u8]| bytes[(at - range.start) as usize..][..with.len()].copy_from_slice(with);
-        let mut runs: Vec<Run> = Vec::new();
+        let mut runs: Vec<PageRun> = Vec::new();
         for (begin, page) in pages {
             match page {
                 Page::Here(content) => fill(begin, &content),
                 Page::There(object, page, checksum) => {
-                    let continues = |run: &&mut Run| {
+                    let continues = |run: &&mut PageRun| {
                         let count = run.checksums.len() as u64;
                         run.object == object && run.first + count == page && run.begin + count * PAGE == begin
                     };
                     match runs.last_mut().filter(continues) {
                         Some(run) => run.checksums.push(checksum),
-                        None => runs.push(Run { begin, object, first: page, checksums: vec![checksum] }),
+                        None => runs.push(PageRun { begin, object, first: page, checksums: vec![checksum] }),
                     }
                 }
             }
@@ -96,7 +96,7 @@ impl Reading {
         Ok(bytes.freeze())
     }
 
-    async fn fetch_run(&self, run: &Run) -> Result<Bytes, ReadError> {
+    async fn fetch_run(&self, run: &PageRun) -> Result<Bytes, ReadError> {
         let (objects, path) = (&self.place.objects, run.object.path(&self.place));
         let range = run.first * PAGE..(run.first + run.checksums.len() as u64) * PAGE;
         let is_right = |(page, sum): (&[u8], &Option<u32>)| sum.is_none_or(|sum| sum == crc32c::crc32c(page));

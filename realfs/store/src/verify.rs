@@ -3,7 +3,7 @@
 use crate::clock::NoTimers;
 use crate::errors::from_database;
 use crate::inventory::admin;
-use crate::place::Place;
+use crate::place::StoreLocation;
 use plimsoll_core::engine::effect::IoError;
 use slatedb::config::{DbReaderOptions, ScanOptions};
 use slatedb::object_store::path::Path;
@@ -14,7 +14,7 @@ use std::sync::Arc;
 pub(crate) const READ_AHEAD_BYTES: usize = 1 << 20;
 
 /// For a reader that writes nothing, and sees no later change.
-pub(crate) fn snapshot_reader(place: &Place) -> DbReaderBuilder<Path> {
+pub(crate) fn snapshot_reader(place: &StoreLocation) -> DbReaderBuilder<Path> {
     DbReader::builder(place.prefix.clone(), place.objects.clone())
         .with_reader_mode(DbReaderMode::FollowLatest)
         .with_system_clock(Arc::new(NoTimers(place.host.clock())))
@@ -24,7 +24,7 @@ pub(crate) fn snapshot_reader(place: &Place) -> DbReaderBuilder<Path> {
 }
 
 /// Reads every key, past all caches. Returns the damage, if there is any. An error says nothing about the objects.
-pub(crate) async fn find_damage(place: &Place) -> Result<Option<IoError>, IoError> {
+pub(crate) async fn find_damage(place: &StoreLocation) -> Result<Option<IoError>, IoError> {
     // Bytes can be damaged on their way too.
     if read_all(place).await.is_ok() {
         return Ok(None);
@@ -39,7 +39,7 @@ pub(crate) async fn find_damage(place: &Place) -> Result<Option<IoError>, IoErro
     }
 }
 
-async fn read_all(place: &Place) -> Result<(), slatedb::Error> {
+async fn read_all(place: &StoreLocation) -> Result<(), slatedb::Error> {
     let reader = snapshot_reader(place).with_db_cache_disabled().build().await?;
     let read = async {
         let options = ScanOptions { read_ahead_bytes: READ_AHEAD_BYTES, ..ScanOptions::default() };

@@ -37,14 +37,20 @@ impl Disks<'_> {
 
 /// What a reply to the request that was `sent` at that moment says about a log.
 #[derive(Clone, Copy)]
-pub(super) struct Claim {
+pub(super) struct DurabilityClaim {
     pub(super) log: usize,
     pub(super) level: Level,
     pub(super) sent: Moment,
 }
 
 /// `promise`: the one that is broken if the primary lacks the message.
-pub(super) fn message(history: &History, disks: Disks<'_>, claim: Claim, offset: u64, promise: &'static str) -> Check {
+pub(super) fn message(
+    history: &History,
+    disks: Disks<'_>,
+    claim: DurabilityClaim,
+    offset: u64,
+    promise: &'static str,
+) -> Check {
     let log = &history.logs[claim.log];
     let layer = match claim.level {
         Level::Accepted => return Ok(()),
@@ -60,7 +66,7 @@ pub(super) fn message(history: &History, disks: Disks<'_>, claim: Claim, offset:
 }
 
 /// The disks have a value of the cell that a reader may see from now on.
-pub(super) fn cell(history: &History, disks: Disks<'_>, claim: Claim, cell: Cell) -> Check {
+pub(super) fn cell(history: &History, disks: Disks<'_>, claim: DurabilityClaim, cell: Cell) -> Check {
     let is_in_coordinator = matches!(cell, Cell::Committed(group) if group != Group::Ordered);
     if is_in_coordinator && history.is_coordinator_damaged() {
         history.excuses.waive(promise_of(cell), Excuse::UnhealedDamage, 1);
@@ -71,13 +77,15 @@ pub(super) fn cell(history: &History, disks: Disks<'_>, claim: Claim, cell: Cell
     // A later write, which needs no copies, may have been answered first.
     let is_alone = history.logs[claim.log].cells.is_last(cell, claim.sent);
     let level = if is_alone { claim.level } else { Level::Durable };
-    verify(history, disks, Claim { level, ..claim }, promise_of(cell), &has_it, &|| format!("{cell:?} = {possible:?}"))
+    verify(history, disks, DurabilityClaim { level, ..claim }, promise_of(cell), &has_it, &|| {
+        format!("{cell:?} = {possible:?}")
+    })
 }
 
 pub(super) fn verify(
     history: &History,
     disks: Disks<'_>,
-    claim: Claim,
+    claim: DurabilityClaim,
     promise: &'static str,
     has_it: &dyn Fn(&SimDisk) -> bool,
     subject: &dyn Fn() -> String,

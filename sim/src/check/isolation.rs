@@ -3,7 +3,7 @@
 //! Replies, readers and disks all give evidence of an outcome, and [`decide`] compares it with what is known. So a torn
 //! transaction shows as one with two outcomes.
 
-use super::durability::{self, Claim, Disks};
+use super::durability::{self, Disks, DurabilityClaim};
 use super::offsets;
 use crate::disk::SimDisk;
 use crate::excuse::Excuse;
@@ -70,11 +70,16 @@ pub(super) fn delivered(
         if history.has_store {
             // A successor has it from the store, before its other directories do.
             let disks = if transaction.began < history.process.started { Disks { needed: 1, ..disks } } else { disks };
-            has_marker(history, disks, Claim { log, level: Level::Replicated, sent: transaction.began }, number)?;
+            has_marker(
+                history,
+                disks,
+                DurabilityClaim { log, level: Level::Replicated, sent: transaction.began },
+                number,
+            )?;
         } else if transaction.released.is_none() {
             // What was visible before this start stays so, even if copies were lost.
             let level = if transaction.began < history.process.started { Level::Durable } else { level };
-            has_marker(history, disks, Claim { log, level, sent: transaction.began }, number)?;
+            has_marker(history, disks, DurabilityClaim { log, level, sent: transaction.began }, number)?;
         }
     }
     Ok(())
@@ -103,7 +108,7 @@ pub(super) fn look_up(history: &mut History, log: usize, offset: u64, disk: &Sim
 }
 
 /// The end of a transaction is as safe in one log as a reply has shown it to be.
-pub(super) fn has_marker(history: &History, disks: Disks<'_>, claim: Claim, number: usize) -> Check {
+pub(super) fn has_marker(history: &History, disks: Disks<'_>, claim: DurabilityClaim, number: usize) -> Check {
     let has_it = |disk: &SimDisk| {
         let image = LogImage::read(&history.logs[claim.log].folder(), disk);
         !records_in(history, &image).iter().any(|it| it.transaction == number && it.ending == Ending::Missing)

@@ -1,6 +1,6 @@
 //! A reader gets the messages as they were published, in order, and misses none that has to be there (P6).
 
-use super::durability::{self, Claim, Disks};
+use super::durability::{self, Disks, DurabilityClaim};
 use super::queues::{self, Job};
 use super::{isolation, offsets, removal};
 use crate::disk::SimDisk;
@@ -60,7 +60,7 @@ pub(super) fn delivered(
         // What was visible before this start stays so, even if copies were lost.
         let may_stay = sent < history.process.started && !waits_for_store;
         let level = if may_stay { Level::Durable } else { level };
-        durability::message(history, disks, Claim { log, level, sent }, last, "P4")?;
+        durability::message(history, disks, DurabilityClaim { log, level, sent }, last, "P4")?;
     }
     for offset in delivery.gaps.iter().cloned().flatten() {
         let known = &history.logs[log];

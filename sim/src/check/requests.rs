@@ -2,7 +2,7 @@
 
 pub(crate) use super::durability::Disks;
 
-use super::durability::{self, Claim};
+use super::durability::{self, DurabilityClaim};
 use super::job_states;
 use super::queues::Job;
 use super::{
@@ -285,7 +285,7 @@ fn answered_one(
                 let value =
                     if cell == Cell::Committed(Group::Ordered) { value.max(answer.unwrap_or(NONE)) } else { value };
                 cells.settle(cell, value, sent.moment, now);
-                durability::cell(history, disks, Claim { log, level: *level, sent: sent.moment }, cell)?;
+                durability::cell(history, disks, DurabilityClaim { log, level: *level, sent: sent.moment }, cell)?;
             }
             // A request that its client may not send changes nothing (P14).
             Outcome::Refused(Refusal::Denied) => cells.withdraw(cell, sent.moment),
@@ -342,7 +342,13 @@ fn answered_on_log(
             history.logs[log].trims.remove(&sent.moment);
         }
         (LogOp::Publish { batch, .. }, Outcome::Done { level, value: Some(offset) }) => {
-            published(history, disks, Claim { log, level: *level, sent: sent.moment }, *batch, *offset as u64)?;
+            published(
+                history,
+                disks,
+                DurabilityClaim { log, level: *level, sent: sent.moment },
+                *batch,
+                *offset as u64,
+            )?;
         }
         (
             LogOp::Commit { group: Group::Ordered, next: LATE_COMMIT.., .. } | LogOp::Seek { to: LATE_COMMIT.. },
@@ -399,7 +405,7 @@ fn answered_on_log(
             }
             let now = history.tick();
             history.logs[log].cells.settle(cell, *offset, sent.moment, now);
-            durability::cell(history, disks, Claim { log, level: Level::Durable, sent: sent.moment }, cell)?;
+            durability::cell(history, disks, DurabilityClaim { log, level: Level::Durable, sent: sent.moment }, cell)?;
         }
         (LogOp::GetStart | LogOp::Purge { .. }, Outcome::Done { value: Some(start), .. }) => {
             removal::starts_at(history, log, *start as u64, sent.moment, disks.primary)?;
@@ -410,7 +416,7 @@ fn answered_on_log(
     epochs::answered(history, log, op, outcome)
 }
 
-fn published(history: &mut History, disks: Disks<'_>, claim: Claim, number: usize, offset: u64) -> Check {
+fn published(history: &mut History, disks: Disks<'_>, claim: DurabilityClaim, number: usize, offset: u64) -> Check {
     if history.batches[number].attempts > 1 && history.batches[number].offset == Some(offset) {
         history.acted(claim.log, Feature::Dedup);
         history.count("batches repeated");

@@ -12,11 +12,11 @@ use plimsoll_core::engine::format::{layout, names};
 use std::collections::BTreeMap;
 
 /// The messages that were answered `DURABLE` or better: for the folder of each log, their numbers by offset.
-pub(crate) struct Answered(BTreeMap<String, BTreeMap<u64, usize>>);
+pub(crate) struct AnsweredMessages(BTreeMap<String, BTreeMap<u64, usize>>);
 
-impl Answered {
+impl AnsweredMessages {
     /// Call this before the history learns what the successor has. `old`: the directory of the primary.
-    pub(crate) fn in_history(history: &History, old: &SimDisk) -> Answered {
+    pub(crate) fn in_history(history: &History, old: &SimDisk) -> AnsweredMessages {
         let mut logs = BTreeMap::new();
         for log in history.live_logs() {
             let mut messages = BTreeMap::new();
@@ -28,7 +28,7 @@ impl Answered {
             }
             logs.insert(history.logs[log].folder(), messages);
         }
-        Answered(logs)
+        AnsweredMessages(logs)
     }
 
     /// `old`: the directory of the primary when it had ended. `new`: that of its successor when it was ready.

@@ -1,7 +1,7 @@
 //! What share groups add to work queues (P15): only the holder of a job acknowledges it, an assignment comes after its
 //! queue, and a reset runs all jobs again that were not cancelled. `queues.rs` judges the deliveries.
 
-use super::durability::{self, Claim, Disks};
+use super::durability::{self, Disks, DurabilityClaim};
 use super::queues::{self, Job, is_still_there};
 use super::{format, topics};
 use crate::disk::SimDisk;
@@ -143,7 +143,7 @@ fn acknowledged(
                 let journal = durability::journal(&history.logs[log], queue, disk).unwrap_or_default();
                 journal.is_done(offset) || journal.dying.contains(&offset) || history.logs[log].may_be_reset(queue)
             };
-            let claim = Claim { log, level: sent.call.level, sent: sent.moment };
+            let claim = DurabilityClaim { log, level: sent.call.level, sent: sent.moment };
             durability::verify(history, disks, claim, "P15", &has_it, &|| format!("{op:?}"))?;
         }
         _ if holder.is_some() => {

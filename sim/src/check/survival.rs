@@ -49,21 +49,25 @@ impl Survival {
 
 /// A durable message that a start was allowed to go on without.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Dropped {
+pub(crate) struct DroppedMessage {
     pub(crate) log: usize,
     pub(crate) offset: u64,
     pub(crate) message: usize,
 }
 
-impl Dropped {
+impl DroppedMessage {
     pub(crate) fn is_on(&self, disk: &SimDisk, history: &History) -> bool {
         let image = LogImage::read(&history.logs[self.log].folder(), disk);
         image.messages.get(&self.offset).and_then(History::number_in) == Some(self.message)
     }
 }
 
-pub(crate) fn started(history: &mut History, disk: &SimDisk, survival: Survival) -> Result<Vec<Dropped>, Broken> {
-    let mut start = Start { history, disk, survival, dropped: Vec::new() };
+pub(crate) fn started(
+    history: &mut History,
+    disk: &SimDisk,
+    survival: Survival,
+) -> Result<Vec<DroppedMessage>, Broken> {
+    let mut start = StartCheck { history, disk, survival, dropped: Vec::new() };
     start.judge().map_err(|broken| Broken { promise: survival.promise.unwrap_or(broken.promise), ..broken })?;
     access::started(start.history, survival.before, survival.level, survival.excuse());
     atomicity::judge(start.history, disk)?;
@@ -74,7 +78,7 @@ pub(crate) fn started(history: &mut History, disk: &SimDisk, survival: Survival)
 
 /// The starts among damage are not judged. This forgets the unforced messages that a power loss has taken there.
 pub(crate) fn forget_unforced(history: &mut History, disk: &SimDisk) -> Check {
-    let mut start = Start { history, disk, survival: Survival::DURABLE, dropped: Vec::new() };
+    let mut start = StartCheck { history, disk, survival: Survival::DURABLE, dropped: Vec::new() };
     for log in start.history.live_logs() {
         let image = LogImage::read(&start.history.logs[log].folder(), disk);
         start.keep_survivors(log, &image)?;
@@ -107,14 +111,14 @@ pub(crate) fn nothing_is_stale(history: &History, log: usize, disk: &SimDisk, fi
     Ok(())
 }
 
-struct Start<'a> {
+struct StartCheck<'a> {
     history: &'a mut History,
     disk: &'a SimDisk,
     survival: Survival,
-    dropped: Vec<Dropped>,
+    dropped: Vec<DroppedMessage>,
 }
 
-impl Start<'_> {
+impl StartCheck<'_> {
     fn judge(&mut self) -> Check {
         self.history.has_lost_data |= self.survival.is_lossy();
         let now = self.history.tick();
@@ -183,7 +187,7 @@ impl Start<'_> {
             if offset >= image.end || image.messages.contains_key(&offset) || image.markers.contains(&offset) {
                 same_until = same_until.min(offset);
                 if entry.level >= Level::Durable {
-                    self.dropped.push(Dropped { log, offset, message: entry.message });
+                    self.dropped.push(DroppedMessage { log, offset, message: entry.message });
                 }
             }
             history.logs[log].entries.remove(&offset);

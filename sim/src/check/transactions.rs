@@ -4,7 +4,7 @@
 //! - An answered commit has all its records, its markers and its offset on the platter.
 //! - After a start a commit in any log means a commit in all, and of the offset.
 
-use super::durability::{self, Claim, Disks};
+use super::durability::{self, Disks, DurabilityClaim};
 use super::{atomicity, isolation};
 use crate::disk::SimDisk;
 use crate::excuse::Excuse;
@@ -233,7 +233,12 @@ fn committed(history: &mut History, disks: Disks<'_>, sent: &Sent, number: usize
     let (live, deleted): (Vec<usize>, Vec<usize>) =
         history.logs_of_transaction(number).into_iter().partition(|log| history.is_live(*log));
     for log in live {
-        isolation::has_marker(history, disks, Claim { log, level: sent.call.level, sent: sent.moment }, number)?;
+        isolation::has_marker(
+            history,
+            disks,
+            DurabilityClaim { log, level: sent.call.level, sent: sent.moment },
+            number,
+        )?;
         isolation::read_outcomes(history, log, disks.primary)?;
         history.acted(log, Feature::KafkaTransactions);
     }
@@ -247,7 +252,7 @@ fn committed(history: &mut History, disks: Disks<'_>, sent: &Sent, number: usize
     let cell = Cell::Committed(group);
     history.logs[log].cells.withdraw(cell, sent.moment);
     history.logs[log].cells.settle(cell, next as i64, first_sent, now);
-    durability::cell(history, disks, Claim { log, level: sent.call.level, sent: first_sent }, cell)
+    durability::cell(history, disks, DurabilityClaim { log, level: sent.call.level, sent: first_sent }, cell)
 }
 
 /// A start need not have what happened from `before` on, except what has reached `level`. Every reply to a producer

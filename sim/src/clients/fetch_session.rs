@@ -10,13 +10,13 @@ pub(crate) struct FetchSession {
     /// 0: there is none.
     id: i64,
     epoch: i64,
-    wanted: BTreeMap<TopicPartition, Wanted>,
+    wanted: BTreeMap<TopicPartition, FetchPosition>,
     /// What the broker has last said of each partition, unless that was an error.
     ends: BTreeMap<TopicPartition, u64>,
 }
 
 #[derive(PartialEq, Eq)]
-struct Wanted {
+struct FetchPosition {
     from: u64,
     max: u64,
     leader_epoch: Option<i64>,
@@ -32,7 +32,7 @@ impl FetchSession {
         for operation in &call.operations {
             let Operation::Log(log, LogOp::Read { from, max, reader }) = *operation else { continue };
             let leader_epoch = if let Reader::Follower { leader } = reader { Some(leader) } else { None };
-            let (partition, wanted) = (history.partition_of(log), Wanted { from, max, leader_epoch });
+            let (partition, wanted) = (history.partition_of(log), FetchPosition { from, max, leader_epoch });
             if before.remove(&partition).as_ref() == Some(&wanted) {
                 fetch.unchanged.push(log);
             }

@@ -1,7 +1,7 @@
 //! Explores every crash: at each moment, for each subset of the pending effects, and with every disk that may be left.
 
 use super::clients::Clients;
-use super::crash::{Crash, End, Rot};
+use super::crash::{BitFlip, Crash, ProcessEnd};
 use super::machine::{Machine, Observer};
 use super::{Depth, Item, Search};
 use crate::check::recovery::Recovered;
@@ -18,7 +18,7 @@ pub(super) struct Explorer<'s, 'a> {
     /// The depth of the states that it finds.
     depth: usize,
     /// If a recovery is observed: what it ends with, and how the process before it ended.
-    recovery: Option<(&'s Recovered, End)>,
+    recovery: Option<(&'s Recovered, ProcessEnd)>,
     /// The last crash.
     before: Option<&'s Crash<'s>>,
     run: usize,
@@ -41,7 +41,7 @@ impl<'s, 'a> Explorer<'s, 'a> {
     pub(super) fn of_recovery(
         search: &'s Search<'a>,
         depth: usize,
-        ends: (&'s Recovered, End),
+        ends: (&'s Recovered, ProcessEnd),
         before: &'s Crash<'s>,
     ) -> Explorer<'s, 'a> {
         let (recovery, before, seen) = (Some(ends), Some(before), BTreeSet::new());
@@ -52,7 +52,7 @@ impl<'s, 'a> Explorer<'s, 'a> {
     fn crashes(&mut self, disk: &SimDisk, subset: usize, clients: &Clients, ready: bool) -> Result<(), String> {
         let at = Arc::new(disk.clone());
         let (before, run, point) = (self.before, self.run, self.point);
-        let crash = Crash { before, run, point, subset, end: End::Killed, picks: &[], rot: None, disk: &at };
+        let crash = Crash { before, run, point, subset, end: ProcessEnd::Killed, picks: &[], rot: None, disk: &at };
         let killed = Arc::new(clients.restarted(false));
         let expected = self.recovery.filter(|_| !ready).map(|(contents, _)| contents);
         let promised = hash_of(&killed, expected);
@@ -67,7 +67,8 @@ impl<'s, 'a> Explorer<'s, 'a> {
             }
         }
         // After a power loss, the next recovery must end with the same contents only if this one began without a page cache, too.
-        let expected = self.recovery.filter(|(_, end)| !ready && *end == End::PowerLost).map(|(contents, _)| contents);
+        let expected =
+            self.recovery.filter(|(_, end)| !ready && *end == ProcessEnd::PowerLost).map(|(contents, _)| contents);
         let lost = Arc::new(clients.restarted(true));
         let promised = hash_of(&lost, expected);
         let key = key_of(disk, promised);
@@ -84,7 +85,7 @@ impl<'s, 'a> Explorer<'s, 'a> {
         }
         for number in 0..states.total() {
             let state = states.get(number);
-            let crash = Crash { end: End::PowerLost, picks: &state.picks, ..crash };
+            let crash = Crash { end: ProcessEnd::PowerLost, picks: &state.picks, ..crash };
             self.left(&crash, &at, state.disk, &lost, expected, promised);
             if self.search.stop.load(Relaxed) {
                 break;
@@ -109,7 +110,7 @@ impl<'s, 'a> Explorer<'s, 'a> {
         }
         self.counters().distinct.fetch_add(1, Relaxed);
         // A power loss leaves many disks. Bits flip only on those of a moment without pending effects.
-        let is_quiet = crash.end == End::Killed || at.queued().next().is_none();
+        let is_quiet = crash.end == ProcessEnd::Killed || at.queued().next().is_none();
         if self.search.workload.rots && crash.rot.is_none() && is_quiet {
             self.flip_each_byte(crash, at, &left, clients);
         }
@@ -126,7 +127,7 @@ impl<'s, 'a> Explorer<'s, 'a> {
     /// Flips a bit in each byte of this disk in turn.
     fn flip_each_byte(&mut self, crash: &Crash<'_>, at: &Arc<SimDisk>, left: &SimDisk, clients: &Arc<Clients>) {
         let mut clients = Clients::clone(clients);
-        if crash.end == End::PowerLost {
+        if crash.end == ProcessEnd::PowerLost {
             clients.excuse_last_message();
         }
         let clients = Arc::new(clients);
@@ -134,7 +135,7 @@ impl<'s, 'a> Explorer<'s, 'a> {
         for (path, bytes) in left.tree() {
             let Some(bytes) = bytes else { continue };
             for (position, _) in bytes.iter().enumerate().filter(|(at, _)| is_used(&bytes, *at)) {
-                let rot = Rot { path: path.clone(), position: position as u64 };
+                let rot = BitFlip { path: path.clone(), position: position as u64 };
                 let mut damaged = left.clone();
                 rot.damage(&mut damaged);
                 self.counters().states.fetch_add(1, Relaxed);

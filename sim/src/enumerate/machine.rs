@@ -32,12 +32,12 @@ pub(super) struct Machine {
     /// How many effects were executed that can change the disk.
     pub(super) ops: u64,
     /// The n-th effect from now that fits the aim fails like this.
-    pub(super) fault: Option<(Aim, u64, Fault)>,
+    pub(super) fault: Option<(FailingEffects, u64, Fault)>,
 }
 
 /// Which effects may fail.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Aim {
+pub(super) enum FailingEffects {
     /// Forces of files and directories.
     Force,
     /// Effects on the new file of a segment that is packed, before the rename. A failure of the rename itself makes the broker halt (P10).
@@ -56,9 +56,9 @@ pub(super) trait Observer {
 }
 
 /// Observes nothing.
-pub(super) struct Blind;
+pub(super) struct NoObserver;
 
-impl Observer for Blind {
+impl Observer for NoObserver {
     fn at(&mut self, _: &Machine, _: &Clients) -> Result<(), Broken> {
         Ok(())
     }
@@ -202,8 +202,8 @@ impl Machine {
         let (aim, left, fault) = self.fault?;
         let is_dir = matches!(effect, Effect::ForceDir { .. });
         let is_meant = match aim {
-            Aim::Force => is_dir || matches!(effect, Effect::Force { .. }),
-            Aim::Packing => self.is_of_packing(effect),
+            FailingEffects::Force => is_dir || matches!(effect, Effect::Force { .. }),
+            FailingEffects::Packing => self.is_of_packing(effect),
         };
         if !is_meant {
             return None;

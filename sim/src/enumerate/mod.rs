@@ -37,9 +37,9 @@ use crate::disk::{Fault, Options, Replay, SimDisk, StateHash};
 use crate::promise::{Broken, broken};
 use crate::stored::image::LogImage;
 use clients::Clients;
-use crash::{Crash, End, Rot, Seeker};
+use crash::{BitFlip, Crash, CrashFinder, ProcessEnd};
 use explorer::{Explorer, Seen};
-use machine::{Aim, Blind, Machine, Observer};
+use machine::{FailingEffects, Machine, NoObserver, Observer};
 use plimsoll_core::config::Config as ReleasedConfig;
 use plimsoll_core::effect::IoErrorKind;
 use plimsoll_core::engine::config::Config;
@@ -168,9 +168,9 @@ struct Item {
     run: usize,
     point: u64,
     subset: usize,
-    end: End,
+    end: ProcessEnd,
     picks: Vec<usize>,
-    rot: Option<Rot>,
+    rot: Option<BitFlip>,
     /// The disk at the crash.
     at: Arc<SimDisk>,
     /// The disk that was left.
@@ -299,8 +299,8 @@ impl<'a> Search<'a> {
         let mut machine = Machine::boot(&self.config, SimDisk::new(options), 0);
         let mut clients = Clients::new(workload, &self.config);
         if let Some(before) = workload.before {
-            machine.run(&mut clients, &mut Blind, usize::MAX)?;
-            self.steps(before, &mut machine, &mut clients, &mut Blind)?;
+            machine.run(&mut clients, &mut NoObserver, usize::MAX)?;
+            self.steps(before, &mut machine, &mut clients, &mut NoObserver)?;
         }
         let before = machine.ops;
         let ways: Vec<Fault> = match workload.fails {
@@ -316,7 +316,7 @@ impl<'a> Search<'a> {
                 vec![Fault::Error(IoErrorKind::NoSpace), Fault::Error(IoErrorKind::Other), half_written]
             }
         };
-        let aim = if workload.fails == Fails::Forces { Aim::Force } else { Aim::Packing };
+        let aim = if workload.fails == Fails::Forces { FailingEffects::Force } else { FailingEffects::Packing };
         machine.fault = Some((aim, (run / ways.len()) as u64, ways[run % ways.len()]));
         self.steps(workload.steps, &mut machine, &mut clients, &mut AfterFault(observer))?;
         self.count_ops(0, machine.ops - before);
@@ -400,7 +400,7 @@ impl<'a> Search<'a> {
         key: u128,
         crash: &Crash<'_>,
     ) {
-        let recovered = self.recover(left, clients, expected, depth, &mut Blind);
+        let recovered = self.recover(left, clients, expected, depth, &mut NoObserver);
         let mut hash = StateHash::new();
         hash.wide(key);
         match &recovered {
@@ -467,7 +467,7 @@ impl<'a> Search<'a> {
         let (run, first) =
             first.split_once(':').ok_or("a path begins with the number of a run and a colon, as in 0:17.0p")?;
         let run = run.parse().map_err(|_| format!("{run} is not the number of a run"))?;
-        let mut seeker = Seeker::parse(first)?;
+        let mut seeker = CrashFinder::parse(first)?;
         if let Err(broken) = self.workload_run(run, &mut seeker) {
             return Ok(Some(broken));
         }
@@ -475,18 +475,18 @@ impl<'a> Search<'a> {
         say(seeker.told);
         let mut expected = None;
         for depth in 1.. {
-            let recovered = self.recover(&left, &clients, expected.as_ref(), depth, &mut Blind);
+            let recovered = self.recover(&left, &clients, expected.as_ref(), depth, &mut NoObserver);
             let contents = match recovered {
                 Err(broken) => return Ok(Some(broken)),
                 Ok(contents) => contents,
             };
             say(format!("recovery {depth} ends with {}", contents.summary()));
             let Some(crash) = crashes.next() else { return Ok(None) };
-            let mut seeker = Seeker::parse(crash)?;
+            let mut seeker = CrashFinder::parse(crash)?;
             let _ = self.recover(&left, &clients, expected.as_ref(), depth, &mut seeker);
             let found = seeker.found.take().ok_or(format!("recovery {depth} has no crash {crash}"))?;
             say(seeker.told);
-            expected = if seeker.before_ready && seeker.end == End::Killed { Some(contents) } else { None };
+            expected = if seeker.before_ready && seeker.end == ProcessEnd::Killed { Some(contents) } else { None };
             (left, clients) = found;
         }
         Ok(None)

@@ -2,7 +2,7 @@
 
 use super::havoc::is_kept_aside;
 use super::provisioning;
-use super::state::{Copies, End, Flow, MILLIS, Order, World, fail};
+use super::state::{Copies, EarlyEnd, Flow, MILLIS, Order, World, fail};
 use crate::check::format;
 use crate::check::survival::{self, Survival};
 use crate::disk::{Replay, SimDisk};
@@ -213,7 +213,7 @@ impl World {
         self.is_calm = was_calm;
         let completed = self.expect("all copies are complete", World::are_copies_complete);
         if completed.is_err() && self.is_superseded_after_several_faults() {
-            return Err(End::GivenUp(Excuse::UnclearStart));
+            return Err(EarlyEnd::GivenUp(Excuse::UnclearStart));
         }
         completed
     }

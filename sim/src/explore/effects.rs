@@ -1,7 +1,7 @@
 //! Carries out one effect on a disk, with the fault that waits for it.
 
 use super::coverage::{EffectFate, Phase};
-use super::state::{Aim, Flow, MILLIS, Trigger, World, fail};
+use super::state::{Flow, MILLIS, Trigger, TriggerFilter, World, fail};
 use crate::check::{clean_mark, effects, removal};
 use crate::disk::{EffectKind, FailedForce, Fault};
 use crate::feature::Hazard;
@@ -37,7 +37,8 @@ impl World {
             fault = Some(self.io_error(kind, on_primary.as_ref().map(|it| &it.effect)));
             if kind == EffectKind::Read && self.dice.percent_aside("the next read fails too", 50) {
                 let scope = format!("{}, again", trigger.scope);
-                self.trigger = Some(Trigger { hazard: Hazard::IoError, aim: Aim::Kind(kind), skips: 0, scope });
+                self.trigger =
+                    Some(Trigger { hazard: Hazard::IoError, aim: TriggerFilter::Kind(kind), skips: 0, scope });
             }
             self.dice.scope = scope;
         }

@@ -62,7 +62,7 @@ use crate::mutant::Mutant;
 use crate::promise::{Broken, Counts, broken};
 use crate::tape::Decider;
 use plimsoll_core::config::Config;
-use state::{End, Flow, World};
+use state::{EarlyEnd, Flow, World};
 use std::collections::BTreeMap;
 
 /// The first comment of this world's tapes.
@@ -122,12 +122,12 @@ impl World {
     fn explore(mut self) -> Explored {
         let verdict = match panics::catch(|| self.live()) {
             Ok(Ok(())) => Verdict::Clean,
-            Ok(Err(End::GivenUp(excuse))) => {
+            Ok(Err(EarlyEnd::GivenUp(excuse))) => {
                 self.history.excuses.waive("P22", excuse, self.history.live_logs().len());
                 self.history.count("runs that lost too much to go on");
                 Verdict::Clean
             }
-            Ok(Err(End::Broken(broken))) => Verdict::Broken(broken),
+            Ok(Err(EarlyEnd::Broken(broken))) => Verdict::Broken(broken),
             Err(words) => Verdict::Panicked(words),
         };
         self.note(format_args!("the end: {}", verdict.words()));

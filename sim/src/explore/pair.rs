@@ -1,12 +1,12 @@
 //! For a while the machine has a standby, and the two take turns without an operator (P19).
 
 use super::state::{Flow, MILLIS, Partner, World, fail};
-use crate::check::set_aside::Answered;
+use crate::check::set_aside::AnsweredMessages;
 use crate::clients::LINE;
 use crate::driver::advance_to;
 use crate::feature::{Feature, Hazard};
 use crate::history::call::{Call, LogOp, Operation, Outcome, TopicOp};
-use crate::machine::{Condition, Ended, Machine, Paired, Stall, Wire};
+use crate::machine::{Condition, Ended, Machine, PairState, SimLink, Stall};
 use plimsoll_core::engine::api::Level;
 use plimsoll_core::engine::effect::{CopyId, HaltKind};
 
@@ -43,10 +43,10 @@ impl World {
         self.wait(self.replacement_ms())?;
         let was_calm = std::mem::replace(&mut self.is_calm, true);
         self.history.count("pairs");
-        self.restart_with(Some(Paired::new()))?;
+        self.restart_with(Some(PairState::new()))?;
         let mut machine = self.new_machine();
-        machine.pair = Some(Paired::new());
-        self.partner = Some(Partner::new(machine, Wire::default()));
+        machine.pair = Some(PairState::new());
+        self.partner = Some(Partner::new(machine, SimLink::default()));
         self.partner_may_crash();
         self.pair_becomes_ready()?;
         let mut quick_rounds = 0;
@@ -85,7 +85,7 @@ impl World {
         Ok(())
     }
 
-    fn restart_with(&mut self, pair: Option<Paired>) -> Flow {
+    fn restart_with(&mut self, pair: Option<PairState>) -> Flow {
         self.stop()?;
         self.history.is_in_pair = pair.is_some();
         self.machine.pair = pair;
@@ -395,7 +395,7 @@ impl World {
         self.history.count("takeovers in a pair");
         self.history.count("starts");
         self.disconnect_all();
-        let answered = Answered::in_history(&self.history, self.machine.last_served());
+        let answered = AnsweredMessages::in_history(&self.history, self.machine.last_served());
         self.expected = Some(self.replicated_survives("P19"));
         let Partner { mut machine, wire, .. } = self.partner.take().expect("the world has a pair");
         advance_to(&mut machine.now, self.now_ns());

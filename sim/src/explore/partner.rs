@@ -2,12 +2,12 @@
 
 use super::state::{Flow, MILLIS, Partner, World, fail};
 use crate::disk::{EffectKind, Replay};
-use crate::machine::{Ended, Machine, Wire};
+use crate::machine::{Ended, Machine, SimLink};
 use crate::trace::Lane;
 use plimsoll_core::engine::effect::{ConnectionId, HaltKind};
 
 impl Partner {
-    pub(super) fn new(machine: Machine, wire: Wire) -> Partner {
+    pub(super) fn new(machine: Machine, wire: SimLink) -> Partner {
         Partner { machine, wire, changes_until_crash: None, is_down: false, alone_up_to: ConnectionId(u64::MAX) }
     }
 

@@ -1,8 +1,8 @@
 //! How a process starts and ends, and what it must have when it is ready.
 
 use super::coverage::Phase;
-use super::state::{End, Flow, Process, World, fail};
-use crate::check::survival::{self, Dropped, Survival};
+use super::state::{EarlyEnd, Flow, Process, World, fail};
+use crate::check::survival::{self, DroppedMessage, Survival};
 use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
 use crate::history::Circumstances;
@@ -153,13 +153,13 @@ impl World {
             return self.repair();
         }
         if self.is_superseded_after_several_faults() {
-            return Err(End::GivenUp(Excuse::UnclearStart));
+            return Err(EarlyEnd::GivenUp(Excuse::UnclearStart));
         }
         match ended {
             Ended::Halted(_) if is_hindered && self.machine.halt != Some(HaltKind::Corrupt) => Ok(()),
             Ended::Halted(_) if process.was_full && !was_ready && self.plan.has_copies() => Ok(()),
             Ended::Refused(_) if is_hindered => Ok(()),
-            Ended::Refused(_) if self.may_refuse_all_directories() => Err(End::GivenUp(Excuse::UnclearStart)),
+            Ended::Refused(_) if self.may_refuse_all_directories() => Err(EarlyEnd::GivenUp(Excuse::UnclearStart)),
             Ended::Refused(why) => fail("P18", format!("all disks are there, and no directory is chosen: {why}")),
             _ if was_ready => {
                 fail(if process.was_full { "P11" } else { "P10" }, format!("without a failure: {ended:?}"))
@@ -332,7 +332,7 @@ impl World {
             if is_handover { self.members_may_rejoin() } else { self.members_must_rejoin() }
         }
         // A message that is served again is judged as all others are, and compaction may remove it.
-        let is_served = |message: &Dropped| message.is_on(self.machine.disk(primary), &self.history);
+        let is_served = |message: &DroppedMessage| message.is_on(self.machine.disk(primary), &self.history);
         self.copies.stranded.retain(|(disk, message)| *disk != primary && !is_served(message));
         if let Some(home) = home.filter(|home| *home != primary) {
             let on_home = dropped.into_iter().filter(|message| message.is_on(self.machine.disk(home), &self.history));

@@ -1,7 +1,7 @@
 //! A static member with a long session, which joins before the faults and is heard of again after them. Restarts must
 //! have kept its generation, and a restore or a takeover must have ended it (P23).
 
-use super::state::{Expected, Flow, MILLIS, Resident, World, fail};
+use super::state::{ExpectedRole, Flow, MILLIS, Resident, World, fail};
 use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
 use crate::kafka::codes::{COORDINATOR_LOAD_IN_PROGRESS, FENCED_INSTANCE_ID, UNKNOWN_MEMBER_ID};
@@ -17,7 +17,7 @@ impl World {
             // A broker that still takes its disk for full may say that it can't store the member.
             self.wait_ns(self.process.full_until_ns.saturating_sub(self.now_ns()))?;
             let (joined_ns, request) = (self.now_ns(), self.join_as_resident()?);
-            self.resident = Some(Resident { request, joined_ns, expected: Expected::Member });
+            self.resident = Some(Resident { request, joined_ns, expected: ExpectedRole::Member });
         }
         Ok(())
     }
@@ -27,21 +27,22 @@ impl World {
         if self.copies.has_ended_members && !self.process.takes_over {
             return self.members_may_rejoin();
         }
-        self.end_members(Expected::Unknown);
+        self.end_members(ExpectedRole::Unknown);
     }
 
     /// A repair has run, or the history may be lost.
     pub(super) fn members_may_rejoin(&mut self) {
-        let is_resident_known = self.resident.as_ref().is_some_and(|resident| resident.expected != Expected::Either);
+        let is_resident_known =
+            self.resident.as_ref().is_some_and(|resident| resident.expected != ExpectedRole::Either);
         let members = self.history.members.by_id.len() + usize::from(is_resident_known);
         self.history.excuses.waive("P23", Excuse::EndedMembership, members);
-        self.end_members(Expected::Either);
+        self.end_members(ExpectedRole::Either);
     }
 
-    fn end_members(&mut self, expected: Expected) {
+    fn end_members(&mut self, expected: ExpectedRole) {
         self.copies.has_ended_members = true;
         self.history.attached.clear();
-        self.history.members.end(expected == Expected::Unknown);
+        self.history.members.end(expected == ExpectedRole::Unknown);
         if let Some(resident) = &mut self.resident {
             resident.expected = expected;
         }
@@ -50,10 +51,10 @@ impl World {
     /// The faults are over. It is then replaced and leaves, each time just before a power loss.
     pub(super) fn resident_returns(&mut self) -> Flow {
         let Some(Resident { request, joined_ns, expected }) = self.resident.take() else { return Ok(()) };
-        if expected == Expected::Member && self.now_ns() < joined_ns + SESSION_MS * MILLIS {
+        if expected == ExpectedRole::Member && self.now_ns() < joined_ns + SESSION_MS * MILLIS {
             self.sync_gets(&request, 0, "a member after nothing but restarts")?;
             self.history.count("members kept by restarts");
-        } else if expected == Expected::Unknown {
+        } else if expected == ExpectedRole::Unknown {
             self.sync_gets(&request, UNKNOWN_MEMBER_ID, "a member after a restore or a takeover")?;
             self.history.count("members ended by takeovers");
         }

@@ -4,7 +4,7 @@ use super::administrators::Provisioning;
 use super::coverage::{Phase, Sequences};
 use super::havoc::Extent;
 use super::plan::{Plan, Preset};
-use crate::check::survival::{Dropped, Survival};
+use crate::check::survival::{DroppedMessage, Survival};
 use crate::clients::{self, client::Client};
 use crate::dice::Dice;
 use crate::disk::{EffectKind, Seeded, SimDisk};
@@ -12,7 +12,7 @@ use crate::excuse::Excuse;
 use crate::feature::Hazard;
 use crate::history::History;
 use crate::history::call::{Moment, Outcome};
-use crate::machine::{Machine, Reach, Store, Wire};
+use crate::machine::{Machine, Reach, SimLink, Store};
 use crate::mutant::{Mutant, Mutation};
 use crate::promise::Broken;
 use crate::tape::Decider;
@@ -36,22 +36,22 @@ pub(super) const PROGRESS_MS: u64 = 60_000;
 const UNTIL_CLOCK_COUNTS_MS: i64 = 100_000_000_000;
 
 /// Why a run ends before its last phase.
-pub(super) enum End {
+pub(super) enum EarlyEnd {
     Broken(Broken),
     /// So much is lost that the broker rightly leaves the decision to a person.
     GivenUp(Excuse),
 }
 
-impl From<Broken> for End {
-    fn from(broken: Broken) -> End {
-        End::Broken(broken)
+impl From<Broken> for EarlyEnd {
+    fn from(broken: Broken) -> EarlyEnd {
+        EarlyEnd::Broken(broken)
     }
 }
 
-pub(super) type Flow<T = ()> = Result<T, End>;
+pub(super) type Flow<T = ()> = Result<T, EarlyEnd>;
 
 pub(super) fn fail<T>(promise: &'static str, what: impl Into<String>) -> Flow<T> {
-    Err(End::Broken(Broken { promise, what: what.into() }))
+    Err(EarlyEnd::Broken(Broken { promise, what: what.into() }))
 }
 
 pub(super) struct World {
@@ -156,7 +156,7 @@ pub(super) struct Copies {
     /// It fails during the next start.
     pub(super) away: Option<CopyId>,
     /// Durable messages that a broker had to go on without, each with the disk that has it.
-    pub(super) stranded: Vec<(CopyId, Dropped)>,
+    pub(super) stranded: Vec<(CopyId, DroppedMessage)>,
     /// Those of these disks that an interrupted start has chosen since. They count as copies again.
     pub(super) chosen_in_vain: BTreeSet<CopyId>,
 }
@@ -171,7 +171,7 @@ pub(super) enum Order {
 /// See `partner.rs`.
 pub(super) struct Partner {
     pub(super) machine: Machine,
-    pub(super) wire: Wire,
+    pub(super) wire: SimLink,
     /// Its power fails after so many more effects that change a disk or the store.
     pub(super) changes_until_crash: Option<u32>,
     /// It was the primary, and is not started again yet.
@@ -185,12 +185,12 @@ pub(super) struct Resident {
     /// A request with its id and its generation.
     pub(super) request: serde_json::Value,
     pub(super) joined_ns: u64,
-    pub(super) expected: Expected,
+    pub(super) expected: ExpectedRole,
 }
 
 /// What the broker must take the resident for.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Expected {
+pub(super) enum ExpectedRole {
     Member,
     Unknown,
     Either,
@@ -204,7 +204,7 @@ pub(super) struct Backup {
 /// A fault that waits for an effect. It counts only the effects that it aims at, from the action that has set it.
 pub(super) struct Trigger {
     pub(super) hazard: Hazard,
-    pub(super) aim: Aim,
+    pub(super) aim: TriggerFilter,
     /// How many such effects pass before it.
     pub(super) skips: usize,
     pub(super) scope: String,
@@ -212,7 +212,7 @@ pub(super) struct Trigger {
 
 /// The effects that a trigger counts. All but `Kind` are those of the primary.
 #[derive(Clone, Copy)]
-pub(super) enum Aim {
+pub(super) enum TriggerFilter {
     Kind(EffectKind),
     InPhase(EffectKind, Phase),
     /// Their paths end with this text.

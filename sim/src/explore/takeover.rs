@@ -1,6 +1,6 @@
 //! Another machine takes over from the object store, also from a broker that still runs (P19).
 
-use super::state::{Copies, End, Flow, MILLIS, World, fail};
+use super::state::{Copies, EarlyEnd, Flow, MILLIS, World, fail};
 use crate::clients::LINE;
 use crate::disk::Replay;
 use crate::excuse::Excuse;
@@ -48,7 +48,7 @@ impl World {
         if is_contested {
             // What the store lacks now, the new broker lacks.
             match self.race(&mut successor) {
-                Err(End::Broken(broken)) if broken.promise == "P18" => return fail("P19", broken.what),
+                Err(EarlyEnd::Broken(broken)) if broken.promise == "P18" => return fail("P19", broken.what),
                 raced => raced?,
             }
             self.disconnect_all();

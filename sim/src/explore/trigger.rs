@@ -1,7 +1,7 @@
 //! Chooses the effect at which the next fault strikes.
 
 use super::coverage::Phase;
-use super::state::{Aim, Trigger, World};
+use super::state::{Trigger, TriggerFilter, World};
 use crate::disk::EffectKind::{self, *};
 use crate::feature::Hazard;
 
@@ -26,11 +26,13 @@ impl World {
     pub(super) fn fire(&mut self, kind: EffectKind, phase: Option<Phase>, path: &str) -> Option<Trigger> {
         let trigger = self.trigger.as_mut()?;
         let is_meant = match (trigger.aim, phase) {
-            (Aim::Kind(meant), _) => kind == meant,
+            (TriggerFilter::Kind(meant), _) => kind == meant,
             (_, None) => false,
-            (Aim::InPhase(meant, meant_phase), Some(phase)) => kind == meant && phase == meant_phase,
-            (Aim::AtPath(meant, suffix), _) => kind == meant && path.ends_with(suffix),
-            (Aim::Rarest, Some(phase)) => RAREST.iter().any(|(rare, phases)| kind == *rare && phases.contains(&phase)),
+            (TriggerFilter::InPhase(meant, meant_phase), Some(phase)) => kind == meant && phase == meant_phase,
+            (TriggerFilter::AtPath(meant, suffix), _) => kind == meant && path.ends_with(suffix),
+            (TriggerFilter::Rarest, Some(phase)) => {
+                RAREST.iter().any(|(rare, phases)| kind == *rare && phases.contains(&phase))
+            }
         };
         if !is_meant {
             return None;
@@ -46,7 +48,7 @@ impl World {
     pub(super) fn may_arm_for_rarest(&mut self) {
         if let Some(hazard) = self.draw_hazard("at one of the rarest effects", 6) {
             let skips = self.dice.pick("after so many", &[0, 0, 1, 2]);
-            self.trigger = Some(Trigger { hazard, aim: Aim::Rarest, skips, scope: self.dice.scope.clone() });
+            self.trigger = Some(Trigger { hazard, aim: TriggerFilter::Rarest, skips, scope: self.dice.scope.clone() });
         }
     }
 
@@ -60,7 +62,7 @@ impl World {
     }
 
     /// Also returns how many such effects pass.
-    fn draw_aim(&mut self, skips_max: usize) -> (Aim, usize) {
+    fn draw_aim(&mut self, skips_max: usize) -> (TriggerFilter, usize) {
         if self.dice.percent_aside("at a tender spot", 30) {
             let spots = [
                 (Write, "/watermark"),
@@ -72,7 +74,7 @@ impl World {
                 (ForceDir, "/log"),
             ];
             let (kind, suffix) = self.dice.pick("spot", &spots);
-            return (Aim::AtPath(kind, suffix), self.dice.below("after so many", 3));
+            return (TriggerFilter::AtPath(kind, suffix), self.dice.below("after so many", 3));
         }
         let kind = if self.dice.percent_aside("at a rare effect", 25) {
             self.dice.pick("at", &[Open, List, MakeDir, Reserve, Reserve, Truncate, Link, RemoveDir, Close, DropCache])
@@ -85,8 +87,8 @@ impl World {
         let skips = if takes_first { 0 } else { self.dice.below("after so many", skips_max) };
         if self.is_serving() && self.dice.percent_aside("in a rare phase", 15) {
             let phase = self.dice.pick("phase", &[Phase::Roll, Phase::Retention, Phase::WorkQueue, Phase::Packing]);
-            return (Aim::InPhase(kind, phase), skips);
+            return (TriggerFilter::InPhase(kind, phase), skips);
         }
-        (Aim::Kind(kind), skips)
+        (TriggerFilter::Kind(kind), skips)
     }
 }

@@ -7,7 +7,7 @@ mod stall;
 mod store;
 mod tools;
 
-pub(crate) use pair::{Paired, Wire};
+pub(crate) use pair::{PairState, SimLink};
 pub use stall::Stall;
 pub use store::Store;
 
@@ -174,7 +174,7 @@ pub struct Machine {
     /// Such completions, by their times.
     pub(crate) delayed: BTreeMap<(u64, EffectId), Event>,
     /// `None`: its processes are started without `--pair`.
-    pub(crate) pair: Option<Paired>,
+    pub(crate) pair: Option<PairState>,
     process: Process,
     events: VecDeque<Event>,
     pub(crate) now: Now,

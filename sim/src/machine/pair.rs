@@ -10,7 +10,7 @@ use plimsoll_core::engine::event::{Event, LinkEvent};
 use plimsoll_core::engine::pair::{Decision, LinkTarget, PairStatus};
 
 /// What a machine has because it is in a pair.
-pub(crate) struct Paired {
+pub(crate) struct PairState {
     succession: Succession,
     /// How many brokers it has had. Each gets a connection of its own.
     brokers: u32,
@@ -24,9 +24,9 @@ pub(crate) struct Paired {
     has_decided_to_serve: bool,
 }
 
-impl Paired {
-    pub(crate) fn new() -> Paired {
-        Paired {
+impl PairState {
+    pub(crate) fn new() -> PairState {
+        PairState {
             succession: Succession::new(Vec::new()),
             brokers: 0,
             target: None,
@@ -53,10 +53,10 @@ impl Paired {
 impl Machine {
     /// Its next processes are started with `--pair`.
     pub fn give_pair_flag(&mut self) {
-        self.pair = Some(Paired::new());
+        self.pair = Some(PairState::new());
     }
 
-    fn paired(&mut self) -> &mut Paired {
+    fn paired(&mut self) -> &mut PairState {
         self.pair.as_mut().expect("it is in a pair")
     }
 
@@ -153,7 +153,7 @@ struct LinkEnd {
 
 /// The link between two machines.
 #[derive(Default)]
-pub(crate) struct Wire {
+pub(crate) struct SimLink {
     /// Nothing gets through, not even the refusal of a connection.
     pub(crate) is_cut: bool,
     /// A firewall refuses every connection.
@@ -167,7 +167,7 @@ pub(crate) struct Wire {
     has_reached: Option<LinkEnd>,
 }
 
-impl Wire {
+impl SimLink {
     /// Carries what the two have to say. Returns whether each has received anything.
     pub(crate) fn carry(&mut self, one: &mut Machine, other: &mut Machine) -> [bool; 2] {
         let mut received = [false; 2];

@@ -1,7 +1,7 @@
 //! By when, and at which level, somebody must serve. The times are those of docs/pair.md.
 
 use super::case::{Fault, Moment, Place, Step};
-use super::faults::{SLOW_DISK_MS, SLOW_STORE_MS, Struck};
+use super::faults::{ActiveFault, SLOW_DISK_MS, SLOW_STORE_MS};
 use super::load::Service;
 use super::site::{STORE_DELAY_MS, Site};
 use crate::promise::{Check, broken};
@@ -28,7 +28,7 @@ pub(super) struct Expectation {
 }
 
 impl Expectation {
-    pub(super) fn after_fault(site: &Site, struck: &Struck) -> Expectation {
+    pub(super) fn after_fault(site: &Site, struck: &ActiveFault) -> Expectation {
         let case = struck.case;
         let has_lost_store = struck.machine.is_some() && matches!(case.fault, Fault::Refusal | Fault::LostRequest);
         let is_unheard = site.nodes.iter().any(|node| !node.is_serving && !node.has_heard);
@@ -50,7 +50,7 @@ impl Expectation {
     }
 
     /// If the step has stopped the only machine that can serve, the time counts from its next start.
-    pub(super) fn after_step(site: &Site, struck: &Struck, stopped: Option<usize>) -> Expectation {
+    pub(super) fn after_step(site: &Site, struck: &ActiveFault, stopped: Option<usize>) -> Expectation {
         let mut expectation = Expectation::after_fault(site, struck);
         if struck.case.step == Step::SwitchOver && struck.case.place == Place::Standby {
             expectation.pause_ms = expectation.pause_ms.max(NEVER_TAKEN_MS + POLLS_MS + REQUESTS * STORE_DELAY_MS);
@@ -73,7 +73,7 @@ impl Expectation {
         self.since_ms + self.pause_ms
     }
 
-    pub(super) fn check_until_now(&self, site: &Site, struck: &Struck) -> Check {
+    pub(super) fn check_until_now(&self, site: &Site, struck: &ActiveFault) -> Check {
         let (Expectation { since_ms, pause_ms }, service) = (*self, service_during(site, struck));
         let answers = site.load.answers.iter().filter(|(at_ms, given)| *at_ms > since_ms && *given >= service);
         let mut last_ms = since_ms;
@@ -88,7 +88,7 @@ impl Expectation {
     }
 }
 
-fn service_during(site: &Site, struck: &Struck) -> Service {
+fn service_during(site: &Site, struck: &ActiveFault) -> Service {
     /// From the last look of a takeover at its disk until the broker is ready.
     const START_MS: u64 = 10 * STORE_DELAY_MS;
     // A disk that fills under a broker is no reason to leave that place, as it is none for a lone broker.

@@ -20,16 +20,16 @@ const SLOW_LINK_MS: u64 = 700;
 /// Less than a takeover needs.
 const LITTLE_ROOM_BYTES: u64 = 8 << 10;
 
-/// A fault that has struck. Unless it is over at once, it lasts until [`Struck::mend`].
-pub(super) struct Struck {
+/// A fault that has struck. Unless it is over at once, it lasts until [`ActiveFault::mend`].
+pub(super) struct ActiveFault {
     pub(super) case: Case,
     /// The machine that it has struck, if any.
     pub(super) machine: Option<usize>,
     pub(super) at_ms: u64,
 }
 
-impl Struck {
-    pub(super) fn strike(site: &mut Site, case: Case, primary: usize) -> Struck {
+impl ActiveFault {
+    pub(super) fn strike(site: &mut Site, case: Case, primary: usize) -> ActiveFault {
         let machine = match case.place {
             Place::Primary => Some(primary),
             Place::Standby => Some(1 - primary),
@@ -41,7 +41,7 @@ impl Struck {
             None if case.place == Place::Store => strike_store(site, case.fault),
             None => strike_link(site, case.fault),
         }
-        Struck { case, machine, at_ms: site.now_ms() }
+        ActiveFault { case, machine, at_ms: site.now_ms() }
     }
 
     /// Whether a machine can't serve at `REPLICATED` while the fault lasts. A process that is frozen can be replaced.

@@ -1,7 +1,7 @@
 //! Compares what the clients were answered with what the pair has.
 
 use super::case::Fault;
-use super::faults::Struck;
+use super::faults::ActiveFault;
 use super::load::{Service, number_in};
 use super::site::Site;
 use crate::promise::{Broken, Check, broken};
@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const HEALING_MS: u64 = 10_000;
 
 /// Call this while the pair is ready.
-pub(super) fn check(site: &mut Site, struck: &Struck) -> Check {
+pub(super) fn check(site: &mut Site, struck: &ActiveFault) -> Check {
     site.load.is_paused = true;
     site.run_for(3_000);
     let Some(primary) = site.serving() else { return broken("P22", "nothing fails, and nobody serves") };

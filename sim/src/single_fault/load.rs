@@ -21,7 +21,7 @@ pub(super) enum Service {
 }
 
 /// A publish that has got an offset.
-pub(super) struct Stored {
+pub(super) struct StoredPublish {
     pub(super) number: u64,
     pub(super) offset: u64,
     pub(super) service: Service,
@@ -56,7 +56,7 @@ pub(super) struct Load {
     last_number: u64,
     /// The numbers of all publishes that were sent.
     pub(super) published: Vec<u64>,
-    pub(super) stored: Vec<Stored>,
+    pub(super) stored: Vec<StoredPublish>,
     /// The last value of [`SETTING`] whose change was answered.
     setting: u64,
     /// A broker has begun with a lower value: the answered one, and its own.
@@ -139,7 +139,7 @@ impl Load {
             _ => return,
         };
         self.answers.push((now_ms, service));
-        self.stored.extend(offset.map(|offset| Stored { number, offset, service }));
+        self.stored.extend(offset.map(|offset| StoredPublish { number, offset, service }));
     }
 }
 

@@ -21,7 +21,7 @@ use crate::driver::panics;
 use crate::promise::{Broken, Check, broken};
 use crate::verdict::Verdict;
 use expectation::Expectation;
-use faults::Struck;
+use faults::ActiveFault;
 use load::Service;
 use plimsoll_core::engine::config::Config;
 use site::Site;
@@ -88,7 +88,7 @@ fn go_through(site: &mut Site, case: Case) -> Check {
 }
 
 /// At each moment, the primary is the machine that serves when it begins.
-fn strike_at_moment(site: &mut Site, case: Case) -> Result<Struck, Broken> {
+fn strike_at_moment(site: &mut Site, case: Case) -> Result<ActiveFault, Broken> {
     let mut primary = 0;
     if case.moment == Moment::Return {
         site.note("the primary is killed, so that it has to return");
@@ -98,7 +98,7 @@ fn strike_at_moment(site: &mut Site, case: Case) -> Result<Struck, Broken> {
         primary = 1;
     }
     // A machine that changes its settings while it serves does so at the operator's will.
-    let early = (case.fault == Fault::OtherSettings).then(|| Struck::strike(site, case, primary));
+    let early = (case.fault == Fault::OtherSettings).then(|| ActiveFault::strike(site, case, primary));
     match case.moment {
         Moment::Steady => {}
         Moment::SwitchOver => {
@@ -111,7 +111,7 @@ fn strike_at_moment(site: &mut Site, case: Case) -> Result<Struck, Broken> {
     }
     let into_moment_ms = site.below(if case.moment == Moment::Steady { 5_000 } else { 2_000 });
     site.run_for(into_moment_ms);
-    Ok(early.unwrap_or_else(|| Struck::strike(site, case, primary)))
+    Ok(early.unwrap_or_else(|| ActiveFault::strike(site, case, primary)))
 }
 
 /// Returns the machine that it has stopped.

@@ -3,7 +3,7 @@
 use super::load::Load;
 use crate::disk::{EXT4, Options, Seeded, SimDisk};
 use crate::driver::{START_TIME, advance_to};
-use crate::machine::{Ended, Machine, Paired, Reach, Store, Wire};
+use crate::machine::{Ended, Machine, PairState, Reach, SimLink, Store};
 use crate::notice::Notice;
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::copies::Needed;
@@ -53,7 +53,7 @@ pub(super) struct Images {
 pub(super) struct Site {
     pub(super) nodes: [Node; 2],
     pub(super) store: Rc<RefCell<Store>>,
-    pub(super) wire: Wire,
+    pub(super) wire: SimLink,
     pub(super) load: Load,
     /// The link carries nothing before this time, and after each time it pauses for `link_delay_ms`.
     pub(super) link_free_at_ms: u64,
@@ -85,7 +85,7 @@ impl Site {
             let mut machine = Machine::with_config(config.clone(), Needed::Majority, 1, &options);
             let mut reach = Reach::new(&store, Seeded::new(seed, 1 + u64::from(index)));
             reach.delay_ns = STORE_DELAY_MS * MILLIS;
-            (machine.random, machine.store, machine.pair) = (index + 1, Some(reach), Some(Paired::new()));
+            (machine.random, machine.store, machine.pair) = (index + 1, Some(reach), Some(PairState::new()));
             Node {
                 machine,
                 start_at_ms: None,
@@ -101,7 +101,7 @@ impl Site {
         Site {
             nodes,
             store,
-            wire: Wire::default(),
+            wire: SimLink::default(),
             load: Load::default(),
             link_free_at_ms: 0,
             link_delay_ms: 0,

@@ -8,28 +8,28 @@ use std::collections::BTreeMap;
 
 /// The records of one log. It remembers how far the commit log was read, and continues there.
 #[derive(Clone, Debug)]
-pub(crate) struct Recorded {
+pub(crate) struct LogRecords {
     commit_log: StoredLog,
     /// The payloads of its frames, by their offsets.
     frames: BTreeMap<u64, Vec<u8>>,
     groups: BTreeMap<String, u64>,
 }
 
-impl Recorded {
-    pub(super) fn new(layer: Layer) -> Recorded {
+impl LogRecords {
+    pub(super) fn new(layer: Layer) -> LogRecords {
         let commit_log = StoredLog::new(layer, layout::COMMIT_LOG);
-        Recorded { commit_log, frames: BTreeMap::new(), groups: BTreeMap::new() }
+        LogRecords { commit_log, frames: BTreeMap::new(), groups: BTreeMap::new() }
     }
 
     /// Everything that is there now.
-    pub(super) fn read(layer: Layer, log: &LogId, disk: &SimDisk) -> Recorded {
-        let mut recorded = Recorded::new(layer);
+    pub(super) fn read(layer: Layer, log: &LogId, disk: &SimDisk) -> LogRecords {
+        let mut recorded = LogRecords::new(layer);
         recorded.read_on(log, disk);
         recorded
     }
 
     pub(super) fn read_on(&mut self, log: &LogId, disk: &SimDisk) {
-        let Recorded { commit_log, frames, groups } = self;
+        let LogRecords { commit_log, frames, groups } = self;
         // A start that is not forced yet can reach the device at any time.
         let start = [Layer::Cache, commit_log.layer].map(|layer| commit_log.start_in(layer, disk)).into_iter().max();
         let mut note = |record: &Frame<'_>| {

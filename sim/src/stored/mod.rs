@@ -8,7 +8,7 @@ mod commit_log;
 pub(crate) mod image;
 
 use crate::disk::SimDisk;
-use commit_log::Recorded;
+use commit_log::LogRecords;
 use plimsoll_core::engine::format::frame::{self, Decoded, Frame, Kind, LogId, Salt};
 use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::format::message::Message;
@@ -93,7 +93,7 @@ pub(crate) struct StoredLog {
     position: u64,
     end: u64,
     /// What the commit log has for it, and how far that reaches.
-    recorded: Option<Box<Recorded>>,
+    recorded: Option<Box<LogRecords>>,
     recorded_end: u64,
     /// The retries as far as it was read, each with the name of its work queue.
     pub(crate) retries: BTreeMap<u64, String>,
@@ -124,7 +124,7 @@ impl StoredLog {
         self.retries.extend(retries);
         self.recorded_end = self.recorded_end.max(self.end);
         if let Some(log_id) = self.log_id.filter(|_| self.recorded_end < wanted) {
-            let recorded = self.recorded.get_or_insert_with(|| Box::new(Recorded::new(self.layer)));
+            let recorded = self.recorded.get_or_insert_with(|| Box::new(LogRecords::new(self.layer)));
             recorded.read_on(&log_id, disk);
             for frame in recorded.behind(self.recorded_end) {
                 self.retries.extend(retry(&frame));
@@ -160,7 +160,7 @@ impl StoredLog {
                 expected += frame.count;
             }
         }
-        for frame in Recorded::read(self.layer, &log_id, disk).behind(expected) {
+        for frame in LogRecords::read(self.layer, &log_id, disk).behind(expected) {
             messages.extend(items(&frame));
             expected += frame.count;
         }
@@ -175,7 +175,7 @@ impl StoredLog {
                 return true;
             }
         }
-        Recorded::read(self.layer, &log_id, disk).all().any(|frame| is_meant(&frame))
+        LogRecords::read(self.layer, &log_id, disk).all().any(|frame| is_meant(&frame))
     }
 
     /// Whether the frames of a segment follow each other up to this offset, and one of them ends there.
@@ -362,7 +362,7 @@ impl Journal {
                 expected += frame.count;
             }
         }
-        for frame in Recorded::read(layer, &log_id, disk).behind(expected) {
+        for frame in LogRecords::read(layer, &log_id, disk).behind(expected) {
             journal.apply(&frame.payload[frame::PREFIX_BYTES..])?;
         }
         Some(journal)
@@ -453,7 +453,7 @@ impl Journal {
 pub(crate) fn committed(layer: Layer, topic: &str, group: &str, disk: &SimDisk) -> Option<u64> {
     let in_file = parse_offset(&layer.file(disk, &layout::group_offset(&layout::topic(topic), group), 0, 100)?)?;
     let log_id = StoredLog::new(layer, topic).log_id(disk)?;
-    Some(in_file.max(Recorded::read(layer, &log_id, disk).group(group)))
+    Some(in_file.max(LogRecords::read(layer, &log_id, disk).group(group)))
 }
 
 fn take<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {

@@ -5,26 +5,26 @@ use crate::engine::scram::{Algorithm, Credential};
 use alloc::sync::Arc;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Change {
+pub(crate) enum AccessChange {
     AddAcl(Acl),
     RemoveAcl(Acl),
     SetCredential { user: Arc<str>, credential: Credential },
     RemoveCredential { user: Arc<str>, algorithm: Algorithm },
 }
 
-impl Change {
+impl AccessChange {
     pub(crate) fn user(&self) -> &Arc<str> {
         match self {
-            Change::AddAcl(Acl { user, .. }) | Change::RemoveAcl(Acl { user, .. }) => user,
-            Change::SetCredential { user, .. } | Change::RemoveCredential { user, .. } => user,
+            AccessChange::AddAcl(Acl { user, .. }) | AccessChange::RemoveAcl(Acl { user, .. }) => user,
+            AccessChange::SetCredential { user, .. } | AccessChange::RemoveCredential { user, .. } => user,
         }
     }
 
     pub(crate) fn is_removal(&self) -> bool {
-        matches!(self, Change::RemoveAcl(_) | Change::RemoveCredential { .. })
+        matches!(self, AccessChange::RemoveAcl(_) | AccessChange::RemoveCredential { .. })
     }
 
     pub(crate) fn is_revocation(&self) -> bool {
-        self.is_removal() || matches!(self, Change::AddAcl(acl) if acl.rule.permission == Permission::Deny)
+        self.is_removal() || matches!(self, AccessChange::AddAcl(acl) if acl.rule.permission == Permission::Deny)
     }
 }

@@ -16,10 +16,10 @@ mod registry;
 mod replay;
 mod user;
 
-pub(crate) use change::Change;
-pub(crate) use registry::{ENTRIES_MAX, Provisioned, Registry, Standing};
-pub(crate) use replay::Replay;
-pub(crate) use user::{Need, Needs, ProvisionedUser};
+pub(crate) use change::AccessChange;
+pub(crate) use registry::{ENTRIES_MAX, ProvisionedUsers, RegistryState, UserRegistry};
+pub(crate) use replay::AccessReplay;
+pub(crate) use user::{ProvisionedUser, RequiredAcls, RequiredOperations};
 
 use crate::engine::access::is_user_name;
 use alloc::format;

@@ -11,7 +11,7 @@
 //! Every batch ends with a digest. A lost ACL may have denied something, and a lost removal would bring one back. So
 //! nothing counts unless the last digest fits.
 
-use crate::engine::acl::{self, Acl, AclOperation, Change, Pattern, Permission, Resource, Rule};
+use crate::engine::acl::{self, AccessChange, Acl, AclOperation, Pattern, Permission, Resource, Rule};
 use crate::engine::format::group_parts::text;
 use crate::engine::format::message::{Batch, Head, Nulls};
 use crate::engine::format::percent;
@@ -26,32 +26,32 @@ pub(crate) const RESET: &str = "reset";
 pub(crate) const DIGEST: &str = "digest";
 
 /// One message. An empty value is null.
-pub(crate) struct Record {
+pub(crate) struct AccessRecord {
     pub(crate) key: String,
     pub(crate) value: String,
 }
 
-impl Record {
-    pub(crate) fn of(change: &Change) -> Record {
+impl AccessRecord {
+    pub(crate) fn of(change: &AccessChange) -> AccessRecord {
         let key = match change {
-            Change::AddAcl(acl) | Change::RemoveAcl(acl) => key_of(acl),
-            Change::SetCredential { user, credential: Credential { algorithm, .. } }
-            | Change::RemoveCredential { user, algorithm } => format!("scram {user} {}", algorithm.mechanism()),
+            AccessChange::AddAcl(acl) | AccessChange::RemoveAcl(acl) => key_of(acl),
+            AccessChange::SetCredential { user, credential: Credential { algorithm, .. } }
+            | AccessChange::RemoveCredential { user, algorithm } => format!("scram {user} {}", algorithm.mechanism()),
         };
         let value = match change {
-            Change::AddAcl(_) => "1".into(),
-            Change::SetCredential { credential, .. } => credential.render(),
-            Change::RemoveAcl(_) | Change::RemoveCredential { .. } => String::new(),
+            AccessChange::AddAcl(_) => "1".into(),
+            AccessChange::SetCredential { credential, .. } => credential.render(),
+            AccessChange::RemoveAcl(_) | AccessChange::RemoveCredential { .. } => String::new(),
         };
-        Record { key, value }
+        AccessRecord { key, value }
     }
 
-    pub(crate) fn reset() -> Record {
-        Record { key: RESET.into(), value: "1".into() }
+    pub(crate) fn reset() -> AccessRecord {
+        AccessRecord { key: RESET.into(), value: "1".into() }
     }
 
-    pub(crate) fn digest(sum: u128) -> Record {
-        Record { key: DIGEST.into(), value: format!("{sum:032x}") }
+    pub(crate) fn digest(sum: u128) -> AccessRecord {
+        AccessRecord { key: DIGEST.into(), value: format!("{sum:032x}") }
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -81,8 +81,8 @@ fn key_of(Acl { resource, pattern, name, user, rule }: &Acl) -> String {
     format!("acl {user} {permission} {operation} {} {} {name} {host}", resource.name(), pattern.name())
 }
 
-/// Reverses [`Record::of`].
-pub(crate) fn parse(key: &str, value: &str) -> Option<Change> {
+/// Reverses [`AccessRecord::of`].
+pub(crate) fn parse(key: &str, value: &str) -> Option<AccessChange> {
     match key.split(' ').collect::<Vec<_>>()[..] {
         ["acl", user, permission, operation, resource, pattern, name, host] => {
             let acl = Acl {
@@ -96,14 +96,14 @@ pub(crate) fn parse(key: &str, value: &str) -> Option<Change> {
                     host: acl::parse_host(host).ok()?,
                 },
             };
-            Some(if value.is_empty() { Change::RemoveAcl(acl) } else { Change::AddAcl(acl) })
+            Some(if value.is_empty() { AccessChange::RemoveAcl(acl) } else { AccessChange::AddAcl(acl) })
         }
         ["scram", user, mechanism] => {
             let (user, algorithm) = (user.into(), Algorithm::of_mechanism(mechanism)?);
             if value.is_empty() {
-                return Some(Change::RemoveCredential { user, algorithm });
+                return Some(AccessChange::RemoveCredential { user, algorithm });
             }
-            Some(Change::SetCredential { user, credential: Credential::parse(algorithm, value)? })
+            Some(AccessChange::SetCredential { user, credential: Credential::parse(algorithm, value)? })
         }
         _ => None,
     }

@@ -1,9 +1,9 @@
 //! All provisioned users.
 
-use super::{Change, ProvisionedUser};
-use crate::engine::acl::record::Record;
-use crate::engine::budget::account::Part;
-use crate::engine::budget::memory::{Memory, Use};
+use super::{AccessChange, ProvisionedUser};
+use crate::engine::acl::record::AccessRecord;
+use crate::engine::budget::account::Reservation;
+use crate::engine::budget::memory::{Memory, MemoryCategory};
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -17,7 +17,7 @@ const USER_BYTES: usize = 2048;
 
 /// The users that have an ACL or a credential. A clone shares them.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Registry {
+pub(crate) struct UserRegistry {
     users: BTreeMap<Arc<str>, Arc<ProvisionedUser>>,
     /// The sum of the hashes of all entries, so it does not depend on the order of the changes.
     digest: u128,
@@ -25,7 +25,7 @@ pub(crate) struct Registry {
     record_bytes: usize,
 }
 
-impl Registry {
+impl UserRegistry {
     pub(crate) fn user(&self, name: &str) -> Option<&Arc<ProvisionedUser>> {
         self.users.get(name)
     }
@@ -52,47 +52,47 @@ impl Registry {
     }
 
     /// The changes that make this of an empty registry.
-    pub(crate) fn contents(&self) -> Vec<Change> {
+    pub(crate) fn contents(&self) -> Vec<AccessChange> {
         let mut changes = Vec::with_capacity(self.entries);
         for user in self.users() {
-            changes.extend(user.acls().into_iter().map(Change::AddAcl));
+            changes.extend(user.acls().into_iter().map(AccessChange::AddAcl));
             for credential in &user.credentials {
-                changes.push(Change::SetCredential { user: user.name.clone(), credential: credential.clone() });
+                changes.push(AccessChange::SetCredential { user: user.name.clone(), credential: credential.clone() });
             }
         }
         changes
     }
 
     /// Returns whether anything has changed.
-    pub(crate) fn apply(&mut self, change: &Change) -> bool {
+    pub(crate) fn apply(&mut self, change: &AccessChange) -> bool {
         let name = change.user();
         let user = self.users.entry(name.clone()).or_insert_with(|| Arc::new(ProvisionedUser::new(name.clone())));
         let user = Arc::make_mut(user);
         let mut take_credential = |algorithm| {
             let index = user.credentials.iter().position(|credential| credential.algorithm == algorithm)?;
-            Some(Change::SetCredential { user: name.clone(), credential: user.credentials.remove(index) })
+            Some(AccessChange::SetCredential { user: name.clone(), credential: user.credentials.remove(index) })
         };
         let (removed, is_added) = match change {
-            Change::RemoveCredential { algorithm, .. } => (take_credential(*algorithm), false),
-            Change::SetCredential { credential, .. } => {
+            AccessChange::RemoveCredential { algorithm, .. } => (take_credential(*algorithm), false),
+            AccessChange::SetCredential { credential, .. } => {
                 let replaced = take_credential(credential.algorithm);
                 user.credentials.push(credential.clone());
                 user.credentials.sort_by_key(|credential| credential.algorithm);
                 (replaced, true)
             }
-            Change::AddAcl(acl) => (None, user.add(acl)),
-            Change::RemoveAcl(acl) => (user.remove(acl).then(|| Change::AddAcl(acl.clone())), false),
+            AccessChange::AddAcl(acl) => (None, user.add(acl)),
+            AccessChange::RemoveAcl(acl) => (user.remove(acl).then(|| AccessChange::AddAcl(acl.clone())), false),
         };
         if user.is_empty() {
             self.users.remove(name);
         }
-        if let Some(record) = removed.as_ref().map(Record::of) {
+        if let Some(record) = removed.as_ref().map(AccessRecord::of) {
             self.digest = self.digest.wrapping_sub(record.hash());
             self.entries -= 1;
             self.record_bytes -= record.len();
         }
         if is_added {
-            let record = Record::of(change);
+            let record = AccessRecord::of(change);
             self.digest = self.digest.wrapping_add(record.hash());
             self.entries += 1;
             self.record_bytes += record.len();
@@ -103,7 +103,7 @@ impl Registry {
 
 /// What the broker knows of the stored users.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Standing {
+pub(crate) enum RegistryState {
     /// It is starting, or is a standby that has not heard its primary.
     Unknown,
     Intact,
@@ -113,43 +113,43 @@ pub(crate) enum Standing {
     Incomplete,
 }
 
-/// The users by which the broker goes now. There are none unless they are [`Standing::Intact`].
-pub(crate) struct Provisioned {
-    registry: Registry,
-    standing: Standing,
-    memory: Part,
+/// The users by which the broker goes now. There are none unless they are [`RegistryState::Intact`].
+pub(crate) struct ProvisionedUsers {
+    registry: UserRegistry,
+    standing: RegistryState,
+    memory: Reservation,
     /// How often their log had to be read again.
     pub(crate) rereads: u32,
 }
 
-impl Provisioned {
-    pub(crate) fn new(memory: &Memory) -> Provisioned {
-        Provisioned {
-            registry: Registry::default(),
-            standing: Standing::Unknown,
+impl ProvisionedUsers {
+    pub(crate) fn new(memory: &Memory) -> ProvisionedUsers {
+        ProvisionedUsers {
+            registry: UserRegistry::default(),
+            standing: RegistryState::Unknown,
             rereads: 0,
-            memory: memory.part(Use::State),
+            memory: memory.part(MemoryCategory::State),
         }
     }
 
-    pub(crate) fn registry(&self) -> &Registry {
+    pub(crate) fn registry(&self) -> &UserRegistry {
         &self.registry
     }
 
     /// Whether they are not known yet, or a read has failed that may well succeed at the next attempt.
     pub(crate) fn may_be_known_soon(&self) -> bool {
         const REREADS_MAX: u32 = 5;
-        self.standing == Standing::Unknown
-            || (self.standing == Standing::Unreadable && (1..=REREADS_MAX).contains(&self.rereads))
+        self.standing == RegistryState::Unknown
+            || (self.standing == RegistryState::Unreadable && (1..=REREADS_MAX).contains(&self.rereads))
     }
 
-    pub(crate) fn standing(&self) -> Standing {
+    pub(crate) fn standing(&self) -> RegistryState {
         self.standing
     }
 
     /// Takes the users, or the reason why there are none.
-    pub(crate) fn set(&mut self, found: Result<Registry, Standing>) {
-        self.standing = found.as_ref().err().copied().unwrap_or(Standing::Intact);
+    pub(crate) fn set(&mut self, found: Result<UserRegistry, RegistryState>) {
+        self.standing = found.as_ref().err().copied().unwrap_or(RegistryState::Intact);
         self.registry = found.unwrap_or_default();
         self.memory.set(self.registry.memory());
     }

@@ -1,26 +1,26 @@
 //! Puts the registry together from the messages of its log.
 
-use super::Registry;
-use crate::engine::acl::record::{self, DIGEST, RESET, Record};
+use super::UserRegistry;
+use crate::engine::acl::record::{self, AccessRecord, DIGEST, RESET};
 use crate::engine::format::message::Message;
 use alloc::string::String;
 
 /// See the module.
 #[derive(Default)]
-pub(crate) struct Replay {
-    registry: Registry,
+pub(crate) struct AccessReplay {
+    registry: UserRegistry,
     /// The value of the last digest, and the offset after it.
     digest: Option<(String, u64)>,
     /// The offset after the last run that a repair has given up.
     lost_end: u64,
 }
 
-impl Replay {
+impl AccessReplay {
     pub(crate) fn take_message(&mut self, offset: u64, message: &Message<'_>) {
         let key = String::from_utf8_lossy(message.key.unwrap_or_default());
         let value = String::from_utf8_lossy(message.value);
         if key == RESET {
-            self.registry = Registry::default();
+            self.registry = UserRegistry::default();
         } else if key == DIGEST {
             self.digest = Some((value.into(), offset + 1));
         } else if let Some(change) = record::parse(&key, &value) {
@@ -33,22 +33,22 @@ impl Replay {
     }
 
     /// `None`: something is missing.
-    pub(crate) fn finish(self) -> Option<Registry> {
-        let (digest, end) = self.digest.unwrap_or_else(|| (Record::digest(0).value, 0));
-        (self.lost_end <= end && digest == Record::digest(self.registry.digest()).value).then_some(self.registry)
+    pub(crate) fn finish(self) -> Option<UserRegistry> {
+        let (digest, end) = self.digest.unwrap_or_else(|| (AccessRecord::digest(0).value, 0));
+        (self.lost_end <= end && digest == AccessRecord::digest(self.registry.digest()).value).then_some(self.registry)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::acl::{Acl, AclOperation, Change, Pattern, Permission, Resource, Rule};
+    use crate::engine::acl::{AccessChange, Acl, AclOperation, Pattern, Permission, Resource, Rule};
     use crate::engine::format::message::Batch;
     use crate::engine::scram::{Algorithm, Credential};
     use alloc::vec::Vec;
     use proptest::prelude::*;
 
-    fn change() -> impl Strategy<Value = Change> {
+    fn change() -> impl Strategy<Value = AccessChange> {
         let name = prop::sample::select(Vec::from(["orders", "a b\t%\n", "ü", "*"]));
         (name, 0..2usize, 0..4, 0..2u8).prop_map(|(name, user, kind, variant)| {
             let (user, algorithm) = (["shop", "billing"][user].into(), Algorithm::Sha256);
@@ -57,12 +57,12 @@ mod tests {
             let acl =
                 |user| Acl { resource: Resource::Group, pattern: Pattern::Prefixed, name: name.into(), user, rule };
             match kind {
-                0 => Change::AddAcl(acl(user)),
-                1 => Change::RemoveAcl(acl(user)),
-                2 => Change::RemoveCredential { user, algorithm },
+                0 => AccessChange::AddAcl(acl(user)),
+                1 => AccessChange::RemoveAcl(acl(user)),
+                2 => AccessChange::RemoveCredential { user, algorithm },
                 _ => {
                     let credential = Credential::new(algorithm, 4096, &[variant], &[7; 32]).expect("valid");
-                    Change::SetCredential { user, credential }
+                    AccessChange::SetCredential { user, credential }
                 }
             }
         })
@@ -74,14 +74,14 @@ mod tests {
             changes in prop::collection::vec(change(), 1..20),
             missing in any::<prop::sample::Index>(),
         ) {
-            let (mut registry, mut batch) = (Registry::default(), Batch::default());
+            let (mut registry, mut batch) = (UserRegistry::default(), Batch::default());
             for change in &changes {
                 registry.apply(change);
-                Record::of(change).push_to(&mut batch);
+                AccessRecord::of(change).push_to(&mut batch);
             }
-            Record::digest(registry.digest()).push_to(&mut batch);
+            AccessRecord::digest(registry.digest()).push_to(&mut batch);
             let without = |missing: Option<usize>| {
-                let mut replay = Replay::default();
+                let mut replay = AccessReplay::default();
                 for (index, message) in batch.messages().enumerate().filter(|(index, _)| Some(*index) != missing) {
                     replay.take_message(index as u64, &message);
                 }

@@ -10,41 +10,41 @@ use alloc::vec::Vec;
 
 /// What a request of Kafka's needs for each resource that it touches.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Needs {
-    pub(crate) topic: Need,
-    pub(crate) group: Need,
-    pub(crate) transactional_id: Need,
+pub(crate) struct RequiredAcls {
+    pub(crate) topic: RequiredOperations,
+    pub(crate) group: RequiredOperations,
+    pub(crate) transactional_id: RequiredOperations,
 }
 
 /// Either operation is enough. With neither, the resource can't be used.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Need {
+pub(crate) struct RequiredOperations {
     pub(crate) on_resource: Option<AclOperation>,
     pub(crate) on_cluster: Option<AclOperation>,
 }
 
-impl Needs {
-    pub(crate) fn of(self, resource: Resource) -> Need {
+impl RequiredAcls {
+    pub(crate) fn of(self, resource: Resource) -> RequiredOperations {
         match resource {
             Resource::Topic => self.topic,
             Resource::Group => self.group,
             Resource::TransactionalId => self.transactional_id,
-            Resource::Cluster => Need::default(),
+            Resource::Cluster => RequiredOperations::default(),
         }
     }
 }
 
-impl Need {
-    pub(crate) const CREATION: Need =
-        Need { on_resource: Some(AclOperation::Create), on_cluster: Some(AclOperation::Create) };
+impl RequiredOperations {
+    pub(crate) const CREATION: RequiredOperations =
+        RequiredOperations { on_resource: Some(AclOperation::Create), on_cluster: Some(AclOperation::Create) };
 
-    pub(crate) const fn of(operation: AclOperation) -> Need {
-        Need { on_resource: Some(operation), on_cluster: None }
+    pub(crate) const fn of(operation: AclOperation) -> RequiredOperations {
+        RequiredOperations { on_resource: Some(operation), on_cluster: None }
     }
 }
 
 /// The sorted rules for each name.
-type Rules = BTreeMap<Arc<str>, Vec<Rule>>;
+type RulesByName = BTreeMap<Arc<str>, Vec<Rule>>;
 
 /// See the module.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -52,7 +52,7 @@ pub(crate) struct ProvisionedUser {
     pub(crate) name: Arc<str>,
     /// At most one for each algorithm.
     pub(crate) credentials: Vec<Credential>,
-    rules: BTreeMap<(Resource, Pattern), Rules>,
+    rules: BTreeMap<(Resource, Pattern), RulesByName>,
 }
 
 impl ProvisionedUser {
@@ -105,7 +105,7 @@ impl ProvisionedUser {
     }
 
     /// Whether a client at the address `peer` has what it needs for the resource with this unescaped name.
-    pub(crate) fn has(&self, need: Need, resource: Resource, name: &str, peer: &str) -> bool {
+    pub(crate) fn has(&self, need: RequiredOperations, resource: Resource, name: &str, peer: &str) -> bool {
         need.on_resource.is_some_and(|operation| self.may(operation, resource, name, peer))
             || need.on_cluster.is_some_and(|operation| self.may(operation, Resource::Cluster, CLUSTER, peer))
     }
@@ -127,7 +127,7 @@ impl ProvisionedUser {
     /// Whether it may have an idempotent producer: it has that operation, or may write to some topic.
     pub(crate) fn may_produce(&self, peer: &str) -> bool {
         let may_write = |name: &str| self.may(AclOperation::Write, Resource::Topic, name, peer);
-        let names = |pattern| self.rules.get(&(Resource::Topic, pattern)).into_iter().flat_map(Rules::keys);
+        let names = |pattern| self.rules.get(&(Resource::Topic, pattern)).into_iter().flat_map(RulesByName::keys);
         self.may(AclOperation::IdempotentWrite, Resource::Cluster, CLUSTER, peer)
             || names(Pattern::Literal).any(|name| may_write(name))
             // Of the names with a prefix, this one is denied only if all are.

@@ -1,7 +1,7 @@
 //! What the leader of a group of consumers assigns to a member, and what a member subscribes to.
 
 use crate::engine::api::TopicAssignment;
-use crate::engine::format::kafka_fields::{Decode, Reader};
+use crate::engine::format::kafka_fields::{Decode, FieldReader};
 use crate::engine::format::names;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -32,7 +32,7 @@ impl Assignment {
 
     /// Bytes that don't have the form that consumers use assign nothing.
     pub(crate) fn parse(bytes: &Bytes) -> Assignment {
-        let mut reader = Reader::new(bytes.clone());
+        let mut reader = FieldReader::new(bytes.clone());
         let _version = reader.read::<i16>();
         let topics: Vec<AssignedTopic> = reader.read().unwrap_or_default();
         let topics = Vec::from_iter(topics.into_iter().map(|topic| (topic.name, topic.indexes)));
@@ -43,7 +43,7 @@ impl Assignment {
 
 /// The names of the topics, not escaped. `None`: the bytes don't have the form that consumers use.
 pub(crate) fn subscribed_topics(subscription: &Bytes) -> Option<Vec<String>> {
-    let mut reader = Reader::new(subscription.clone());
+    let mut reader = FieldReader::new(subscription.clone());
     let _version: i16 = reader.read()?;
     reader.read()
 }
@@ -54,7 +54,7 @@ struct AssignedTopic {
 }
 
 impl Decode for AssignedTopic {
-    fn decode(reader: &mut Reader) -> Option<AssignedTopic> {
+    fn decode(reader: &mut FieldReader) -> Option<AssignedTopic> {
         let (name, count) = (reader.read()?, usize::try_from(reader.read::<i32>()?).ok()?);
         let mut indexes = Vec::new();
         for _ in 0..count.min(PARTITIONS_MAX) {

@@ -1,7 +1,7 @@
 //! The configs of a Kafka broker that tools read, with the values that hold here.
 
 use crate::engine::config::Config;
-use crate::engine::kafka_configs::table::{self, Values};
+use crate::engine::kafka_configs::table::{self, ConfigValues};
 use crate::engine::kafka_configs::{BrokerDefaults, TopicConfig};
 use crate::engine::settings::{Origin, Setting};
 use alloc::string::{String, ToString};
@@ -29,7 +29,7 @@ const DEFAULTS_OF_TOPICS: [(&str, &str); 13] = [
 pub(crate) struct BrokerConfig {
     pub(crate) name: &'static str,
     /// They tell its type.
-    pub(crate) values: Values,
+    pub(crate) values: ConfigValues,
     pub(crate) value: String,
     pub(crate) origin: Origin,
 }
@@ -53,10 +53,11 @@ pub(crate) fn broker_configs(config: &Config) -> Vec<BrokerConfig> {
     all
 }
 
-fn others(config: &Config) -> [(&'static str, Values, String); 8] {
+fn others(config: &Config) -> [(&'static str, ConfigValues, String); 8] {
     // Tools parse these as numbers of 32 bits.
-    let int = |name, value: u64| (name, Values::Int { min: 0, max: i32::MAX }, value.min(i32::MAX as u64).to_string());
-    let boolean = |name, value: bool| (name, Values::Boolean, value.to_string());
+    let int =
+        |name, value: u64| (name, ConfigValues::Int { min: 0, max: i32::MAX }, value.min(i32::MAX as u64).to_string());
+    let boolean = |name, value: bool| (name, ConfigValues::Boolean, value.to_string());
     [
         boolean("auto.create.topics.enable", config.auto_create || config.auto_create_streams),
         int("default.replication.factor", 1),

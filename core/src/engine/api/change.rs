@@ -19,7 +19,7 @@ use alloc::vec::Vec;
 
 /// What a client gets in place of the reply to a change that is not replicated in time.
 #[derive(Debug)]
-pub(crate) enum Fallback {
+pub(crate) enum UnreplicatedReply {
     /// [`not_replicated`], in the form of its protocol.
     Error,
     /// For a protocol without a general error.

@@ -12,14 +12,14 @@ use core::ops::Range;
 /// Messages in the order in which they are delivered, and the gaps between them.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Messages {
-    parts: Vec<Part>,
+    parts: Vec<MessagesPart>,
     count: u64,
     /// For a work queue: how often each message was handed out. Otherwise empty.
     deliveries: Vec<u32>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-enum Part {
+enum MessagesPart {
     /// The parts after this one come from this log. It has an index if it is one partition of several.
     Topic(String, Option<u32>),
     /// The messages with these offsets were removed.
@@ -81,7 +81,9 @@ impl Messages {
 
     /// How many entries there are: messages, gaps and topics.
     pub(crate) fn items(&self) -> u64 {
-        self.count + self.parts.iter().filter(|part| matches!(part, Part::Topic(..) | Part::Gap(_))).count() as u64
+        self.count
+            + self.parts.iter().filter(|part| matches!(part, MessagesPart::Topic(..) | MessagesPart::Gap(_))).count()
+                as u64
     }
 
     /// Whether there are neither messages nor gaps.
@@ -91,9 +93,9 @@ impl Messages {
 
     /// The size of the frames that have them.
     pub(crate) fn stored_bytes(&self) -> usize {
-        let bytes = |part: &Part| match part {
-            Part::Frames { frames: bytes, .. } | Part::Compressed { frame: bytes, .. } => bytes.len(),
-            Part::Topic(..) | Part::Gap(_) => 0,
+        let bytes = |part: &MessagesPart| match part {
+            MessagesPart::Frames { frames: bytes, .. } | MessagesPart::Compressed { frame: bytes, .. } => bytes.len(),
+            MessagesPart::Topic(..) | MessagesPart::Gap(_) => 0,
         };
         self.parts.iter().map(bytes).sum()
     }
@@ -101,8 +103,8 @@ impl Messages {
     /// For a work queue: the offset of each message, and how often it was handed out.
     pub(crate) fn deliveries(&self) -> impl Iterator<Item = (u64, u32)> {
         let offsets = self.parts.iter().flat_map(|part| match part {
-            Part::Frames { offsets, .. } | Part::Compressed { offsets, .. } => offsets.clone(),
-            Part::Topic(..) | Part::Gap(_) => 0..0,
+            MessagesPart::Frames { offsets, .. } | MessagesPart::Compressed { offsets, .. } => offsets.clone(),
+            MessagesPart::Topic(..) | MessagesPart::Gap(_) => 0..0,
         });
         offsets.zip(self.deliveries.iter().copied())
     }
@@ -110,30 +112,30 @@ impl Messages {
     /// The gaps, in order.
     pub(crate) fn gaps(&self) -> impl Iterator<Item = &Range<u64>> {
         self.parts.iter().filter_map(|part| match part {
-            Part::Gap(offsets) => Some(offsets),
-            Part::Frames { .. } | Part::Compressed { .. } | Part::Topic(..) => None,
+            MessagesPart::Gap(offsets) => Some(offsets),
+            MessagesPart::Frames { .. } | MessagesPart::Compressed { .. } | MessagesPart::Topic(..) => None,
         })
     }
 
     /// Sets the topic of the messages that are appended next.
     pub(crate) fn push_topic(&mut self, name: String) {
-        self.parts.push(Part::Topic(name, None));
+        self.parts.push(MessagesPart::Topic(name, None));
     }
 
     /// The same for a partition.
     pub(crate) fn push_partition(&mut self, name: String, index: u32) {
-        self.parts.push(Part::Topic(name, Some(index)));
+        self.parts.push(MessagesPart::Topic(name, Some(index)));
     }
 
     /// The index of the partition for each [`Item::Topic`].
     pub(crate) fn partitions(&self) -> impl Iterator<Item = Option<u32>> {
-        self.parts.iter().filter_map(|part| if let Part::Topic(_, index) = part { Some(*index) } else { None })
+        self.parts.iter().filter_map(|part| if let MessagesPart::Topic(_, index) = part { Some(*index) } else { None })
     }
 
     /// Replaces each gap by those of its parts that `lost` returns.
     pub(crate) fn narrow_gaps(&mut self, mut lost: impl FnMut(Range<u64>) -> Vec<Range<u64>>) {
         let narrow = |part| match part {
-            Part::Gap(offsets) => lost(offsets).into_iter().map(Part::Gap).collect(),
+            MessagesPart::Gap(offsets) => lost(offsets).into_iter().map(MessagesPart::Gap).collect(),
             other => Vec::from([other]),
         };
         self.parts = core::mem::take(&mut self.parts).into_iter().flat_map(narrow).collect();
@@ -141,19 +143,19 @@ impl Messages {
 
     /// Appends a gap.
     pub(crate) fn push_gap(&mut self, offsets: Range<u64>) {
-        self.parts.push(Part::Gap(offsets));
+        self.parts.push(MessagesPart::Gap(offsets));
     }
 
     /// Appends the messages with these offsets, which are all in `frames`.
     pub(crate) fn push_frames(&mut self, frames: Bytes, offsets: Range<u64>) {
         self.count += offsets.end - offsets.start;
-        self.parts.push(Part::Frames { frames, offsets });
+        self.parts.push(MessagesPart::Frames { frames, offsets });
     }
 
     /// Appends a compressed batch. From now on only [`Messages::for_each_stored`] can read the entries.
     pub(crate) fn push_compressed(&mut self, frame: Bytes, offsets: Range<u64>) {
         self.count += offsets.end - offsets.start;
-        self.parts.push(Part::Compressed { frame, offsets });
+        self.parts.push(MessagesPart::Compressed { frame, offsets });
     }
 
     /// Sets how often the messages that are appended next were handed out.
@@ -173,8 +175,8 @@ impl Messages {
         let Messages { parts, deliveries, .. } = core::mem::take(self);
         let mut deliveries = deliveries.into_iter();
         for part in parts {
-            let Part::Frames { frames, offsets } = part else {
-                if let Part::Compressed { offsets, .. } = &part {
+            let MessagesPart::Frames { frames, offsets } = part else {
+                if let MessagesPart::Compressed { offsets, .. } = &part {
                     self.count += offsets.end - offsets.start;
                 }
                 self.parts.push(part);
@@ -224,7 +226,7 @@ impl Messages {
     pub(crate) fn detach(&mut self) -> usize {
         let mut bytes = 0;
         for part in &mut self.parts {
-            if let Part::Frames { frames, .. } = part {
+            if let MessagesPart::Frames { frames, .. } = part {
                 *frames = Bytes::copy_from_slice(frames);
                 bytes += frames.len();
             }
@@ -252,13 +254,15 @@ impl Messages {
         let mut deliveries = self.deliveries.iter().copied();
         for part in &self.parts {
             match part {
-                Part::Topic(name, _) => visit(StoredItem::Plain(Item::Topic(name))),
-                Part::Gap(offsets) => visit(StoredItem::Plain(Item::Gap { first: offsets.start, next: offsets.end })),
-                Part::Compressed { frame, offsets } => {
+                MessagesPart::Topic(name, _) => visit(StoredItem::Plain(Item::Topic(name))),
+                MessagesPart::Gap(offsets) => {
+                    visit(StoredItem::Plain(Item::Gap { first: offsets.start, next: offsets.end }))
+                }
+                MessagesPart::Compressed { frame, offsets } => {
                     let batch = frame::decoded_before(frame).and_then(|frame| frame.record_batch());
                     visit(StoredItem::Compressed { batch: &batch.expect("it was decoded"), offsets: offsets.clone() });
                 }
-                Part::Frames { frames, offsets } => {
+                MessagesPart::Frames { frames, offsets } => {
                     let mut rest = &frames[..];
                     while let Some(frame) = frame::decoded_before(rest) {
                         rest = &rest[frame.size()..];

@@ -21,32 +21,32 @@ pub(crate) use crate::engine::format::percent;
 pub(crate) use crate::engine::format::transactional_id::ProducerEpoch;
 pub(crate) use assignment::{Assignment, subscribed_topics};
 pub(crate) use broker_config::{BrokerConfig, broker_configs};
-pub(crate) use change::{Fallback, may_mean_done, not_replicated};
+pub(crate) use change::{UnreplicatedReply, may_mean_done, not_replicated};
 pub(crate) use data::arguments::name_of;
-pub use data::arguments::{Awaited, Claim, ReadFrom, SeekTo, Ticket, WaitingKind};
+pub use data::arguments::{Awaited, Claim, OperationId, ReadFrom, SeekTo, WaitingKind};
 pub(crate) use data::jobs::{
-    Failure, JobInQueue, JobState, JobStep, Letters, PendingJob, QueueReport, RunTime, Searched, Stage,
+    DeadLetterIds, JobFailure, JobInQueue, JobStage, JobState, JobStep, PendingJob, QueueReport, RunTime, SearchResult,
 };
 pub(crate) use data::kafka_groups::{
     AssignedPartitions, Commit, GroupCommits, GroupOffset, GroupReport, GroupState, GroupView, JoinGroup, JoinResult,
     MemberIdentity, MemberView, SyncResult,
 };
 pub(crate) use data::kafka_topics::{
-    AppendOptions, Appended, Cluster, DeliveryCounter, DryRun, ExpectedLeader, FoundOffset, Node, OffsetQuery,
+    AppendOptions, AppendResult, Cluster, DeliveryCounter, DryRun, ExpectedLeader, FoundOffset, Node, OffsetQuery,
     ProduceRules, ProducerView, Slice, SliceLimits, TopicConfigs, TopicPartition, TopicView,
 };
 pub(crate) use data::kafka_transactions::{SuspectedProducer, TransactionPage, TransactionState, TransactionView};
 pub(crate) use data::modern_groups::{
-    Acknowledgement, AcquireLimits, Acquired, HeartbeatResult, MemberDetails, MemberHeartbeat, Membership,
-    QueueProgress, RecordChange, Resolution, SessionView, StoreWait, TopicAssignment, Verdict,
+    AcknowledgeType, Acknowledgement, AcquireLimits, AcquiredJobs, HeartbeatResult, MemberAssignment, MemberDetails,
+    MemberHeartbeat, QueueProgress, RecordChange, ResolvedTopics, SessionView, StoreWait, TopicAssignment,
 };
 pub use data::status::{
     ConsumerStatus, GroupStatus, Hello, PendingState, PendingStatus, QueueStatus, ScrubStatus, TopicStatus,
     WaitingState,
 };
 pub(crate) use data::topics::{
-    Contents, Description, Extent, Label, NewQueue, PartitionList, PartitionName, QueueContents, QueueScope,
-    SettingValue,
+    LogContents, LogDescription, LogOffsets, NewQueue, PartitionLabel, PartitionList, PartitionName, QueueContents,
+    QueueScope, SettingValue,
 };
 pub(crate) use group_config::{GroupConfig, GroupValues, ShareStart};
 pub use input::{Body, BodyReader, Input};

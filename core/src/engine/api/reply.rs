@@ -3,13 +3,13 @@
 //! The tables in `request/` say which reply each command has. `line/encode.rs` and `redis/encode.rs` write those that
 //! have a line here. Only scripts read the others. Large results are boxed, because every result is moved.
 
-use crate::engine::acl::Registry;
+use crate::engine::acl::UserRegistry;
 use crate::engine::api::{
-    Appended, Cluster, ConsumerStatus, Contents, Description, FoundOffset, GroupCommits, GroupReport, GroupStatus,
-    GroupView, HeartbeatResult, Hello, JobInQueue, JobStep, Level, Messages, PartitionList, PartitionName, PendingJob,
-    ProduceRules, ProducerEpoch, ProducerView, QueueProgress, QueueReport, QueueScope, ScrubStatus, Searched,
-    SessionView, SettingValue, Slice, SyncResult, TopicConfigs, TopicStatus, TransactionPage, TransactionView,
-    WaitingState,
+    AppendResult, Cluster, ConsumerStatus, FoundOffset, GroupCommits, GroupReport, GroupStatus, GroupView,
+    HeartbeatResult, Hello, JobInQueue, JobStep, Level, LogContents, LogDescription, Messages, PartitionList,
+    PartitionName, PendingJob, ProduceRules, ProducerEpoch, ProducerView, QueueProgress, QueueReport, QueueScope,
+    ScrubStatus, SearchResult, SessionView, SettingValue, Slice, SyncResult, TopicConfigs, TopicStatus,
+    TransactionPage, TransactionView, WaitingState,
 };
 use crate::engine::effect::FileRange;
 use crate::engine::error::RequestError;
@@ -78,7 +78,7 @@ pub(crate) enum Reply {
     Cluster(Box<Cluster>),
     /// A bit for each authorized operation.
     Operations(i32),
-    Provisioned(Box<Registry>),
+    Provisioned(Box<UserRegistry>),
     NeedsFeatures(FrameFeatures),
 
     // ---- publishing ----
@@ -89,7 +89,7 @@ pub(crate) enum Reply {
         batch: Option<u32>,
     },
     /// A publish whose script has asked for the broker's time.
-    Appended(Appended),
+    Appended(AppendResult),
     /// `FORCED <level>`.
     Forced {
         level: Level,
@@ -153,8 +153,8 @@ pub(crate) enum Reply {
     Partitions(PartitionList),
     /// `STATUS …`.
     Status(Box<TopicStatus>),
-    Description(Box<Description>),
-    Contents(Box<Contents>),
+    Description(Box<LogDescription>),
+    Contents(Box<LogContents>),
     Configs(TopicConfigs),
 
     // ---- ordered groups ----
@@ -207,7 +207,7 @@ pub(crate) enum Reply {
     /// A line `JOB …` for each.
     JobSteps(Vec<JobStep>),
     /// A list with the line `SEARCHED …`.
-    Searched(Box<Searched>),
+    Searched(Box<SearchResult>),
     /// `STOLEN <offset>`.
     Stolen {
         offset: u64,

@@ -6,16 +6,16 @@ use crate::engine::context::Context;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::KafkaError;
 use crate::engine::maintenance::replication::Replication;
-use crate::engine::operation::{Block, Cause, HandlerResult, Operation, Outcome, Wait};
+use crate::engine::operation::{BlockReason, HandlerResult, Operation, Outcome, Wait, WakeCondition};
 use crate::engine::partition::Partitions;
 use crate::engine::session::Sessions;
 use alloc::collections::BTreeMap;
 
 /// What each connection has published since it last waited for the store. Empty while the store keeps up.
 #[derive(Default)]
-pub(super) struct Published(BTreeMap<ConnectionId, u64>);
+pub(super) struct PublishedBytes(BTreeMap<ConnectionId, u64>);
 
-impl Published {
+impl PublishedBytes {
     pub(super) fn disconnected(&mut self, connection: ConnectionId) {
         self.0.remove(&connection);
     }
@@ -35,7 +35,7 @@ pub(super) struct Backpressure<'a> {
     pub(super) replication: &'a mut Option<Replication>,
     pub(super) sessions: &'a mut Sessions,
     pub(super) partitions: &'a mut Partitions,
-    pub(super) published: &'a mut Published,
+    pub(super) published: &'a mut PublishedBytes,
 }
 
 impl Backpressure<'_> {
@@ -50,7 +50,7 @@ impl Backpressure<'_> {
         replication.want_store(self.cx);
         let Some(window_bytes) = replication.window_bytes(self.cx) else { return self.published.0.clear() };
         if self.published.count(op.id.connection, bytes, window_bytes) {
-            self.sessions.block(op.id, Block::Paced, 0);
+            self.sessions.block(op.id, BlockReason::Paced, 0);
         }
     }
 
@@ -81,7 +81,7 @@ impl Backpressure<'_> {
             return Some(Err(KafkaError::TooFewCopies.into()));
         }
         let deadline = Some(self.cx.now().after_ms(wait_ms));
-        Some(Ok(Outcome::Wait(Wait { causes: [Cause::Copies].into(), deadline, request: None })))
+        Some(Ok(Outcome::Wait(Wait { causes: [WakeCondition::Copies].into(), deadline, request: None })))
     }
 
     /// Call this when such a batch is stored. Without an id it waits for the store for as long as its producer allows.

@@ -4,8 +4,8 @@
 //! Requests for which there is no memory are refused where they are run. This file has the rest: caches are emptied and
 //! silent producers are forgotten before anybody is refused, and the client that uses the most is disconnected.
 
-use crate::engine::budget::memory::Use;
-use crate::engine::budget::permits::Waiter;
+use crate::engine::budget::memory::MemoryCategory;
+use crate::engine::budget::permits::PermitWaiter;
 use crate::engine::context::Context;
 use crate::engine::effect::FieldValue;
 use crate::engine::log::forget;
@@ -29,7 +29,7 @@ const CACHES_STEP: u64 = 64 << 10;
 
 /// What was done because the memory runs out.
 #[derive(Debug, Default)]
-pub(super) struct Budget {
+pub(super) struct MemoryPressure {
     /// The caches may take no more than this. `None`: only their own settings limit them.
     caches_max: Option<u64>,
     /// What each partition may take for its newest messages.
@@ -46,10 +46,10 @@ pub(super) struct Budget {
     was_short: bool,
 }
 
-impl Budget {
+impl MemoryPressure {
     /// Acts where an account has reached its limit. Returns whether the broker has more to do after that.
     pub(super) fn enforce(&mut self, cx: &mut Context, sessions: &mut Sessions, partitions: &Partitions) -> bool {
-        if cx.memory.is_full(Use::Clients) && self.evict_greediest(cx, sessions) {
+        if cx.memory.is_full(MemoryCategory::Clients) && self.evict_greediest(cx, sessions) {
             return true;
         }
         if cx.memory.permits().have_waiters() && grant_permit(cx, sessions) {
@@ -58,7 +58,7 @@ impl Budget {
         let left = cx.memory.left_for_caches();
         // Let them grow again only when there is clearly room. Otherwise they would be filled and emptied all the time.
         let may_grow = self.caches_max.is_some_and(|max| left / 2 > 2 * max + cx.io.scaled(CACHES_STEP));
-        if left < cx.memory.account(Use::Caches).bytes() || may_grow {
+        if left < cx.memory.account(MemoryCategory::Caches).bytes() || may_grow {
             partitions.storage().trim_unpacked(&cx.io, &cx.memory);
             let wanted = cx.config.recent_bytes + cx.config.index_bytes;
             self.caches_max = Some(left / 2).filter(|max| *max < wanted);
@@ -66,7 +66,7 @@ impl Budget {
         }
         let is_short = state_bytes_missing(cx) > 0;
         let every_ms = match is_short {
-            true if cx.memory.is_full(Use::State) => FORGET_EVERY_MS,
+            true if cx.memory.is_full(MemoryCategory::State) => FORGET_EVERY_MS,
             true => SHORT_EVERY_MS,
             false => USUALLY_EVERY_MS,
         };
@@ -86,7 +86,7 @@ impl Budget {
     }
 
     fn forget_silent_producers(&mut self, cx: &mut Context, partitions: &Partitions) {
-        let (missing, limit) = (state_bytes_missing(cx), cx.memory.limit(Use::State));
+        let (missing, limit) = (state_bytes_missing(cx), cx.memory.limit(MemoryCategory::State));
         if missing == 0 || cx.now() < self.next_attempt {
             return;
         }
@@ -146,10 +146,10 @@ impl Budget {
 #[cold]
 fn grant_permit(cx: &Context, sessions: &mut Sessions) -> bool {
     // A stop does not wait for slow readers.
-    let left_bytes = if cx.is_serving() { cx.memory.left(Use::Clients) } else { u64::MAX };
+    let left_bytes = if cx.is_serving() { cx.memory.left(MemoryCategory::Clients) } else { u64::MAX };
     match cx.memory.permits().grant_next(cx.now(), left_bytes) {
-        Some(Waiter::Session(connection)) => sessions.wake(connection),
-        Some(Waiter::Task(id)) => cx.io.unpark(id),
+        Some(PermitWaiter::Session(connection)) => sessions.wake(connection),
+        Some(PermitWaiter::Task(id)) => cx.io.unpark(id),
         None => return false,
     }
     true
@@ -157,6 +157,6 @@ fn grant_permit(cx: &Context, sessions: &mut Sessions) -> bool {
 
 /// How much state must go to leave a sixteenth of its share free. That is room for the requests of the next event.
 fn state_bytes_missing(cx: &Context) -> u64 {
-    let limit = cx.memory.limit(Use::State);
-    cx.memory.account(Use::State).bytes().saturating_sub(limit - limit / 16)
+    let limit = cx.memory.limit(MemoryCategory::State);
+    cx.memory.account(MemoryCategory::State).bytes().saturating_sub(limit - limit / 16)
 }

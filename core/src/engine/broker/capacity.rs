@@ -14,7 +14,7 @@ use crate::engine::error::RequestError;
 use crate::engine::log::LogHandle;
 use crate::engine::log::admit::Admission;
 use crate::engine::log::capacity::{self, OverTotal};
-use crate::engine::operation::{Cause, HandlerResult, Outcome};
+use crate::engine::operation::{HandlerResult, Outcome, WakeCondition};
 use crate::engine::partition::Partitions;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -31,7 +31,7 @@ pub(super) fn make_room_for_publish(
     if let Admission::Refused(error) = log.wait_or_refuse() {
         return Err(error);
     }
-    Ok(Outcome::wait([Cause::Room(log.key()), Cause::Capacity]))
+    Ok(Outcome::wait([WakeCondition::Room(log.key()), WakeCondition::Capacity]))
 }
 
 /// Whether there may be another topic, beside those that are being created. `false`: only when the oldest messages are

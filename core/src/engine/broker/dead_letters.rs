@@ -18,13 +18,13 @@ use alloc::vec::Vec;
 /// The time after which a failed publish is tried again.
 const RETRY_MS: u64 = 1_000;
 
-type Place = (LogKey, Offset);
+type DeadLetterQueue = (LogKey, Offset);
 
 /// The letters that are not durable yet. Each queue has only a few at a time.
 #[derive(Default)]
 pub(super) struct DeadLetters {
     /// In order of arrival, each with its place in the dead-letter topic once it has one.
-    letters: Vec<(DeadLetter, Option<Place>)>,
+    letters: Vec<(DeadLetter, Option<DeadLetterQueue>)>,
     timer: Option<Instant>,
 }
 
@@ -62,7 +62,7 @@ fn advance(
     cx: &mut Context,
     catalogue: &mut Catalogue,
     partitions: &mut Partitions,
-    (letter, place): (&DeadLetter, &mut Option<Place>),
+    (letter, place): (&DeadLetter, &mut Option<DeadLetterQueue>),
     timer: &mut Option<Instant>,
 ) -> bool {
     if partitions.log(letter.queue).is_none() {
@@ -94,7 +94,7 @@ fn publish(
     partitions: &mut Partitions,
     name: &str,
     letter: &DeadLetter,
-) -> Result<Option<Place>, RequestError> {
+) -> Result<Option<DeadLetterQueue>, RequestError> {
     let former = former_topic(partitions, letter);
     if let Some(partition) = partitions.named_mut(former.as_deref().unwrap_or(name)) {
         return match partition.publish_dead_letter(cx, &letter.publish) {

@@ -1,17 +1,17 @@
 //! Dispatch: passes each completion, timer and notice to the owner that it concerns.
 
-use super::{Broker, Ended, paired, reprieves};
+use super::{Broker, BrokerTaskResult, paired, reprieves};
 use crate::engine::api::Reply;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
-use crate::engine::coordinator::Storage;
+use crate::engine::coordinator::TransactionStorage;
 use crate::engine::effect::{EffectId, Effects};
 use crate::engine::event::{Event, Now};
-use crate::engine::io::{Home, IoResult, LogKey, Owner, PartitionId, TaskId};
-use crate::engine::log::Progress;
-use crate::engine::operation::Cause;
-use crate::engine::pair::{Pair, Tap};
+use crate::engine::io::{EffectOwner, IoResult, LogKey, PartitionId, TaskId, TaskOwner};
+use crate::engine::log::LogProgress;
+use crate::engine::operation::WakeCondition;
+use crate::engine::pair::{EffectInterceptor, Pair};
 use crate::engine::partition::Partition;
 use alloc::vec::Vec;
 
@@ -85,13 +85,13 @@ impl Broker {
             }
             Notice::SpaceFreed => {
                 catalogue.space_freed();
-                cx.notify(Notice::Wake(Cause::Capacity));
+                cx.notify(Notice::Wake(WakeCondition::Capacity));
                 cx.notify(Notice::Room);
             }
             Notice::DiskFull(error, log) => {
                 maintenance.disk_full(cx, partitions, &error);
                 if let Some(key) = log {
-                    self.in_partition(key.partition, |partition, cx| partition.progress(cx, key, Progress::ROOM));
+                    self.in_partition(key.partition, |partition, cx| partition.progress(cx, key, LogProgress::ROOM));
                 }
             }
             Notice::TopicsChanged => self.topics_changed(),
@@ -126,7 +126,7 @@ impl Broker {
         self.maintenance.topics_changed(&mut self.cx, &self.partitions);
         self.catalogue.arm_age(&mut self.cx, self.partitions.iter());
         self.budget.bound_caches(&self.cx, &self.partitions);
-        self.cx.notify(Notice::Wake(Cause::Topics));
+        self.cx.notify(Notice::Wake(WakeCondition::Topics));
         let limits = self.partitions.iter().map(Partition::message_bytes_max);
         let highest = limits.fold(self.cx.config.payload_bytes_max, u32::max);
         if core::mem::replace(&mut self.cx.message_bytes_max, highest) != highest {
@@ -145,7 +145,7 @@ impl Broker {
         }
         self.catalogue.arm_age(cx, partitions.of_topic(folder));
         self.budget.bound_caches_of_new(cx, partitions, folder);
-        cx.notify(Notice::Wake(Cause::Topics));
+        cx.notify(Notice::Wake(WakeCondition::Topics));
         let highest = partitions.of_topic(folder).map(Partition::message_bytes_max).max().unwrap_or(0);
         if highest > cx.message_bytes_max {
             cx.message_bytes_max = highest;
@@ -174,15 +174,15 @@ impl Broker {
         }
         let Some((owner, result)) = cx.io.complete(id, result).filter(|_| !cx.has_ended()) else { return };
         match (owner, result.map(|result| result.map(|_| ()))) {
-            (Owner::Task(task), _) => self.resume(task),
-            (Owner::Log(key, work), Some(result)) => {
+            (EffectOwner::Task(task), _) => self.resume(task),
+            (EffectOwner::Log(key, work), Some(result)) => {
                 self.in_partition(key.partition, |partition, cx| partition.completed(cx, key, work, id, result));
             }
-            (Owner::BallastRemoved, Some(result)) => maintenance.ballast_removed(cx, partitions, result),
-            (Owner::Follower(copy), Some(result)) => {
+            (EffectOwner::BallastRemoved, Some(result)) => maintenance.ballast_removed(cx, partitions, result),
+            (EffectOwner::Follower(copy), Some(result)) => {
                 replication.as_mut().expect("it has a follower").followed(cx, partitions, copy, id, result);
             }
-            (Owner::Nobody, _) | (_, None) => {}
+            (EffectOwner::Nobody, _) | (_, None) => {}
         }
     }
 
@@ -191,21 +191,23 @@ impl Broker {
         let Broker { cx, sessions, partitions, catalogue, maintenance, replication, .. } = self;
         match task.home {
             _ if cx.has_ended() => {}
-            Home::Log(key) => self.in_partition(key.partition, |partition, cx| partition.resume(cx, task)),
-            Home::CommitLog => self.commit_log.resume(cx, partitions, task),
-            Home::Coordinator => self.coordinator.resume(cx, partitions, task),
-            Home::Sessions => sessions.resume(cx, task),
-            Home::Catalogue => catalogue.resume(cx, partitions, task),
-            Home::Maintenance => maintenance.resume(cx, partitions, task, &|since| sessions.was_active_since(since)),
-            Home::Replication => replication.iter_mut().for_each(|it| it.resume(cx, partitions, task)),
-            Home::Pair => match self.pair.as_mut().expect("it has a task") {
+            TaskOwner::Log(key) => self.in_partition(key.partition, |partition, cx| partition.resume(cx, task)),
+            TaskOwner::CommitLog => self.commit_log.resume(cx, partitions, task),
+            TaskOwner::Coordinator => self.coordinator.resume(cx, partitions, task),
+            TaskOwner::Sessions => sessions.resume(cx, task),
+            TaskOwner::Catalogue => catalogue.resume(cx, partitions, task),
+            TaskOwner::Maintenance => {
+                maintenance.resume(cx, partitions, task, &|since| sessions.was_active_since(since))
+            }
+            TaskOwner::Replication => replication.iter_mut().for_each(|it| it.resume(cx, partitions, task)),
+            TaskOwner::Pair => match self.pair.as_mut().expect("it has a task") {
                 Pair::Primary(primary) => primary.resume(cx, task),
                 Pair::Standby(standby) => standby.resume(cx, task),
             },
-            Home::Broker => match self.tasks.resume(task) {
-                Some(Ended::Start(result)) => self.started(*result),
-                Some(Ended::Pause(listing)) => drop(self.list(*listing)),
-                Some(Ended::Provisioned(loaded)) => self.provisioning().loaded(*loaded),
+            TaskOwner::Broker => match self.tasks.resume(task) {
+                Some(BrokerTaskResult::Start(result)) => self.started(*result),
+                Some(BrokerTaskResult::Pause(listing)) => drop(self.list(*listing)),
+                Some(BrokerTaskResult::Provisioned(loaded)) => self.provisioning().loaded(*loaded),
                 None => {}
             },
         }
@@ -248,7 +250,8 @@ impl Broker {
             Timer::Commits => self.coordinator.commits_timer(cx, partitions, catalogue.is_deleting()),
             Timer::Transactions => {
                 let (commit_log, is_deleting) = (&mut self.commit_log, catalogue.is_deleting());
-                self.coordinator.transactions_timer(cx, &mut Storage { partitions, commit_log, is_deleting });
+                self.coordinator
+                    .transactions_timer(cx, &mut TransactionStorage { partitions, commit_log, is_deleting });
             }
 
             Timer::Compact => maintenance.compact_timer(cx, partitions),
@@ -286,7 +289,7 @@ impl Broker {
     /// Handles an event, and those of the proxy's connections that follow from it.
     #[cold]
     pub(super) fn handle_with_proxy(&mut self, now: Now, event: Event, backend: &mut dyn Effects) {
-        let (mut tap, mut next) = (Tap { backend, kept: Vec::new() }, Some(event));
+        let (mut tap, mut next) = (EffectInterceptor { backend, kept: Vec::new() }, Some(event));
         while let Some(event) = next {
             self.handle_one(now, event, &mut tap);
             let link = self.pair.as_mut().expect("it is a primary").link();

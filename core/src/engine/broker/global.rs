@@ -1,8 +1,8 @@
 //! Runs the commands for the whole broker, or for several topics.
 
-use super::listing::{Content, Listing};
-use super::metrics::{List, OfBroker};
-use super::{Broker, Ended, kafka, paired, provisioning};
+use super::listing::{Listing, ListingContent};
+use super::metrics::{MetricCollector, OfBroker};
+use super::{Broker, BrokerTaskResult, kafka, paired, provisioning};
 use crate::engine::api::{
     Awaited, BrokerCommand, Hello, Level, ReadFrom, Reply, TopicRef, broker_configs, command, name_of,
 };
@@ -13,8 +13,8 @@ use crate::engine::format::layout;
 use crate::engine::format::names;
 use crate::engine::log::create::new_log_id;
 use crate::engine::log::defaults;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, ReplyAt, Wait};
-use crate::engine::partition::{Read, Source};
+use crate::engine::operation::{HandlerResult, Operation, Outcome, ReplyAt, Wait, WakeCondition};
+use crate::engine::partition::{ReadSource, ReadyRead};
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
@@ -27,13 +27,13 @@ impl Broker {
         let Broker { cx, partitions, catalogue, coordinator, maintenance, .. } = self;
         match command {
             BrokerCommand::Hello => Ok(Outcome::Done(self.hello())),
-            BrokerCommand::Topics => Ok(self.list(Listing::new(op, Content::Topics(0)))),
+            BrokerCommand::Topics => Ok(self.list(Listing::new(op, ListingContent::Topics(0)))),
             BrokerCommand::Metrics => Ok(self.list(Listing::new(op, self.metrics()))),
             BrokerCommand::Scrub { now } => {
                 if *now {
                     maintenance.scrub_now(cx, partitions)?;
                 }
-                let content = Content::Scrub(maintenance.scrub_status(cx, partitions));
+                let content = ListingContent::Scrub(maintenance.scrub_status(cx, partitions));
                 Ok(self.list(Listing::new(op, content)))
             }
             BrokerCommand::Snapshot { end } => maintenance.snapshot(cx, partitions, op, *end),
@@ -48,7 +48,7 @@ impl Broker {
                 if has_changed || *wait_ms == 0 {
                     return Ok(Outcome::Done(Reply::Watched { has_changed }));
                 }
-                Ok(Outcome::no_messages(&cx.config, cx.now(), [Cause::Watched(op.id.connection)], *wait_ms))
+                Ok(Outcome::no_messages(&cx.config, cx.now(), [WakeCondition::Watched(op.id.connection)], *wait_ms))
             }
             BrokerCommand::DescribeCluster { topics } => {
                 if let Some(result) = paired::leave_to_former_partner(cx, op) {
@@ -106,7 +106,7 @@ impl Broker {
             log.inspect(|log| log.want_durable(&mut self.cx, *end - 1)).is_some()
         });
         if let Some(id) = unforced.keys().next() {
-            return Outcome::wait([Cause::Durable(*id)]);
+            return Outcome::wait([WakeCondition::Durable(*id)]);
         }
         self.cx.answer_at(Some(level), ReplyAt::forced(op.id));
         Outcome::Pending
@@ -118,13 +118,13 @@ impl Broker {
             let memory = self.cx.memory.clone();
             self.tasks.spawn(&mut self.cx, None, |io| async move {
                 listing.pause(&io, &memory).await;
-                Ended::Pause(Box::new(listing))
+                BrokerTaskResult::Pause(Box::new(listing))
             });
         }
         Outcome::BLOCKING
     }
 
-    fn metrics(&self) -> Content {
+    fn metrics(&self) -> ListingContent {
         let (connections_total, refused) = self.sessions.counts();
         let broker = OfBroker {
             disk: &self.partitions.storage().disk,
@@ -147,7 +147,10 @@ impl Broker {
                 .collect(),
             pair: self.pair_status(),
         };
-        Content::Metrics(List::new(&broker), self.maintenance.scrub_status(&self.cx, &self.partitions))
+        ListingContent::Metrics(
+            MetricCollector::new(&broker),
+            self.maintenance.scrub_status(&self.cx, &self.partitions),
+        )
     }
 
     /// Clients with several addresses choose their broker by this reply.
@@ -175,24 +178,24 @@ impl Broker {
         wait_ms: u64,
         meta: bool,
     ) -> HandlerResult {
-        let mut read = Read { from: Vec::new(), resolved: Vec::new(), max, wait_ms, meta };
+        let mut read = ReadyRead { from: Vec::new(), resolved: Vec::new(), max, wait_ms, meta };
         let (mut causes, mut resolved) = (Vec::new(), Vec::new());
         for (topic, place) in from {
             let set = if op.knows_partitions { self.partitions.set_of(name_of(topic)) } else { None };
             let index = set.map(|set| set.index);
             let partition = self.partitions.find(name_of(topic))?;
             let (next, has_messages) = partition.locate(&self.cx, *place)?;
-            read.from.extend(has_messages.then(|| Source {
+            read.from.extend(has_messages.then(|| ReadSource {
                 topic: topic.clone(),
                 log: partition.log().clone(),
                 next,
                 index,
             }));
-            causes.push(Cause::Visible(partition.id()));
+            causes.push(WakeCondition::Visible(partition.id()));
             resolved.push((topic.clone(), ReadFrom::Offset(next.0)));
         }
         if let Some(first) = read.from.first().and_then(|first| self.partitions.get_mut(first.log.key().partition)) {
-            return Ok(first.read(&mut self.cx, op, Read { resolved, ..read }));
+            return Ok(first.read(&mut self.cx, op, ReadyRead { resolved, ..read }));
         }
         for (topic, place) in resolved.iter().filter(|_| wait_ms == 0) {
             if let ReadFrom::Offset(next) = *place
@@ -232,7 +235,7 @@ impl Broker {
                     partition.cause_of(&self.cx, what)?
                 }
                 (Err(error), Awaited::Offset(_)) if error.is(Code::NoTopic) => {
-                    Some(Cause::Topic(names::folder(name_of(topic)).into()))
+                    Some(WakeCondition::Topic(names::folder(name_of(topic)).into()))
                 }
                 (Err(error), Awaited::OffsetOrDeletion(_)) if error.is(Code::NoTopic) => None,
                 (Err(error), _) => return Err(error),

@@ -10,7 +10,7 @@ use crate::engine::api::{
 use crate::engine::budget::meter;
 use crate::engine::commit_log::CommitLog;
 use crate::engine::context::Context;
-use crate::engine::coordinator::{Coordinator, NotDone, Storage};
+use crate::engine::coordinator::{Coordinator, NotDone, TransactionStorage};
 use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::format::layout;
 use crate::engine::io::PartitionId;
@@ -154,7 +154,7 @@ impl KafkaCommands<'_> {
         if matches!(command, TransactionCommand::Init { .. }) && partitions.named(layout::KAFKA_COMMITS).is_none() {
             return catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, defaults::of_commits(), "");
         }
-        let mut storage = Storage { partitions, commit_log, is_deleting: catalogue.is_deleting() };
+        let mut storage = TransactionStorage { partitions, commit_log, is_deleting: catalogue.is_deleting() };
         let result = coordinator.run_transaction(cx, &mut storage, op, id, command);
         if result.is_ok() && matches!(command, TransactionCommand::AbortTransaction { .. }) {
             audit_transaction_abort(cx, &op.caller, id);

@@ -1,24 +1,24 @@
 //! Start, new settings, clean stop and halt of the broker. Recovery is in `recovery/`.
 
 use super::metrics::StartResult;
-use super::provisioning::{self, Loaded};
-use super::{Broker, Ended, paired};
+use super::provisioning::{self, LoadResult};
+use super::{Broker, BrokerTaskResult, paired};
 use crate::engine::config::{Config, Reload};
 use crate::engine::context::Phase;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
-use crate::engine::coordinator::Origin;
+use crate::engine::coordinator::DirectoryOrigin;
 use crate::engine::copies::handover::Handover;
 use crate::engine::copies::start::start;
 use crate::engine::damage::aside::next_folder;
 use crate::engine::effect::{Effect, FieldValue, Halt, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
-use crate::engine::io::{Io, Progress};
-use crate::engine::log::history::Recorder;
+use crate::engine::io::{Io, StartProgress};
+use crate::engine::log::history::HistoryRecorder;
 use crate::engine::maintenance::replication::Replication;
 use crate::engine::pair::{Agreement, Pair, store_at_start};
 use crate::engine::partition::Partition;
-use crate::engine::recovery::start::{Role, Started, StartedLog, halt};
+use crate::engine::recovery::start::{LogRole, RecoveredDirectory, StartedLog, halt};
 use crate::engine::session::InheritedClients;
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
@@ -44,10 +44,11 @@ const TAKEOVER_WAIT_MS: u64 = 15_000;
 const BEQUEST_MS_MAX: u64 = 200;
 
 /// The result of recovery.
-pub(super) type Recovery = Result<(Started, Option<Rc<Recorder>>, Origin, Loaded, Option<Agreement>), Halt>;
+pub(super) type RecoveryResult =
+    Result<(RecoveredDirectory, Option<Rc<HistoryRecorder>>, DirectoryOrigin, LoadResult, Option<Agreement>), Halt>;
 
 /// A new configuration. See [`Event::Reconfigure`](crate::engine::event::Event::Reconfigure).
-pub(super) struct Wanted {
+pub(super) struct NewConfig {
     pub(super) config: Config,
     pub(super) changed_elsewhere: Vec<&'static str>,
     pub(super) kept_elsewhere: Vec<&'static str>,
@@ -70,7 +71,7 @@ pub(super) struct Lifecycle {
     start_timer: Option<Instant>,
     start_result: StartResult,
     /// A configuration that arrived during the start. It is applied when the start has ended.
-    wanted_config: Option<Wanted>,
+    wanted_config: Option<NewConfig>,
     /// A stop was requested, perhaps before the start had ended.
     wants_stop: bool,
     /// A log was anchored since the stop's timer was set.
@@ -116,7 +117,7 @@ impl Broker {
         let handover = core::mem::take(&mut lifecycle.handover);
         let address = core::mem::take(&mut lifecycle.address);
         let inheritance = paired::primary(&mut self.pair).map(|primary| primary.inheritance.clone());
-        let recover = async move |io: Io| -> Recovery {
+        let recover = async move |io: Io| -> RecoveryResult {
             let agreement = match inheritance {
                 Some(inheritance) => Some(inheritance.read(&io, config.clone()).await),
                 None => None,
@@ -125,7 +126,7 @@ impl Broker {
             let (started, recorder) =
                 start(io.clone(), config, storage, membership, address, copies, &handover).await?;
             let former_primary = recorder.as_ref().and_then(|it| handover.former_primary(it.get().epoch())).cloned();
-            let mut origin = Origin { former_primary, ..Origin::default() };
+            let mut origin = DirectoryOrigin { former_primary, ..DirectoryOrigin::default() };
             if membership.run > 0 {
                 (origin.set, origin.primary) = (membership.set, handover.primary);
             } else if started.has_damaged {
@@ -134,17 +135,17 @@ impl Broker {
             let provisioned = provisioning::load_at_start(&io, &started).await;
             if let Some(agreement) = &agreement {
                 let stored = store_at_start(&io, agreement).await;
-                stored.map_err(|trouble| halt(trouble, "writing the settings of the pair"))?;
+                stored.map_err(|error| halt(error, "writing the settings of the pair"))?;
             }
             Ok((started, recorder, origin, provisioned, agreement))
         };
-        self.tasks.spawn(cx, None, |io| async move { Ended::Start(Box::new(recover(io).await)) });
+        self.tasks.spawn(cx, None, |io| async move { BrokerTaskResult::Start(Box::new(recover(io).await)) });
     }
 
     /// The start's timer has fired: reports the progress, and answers the requests that have waited.
     pub(super) fn start_takes_long(&mut self) {
         let Broker { cx, lifecycle, .. } = self;
-        let Progress { topics, topics_read, bytes_read } = cx.io.progress();
+        let StartProgress { topics, topics_read, bytes_read } = cx.io.progress();
         let fields = [
             ("topicsRead", topics_read),
             ("topics", topics),
@@ -158,7 +159,7 @@ impl Broker {
         }
     }
 
-    pub(super) fn started(&mut self, recovery: Recovery) {
+    pub(super) fn started(&mut self, recovery: RecoveryResult) {
         let Broker { cx, lifecycle, partitions, maintenance, replication, .. } = self;
         let (started, recorder, origin, provisioned, agreement) = match recovery {
             Ok(recovered) => recovered,
@@ -174,7 +175,7 @@ impl Broker {
             partitions.storage().set_recorder(recorder);
         }
         cx.timers.reset(&mut lifecycle.start_timer, None, Timer::Start);
-        let Progress { topics, bytes_read, .. } = cx.io.progress();
+        let StartProgress { topics, bytes_read, .. } = cx.io.progress();
         let took_ns = cx.now().ns_since(lifecycle.begun);
         lifecycle.start_result = StartResult { took_ns, topics, bytes_read, torn_tails: started.torn_tails };
         cx.enter(Phase::Serving);
@@ -188,12 +189,12 @@ impl Broker {
         let mut queues = Vec::new();
         for StartedLog { log, topic, role, placeholders } in started.logs {
             match role {
-                Role::Topic { toml, groups } => {
+                LogRole::Topic { toml, groups } => {
                     let mut partition = Partition::new(cx, log, *toml, groups);
                     partition.add_placeholders(cx, &placeholders);
                     partitions.add(partition);
                 }
-                Role::Journal { group, toml, state } => queues.push((topic, group, log, (*toml, *state))),
+                LogRole::Journal { group, toml, state } => queues.push((topic, group, log, (*toml, *state))),
             }
         }
         // A queue looks at messages at once, so its partition must have the settings of the topic by then.
@@ -233,7 +234,7 @@ impl Broker {
 
     /// Applies a new configuration, as far as that is possible without a restart. Work that has already started is
     /// finished with the old one. A broker that stops ignores it.
-    pub(super) fn reconfigure(&mut self, wanted: Wanted) {
+    pub(super) fn reconfigure(&mut self, wanted: NewConfig) {
         let cx = &mut self.cx;
         if matches!(cx.phase(), Phase::New | Phase::Starting) {
             self.lifecycle.wanted_config = Some(wanted);
@@ -402,7 +403,7 @@ impl Broker {
     }
 }
 
-/// For [`Origin::next_repair`]. A repair by another user can leave a folder that the broker may never read, so a
+/// For [`DirectoryOrigin::next_repair`]. A repair by another user can leave a folder that the broker may never read, so a
 /// lasting error stands for the name. A passing one must not, because another name ends all memberships (P23).
 async fn next_repair(io: &Io) -> String {
     const RETRIES: usize = 3;

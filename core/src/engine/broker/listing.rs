@@ -4,12 +4,12 @@
 //! missed. A part of the reply is written after each few topics, so that it counts as the client's memory while it grows
 //! (P13).
 
-use super::metrics::List;
+use super::metrics::MetricCollector;
 use crate::engine::access::Right;
 use crate::engine::api::{Reply, ScrubStatus, TopicStatus};
-use crate::engine::budget::memory::{Memory, Use};
+use crate::engine::budget::memory::{Memory, MemoryCategory};
 use crate::engine::budget::meter;
-use crate::engine::budget::permits::{Lane, Permit, Waiter};
+use crate::engine::budget::permits::{Permit, PermitLane, PermitWaiter};
 use crate::engine::context::Context;
 use crate::engine::format::layout;
 use crate::engine::io::Io;
@@ -26,20 +26,20 @@ pub(super) struct Listing {
     op: Operation,
     /// The name of the last topic that is in it.
     last: String,
-    content: Content,
+    content: ListingContent,
     permit: Option<Permit>,
 }
 
 /// What is listed, and what was found so far.
-pub(super) enum Content {
+pub(super) enum ListingContent {
     /// All topics that the caller may see, also quarantined ones. With their number.
     Topics(u64),
-    Metrics(List, ScrubStatus),
+    Metrics(MetricCollector, ScrubStatus),
     Scrub(ScrubStatus),
 }
 
 impl Listing {
-    pub(super) fn new(op: &Operation, content: Content) -> Listing {
+    pub(super) fn new(op: &Operation, content: ListingContent) -> Listing {
         Listing { op: op.clone(), last: String::new(), content, permit: None }
     }
 
@@ -49,13 +49,17 @@ impl Listing {
             return io.give_way().await;
         }
         let id = io.park();
-        self.permit = Some(memory.permits().request(Lane::Replies, Waiter::Task(id), memory.limit(Use::Clients) / 2));
+        self.permit = Some(memory.permits().request(
+            PermitLane::Replies,
+            PermitWaiter::Task(id),
+            memory.limit(MemoryCategory::Clients) / 2,
+        ));
         // This is no effect, and can't fail.
         let _ = io.wait(id).await;
     }
 
     fn needs_permit(&self, memory: &Memory) -> bool {
-        self.permit.is_none() && memory.is_crowded(Use::Clients)
+        self.permit.is_none() && memory.is_crowded(MemoryCategory::Clients)
     }
 
     /// Lists topics until it has to pause. Returns itself if there are more.
@@ -86,7 +90,7 @@ impl Listing {
         let names = Vec::from_iter(names.iter().filter(|name| *name != layout::KAFKA_ACCESS));
         let served = names.iter().filter_map(|name| partitions.named(name));
         let part = match &mut self.content {
-            Content::Topics(count) => {
+            ListingContent::Topics(count) => {
                 let mut topics: Vec<TopicStatus> = names.iter().map(|name| status(cx, partitions, name)).collect();
                 topics
                     .retain(|status| cx.allows(&self.op, Right::Observe, partitions.topics().topic_of(&status.topic)));
@@ -98,7 +102,7 @@ impl Listing {
                     Reply::Topics(topics)
                 }
             }
-            Content::Metrics(list, scrub) => {
+            ListingContent::Metrics(list, scrub) => {
                 for partition in served {
                     let status = partition.status(cx);
                     add_segments(scrub, &status);
@@ -107,20 +111,22 @@ impl Listing {
                 cx.io.spend(names.len() as u64 * meter::MEASURES);
                 Reply::Metrics(list.take())
             }
-            Content::Scrub(scrub) => return served.for_each(|partition| add_segments(scrub, &partition.status(cx))),
+            ListingContent::Scrub(scrub) => {
+                return served.for_each(|partition| add_segments(scrub, &partition.status(cx)));
+            }
         };
         cx.outbox.push(self.op.id, Output::Part(part));
     }
 
     fn finish(self, cx: &mut Context) {
         let lines = match self.content {
-            Content::Topics(count) => count,
-            Content::Metrics(list, scrub) => {
+            ListingContent::Topics(count) => count,
+            ListingContent::Metrics(list, scrub) => {
                 let (rest, lines) = list.finish(&scrub);
                 cx.outbox.push(self.op.id, Output::Part(Reply::Metrics(rest)));
                 lines
             }
-            Content::Scrub(scrub) => return cx.outbox.answer(self.op.id, Reply::Scrub(scrub)),
+            ListingContent::Scrub(scrub) => return cx.outbox.answer(self.op.id, Reply::Scrub(scrub)),
         };
         cx.outbox.push(self.op.id, Output::Part(Reply::End(lines)));
         cx.outbox.push(self.op.id, Output::Release);

@@ -10,7 +10,7 @@ use crate::engine::coordinator::TransactionStatus;
 use crate::engine::copies::CopyStatus;
 use crate::engine::error::Code;
 use crate::engine::format::names::unescape;
-use crate::engine::log::storage::Disk;
+use crate::engine::log::storage::DiskState;
 use crate::engine::metric::Kind::{Counter, Gauge, Histogram as Buckets};
 use crate::engine::metric::{Decimal, Histogram, Kind, Measured, Metric, Value};
 use crate::engine::pair::{Difference, PairStatus};
@@ -40,14 +40,14 @@ pub(super) struct StartResult {
 /// What the owners of state know about the broker as a whole.
 pub(super) struct OfBroker<'a> {
     pub(super) cx: &'a Context,
-    pub(super) disk: &'a Disk,
+    pub(super) disk: &'a DiskState,
     pub(super) connections: usize,
     pub(super) connections_total: u64,
     /// How many operations were refused, in the order of [`Code::ALL`].
     pub(super) refused: &'a [u64],
     pub(super) topics: usize,
     pub(super) quarantined: usize,
-    pub(super) commit_log: crate::engine::commit_log::Status,
+    pub(super) commit_log: crate::engine::commit_log::CommitLogStatus,
     pub(super) kafka_transactions: TransactionStatus,
     /// The id of the one that has been open longest.
     pub(super) oldest_transaction: Option<Arc<str>>,
@@ -102,13 +102,13 @@ const DIFFERENCE_SCOPE: Scope =
     Scope { name: "pair_difference", labels: &["setting", "description"], metrics: || metrics_of(&DIFFERENCE) };
 
 /// A metric, and how its value is found.
-type Row<T> = (Metric, fn(&T) -> Value);
+type MetricRow<T> = (Metric, fn(&T) -> Value);
 
-const fn row<T>(name: &'static str, kind: Kind, help: &'static str, value: fn(&T) -> Value) -> Row<T> {
+const fn row<T>(name: &'static str, kind: Kind, help: &'static str, value: fn(&T) -> Value) -> MetricRow<T> {
     (Metric { name, kind, help }, value)
 }
 
-fn metrics_of<T>(rows: &[Row<T>]) -> Vec<Metric> {
+fn metrics_of<T>(rows: &[MetricRow<T>]) -> Vec<Metric> {
     rows.iter().map(|(metric, _)| *metric).collect()
 }
 
@@ -120,7 +120,7 @@ fn histogram(histogram: &Histogram) -> Value {
     Value::Histogram(Box::new(histogram.clone()))
 }
 
-fn broker_rows<'a>() -> [Row<OfBroker<'a>>; 25] {
+fn broker_rows<'a>() -> [MetricRow<OfBroker<'a>>; 25] {
     [
         row("connections", Gauge, "Clients that are connected", |of| number(of.connections)),
         row("connections_total", Counter, "Clients that have connected", |of| number(of.connections_total)),
@@ -194,7 +194,7 @@ fn broker_rows<'a>() -> [Row<OfBroker<'a>>; 25] {
     ]
 }
 
-static SCRUB: [Row<ScrubStatus>; 5] = [
+static SCRUB: [MetricRow<ScrubStatus>; 5] = [
     row("running", Gauge, "1 while the stored files are being checked, else 0", |of| number(of.is_running)),
     row("checked_bytes", Gauge, "Bytes that this check has read", |of| number(of.checked_bytes)),
     row("total_bytes", Gauge, "Bytes that this check has to read", |of| number(of.total_bytes)),
@@ -206,17 +206,17 @@ static SCRUB: [Row<ScrubStatus>; 5] = [
     }),
 ];
 
-static LIST: [Row<u64>; 1] = [row(
+static LIST: [MetricRow<u64>; 1] = [row(
     "left_out",
     Gauge,
     "Topics, groups and work queues that are not in this list, because it would be too long",
     |left_out| number(*left_out),
 )];
 
-static LEVEL: [Row<Histogram>; 1] =
+static LEVEL: [MetricRow<Histogram>; 1] =
     [row("seconds", Buckets, "Time from a publish to its reply, by the level that it asked for", histogram)];
 
-static CODE: [Row<u64>; 1] =
+static CODE: [MetricRow<u64>; 1] =
     [row("total", Counter, "Requests that were refused, by the code of the error", |count| number(*count))];
 
 struct OfLimit {
@@ -224,21 +224,21 @@ struct OfLimit {
     is_reached: bool,
 }
 
-static LIMIT: [Row<OfLimit>; 2] = [
+static LIMIT: [MetricRow<OfLimit>; 2] = [
     row("reached", Gauge, "1 if a request was refused for this limit in the last minute, else 0", |of| {
         number(of.is_reached)
     }),
     row("refusals_total", Counter, "Requests that were refused for this limit", |of| number(of.refusals)),
 ];
 
-static TRANSACTION: [Row<u64>; 1] = [row(
+static TRANSACTION: [MetricRow<u64>; 1] = [row(
     "age_seconds",
     Gauge,
     "Age of the oldest open transaction. 0: there is none. The id is empty for its first 30 seconds",
     |age_ms| Value::Number(Decimal::ms(*age_ms)),
 )];
 
-static COPY: [Row<CopyStatus>; 4] = [
+static COPY: [MetricRow<CopyStatus>; 4] = [
     row("complete", Gauge, "1 if the copy has everything and REPLICATED waits for it, else 0", |of| {
         number(of.is_complete)
     }),
@@ -251,7 +251,7 @@ static COPY: [Row<CopyStatus>; 4] = [
     }),
 ];
 
-static PAIR: [Row<PairStatus>; 6] = [
+static PAIR: [MetricRow<PairStatus>; 6] = [
     row("primary", Gauge, "1 on the machine of a pair that serves, 0 on its standby", |of| number(of.is_primary)),
     row("linked", Gauge, "1 if the two machines hear each other, else 0", |of| number(of.is_linked)),
     row("ready", Gauge, "1 if the standby could take over now, else 0, and `obstacle` says why", |of| {
@@ -271,17 +271,17 @@ static PAIR: [Row<PairStatus>; 6] = [
     }),
 ];
 
-static DIFFERENCE: [Row<Difference>; 1] =
+static DIFFERENCE: [MetricRow<Difference>; 1] =
     [row("accepted", Gauge, "1 if this difference is accepted, else 0", |of| number(of.is_accepted))];
 
 /// The metrics of a pair, for a gateway that has no broker to ask.
 pub fn of_pair(status: &PairStatus) -> Vec<Measured> {
-    let mut list = List::default();
+    let mut list = MetricCollector::default();
     add_pair(&mut list, status);
     list.measured
 }
 
-fn add_pair(list: &mut List, status: &PairStatus) {
+fn add_pair(list: &mut MetricCollector, status: &PairStatus) {
     list.add(&PAIR_SCOPE, &[&status.partner, &status.obstacle], &PAIR, status);
     for difference in &status.differences {
         list.add(&DIFFERENCE_SCOPE, &[&difference.setting, &difference.description], &DIFFERENCE, difference);
@@ -297,7 +297,7 @@ struct OfTopic {
     below_replicated: u64,
 }
 
-static TOPIC: [Row<OfTopic>; 21] = [
+static TOPIC: [MetricRow<OfTopic>; 21] = [
     row("start_offset", Gauge, "Offset of the first message that is still there", |of| number(of.status.start)),
     row("durable_offset", Gauge, "All messages below this offset are durable", |of| {
         number(of.status.marks[Level::Durable])
@@ -364,7 +364,7 @@ static TOPIC: [Row<OfTopic>; 21] = [
 
 const HOLDS_RETENTION: &str = "1 if retain-consumed waits for it, because no other consumer is further behind, else 0";
 
-static GROUP: [Row<(GroupStatus, bool)>; 5] = [
+static GROUP: [MetricRow<(GroupStatus, bool)>; 5] = [
     row("committed_offset", Gauge, "All messages below this offset are acknowledged", |of| number(of.0.committed)),
     row("lag_messages", Gauge, "Durable messages that are not acknowledged, and still there", |of| number(of.0.lag)),
     row("held", Gauge, "1 if a connection or a Kafka member reads for the group, else 0", |of| number(of.0.held)),
@@ -381,7 +381,7 @@ struct OfQueue {
     held_back: u64,
 }
 
-static QUEUE: [Row<OfQueue>; 18] = [
+static QUEUE: [MetricRow<OfQueue>; 18] = [
     row("confirmed_offset", Gauge, "All messages below this offset are confirmed", |of| number(of.status.confirmed)),
     row("next_offset", Gauge, "Offset of the first message that was never reserved", |of| number(of.status.next)),
     row("ready_messages", Gauge, "Messages that can be reserved now", |of| number(of.status.ready)),
@@ -416,7 +416,7 @@ static QUEUE: [Row<OfQueue>; 18] = [
 
 /// Collects the values, up to the limit.
 #[derive(Default)]
-pub(super) struct List {
+pub(super) struct MetricCollector {
     /// Those that were not written yet.
     measured: Vec<Measured>,
     lines: u64,
@@ -424,8 +424,8 @@ pub(super) struct List {
     left_out: u64,
 }
 
-impl List {
-    fn add<T>(&mut self, scope: &Scope, labels: &[&str], rows: &[Row<T>], of: &T) {
+impl MetricCollector {
+    fn add<T>(&mut self, scope: &Scope, labels: &[&str], rows: &[MetricRow<T>], of: &T) {
         if self.values + rows.len() > VALUES_MAX {
             self.left_out += 1;
             return;
@@ -438,8 +438,8 @@ impl List {
     }
 
     /// Begins the list with the broker as a whole.
-    pub(super) fn new(broker: &OfBroker<'_>) -> List {
-        let mut list = List::default();
+    pub(super) fn new(broker: &OfBroker<'_>) -> MetricCollector {
+        let mut list = MetricCollector::default();
         list.add(&BROKER_SCOPE, &[], &broker_rows(), broker);
         for row in &LEVELS {
             list.add(&LEVEL_SCOPE, &[row.word], &LEVEL, &broker.cx.statistics.acknowledged[row.level]);
@@ -527,7 +527,7 @@ mod tests {
     /// P13: a reply has a limited size, and says how much it leaves out.
     #[test]
     fn what_does_not_fit_is_counted() {
-        let mut list = List::default();
+        let mut list = MetricCollector::default();
         for _ in 0..VALUES_MAX + 3 {
             list.add(&LIST_SCOPE, &[], &LIST, &0);
         }

@@ -37,7 +37,7 @@ use crate::engine::effect::{ConnectionId, CopyId, Effect, Effects, FieldValue, I
 use crate::engine::event::{Event, Now};
 use crate::engine::format::compression::Decoders;
 use crate::engine::format::layout;
-use crate::engine::io::Home;
+use crate::engine::io::TaskOwner;
 use crate::engine::maintenance::Maintenance;
 use crate::engine::maintenance::replication::Replication;
 use crate::engine::pair::{Decision, LinkTarget, Pair, PairStatus, Primary, Standby, StandbySettings};
@@ -47,14 +47,14 @@ use crate::engine::session::Sessions;
 use alloc::boxed::Box;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
-use backpressure::Published;
-use budget::Budget;
+use backpressure::PublishedBytes;
+use budget::MemoryPressure;
 use catalogue::Catalogue;
 use clock::ClockWatch;
 use dead_letters::DeadLetters;
-use lifecycle::{Lifecycle, Recovery, Wanted};
+use lifecycle::{Lifecycle, NewConfig, RecoveryResult};
 use listing::Listing;
-use paired::Paired;
+use paired::PairOwners;
 use provisioning::Provisioning;
 use waits::Waits;
 
@@ -85,21 +85,21 @@ pub struct Broker {
     pair: Option<Pair>,
     catalogue: Catalogue,
     lifecycle: Lifecycle,
-    budget: Budget,
+    budget: MemoryPressure,
     clock: ClockWatch,
     waits: Waits,
-    published: Published,
+    published: PublishedBytes,
     dead_letters: DeadLetters,
-    tasks: Tasks<Ended>,
+    tasks: Tasks<BrokerTaskResult>,
 }
 
 /// The result of one of the broker's own tasks.
-enum Ended {
-    Start(Box<Recovery>),
+enum BrokerTaskResult {
+    Start(Box<RecoveryResult>),
     /// A list has let others have their turns.
     Pause(Box<Listing>),
     /// Another attempt to read the provisioned users.
-    Provisioned(Box<provisioning::Loaded>),
+    Provisioned(Box<provisioning::LoadResult>),
 }
 
 impl Broker {
@@ -122,12 +122,12 @@ impl Broker {
             pair: None,
             catalogue: Catalogue::new(),
             lifecycle: Lifecycle::default(),
-            budget: Budget::default(),
+            budget: MemoryPressure::default(),
             clock: ClockWatch::default(),
             waits: Waits::default(),
-            published: Published::default(),
+            published: PublishedBytes::default(),
             dead_letters: DeadLetters::default(),
-            tasks: Tasks::new(Home::Broker),
+            tasks: Tasks::new(TaskOwner::Broker),
         })
     }
 
@@ -338,7 +338,7 @@ impl Broker {
             Event::Start => self.start(),
             Event::Stop => self.stop(),
             Event::Reconfigure { config, changed_elsewhere, kept_elsewhere } => {
-                self.reconfigure(Wanted { config: *config, changed_elsewhere, kept_elsewhere });
+                self.reconfigure(NewConfig { config: *config, changed_elsewhere, kept_elsewhere });
             }
             Event::Wake => {}
             Event::Completed { id, result } => self.completed(id, result),
@@ -356,9 +356,9 @@ impl Broker {
         }
     }
 
-    fn paired(&mut self) -> Paired<'_> {
+    fn paired(&mut self) -> PairOwners<'_> {
         let Broker { cx, pair, replication, sessions, partitions, coordinator, .. } = self;
-        Paired { cx, pair, replication, sessions, partitions, coordinator }
+        PairOwners { cx, pair, replication, sessions, partitions, coordinator }
     }
 
     fn provisioning(&mut self) -> Provisioning<'_> {
@@ -462,7 +462,7 @@ mod tests {
     use super::*;
     use crate::engine::access::Identity;
     use crate::engine::effect::{EffectId, FileId, ReplyPart};
-    use crate::engine::io::{Owner, TaskId, poll};
+    use crate::engine::io::{EffectOwner, TaskId, poll};
     use crate::engine::recovery::Tool;
     use crate::engine::testing::Files;
     use alloc::collections::VecDeque;
@@ -512,7 +512,7 @@ mod tests {
 
         /// For a task that the test polls itself.
         fn io(&self) -> crate::engine::io::Io {
-            self.broker.cx.io.owned_by(Owner::Task(TaskId { number: u64::MAX, home: Home::Broker }))
+            self.broker.cx.io.owned_by(EffectOwner::Task(TaskId { number: u64::MAX, home: TaskOwner::Broker }))
         }
     }
 
@@ -538,12 +538,12 @@ mod tests {
 
     #[test]
     fn a_client_gets_the_code_that_stands_for_an_added_one() {
-        use crate::engine::api::Ticket;
+        use crate::engine::api::OperationId;
         use crate::engine::error::{ErrorKind, RequestError};
         let mut rig = Rig::start(Config::default(), Files::default());
         assert_eq!(rig.ask("FETCH group 1 1000\n"), "");
         let error = RequestError::new(ErrorKind::DelayTooLong, "a sentence");
-        rig.broker.cx.outbox.refuse(Ticket { connection: CLIENT, request: 0 }, error);
+        rig.broker.cx.outbox.refuse(OperationId { connection: CLIENT, request: 0 }, error);
         assert_eq!(rig.handle(Event::Wake), "ERR BAD_REQUEST a sentence\n");
     }
 

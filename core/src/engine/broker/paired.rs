@@ -9,8 +9,8 @@ use crate::engine::effect::FieldValue;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::event::LinkEvent;
 use crate::engine::maintenance::replication::Replication;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Wait};
-use crate::engine::pair::{Pair, Primary, Topics};
+use crate::engine::operation::{HandlerResult, Operation, Outcome, Wait, WakeCondition};
+use crate::engine::pair::{Pair, Primary, TopicList};
 use crate::engine::partition::Partitions;
 use crate::engine::session::Sessions;
 use alloc::format;
@@ -22,7 +22,7 @@ const FORMER_PARTNER_RUNS: &str = "the other machine of this directory's pair is
                                    to it; restart this broker with --pair";
 
 /// The owners that a pair concerns.
-pub(super) struct Paired<'a> {
+pub(super) struct PairOwners<'a> {
     pub(super) cx: &'a mut Context,
     pub(super) pair: &'a mut Option<Pair>,
     pub(super) replication: &'a mut Option<Replication>,
@@ -31,9 +31,9 @@ pub(super) struct Paired<'a> {
     pub(super) coordinator: &'a Coordinator,
 }
 
-impl Paired<'_> {
+impl PairOwners<'_> {
     pub(super) fn link_event(self, event: LinkEvent) {
-        let Paired { cx, pair, replication, sessions, partitions, coordinator } = self;
+        let PairOwners { cx, pair, replication, sessions, partitions, coordinator } = self;
         match (&mut *pair, replication) {
             (Some(Pair::Standby(standby)), _) if !cx.has_ended() => {
                 let before = (cx.provisioned.standing(), cx.provisioned.registry().digest());
@@ -42,7 +42,7 @@ impl Paired<'_> {
                 link.note_differences(cx);
                 cx.may_lack_users = link.has_other_users();
                 if link.forwarder.len() > 0 {
-                    cx.notify(Notice::Wake(Cause::Topics));
+                    cx.notify(Notice::Wake(WakeCondition::Topics));
                 }
                 if before != (cx.provisioned.standing(), cx.provisioned.registry().digest()) {
                     sessions.update_provisioned(cx);
@@ -135,7 +135,7 @@ fn note_former_partner(cx: &mut Context, is_running: bool) {
         return;
     }
     cx.former_partner.is_running = Some(is_running);
-    cx.notify(Notice::Wake(Cause::Topics));
+    cx.notify(Notice::Wake(WakeCondition::Topics));
     if is_running {
         cx.report("WARN", [("message", FieldValue::Text(FORMER_PARTNER_RUNS.into()))]);
     }
@@ -146,9 +146,11 @@ pub(super) fn leave_to_former_partner(cx: &Context, op: &Operation) -> Option<Ha
     let deadline = op.deadline.unwrap_or(cx.now().after_ms(FIRST_PROBE_MS));
     match cx.former_partner.is_running {
         Some(true) => Some(Err(RequestError::new(Code::Starting, FORMER_PARTNER_RUNS))),
-        None if !cx.former_partner.link_addresses.is_empty() && cx.now() < deadline => {
-            Some(Ok(Outcome::Wait(Wait { causes: [Cause::Topics].into(), deadline: Some(deadline), request: None })))
-        }
+        None if !cx.former_partner.link_addresses.is_empty() && cx.now() < deadline => Some(Ok(Outcome::Wait(Wait {
+            causes: [WakeCondition::Topics].into(),
+            deadline: Some(deadline),
+            request: None,
+        }))),
         _ => None,
     }
 }
@@ -157,12 +159,12 @@ pub(super) fn primary(pair: &mut Option<Pair>) -> Option<&mut Primary> {
     if let Some(Pair::Primary(primary)) = pair { Some(primary) } else { None }
 }
 
-fn topics(cx: &Context, partitions: &Partitions) -> Topics {
-    let mut topics = Topics {
+fn topics(cx: &Context, partitions: &Partitions) -> TopicList {
+    let mut topics = TopicList {
         cluster_id: kafka::cluster_id(partitions),
         leader_epoch: partitions.storage().leader_epoch(),
         provisioned: cx.provisioned.registry().clone(),
-        ..Topics::default()
+        ..TopicList::default()
     };
     for name in kafka::topic_names(partitions) {
         topics.rows.insert(name.into(), super::consumer_offsets::describe(partitions, name).ok());

@@ -1,8 +1,8 @@
 //! Finds the partitions for the requests of a client that has sent `ENABLE partitions`.
 
 use crate::engine::api::{
-    BrokerCommand, FanOut, GroupCommand, Label, LogCommand, PartitionList, PartitionName, QueueCommand, Reply, Request,
-    SeekTo, TopicCommand, TopicRef, Transaction, command, name_of,
+    BrokerCommand, FanOut, GroupCommand, LogCommand, PartitionLabel, PartitionList, PartitionName, QueueCommand, Reply,
+    Request, SeekTo, TopicCommand, TopicRef, Transaction, command, name_of,
 };
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
@@ -32,9 +32,9 @@ pub(super) fn run_in_all(
     let Some(mut set) = partitions.log_set(name).filter(|set| !set.is_empty()) else {
         let index = partitions.set_of(name)?.index;
         if delivers {
-            cx.outbox.push(op.id, Output::Label(Label::Source(PartitionName { name: name.into(), index })));
+            cx.outbox.push(op.id, Output::Label(PartitionLabel::Source(PartitionName { name: name.into(), index })));
         } else if request.is_list() {
-            cx.outbox.push(op.id, Output::Label(Label::Index(index)));
+            cx.outbox.push(op.id, Output::Label(PartitionLabel::Index(index)));
         }
         return None;
     };
@@ -155,7 +155,7 @@ pub(super) fn resolve_parts(
     }
     let indexes: Vec<Option<u32>> = parts.iter().map(|part| index_of(partitions, part)).collect();
     if indexes.iter().any(Option::is_some) {
-        let label = Label::Parts(indexes.into_iter().map(Option::unwrap_or_default).collect());
+        let label = PartitionLabel::Parts(indexes.into_iter().map(Option::unwrap_or_default).collect());
         cx.outbox.push(op.id, Output::Label(label));
     }
     Ok(Some(Transaction { level: transaction.level, parts }))

@@ -13,13 +13,15 @@
 
 use super::catalogue::Catalogue;
 use super::kafka::not_published;
-use super::{Ended, paired};
+use super::{BrokerTaskResult, paired};
 use crate::engine::access::Right;
-use crate::engine::acl::record::Record;
-use crate::engine::acl::{AclOperation, Change, ENTRIES_MAX, Registry, Replay, Resource, Standing};
+use crate::engine::acl::record::AccessRecord;
+use crate::engine::acl::{
+    AccessChange, AccessReplay, AclOperation, ENTRIES_MAX, RegistryState, Resource, UserRegistry,
+};
 use crate::engine::api::{Content, Item, Level, Publish, Reply};
 use crate::engine::budget::meter;
-use crate::engine::budget::reserve::Addition;
+use crate::engine::budget::reserve::StateGrowth;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
@@ -31,13 +33,13 @@ use crate::engine::format::layout::KAFKA_ACCESS;
 use crate::engine::format::message::Batch;
 use crate::engine::format::{group_commit, names};
 use crate::engine::io::Io;
-use crate::engine::log::read::{self, Wanted};
+use crate::engine::log::read::{self, ReadRequest};
 use crate::engine::log::{LogHandle, defaults};
 use crate::engine::maintenance::Maintenance;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Principal};
+use crate::engine::operation::{HandlerResult, Operation, Outcome, Principal, WakeCondition};
 use crate::engine::pair::Pair;
 use crate::engine::partition::{Partitions, Publisher};
-use crate::engine::recovery::start::Started;
+use crate::engine::recovery::start::RecoveredDirectory;
 use crate::engine::session::{Sessions, audit_provisioning};
 use alloc::boxed::Box;
 use alloc::format;
@@ -55,26 +57,26 @@ const UNUSED: &str = "this directory has ACLs or SCRAM credentials, but without 
                       client may do everything";
 
 /// The stored users, or the reason why there are none.
-pub(super) type Loaded = Result<Registry, Standing>;
+pub(super) type LoadResult = Result<UserRegistry, RegistryState>;
 
 /// Part of the start, so that no request is decided without them.
-pub(super) async fn load_at_start(io: &Io, started: &Started) -> Loaded {
+pub(super) async fn load_at_start(io: &Io, started: &RecoveredDirectory) -> LoadResult {
     if started.quarantined.iter().any(|damaged| damaged.topic == KAFKA_ACCESS) {
-        return Err(Standing::Unreadable);
+        return Err(RegistryState::Unreadable);
     }
     match started.logs.iter().find(|found| found.topic == KAFKA_ACCESS) {
         Some(found) => load(io, &found.log).await,
-        None => Ok(Registry::default()),
+        None => Ok(UserRegistry::default()),
     }
 }
 
-async fn load(io: &Io, log: &LogHandle) -> Loaded {
-    let (mut replay, next, limit) = (Replay::default(), log.start().0, log.durable().0);
-    let mut wanted = Wanted { next, limit, messages_max: u64::MAX, bytes_max: io.scaled(READ_BYTES), hint: None };
+async fn load(io: &Io, log: &LogHandle) -> LoadResult {
+    let (mut replay, next, limit) = (AccessReplay::default(), log.start().0, log.durable().0);
+    let mut wanted = ReadRequest { next, limit, messages_max: u64::MAX, bytes_max: io.scaled(READ_BYTES), hint: None };
     while wanted.next < limit {
         let delivered = read::deliver(io.clone(), log.clone(), wanted.clone()).await;
         if delivered.damage.is_some() {
-            return Err(Standing::Unreadable);
+            return Err(RegistryState::Unreadable);
         }
         io.spend(delivered.count * meter::TOPIC);
         delivered.messages.for_each(|item| {
@@ -87,7 +89,7 @@ async fn load(io: &Io, log: &LogHandle) -> Loaded {
         }
         (wanted.next, wanted.hint) = (delivered.next, delivered.hint);
     }
-    replay.finish().ok_or(Standing::Incomplete)
+    replay.finish().ok_or(RegistryState::Incomplete)
 }
 
 /// The owners that a change of the provisioned users concerns.
@@ -99,16 +101,16 @@ pub(super) struct Provisioning<'a> {
     pub(super) coordinator: &'a mut Coordinator,
     pub(super) sessions: &'a mut Sessions,
     pub(super) pair: &'a mut Option<Pair>,
-    pub(super) tasks: &'a mut Tasks<Ended>,
+    pub(super) tasks: &'a mut Tasks<BrokerTaskResult>,
 }
 
 impl Provisioning<'_> {
     /// Goes by what was read. If that has failed, reads again soon.
-    pub(super) fn loaded(&mut self, loaded: Loaded) {
+    pub(super) fn loaded(&mut self, loaded: LoadResult) {
         let standing = loaded.as_ref().err().copied();
         if standing != Some(self.cx.provisioned.standing()) {
             if let Some(standing) = standing {
-                let message = if standing == Standing::Unreadable { UNREADABLE } else { INCOMPLETE };
+                let message = if standing == RegistryState::Unreadable { UNREADABLE } else { INCOMPLETE };
                 self.cx.report("WARN", [("message", FieldValue::Text(message.into()))]);
                 self.cx.notify(Notice::Damaged);
             }
@@ -117,19 +119,19 @@ impl Provisioning<'_> {
             }
             self.set(loaded);
         }
-        if standing == Some(Standing::Unreadable)
+        if standing == Some(RegistryState::Unreadable)
             && let Some(partition) = self.partitions.named(KAFKA_ACCESS).filter(|_| self.cx.is_serving())
         {
             let log = partition.log().clone();
             self.cx.provisioned.rereads = self.cx.provisioned.rereads.saturating_add(1);
             self.tasks.spawn(self.cx, log.in_use(), |io| async move {
                 io.sleep(RETRY_NS).await;
-                Ended::Provisioned(Box::new(load(&io, &log).await))
+                BrokerTaskResult::Provisioned(Box::new(load(&io, &log).await))
             });
         }
     }
 
-    fn set(&mut self, loaded: Loaded) {
+    fn set(&mut self, loaded: LoadResult) {
         self.cx.provisioned.set(loaded);
         self.sessions.update_provisioned(self.cx);
         self.coordinator.rights_changed();
@@ -145,21 +147,21 @@ impl Provisioning<'_> {
             && let Some(partition) = self.partitions.named(KAFKA_ACCESS)
             && partition.log().durable() < partition.log().next()
         {
-            return Ok(Outcome::wait([Cause::Durable(partition.id())]));
+            return Ok(Outcome::wait([WakeCondition::Durable(partition.id())]));
         }
         let registry = self.cx.provisioned.registry();
         self.cx.io.spend(registry.entries() as u64 * meter::PENDING);
         Ok(Outcome::Done(Reply::Provisioned(Box::new(registry.clone()))))
     }
 
-    pub(super) fn provision(&mut self, op: &Operation, changes: &[Change]) -> HandlerResult {
+    pub(super) fn provision(&mut self, op: &Operation, changes: &[AccessChange]) -> HandlerResult {
         let Provisioning { cx, partitions, catalogue, maintenance, .. } = self;
         for change in changes.iter().filter(|change| !change.is_removal()) {
             check_user(cx, change.user())?;
         }
         check_usable(cx)?;
         // The ballast is for what can't wait (P11).
-        if partitions.storage().disk.is_full() && !changes.iter().all(Change::is_revocation) {
+        if partitions.storage().disk.is_full() && !changes.iter().all(AccessChange::is_revocation) {
             return Err(RequestError::new(Code::DiskFull, "the disk is full, so rights can only be taken away now"));
         }
         if changes.is_empty() && partitions.named(KAFKA_ACCESS).is_none() {
@@ -174,17 +176,17 @@ impl Provisioning<'_> {
 
         let (mut registry, mut batch) = (cx.provisioned.registry().clone(), Batch::default());
         cx.io.spend(registry.entries() as u64 * meter::PENDING + changes.len() as u64 * meter::TOPIC);
-        if cx.provisioned.standing() == Standing::Incomplete {
-            Record::reset().push_to(&mut batch);
+        if cx.provisioned.standing() == RegistryState::Incomplete {
+            AccessRecord::reset().push_to(&mut batch);
         }
         let mut effective = Vec::new();
         for change in changes {
             if registry.apply(change) {
-                Record::of(change).push_to(&mut batch);
+                AccessRecord::of(change).push_to(&mut batch);
                 effective.push(change);
             }
         }
-        Record::digest(registry.digest()).push_to(&mut batch);
+        AccessRecord::digest(registry.digest()).push_to(&mut batch);
         check_room(cx, &registry)?;
 
         let level = if cx.has_copies { Level::Replicated } else { Level::Durable };
@@ -206,7 +208,7 @@ pub(super) fn check_usable(cx: &Context) -> Result<(), RequestError> {
     if cx.config.users.is_none() {
         return Err(KafkaError::NoUsers.into());
     }
-    if cx.provisioned.standing() == Standing::Unreadable {
+    if cx.provisioned.standing() == RegistryState::Unreadable {
         return Err(RequestError::new(Code::Corrupt, UNREADABLE));
     }
     Ok(())
@@ -221,7 +223,7 @@ pub(super) fn check_user(cx: &Context, name: &str) -> Result<(), RequestError> {
     Ok(())
 }
 
-fn check_room(cx: &Context, next: &Registry) -> Result<(), RequestError> {
+fn check_room(cx: &Context, next: &UserRegistry) -> Result<(), RequestError> {
     let bytes = cx.provisioned.registry().memory();
     if next.memory() <= bytes {
         return Ok(());
@@ -231,7 +233,7 @@ fn check_room(cx: &Context, next: &Registry) -> Result<(), RequestError> {
             format!("there can be {ENTRIES_MAX} ACLs and credentials, in 3 MiB; use prefixes, or delete some");
         return Err(RequestError::new(Code::TooLarge, message));
     }
-    cx.memory.admit(Addition { object: format_args!("acls"), bytes, added_bytes: next.memory() - bytes }).map(drop)
+    cx.memory.admit(StateGrowth { object: format_args!("acls"), bytes, added_bytes: next.memory() - bytes }).map(drop)
 }
 
 /// Kafka's *authorized operations* for the resource with this unescaped name. They don't depend on whether it exists

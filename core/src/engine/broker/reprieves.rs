@@ -9,7 +9,7 @@
 //! is refused in time, with a code that tells clients to repeat it.
 
 use super::capacity;
-use super::waits::{Parked, Waits};
+use super::waits::{ParkedOperation, Waits};
 use crate::engine::api::{JobsCommand, PartitionCommand, Publish, Request, name_of};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
@@ -18,7 +18,7 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::io::LogKey;
 use crate::engine::log::LogHandle;
 use crate::engine::log::admit::frame_bytes;
-use crate::engine::operation::Cause;
+use crate::engine::operation::WakeCondition;
 use crate::engine::partition::{Partition, Partitions};
 use crate::engine::units::Instant;
 use alloc::collections::BTreeMap;
@@ -29,7 +29,7 @@ const WAIT_MS_MAX: u64 = 4_500;
 const INTERVAL_NS: u64 = 100_000_000;
 
 /// What a waiting request will store in a log.
-struct Need<'a> {
+struct SpaceDemand<'a> {
     log: &'a LogHandle,
     bytes: u64,
     /// It waits for the capacity of all topics, not only for that of its own.
@@ -68,7 +68,7 @@ pub(super) fn timer_fired(cx: &mut Context, partitions: &Partitions, waits: &mut
             cx.notify(Notice::Refuse(parked.op.id, refusal()));
         } else if let Some(log) = awaited_log(partitions, parked) {
             let bytes = bytes_for(partitions, log, parked);
-            needs.push(Need { log, bytes, is_over_total: parked.causes.contains(&Cause::Capacity) });
+            needs.push(SpaceDemand { log, bytes, is_over_total: parked.causes.contains(&WakeCondition::Capacity) });
         }
     }
     ask_for_own_room(cx, &needs);
@@ -76,24 +76,24 @@ pub(super) fn timer_fired(cx: &mut Context, partitions: &Partitions, waits: &mut
 }
 
 /// The log in which it waits for room.
-fn awaited_log<'a>(partitions: &'a Partitions, parked: &Parked) -> Option<&'a LogHandle> {
+fn awaited_log<'a>(partitions: &'a Partitions, parked: &ParkedOperation) -> Option<&'a LogHandle> {
     match parked.causes.first() {
-        Some(Cause::Room(key)) => partitions.log(*key),
+        Some(WakeCondition::Room(key)) => partitions.log(*key),
         _ => None,
     }
 }
 
 /// Whether a running reprieve may be what it waits for.
-fn is_delayed(partitions: &Partitions, parked: &Parked) -> bool {
+fn is_delayed(partitions: &Partitions, parked: &ParkedOperation) -> bool {
     // Markers are exempt from the capacities.
     let writes_markers = matches!(*parked.request, Request::KafkaTransaction { .. });
-    parked.causes.contains(&Cause::Capacity)
+    parked.causes.contains(&WakeCondition::Capacity)
         || (!writes_markers && awaited_log(partitions, parked).is_some_and(LogHandle::delays_removal))
 }
 
 /// What a request stores in the log that it waits for. What is uncertain is left out, because messages are removed
 /// for it.
-fn bytes_for(partitions: &Partitions, log: &LogHandle, parked: &Parked) -> u64 {
+fn bytes_for(partitions: &Partitions, log: &LogHandle, parked: &ParkedOperation) -> u64 {
     let is_for_log = |publish: &&Publish| {
         let name = name_of(&publish.topic);
         let is_spread = parked.op.knows_partitions && partitions.count_if_several(name).is_some();
@@ -111,7 +111,7 @@ fn bytes_for(partitions: &Partitions, log: &LogHandle, parked: &Parked) -> u64 {
 }
 
 /// Begins the removals after which these needs fit into the capacities of their topics.
-fn ask_for_own_room(cx: &mut Context, needs: &[Need<'_>]) {
+fn ask_for_own_room(cx: &mut Context, needs: &[SpaceDemand<'_>]) {
     let mut sums: BTreeMap<LogKey, (&LogHandle, u64)> = BTreeMap::new();
     for need in needs.iter().filter(|need| !need.is_over_total) {
         // A larger one will be refused.
@@ -126,7 +126,7 @@ fn ask_for_own_room(cx: &mut Context, needs: &[Need<'_>]) {
 }
 
 /// Does the same for the capacity of all topics. Nothing is removed for needs that would not fit anyway.
-fn ask_for_total_room(cx: &mut Context, partitions: &Partitions, needs: &[Need<'_>]) {
+fn ask_for_total_room(cx: &mut Context, partitions: &Partitions, needs: &[SpaceDemand<'_>]) {
     let mut sums: BTreeMap<LogKey, u64> = BTreeMap::new();
     let mut growth = 0;
     // Each entry is for one more need.

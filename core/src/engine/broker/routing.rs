@@ -3,11 +3,12 @@
 use super::backpressure::Backpressure;
 use super::kafka::{KafkaCommands, not_published};
 use super::partitioned::{self};
-use super::waits::Parked;
+use super::waits::ParkedOperation;
 use super::{Broker, capacity};
 use crate::engine::api::{
-    BrokerCommand, GroupCommand, KafkaTopicCommand, Label, Level, LogCommand, PartitionCommand, Publish, QueueCommand,
-    Reply, Request, ShareCommand, Ticket, TopicCommand, TopicPartition, TopicRef, Transaction, command, name_of,
+    BrokerCommand, GroupCommand, KafkaTopicCommand, Level, LogCommand, OperationId, PartitionCommand, PartitionLabel,
+    Publish, QueueCommand, Reply, Request, ShareCommand, TopicCommand, TopicPartition, TopicRef, Transaction, command,
+    name_of,
 };
 use crate::engine::commit_log::NotBegun;
 use crate::engine::context::Context;
@@ -16,7 +17,9 @@ use crate::engine::effect::ConnectionId;
 use crate::engine::error::{Code, ErrorKind, KafkaError, RequestError};
 use crate::engine::format::{layout, names};
 use crate::engine::log::admit::{frame_bytes, only_for_commits};
-use crate::engine::operation::{Block, Caller, Cause, Consumer, HandlerResult, Operation, Outcome, Output, Wait};
+use crate::engine::operation::{
+    BlockReason, Caller, Consumer, HandlerResult, Operation, Outcome, Output, Wait, WakeCondition,
+};
 use crate::engine::partition::{Publisher, no_topic, several};
 use crate::engine::session::audit_request;
 use crate::engine::settings::{Setting, Settings};
@@ -45,7 +48,7 @@ impl Broker {
         match outcome {
             Ok(Outcome::Done(reply)) => self.cx.outbox.answer(op.id, reply),
             Ok(Outcome::Pending) => {}
-            Ok(Outcome::Blocking { reply_bytes }) => self.sessions.block(op.id, Block::Running, reply_bytes),
+            Ok(Outcome::Blocking { reply_bytes }) => self.sessions.block(op.id, BlockReason::Running, reply_bytes),
             Ok(Outcome::Wait(mut wait)) => {
                 wait.request.get_or_insert_with(|| Box::new(request.clone()));
                 self.park(op.clone(), wait);
@@ -70,7 +73,7 @@ impl Broker {
             if op.deadline.is_some_and(|deadline| deadline <= self.cx.now()) {
                 return Ok(Outcome::Done(Reply::no_messages()));
             }
-            wait.causes.push(Cause::Topics);
+            wait.causes.push(WakeCondition::Topics);
         }
         Ok(outcome)
     }
@@ -272,7 +275,7 @@ impl Broker {
                 return self.auto_create(op, name, settings).unwrap_or_else(|| Err(self.partitions.missing(name)));
             };
         if op.knows_partitions && partition.count() > 1 {
-            cx.outbox.push(op.id, Output::Label(Label::Index(partition.index())));
+            cx.outbox.push(op.id, Output::Label(PartitionLabel::Index(partition.index())));
         }
         let (id, published) = (partition.id(), partition.append(cx, op, publish, Publisher::Client));
         published.or_else(|why| not_published(cx, partitions, id, why))
@@ -299,7 +302,7 @@ impl Broker {
         let deadline = since.after_ms(cx.config.replicated_wait_ms);
         if cx.now() < deadline && !op.caller.has_ended() {
             return Ok(Some(Outcome::Wait(Wait {
-                causes: [Cause::Copies].into(),
+                causes: [WakeCondition::Copies].into(),
                 deadline: Some(deadline),
                 request: None,
             })));
@@ -323,7 +326,7 @@ impl Broker {
             return Err(KafkaError::TooFewCopies.into());
         }
         let deadline = Some(self.cx.now().after_ms(wait_ms));
-        Ok(Outcome::Wait(Wait { causes: [Cause::Copies].into(), deadline, request: None }))
+        Ok(Outcome::Wait(Wait { causes: [WakeCondition::Copies].into(), deadline, request: None }))
     }
 
     /// Whether a batch must not be stored now. Kafka's clients send a batch again that has not reached its level, so
@@ -384,34 +387,34 @@ impl Broker {
 
     pub(super) fn park(&mut self, mut op: Operation, Wait { causes, deadline, request }: Wait) {
         op.deadline = op.deadline.or(deadline);
-        let parked = Parked { op, request: request.expect("a wait that is parked has its request"), causes };
-        let block = if parked.is_for_messages() { Block::WaitingForMessages } else { Block::Waiting };
+        let parked = ParkedOperation { op, request: request.expect("a wait that is parked has its request"), causes };
+        let block = if parked.is_for_messages() { BlockReason::WaitingForMessages } else { BlockReason::Waiting };
         self.sessions.block(parked.op.id, block, parked.memory());
         self.waits.park(&mut self.cx, &mut self.partitions, parked);
     }
 
     /// `None`: the operation does not wait any more.
-    pub(super) fn unpark(&mut self, id: Ticket) -> Option<Parked> {
+    pub(super) fn unpark(&mut self, id: OperationId) -> Option<ParkedOperation> {
         let parked = self.waits.unpark(&mut self.cx, &mut self.partitions, id)?;
         self.sessions.unblock(id);
         Some(parked)
     }
 
-    pub(super) fn retry(&mut self, id: Ticket) {
-        if let Some(Parked { op, request, .. }) = self.unpark(id) {
+    pub(super) fn retry(&mut self, id: OperationId) {
+        if let Some(ParkedOperation { op, request, .. }) = self.unpark(id) {
             self.run(&op, &request);
         }
     }
 
     /// Ends a wait that was in vain: the time is over, or the client has closed its sending side.
-    pub(super) fn give_up(&mut self, id: Ticket) {
+    pub(super) fn give_up(&mut self, id: OperationId) {
         let Some(parked) = self.unpark(id) else { return };
         let is_over = parked.op.deadline.is_some_and(|deadline| deadline <= self.cx.now());
         // The last attempt reports a partition that could not be read.
         if (is_over && parked.is_for_several_logs() && !parked.op.caller.has_ended()) || parked.has_own_deadline() {
             return self.run(&parked.op, &parked.request);
         }
-        let Parked { op, request, .. } = parked;
+        let ParkedOperation { op, request, .. } = parked;
         if let Request::Group { topic, group, command: GroupCommand::Fetch { .. } } = &*request
             && let Some(partition) = self.partitions.named_mut(name_of(topic))
         {
@@ -425,10 +428,10 @@ impl Broker {
     pub(super) fn input_ended(&mut self, connection: ConnectionId) {
         self.sessions.input_ended(&mut self.cx, connection);
         for id in self.sessions.caller(connection).map(Caller::waiting).unwrap_or_default() {
-            let ends = |parked: &Parked| match &*parked.request {
+            let ends = |parked: &ParkedOperation| match &*parked.request {
                 Request::Broker { command: BrokerCommand::Await { .. } } => true,
                 Request::Share { command, .. } if let ShareCommand::Acquire { .. } = **command => true,
-                _ => parked.causes == [Cause::Copies],
+                _ => parked.causes == [WakeCondition::Copies],
             };
             if self.waits.get(id).is_some_and(ends) {
                 self.give_up(id);
@@ -436,7 +439,7 @@ impl Broker {
         }
     }
 
-    pub(super) fn refuse(&mut self, id: Ticket, error: RequestError) {
+    pub(super) fn refuse(&mut self, id: OperationId, error: RequestError) {
         if self.unpark(id).is_some() {
             self.cx.outbox.refuse(id, error);
         }

@@ -1,10 +1,10 @@
 //! The operations that wait because they can't be carried out yet, by their ids. A partition has only the ids of those
 //! that wait for it.
 
-use crate::engine::api::{Request, Ticket};
+use crate::engine::api::{OperationId, Request};
 use crate::engine::context::Context;
 use crate::engine::context::timers::Timer;
-use crate::engine::operation::{Cause, Operation, Waiters};
+use crate::engine::operation::{Operation, Waiters, WakeCondition};
 use crate::engine::partition::Partitions;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
@@ -13,36 +13,36 @@ use alloc::vec::Vec;
 /// See the module.
 #[derive(Default)]
 pub(super) struct Waits {
-    parked: BTreeMap<Ticket, Parked>,
+    parked: BTreeMap<OperationId, ParkedOperation>,
     /// For the causes that belong to no partition.
     waiters: Waiters,
 }
 
 /// A waiting operation.
-pub(super) struct Parked {
+pub(super) struct ParkedOperation {
     pub(super) op: Operation,
     pub(super) request: Box<Request>,
     /// It runs again when any of these happens.
-    pub(super) causes: Vec<Cause>,
+    pub(super) causes: Vec<WakeCondition>,
 }
 
-impl Parked {
+impl ParkedOperation {
     /// Whether a reply without messages can end the wait.
     pub(super) fn is_for_messages(&self) -> bool {
-        self.is_for_several_logs() || self.causes.iter().all(Cause::is_for_messages)
+        self.is_for_several_logs() || self.causes.iter().all(WakeCondition::is_for_messages)
     }
 
     /// Whether the deadline holds only for this wait. The operation then decides itself what follows.
     pub(super) fn has_own_deadline(&self) -> bool {
         match self.causes[..] {
-            [Cause::Replicated(_)] => true,
-            [Cause::Copies] => matches!(*self.request, Request::Publish(_) | Request::Transaction(_)),
+            [WakeCondition::Replicated(_)] => true,
+            [WakeCondition::Copies] => matches!(*self.request, Request::Publish(_) | Request::Transaction(_)),
             _ => false,
         }
     }
 
     pub(super) fn is_for_several_logs(&self) -> bool {
-        matches!(self.causes.last(), Some(Cause::Topics | Cause::Rotation))
+        matches!(self.causes.last(), Some(WakeCondition::Topics | WakeCondition::Rotation))
     }
 
     /// Roughly what it takes, with its entries in the lists of several logs (P13).
@@ -53,7 +53,7 @@ impl Parked {
 }
 
 impl Waits {
-    pub(super) fn park(&mut self, cx: &mut Context, partitions: &mut Partitions, parked: Parked) {
+    pub(super) fn park(&mut self, cx: &mut Context, partitions: &mut Partitions, parked: ParkedOperation) {
         let id = parked.op.id;
         for cause in parked.causes.iter().cloned() {
             match cause.partition() {
@@ -66,7 +66,12 @@ impl Waits {
     }
 
     /// Removes an operation from all lists. `None`: it does not wait any more.
-    pub(super) fn unpark(&mut self, cx: &mut Context, partitions: &mut Partitions, id: Ticket) -> Option<Parked> {
+    pub(super) fn unpark(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        id: OperationId,
+    ) -> Option<ParkedOperation> {
         let mut parked = self.parked.remove(&id)?;
         parked.op.deadline.into_iter().for_each(|at| cx.timers.remove(at, Timer::Wait(id)));
         if parked.has_own_deadline() {
@@ -82,19 +87,19 @@ impl Waits {
     }
 
     /// Takes the operations that wait for a cause which belongs to no partition, in order of arrival.
-    pub(super) fn take(&mut self, cause: &Cause) -> VecDeque<Ticket> {
+    pub(super) fn take(&mut self, cause: &WakeCondition) -> VecDeque<OperationId> {
         self.waiters.take(cause)
     }
 
-    pub(super) fn get(&self, id: Ticket) -> Option<&Parked> {
+    pub(super) fn get(&self, id: OperationId) -> Option<&ParkedOperation> {
         self.parked.get(&id)
     }
 
-    pub(super) fn iter_mut(&mut self) -> impl Iterator<Item = &mut Parked> {
+    pub(super) fn iter_mut(&mut self) -> impl Iterator<Item = &mut ParkedOperation> {
         self.parked.values_mut()
     }
 
-    pub(super) fn ids(&self) -> Vec<Ticket> {
+    pub(super) fn ids(&self) -> Vec<OperationId> {
         self.parked.keys().copied().collect()
     }
 }

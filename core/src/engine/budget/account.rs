@@ -1,4 +1,4 @@
-//! Accounts of what many owners use together, of memory or of disk space. Each owner has a [`Part`]. It leaves the account
+//! Accounts of what many owners use together, of memory or of disk space. Each owner has a [`Reservation`]. It leaves the account
 //! when it is dropped, so no owner can forget to.
 
 use alloc::rc::Rc;
@@ -17,12 +17,12 @@ impl Account {
 
 /// What one owner uses.
 #[derive(Debug, Default)]
-pub(crate) struct Part {
+pub(crate) struct Reservation {
     bytes: u64,
     account: Account,
 }
 
-impl Part {
+impl Reservation {
     /// The bytes of this owner.
     pub(crate) fn bytes(&self) -> u64 {
         self.bytes
@@ -54,7 +54,7 @@ impl Part {
     }
 }
 
-impl Drop for Part {
+impl Drop for Reservation {
     fn drop(&mut self) {
         self.set(0);
     }
@@ -78,7 +78,7 @@ mod tests {
     #[test]
     fn an_account_has_the_sum_of_its_parts() {
         let account = Account::default();
-        let (mut one, mut other) = (Part::default(), Part::default());
+        let (mut one, mut other) = (Reservation::default(), Reservation::default());
         one.set(3);
         one.join(&account);
         other.join(&account);

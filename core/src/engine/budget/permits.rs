@@ -1,7 +1,7 @@
 //! Makes requests take turns that need much more memory than their own size (P13). If all of them ran at once, they
 //! would use up the share of the clients, and some would be disconnected.
 //!
-//! Each [`Lane`] has one permit, which is granted in the order of the requests. Its holder never waits for a client.
+//! Each [`PermitLane`] has one permit, which is granted in the order of the requests. Its holder never waits for a client.
 
 use crate::engine::effect::{ConnectionId, EffectId};
 use crate::engine::units::Instant;
@@ -14,14 +14,14 @@ const STALL_MS: u64 = 3_000;
 
 /// What a permit is for. Producers have their own, so that they never wait for a slow reader.
 #[derive(Clone, Copy)]
-pub(crate) enum Lane {
+pub(crate) enum PermitLane {
     Unpacking,
     Replies,
 }
 
 /// Who has to be woken when its permit is granted.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Waiter {
+pub(crate) enum PermitWaiter {
     Session(ConnectionId),
     /// A parked task.
     Task(EffectId),
@@ -39,7 +39,7 @@ impl Permit {
 /// See the module.
 #[derive(Debug, Default)]
 pub(crate) struct Permits {
-    lanes: RefCell<[Queue; 2]>,
+    lanes: RefCell<[PermitQueue; 2]>,
     /// See [`Permits::recount`].
     to_recount: RefCell<VecDeque<ConnectionId>>,
     /// How many entries the lanes and `to_recount` have.
@@ -47,9 +47,9 @@ pub(crate) struct Permits {
 }
 
 #[derive(Debug, Default)]
-struct Queue {
+struct PermitQueue {
     holder: Weak<Cell<bool>>,
-    entries: VecDeque<Entry>,
+    entries: VecDeque<PermitRequest>,
     /// Until when the first entry waits for room.
     deadline: Option<Instant>,
     /// A deadline has passed, and the lane has not caught up since.
@@ -57,28 +57,28 @@ struct Queue {
 }
 
 #[derive(Debug)]
-struct Entry {
-    waiter: Waiter,
+struct PermitRequest {
+    waiter: PermitWaiter,
     room_bytes: u64,
     permit: Weak<Cell<bool>>,
 }
 
 impl Permits {
     /// `None`: somebody has the permit, or waits for it.
-    pub(crate) fn try_take(&self, lane: Lane) -> Option<Permit> {
+    pub(crate) fn try_take(&self, lane: PermitLane) -> Option<Permit> {
         let queue = &mut self.lanes.borrow_mut()[lane as usize];
         if queue.holder.strong_count() > 0 || !queue.entries.is_empty() {
             return None;
         }
         let permit = Permit(Rc::new(Cell::new(true)));
-        *queue = Queue { holder: Rc::downgrade(&permit.0), ..Queue::default() };
+        *queue = PermitQueue { holder: Rc::downgrade(&permit.0), ..PermitQueue::default() };
         Some(permit)
     }
 
     /// Joins a lane. The permit is granted after those before it, when `room_bytes` are left for clients.
-    pub(crate) fn request(&self, lane: Lane, waiter: Waiter, room_bytes: u64) -> Permit {
+    pub(crate) fn request(&self, lane: PermitLane, waiter: PermitWaiter, room_bytes: u64) -> Permit {
         let permit = Permit(Rc::default());
-        let entry = Entry { waiter, room_bytes, permit: Rc::downgrade(&permit.0) };
+        let entry = PermitRequest { waiter, room_bytes, permit: Rc::downgrade(&permit.0) };
         self.lanes.borrow_mut()[lane as usize].entries.push_back(entry);
         self.waiting.update(|count| count + 1);
         permit
@@ -96,9 +96,9 @@ impl Permits {
     }
 
     /// Grants the next permit, if that is possible now. The caller wakes its waiter, who may be gone.
-    pub(crate) fn grant_next(&self, now: Instant, left_bytes: u64) -> Option<Waiter> {
+    pub(crate) fn grant_next(&self, now: Instant, left_bytes: u64) -> Option<PermitWaiter> {
         let waiter = match self.to_recount.borrow_mut().pop_front() {
-            Some(connection) => Waiter::Session(connection),
+            Some(connection) => PermitWaiter::Session(connection),
             None => self.lanes.borrow_mut().iter_mut().find_map(|queue| queue.grant_next(now, left_bytes))?,
         };
         self.waiting.update(|count| count - 1);
@@ -111,8 +111,8 @@ impl Permits {
     }
 }
 
-impl Queue {
-    fn grant_next(&mut self, now: Instant, left_bytes: u64) -> Option<Waiter> {
+impl PermitQueue {
+    fn grant_next(&mut self, now: Instant, left_bytes: u64) -> Option<PermitWaiter> {
         let first = self.entries.front().filter(|_| self.holder.strong_count() == 0)?;
         if let Some(permit) = first.permit.upgrade() {
             if left_bytes >= first.room_bytes {

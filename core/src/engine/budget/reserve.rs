@@ -12,7 +12,7 @@ const ENTRY_BYTES: u64 = 96;
 
 /// What a request is about to add to the state.
 #[derive(Clone, Copy)]
-pub(crate) struct Addition<'a> {
+pub(crate) struct StateGrowth<'a> {
     /// Names what grows, such as `group orders`.
     pub(crate) object: Arguments<'a>,
     /// Its memory now.
@@ -23,7 +23,7 @@ pub(crate) struct Addition<'a> {
 
 /// See the module.
 #[derive(Debug, Default)]
-pub(super) struct Reserve {
+pub(super) struct MemoryReserve {
     by_user: BTreeMap<String, Charges>,
     bytes: u64,
 }
@@ -35,14 +35,14 @@ struct Charges {
     peaks: BTreeMap<String, u64>,
 }
 
-impl Reserve {
+impl MemoryReserve {
     /// What all users are charged for.
     pub(super) fn bytes(&self) -> u64 {
         self.bytes
     }
 
     /// Returns false if the user would have more than half of what the others leave of `capacity`.
-    pub(super) fn charge(&mut self, user: &str, addition: Addition<'_>, capacity: u64) -> bool {
+    pub(super) fn charge(&mut self, user: &str, addition: StateGrowth<'_>, capacity: u64) -> bool {
         let charges = self.by_user.entry(user.into()).or_default();
         let (object, peak) = (addition.object.to_string(), addition.bytes + addition.added_bytes);
         let cost = match charges.peaks.get(&object) {

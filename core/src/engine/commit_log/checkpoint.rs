@@ -11,8 +11,8 @@
 //! A few logs are forced at a time, so that the rounds of the commit log don't wait behind a thousand of them.
 
 use super::make_room;
-use crate::engine::budget::account::Part;
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::account::Reservation;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
@@ -21,7 +21,7 @@ use crate::engine::format::frame::Kind;
 use crate::engine::io::{LogKey, PartitionId};
 use crate::engine::log::LogHandle;
 use crate::engine::log::admit::Admission;
-use crate::engine::operation::Cause;
+use crate::engine::operation::WakeCondition;
 use crate::engine::partition::Partitions;
 use crate::engine::units::{Instant, Offset};
 use alloc::vec::Vec;
@@ -46,7 +46,7 @@ pub(super) struct Checkpoints {
     has_failed: bool,
     /// The records for topics that are not served.
     kept: Vec<Vec<u8>>,
-    _kept_memory: Part,
+    _kept_memory: Reservation,
     count: u64,
 }
 
@@ -54,15 +54,15 @@ struct Checkpoint {
     /// It frees the records below this offset, and this is [`Checkpoints::freed`] then.
     end: Offset,
     bytes: u64,
-    waiting: Vec<Job>,
-    running: Vec<Job>,
+    waiting: Vec<CheckpointStep>,
+    running: Vec<CheckpointStep>,
     /// How many of the kept records were appended, and the offset behind the last one.
     carried: (usize, Offset),
     is_freeing: bool,
 }
 
 #[derive(Clone, Copy)]
-enum Job {
+enum CheckpointStep {
     /// A log forces its own file up to this offset, and is anchored.
     Force(LogKey, Offset),
     /// The groups of a partition replace their files.
@@ -73,7 +73,7 @@ impl Checkpoints {
     /// The start has applied the records that `log` has, so the first checkpoint only frees them.
     pub(super) fn new(cx: &Context, log: &LogHandle, kept: Vec<Vec<u8>>) -> Checkpoints {
         let bytes = if log.start() < log.next() { log.bytes() } else { 0 };
-        let mut _kept_memory = cx.memory.part(Use::State);
+        let mut _kept_memory = cx.memory.part(MemoryCategory::State);
         _kept_memory.set(kept.iter().map(|record| record.len() as u64).sum());
         Checkpoints { appended: bytes, durable: bytes, kept, _kept_memory, ..Checkpoints::default() }
     }
@@ -140,8 +140,8 @@ impl Checkpoints {
         let mut waiting = Vec::new();
         for partition in partitions.iter() {
             let behind = partition.logs().filter(|log| log.forced() < log.durable());
-            waiting.extend(behind.map(|log| Job::Force(log.key(), log.durable())));
-            waiting.extend(partition.has_unwritten_groups().then_some(Job::Groups(partition.id())));
+            waiting.extend(behind.map(|log| CheckpointStep::Force(log.key(), log.durable())));
+            waiting.extend(partition.has_unwritten_groups().then_some(CheckpointStep::Groups(partition.id())));
         }
         let (end, bytes, carried) = (log.durable(), self.durable, (0, Offset(0)));
         log.storage().sharing.begin_checkpoint();
@@ -183,7 +183,7 @@ impl Checkpoints {
         for id in partitions.storage().sharing.end_checkpoint() {
             partitions.get_mut(id).into_iter().for_each(|partition| partition.checkpoint_ended(cx, has_freed));
         }
-        cx.notify(Notice::Wake(Cause::CommitLog));
+        cx.notify(Notice::Wake(WakeCondition::CommitLog));
     }
 }
 
@@ -222,18 +222,24 @@ impl Checkpoint {
     }
 }
 
-impl Job {
+impl CheckpointStep {
     fn begin(self, cx: &mut Context, partitions: &mut Partitions) {
         match self {
-            Job::Force(key, end) => partitions.log(key).into_iter().for_each(|log| log.want_own_force(cx, end)),
-            Job::Groups(id) => partitions.get_mut(id).into_iter().for_each(|partition| partition.write_groups(cx)),
+            CheckpointStep::Force(key, end) => {
+                partitions.log(key).into_iter().for_each(|log| log.want_own_force(cx, end))
+            }
+            CheckpointStep::Groups(id) => {
+                partitions.get_mut(id).into_iter().for_each(|partition| partition.write_groups(cx))
+            }
         }
     }
 
     fn is_done(self, partitions: &Partitions) -> bool {
         match self {
-            Job::Force(key, end) => partitions.log(key).is_none_or(|log| log.forced() >= end && !log.owes_anchor()),
-            Job::Groups(id) => partitions.get(id).is_none_or(|partition| !partition.is_writing_groups()),
+            CheckpointStep::Force(key, end) => {
+                partitions.log(key).is_none_or(|log| log.forced() >= end && !log.owes_anchor())
+            }
+            CheckpointStep::Groups(id) => partitions.get(id).is_none_or(|partition| !partition.is_writing_groups()),
         }
     }
 }

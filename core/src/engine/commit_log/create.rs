@@ -14,11 +14,11 @@ use crate::engine::context::tasks::Tasks;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout::{self, LogName};
 use crate::engine::format::topic_file::{self, TopicToml};
-use crate::engine::io::{Home, Io, TaskId, Trouble};
+use crate::engine::io::{Io, StorageError, TaskId, TaskOwner};
 use crate::engine::log::create::{self, new_log_id};
-use crate::engine::log::history::Recorder;
-use crate::engine::log::{LogHandle, LogStorage, Parts};
-use crate::engine::operation::Cause;
+use crate::engine::log::history::HistoryRecorder;
+use crate::engine::log::{LogHandle, LogParts, LogStorage};
+use crate::engine::operation::WakeCondition;
 use crate::engine::partition::{Partition, Partitions, not_created};
 use crate::engine::recovery::data_format::write_format;
 use crate::engine::settings::Settings;
@@ -31,21 +31,21 @@ use alloc::vec::Vec;
 const MISSED_MIN: u64 = 64;
 
 /// What step 1 leaves.
-type Created = Box<(LogHandle, TopicToml)>;
+type UnnamedCommitLog = Box<(LogHandle, TopicToml)>;
 
 /// See the module.
-pub(super) struct Creation {
+pub(super) struct CommitLogCreation {
     storage: Rc<LogStorage>,
-    tasks: Tasks<(Option<Created>, Result<(), Trouble>)>,
+    tasks: Tasks<(Option<UnnamedCommitLog>, Result<(), StorageError>)>,
     /// The disk was too full for step 2.
-    unnamed: Option<Created>,
+    unnamed: Option<UnnamedCommitLog>,
     /// It was still full at the last look.
     waits_for_room: bool,
 }
 
-impl Creation {
-    pub(super) fn new(storage: Rc<LogStorage>) -> Creation {
-        Creation { storage, tasks: Tasks::new(Home::CommitLog), unnamed: None, waits_for_room: false }
+impl CommitLogCreation {
+    pub(super) fn new(storage: Rc<LogStorage>) -> CommitLogCreation {
+        CommitLogCreation { storage, tasks: Tasks::new(TaskOwner::CommitLog), unnamed: None, waits_for_room: false }
     }
 
     /// Returns whether it has begun.
@@ -70,13 +70,13 @@ impl Creation {
         }
         let (name, unnamed, recorder) = (layout::COMMIT_LOG, self.unnamed.take(), self.storage.recorder().cloned());
         let toml = TopicToml::new(new_log_id(&cx.io, &cx.config, name), cx.io.now().wall_ms, Settings::NONE);
-        let parts = Parts::of_topic(cx.io.clone(), &cx.config, &self.storage, name, &toml);
+        let parts = LogParts::of_topic(cx.io.clone(), &cx.config, &self.storage, name, &toml);
         self.tasks.spawn(cx, None, |io| async move {
             let created = match unnamed {
                 Some(created) => created,
                 None => match create::create(io.clone(), parts, toml.render()).await {
                     Ok(log) => Box::new((log, toml)),
-                    Err(trouble) => return (None, Err(trouble)),
+                    Err(error) => return (None, Err(error)),
                 },
             };
             let named = name_feature(&io, &created.0, recorder.as_deref()).await;
@@ -88,12 +88,12 @@ impl Creation {
     /// Continues the task. Returns whether the partitions have got the commit log.
     pub(super) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) -> bool {
         let Some((created, result)) = self.tasks.resume(task) else { return false };
-        if let Err(trouble) = result {
+        if let Err(error) = result {
             self.unnamed = created;
             self.storage.sharing.forget_missed_forces();
-            if let Some(error) = not_created(cx, &LogName::topic(layout::COMMIT_LOG), trouble) {
+            if let Some(error) = not_created(cx, &LogName::topic(layout::COMMIT_LOG), error) {
                 let sentence = format!("no room for the commit log: {error}; nothing of the transaction was done");
-                cx.notify(Notice::RefuseWaiters(Cause::CommitLog, RequestError::new(Code::DiskFull, sentence)));
+                cx.notify(Notice::RefuseWaiters(WakeCondition::CommitLog, RequestError::new(Code::DiskFull, sentence)));
             }
             return false;
         }
@@ -104,7 +104,7 @@ impl Creation {
 }
 
 /// Step 2.
-async fn name_feature(io: &Io, log: &LogHandle, recorder: Option<&Recorder>) -> Result<(), Trouble> {
+async fn name_feature(io: &Io, log: &LogHandle, recorder: Option<&HistoryRecorder>) -> Result<(), StorageError> {
     let text = topic_file::render_format(recorder.is_some(), true);
     write_format(io, text).await?;
     let Some(recorder) = recorder else { return Ok(()) };

@@ -2,7 +2,7 @@
 //! those of `transaction.rs`.
 
 use super::transaction::carried_bytes;
-use super::{CommitLog, Record, make_room};
+use super::{CommitLog, PendingRecord, make_room};
 use crate::engine::api::{Content, Level, Publish};
 use crate::engine::context::Context;
 use crate::engine::format::commit_record::FRAMES_HEAD_BYTES;
@@ -11,13 +11,13 @@ use crate::engine::format::message::Batch;
 use crate::engine::format::transaction::{MARKER_BYTES, TransactionKey};
 use crate::engine::log::LogHandle;
 use crate::engine::log::admit::{Admission, BROKER, frame_bytes};
-use crate::engine::operation::Cause;
+use crate::engine::operation::WakeCondition;
 use crate::engine::partition::Partitions;
 use alloc::vec::Vec;
 
 /// What all markers of a transaction say.
 #[derive(Clone, Copy)]
-pub(crate) struct Decision {
+pub(crate) struct TransactionOutcome {
     pub(crate) transaction: TransactionKey,
     pub(crate) producer_epoch: i16,
     pub(crate) commits: bool,
@@ -25,7 +25,7 @@ pub(crate) struct Decision {
 
 /// Why there is no record. Nothing was stored.
 pub(crate) enum NoRecord {
-    Wait(Cause),
+    Wait(WakeCondition),
     NoRoom,
 }
 
@@ -42,7 +42,7 @@ impl CommitLog {
         &mut self,
         cx: &mut Context,
         partitions: &Partitions,
-        decision: Decision,
+        decision: TransactionOutcome,
         logs: &[LogHandle],
         coordinator: &LogHandle,
         outcome: Batch,
@@ -52,7 +52,7 @@ impl CommitLog {
         }
         self.prepare(cx);
         let Some(own) = self.log.clone().filter(|_| !self.checkpoints.is_full(cx)) else {
-            return Err(NoRecord::Wait(Cause::CommitLog));
+            return Err(NoRecord::Wait(WakeCondition::CommitLog));
         };
         let outcome = Publish { topic: None, level: Level::Durable, id: None, content: Content::Batch(outcome) };
         let outcome_bytes = frame_bytes(&outcome);
@@ -85,7 +85,7 @@ impl CommitLog {
             log.put_marker(decision.transaction, decision.producer_epoch, decision.commits);
         }
         coordinator.put_publish(BROKER, &outcome);
-        self.append(partitions, &own, &sharers, Record { bytes, ..Record::default() });
+        self.append(partitions, &own, &sharers, PendingRecord { bytes, ..PendingRecord::default() });
         Ok(())
     }
 }
@@ -94,7 +94,7 @@ fn check_room(cx: &mut Context, log: &LogHandle, admission: Option<Admission>) -
     cx.pump_soon(log.key());
     match admission {
         None => Ok(()),
-        Some(Admission::Wait) => Err(NoRecord::Wait(Cause::Room(log.key()))),
+        Some(Admission::Wait) => Err(NoRecord::Wait(WakeCondition::Room(log.key()))),
         Some(_) => Err(NoRecord::NoRoom),
     }
 }

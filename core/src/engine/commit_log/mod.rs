@@ -33,7 +33,7 @@ use crate::engine::io::{LogKey, TaskId};
 use crate::engine::log::admit::{Admission, BROKER};
 use crate::engine::log::storage::Ack;
 use crate::engine::log::{Boundary, LogHandle, LogStorage};
-use crate::engine::operation::{Cause, ReplyAt};
+use crate::engine::operation::{ReplyAt, WakeCondition};
 use crate::engine::partition::Partitions;
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::VecDeque;
@@ -41,8 +41,8 @@ use alloc::rc::Rc;
 use alloc::vec::Vec;
 use checkpoint::Checkpoints;
 use core::mem;
-use create::Creation;
-pub(crate) use markers::{Decision, NoRecord};
+use create::CommitLogCreation;
+pub(crate) use markers::{NoRecord, TransactionOutcome};
 pub(crate) use transaction::NotBegun;
 
 /// A round takes no further log when it has this many bytes.
@@ -54,10 +54,10 @@ const ROUNDS_ALONE_MAX: u64 = 8;
 pub(crate) struct CommitLog {
     /// `None`: the directory has none yet.
     log: Option<LogHandle>,
-    creation: Creation,
+    creation: CommitLogCreation,
     checkpoints: Checkpoints,
     /// The records that are not durable yet, in order.
-    records: VecDeque<Record>,
+    records: VecDeque<PendingRecord>,
     /// The transactions that are not written before these logs have forced their own files up to these offsets.
     barred: VecDeque<(Offset, Vec<(LogKey, Offset)>)>,
     /// A force was asked for everything below this offset.
@@ -72,7 +72,7 @@ pub(crate) struct CommitLog {
 
 /// What becomes durable with one record.
 #[derive(Default)]
-struct Record {
+struct PendingRecord {
     offset: Offset,
     bytes: u64,
     logs: Vec<(LogKey, Boundary)>,
@@ -83,7 +83,7 @@ struct Record {
 
 /// What the metrics show of the commit log.
 #[derive(Clone, Copy)]
-pub(crate) struct Status {
+pub(crate) struct CommitLogStatus {
     pub(crate) bytes: u64,
     pub(crate) forces: u64,
     pub(crate) checkpoints: u64,
@@ -94,7 +94,7 @@ impl CommitLog {
     pub(crate) fn new(storage: Rc<LogStorage>) -> CommitLog {
         CommitLog {
             log: None,
-            creation: Creation::new(storage),
+            creation: CommitLogCreation::new(storage),
             checkpoints: Checkpoints::default(),
             records: VecDeque::new(),
             barred: VecDeque::new(),
@@ -118,7 +118,7 @@ impl CommitLog {
     pub(crate) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) {
         if self.creation.resume(cx, partitions, task) {
             self.open(cx, partitions, Vec::new());
-            cx.notify(Notice::Wake(Cause::CommitLog));
+            cx.notify(Notice::Wake(WakeCondition::CommitLog));
         }
     }
 
@@ -210,7 +210,7 @@ impl CommitLog {
             }
             _ => (LogKey::NONE, 0),
         };
-        self.append(partitions, log, sharers, Record { bytes, acks, ..Record::default() });
+        self.append(partitions, log, sharers, PendingRecord { bytes, acks, ..PendingRecord::default() });
         if self.alone.1 >= cx.io.scaled(ROUNDS_ALONE_MAX) {
             sharers[0].stop_sharing(cx);
             log.storage().sharing.set_leaving(self.alone.0);
@@ -218,7 +218,7 @@ impl CommitLog {
     }
 
     /// Appends a record with what nothing covers in these logs, and with its acknowledgements. There must be room.
-    fn append(&mut self, partitions: &Partitions, log: &LogHandle, sharers: &[&LogHandle], mut record: Record) {
+    fn append(&mut self, partitions: &Partitions, log: &LogHandle, sharers: &[&LogHandle], mut record: PendingRecord) {
         let mut value = Vec::with_capacity(record.bytes as usize);
         record.logs.reserve_exact(sharers.len());
         for sharer in sharers {
@@ -279,8 +279,8 @@ impl CommitLog {
         self.records.is_empty() && self.checkpoints.are_settled()
     }
 
-    pub(crate) fn status(&self) -> Status {
-        Status {
+    pub(crate) fn status(&self) -> CommitLogStatus {
+        CommitLogStatus {
             bytes: self.checkpoints.live_bytes(),
             forces: self.log.as_ref().map_or(0, |log| log.status().forces),
             checkpoints: self.checkpoints.count(),

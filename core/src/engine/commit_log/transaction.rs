@@ -5,7 +5,7 @@
 //!    A crash leaves no trace of them in the logs' own files.
 //! 3. The record is forced. From now on a start applies all parts. The barriers are lifted, and the reply is sent.
 
-use super::{CommitLog, Record, make_room};
+use super::{CommitLog, PendingRecord, make_room};
 use crate::engine::api::{GroupCommand, Level, Publish, QueueCommand, Request, Transaction, name_of};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
@@ -17,7 +17,7 @@ use crate::engine::log::LogHandle;
 use crate::engine::log::admit::{Admission, frame_bytes};
 use crate::engine::log::capacity::OverTotal;
 use crate::engine::log::storage::Ack;
-use crate::engine::operation::{Cause, Consumer, Operation, Outcome, ReplyAt};
+use crate::engine::operation::{Consumer, Operation, Outcome, ReplyAt, WakeCondition};
 use crate::engine::partition::{Confirmation, Partitions};
 use crate::engine::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -29,20 +29,20 @@ const CARRIED_BYTES_MAX: u64 = 1 << 20;
 /// Why a transaction has not begun. Nothing of it was done.
 pub(crate) enum NotBegun {
     Refused(RequestError),
-    Wait(Cause),
+    Wait(WakeCondition),
     /// There is room only if messages are removed.
     OverTotal(LogHandle, OverTotal),
 }
 
 /// A part that was checked.
-enum Part<'a> {
+enum CheckedPart<'a> {
     Publish(LogHandle, &'a Publish),
     Confirm(Confirmation),
     Ack(Ack),
 }
 
 /// What the parts need of one log.
-struct Need {
+struct LogDemand {
     log: LogHandle,
     /// The index of the first of them.
     first: usize,
@@ -54,9 +54,9 @@ struct Need {
 
 /// A transaction whose parts were checked.
 #[derive(Default)]
-struct Plan<'a> {
-    parts: Vec<Part<'a>>,
-    needs: BTreeMap<LogKey, Need>,
+struct TransactionPlan<'a> {
+    parts: Vec<CheckedPart<'a>>,
+    needs: BTreeMap<LogKey, LogDemand>,
     /// The most bytes of its record.
     bytes: u64,
 }
@@ -81,17 +81,17 @@ impl CommitLog {
         if partitions.storage().disk.is_full() {
             return Err(full());
         }
-        let mut plan = Plan::check(cx, partitions, op, transaction)?;
+        let mut plan = TransactionPlan::check(cx, partitions, op, transaction)?;
         let Some(log) = self.log.clone().filter(|_| !self.checkpoints.is_full(cx)) else {
             self.prepare(cx);
-            return Err(NotBegun::Wait(Cause::CommitLog));
+            return Err(NotBegun::Wait(WakeCondition::CommitLog));
         };
         plan.make_room(cx, op, transaction)?;
         cx.pump_soon(log.key());
         match make_room(&log, plan.bytes) {
             None => Ok(self.store(cx, partitions, op, plan, transaction.level)),
             Some(Admission::Refused(_)) => Err(full()),
-            Some(_) => Err(NotBegun::Wait(Cause::Room(log.key()))),
+            Some(_) => Err(NotBegun::Wait(WakeCondition::Room(log.key()))),
         }
     }
 
@@ -101,7 +101,7 @@ impl CommitLog {
         cx: &mut Context,
         partitions: &mut Partitions,
         op: &Operation,
-        plan: Plan<'_>,
+        plan: TransactionPlan<'_>,
         level: Level,
     ) -> Outcome {
         let log = &self.log.clone().expect("it has room");
@@ -109,15 +109,15 @@ impl CommitLog {
         let (mut results, mut acks) = (Vec::with_capacity(plan.parts.len()), Vec::new());
         for part in plan.parts {
             results.push(match part {
-                Part::Publish(log, publish) => {
+                CheckedPart::Publish(log, publish) => {
                     partitions.get(log.key().partition).expect("just checked").count_publish(level);
                     log.put_publish(op.id.connection, publish)
                 }
-                Part::Confirm(confirmation) => {
+                CheckedPart::Confirm(confirmation) => {
                     let partition = partitions.get_mut(confirmation.journal.key().partition).expect("just checked");
                     partition.confirm_in_transaction(cx, &confirmation)
                 }
-                Part::Ack(ack) => {
+                CheckedPart::Ack(ack) => {
                     partitions.get_mut(ack.partition).expect("just checked").promise(&ack);
                     let committed = ack.offset.0;
                     acks.push(ack);
@@ -129,7 +129,12 @@ impl CommitLog {
         let blocks = !acks.is_empty() && matches!(op.caller.consumer(), Consumer::Named(_));
         let reply = Some((ReplyAt::committed(op.id, Some(results)), level, op.received));
         let sharers: Vec<&LogHandle> = plan.needs.values().map(|need| &need.log).collect();
-        self.append(partitions, log, &sharers, Record { bytes: plan.bytes, acks, reply, ..Record::default() });
+        self.append(
+            partitions,
+            log,
+            &sharers,
+            PendingRecord { bytes: plan.bytes, acks, reply, ..PendingRecord::default() },
+        );
         assert!(!sharers.iter().any(|sharer| sharer.has_uncovered()), "one record has all parts (P21)");
         log.storage().sharing.expect(&mut op.caller.usage().batch);
         if blocks { Outcome::BLOCKING } else { Outcome::Pending }
@@ -173,7 +178,7 @@ fn answer_repeat(
     let first = Offset(log.known(publish)?.offset);
     if first >= log.durable() {
         log.want_durable(cx, first);
-        return Some(Outcome::wait([Cause::Durable(log.key().partition)]));
+        return Some(Outcome::wait([WakeCondition::Durable(log.key().partition)]));
     }
     if transaction.level.definition().needs_copies {
         cx.notify(Notice::AwaitCopies);
@@ -182,15 +187,15 @@ fn answer_repeat(
     Some(Outcome::Pending)
 }
 
-impl<'a> Plan<'a> {
+impl<'a> TransactionPlan<'a> {
     /// Checks the leases and the groups.
     fn check(
         cx: &mut Context,
         partitions: &mut Partitions,
         op: &Operation,
         transaction: &'a Transaction,
-    ) -> Result<Plan<'a>, NotBegun> {
-        let (mut plan, mut confirmed, mut acked) = (Plan::default(), BTreeSet::new(), BTreeMap::new());
+    ) -> Result<TransactionPlan<'a>, NotBegun> {
+        let (mut plan, mut confirmed, mut acked) = (TransactionPlan::default(), BTreeSet::new(), BTreeMap::new());
         for (index, request) in transaction.parts.iter().enumerate() {
             let refused = |error| NotBegun::Refused(transaction.refusal(index, error));
             let partition = partitions.find(request.topic().unwrap_or_default()).map_err(refused)?;
@@ -199,7 +204,7 @@ impl<'a> Plan<'a> {
                     let log = partition.log().clone();
                     log.check_publish(publish).map_err(refused)?;
                     plan.need(&log, index, publish.count(), frame_bytes(publish));
-                    Part::Publish(log, publish)
+                    CheckedPart::Publish(log, publish)
                 }
                 Request::Queue { group, command: QueueCommand::Confirm { offsets, any, .. }, .. } => {
                     let checked = partition.check_confirm(cx, op, group, (offsets, *any), &mut confirmed);
@@ -210,13 +215,13 @@ impl<'a> Plan<'a> {
                         1,
                         (frame::OVERHEAD_BYTES + confirmation.record.len()) as u64,
                     );
-                    Part::Confirm(confirmation)
+                    CheckedPart::Confirm(confirmation)
                 }
                 Request::Group { group, command: GroupCommand::Ack { offset, .. }, .. } => {
                     plan.bytes += commit_record::ack_bytes(group);
                     let earlier = acked.insert((partition.id(), group), Offset(offset.saturating_add(1)));
                     let checked = partition.check_ack(cx, op, group, Offset(*offset), earlier.unwrap_or(Offset(0)));
-                    Part::Ack(checked.map_err(refused)?.map_err(NotBegun::Wait)?)
+                    CheckedPart::Ack(checked.map_err(refused)?.map_err(NotBegun::Wait)?)
                 }
                 _ => unreachable!("the transaction was checked"),
             };
@@ -226,7 +231,7 @@ impl<'a> Plan<'a> {
     }
 
     fn need(&mut self, log: &LogHandle, index: usize, count: u32, bytes: u64) {
-        let first = || Need { log: log.clone(), first: index, count: 0, bytes: 0, is_carried: false };
+        let first = || LogDemand { log: log.clone(), first: index, count: 0, bytes: 0, is_carried: false };
         let need = self.needs.entry(log.key()).or_insert_with(first);
         (need.count, need.bytes) = (need.count + count, need.bytes + bytes);
     }
@@ -242,7 +247,7 @@ impl<'a> Plan<'a> {
                 Some(Admission::Refused(error)) => {
                     return Err(NotBegun::Refused(transaction.refusal(need.first, error)));
                 }
-                Some(_) => return Err(NotBegun::Wait(Cause::Room(*key))),
+                Some(_) => return Err(NotBegun::Wait(WakeCondition::Room(*key))),
             }
             if key.is_of_topic() {
                 growth += log.growth(need.bytes);

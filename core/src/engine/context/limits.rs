@@ -63,12 +63,12 @@ impl Limit {
 
 /// The refusals for one limit.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Refusals {
+pub(crate) struct RefusalCount {
     pub(crate) count: u64,
     last: Option<Instant>,
 }
 
-impl Refusals {
+impl RefusalCount {
     pub(crate) fn are_recent(&self, now: Instant) -> bool {
         self.last.is_some_and(|last| now < last.after_ms(QUIET_MS))
     }
@@ -76,7 +76,7 @@ impl Refusals {
 
 /// The refusals for all limits.
 #[derive(Default)]
-pub(crate) struct Limits([Cell<Refusals>; Limit::ALL.len()]);
+pub(crate) struct Limits([Cell<RefusalCount>; Limit::ALL.len()]);
 
 impl Limits {
     /// Counts a refusal, and prints it if it is the first for some time. `error` names the setting and what helps.
@@ -84,7 +84,7 @@ impl Limits {
     pub(crate) fn refused(&self, io: &Io, limit: Limit, error: &str) {
         let now = Instant(io.now().monotonic_ns);
         let before = self.refusals(limit);
-        self.0[limit as usize].set(Refusals { count: before.count + 1, last: Some(now) });
+        self.0[limit as usize].set(RefusalCount { count: before.count + 1, last: Some(now) });
         if !before.are_recent(now) {
             let (_, name) = Limit::ALL[limit as usize];
             let fields = [("limit", FieldValue::Text(name.into())), ("error", FieldValue::Text(error.into()))];
@@ -92,7 +92,7 @@ impl Limits {
         }
     }
 
-    pub(crate) fn refusals(&self, limit: Limit) -> Refusals {
+    pub(crate) fn refusals(&self, limit: Limit) -> RefusalCount {
         self.0[limit as usize].get()
     }
 }

@@ -12,10 +12,10 @@ pub(crate) mod tasks;
 pub(crate) mod timers;
 
 use crate::engine::access::Right;
-use crate::engine::acl::Provisioned;
+use crate::engine::acl::ProvisionedUsers;
 use crate::engine::api::Level;
 use crate::engine::budget::account::InUse;
-use crate::engine::budget::memory::{Memory, Use};
+use crate::engine::budget::memory::{Memory, MemoryCategory};
 use crate::engine::config::Config;
 use crate::engine::context::former_partner::FormerPartner;
 use crate::engine::context::leader_lease::LeaderLease;
@@ -26,7 +26,7 @@ use crate::engine::context::timers::Timers;
 use crate::engine::effect::{FieldValue, Halt, HaltKind, IoError, Report};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::names;
-use crate::engine::io::{Io, LogKey, PartitionId, Progress, Trouble};
+use crate::engine::io::{Io, LogKey, PartitionId, StartProgress, StorageError};
 use crate::engine::operation::{Operation, Outbox, ReplyAt};
 use crate::engine::units::Instant;
 use alloc::collections::BTreeSet;
@@ -55,7 +55,7 @@ pub(crate) enum Phase {
 pub(crate) struct Context {
     pub(crate) io: Io,
     pub(crate) config: Rc<Config>,
-    pub(crate) provisioned: Provisioned,
+    pub(crate) provisioned: ProvisionedUsers,
     pub(crate) memory: Memory,
     /// Whether a message can reach the level `REPLICATED`.
     pub(crate) has_copies: bool,
@@ -98,12 +98,12 @@ impl Context {
         let (io, memory) = (Io::new(), Memory::default());
         memory.set_budget(config.memory_bytes);
         io.set_memory(config.memory_bytes);
-        io.count_buffers_in(memory.account(Use::Caches));
+        io.count_buffers_in(memory.account(MemoryCategory::Caches));
         Context {
             io,
             message_bytes_max: config.payload_bytes_max,
             config: Rc::new(config),
-            provisioned: Provisioned::new(&memory),
+            provisioned: ProvisionedUsers::new(&memory),
             memory,
             has_copies: false,
             lacks_store: false,
@@ -224,9 +224,9 @@ impl Context {
     pub(crate) fn reply_bytes_max(&self) -> u64 {
         /// A reply for which there is nearly no memory has one message, or a few small ones.
         const REPLY_BYTES_MIN: u64 = 1 << 10;
-        let left = self.memory.left(Use::Clients) / 8;
+        let left = self.memory.left(MemoryCategory::Clients) / 8;
         // The last quarter is given out in small parts, so that thousands of reads at once don't use it up.
-        let left = if left < self.memory.limit(Use::Clients) / 32 { left / 256 } else { left };
+        let left = if left < self.memory.limit(MemoryCategory::Clients) / 32 { left / 256 } else { left };
         self.config.fetch_bytes_max.min(left.max(REPLY_BYTES_MIN))
     }
 
@@ -296,8 +296,8 @@ impl Context {
     }
 
     /// For a step that may be left out on a full disk.
-    pub(crate) fn halt_if_failed(&mut self, during: &str, result: Result<(), Trouble>) {
-        if let Err(Trouble::Halt(error)) = result {
+    pub(crate) fn halt_if_failed(&mut self, during: &str, result: Result<(), StorageError>) {
+        if let Err(StorageError::Halt(error)) = result {
             self.halt(during, &error);
         }
     }
@@ -350,7 +350,7 @@ impl Context {
                 "this is a standby; nothing of this request was done; ask the primary",
             ),
             Phase::Starting => {
-                let Progress { topics, topics_read, bytes_read } = self.io.progress();
+                let StartProgress { topics, topics_read, bytes_read } = self.io.progress();
                 let message = format!(
                     "the broker is starting: {topics_read} of {topics} topics and {} MiB are read; nothing of this request was done; try again",
                     bytes_read >> 20

@@ -1,11 +1,11 @@
 //! What one owner tells the others. No owner calls another one back: it leaves a notice in the
 //! [`Context`](crate::engine::context::Context) and returns. `broker/dispatch.rs` says who gets each.
 
-use crate::engine::api::{Publish, Request, Ticket};
+use crate::engine::api::{OperationId, Publish, Request};
 use crate::engine::effect::{CopyId, FileId, IoError};
 use crate::engine::error::RequestError;
 use crate::engine::io::{LogKey, PartitionId, TaskId};
-use crate::engine::operation::{Cause, Operation, ReplyAt, Wait};
+use crate::engine::operation::{Operation, ReplyAt, Wait, WakeCondition};
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -21,15 +21,15 @@ pub(crate) enum Notice {
     Halted,
 
     /// What a waiting operation waits for has happened.
-    Retry(Ticket),
+    Retry(OperationId),
     /// A waiting operation ends without messages.
-    GiveUp(Ticket),
+    GiveUp(OperationId),
     /// A waiting operation ends with an error.
-    Refuse(Ticket, RequestError),
+    Refuse(OperationId, RequestError),
     /// This has happened, and no partition has its waiters.
-    Wake(Cause),
+    Wake(WakeCondition),
     /// This will not happen, and no partition has its waiters.
-    RefuseWaiters(Cause, RequestError),
+    RefuseWaiters(WakeCondition, RequestError),
     /// An operation that had begun has to wait for messages after all. The wait has its request.
     Park(Box<(Operation, Wait)>),
     /// An operation that had begun continues as this request.

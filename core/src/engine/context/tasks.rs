@@ -5,25 +5,25 @@
 use crate::engine::budget::account::InUse;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
-use crate::engine::io::{Home, Io, Owner, Task, TaskId, poll};
+use crate::engine::io::{EffectOwner, Io, Task, TaskId, TaskOwner, poll};
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 
 /// Tasks that end with a `T`.
 pub(crate) struct Tasks<T> {
-    home: Home,
-    running: BTreeMap<TaskId, Running<T>>,
+    home: TaskOwner,
+    running: BTreeMap<TaskId, SpawnedTask<T>>,
 }
 
-struct Running<T> {
-    state: State<T>,
+struct SpawnedTask<T> {
+    state: TaskState<T>,
     /// What the task works on.
     _uses: Option<InUse>,
     /// Its share of [`Context::has_tasks`].
     _counted: InUse,
 }
 
-enum State<T> {
+enum TaskState<T> {
     Waiting(Task<T>),
     /// It had nothing to wait for.
     Ended(T),
@@ -31,7 +31,7 @@ enum State<T> {
 
 impl<T: 'static> Tasks<T> {
     /// `home` tells the broker whom to pass the completions of these tasks.
-    pub(crate) fn new(home: Home) -> Tasks<T> {
+    pub(crate) fn new(home: TaskOwner) -> Tasks<T> {
         Tasks { home, running: BTreeMap::new() }
     }
 
@@ -42,10 +42,10 @@ impl<T: 'static> Tasks<T> {
     {
         let id = self.insert(cx, uses, begin);
         let running = self.running.get_mut(&id).expect("just inserted");
-        if let State::Waiting(task) = &mut running.state
+        if let TaskState::Waiting(task) = &mut running.state
             && let Some(result) = poll(task.as_mut())
         {
-            running.state = State::Ended(result);
+            running.state = TaskState::Ended(result);
             cx.notify(Notice::Resume(id));
         }
         id
@@ -66,20 +66,20 @@ impl<T: 'static> Tasks<T> {
     {
         let (number, counted) = cx.count_task();
         let id = TaskId { number, home: self.home };
-        let task = Box::pin(begin(cx.io.owned_by(Owner::Task(id))));
-        self.running.insert(id, Running { state: State::Waiting(task), _uses: uses, _counted: counted });
+        let task = Box::pin(begin(cx.io.owned_by(EffectOwner::Task(id))));
+        self.running.insert(id, SpawnedTask { state: TaskState::Waiting(task), _uses: uses, _counted: counted });
         id
     }
 
     /// Continues a task. Returns its result if it has ended. `None` also for a task of somebody else.
     pub(crate) fn resume(&mut self, id: TaskId) -> Option<T> {
         let result = match &mut self.running.get_mut(&id)?.state {
-            State::Waiting(task) => Some(poll(task.as_mut())?),
-            State::Ended(_) => None,
+            TaskState::Waiting(task) => Some(poll(task.as_mut())?),
+            TaskState::Ended(_) => None,
         };
         match self.running.remove(&id)?.state {
-            State::Waiting(_) => result,
-            State::Ended(result) => Some(result),
+            TaskState::Waiting(_) => result,
+            TaskState::Ended(result) => Some(result),
         }
     }
 

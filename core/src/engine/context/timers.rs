@@ -1,6 +1,6 @@
 //! The timers of all owners, in one list. The broker passes each to its owner when it is due.
 
-use crate::engine::api::Ticket;
+use crate::engine::api::OperationId;
 use crate::engine::effect::ConnectionId;
 use crate::engine::io::{LogKey, PartitionId};
 use crate::engine::units::Instant;
@@ -18,7 +18,7 @@ pub(crate) enum Timer {
     /// Anchor a log that has been quiet for a while.
     Idle(LogKey),
     /// End the wait of an operation.
-    Wait(Ticket),
+    Wait(OperationId),
     /// Look at the operations that wait for reprieves.
     Reprieves,
     /// Handle the end of a lease or a delay in a work queue, or read a damaged dead letter again.

@@ -9,9 +9,9 @@ use siphasher::sip::SipHasher24;
 
 /// The ids of the members that have joined, changed or left. The default stands for all.
 #[derive(Default)]
-pub(super) struct Changes(Option<BTreeSet<String>>);
+pub(super) struct MemberChanges(Option<BTreeSet<String>>);
 
-impl Changes {
+impl MemberChanges {
     /// `members`: how many the group has. No more ids are kept, so the memory of the members covers them (P13).
     pub(super) fn note(&mut self, id: &str, members: usize) {
         if let Some(ids) = &mut self.0 {

@@ -2,8 +2,8 @@
 //! no commit. They are only in memory, and the oldest are forgotten early if there are many (P13).
 
 use crate::engine::api::GroupView;
-use crate::engine::budget::account::Part;
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::account::Reservation;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::context::Context;
 use crate::engine::group_type::GroupType;
 use crate::engine::units::Instant;
@@ -18,10 +18,10 @@ const GROUP_BYTES: usize = 256;
 const BYTES_MAX: u64 = 4 << 20;
 
 /// See the module.
-pub(super) struct Emptied {
+pub(super) struct EmptyGroups {
     groups: BTreeMap<Arc<str>, EmptyGroup>,
     by_deadline: BTreeSet<(Instant, Arc<str>)>,
-    memory: Part,
+    memory: Reservation,
 }
 
 pub(super) struct EmptyGroup {
@@ -32,9 +32,13 @@ pub(super) struct EmptyGroup {
     until: Instant,
 }
 
-impl Emptied {
-    pub(super) fn new(cx: &Context) -> Emptied {
-        Emptied { groups: BTreeMap::new(), by_deadline: BTreeSet::new(), memory: cx.memory.part(Use::State) }
+impl EmptyGroups {
+    pub(super) fn new(cx: &Context) -> EmptyGroups {
+        EmptyGroups {
+            groups: BTreeMap::new(),
+            by_deadline: BTreeSet::new(),
+            memory: cx.memory.part(MemoryCategory::State),
+        }
     }
 
     pub(super) fn names(&self) -> impl Iterator<Item = &Arc<str>> {
@@ -45,7 +49,7 @@ impl Emptied {
         self.groups.get(name)
     }
 
-    /// When to call [`Emptied::expire`].
+    /// When to call [`EmptyGroups::expire`].
     pub(super) fn deadline(&self) -> Option<Instant> {
         self.by_deadline.first().map(|(until, _)| *until)
     }
@@ -69,7 +73,7 @@ impl Emptied {
     }
 
     pub(super) fn expire(&mut self, cx: &Context) {
-        let bytes_max = BYTES_MAX.min(cx.memory.limit(Use::State) / 32);
+        let bytes_max = BYTES_MAX.min(cx.memory.limit(MemoryCategory::State) / 32);
         while let Some((until, name)) = self.by_deadline.first().cloned()
             && (until <= cx.now() || self.memory.bytes() > bytes_max)
         {

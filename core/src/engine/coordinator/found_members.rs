@@ -11,22 +11,22 @@ use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::format::consumer_group::ConsumersParser;
 use crate::engine::format::group_members::GenerationParser;
-use crate::engine::format::group_parts::{PartKey, Root};
+use crate::engine::format::group_parts::{MembersRoot, PartKey};
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 /// See the module.
 #[derive(Default)]
 pub(super) struct FoundMembers {
-    pub(super) root: Root,
+    pub(super) root: MembersRoot,
     /// For each slot, how many parts may lack a tombstone.
     pub(super) used: [u32; 2],
-    inline: Option<Box<Reader>>,
-    slots: [Option<Box<Reader>>; 2],
+    inline: Option<Box<MemberTextReader>>,
+    slots: [Option<Box<MemberTextReader>>; 2],
 }
 
 /// A group with the members that it had before the start.
-pub(super) struct Restored {
+pub(super) struct RestoredGroup {
     pub(super) group: Members,
     /// What the members of a classic group hold.
     pub(super) topics: AssignedPartitions,
@@ -35,14 +35,14 @@ pub(super) struct Restored {
 
 impl FoundMembers {
     pub(super) fn is_empty(&self) -> bool {
-        self.root == Root::NoMembers && self.used == [0, 0]
+        self.root == MembersRoot::NoMembers && self.used == [0, 0]
     }
 
-    pub(super) fn take_root(&mut self, cx: &Context, root: Root, value: &[u8]) {
+    pub(super) fn take_root(&mut self, cx: &Context, root: MembersRoot, value: &[u8]) {
         self.root = root;
-        self.inline = if root == Root::Inline { Reader::begin(cx, value) } else { None };
+        self.inline = if root == MembersRoot::Inline { MemberTextReader::begin(cx, value) } else { None };
         for (slot, reader) in self.slots.iter_mut().enumerate() {
-            reader.take_if(|_| root != Root::Parts { slot });
+            reader.take_if(|_| root != MembersRoot::Parts { slot });
         }
     }
 
@@ -52,7 +52,7 @@ impl FoundMembers {
         *used = if part.is_empty() { index.min(*used) } else { index.saturating_add(1).max(*used) };
         self.slots[slot] = match (part, index) {
             ([], _) => before.filter(|reader| reader.parts <= index),
-            (_, 0) => Reader::begin(cx, part),
+            (_, 0) => MemberTextReader::begin(cx, part),
             _ => before.filter(|reader| reader.parts == index).and_then(|reader| reader.read(cx, part)),
         };
     }
@@ -63,25 +63,25 @@ impl FoundMembers {
     }
 
     /// `None`: it has no members that this version can read.
-    pub(super) fn finish(mut self) -> Option<Restored> {
-        let reader = if let Root::Parts { slot } = self.root { self.slots[slot].take() } else { self.inline };
+    pub(super) fn finish(mut self) -> Option<RestoredGroup> {
+        let reader = if let MembersRoot::Parts { slot } = self.root { self.slots[slot].take() } else { self.inline };
         match reader.filter(|reader| reader.line.is_empty())?.parser {
             Parser::Consumers(parser) => {
                 let stored = parser.finish()?;
                 let (lineage, topics) = (stored.lineage, AssignedPartitions::new());
-                Some(Restored { group: Members::Modern(ModernGroup::restore(stored)), topics, lineage })
+                Some(RestoredGroup { group: Members::Modern(ModernGroup::restore(stored)), topics, lineage })
             }
             Parser::Generation(parser) => {
                 let mut stored = parser.finish()?;
                 let (lineage, topics) = (stored.lineage, core::mem::take(&mut stored.topics));
-                Some(Restored { group: Members::Classic(Group::restore(stored)), topics, lineage })
+                Some(RestoredGroup { group: Members::Classic(Group::restore(stored)), topics, lineage })
             }
         }
     }
 }
 
 /// Parses a text as its parts come, so that at most one line of it is in memory (P13).
-struct Reader {
+struct MemberTextReader {
     parser: Parser,
     parts: u32,
     /// The beginning of a line that continues in the next part.
@@ -93,18 +93,18 @@ enum Parser {
     Generation(GenerationParser),
 }
 
-impl Reader {
-    fn begin(cx: &Context, part: &[u8]) -> Option<Box<Reader>> {
+impl MemberTextReader {
+    fn begin(cx: &Context, part: &[u8]) -> Option<Box<MemberTextReader>> {
         let parser = if part.starts_with(b"consumers ") {
             Parser::Consumers(ConsumersParser::default())
         } else {
             Parser::Generation(GenerationParser::default())
         };
-        Box::new(Reader { parser, parts: 0, line: Vec::new() }).read(cx, part)
+        Box::new(MemberTextReader { parser, parts: 0, line: Vec::new() }).read(cx, part)
     }
 
     /// `None`: the part has a line that this version does not understand.
-    fn read(mut self: Box<Reader>, cx: &Context, part: &[u8]) -> Option<Box<Reader>> {
+    fn read(mut self: Box<MemberTextReader>, cx: &Context, part: &[u8]) -> Option<Box<MemberTextReader>> {
         cx.io.spend(meter::bytes(part.len()));
         for piece in part.split_inclusive(|byte| *byte == b'\n') {
             self.line.extend_from_slice(piece);

@@ -12,20 +12,20 @@
 
 use super::member_log::{MemberLog, part_bytes};
 use super::members::Members;
-use super::store::{CommitBatch, Store, own_partition};
-use crate::engine::api::Ticket;
-use crate::engine::budget::account::Part;
-use crate::engine::budget::memory::Use;
+use super::store::{CommitBatch, CommitStore, own_partition};
+use crate::engine::api::OperationId;
+use crate::engine::budget::account::Reservation;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::effect::FieldValue;
 use crate::engine::error::RequestError;
 use crate::engine::format::group_commit::shown_name;
-use crate::engine::format::group_parts::Root;
+use crate::engine::format::group_parts::MembersRoot;
 use crate::engine::format::message::Batch;
 use crate::engine::log::LogHandle;
-use crate::engine::log::storage::Disk;
-use crate::engine::operation::{Cause, Operation};
+use crate::engine::log::storage::DiskState;
+use crate::engine::operation::{Operation, WakeCondition};
 use crate::engine::partition::Partitions;
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -41,7 +41,7 @@ const SLOW_MS: u64 = 2_000;
 pub(super) struct Generations {
     pub(super) lineage: u64,
     /// The groups that have members, or messages of members.
-    entries: BTreeMap<Arc<str>, Entry>,
+    entries: BTreeMap<Arc<str>, GroupGeneration>,
     last_version: u64,
     /// The groups whose last version is not appended.
     due: BTreeSet<Arc<str>>,
@@ -55,11 +55,11 @@ pub(super) struct Generations {
     in_flight: VecDeque<InFlight>,
     in_flight_bytes: usize,
     bytes_on_full_disk: u64,
-    memory: Part,
+    memory: Reservation,
 }
 
 #[derive(Default)]
-struct Entry {
+struct GroupGeneration {
     log: MemberLog,
     /// Its last version, and the last ones whose write has begun, is appended and is durable.
     changed: u64,
@@ -69,7 +69,7 @@ struct Entry {
     /// Since when it waits for its next durable version.
     waits_since: Instant,
     /// See [`Generations::claim`].
-    writer: Option<Ticket>,
+    writer: Option<OperationId>,
     /// The operator knows that it is not stored.
     is_reported: bool,
 }
@@ -84,15 +84,15 @@ struct InFlight {
 }
 
 /// Where the messages go.
-pub(super) struct Sink<'a> {
+pub(super) struct MessageSink<'a> {
     pub(super) cx: &'a mut Context,
     pub(super) partitions: &'a mut Partitions,
-    pub(super) store: &'a mut Store,
+    pub(super) store: &'a mut CommitStore,
 }
 
 /// Why a batch was not appended.
 pub(super) enum NotAppended {
-    Wait(Cause),
+    Wait(WakeCondition),
     Refused(RequestError),
 }
 
@@ -109,18 +109,18 @@ impl Generations {
             in_flight: VecDeque::new(),
             in_flight_bytes: 0,
             bytes_on_full_disk: 0,
-            memory: cx.memory.part(Use::State),
+            memory: cx.memory.part(MemoryCategory::State),
         }
     }
 
     /// A start has found messages of this group.
     pub(super) fn found(&mut self, cx: &mut Context, name: &Arc<str>, log: MemberLog) {
-        if let Root::Unstored { wait_ms } = log.root() {
+        if let MembersRoot::Unstored { wait_ms } = log.root() {
             self.held.insert(name.clone(), cx.now().after_ms(wait_ms));
             let group = FieldValue::Text(shown_name(name));
             cx.report("GROUP_NOT_RESTORED", [("group", group), ("waitMs", FieldValue::Number(wait_ms))]);
         }
-        self.entries.insert(name.clone(), Entry { log, ..Entry::default() });
+        self.entries.insert(name.clone(), GroupGeneration { log, ..GroupGeneration::default() });
         self.update_lists(name);
     }
 
@@ -133,8 +133,8 @@ impl Generations {
         }
         entry.changed = self.last_version;
         // This needs no topic of the commits, which may not exist.
-        if !has_members && entry.log.root() == Root::NoMembers {
-            self.root_appended(name, Root::NoMembers);
+        if !has_members && entry.log.root() == MembersRoot::NoMembers {
+            self.root_appended(name, MembersRoot::NoMembers);
         }
         self.update_lists(name);
     }
@@ -155,14 +155,15 @@ impl Generations {
 
     /// Whether a restart may find members that the group no longer has.
     pub(super) fn is_outdated(&self, name: &str) -> bool {
-        self.due.contains(name) && matches!(self.entries[name].log.root(), Root::Inline | Root::Parts { .. })
+        self.due.contains(name)
+            && matches!(self.entries[name].log.root(), MembersRoot::Inline | MembersRoot::Parts { .. })
     }
 
     pub(super) fn is_held(&self, name: &str) -> bool {
         self.held.contains_key(name)
     }
 
-    pub(super) fn next_due(&self, disk: &Disk) -> Option<Arc<str>> {
+    pub(super) fn next_due(&self, disk: &DiskState) -> Option<Arc<str>> {
         self.due.first().or(self.postponed.first().filter(|_| !disk.is_full())).cloned()
     }
 
@@ -219,10 +220,10 @@ impl Generations {
     /// Step 2: makes sure that no restart finds outdated members, or returns what it has to wait for.
     pub(super) fn supersede(
         &mut self,
-        sink: &mut Sink<'_>,
+        sink: &mut MessageSink<'_>,
         name: &Arc<str>,
         group: Option<&mut Members>,
-    ) -> Result<Option<Cause>, RequestError> {
+    ) -> Result<Option<WakeCondition>, RequestError> {
         // A first write that has begun can have outdated members too.
         if !self.is_outdated(name) && !self.entries.get(name).is_some_and(|entry| entry.log.is_writing()) {
             return Ok(None);
@@ -238,13 +239,13 @@ impl Generations {
     /// Appends the group's last version.
     pub(super) fn write(
         &mut self,
-        sink: &mut Sink<'_>,
+        sink: &mut MessageSink<'_>,
         name: &Arc<str>,
         group: Option<&mut Members>,
     ) -> Result<(), NotAppended> {
         let result = match group.filter(|group| group.is_to_store()) {
             Some(group) => self.write_members(sink, name, group),
-            None => self.write_root(sink, name, Root::NoMembers),
+            None => self.write_root(sink, name, MembersRoot::NoMembers),
         };
         if let Err(NotAppended::Refused(_)) = result {
             self.report_no_room(sink.cx, name);
@@ -256,20 +257,25 @@ impl Generations {
     /// Does the next piece of work for a group that [`Generations::next_due`] has named.
     pub(super) fn catch_up(
         &mut self,
-        sink: &mut Sink<'_>,
+        sink: &mut MessageSink<'_>,
         name: &Arc<str>,
         group: Option<&mut Members>,
     ) -> Result<(), NotAppended> {
-        if !self.due.contains(name) && matches!(self.entries[name].log.root(), Root::Unstored { .. }) {
+        if !self.due.contains(name) && matches!(self.entries[name].log.root(), MembersRoot::Unstored { .. }) {
             self.changed(sink.cx, name, true);
         }
         if self.due.contains(name) { self.write(sink, name, group) } else { self.delete_unused_parts(sink, name) }
     }
 
-    fn write_members(&mut self, sink: &mut Sink<'_>, name: &Arc<str>, group: &mut Members) -> Result<(), NotAppended> {
+    fn write_members(
+        &mut self,
+        sink: &mut MessageSink<'_>,
+        name: &Arc<str>,
+        group: &mut Members,
+    ) -> Result<(), NotAppended> {
         while self.entries[name].appended < self.entries[name].changed {
             let entry = self.entries.get_mut(name).expect("it has changed");
-            if sink.partitions.storage().disk.is_full() && matches!(entry.log.root(), Root::Unstored { .. }) {
+            if sink.partitions.storage().disk.is_full() && matches!(entry.log.root(), MembersRoot::Unstored { .. }) {
                 return self.give_up(sink, name, group);
             }
             if !entry.log.is_writing() {
@@ -291,7 +297,7 @@ impl Generations {
     }
 
     /// Continues the write of this group, or the long one that comes before it.
-    fn append_next_batch(&mut self, sink: &mut Sink<'_>, name: &Arc<str>) -> Result<(), NotAppended> {
+    fn append_next_batch(&mut self, sink: &mut MessageSink<'_>, name: &Arc<str>) -> Result<(), NotAppended> {
         self.check_in_flight(sink)?;
         let is_long = |name: &Arc<str>| self.entries.get(name).is_some_and(|entry| entry.log.is_writing_parts());
         self.long_write.take_if(|other| !is_long(other));
@@ -308,14 +314,19 @@ impl Generations {
     }
 
     /// Step 3.
-    fn give_up(&mut self, sink: &mut Sink<'_>, name: &Arc<str>, group: &Members) -> Result<(), NotAppended> {
-        self.write_root(sink, name, Root::Unstored { wait_ms: group.session_ms_max() })?;
+    fn give_up(&mut self, sink: &mut MessageSink<'_>, name: &Arc<str>, group: &Members) -> Result<(), NotAppended> {
+        self.write_root(sink, name, MembersRoot::Unstored { wait_ms: group.session_ms_max() })?;
         self.report(sink.cx, name, "the disk is full; its members go on, but have to join again after a restart");
         Ok(())
     }
 
     /// For a root without a text.
-    fn write_root(&mut self, sink: &mut Sink<'_>, name: &Arc<str>, root: Root) -> Result<(), NotAppended> {
+    fn write_root(
+        &mut self,
+        sink: &mut MessageSink<'_>,
+        name: &Arc<str>,
+        root: MembersRoot,
+    ) -> Result<(), NotAppended> {
         if self.entries[name].log.root() != root {
             let mut batch = Batch::default();
             root.push_to(&mut batch, name, &[]);
@@ -325,7 +336,7 @@ impl Generations {
         Ok(())
     }
 
-    fn delete_unused_parts(&mut self, sink: &mut Sink<'_>, name: &Arc<str>) -> Result<(), NotAppended> {
+    fn delete_unused_parts(&mut self, sink: &mut MessageSink<'_>, name: &Arc<str>) -> Result<(), NotAppended> {
         self.check_in_flight(sink)?;
         let (mut keys, mut batch) = (Vec::new(), Batch::default());
         for key in self.entries[name].log.unused_parts() {
@@ -343,23 +354,23 @@ impl Generations {
         Ok(())
     }
 
-    fn check_in_flight(&self, sink: &mut Sink<'_>) -> Result<(), NotAppended> {
+    fn check_in_flight(&self, sink: &mut MessageSink<'_>) -> Result<(), NotAppended> {
         let log = own_partition(sink.partitions).log();
         // Without space, no force may come. The log refuses the batch then, unless it has reserved its room.
         if self.in_flight_bytes >= part_bytes(sink.cx) && log.has_space() {
-            return Err(NotAppended::Wait(Cause::Durable(log.key().partition)));
+            return Err(NotAppended::Wait(WakeCondition::Durable(log.key().partition)));
         }
         Ok(())
     }
 
     /// Returns the size of the batch.
-    fn append(&mut self, sink: &mut Sink<'_>, name: &Arc<str>, batch: Batch) -> Result<usize, NotAppended> {
+    fn append(&mut self, sink: &mut MessageSink<'_>, name: &Arc<str>, batch: Batch) -> Result<usize, NotAppended> {
         let (bytes, log) = (batch.size(), own_partition(sink.partitions).log().clone());
         sink.cx.io.spend(meter::bytes(bytes));
         let mut messages = CommitBatch::default();
         messages.batch = batch;
         if !sink.store.append_unawaited(sink.cx, sink.partitions, messages).map_err(NotAppended::Refused)? {
-            return Err(NotAppended::Wait(Cause::Room(log.key())));
+            return Err(NotAppended::Wait(WakeCondition::Room(log.key())));
         }
         let version = self.entries[name].appended;
         self.in_flight.push_back(InFlight { group: name.clone(), version, end: log.next(), bytes });
@@ -373,7 +384,7 @@ impl Generations {
     // ---- bookkeeping ----
 
     /// The group has this root, which stands for its last version.
-    fn root_appended(&mut self, name: &Arc<str>, root: Root) {
+    fn root_appended(&mut self, name: &Arc<str>, root: MembersRoot) {
         self.entry(name).log.set_root(root);
         self.version_appended(name, self.entries[name].changed);
     }
@@ -390,16 +401,17 @@ impl Generations {
 
     fn update_lists(&mut self, name: &Arc<str>) {
         let entry = &self.entries[name];
-        let has_work = entry.log.unused_parts().next().is_some() || matches!(entry.log.root(), Root::Unstored { .. });
+        let has_work =
+            entry.log.unused_parts().next().is_some() || matches!(entry.log.root(), MembersRoot::Unstored { .. });
         set_listed(&mut self.due, name, entry.appended < entry.changed);
         set_listed(&mut self.postponed, name, has_work && !self.held.contains_key(name));
-        if entry.log.root() == Root::NoMembers && entry.durable == entry.changed && !has_work {
+        if entry.log.root() == MembersRoot::NoMembers && entry.durable == entry.changed && !has_work {
             self.entries.remove(name);
         }
         self.recount();
     }
 
-    fn entry(&mut self, name: &str) -> &mut Entry {
+    fn entry(&mut self, name: &str) -> &mut GroupGeneration {
         self.entries.get_mut(name).expect("it has work left")
     }
 

@@ -9,13 +9,13 @@
 //! leader, and that it must not assign (KIP-814).
 //!
 //! A start restores a group as stable or as preparing. If 0.4.0 has stored it, that generation can be outdated, so
-//! clients may have ids and generation numbers that the group does not know: see [`Standing`].
+//! clients may have ids and generation numbers that the group does not know: see [`MemberLiveness`].
 
-use super::changes::{Changes, StoredTopics};
+use super::changes::{MemberChanges, StoredTopics};
 use crate::engine::api::{
-    AssignedPartitions, GroupState, GroupView, JoinGroup, MemberIdentity, MemberView, Reply, SyncResult, Ticket,
+    AssignedPartitions, GroupState, GroupView, JoinGroup, MemberIdentity, MemberView, OperationId, Reply, SyncResult,
 };
-use crate::engine::budget::reserve::Addition;
+use crate::engine::budget::reserve::StateGrowth;
 use crate::engine::context::Context;
 use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::group_edits::Edits;
@@ -36,7 +36,7 @@ const MEMBER_BYTES: usize = 512;
 const GROUP_BYTES: u64 = 4096;
 
 /// The result of an operation. `None`: it goes to the outbox later.
-pub(super) type Answer = Result<Option<Reply>, KafkaError>;
+pub(super) type OperationResult = Result<Option<Reply>, KafkaError>;
 
 /// See the module.
 #[derive(Default)]
@@ -58,7 +58,7 @@ pub(super) struct Group {
     expected: BTreeMap<String, Instant>,
     /// See [`Group::take_change`].
     has_changed: bool,
-    changes: Changes,
+    changes: MemberChanges,
     stored_topics: StoredTopics,
 }
 
@@ -71,17 +71,17 @@ struct Member {
     /// How it differs from what is stored, unless [`Group::changes`] has it.
     edits: Edits,
     /// Its operation that waits for the others: to join while the group is preparing, and to sync while it is completing.
-    waiting: Option<Ticket>,
+    waiting: Option<OperationId>,
     /// When it is removed, unless it waits or is heard of.
     expires: Instant,
     /// The id that its instance had before, or empty.
     replaced: String,
-    standing: Standing,
+    standing: MemberLiveness,
 }
 
 /// What this process knows of a member.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Standing {
+enum MemberLiveness {
     /// Only the disk tells of it. Another process may have replaced it since, so it fences only its own predecessor.
     Restored,
     /// It was heard of, and knows the generation.
@@ -99,7 +99,7 @@ impl Member {
     /// Takes over the edits of its earlier self, and adds those between the two. Returns false if edits won't do.
     fn follow(&mut self, old: &mut Member) -> bool {
         let (before, now) = (&old.join, &self.join);
-        let is_alike = old.standing != Standing::Absent
+        let is_alike = old.standing != MemberLiveness::Absent
             && (&old.host, &before.client, &before.who.instance) == (&self.host, &now.client, &now.who.instance)
             && (before.session_ms, before.rebalance_ms) == (now.session_ms, now.rebalance_ms)
             && before.protocols.iter().map(|(name, _)| name).eq(now.protocols.iter().map(|(name, _)| name));
@@ -159,7 +159,7 @@ impl Group {
         if added_bytes < allowance {
             return Ok(());
         }
-        let addition = Addition { object: format_args!("group {name}"), bytes: self.memory(), added_bytes };
+        let addition = StateGrowth { object: format_args!("group {name}"), bytes: self.memory(), added_bytes };
         if before.is_some() { cx.memory.admit_ongoing(addition) } else { cx.memory.admit(addition) }.map(drop)
     }
 
@@ -180,7 +180,7 @@ impl Group {
         let assignment_bytes: usize = assignments.iter().map(|(_, assignment)| assignment.len()).sum();
         let added_bytes = (assignment_bytes + held_after).saturating_sub(self.assignment_bytes + held_before) as u64;
         let (object, bytes) = (format_args!("assignments {name}"), (self.assignment_bytes + held_before) as u64);
-        cx.memory.admit_ongoing(Addition { object, bytes, added_bytes }).map(drop)
+        cx.memory.admit_ongoing(StateGrowth { object, bytes, added_bytes }).map(drop)
     }
 
     /// When to call [`Group::expire`]. `None`: nobody is left.
@@ -282,7 +282,7 @@ impl Group {
             assignment: member.assignment.clone(),
             instance: member.join.who.instance.clone(),
             replaced: member.replaced.clone(),
-            is_absent: member.standing == Standing::Absent,
+            is_absent: member.standing == MemberLiveness::Absent,
             protocols: member.join.protocols.clone(),
         };
         StoredGeneration {
@@ -313,7 +313,7 @@ impl Group {
                 takes_id_first: false,
                 can_skip_assignment: false,
             };
-            let standing = if member.is_absent { Standing::Absent } else { Standing::Restored };
+            let standing = if member.is_absent { MemberLiveness::Absent } else { MemberLiveness::Restored };
             let (expires, edits) = (Instant::default(), Edits::default());
             members.insert(id, Member { join, host, assignment, edits, waiting: None, expires, replaced, standing });
         }
@@ -350,7 +350,7 @@ impl Group {
         op: &Operation,
         join: &JoinGroup,
         newest_ms: Option<i64>,
-    ) -> Answer {
+    ) -> OperationResult {
         let before = match (&join.who.member[..], &join.who.instance) {
             ("", Some(instance)) => self.id_of(instance).cloned(),
             ("", None) => None,
@@ -383,7 +383,7 @@ impl Group {
             waiting: None,
             expires,
             replaced: String::new(),
-            standing: Standing::Present,
+            standing: MemberLiveness::Present,
         };
         let (leader, mut goes_on) = (self.leader.clone(), false);
         let count = self.members.len();
@@ -409,7 +409,7 @@ impl Group {
             };
             member.assignment = old.assignment;
             member.replaced = if is_new { before.clone() } else { old.replaced };
-            self.has_changed |= is_new || old.standing == Standing::Absent;
+            self.has_changed |= is_new || old.standing == MemberLiveness::Absent;
             if before == leader {
                 self.leader = id.clone();
             }
@@ -443,7 +443,7 @@ impl Group {
             Some(Some(id)) if *id != who.member => {
                 let holder = &self.members[id];
                 // A fenced client ends for good, and an unknown one joins again.
-                let may_be_newer = holder.standing == Standing::Restored && holder.replaced != who.member;
+                let may_be_newer = holder.standing == MemberLiveness::Restored && holder.replaced != who.member;
                 Err(if may_be_newer { KafkaError::UnknownMember } else { KafkaError::FencedInstance })
             }
             _ => self.members.get_mut(&who.member).ok_or(KafkaError::UnknownMember),
@@ -454,10 +454,10 @@ impl Group {
     fn current(&mut self, cx: &Context, who: &MemberIdentity) -> Result<&mut Member, KafkaError> {
         let generation = self.generation;
         let member = self.member(who)?;
-        if who.generation != generation || member.standing == Standing::Absent {
+        if who.generation != generation || member.standing == MemberLiveness::Absent {
             return Err(KafkaError::OldGeneration);
         }
-        member.standing = Standing::Present;
+        member.standing = MemberLiveness::Present;
         member.heard(cx);
         Ok(member)
     }
@@ -505,7 +505,7 @@ impl Group {
         let views = [self.view(false), self.view(true)];
         for (id, member) in &mut self.members {
             if member.waiting.is_none() {
-                member.standing = Standing::Absent;
+                member.standing = MemberLiveness::Absent;
             }
             member.answer(cx, |_| {
                 Ok(Reply::KafkaGroup(Box::new(GroupView {
@@ -546,10 +546,10 @@ impl Group {
     pub(super) fn sync(
         &mut self,
         cx: &mut Context,
-        operation: Ticket,
+        operation: OperationId,
         who: &MemberIdentity,
         assignments: &[(String, Bytes)],
-    ) -> Answer {
+    ) -> OperationResult {
         let (state, kind, protocol) = (self.state, String::from(self.kind()), self.protocol.clone());
         let result = |member: &Member| {
             Reply::Assignment(Box::new(SyncResult {
@@ -595,7 +595,7 @@ impl Group {
         self.state == GroupState::Completing && who.member == self.leader && self.kind() == "consumer"
     }
 
-    pub(super) fn heartbeat(&mut self, cx: &Context, who: &MemberIdentity) -> Answer {
+    pub(super) fn heartbeat(&mut self, cx: &Context, who: &MemberIdentity) -> OperationResult {
         self.current(cx, who)?;
         if self.state == GroupState::Preparing { Err(KafkaError::Rebalancing) } else { Ok(Some(Reply::Done)) }
     }
@@ -610,7 +610,7 @@ impl Group {
     }
 
     /// An operator names only the instance.
-    pub(super) fn leave(&mut self, cx: &mut Context, who: &MemberIdentity) -> Answer {
+    pub(super) fn leave(&mut self, cx: &mut Context, who: &MemberIdentity) -> OperationResult {
         if self.expected.remove(&who.member).is_some() {
             self.complete_if_joined(cx);
             return Ok(Some(Reply::Done));
@@ -647,7 +647,7 @@ impl Group {
     }
 
     pub(super) fn refuse_waiting(&mut self, cx: &mut Context, error: &RequestError) {
-        let waiting: Vec<Ticket> = self.members.values_mut().filter_map(|member| member.waiting.take()).collect();
+        let waiting: Vec<OperationId> = self.members.values_mut().filter_map(|member| member.waiting.take()).collect();
         waiting.into_iter().for_each(|operation| cx.outbox.refuse(operation, error.clone()));
     }
 }

@@ -12,7 +12,7 @@ const GROUP_BYTES: usize = 120;
 
 /// See the module.
 #[derive(Default)]
-pub(super) struct Index {
+pub(super) struct CommitIndex {
     keys: BTreeSet<CommitKey>,
     /// Each group that has a key, with the time of its last activity by the wall clock.
     active_ms: BTreeMap<Arc<str>, i64>,
@@ -20,7 +20,7 @@ pub(super) struct Index {
     memory: usize,
 }
 
-impl Index {
+impl CommitIndex {
     pub(super) fn memory(&self) -> usize {
         self.memory
     }

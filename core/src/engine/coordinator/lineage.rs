@@ -18,7 +18,7 @@
 //! loses nothing, so its starts also take the generations of the former primary (`copies/handover.rs`).
 //!
 //! A former primary can also serve again without knowing of the takeover, if its successor is lost or out of reach. It
-//! then restores its old members. Those that have joined since have other [epochs](Origin::first_group_epoch).
+//! then restores its old members. Those that have joined since have other [epochs](DirectoryOrigin::first_group_epoch).
 //!
 //! Transactions survive a takeover, so they go by the [last break](last_break) alone (P24). The repair of a directory
 //! with transactions always records one.
@@ -30,7 +30,7 @@ use siphasher::sip::SipHasher24;
 
 /// What a start knows of its directory, beside the history.
 #[derive(Default)]
-pub(crate) struct Origin {
+pub(crate) struct DirectoryOrigin {
     /// Both are empty if the directory never had copies.
     pub(crate) set: LogId,
     pub(crate) primary: String,
@@ -51,7 +51,7 @@ pub(super) fn end_at_takeover(log: &LogHandle) -> u64 {
     log.storage().recorder().and_then(|recorder| recorder.get().end_at_takeover(&log.id())).unwrap_or(0)
 }
 
-impl Origin {
+impl DirectoryOrigin {
     pub(super) fn lineage(&self, storage: &LogStorage) -> u64 {
         self.lineage_in(storage, &self.primary)
     }

@@ -7,8 +7,8 @@
 
 use super::found_members::FoundMembers;
 use super::lineage;
-use super::records::Records;
-use super::store::{Store, place_of};
+use super::records::GroupRecords;
+use super::store::{CommitStore, place_of};
 use crate::engine::api::Item;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
@@ -17,14 +17,14 @@ use crate::engine::context::tasks::Tasks;
 use crate::engine::effect::FieldValue;
 use crate::engine::error::RequestError;
 use crate::engine::format::group_commit::{CommitKey, CommitValue, GroupCommit, LOST_GROUP, parse_loss};
-use crate::engine::format::group_parts::{PartKey, Root};
+use crate::engine::format::group_parts::{MembersRoot, PartKey};
 use crate::engine::format::group_record::GroupRecord;
 use crate::engine::format::layout::KAFKA_COMMITS;
 use crate::engine::format::message::Message;
 use crate::engine::format::transactional_id::{IdState, id_of};
-use crate::engine::io::{Home, PartitionId, TaskId};
+use crate::engine::io::{PartitionId, TaskId, TaskOwner};
 use crate::engine::log::LogHandle;
-use crate::engine::log::read::{self, Delivered, Hint, Wanted};
+use crate::engine::log::read::{self, Hint, ReadRequest, ReadResult};
 use crate::engine::partition::Partitions;
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
@@ -34,9 +34,9 @@ use core::ops::Range;
 const READ_BYTES: u64 = 256 << 10;
 
 /// See the module.
-pub(super) struct Load {
+pub(super) struct CommitLoader {
     /// At most one. It reads the next part of the topic.
-    tasks: Tasks<Delivered>,
+    tasks: Tasks<ReadResult>,
     /// Why the commits can't be read. None is skipped (P7), so no group is served.
     damage: Option<RequestError>,
     /// Where each log ended at the start. Every commit that is read was made before that.
@@ -60,10 +60,10 @@ pub(super) struct LoadedId {
     pub(super) may_be_outdated: bool,
 }
 
-impl Load {
-    pub(super) fn new() -> Load {
-        let tasks = Tasks::new(Home::Coordinator);
-        Load {
+impl CommitLoader {
+    pub(super) fn new() -> CommitLoader {
+        let tasks = Tasks::new(TaskOwner::Coordinator);
+        CommitLoader {
             tasks,
             damage: None,
             ends: BTreeMap::new(),
@@ -96,8 +96,8 @@ impl Load {
         &mut self,
         cx: &mut Context,
         partitions: &mut Partitions,
-        store: &mut Store,
-        records: &mut Records,
+        store: &mut CommitStore,
+        records: &mut GroupRecords,
         task: TaskId,
     ) -> Option<Vec<Range<u64>>> {
         let delivered = self.tasks.resume(task)?;
@@ -145,8 +145,13 @@ impl Load {
     }
 
     fn read(&mut self, cx: &mut Context, log: &LogHandle, next: u64, hint: Option<Hint>, after_ns: u64) {
-        let wanted =
-            Wanted { next, limit: log.durable().0, messages_max: u64::MAX, bytes_max: cx.io.scaled(READ_BYTES), hint };
+        let wanted = ReadRequest {
+            next,
+            limit: log.durable().0,
+            messages_max: u64::MAX,
+            bytes_max: cx.io.scaled(READ_BYTES),
+            hint,
+        };
         let shared = log.clone();
         self.tasks.spawn(cx, log.in_use(), |io| async move {
             if after_ns > 0 {
@@ -192,14 +197,14 @@ impl Load {
         &mut self,
         cx: &mut Context,
         partitions: &mut Partitions,
-        store: &mut Store,
+        store: &mut CommitStore,
         offset: u64,
         message: &Message<'_>,
     ) {
         let Some(mut commit) = GroupCommit::parse(message) else {
             if let Some(loss) = parse_loss(message) {
                 self.losses.retain(|(run, _)| *run != loss);
-            } else if let Some((name, root)) = Root::parse(message) {
+            } else if let Some((name, root)) = MembersRoot::parse(message) {
                 self.update_members(name, offset, |found| found.take_root(cx, root, message.value));
             } else if let Some((name, key)) = PartKey::parse(message) {
                 self.update_members(name, offset, |found| found.take_part(cx, key, message.value));
@@ -228,7 +233,7 @@ impl Load {
         is_beyond
     }
 
-    fn finish(&mut self, cx: &mut Context, partitions: &mut Partitions, store: &mut Store) -> Vec<Range<u64>> {
+    fn finish(&mut self, cx: &mut Context, partitions: &mut Partitions, store: &mut CommitStore) -> Vec<Range<u64>> {
         self.ends.clear();
         let mut losses = core::mem::take(&mut self.losses);
         if losses.iter().any(|(_, is_announced)| !is_announced) {
@@ -242,7 +247,7 @@ impl Load {
     }
 }
 
-fn register_lost_group(cx: &mut Context, partitions: &mut Partitions, store: &mut Store) {
+fn register_lost_group(cx: &mut Context, partitions: &mut Partitions, store: &mut CommitStore) {
     let mut registrations = Vec::new();
     for first in partitions.by_name().filter(|it| it.index() == 0 && it.log().retains_consumed()) {
         let key = CommitKey { group: LOST_GROUP.into(), topic: first.topic_name().into(), partition: None };

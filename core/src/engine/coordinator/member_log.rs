@@ -11,14 +11,14 @@
 //! 4. The parts that the root does not use get tombstones, from the last one down. A start finds those that are left.
 
 use super::members::Members;
-use super::store::Store;
-use crate::engine::budget::account::Part;
-use crate::engine::budget::memory::Use;
+use super::store::CommitStore;
+use crate::engine::budget::account::Reservation;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
-use crate::engine::format::group_parts::{PartKey, Root, Text};
+use crate::engine::format::group_parts::{MembersRoot, PartKey, Text};
 use crate::engine::format::message::Batch;
-use crate::engine::log::storage::Disk;
+use crate::engine::log::storage::DiskState;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
@@ -30,27 +30,27 @@ const CHANGES_FACTOR: usize = 2;
 /// See the module. It describes what is appended, which need not be durable yet.
 #[derive(Default)]
 pub(super) struct MemberLog {
-    root: Root,
+    root: MembersRoot,
     /// For each slot, how many parts may lack a tombstone.
     used: [u32; 2],
     /// How many parts the root uses.
     parts: u32,
     /// How many bytes of changes may follow until the next snapshot.
     change_bytes_left: usize,
-    write: Option<Box<Write>>,
+    write: Option<Box<PendingText>>,
 }
 
 /// A text that is not completely appended yet.
-struct Write {
-    target: Target,
+struct PendingText {
+    target: TextKind,
     next_part: Vec<u8>,
     rest: Text,
     appended_bytes: usize,
-    _memory: Part,
+    _memory: Reservation,
 }
 
 #[derive(Clone, Copy)]
-enum Target {
+enum TextKind {
     Root,
     Change(PartKey),
     Snapshot(PartKey),
@@ -58,17 +58,17 @@ enum Target {
 
 impl MemberLog {
     /// What a start has found. The next write is a snapshot.
-    pub(super) fn found(root: Root, used: [u32; 2]) -> MemberLog {
-        let parts = if let Root::Parts { slot } = root { used[slot] } else { 0 };
+    pub(super) fn found(root: MembersRoot, used: [u32; 2]) -> MemberLog {
+        let parts = if let MembersRoot::Parts { slot } = root { used[slot] } else { 0 };
         MemberLog { root, used, parts, ..MemberLog::default() }
     }
 
-    pub(super) fn root(&self) -> Root {
+    pub(super) fn root(&self) -> MembersRoot {
         self.root
     }
 
     /// A root without a text was appended. That ends a write.
-    pub(super) fn set_root(&mut self, root: Root) {
+    pub(super) fn set_root(&mut self, root: MembersRoot) {
         *self = MemberLog { root, used: self.used, ..MemberLog::default() };
     }
 
@@ -90,8 +90,8 @@ impl MemberLog {
     pub(super) fn begin(
         &mut self,
         cx: &Context,
-        disk: &Disk,
-        store: &Store,
+        disk: &DiskState,
+        store: &CommitStore,
         name: &str,
         group: &mut Members,
         lineage: u64,
@@ -100,36 +100,41 @@ impl MemberLog {
         let (target, mut rest) = change.unwrap_or_else(|| {
             let text = group.render_all(lineage, store.assigned_to(name));
             let is_short = text.len_max() <= part_bytes(cx).min(cx.io.scaled(INLINE_BYTES) as usize);
-            let slot = usize::from(self.root == Root::Parts { slot: 0 });
-            (if is_short { Target::Root } else { Target::Snapshot(PartKey { slot, index: 0 }) }, text)
+            let slot = usize::from(self.root == MembersRoot::Parts { slot: 0 });
+            (if is_short { TextKind::Root } else { TextKind::Snapshot(PartKey { slot, index: 0 }) }, text)
         });
         cx.io.spend(group.len() as u64 * meter::PENDING + meter::bytes(rest.memory()));
-        let mut memory = cx.memory.part(Use::State);
+        let mut memory = cx.memory.part(MemoryCategory::State);
         let next_part = rest.take(part_bytes(cx));
         memory.set((next_part.len() + rest.memory()) as u64);
-        self.write = Some(Box::new(Write { target, next_part, rest, appended_bytes: 0, _memory: memory }));
+        self.write = Some(Box::new(PendingText { target, next_part, rest, appended_bytes: 0, _memory: memory }));
     }
 
     /// `None`: the whole group has to be written.
-    fn change(&self, cx: &Context, disk: &Disk, render: impl FnOnce() -> Option<Text>) -> Option<(Target, Text)> {
-        let Root::Parts { slot } = self.root else { return None };
+    fn change(
+        &self,
+        cx: &Context,
+        disk: &DiskState,
+        render: impl FnOnce() -> Option<Text>,
+    ) -> Option<(TextKind, Text)> {
+        let MembersRoot::Parts { slot } = self.root else { return None };
         if self.change_bytes_left == 0 && !disk.is_full() {
             return None;
         }
         let text = render().filter(|text| text.len_max() <= part_bytes(cx))?;
-        Some((Target::Change(PartKey { slot, index: self.parts }), text))
+        Some((TextKind::Change(PartKey { slot, index: self.parts }), text))
     }
 
     /// The next batch of the write. Call [`MemberLog::batch_appended`] when the log has taken it.
     pub(super) fn next_batch(&self, name: &str) -> Batch {
         let (write, mut batch) = (self.write.as_ref().expect("a write has begun"), Batch::default());
         match write.target {
-            Target::Root => Root::Inline.push_to(&mut batch, name, &write.next_part),
-            Target::Change(key) => key.push_to(&mut batch, name, &write.next_part),
-            Target::Snapshot(key) => {
+            TextKind::Root => MembersRoot::Inline.push_to(&mut batch, name, &write.next_part),
+            TextKind::Change(key) => key.push_to(&mut batch, name, &write.next_part),
+            TextKind::Snapshot(key) => {
                 key.push_to(&mut batch, name, &write.next_part);
                 if write.rest.is_empty() {
-                    Root::Parts { slot: key.slot }.push_to(&mut batch, name, &[]);
+                    MembersRoot::Parts { slot: key.slot }.push_to(&mut batch, name, &[]);
                 }
             }
         }
@@ -139,21 +144,21 @@ impl MemberLog {
     pub(super) fn batch_appended(&mut self, cx: &Context, bytes: usize) {
         let mut write = self.write.take().expect("a write has begun");
         write.appended_bytes += bytes;
-        if let Target::Change(key) | Target::Snapshot(key) = write.target {
+        if let TextKind::Change(key) | TextKind::Snapshot(key) = write.target {
             self.used[key.slot] = self.used[key.slot].max(key.index + 1);
         }
         match write.target {
-            Target::Root => self.set_root(Root::Inline),
-            Target::Change(_) => {
+            TextKind::Root => self.set_root(MembersRoot::Inline),
+            TextKind::Change(_) => {
                 self.parts += 1;
                 self.change_bytes_left = self.change_bytes_left.saturating_sub(bytes);
             }
-            Target::Snapshot(PartKey { slot, index }) if write.rest.is_empty() => {
-                (self.root, self.parts) = (Root::Parts { slot }, index + 1);
+            TextKind::Snapshot(PartKey { slot, index }) if write.rest.is_empty() => {
+                (self.root, self.parts) = (MembersRoot::Parts { slot }, index + 1);
                 self.change_bytes_left = CHANGES_FACTOR * write.appended_bytes;
             }
-            Target::Snapshot(PartKey { slot, index }) => {
-                write.target = Target::Snapshot(PartKey { slot, index: index + 1 });
+            TextKind::Snapshot(PartKey { slot, index }) => {
+                write.target = TextKind::Snapshot(PartKey { slot, index: index + 1 });
                 write.next_part = write.rest.take(part_bytes(cx));
                 self.write = Some(write);
             }
@@ -163,7 +168,7 @@ impl MemberLog {
     /// Step 4: the parts that need a tombstone, in that order. Call [`MemberLog::part_deleted`] for each that gets one.
     pub(super) fn unused_parts(&self) -> impl Iterator<Item = PartKey> {
         (0..2).filter(|_| !self.is_writing()).flat_map(|slot| {
-            let needed = if self.root == (Root::Parts { slot }) { self.parts } else { 0 };
+            let needed = if self.root == (MembersRoot::Parts { slot }) { self.parts } else { 0 };
             (needed..self.used[slot]).rev().map(move |index| PartKey { slot, index })
         })
     }

@@ -44,15 +44,15 @@ mod types;
 mod upkeep;
 mod views;
 
-pub(crate) use lineage::Origin;
-pub(crate) use transactions::{NotDone, Storage, TransactionStatus};
+pub(crate) use lineage::DirectoryOrigin;
+pub(crate) use transactions::{NotDone, TransactionStatus, TransactionStorage};
 
 use crate::engine::access::Right;
 use crate::engine::api::{
     Commit, GroupReport, KafkaGroupCommand, RecordChange, Reply, ShareCommand, TopicPartition, subscribed_topics,
 };
-use crate::engine::budget::account::Part;
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::account::Reservation;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
@@ -63,21 +63,21 @@ use crate::engine::format::layout::KAFKA_COMMITS;
 use crate::engine::format::names;
 use crate::engine::group_type::GroupType;
 use crate::engine::io::{LogKey, TaskId};
-use crate::engine::operation::{Caller, Cause, HandlerResult, Operation, Outcome};
+use crate::engine::operation::{Caller, HandlerResult, Operation, Outcome, WakeCondition};
 use crate::engine::partition::{NotPublished, Partitions};
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
-use emptied::Emptied;
+use emptied::EmptyGroups;
 use generations::Generations;
 use group::Group;
-use load::Load;
+use load::CommitLoader;
 use members::Members;
-use records::Records;
+use records::GroupRecords;
 use schedule::WRITE_SOON_MS;
 use share_sessions::{SessionCall, ShareSessions};
-use store::Store;
+use store::CommitStore;
 use transactions::Transactions;
 use upkeep::Upkeep;
 
@@ -90,21 +90,21 @@ pub(crate) struct Coordinator {
     groups: BTreeMap<Arc<str>, (Members, Option<Instant>, u64)>,
     deadlines: BTreeSet<(Instant, Arc<str>)>,
     timer: Option<Instant>,
-    memory: Part,
+    memory: Reservation,
     /// The part of that which share groups take.
     share_members_bytes: u64,
-    emptied: Emptied,
+    emptied: EmptyGroups,
     generations: Generations,
     /// Another lineage whose members the start restores (`lineage.rs`).
     former_lineage: Option<u64>,
-    /// See [`Origin::first_group_epoch`].
+    /// See [`DirectoryOrigin::first_group_epoch`].
     first_group_epoch: i32,
-    store: Store,
-    records: Records,
+    store: CommitStore,
+    records: GroupRecords,
     share_sessions: ShareSessions,
     /// Counts the changes to topics, work queues and rights. After each, subscriptions are resolved again.
     version: u64,
-    load: Load,
+    load: CommitLoader,
     load_wait_end: Instant,
     upkeep: Upkeep,
     transactions: Transactions,
@@ -116,17 +116,17 @@ impl Coordinator {
             groups: BTreeMap::new(),
             deadlines: BTreeSet::new(),
             timer: None,
-            memory: cx.memory.part(Use::State),
+            memory: cx.memory.part(MemoryCategory::State),
             share_members_bytes: 0,
-            emptied: Emptied::new(cx),
+            emptied: EmptyGroups::new(cx),
             generations: Generations::new(cx),
             former_lineage: None,
             first_group_epoch: 0,
-            store: Store::new(cx),
-            records: Records::new(cx),
+            store: CommitStore::new(cx),
+            records: GroupRecords::new(cx),
             share_sessions: ShareSessions::default(),
             version: 0,
-            load: Load::new(),
+            load: CommitLoader::new(),
             load_wait_end: Instant::default(),
             upkeep: Upkeep::default(),
             transactions: Transactions::new(cx),
@@ -134,7 +134,7 @@ impl Coordinator {
     }
 
     /// The broker is ready: begins to read the commits.
-    pub(crate) fn started(&mut self, cx: &mut Context, partitions: &mut Partitions, origin: &Origin) {
+    pub(crate) fn started(&mut self, cx: &mut Context, partitions: &mut Partitions, origin: &DirectoryOrigin) {
         self.generations.lineage = origin.lineage(partitions.storage());
         self.former_lineage = origin.former_lineage(partitions.storage());
         self.first_group_epoch = origin.first_group_epoch(partitions.storage());
@@ -523,8 +523,8 @@ impl Coordinator {
     }
 }
 
-fn load_cause() -> Cause {
-    Cause::Topic(KAFKA_COMMITS.into())
+fn load_cause() -> WakeCondition {
+    WakeCondition::Topic(KAFKA_COMMITS.into())
 }
 
 fn is_of_member(command: &KafkaGroupCommand) -> bool {

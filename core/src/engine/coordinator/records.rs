@@ -2,12 +2,12 @@
 //!
 //! A change is one message, so a crash leaves the old record or the new one. It holds from the moment it is appended.
 
-use super::store::{CommitBatch, Store};
+use super::store::{CommitBatch, CommitStore};
 use crate::engine::api::{GroupConfig, RecordChange};
-use crate::engine::budget::account::Part;
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::account::Reservation;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
-use crate::engine::budget::reserve::Addition;
+use crate::engine::budget::reserve::StateGrowth;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::group_record::{GroupRecord, UsedQueue};
@@ -27,14 +27,14 @@ static NO_RECORD: GroupRecord =
     GroupRecord { configs: BTreeMap::new(), is_share_group: false, queues: BTreeMap::new(), awaited: BTreeSet::new() };
 
 /// See the module.
-pub(super) struct Records {
+pub(super) struct GroupRecords {
     by_group: BTreeMap<Arc<str>, GroupRecord>,
-    memory: Part,
+    memory: Reservation,
 }
 
-impl Records {
-    pub(super) fn new(cx: &Context) -> Records {
-        Records { by_group: BTreeMap::new(), memory: cx.memory.part(Use::State) }
+impl GroupRecords {
+    pub(super) fn new(cx: &Context) -> GroupRecords {
+        GroupRecords { by_group: BTreeMap::new(), memory: cx.memory.part(MemoryCategory::State) }
     }
 
     pub(super) fn get(&self, group: &str) -> &GroupRecord {
@@ -66,7 +66,7 @@ impl Records {
         &mut self,
         cx: &mut Context,
         partitions: &mut Partitions,
-        store: &mut Store,
+        store: &mut CommitStore,
         op: &Operation,
         group: &Arc<str>,
         change: &RecordChange,
@@ -108,7 +108,7 @@ impl Records {
         }
         let (object, bytes) = (format_args!("record {group}"), memory_of(group, self.get(group)));
         let added_bytes = memory_of(group, &record).saturating_sub(bytes);
-        cx.memory.admit(Addition { object, bytes, added_bytes })?;
+        cx.memory.admit(StateGrowth { object, bytes, added_bytes })?;
         let mut batch = CommitBatch::default();
         record.push_to(&mut batch.batch, group);
         let outcome = store.append(cx, partitions, op, batch)?;

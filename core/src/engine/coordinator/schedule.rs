@@ -1,8 +1,8 @@
 //! When the members of groups are stored and restored, and who waits for that (P23).
 
 use super::Coordinator;
-use super::found_members::Restored;
-use super::generations::{NotAppended, Sink};
+use super::found_members::RestoredGroup;
+use super::generations::{MessageSink, NotAppended};
 use super::member_log::MemberLog;
 use super::members::Members;
 use super::store::own_partition;
@@ -12,7 +12,7 @@ use crate::engine::context::timers::Timer;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout::KAFKA_COMMITS;
 use crate::engine::group_type::GroupType;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Wait};
+use crate::engine::operation::{HandlerResult, Operation, Outcome, Wait, WakeCondition};
 use crate::engine::partition::{NotPublished, Partitions};
 use crate::engine::units::Instant;
 use alloc::sync::Arc;
@@ -34,7 +34,7 @@ impl Coordinator {
         for (name, found) in self.load.take_generations() {
             self.generations.found(cx, &name, MemberLog::found(found.root, found.used));
             let restored = found.finish().filter(|restored| lineages.contains(&Some(restored.lineage)));
-            let Some(Restored { mut group, mut topics, lineage }) = restored else {
+            let Some(RestoredGroup { mut group, mut topics, lineage }) = restored else {
                 self.store_end_of_members(cx, &name);
                 if !self.generations.is_held(&name) {
                     self.generations.changed(cx, &name, false);
@@ -87,7 +87,8 @@ impl Coordinator {
         name: &Arc<str>,
     ) -> Result<Option<Outcome>, NotPublished> {
         let group = self.groups.get_mut(name).map(|(group, ..)| group);
-        let cause = self.generations.supersede(&mut Sink { cx, partitions, store: &mut self.store }, name, group);
+        let cause =
+            self.generations.supersede(&mut MessageSink { cx, partitions, store: &mut self.store }, name, group);
         Ok(cause?.map(|cause| Outcome::wait([cause])))
     }
 
@@ -120,11 +121,11 @@ impl Coordinator {
         wait: &StoreWait,
     ) -> HandlerResult {
         let log = own_partition(partitions).log().clone();
-        let mut causes = Vec::from([Cause::Durable(log.key().partition)]);
+        let mut causes = Vec::from([WakeCondition::Durable(log.key().partition)]);
         self.generations.drop_durable(cx, &log);
         if !self.generations.is_appended(name, wait.version) && self.generations.claim(name, op) {
             let group = self.groups.get_mut(name).map(|(group, ..)| group);
-            match self.generations.write(&mut Sink { cx, partitions, store: &mut self.store }, name, group) {
+            match self.generations.write(&mut MessageSink { cx, partitions, store: &mut self.store }, name, group) {
                 Err(NotAppended::Refused(error)) => return Err(error),
                 Err(NotAppended::Wait(cause)) if !causes.contains(&cause) => causes.push(cause),
                 Err(NotAppended::Wait(_)) | Ok(()) => {}
@@ -151,7 +152,7 @@ impl Coordinator {
                 return self.write_generations_in(cx, WRITE_RETRY_MS);
             };
             let group = self.groups.get_mut(&name).map(|(group, ..)| group);
-            match self.generations.catch_up(&mut Sink { cx, partitions, store: &mut self.store }, &name, group) {
+            match self.generations.catch_up(&mut MessageSink { cx, partitions, store: &mut self.store }, &name, group) {
                 Ok(()) => {}
                 Err(NotAppended::Wait(_)) if !partitions.storage().disk.is_full() => break,
                 Err(_) => return self.write_generations_in(cx, WRITE_RETRY_MS),

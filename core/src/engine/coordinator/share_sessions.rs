@@ -7,13 +7,13 @@
 use super::records::topic_exists;
 use crate::engine::access::Right;
 use crate::engine::api::{
-    Acknowledgement, AcquireLimits, GroupConfig, Reply, SessionView, ShareCommand, Ticket, TopicIdPartition,
-    TopicPartition, Verdict, command,
+    AcknowledgeType, Acknowledgement, AcquireLimits, GroupConfig, OperationId, Reply, SessionView, ShareCommand,
+    TopicIdPartition, TopicPartition, command,
 };
-use crate::engine::budget::account::{Account, Part};
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::account::{Account, Reservation};
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
-use crate::engine::budget::reserve::Addition;
+use crate::engine::budget::reserve::StateGrowth;
 use crate::engine::context::Context;
 use crate::engine::context::limits::Limit;
 use crate::engine::context::notice::Notice;
@@ -22,8 +22,8 @@ use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::format::group_record::GroupRecord;
 use crate::engine::format::names;
 use crate::engine::io::LogKey;
-use crate::engine::operation::{Caller, Cause, Consumer, HandlerResult, Operation, Outcome};
-use crate::engine::partition::{Holding, Partition, Partitions};
+use crate::engine::operation::{Caller, Consumer, HandlerResult, Operation, Outcome, WakeCondition};
+use crate::engine::partition::{Partition, Partitions, WorkerLoad};
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -48,7 +48,7 @@ type SessionKey = (Arc<str>, Consumer);
 /// See the module.
 #[derive(Default)]
 pub(super) struct ShareSessions {
-    sessions: BTreeMap<SessionKey, Session>,
+    sessions: BTreeMap<SessionKey, ShareSession>,
     by_connection: BTreeMap<ConnectionId, BTreeSet<SessionKey>>,
     /// The closed connections whose sessions wait for their members, each with the time of its next check.
     orphans: BTreeMap<ConnectionId, Instant>,
@@ -56,21 +56,21 @@ pub(super) struct ShareSessions {
     by_user: BTreeMap<String, Account>,
 }
 
-struct Session {
+struct ShareSession {
     connection: ConnectionId,
     next_epoch: i32,
     partitions: BTreeSet<TopicIdPartition>,
     /// The search for jobs begins here, so that no partition starves.
     next_partition: TopicIdPartition,
     /// What it has acquired last.
-    acquired: Holding,
+    acquired: WorkerLoad,
     /// The journals of the queues from which it has got jobs.
     queues: BTreeSet<LogKey>,
     /// Its last operation that has waited for jobs.
-    waiting: Option<Ticket>,
-    memory: Part,
+    waiting: Option<OperationId>,
+    memory: Reservation,
     /// The same bytes in [`ShareSessions::by_user`].
-    user_memory: Part,
+    user_memory: Reservation,
 }
 
 /// An operation of a member, whose caller consumes under the member's name.
@@ -167,7 +167,7 @@ impl ShareSessions {
         epoch: i32,
         added: &[TopicIdPartition],
         forgotten: &[TopicIdPartition],
-    ) -> Result<&Session, KafkaError> {
+    ) -> Result<&ShareSession, KafkaError> {
         if epoch == ShareCommand::FIRST_EPOCH {
             if added.len() > PARTITIONS_MAX {
                 return Err(KafkaError::SessionLimit);
@@ -209,10 +209,13 @@ impl ShareSessions {
         let of_connection = self.by_connection.get(&op.id.connection).map_or(0, BTreeSet::len);
         let error = if of_connection + sessions > SESSIONS_PER_CONNECTION_MAX {
             format!("{} has {of_connection} share sessions, the most for a connection; close some", op.caller.peer())
-        } else if principal.is_among_others(cx.config.users.as_ref()) && bytes > cx.memory.limit(Use::State) / 4 {
+        } else if principal.is_among_others(cx.config.users.as_ref())
+            && bytes > cx.memory.limit(MemoryCategory::State) / 4
+        {
             format!("the share sessions of {user} take an eighth of --memory; close some, or raise --memory")
         } else if self.by_user.values().map(Account::bytes).sum::<u64>() >= allowance(cx)
-            && let Err(error) = cx.memory.admit(Addition { object: format_args!("share sessions"), bytes, added_bytes })
+            && let Err(error) =
+                cx.memory.admit(StateGrowth { object: format_args!("share sessions"), bytes, added_bytes })
         {
             error.sentence
         } else {
@@ -224,17 +227,17 @@ impl ShareSessions {
 
     /// A member that opens its session again keeps its jobs.
     fn open(&mut self, cx: &mut Context, op: &Operation, key: &SessionKey) {
-        let (connection, mut user_memory) = (op.id.connection, Part::default());
+        let (connection, mut user_memory) = (op.id.connection, Reservation::default());
         user_memory.join(self.by_user.entry(op.caller.principal().name().into()).or_default());
-        let session = Session {
+        let session = ShareSession {
             connection,
             next_epoch: ShareCommand::FIRST_EPOCH,
             partitions: BTreeSet::new(),
             next_partition: TopicIdPartition { topic_id: 0, index: 0 },
-            acquired: Holding::Nothing,
+            acquired: WorkerLoad::Nothing,
             queues: self.remove(cx, key).map(|before| before.queues).unwrap_or_default(),
             waiting: None,
-            memory: cx.memory.part(Use::State),
+            memory: cx.memory.part(MemoryCategory::State),
             user_memory,
         };
         self.sessions.insert(key.clone(), session);
@@ -250,7 +253,7 @@ impl ShareSessions {
         }
     }
 
-    fn remove(&mut self, cx: &mut Context, key: &SessionKey) -> Option<Session> {
+    fn remove(&mut self, cx: &mut Context, key: &SessionKey) -> Option<ShareSession> {
         let session = self.sessions.remove(key)?;
         if let Some(keys) = self.by_connection.get_mut(&session.connection) {
             keys.remove(key);
@@ -263,7 +266,7 @@ impl ShareSessions {
     }
 }
 
-impl Session {
+impl ShareSession {
     fn recount(&mut self) {
         self.memory.set((SESSION_BYTES + (self.partitions.len() + self.queues.len()) * ENTRY_BYTES) as u64);
         self.user_memory.set(self.memory.bytes());
@@ -301,8 +304,8 @@ impl Session {
         let (queue, mut causes) = (call.queue(), Vec::new());
         let in_queue = |journal: &LogKey| partitions.get(journal.partition)?.holding(cx, *journal, &call.op.caller);
         // The reply still has the jobs of the excluded partitions if they were claimed or have expired meanwhile (P15).
-        let in_reply = if excluded.is_empty() { Holding::Nothing } else { self.acquired };
-        let holding = self.queues.iter().filter_map(in_queue).fold(in_reply, Holding::max);
+        let in_reply = if excluded.is_empty() { WorkerLoad::Nothing } else { self.acquired };
+        let holding = self.queues.iter().filter_map(in_queue).fold(in_reply, WorkerLoad::max);
         let in_turn = self.partitions.range(self.next_partition..).chain(self.partitions.range(..self.next_partition));
         for &partition in in_turn.filter(|partition| !excluded.contains(partition)) {
             let Ok(found) = call.find(cx, partitions, partition) else { continue };
@@ -315,7 +318,7 @@ impl Session {
                 Some((_, Outcome::Wait(wait))) => causes.extend(wait.causes),
                 Some((journal, delivery)) => {
                     self.next_partition = TopicIdPartition { index: partition.index + 1, ..partition };
-                    self.acquired = if is_lone { Holding::LoneJob } else { Holding::Jobs };
+                    self.acquired = if is_lone { WorkerLoad::LoneJob } else { WorkerLoad::Jobs };
                     self.queues.insert(journal);
                     self.recount();
                     return delivery;
@@ -326,7 +329,7 @@ impl Session {
             return Outcome::Done(Reply::no_messages());
         }
         self.waiting = Some(call.op.id);
-        causes.push(Cause::Rotation);
+        causes.push(WakeCondition::Rotation);
         Outcome::no_messages(&cx.config, cx.now(), causes, limits.wait_ms)
     }
 }
@@ -370,7 +373,9 @@ impl SessionCall<'_> {
             Err(Some(error)) => return Err(error),
             Err(None) => return Err(KafkaError::OtherTopicId.into()),
         };
-        if acknowledgements.iter().any(|it| it.verdict == Verdict::Renew) && !GroupConfig::RENEW.is_true(self.record) {
+        if acknowledgements.iter().any(|it| it.verdict == AcknowledgeType::Renew)
+            && !GroupConfig::RENEW.is_true(self.record)
+        {
             let message = format!("the group has {}=false; nothing was acknowledged", GroupConfig::RENEW.name);
             return Err(RequestError::new(Code::NotReserved, message));
         }
@@ -391,7 +396,7 @@ impl SessionCall<'_> {
 /// Members, and likewise sessions, may take so many bytes even if the memory is full. It may be full of jobs that only
 /// they can finish (P22).
 pub(super) fn allowance(cx: &Context) -> u64 {
-    (cx.memory.limit(Use::State) / 32).min(1 << 20)
+    (cx.memory.limit(MemoryCategory::State) / 32).min(1 << 20)
 }
 
 /// The folder of the work queues of a share group.

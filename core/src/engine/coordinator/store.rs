@@ -11,15 +11,15 @@
 //! 4. When it is durable, the partitions take it, and the client gets its reply (P5). Until then nobody sees it, so
 //!    retention never goes by a commit that a crash can undo (P12).
 
-use super::index::{Index, KEY_BYTES};
+use super::index::{CommitIndex, KEY_BYTES};
 use crate::engine::access::Right;
 use crate::engine::api::{
     AssignedPartitions, Commit, Content, GroupCommits, GroupOffset, Level, Publish, Reply, TopicPartition,
 };
-use crate::engine::budget::account::Part;
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::account::Reservation;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
-use crate::engine::budget::reserve::Addition;
+use crate::engine::budget::reserve::StateGrowth;
 use crate::engine::context::Context;
 use crate::engine::context::limits::Limit;
 use crate::engine::error::{Code, RequestError};
@@ -29,11 +29,11 @@ use crate::engine::format::group_commit::{CommitKey, CommitValue, GroupCommit};
 use crate::engine::format::layout::{CONSUMER_OFFSETS, KAFKA_COMMITS};
 use crate::engine::format::message::Batch;
 use crate::engine::format::names;
-use crate::engine::format::transactional_id::Parts;
+use crate::engine::format::transactional_id::TransactionParts;
 use crate::engine::io::LogKey;
 use crate::engine::log::LogHandle;
-use crate::engine::log::commit::Answer;
-use crate::engine::operation::{Cause, LastBatchId, Operation, Outcome, Output};
+use crate::engine::log::commit::PendingReply;
+use crate::engine::operation::{LastBatchId, Operation, Outcome, Output, WakeCondition};
 use crate::engine::partition::{NotPublished, Partition, Partitions, Publisher};
 use crate::engine::units::Offset;
 use alloc::borrow::Cow;
@@ -44,8 +44,8 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 /// See the module.
-pub(super) struct Store {
-    pub(super) index: Index,
+pub(super) struct CommitStore {
+    pub(super) index: CommitIndex,
     /// The batches that are not durable yet, each with its log and the offset after it.
     pending: VecDeque<(LogHandle, Offset, Vec<GroupCommit>)>,
     /// The last value of each key in these batches, with the offset after its batch.
@@ -66,7 +66,7 @@ pub(super) struct Store {
     dangling: BTreeSet<(Arc<str>, Arc<str>)>,
     /// The topics that have got or lost a group, until all their partitions are told.
     changed_topics: BTreeSet<Arc<str>>,
-    memory: Part,
+    memory: Reservation,
 }
 
 /// Commits, and their messages.
@@ -84,10 +84,10 @@ impl CommitBatch {
     }
 }
 
-impl Store {
-    pub(super) fn new(cx: &Context) -> Store {
-        Store {
-            index: Index::default(),
+impl CommitStore {
+    pub(super) fn new(cx: &Context) -> CommitStore {
+        CommitStore {
+            index: CommitIndex::default(),
             pending: VecDeque::new(),
             in_flight: BTreeMap::new(),
             unstable: BTreeMap::new(),
@@ -97,7 +97,7 @@ impl Store {
             unregistered: BTreeSet::new(),
             dangling: BTreeSet::new(),
             changed_topics: BTreeSet::new(),
-            memory: cx.memory.part(Use::State),
+            memory: cx.memory.part(MemoryCategory::State),
         }
     }
 
@@ -107,7 +107,7 @@ impl Store {
     pub(super) fn settle(&self, cx: &mut Context, op: &Operation) -> Outcome {
         let Some((log, end, _)) = self.pending.back() else { return Outcome::Done(Reply::Done) };
         cx.outbox.push(op.id, Output::Held(Reply::Done));
-        log.wait(Level::Durable, *end - 1, op.id, Answer::Held);
+        log.wait(Level::Durable, *end - 1, op.id, PendingReply::Held);
         Outcome::Pending
     }
 
@@ -135,7 +135,7 @@ impl Store {
             }
         }
         if !self.register(cx, partitions, group, topics, commits.len())? {
-            return Ok(Outcome::wait([Cause::Room(own_partition(partitions).log().key())]));
+            return Ok(Outcome::wait([WakeCondition::Room(own_partition(partitions).log().key())]));
         }
         self.append(cx, partitions, op, batch)
     }
@@ -352,14 +352,14 @@ impl Store {
         Ok(self.register(cx, partitions, group, topics, 0)?.then_some(staged))
     }
 
-    /// These offsets count as unstable until [`Store::release_offsets`].
-    pub(super) fn hold_offsets(&mut self, parts: &Parts) {
+    /// These offsets count as unstable until [`CommitStore::release_offsets`].
+    pub(super) fn hold_offsets(&mut self, parts: &TransactionParts) {
         for (key, _) in parts.offsets() {
             *self.unstable.entry(key.clone()).or_default() += 1;
         }
     }
 
-    pub(super) fn release_offsets(&mut self, parts: &Parts) {
+    pub(super) fn release_offsets(&mut self, parts: &TransactionParts) {
         for (key, _) in parts.offsets() {
             let holders = self.unstable.get_mut(key).expect("it was held");
             *holders -= 1;
@@ -490,7 +490,7 @@ impl Store {
         has_applied
     }
 
-    /// Goes by a message that was written at this time. Call [`Store::recount`] after the last one.
+    /// Goes by a message that was written at this time. Call [`CommitStore::recount`] after the last one.
     pub(super) fn apply(&mut self, cx: &mut Context, partitions: &mut Partitions, commit: GroupCommit, time_ms: i64) {
         let GroupCommit { mut key, mut value } = commit;
         self.outdated.remove(&key);
@@ -713,7 +713,7 @@ fn check_room(cx: &Context, partition: &Partition, group: &str, metadata: &[u8])
             let object = format_args!("commit {log} {index} {group}");
             let bytes_with = |metadata: &[u8]| (NEW_COMMIT_BYTES + 2 * group.len() + metadata.len()) as u64;
             let bytes = before.as_ref().map_or(0, |before| bytes_with(&before.metadata));
-            let addition = Addition { object, bytes, added_bytes: bytes_with(metadata) - bytes };
+            let addition = StateGrowth { object, bytes, added_bytes: bytes_with(metadata) - bytes };
             if before.is_some() { cx.memory.admit_ongoing(addition) } else { cx.memory.admit(addition) }.map(drop)
         }
     }

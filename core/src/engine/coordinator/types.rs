@@ -2,11 +2,11 @@
 
 use super::Coordinator;
 use super::members::Members;
-use super::modern::{Conditions, ModernGroup};
+use super::modern::{HeartbeatSettings, ModernGroup};
 use super::share_sessions::{allowance, queue_of};
 use crate::engine::api::{GroupConfig, MemberHeartbeat, RecordChange, Reply, TopicPartition};
 use crate::engine::budget::meter;
-use crate::engine::budget::reserve::Addition;
+use crate::engine::budget::reserve::StateGrowth;
 use crate::engine::context::Context;
 use crate::engine::error::KafkaError;
 use crate::engine::group_type::GroupType;
@@ -49,13 +49,17 @@ impl Coordinator {
         }
     }
 
-    pub(super) fn conditions(&self, name: &str, group_type: GroupType) -> Conditions {
+    pub(super) fn conditions(&self, name: &str, group_type: GroupType) -> HeartbeatSettings {
         let (session, interval) = match group_type {
             GroupType::Share => (GroupConfig::SHARE_SESSION, GroupConfig::SHARE_INTERVAL),
             _ => (GroupConfig::CONSUMER_SESSION, GroupConfig::CONSUMER_INTERVAL),
         };
         let record = self.records.get(name);
-        Conditions { session_ms: session.number(record), interval_ms: interval.number(record), version: self.version }
+        HeartbeatSettings {
+            session_ms: session.number(record),
+            interval_ms: interval.number(record),
+            version: self.version,
+        }
     }
 
     pub(super) fn member_heartbeat(
@@ -81,7 +85,7 @@ impl Coordinator {
                 _ => added_bytes < self.consumer_allowance(cx),
             };
             if !is_allowed {
-                cx.memory.admit(Addition { object: format_args!("group {name}"), bytes, added_bytes })?;
+                cx.memory.admit(StateGrowth { object: format_args!("group {name}"), bytes, added_bytes })?;
             }
         }
         let conditions = self.conditions(name, heartbeat.group_type);

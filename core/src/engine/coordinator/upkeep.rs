@@ -6,7 +6,7 @@
 //! that has members and commits nothing, and when its last member is gone.
 
 use super::generations::Generations;
-use super::store::{CommitBatch, Store, place_of};
+use super::store::{CommitBatch, CommitStore, place_of};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::context::timers::Timer;
@@ -46,13 +46,13 @@ pub(super) struct Upkeep {
 }
 
 impl Upkeep {
-    pub(super) fn loaded(&mut self, cx: &mut Context, store: &Store, losses: Vec<Range<u64>>) {
+    pub(super) fn loaded(&mut self, cx: &mut Context, store: &CommitStore, losses: Vec<Range<u64>>) {
         (self.is_loading, self.loaded, self.losses) = (false, cx.now(), losses);
         self.arm(cx, store);
     }
 
     /// Sets the timer, if there is work or groups can expire.
-    pub(super) fn arm(&mut self, cx: &mut Context, store: &Store) {
+    pub(super) fn arm(&mut self, cx: &mut Context, store: &CommitStore) {
         if !store.outdated.is_empty() || !self.losses.is_empty() {
             self.arm_in(cx, PAUSE_MS);
         } else if cx.config.kafka_group_expiry_ms > 0 && store.index.groups().next().is_some() {
@@ -71,7 +71,7 @@ impl Upkeep {
         &mut self,
         cx: &mut Context,
         partitions: &mut Partitions,
-        store: &mut Store,
+        store: &mut CommitStore,
         with_members: &BTreeMap<Arc<str>, T>,
         generations: &Generations,
         is_deleting: bool,
@@ -109,7 +109,7 @@ impl Upkeep {
     }
 
     /// Has a message written again for each group with members whose last one is a quarter of the expiry old.
-    fn refresh<T>(&mut self, cx: &Context, store: &mut Store, with_members: &BTreeMap<Arc<str>, T>) {
+    fn refresh<T>(&mut self, cx: &Context, store: &mut CommitStore, with_members: &BTreeMap<Arc<str>, T>) {
         let (expiry_ms, now_ms) = (cx.config.kafka_group_expiry_ms, cx.io.now().wall_ms);
         if expiry_ms == 0 || cx.now().ms_since(self.refreshed) < look_ms(cx) {
             return;
@@ -129,7 +129,7 @@ impl Upkeep {
     fn expired<T>(
         &self,
         cx: &Context,
-        store: &Store,
+        store: &CommitStore,
         with_members: &BTreeMap<Arc<str>, T>,
         generations: &Generations,
     ) -> (CommitBatch, Vec<Arc<str>>) {
@@ -160,7 +160,7 @@ fn look_ms(cx: &Context) -> u64 {
 }
 
 /// The messages for the next keys that are outdated. These stay outdated until they are appended.
-fn outdated(partitions: &mut Partitions, store: &mut Store) -> CommitBatch {
+fn outdated(partitions: &mut Partitions, store: &mut CommitStore) -> CommitBatch {
     let mut batch = CommitBatch::default();
     let keys: Vec<CommitKey> = store.outdated.iter().take(BATCH_MAX as usize).cloned().collect();
     for key in keys {

@@ -4,19 +4,19 @@
 //! These effects wait until the start has ended, because healing reads the store meanwhile.
 
 use super::follower::memory_of;
-use super::stream::Entry;
+use super::stream::StreamEntry;
 use alloc::vec::Vec;
 
 /// All effects since the beginning of the process.
 #[derive(Default)]
 pub(super) struct Backlog {
-    pub(super) entries: Vec<Entry>,
+    pub(super) entries: Vec<StreamEntry>,
     bytes: u64,
 }
 
 impl Backlog {
     /// Returns how much memory it takes now.
-    pub(super) fn push(&mut self, entry: Entry) -> u64 {
+    pub(super) fn push(&mut self, entry: StreamEntry) -> u64 {
         self.bytes += memory_of(&entry.effect);
         self.entries.push(entry);
         self.bytes

@@ -15,13 +15,13 @@ use super::ahead::has_removed_more;
 use super::mirror::Succession;
 use super::store;
 use super::take_over::take_over;
-use super::transfer::{Unmade, finish_exchange};
-use crate::engine::damage::aside::{Aside, report};
+use super::transfer::{ResyncError, finish_exchange};
+use crate::engine::damage::aside::{DamagedFolder, report};
 use crate::engine::effect::CopyId;
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::layout;
-use crate::engine::io::{Io, Numbers, Trouble};
+use crate::engine::io::{Io, Numbers, StorageError};
 use crate::engine::log::{ballast, files, history};
 use crate::engine::recovery::Tool;
 use crate::engine::recovery::membership::{self, MembershipError};
@@ -142,7 +142,7 @@ impl Chooser {
 }
 
 /// A directory that can be used.
-struct Found {
+struct UsableDirectory {
     copy: CopyId,
     name: String,
     /// `None`: there is nothing in it.
@@ -151,7 +151,7 @@ struct Found {
     is_repaired: bool,
 }
 
-impl Found {
+impl UsableDirectory {
     /// Its content, if it was ever complete.
     fn data(&self) -> Option<Membership> {
         self.membership.filter(Membership::has_messages)
@@ -159,7 +159,7 @@ impl Found {
 }
 
 /// Why there is no choice.
-enum Refused {
+enum ChoiceError {
     /// This directory has failed. The others may do.
     Failed(CopyId, String),
     /// A sentence for a person, who has to decide.
@@ -172,22 +172,22 @@ async fn choose(io: Io, mut given: Given, requires_data: bool, pair: Option<Succ
     loop {
         match try_to_choose(&io, &given, requires_data, pair.as_ref(), &mut unmarked).await {
             Ok(choice) => return Ok(choice),
-            Err(Refused::Failed(copy, reason)) if given.directories.len() > 1 => {
+            Err(ChoiceError::Failed(copy, reason)) if given.directories.len() > 1 => {
                 given.directories[copy.0 as usize].unusable = Some(reason);
             }
-            Err(Refused::Failed(_, sentence) | Refused::Unclear(sentence)) => return Err(sentence),
+            Err(ChoiceError::Failed(_, sentence) | ChoiceError::Unclear(sentence)) => return Err(sentence),
         }
     }
 }
 
-async fn look_at_all(io: &Io, given: &Given) -> Result<Vec<Found>, Refused> {
+async fn look_at_all(io: &Io, given: &Given) -> Result<Vec<UsableDirectory>, ChoiceError> {
     let mut found = Vec::new();
     for (copy, directory) in (0..).map(CopyId).zip(&given.directories) {
         if directory.unusable.is_none() {
             let membership = look(io, copy, &directory.name).await?;
             let is_repaired = membership.is_some_and(|it| it.clean)
                 && matches!(history::read(&io.on_copy(copy)).await, Ok(Some(history)) if history.epoch().is_repair);
-            found.push(Found { copy, name: directory.name.clone(), membership, is_repaired });
+            found.push(UsableDirectory { copy, name: directory.name.clone(), membership, is_repaired });
         }
     }
     Ok(found)
@@ -199,8 +199,8 @@ async fn ask_store(
     io: &Io,
     given: &Given,
     pair: Option<&Succession>,
-    found: &mut Vec<Found>,
-) -> Result<Option<Membership>, Refused> {
+    found: &mut Vec<UsableDirectory>,
+) -> Result<Option<Membership>, ChoiceError> {
     let Some(store) = &given.store else { return Ok(None) };
     let id = CopyId(given.directories.len() as u32);
     let there = store::look(&io.on_copy(id)).await;
@@ -210,40 +210,40 @@ async fn ask_store(
     }
     let name = &store.name;
     let there = there.map_err(|error| {
-        Refused::Unclear(format!(
+        ChoiceError::Unclear(format!(
             "there are no messages here, and it is unknown whether there are some in {name}: {error}"
         ))
     })?;
     match (there.filter(|there| there.run > 0), store.take_over) {
         (None, false) => Ok(there),
-        (None, true) => Err(Refused::Unclear(format!("there is nothing in {name} to take over"))),
-        (Some(_), false) => Err(Refused::Unclear(format!(
+        (None, true) => Err(ChoiceError::Unclear(format!("there is nothing in {name} to take over"))),
+        (Some(_), false) => Err(ChoiceError::Unclear(format!(
             "there are messages in {name}, and none here; to take over from it, say --from {name} instead of --copy; \
              to be the standby of its broker, say --pair"
         ))),
         // A directory that can't be used now may have newer messages.
-        (Some(_), true) if found.len() < given.directories.len() => Err(Refused::Unclear(format!(
+        (Some(_), true) if found.len() < given.directories.len() => Err(ChoiceError::Unclear(format!(
             "there are messages in none of the directories that can be used{}",
             reasons(given)
         ))),
         (Some(before), true) => {
             let taken = take_over(io, id, before, given.entropy, store.last_sign.as_deref(), pair).await;
-            taken.map_err(|unmade| match unmade {
-                Unmade::First(error) => Refused::Unclear(format!("{name} can't be taken over: {error}")),
-                Unmade::Copy(error) => {
+            taken.map_err(|error| match error {
+                ResyncError::First(error) => ChoiceError::Unclear(format!("{name} can't be taken over: {error}")),
+                ResyncError::Copy(error) => {
                     let into = &given.directories[0].name;
-                    Refused::Unclear(format!("{name} can't be taken over into {into}: {error}"))
+                    ChoiceError::Unclear(format!("{name} can't be taken over into {into}: {error}"))
                 }
             })?;
             *found = look_at_all(io, given).await?;
-            store::look(&io.on_copy(id)).await.map_err(|error| Refused::Unclear(error.to_string()))
+            store::look(&io.on_copy(id)).await.map_err(|error| ChoiceError::Unclear(error.to_string()))
         }
     }
 }
 
 /// Nobody has served from the directory that an earlier round of this start has preferred. So the marks of that round
 /// must not make this one a takeover (P23). `unmarked`: the directories that earlier rounds have found without a mark.
-fn ignore_own_marks(found: &mut [Found], unmarked: &mut Vec<CopyId>) {
+fn ignore_own_marks(found: &mut [UsableDirectory], unmarked: &mut Vec<CopyId>) {
     for directory in found {
         let Some(membership) = &mut directory.membership else { continue };
         if membership.begun == 0 {
@@ -260,14 +260,14 @@ async fn try_to_choose(
     requires_data: bool,
     pair: Option<&Succession>,
     unmarked: &mut Vec<CopyId>,
-) -> Result<Choice, Refused> {
+) -> Result<Choice, ChoiceError> {
     let mut found = look_at_all(io, given).await?;
     ignore_own_marks(&mut found, unmarked);
     let in_store = ask_store(io, given, pair, &mut found).await?;
-    let chosen = pick(io, &found, given).await.map_err(Refused::Unclear)?;
+    let chosen = pick(io, &found, given).await.map_err(ChoiceError::Unclear)?;
     if requires_data && chosen.data().is_none() {
         let names: Vec<&str> = given.directories.iter().map(|directory| &directory.name[..]).collect();
-        return Err(Refused::Unclear(format!(
+        return Err(ChoiceError::Unclear(format!(
             "there is no data in {}; mount the disks; or, to begin anew, start once with --require-data=off",
             names.join(" or ")
         )));
@@ -277,7 +277,7 @@ async fn try_to_choose(
     if let Some(store) = &given.store {
         let checked =
             store::check(&io.on_copy(chosen.copy), &io.on_copy(store_id), &store.name, before, in_store).await;
-        checked.unwrap_or(Ok(())).map_err(Refused::Unclear)?;
+        checked.unwrap_or(Ok(())).map_err(ChoiceError::Unclear)?;
     }
     let is_alone = given.directories.len() == 1 && given.store.is_none();
     if is_alone && before.run == 0 {
@@ -339,7 +339,7 @@ pub(super) async fn look_at_replacement(
 
 /// What a directory says. `None`: there is nothing in it. An error is a sentence.
 pub(crate) async fn look_at_directory(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, String> {
-    look(io, copy, name).await.map_err(|(Refused::Failed(_, sentence) | Refused::Unclear(sentence))| sentence)
+    look(io, copy, name).await.map_err(|(ChoiceError::Failed(_, sentence) | ChoiceError::Unclear(sentence))| sentence)
 }
 
 fn is_ahead_of_others() -> String {
@@ -349,7 +349,7 @@ fn is_ahead_of_others() -> String {
 }
 
 /// Whether another directory may have served since the chosen one was known to have everything.
-fn may_be_behind(chosen: Membership, found: &[Found], directories: u64) -> bool {
+fn may_be_behind(chosen: Membership, found: &[UsableDirectory], directories: u64) -> bool {
     // One that an earlier start has preferred would have a newer run, unless it is gone or that start was interrupted.
     let with_data = found.iter().filter(|found| found.data().is_some()).count() as u64;
     let is_any_gone = with_data < directories.max(chosen.directories);
@@ -357,14 +357,19 @@ fn may_be_behind(chosen: Membership, found: &[Found], directories: u64) -> bool 
 }
 
 /// Begins a new run with the chosen directory alone. The others join it when they have everything.
-async fn begin(io: &Io, given: &Given, found: &[Found], chosen: &Found) -> Result<Membership, Refused> {
+async fn begin(
+    io: &Io,
+    given: &Given,
+    found: &[UsableDirectory],
+    chosen: &UsableDirectory,
+) -> Result<Membership, ChoiceError> {
     let before = chosen.data().unwrap_or_default();
     let known = || found.iter().filter_map(|found| found.membership.map(|membership| (found.copy, membership)));
     let run = known().map(|(_, membership)| membership.run.max(membership.tried)).max().unwrap_or(0) + 1;
     let write = async |copy, membership| match write(&io.on_copy(copy), membership).await {
         // To serve from another one would lose what is only here.
-        Err(Trouble::Full(error)) if copy == chosen.copy => {
-            Err(Refused::Unclear(format!("{} has no room ({error}); make some, and start again", chosen.name)))
+        Err(StorageError::Full(error)) if copy == chosen.copy => {
+            Err(ChoiceError::Unclear(format!("{} has no room ({error}); make some, and start again", chosen.name)))
         }
         written => written.map_err(|why| failed(copy, why)),
     };
@@ -390,20 +395,20 @@ async fn begin(io: &Io, given: &Given, found: &[Found], chosen: &Found) -> Resul
     let serving = io.on_copy(chosen.copy);
     write(chosen.copy, membership).await?;
     for leftover in [layout::TOPICS_NEW, layout::TOPICS_OLD] {
-        files::remove_tree(&serving, leftover).await.map_err(|error| failed(chosen.copy, Trouble::Halt(error)))?;
+        files::remove_tree(&serving, leftover).await.map_err(|error| failed(chosen.copy, StorageError::Halt(error)))?;
     }
     Ok(membership)
 }
 
-fn failed(copy: CopyId, trouble: Trouble) -> Refused {
-    let (Trouble::Full(error) | Trouble::Halt(error)) = trouble;
-    Refused::Failed(copy, error.to_string())
+fn failed(copy: CopyId, error: StorageError) -> ChoiceError {
+    let (StorageError::Full(error) | StorageError::Halt(error)) = error;
+    ChoiceError::Failed(copy, error.to_string())
 }
 
 /// Reads what a directory says, and finishes what a crash has interrupted.
-async fn look(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, Refused> {
+async fn look(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, ChoiceError> {
     let io = &io.on_copy(copy);
-    let entries = finish_exchange(io).await.map_err(|error| Refused::Failed(copy, error.detail))?;
+    let entries = finish_exchange(io).await.map_err(|error| ChoiceError::Failed(copy, error.detail))?;
     let has = |name: &str| entries.iter().any(|entry| entry.name == name);
     let main = membership::read_file(io, layout::COPIES).await;
     if let Ok(Some(membership)) = main {
@@ -411,9 +416,9 @@ async fn look(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, R
     }
     match membership::or_spare(io, main).await {
         Ok(Some(spare)) => {
-            let kept = Aside::new(io).keep(layout::COPIES).await.unwrap_or_default();
+            let kept = DamagedFolder::new(io).keep(layout::COPIES).await.unwrap_or_default();
             match write(io, spare).await {
-                Err(Trouble::Full(_)) => return Ok(Some(spare)),
+                Err(StorageError::Full(_)) => return Ok(Some(spare)),
                 written => written.map_err(|why| failed(copy, why))?,
             }
             // Without topics, a crash has come between the first two writes.
@@ -428,11 +433,11 @@ async fn look(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, R
         }
         // A standby's mirror is no place for a first start.
         Ok(None) => Ok(has(layout::TOPICS_NEW).then(Membership::default)),
-        Err(MembershipError::Io(error)) => Err(Refused::Failed(copy, error.detail)),
+        Err(MembershipError::Io(error)) => Err(ChoiceError::Failed(copy, error.detail)),
         Err(MembershipError::Newer(what)) => {
-            Err(Refused::Unclear(format!("{name} {what}; use the version that wrote it")))
+            Err(ChoiceError::Unclear(format!("{name} {what}; use the version that wrote it")))
         }
-        Err(MembershipError::Damaged(error)) => Err(Refused::Failed(
+        Err(MembershipError::Damaged(error)) => Err(ChoiceError::Failed(
             copy,
             format!(
                 "its file {} can't be read ({error}), so it is unknown how new this copy is; to use it all the same, remove that file",
@@ -443,8 +448,9 @@ async fn look(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, R
 }
 
 /// The directory from which the broker serves. An error is a sentence.
-async fn pick<'a>(io: &Io, found: &'a [Found], given: &Given) -> Result<&'a Found, String> {
-    let data: Vec<(&Found, Membership)> = found.iter().filter_map(|found| Some((found, found.data()?))).collect();
+async fn pick<'a>(io: &Io, found: &'a [UsableDirectory], given: &Given) -> Result<&'a UsableDirectory, String> {
+    let data: Vec<(&UsableDirectory, Membership)> =
+        found.iter().filter_map(|found| Some((found, found.data()?))).collect();
     let Some((one, known)) = data.first() else { return pick_empty(found, given) };
     if let Some(((plain, _), (copy, _))) =
         data.iter().find(|(_, it)| it.run == 0).zip(data.iter().find(|(_, it)| it.run > 0))
@@ -464,7 +470,7 @@ async fn pick<'a>(io: &Io, found: &'a [Found], given: &Given) -> Result<&'a Foun
         ));
     }
     let newest = data.iter().map(|(_, it)| it.run).max().unwrap_or(0);
-    let newest: Vec<&(&Found, Membership)> = data.iter().filter(|(_, it)| it.run == newest).collect();
+    let newest: Vec<&(&UsableDirectory, Membership)> = data.iter().filter(|(_, it)| it.run == newest).collect();
     let last = newest[0].1;
     let directories = given.directories.len() as u64;
     // Who names one directory alone wants that one. And a directory that is alone has everything.
@@ -508,7 +514,7 @@ async fn pick<'a>(io: &Io, found: &'a [Found], given: &Given) -> Result<&'a Foun
 }
 
 /// The first start of all serves from `--data`.
-fn pick_empty<'a>(found: &'a [Found], given: &Given) -> Result<&'a Found, String> {
+fn pick_empty<'a>(found: &'a [UsableDirectory], given: &Given) -> Result<&'a UsableDirectory, String> {
     if let Some(unfinished) = found.iter().find(|found| found.membership.is_some()) {
         return Err(format!(
             "{} is a copy that was never complete, and no complete one can be used{}; if it is of a standby, add \
@@ -531,9 +537,9 @@ fn reasons(given: &Given) -> String {
 }
 
 /// On a full disk this takes the space that is kept free for a start. The broker sets it aside again.
-async fn write(io: &Io, membership: Membership) -> Result<(), Trouble> {
+async fn write(io: &Io, membership: Membership) -> Result<(), StorageError> {
     match membership::write(io, membership).await {
-        Err(Trouble::Full(_)) => {
+        Err(StorageError::Full(_)) => {
             ballast::release(io).await?;
             membership::write(io, membership).await
         }

@@ -11,12 +11,12 @@
 //! The copy must not fail for that: it need not have an index that is removed, and one that only it has goes with its
 //! segment or before a new one.
 
-use super::names::Names;
-use super::stream::Entry;
-use crate::engine::budget::account::Part;
+use super::names::FilePaths;
+use super::stream::StreamEntry;
+use crate::engine::budget::account::Reservation;
 use crate::engine::effect::{Effect, EffectId, FileId, IoError, IoErrorKind};
 use crate::engine::format::layout;
-use crate::engine::format::stamp::Stamp;
+use crate::engine::format::stamp::UploadStamp;
 use crate::engine::io::{Io, IoResult};
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::string::String;
@@ -32,7 +32,7 @@ const ENTRY_BYTES: u64 = 200;
 
 /// What decides how long the effects for a store are gathered.
 #[derive(Clone, Copy)]
-pub(super) struct Gathering {
+pub(super) struct StoreBatching {
     /// Somebody waits for everything up to this position.
     pub(super) awaited: u64,
     /// The setting `--store-interval`.
@@ -42,7 +42,7 @@ pub(super) struct Gathering {
 }
 
 /// An effect on the copy that has not ended.
-struct Running {
+struct EffectInFlight {
     position: u64,
     completed_ns: u64,
     memory: u64,
@@ -59,17 +59,17 @@ pub(super) struct Follower {
     /// The directory of all topics: [`layout::TOPICS_NEW`], and [`layout::TOPICS`] when they are complete.
     pub(super) root: &'static str,
     /// The files that the broker has open, as they are called at this place of the stream.
-    names: Names,
+    names: FilePaths,
     /// Which of them are open in the copy.
     open: BTreeSet<FileId>,
     /// Files that are not copied yet.
-    missing: Names,
+    missing: FilePaths,
     /// Those that are being copied.
     filling: BTreeSet<String>,
     /// Effects on them.
-    behind: VecDeque<Entry>,
-    queue: VecDeque<Entry>,
-    running: BTreeMap<EffectId, Running>,
+    behind: VecDeque<StreamEntry>,
+    queue: VecDeque<StreamEntry>,
+    running: BTreeMap<EffectId, EffectInFlight>,
     /// Forces that began ahead of their place: their numbers in the first directory, and here.
     ahead: BTreeMap<EffectId, EffectId>,
     /// The positions of the running effects.
@@ -79,12 +79,12 @@ pub(super) struct Follower {
     /// It is in an object store.
     is_store: bool,
     /// Effects for a store that are emitted as one. Their position is that of the first.
-    together: Option<(Running, Vec<Effect>)>,
+    together: Option<(EffectInFlight, Vec<Effect>)>,
     /// When effects were last taken from the queue.
     carried_out_ns: u64,
     /// Nothing more may begin.
     pub(super) is_paused: bool,
-    memory: Part,
+    memory: Reservation,
     /// How much of it belongs to effects that are running.
     running_bytes: u64,
     /// For a store that is complete: its file `stamp`. Effects after `stamped_to` wait for the next one (`stamps.rs`).
@@ -96,13 +96,13 @@ impl Follower {
     /// `names`: the files that the broker has open. `missing`: all files in the directory of topics, each with a number.
     pub(super) fn new(
         io: Io,
-        names: Names,
+        names: FilePaths,
         missing: Vec<(FileId, String)>,
         position: u64,
-        memory: Part,
+        memory: Reservation,
         is_store: bool,
     ) -> Follower {
-        let mut not_copied = Names::default();
+        let mut not_copied = FilePaths::default();
         missing.iter().for_each(|(file, path)| not_copied.add(*file, path));
         Follower {
             io,
@@ -128,7 +128,7 @@ impl Follower {
         }
     }
 
-    pub(super) fn push(&mut self, entry: Entry) {
+    pub(super) fn push(&mut self, entry: StreamEntry) {
         self.seen = entry.position;
         self.memory.set(self.memory.bytes() + memory_of(&entry.effect));
         self.queue.push_back(entry);
@@ -163,7 +163,11 @@ impl Follower {
     }
 
     /// Whether the effects for a store are to wait for more.
-    pub(super) fn can_wait(&self, now_ns: u64, Gathering { awaited, interval_ns, bytes_max }: Gathering) -> bool {
+    pub(super) fn can_wait(
+        &self,
+        now_ns: u64,
+        StoreBatching { awaited, interval_ns, bytes_max }: StoreBatching,
+    ) -> bool {
         let Some(first) = self.queue.front() else { return false };
         let has_room = self.waiting_bytes() - self.running_bytes < TOGETHER_BYTES.min(bytes_max / 4);
         let is_early = first.position > awaited && now_ns < first.completed_ns + TOGETHER_NS;
@@ -179,7 +183,7 @@ impl Follower {
     }
 
     /// Emits a stamp, and after it the effects up to this position. Returns false if there are none.
-    pub(super) fn upload(&mut self, now_ns: u64, stamp: Stamp, position: u64) -> bool {
+    pub(super) fn upload(&mut self, now_ns: u64, stamp: UploadStamp, position: u64) -> bool {
         self.stamped_to = self.stamped_to.max(position);
         let first = self.queue.front().filter(|first| first.position <= position).cloned();
         let (Some(file), Some(first)) = (self.stamp_file, first) else { return false };
@@ -212,7 +216,7 @@ impl Follower {
     }
 
     /// Begins a force before its place in the sequence. That does no harm: a disk can write everything down at any time.
-    fn force_ahead(&mut self, entry: &Entry) {
+    fn force_ahead(&mut self, entry: &StreamEntry) {
         self.memory.set(self.memory.bytes() - memory_of(&entry.effect));
         if let Effect::Force { file } = entry.effect
             && !self.is_store
@@ -221,14 +225,15 @@ impl Follower {
         {
             let id = self.io.start(entry.effect.clone());
             let completed_ns = entry.completed_ns;
-            let running = Running { position: 0, completed_ns, memory: 0, may_be_missing: false, forced: Some(file) };
+            let running =
+                EffectInFlight { position: 0, completed_ns, memory: 0, may_be_missing: false, forced: Some(file) };
             self.running.insert(id, running);
             self.ahead.insert(entry.id, id);
         }
     }
 
     /// Begins an effect. Returns false if it has to wait.
-    fn begin(&mut self, entry: &Entry) -> bool {
+    fn begin(&mut self, entry: &StreamEntry) -> bool {
         let memory = memory_of(&entry.effect);
         if let Some(id) = self.ahead.remove(&entry.id) {
             self.memory.set(self.memory.bytes() - memory);
@@ -318,7 +323,7 @@ impl Follower {
 
     /// Removes an index that the first directory no longer has, if it would be in the way of this effect or be left
     /// over.
-    fn remove_stray_index(&mut self, entry: &Entry) {
+    fn remove_stray_index(&mut self, entry: &StreamEntry) {
         let index = match &entry.effect {
             Effect::Create { path, .. } if path.ends_with(layout::INDEX_SUFFIX) => path.clone(),
             Effect::Remove { path } if path.ends_with(layout::LOG_SUFFIX) && !self.filling.contains(path) => {
@@ -332,13 +337,13 @@ impl Follower {
         }
     }
 
-    fn emit(&mut self, entry: &Entry, memory: u64, effect: Effect, may_be_missing: bool) {
-        let Entry { position, completed_ns, .. } = *entry;
+    fn emit(&mut self, entry: &StreamEntry, memory: u64, effect: Effect, may_be_missing: bool) {
+        let StreamEntry { position, completed_ns, .. } = *entry;
         let forced = match effect {
             Effect::Force { file } if !self.is_store => Some(file),
             _ => None,
         };
-        let running = Running { position, completed_ns, memory, may_be_missing, forced };
+        let running = EffectInFlight { position, completed_ns, memory, may_be_missing, forced };
         if !self.is_store || may_be_missing || !self.missing.is_empty() {
             self.emit_together();
             return self.start(effect, running);
@@ -358,7 +363,7 @@ impl Follower {
         }
     }
 
-    fn start(&mut self, effect: Effect, running: Running) {
+    fn start(&mut self, effect: Effect, running: EffectInFlight) {
         let id = self.io.start(effect);
         self.running_bytes += running.memory;
         self.running_at.insert((running.position, id));
@@ -367,7 +372,7 @@ impl Follower {
 
     /// An effect on the copy has ended. After an error the copy can't be used any more.
     pub(super) fn ended(&mut self, id: EffectId, result: IoResult<()>) -> Result<(), IoError> {
-        let Some(Running { position, memory, may_be_missing, forced, .. }) = self.running.remove(&id) else {
+        let Some(EffectInFlight { position, memory, may_be_missing, forced, .. }) = self.running.remove(&id) else {
             return Ok(());
         };
         self.running_at.remove(&(position, id));

@@ -1,13 +1,13 @@
 //! Gives the scrub and healing what they need from the copies.
 
-use super::{Copy, SharedCopies, State, until};
+use super::{Copy, CopyState, SharedCopies, until};
 use crate::engine::config::Config;
-use crate::engine::damage::heal::source::Source;
+use crate::engine::damage::heal::source::HealSource;
 use crate::engine::damage::running_copies::{RunningCopies, reader};
 use crate::engine::effect::CopyId;
-use crate::engine::format::log_file::Target;
+use crate::engine::format::log_file::LogFile;
 use crate::engine::io::Io;
-use crate::engine::log::history::Recorder;
+use crate::engine::log::history::HistoryRecorder;
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -17,25 +17,25 @@ impl RunningCopies for SharedCopies {
         let position = self.borrow().stream.position;
         self.borrow_mut().hurry();
         let is_behind = |copy: &Copy| copy.follower.as_ref().is_some_and(|follower| follower.applied() < position);
-        let is_awaited = |copy: &Copy| copy.state == State::Member && !copy.is_silent && is_behind(copy);
+        let is_awaited = |copy: &Copy| copy.state == CopyState::Member && !copy.is_silent && is_behind(copy);
         until(|| !self.borrow().copies.values().any(is_awaited)).await;
         self.borrow()
             .iter()
-            .filter(|(_, copy)| copy.state == State::Member && !is_behind(copy))
+            .filter(|(_, copy)| copy.state == CopyState::Member && !is_behind(copy))
             .map(|(id, _)| id)
             .collect()
     }
 
-    async fn open_sources(&self, io: &Io, config: &Config) -> Vec<Source> {
+    async fn open_sources(&self, io: &Io, config: &Config) -> Vec<HealSource> {
         let known: Vec<_> = self.borrow().iter().map(|(id, copy)| (id, copy.name.clone(), copy.membership)).collect();
         let mut sources = Vec::new();
         for (id, name, membership) in known.into_iter().filter(|(.., membership)| membership.set != [0; 16]) {
-            sources.push(Source::open(name, reader(io, id, config), membership).await);
+            sources.push(HealSource::open(name, reader(io, id, config), membership).await);
         }
         sources
     }
 
-    fn recorder(&self) -> Rc<Recorder> {
+    fn recorder(&self) -> Rc<HistoryRecorder> {
         self.borrow().recorder()
     }
 
@@ -48,7 +48,7 @@ impl RunningCopies for SharedCopies {
     }
 
     fn is_member(&self, copy: CopyId) -> bool {
-        self.borrow().copies[&copy].state == State::Member
+        self.borrow().copies[&copy].state == CopyState::Member
     }
 
     fn watch(&self, path: &str) {
@@ -59,7 +59,7 @@ impl RunningCopies for SharedCopies {
         self.borrow().has_watched_changed()
     }
 
-    fn found_damage(&self, dir: String, target: Target, copy: Option<CopyId>) {
+    fn found_damage(&self, dir: String, target: LogFile, copy: Option<CopyId>) {
         self.borrow_mut().found_damage(dir, target, copy);
     }
 

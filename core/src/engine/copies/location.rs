@@ -7,9 +7,9 @@
 use crate::engine::effect::{CopyId, IoError, IoErrorKind};
 use crate::engine::format::history::History;
 use crate::engine::format::layout;
-use crate::engine::io::opened::Opened;
+use crate::engine::io::opened::OpenFile;
 use crate::engine::io::reading::list_or_nothing;
-use crate::engine::io::{Io, IoResult, Trouble};
+use crate::engine::io::{Io, IoResult, StorageError};
 use crate::engine::log::files;
 use alloc::format;
 use alloc::string::String;
@@ -88,12 +88,12 @@ impl Locations {
     /// Fails, with the command for the operator, unless that was run since the copy is held.
     pub(super) async fn hold(&self, primary: &Io, id: CopyId, objection: &str) -> IoResult<()> {
         let address = &self.of(id).address;
-        if Opened::open(primary, &layout::accepted(address)).await?.is_some() {
+        if OpenFile::open(primary, &layout::accepted(address)).await?.is_some() {
             return Ok(());
         }
-        if Opened::open(primary, &layout::held(address)).await?.is_none() {
+        if OpenFile::open(primary, &layout::held(address)).await?.is_none() {
             primary.make_dir(layout::HELD).await?;
-            Opened::create(primary, layout::held(address)).await?;
+            OpenFile::create(primary, layout::held(address)).await?;
         }
         let (copy, data) = (quoted(address), quoted(&self.of(self.primary).address));
         let detail = format!("{objection}; or, to build a new copy there: plimsoll copy accept {copy} --data {data}");
@@ -101,12 +101,12 @@ impl Locations {
     }
 
     /// The copy is not held any more. The operator's word counts once, so its removal is forced.
-    pub(super) async fn release(&self, primary: &Io, id: CopyId) -> Result<(), Trouble> {
-        if list_or_nothing(primary, layout::HELD).await.map_err(Trouble::Halt)?.is_empty() {
+    pub(super) async fn release(&self, primary: &Io, id: CopyId) -> Result<(), StorageError> {
+        if list_or_nothing(primary, layout::HELD).await.map_err(StorageError::Halt)?.is_empty() {
             return Ok(());
         }
         let address = &self.of(id).address;
-        primary.remove(&layout::held(address)).await.map_err(Trouble::Halt)?;
+        primary.remove(&layout::held(address)).await.map_err(StorageError::Halt)?;
         files::remove(primary, layout::HELD, &layout::accepted(address)).await
     }
 }

@@ -10,23 +10,24 @@
 
 use super::choose::look_at_replacement;
 use super::transfer::{
-    Unmade, closed_segments, copy, copy_failed, copy_unforced, finish_exchange, force_names, link, link_by_index, list,
+    ResyncError, closed_segments, copy, copy_failed, copy_unforced, finish_exchange, force_names, link, link_by_index,
+    list,
 };
 use super::{Copies, HELD_NS, SharedCopies, stamps, store, until};
 use crate::engine::config::Config;
-use crate::engine::damage::aside::{Aside, report};
-use crate::engine::damage::heal::old_files::{Comparison, Objection};
-use crate::engine::damage::heal::source::Source;
+use crate::engine::damage::aside::{DamagedFolder, report};
+use crate::engine::damage::heal::old_files::{CopyComparison, KeepReason};
+use crate::engine::damage::heal::source::HealSource;
 use crate::engine::effect::{CopyId, Effect, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::{layout, topic_file};
-use crate::engine::io::opened::Opened;
+use crate::engine::io::opened::OpenFile;
 use crate::engine::io::reading::read_whole;
-use crate::engine::io::{Io, IoResult, Trouble, side_by_side};
+use crate::engine::io::{Io, IoResult, StorageError, side_by_side};
 use crate::engine::log::{ballast, files};
 use crate::engine::recovery::data_format::write_format;
 use crate::engine::recovery::membership::{self, MembershipError};
-use crate::engine::recovery::metadata_files::Target;
+use crate::engine::recovery::metadata_files::LogFile;
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
@@ -42,13 +43,13 @@ pub(crate) async fn make_copy(
     expected: BTreeSet<String>,
     config: &Config,
     reserve_bytes: u64,
-) -> Result<(), Unmade> {
+) -> Result<(), ResyncError> {
     let to = first.on_copy(id);
     if copies.borrow_mut().follow_backlog(id, &follows) {
         catch_up(&to, &copies, id).await.map_err(copy_failed)?;
         return stamps::begin(&first, &copies, id).await;
     }
-    admit(&first, &copies, id).await.map_err(Unmade::Copy)?;
+    admit(&first, &copies, id).await.map_err(ResyncError::Copy)?;
     prepare(&to, &copies, id).await.map_err(copy_failed)?;
     if !copies.borrow_mut().get_mut(id).is_store {
         ballast::make_reserve(&to, reserve_bytes).await.map_err(copy_failed)?;
@@ -73,10 +74,10 @@ pub(crate) async fn make_copy(
 }
 
 /// For a store that only lacks the effects of this process (`backlog.rs`).
-async fn catch_up(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), Trouble> {
+async fn catch_up(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), StorageError> {
     prepare(to, copies, id).await?;
     write_format(to, topic_file::render_format_with_history()).await?;
-    files::remove_tree(to, layout::TOPICS_OLD).await.map_err(Trouble::Halt)?;
+    files::remove_tree(to, layout::TOPICS_OLD).await.map_err(StorageError::Halt)?;
     copies.borrow_mut().making(id).is_paused = false;
     let position = copies.borrow().stream.position;
     until(|| copies.borrow_mut().making(id).applied() >= position).await;
@@ -135,8 +136,8 @@ async fn admit(first: &Io, copies: &SharedCopies, id: CopyId) -> IoResult<()> {
 }
 
 /// Removes what an earlier attempt has left, or a broker that has served from this directory. One that never was a copy says so from now on.
-async fn prepare(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), Trouble> {
-    let entries = finish_exchange(to).await.map_err(Trouble::Halt)?;
+async fn prepare(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), StorageError> {
+    let entries = finish_exchange(to).await.map_err(StorageError::Halt)?;
     let (membership, is_store) = {
         let mut copies = copies.borrow_mut();
         let Membership { set, run, directories, needed, .. } = copies.membership;
@@ -150,7 +151,7 @@ async fn prepare(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), Troub
     if membership.run == 0 || is_store {
         membership::write_to(to, is_store, membership).await?;
         // The directory itself may be new.
-        to.force_dir(layout::DATA_PARENT).await.map_err(Trouble::Halt)?;
+        to.force_dir(layout::DATA_PARENT).await.map_err(StorageError::Halt)?;
     }
     if is_store {
         let mut copies = copies.borrow_mut();
@@ -161,10 +162,10 @@ async fn prepare(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), Troub
         (copies.get_mut(id).is_claimed, copies.is_heartbeat_due) = (true, true);
     }
     for leftover in [layout::TOPICS_NEW, layout::SNAPSHOT, layout::HELD] {
-        files::remove_tree(to, leftover).await.map_err(Trouble::Halt)?;
+        files::remove_tree(to, leftover).await.map_err(StorageError::Halt)?;
     }
     match to.remove(layout::BALLAST).await {
-        Err(error) if error.kind != IoErrorKind::NotFound => return Err(Trouble::Halt(error)),
+        Err(error) if error.kind != IoErrorKind::NotFound => return Err(StorageError::Halt(error)),
         _ => {}
     }
     Ok(())
@@ -176,10 +177,10 @@ async fn begin_to_follow(
     follows: Io,
     copies: &SharedCopies,
     id: CopyId,
-) -> Result<BTreeSet<String>, Unmade> {
+) -> Result<BTreeSet<String>, ResyncError> {
     copies.borrow_mut().hold_names(id, true);
     until(|| copies.borrow().stream.changes_of_names().is_empty()).await;
-    let (dirs, paths) = list(first, layout::TOPICS).await.map_err(Unmade::First)?;
+    let (dirs, paths) = list(first, layout::TOPICS).await.map_err(ResyncError::First)?;
     {
         let mut copies = copies.borrow_mut();
         let missing = paths.iter().map(|path| (first.file_id(), path.clone())).collect();
@@ -193,7 +194,7 @@ async fn begin_to_follow(
         membership::list_features(&to, is_store).await.map_err(copy_failed)?;
     }
     for dir in &dirs {
-        to.make_dir(&layout::in_copy(layout::TOPICS_NEW, dir)).await.map_err(Unmade::Copy)?;
+        to.make_dir(&layout::in_copy(layout::TOPICS_NEW, dir)).await.map_err(ResyncError::Copy)?;
     }
     copies.borrow_mut().making(id).is_paused = false;
     Ok(closed_segments(&paths))
@@ -206,7 +207,7 @@ async fn copy_files(
     copies: &SharedCopies,
     id: CopyId,
     closed: &BTreeSet<String>,
-) -> Result<BTreeSet<String>, Unmade> {
+) -> Result<BTreeSet<String>, ResyncError> {
     let is_store = copies.borrow_mut().get_mut(id).is_store;
     let mut linked = BTreeSet::new();
     loop {
@@ -237,7 +238,7 @@ async fn copy_files(
                 Ok(is_there.then(|| (path.clone(), is_linked)))
             };
             let transferred = transferred.await;
-            if let Err(Unmade::First(_)) = transferred {
+            if let Err(ResyncError::First(_)) = transferred {
                 note_unreadable(&io, copies, path).await;
             }
             transferred
@@ -257,7 +258,7 @@ async fn copy_files(
         let same = transferred.into_iter().flatten().filter(|(path, is_linked)| *is_linked && !doubtful.contains(path));
         linked.extend(same.map(|(path, _)| path));
         for path in &doubtful {
-            to.remove(&layout::in_copy(layout::TOPICS_NEW, path)).await.map_err(Unmade::Copy)?;
+            to.remove(&layout::in_copy(layout::TOPICS_NEW, path)).await.map_err(ResyncError::Copy)?;
         }
         let certain: Vec<String> = copied.into_iter().filter(|path| !doubtful.contains(path)).collect();
         let position = copies.borrow().stream.position;
@@ -274,7 +275,7 @@ async fn copy_files(
 
 /// The primary can't read one of its files. It is healed for the next attempt.
 async fn note_unreadable(first: &Io, copies: &SharedCopies, path: &str) {
-    if let Some((dir, target)) = Target::at(path) {
+    if let Some((dir, target)) = LogFile::at(path) {
         copies.borrow_mut().found_damage(dir.into(), target, None);
     } else if path == layout::HISTORY || path == layout::HISTORY_SPARE {
         copies.borrow().recorder().change(|_| {});
@@ -283,7 +284,7 @@ async fn note_unreadable(first: &Io, copies: &SharedCopies, path: &str) {
         let _ = first.remove(path).await;
     } else if path == layout::SETTINGS && !copies.borrow().is_in_pair() && read_whole(first, path).await.is_err() {
         // Only a pair writes it again. To that an empty file is a damaged one too, so this needs no force.
-        if let Ok(Some((opened, _))) = Opened::open(first, path).await {
+        if let Ok(Some((opened, _))) = OpenFile::open(first, path).await {
             let _ = first.call(Effect::Truncate { file: opened.file, length: 0 }).await;
         }
     }
@@ -308,17 +309,25 @@ async fn let_old_files_go(
     linked: &BTreeSet<String>,
     expected: &BTreeSet<String>,
     config: &Config,
-) -> Result<Vec<(String, Option<String>)>, Unmade> {
+) -> Result<Vec<(String, Option<String>)>, ResyncError> {
     let (name, is_store) = copies.borrow_mut().get_mut(id).name_and_kind();
     let (to, recorder) = (first.on_copy(id), &copies.borrow().recorder());
     let membership = copies.borrow_mut().get_mut(id).membership;
-    let source = &Source::open(name, to.clone(), membership).await;
-    let comparison =
-        Comparison { primary: first.clone(), copy: to.clone(), source, is_store, recorder, linked, expected, config };
-    let objections = comparison.objections().await.map_err(Unmade::Copy)?;
+    let source = &HealSource::open(name, to.clone(), membership).await;
+    let comparison = CopyComparison {
+        primary: first.clone(),
+        copy: to.clone(),
+        source,
+        is_store,
+        recorder,
+        linked,
+        expected,
+        config,
+    };
+    let objections = comparison.objections().await.map_err(ResyncError::Copy)?;
     let mut lacking = None;
     for objection in &objections {
-        if let Objection::Lacks(dir, target) = objection {
+        if let KeepReason::Lacks(dir, target) = objection {
             target.iter().for_each(|target| copies.borrow_mut().found_damage(dir.clone(), target.clone(), None));
             lacking.get_or_insert(dir);
         }
@@ -331,16 +340,16 @@ async fn let_old_files_go(
         )));
     }
     // Nobody could look at a file in a store, or remove it. So what only the store has is kept in the primary.
-    let mut aside = Aside::new(if is_store { first } else { &to });
+    let mut aside = DamagedFolder::new(if is_store { first } else { &to });
     let mut healed = Vec::new();
     for objection in objections {
         match objection {
-            Objection::Lacks(..) => {}
-            Objection::Damaged(path) => {
+            KeepReason::Lacks(..) => {}
+            KeepReason::Damaged(path) => {
                 let kept = if is_store { None } else { aside.keep(&path).await.map_err(copy_failed)? };
                 healed.push((path, kept));
             }
-            Objection::Differs(path) => {
+            KeepReason::Differs(path) => {
                 let kept = if is_store {
                     fetch(first, &to, &mut aside, &path).await?
                 } else {
@@ -354,43 +363,43 @@ async fn let_old_files_go(
 }
 
 /// Copies a file of the store into `damaged/` of the primary.
-async fn fetch(first: &Io, store: &Io, aside: &mut Aside, path: &str) -> Result<Option<String>, Unmade> {
+async fn fetch(first: &Io, store: &Io, aside: &mut DamagedFolder, path: &str) -> Result<Option<String>, ResyncError> {
     let place = aside.place_for(path).await.map_err(copy_failed)?;
     let copied = copy_unforced(store, path, first, place.clone()).await;
     if copied.is_err() {
-        first.remove(&place).await.map_err(Unmade::First)?;
+        first.remove(&place).await.map_err(ResyncError::First)?;
     }
     let Some(copy) = copied? else { return Ok(None) };
-    first.force_all(&[copy.file], &[layout::parent(&place).into()]).await.map_err(Unmade::First)?;
+    first.force_all(&[copy.file], &[layout::parent(&place).into()]).await.map_err(ResyncError::First)?;
     Ok(Some(place))
 }
 
-fn refused(detail: String) -> Unmade {
-    Unmade::First(IoError { kind: IoErrorKind::Other, detail })
+fn refused(detail: String) -> ResyncError {
+    ResyncError::First(IoError { kind: IoErrorKind::Other, detail })
 }
 
 /// Forces all names, and gives the new directory the name of the old one.
-async fn take_the_place(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), Trouble> {
+async fn take_the_place(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), StorageError> {
     // Everything that was left out or late is carried out now. Only then is the copy in a state that a crash could have left.
     let position = copies.borrow().stream.position;
     until(|| copies.borrow_mut().making(id).applied() >= position).await;
     copies.borrow_mut().making(id).is_paused = true;
     until(|| copies.borrow_mut().making(id).is_idle()).await;
     if !copies.borrow_mut().get_mut(id).is_store {
-        force_names(to, layout::TOPICS_NEW).await.map_err(Trouble::Halt)?;
+        force_names(to, layout::TOPICS_NEW).await.map_err(StorageError::Halt)?;
     }
     write_format(to, topic_file::render_format_with_history()).await?;
-    files::remove_tree(to, layout::TOPICS_OLD).await.map_err(Trouble::Halt)?;
+    files::remove_tree(to, layout::TOPICS_OLD).await.map_err(StorageError::Halt)?;
     match to.rename(layout::TOPICS, layout::TOPICS_OLD).await {
-        Err(error) if error.kind != IoErrorKind::NotFound => return Err(Trouble::Halt(error)),
+        Err(error) if error.kind != IoErrorKind::NotFound => return Err(StorageError::Halt(error)),
         _ => {}
     }
-    to.rename(layout::TOPICS_NEW, layout::TOPICS).await.map_err(Trouble::Halt)?;
-    to.force_dir(layout::DATA).await.map_err(Trouble::Halt)?;
+    to.rename(layout::TOPICS_NEW, layout::TOPICS).await.map_err(StorageError::Halt)?;
+    to.force_dir(layout::DATA).await.map_err(StorageError::Halt)?;
     {
         let mut copies = copies.borrow_mut();
         let follower = copies.making(id);
         (follower.root, follower.is_paused) = (layout::TOPICS, false);
     }
-    files::remove_tree(to, layout::TOPICS_OLD).await.map_err(Trouble::Halt)
+    files::remove_tree(to, layout::TOPICS_OLD).await.map_err(StorageError::Halt)
 }

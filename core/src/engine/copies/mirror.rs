@@ -5,14 +5,14 @@
 //!
 //! What is on disk if this is interrupted: `topics.new`, which no start serves.
 
-use super::transfer::{Reading, Unmade, bring, common_length, copy_range, keep_only, list, make_dirs};
+use super::transfer::{ReadMode, ResyncError, bring, common_length, copy_range, keep_only, list, make_dirs};
 use crate::engine::effect::{Effect, IoError, IoErrorKind, Version};
-use crate::engine::format::alive::{Alive, Stage};
+use crate::engine::format::alive::{HeartbeatStage, PairHeartbeat};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::layout;
-use crate::engine::format::stamp::Stamp;
-use crate::engine::io::opened::Opened;
+use crate::engine::format::stamp::UploadStamp;
+use crate::engine::io::opened::OpenFile;
 use crate::engine::io::{Io, side_by_side};
 use alloc::collections::BTreeMap;
 use alloc::rc::Rc;
@@ -27,19 +27,19 @@ const MEMBERSHIP_BYTES_MAX: u64 = 64 << 10;
 
 /// What a standby passes on to its takeover, and that to the broker. All clones are the same one.
 #[derive(Clone)]
-pub struct Succession(Rc<RefCell<Known>>);
+pub struct Succession(Rc<RefCell<StoreKnowledge>>);
 
 #[derive(Default)]
-pub(crate) struct Known {
+pub(crate) struct StoreKnowledge {
     /// By their paths in the store. Each was forced with this content.
-    files: BTreeMap<String, Mirrored>,
+    files: BTreeMap<String, MirroredFile>,
     /// A store with this id is known to descend from the mirror.
     pub(crate) mirrored_set: Option<LogId>,
     /// The standby takes over only from the directories with this id. `None`: it has not decided to.
     pub(crate) from: Option<LogId>,
     /// And only if the store's last write is still this one. `None`: in any case.
     pub(crate) last_write: Option<String>,
-    /// See [`Alive::takeovers`].
+    /// See [`PairHeartbeat::takeovers`].
     pub(crate) takeovers: u32,
     /// Where the other machine can reach this one.
     pub(crate) link_addresses: Vec<String>,
@@ -48,7 +48,7 @@ pub(crate) struct Known {
     /// The link addresses of that primary.
     pub(crate) predecessor_link: Vec<String>,
     /// What a primary has said that the store has. A store that has less was put back from an image.
-    pub(crate) confirmed: Option<Confirmed>,
+    pub(crate) confirmed: Option<ConfirmedState>,
     /// The operator has ordered the takeover, so it takes what the store has left.
     pub(crate) is_ordered: bool,
     /// See [`Config::serve_healthy`](crate::engine::config::Config::serve_healthy).
@@ -67,22 +67,22 @@ pub(crate) struct Known {
 
 /// The least that a store has.
 #[derive(Clone, Copy)]
-pub(crate) struct Confirmed {
+pub(crate) struct ConfirmedState {
     pub(crate) set: LogId,
     pub(crate) run: u64,
-    pub(crate) stamp: Stamp,
+    pub(crate) stamp: UploadStamp,
 }
 
 /// What an update of the mirror has found, by the paths in the store.
 #[derive(Default)]
-pub(crate) struct Followed {
+pub(crate) struct MirrorUpdate {
     pub(crate) changed: Vec<String>,
     /// The store has lost a part of these that the mirror lacks.
     pub(crate) lost: Vec<String>,
 }
 
 #[derive(Clone, Copy)]
-struct Mirrored {
+struct MirroredFile {
     version: Version,
     length: u64,
 }
@@ -90,22 +90,30 @@ struct Mirrored {
 impl Succession {
     /// For a process that the other machine can reach at these addresses.
     pub fn new(link_addresses: Vec<String>) -> Succession {
-        Succession(Rc::new(RefCell::new(Known { link_addresses, ..Known::default() })))
+        Succession(Rc::new(RefCell::new(StoreKnowledge { link_addresses, ..StoreKnowledge::default() })))
     }
 
     /// The heartbeat of a takeover. With it the other machine finds this one while it starts.
-    pub(super) fn taking_over(&self) -> Alive {
+    pub(super) fn taking_over(&self) -> PairHeartbeat {
         let known = self.known();
-        Alive { stage: Stage::TakingOver, link_addresses: known.link_addresses.clone(), takeovers: known.takeovers }
+        PairHeartbeat {
+            stage: HeartbeatStage::TakingOver,
+            link_addresses: known.link_addresses.clone(),
+            takeovers: known.takeovers,
+        }
     }
 
     /// The heartbeat after a takeover has failed. It leads the standby back to the old primary.
-    pub(super) fn abandoned(&self) -> Alive {
+    pub(super) fn abandoned(&self) -> PairHeartbeat {
         let known = self.known();
-        Alive { stage: Stage::Abandoned, link_addresses: known.predecessor_link.clone(), takeovers: known.takeovers }
+        PairHeartbeat {
+            stage: HeartbeatStage::Abandoned,
+            link_addresses: known.predecessor_link.clone(),
+            takeovers: known.takeovers,
+        }
     }
 
-    pub(crate) fn known(&self) -> RefMut<'_, Known> {
+    pub(crate) fn known(&self) -> RefMut<'_, StoreKnowledge> {
         self.0.borrow_mut()
     }
 
@@ -119,22 +127,22 @@ impl Succession {
 
     /// Brings all files up to date, while the primary goes on changing them. `set`: the id of the messages that
     /// the store must have.
-    pub(crate) async fn follow(&self, store: &Io, to: &Io, set: LogId) -> Result<Followed, Unmade> {
+    pub(crate) async fn follow(&self, store: &Io, to: &Io, set: LogId) -> Result<MirrorUpdate, ResyncError> {
         // While a file is open, the store shows one moment. Otherwise it would read its database again and again.
-        let _moment = open_if_complete(store, set).await.map_err(Unmade::First)?;
-        let (dirs, mut paths) = list(store, layout::TOPICS).await.map_err(Unmade::First)?;
+        let _moment = open_if_complete(store, set).await.map_err(ResyncError::First)?;
+        let (dirs, mut paths) = list(store, layout::TOPICS).await.map_err(ResyncError::First)?;
         paths.sort_unstable();
         self.known().files.retain(|path, _| paths.binary_search(path).is_ok());
-        keep_only(to, &dirs, &paths).await.map_err(Unmade::Copy)?;
-        make_dirs(to, &dirs).await.map_err(Unmade::Copy)?;
+        keep_only(to, &dirs, &paths).await.map_err(ResyncError::Copy)?;
+        make_dirs(to, &dirs).await.map_err(ResyncError::Copy)?;
         let one = |lane: Io, path: String| async move {
             match self.update(&store.beside(&lane), &to.beside(&lane), &path, layout::TOPICS_NEW).await {
                 Ok(has_changed) => Ok((path, Some(has_changed))),
-                Err(unmade) if is_lost_content(&unmade) => Ok((path, None)),
-                Err(unmade) => Err(unmade),
+                Err(error) if is_lost_content(&error) => Ok((path, None)),
+                Err(error) => Err(error),
             }
         };
-        let mut followed = Followed::default();
+        let mut followed = MirrorUpdate::default();
         for (path, has_changed) in side_by_side(store, FILES_AT_ONCE, paths, one).await? {
             match has_changed {
                 Some(true) => followed.changed.push(path),
@@ -147,9 +155,9 @@ impl Succession {
 
     /// For the takeover: makes a file the same as in the store. If that has lost a part, the old primary may still have
     /// it. So only a takeover that the operator has ordered goes on, with zeros.
-    pub(super) async fn bring(&self, store: &Io, to: &Io, path: &str) -> Result<(), Unmade> {
+    pub(super) async fn bring(&self, store: &Io, to: &Io, path: &str) -> Result<(), ResyncError> {
         match self.update(store, to, path, layout::TOPICS_NEW).await {
-            Err(unmade) if is_lost_content(&unmade) && self.known().is_ordered => {
+            Err(error) if is_lost_content(&error) && self.known().is_ordered => {
                 self.known().is_same_as_store = false;
                 self.known().salvaged.push(path.into());
                 bring(store, to, path).await
@@ -160,8 +168,8 @@ impl Succession {
 
     /// For the takeover, when the mirror has become `topics`: compares all bytes of these logs with the store. A
     /// version says nothing of damage on this disk.
-    pub(super) async fn compare_again(&self, store: &Io, to: &Io, dirs: &[String]) -> Result<(), Unmade> {
-        let is_in_doubt = |path: &String, _: &mut Mirrored| dirs.iter().any(|dir| layout::is_in(path, dir));
+    pub(super) async fn compare_again(&self, store: &Io, to: &Io, dirs: &[String]) -> Result<(), ResyncError> {
+        let is_in_doubt = |path: &String, _: &mut MirroredFile| dirs.iter().any(|dir| layout::is_in(path, dir));
         let paths: Vec<String> = self.known().files.extract_if(.., is_in_doubt).map(|(path, _)| path).collect();
         for path in paths {
             self.update(store, to, &path, layout::TOPICS).await?;
@@ -170,11 +178,13 @@ impl Succession {
     }
 
     /// Makes a file below `root` the same as in the store, and forces it. Returns whether it may have changed.
-    async fn update(&self, store: &Io, to: &Io, path: &str, root: &str) -> Result<bool, Unmade> {
-        let Some((from, length)) = Opened::open(store, path).await.map_err(Unmade::First)? else { return Ok(false) };
-        let version = store.version(from.file).await.map_err(Unmade::First)?;
+    async fn update(&self, store: &Io, to: &Io, path: &str, root: &str) -> Result<bool, ResyncError> {
+        let Some((from, length)) = OpenFile::open(store, path).await.map_err(ResyncError::First)? else {
+            return Ok(false);
+        };
+        let version = store.version(from.file).await.map_err(ResyncError::First)?;
         let place = layout::in_copy(root, path);
-        let opened = Opened::open(to, &place).await.map_err(Unmade::Copy)?;
+        let opened = OpenFile::open(to, &place).await.map_err(ResyncError::Copy)?;
         let own_length = opened.as_ref().map(|(_, length)| *length);
         let before = self.known().files.get(path).copied().filter(|before| Some(before.length) == own_length);
         if before.is_some_and(|before| Some(before.version) == version) {
@@ -191,23 +201,23 @@ impl Succession {
         let changed = async {
             let (own, own_length) = match opened {
                 Some(opened) => opened,
-                None => (Opened::create(to, place).await.map_err(Unmade::Copy)?, 0),
+                None => (OpenFile::create(to, place).await.map_err(ResyncError::Copy)?, 0),
             };
             let (start, end) = match (grown, version) {
                 (Some(before), Some(now)) => (before.version.filled, now.filled),
                 (None, Some(now)) if own_length == 0 => (0, now.filled),
                 _ => (common_length(&from, &own, length, own_length).await?, length),
             };
-            if copy_range(&from, &own, start..end, Reading::Exact).await? < end {
+            if copy_range(&from, &own, start..end, ReadMode::Exact).await? < end {
                 let detail = alloc::format!("{path} has changed in the store while it was read");
-                return Err(Unmade::First(IoError { kind: IoErrorKind::Other, detail }));
+                return Err(ResyncError::First(IoError { kind: IoErrorKind::Other, detail }));
             }
-            set_length(&own, own_length.max(end), length).await.map_err(Unmade::Copy)?;
-            to.force(own.file).await.map_err(Unmade::Copy)
+            set_length(&own, own_length.max(end), length).await.map_err(ResyncError::Copy)?;
+            to.force(own.file).await.map_err(ResyncError::Copy)
         };
         let changed = changed.await;
         match version.filter(|_| changed.is_ok()) {
-            Some(version) => self.known().files.insert(path.into(), Mirrored { version, length }),
+            Some(version) => self.known().files.insert(path.into(), MirroredFile { version, length }),
             None => self.known().files.remove(path),
         };
         changed.map(|()| true)
@@ -215,16 +225,16 @@ impl Succession {
 }
 
 /// Opens the file that says whose messages the store has. A store that was emptied must not empty the mirror.
-async fn open_if_complete(store: &Io, set: LogId) -> Result<Opened, IoError> {
+async fn open_if_complete(store: &Io, set: LogId) -> Result<OpenFile, IoError> {
     let has_changed = || IoError { kind: IoErrorKind::Other, detail: "it no longer has this primary's data".into() };
-    let (opened, length) = Opened::open(store, layout::COPIES).await?.ok_or_else(has_changed)?;
+    let (opened, length) = OpenFile::open(store, layout::COPIES).await?.ok_or_else(has_changed)?;
     let file = store.read(opened.file, 0, length.min(MEMBERSHIP_BYTES_MAX) as u32).await?;
     let is_complete = Membership::parse(&file).is_ok_and(|there| there.set == set && there.run > 0);
     is_complete.then_some(opened).ok_or_else(has_changed)
 }
 
 /// The zeros at the end are reserved as on the primary, so that a full disk finds them there (P11).
-async fn set_length(own: &Opened, before: u64, length: u64) -> Result<(), IoError> {
+async fn set_length(own: &OpenFile, before: u64, length: u64) -> Result<(), IoError> {
     let file = own.file;
     if before < length {
         own.io.call(Effect::Reserve { file, position: before, length: length - before }).await?;
@@ -234,6 +244,6 @@ async fn set_length(own: &Opened, before: u64, length: u64) -> Result<(), IoErro
     Ok(())
 }
 
-fn is_lost_content(unmade: &Unmade) -> bool {
-    matches!(unmade, Unmade::First(error) if error.kind == IoErrorKind::LostContent)
+fn is_lost_content(error: &ResyncError) -> bool {
+    matches!(error, ResyncError::First(error) if error.kind == IoErrorKind::LostContent)
 }

@@ -48,22 +48,22 @@ pub(crate) use choose::look_at_directory;
 pub use choose::{Choice, Chooser, Given, GivenDirectory, GivenStore, Needed, StartOfCopy};
 pub use location::Location;
 pub(crate) use make::make_copy;
-pub(crate) use mirror::Confirmed;
+pub(crate) use mirror::ConfirmedState;
 pub use mirror::Succession;
 pub(crate) use run::{NotBegun, begin_run, end_run};
 pub use standby::Standby;
 pub(crate) use take_over::show_life;
-pub(crate) use transfer::{Unmade, copy_unforced, force_names, list};
+pub(crate) use transfer::{ResyncError, copy_unforced, force_names, list};
 
-use crate::engine::budget::memory::{Memory, Use};
+use crate::engine::budget::memory::{Memory, MemoryCategory};
 use crate::engine::effect::{CopyId, Effect, EffectId, Effects, FileId, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::layout;
-use crate::engine::format::stamp::Stamp;
+use crate::engine::format::stamp::UploadStamp;
 use crate::engine::io::{Io, IoResult, LogKey, TaskId};
-use crate::engine::log::history::Recorder;
+use crate::engine::log::history::HistoryRecorder;
 use crate::engine::operation::ReplyAt;
-use crate::engine::recovery::metadata_files::Target;
+use crate::engine::recovery::metadata_files::LogFile;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -72,12 +72,12 @@ use backlog::Backlog;
 use core::cell::RefCell;
 use core::future::poll_fn;
 use core::task::Poll;
-use follower::{Follower, Gathering};
+use follower::{Follower, StoreBatching};
 use in_flight::{InFlight, only_reads};
 use location::Locations;
-use stall::Stall;
+use stall::StallDetector;
 use stamps::Stamps;
-use stream::{Stream, changes_names, changes_open_file};
+use stream::{EffectStream, changes_names, changes_open_file};
 
 /// If the effects that wait for a slow copy take more memory than this, the first directory waits too. So the slowest copy sets the pace, until
 /// it has made no progress for `--copy-timeout` and is given up.
@@ -108,7 +108,7 @@ pub(crate) type SharedCopies = Rc<RefCell<Copies>>;
 
 /// The state of one copy.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum State {
+pub(crate) enum CopyState {
     /// It can't be used before the next start, or before another directory has its path.
     Unusable,
     /// It was lost, or was never made. It is made from this time on.
@@ -125,7 +125,7 @@ pub(crate) enum State {
 pub(crate) struct Copy {
     /// For messages to people: its path.
     pub(crate) name: String,
-    pub(crate) state: State,
+    pub(crate) state: CopyState,
     /// It is in an object store. `REPLICATED` always waits for it, the first directory seldom (`store_lag.rs`).
     is_store: bool,
     /// What its file `copies.toml` says.
@@ -166,13 +166,13 @@ impl Copy {
 
     /// Whether it has something to do and has made no progress for this long.
     fn is_silent_for(&self, now_ns: u64, time_ns: u64) -> bool {
-        !matches!(self.state, State::Lost { .. } | State::Unusable)
+        !matches!(self.state, CopyState::Lost { .. } | CopyState::Unusable)
             && self.in_flight.stalled_since_ns().is_some_and(|since_ns| now_ns.saturating_sub(since_ns) >= time_ns)
     }
 
     /// Whether it has everything.
     fn is_complete(&self) -> bool {
-        matches!(self.state, State::Whole | State::Member)
+        matches!(self.state, CopyState::Whole | CopyState::Member)
     }
 }
 
@@ -188,7 +188,7 @@ pub(crate) struct CopyStatus {
 
 /// What the primary of a pair tells its standby.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Health {
+pub(crate) struct PrimaryHealth {
     /// For how long its disk has hung. 0: for less than a second.
     pub(crate) stalled_ms: u64,
     /// The store is answered for, and answers.
@@ -198,12 +198,12 @@ pub(crate) struct Health {
     /// The run in which the store has last begun to count. It changes each time that the store is made again.
     pub(crate) store_run: u64,
     /// The store has kept this stamp, or a later one.
-    pub(crate) stored: Option<Stamp>,
+    pub(crate) stored: Option<UploadStamp>,
 }
 
 /// Effects on the first directory that are held back.
 #[derive(Default)]
-struct Held {
+struct HeldEffects {
     effects: Vec<(EffectId, Effect)>,
     /// A copy that is being made needs all names to stay as they are.
     names: bool,
@@ -211,7 +211,7 @@ struct Held {
     all: bool,
 }
 
-impl Held {
+impl HeldEffects {
     fn holds(&self, effect: &Effect) -> bool {
         ((self.names || self.all) && changes_names(effect)) || (self.all && changes_open_file(effect))
     }
@@ -219,25 +219,25 @@ impl Held {
 
 /// The marks that the copies have not reached yet.
 #[derive(Default)]
-struct Marks {
+struct PendingMarks {
     /// By the position of the stream at which the durable watermark of a log has moved.
     by_position: BTreeMap<(u64, LogKey), u64>,
-    waiting: BTreeMap<LogKey, Waiting>,
+    waiting: BTreeMap<LogKey, LogMarks>,
     /// A store gathers the effects behind this position for its next upload.
     uploaded_to: Option<u64>,
 }
 
 /// The marks of one log.
 #[derive(Debug, Default)]
-struct Waiting {
+struct LogMarks {
     count: u32,
     /// That of the last one.
     position: u64,
 }
 
-impl Marks {
+impl PendingMarks {
     fn add(&mut self, position: u64, key: LogKey, mark: u64) {
-        let Waiting { count, position: latest } = self.waiting.entry(key).or_default();
+        let LogMarks { count, position: latest } = self.waiting.entry(key).or_default();
         // The commit log can overtake a force of the log's own file. The watermark of that force is then written from
         // an earlier position, at which the copies lack the messages that the commit log has added to the mark (P18).
         *latest = position.max(*latest);
@@ -261,7 +261,7 @@ impl Marks {
     fn take(&mut self, position: u64) -> Option<(LogKey, u64)> {
         let (&(reached, key), &mark) = self.by_position.first_key_value().filter(|((at, _), _)| *at <= position)?;
         self.by_position.remove(&(reached, key));
-        if let Some(Waiting { count, .. }) = self.waiting.get_mut(&key) {
+        if let Some(LogMarks { count, .. }) = self.waiting.get_mut(&key) {
             *count -= 1;
             if *count == 0 {
                 self.waiting.remove(&key);
@@ -284,9 +284,9 @@ pub(crate) struct Copies {
     /// What the first directory says about itself.
     membership: Membership,
     copies: BTreeMap<CopyId, Copy>,
-    stream: Stream,
-    held: Held,
-    marks: Marks,
+    stream: EffectStream,
+    held: HeldEffects,
+    marks: PendingMarks,
     /// Somebody waits until the copies have everything up to this position.
     awaited: u64,
     /// In the order of their positions.
@@ -312,7 +312,7 @@ pub(crate) struct Copies {
     memory: Memory,
     pub(crate) locations: Locations,
     /// The history of the primary, from the end of the start on.
-    recorder: Option<Rc<Recorder>>,
+    recorder: Option<Rc<HistoryRecorder>>,
     /// A transaction was stored since the start.
     pub(crate) has_transactions: bool,
     /// The primary was a copy until this start.
@@ -320,11 +320,11 @@ pub(crate) struct Copies {
     /// A `copies.toml` is damaged. A new run writes it again.
     is_run_due: bool,
     /// What tasks have found, for the broker: the directory of a log, its file, and the copy. `None` is the primary.
-    damage: Vec<(String, Target, Option<CopyId>)>,
+    damage: Vec<(String, LogFile, Option<CopyId>)>,
     /// A file that is being healed, until something else replaces or removes it.
     watched: Option<String>,
     /// `None`: the broker is in no pair.
-    stall: Option<Stall>,
+    stall: Option<StallDetector>,
     uploaded_bytes: u64,
     /// `None`: the store has to be made as any copy.
     backlog: Option<Backlog>,
@@ -341,7 +341,7 @@ impl Copies {
         let copies = choice.copies.iter().map(|start| {
             let copy = Copy {
                 name: start.name.clone(),
-                state: if start.left_out.is_some() { State::Unusable } else { State::Lost { again_ns: 0 } },
+                state: if start.left_out.is_some() { CopyState::Unusable } else { CopyState::Lost { again_ns: 0 } },
                 is_store: start.is_store,
                 membership: start.membership,
                 follower: None,
@@ -378,9 +378,9 @@ impl Copies {
             lost_claims: 0,
             membership: choice.membership,
             copies: copies.collect(),
-            stream: Stream::default(),
-            held: Held::default(),
-            marks: Marks::default(),
+            stream: EffectStream::default(),
+            held: HeldEffects::default(),
+            marks: PendingMarks::default(),
             awaited: 0,
             replies: VecDeque::new(),
             on_copy: BTreeMap::new(),
@@ -402,7 +402,7 @@ impl Copies {
 
     /// The broker is the primary of a pair. `is_same_as_store`: it has just taken over, and still has the claim.
     pub(crate) fn join_pair(&mut self, is_same_as_store: bool) {
-        self.stall = Some(Stall::default());
+        self.stall = Some(StallDetector::default());
         self.backlog = is_same_as_store.then(Backlog::default);
     }
 
@@ -410,9 +410,9 @@ impl Copies {
         self.stall.is_some()
     }
 
-    pub(crate) fn health(&self, now_ns: u64) -> Health {
+    pub(crate) fn health(&self, now_ns: u64) -> PrimaryHealth {
         let stalled_ms = self.stall.as_ref().map_or(0, |stall| stall.duration_ns(now_ns) / 1_000_000);
-        Health {
+        PrimaryHealth {
             stalled_ms: if stalled_ms < 1_000 { 0 } else { stalled_ms },
             is_store_complete: !self.is_detached(),
             uploaded_bytes: self.uploaded_bytes,
@@ -442,7 +442,7 @@ impl Copies {
     // ---- healing ----
 
     /// The start has ended. Notes in the history where the copies are.
-    fn begin_epoch(&mut self, membership: Membership, recorder: &Rc<Recorder>) {
+    fn begin_epoch(&mut self, membership: Membership, recorder: &Rc<HistoryRecorder>) {
         (self.membership, self.recorder) = (membership, Some(recorder.clone()));
         let own_store = self.iter().find(|(_, copy)| copy.is_store && copy.membership.set == membership.set);
         recorder.change(|history| {
@@ -451,11 +451,11 @@ impl Copies {
         });
     }
 
-    fn recorder(&self) -> Rc<Recorder> {
+    fn recorder(&self) -> Rc<HistoryRecorder> {
         self.recorder.clone().expect("the start has ended")
     }
 
-    fn found_damage(&mut self, dir: String, target: Target, place: Option<CopyId>) {
+    fn found_damage(&mut self, dir: String, target: LogFile, place: Option<CopyId>) {
         if let Some(copy) = place {
             self.get_mut(copy).damaged.insert(target.path(&dir));
         }
@@ -469,14 +469,14 @@ impl Copies {
         Some(store)
     }
 
-    pub(crate) fn take_damage(&mut self) -> Vec<(String, Target, Option<CopyId>)> {
+    pub(crate) fn take_damage(&mut self) -> Vec<(String, LogFile, Option<CopyId>)> {
         core::mem::take(&mut self.damage)
     }
 
     /// The primary has healed a file, so the copies that wait for that are tried again.
     pub(crate) fn retry_soon(&mut self) {
         for copy in self.copies.values_mut().filter(|copy| copy.awaits_heal) {
-            if let State::Lost { again_ns } = &mut copy.state {
+            if let CopyState::Lost { again_ns } = &mut copy.state {
                 (*again_ns, copy.pause_ns) = (0, RETRY_NS);
             }
         }
@@ -493,7 +493,7 @@ impl Copies {
 
     /// The copies that are answered for, except the store.
     pub(crate) fn member_directories(&self) -> Vec<CopyId> {
-        self.iter().filter(|(_, copy)| copy.state == State::Member && !copy.is_store).map(|(id, _)| id).collect()
+        self.iter().filter(|(_, copy)| copy.state == CopyState::Member && !copy.is_store).map(|(id, _)| id).collect()
     }
 
     /// The copies that get what is written now, and whether each is a store.
@@ -508,7 +508,7 @@ impl Copies {
         if let Effect::OnCopy { copy, effect } = &effect {
             let on = self.copies.get_mut(copy).expect("a copy that was configured");
             // Healing and the scrub have timeouts of their own for their reads. The task that makes a copy has none.
-            on.in_flight.begin(now_ns, id, on.state == State::Making || !only_reads(effect));
+            on.in_flight.begin(now_ns, id, on.state == CopyState::Making || !only_reads(effect));
             self.on_copy.insert(id, *copy);
             if let Effect::Together { effects } = &**effect {
                 self.uploaded_bytes += effects.iter().map(follower::memory_of).sum::<u64>();
@@ -578,9 +578,12 @@ impl Copies {
         self.held.all = lag_bytes > if self.held.all { self.waiting_bytes_max / 2 } else { self.waiting_bytes_max };
         for copy in self.copies.values_mut() {
             let Some(follower) = &mut copy.follower else { continue };
-            let may_gather = copy.is_store && copy.state == State::Member && self.awaited < u64::MAX;
-            let gathering =
-                Gathering { awaited: self.awaited, interval_ns: store_interval_ns, bytes_max: self.waiting_bytes_max };
+            let may_gather = copy.is_store && copy.state == CopyState::Member && self.awaited < u64::MAX;
+            let gathering = StoreBatching {
+                awaited: self.awaited,
+                interval_ns: store_interval_ns,
+                bytes_max: self.waiting_bytes_max,
+            };
             if may_gather && follower.can_wait(now_ns, gathering) {
                 continue;
             }
@@ -654,14 +657,14 @@ impl Copies {
 
     /// Everything up to this position of the stream is in enough copies. `None`: there are too few, or it is not settled which they are.
     fn replicated(&self) -> Option<u64> {
-        let members = || self.copies.values().filter(|copy| copy.state == State::Member);
+        let members = || self.copies.values().filter(|copy| copy.state == CopyState::Member);
         let has_enough = members().filter(|copy| !copy.is_store).count() as u64 + 1 >= self.membership.needed
-            && self.copies.values().all(|copy| !copy.is_store || copy.state == State::Member);
+            && self.copies.values().all(|copy| !copy.is_store || copy.state == CopyState::Member);
         if self.is_unsettled || !has_enough {
             return None;
         }
         // A copy that is about to join is waited for too: the next start may find that it is the only one in the new run.
-        let joining = self.copies.values().filter(|copy| copy.state == State::Whole && self.run_task.is_some());
+        let joining = self.copies.values().filter(|copy| copy.state == CopyState::Whole && self.run_task.is_some());
         let applied = members().chain(joining).filter_map(|copy| copy.follower.as_ref()).map(Follower::applied);
         Some(applied.min().unwrap_or(self.stream.position))
     }
@@ -673,7 +676,7 @@ impl Copies {
 
     /// The store, if it is answered for.
     fn store(&self) -> Option<CopyId> {
-        self.iter().find(|(_, copy)| copy.is_store && copy.state == State::Member).map(|(id, _)| id)
+        self.iter().find(|(_, copy)| copy.is_store && copy.state == CopyState::Member).map(|(id, _)| id)
     }
 
     /// The store, if this process has claimed it. It may not be complete yet.
@@ -683,7 +686,7 @@ impl Copies {
 
     /// Whether there is a store that is silent or not answered for. Then another broker can take over unnoticed.
     pub(crate) fn is_detached(&self) -> bool {
-        self.copies.values().any(|copy| copy.is_store && (copy.is_silent || copy.state != State::Member))
+        self.copies.values().any(|copy| copy.is_store && (copy.is_silent || copy.state != CopyState::Member))
     }
 
     /// How many directories have to have a message before it is answered `REPLICATED`.
@@ -693,12 +696,12 @@ impl Copies {
 
     /// Whether the run can end as clean: all of its copies have the same.
     pub(crate) fn can_end_clean(&self) -> bool {
-        !self.is_unsettled && self.copies.values().any(|copy| copy.state == State::Member)
+        !self.is_unsettled && self.copies.values().any(|copy| copy.state == CopyState::Member)
     }
 
     /// Whether every copy that is answered for has everything. Copies that are being made don't count.
     pub(crate) fn are_up_to_date(&self) -> bool {
-        let members = self.copies.values().filter(|copy| copy.state == State::Member);
+        let members = self.copies.values().filter(|copy| copy.state == CopyState::Member);
         self.run_task.is_none()
             && members
                 .filter_map(|copy| copy.follower.as_ref())
@@ -718,7 +721,7 @@ impl Copies {
             && (self.is_unsettled
                 || self.is_run_due
                 || self.has_old_run(now_ns, RUN_NS_MAX / 2)
-                || self.copies.values().any(|copy| copy.state == State::Whole))
+                || self.copies.values().any(|copy| copy.state == CopyState::Whole))
     }
 
     fn complete_directories(&self) -> u64 {
@@ -735,9 +738,10 @@ impl Copies {
     /// A copy can't be used any more. Returns the task that was making it.
     pub(crate) fn lose(&mut self, id: CopyId, now_ns: u64) -> Option<TaskId> {
         let copy = self.copies.get_mut(&id).expect("a copy that was configured");
-        let was_following = matches!(copy.state, State::Member | State::Whole);
-        self.is_unsettled |= copy.state == State::Member || (copy.state == State::Whole && self.run_task.is_some());
-        copy.state = State::Lost { again_ns: now_ns + copy.pause_ns };
+        let was_following = matches!(copy.state, CopyState::Member | CopyState::Whole);
+        self.is_unsettled |=
+            copy.state == CopyState::Member || (copy.state == CopyState::Whole && self.run_task.is_some());
+        copy.state = CopyState::Lost { again_ns: now_ns + copy.pause_ns };
         copy.pause_ns = (copy.pause_ns * 2).min(RETRY_NS_MAX);
         if copy.is_store && self.stall.is_some() {
             copy.pause_ns = copy.pause_ns.min(PAIR_RETRY_NS_MAX);
@@ -767,7 +771,7 @@ impl Copies {
         let copy = self.get_mut(id);
         // The old disk may never answer.
         copy.in_flight = InFlight::default();
-        (copy.state, copy.membership, copy.is_replaced) = (State::Unusable, Membership::default(), true);
+        (copy.state, copy.membership, copy.is_replaced) = (CopyState::Unusable, Membership::default(), true);
         self.locations.all[id.0 as usize].file_system = None;
         if let Some(location) = location {
             self.locations.all[id.0 as usize] = location;
@@ -786,7 +790,8 @@ impl Copies {
     pub(crate) fn need_watching(&self) -> bool {
         let is_idle =
             |copy: &Copy| copy.in_flight.is_empty() && !copy.follower.as_ref().is_some_and(Follower::is_gathering);
-        let is_quiet = |copy: &Copy| copy.state == State::Unusable || (copy.state == State::Member && is_idle(copy));
+        let is_quiet =
+            |copy: &Copy| copy.state == CopyState::Unusable || (copy.state == CopyState::Member && is_idle(copy));
         self.is_unsettled || !self.copies.values().all(is_quiet)
     }
 
@@ -815,7 +820,7 @@ impl Copies {
     /// A copy that was given up without a fault is made again at once.
     pub(crate) fn retry_now(&mut self, id: CopyId) {
         let copy = self.get_mut(id);
-        (copy.state, copy.pause_ns) = (State::Lost { again_ns: 0 }, RETRY_NS);
+        (copy.state, copy.pause_ns) = (CopyState::Lost { again_ns: 0 }, RETRY_NS);
     }
 
     /// Another process has claimed the store. If this one has just taken over, that can be a machine which has lost
@@ -823,7 +828,7 @@ impl Copies {
     pub(crate) fn may_claim_again(&mut self, id: CopyId) -> bool {
         let store = &self.copies[&id];
         // Every effect that was under way fails for the same claim.
-        if !matches!(store.state, State::Lost { .. }) {
+        if !matches!(store.state, CopyState::Lost { .. }) {
             self.lost_claims += 1;
         }
         let has_counted = self.store_run > 0;
@@ -833,7 +838,7 @@ impl Copies {
     /// The copies that can be made now. One that still has effects in flight would not answer.
     pub(crate) fn to_make(&self, now_ns: u64) -> Vec<CopyId> {
         let is_due = |copy: &Copy| {
-            matches!(copy.state, State::Lost { again_ns } if again_ns <= now_ns) && copy.in_flight.is_empty()
+            matches!(copy.state, CopyState::Lost { again_ns } if again_ns <= now_ns) && copy.in_flight.is_empty()
         };
         // A new claim would keep the standby from taking over.
         let is_stalled = self.health(now_ns).stalled_ms > 0;
@@ -843,8 +848,8 @@ impl Copies {
     /// How far each copy is, by its path.
     pub(crate) fn status(&self, now_ns: u64) -> Vec<(String, CopyStatus)> {
         let of = |copy: &Copy| CopyStatus {
-            is_left_out: copy.state == State::Unusable || !copy.lost_because.is_empty(),
-            is_complete: copy.state == State::Member,
+            is_left_out: copy.state == CopyState::Unusable || !copy.lost_because.is_empty(),
+            is_complete: copy.state == CopyState::Member,
             behind_bytes: copy.follower.as_ref().map_or(0, Follower::waiting_bytes),
             behind_ns: now_ns - copy.follower.as_ref().and_then(Follower::oldest_ns).unwrap_or(now_ns),
         };
@@ -853,7 +858,7 @@ impl Copies {
 
     /// Begins to follow on a copy that has no file yet.
     fn follow(&mut self, id: CopyId, io: Io, missing: Vec<(FileId, String)>) {
-        let memory = self.memory.part(Use::Messages);
+        let memory = self.memory.part(MemoryCategory::Messages);
         let is_store = self.get_mut(id).is_store;
         let follower = Follower::new(io, self.stream.names.clone(), missing, self.stream.position, memory, is_store);
         self.get_mut(id).follower = Some(follower);
@@ -864,8 +869,14 @@ impl Copies {
     fn follow_backlog(&mut self, id: CopyId, io: &Io) -> bool {
         let is_store = self.get_mut(id).is_store;
         let Some(backlog) = self.backlog.take_if(|_| is_store) else { return false };
-        let mut follower =
-            Follower::new(io.clone(), Default::default(), Vec::new(), 0, self.memory.part(Use::Messages), true);
+        let mut follower = Follower::new(
+            io.clone(),
+            Default::default(),
+            Vec::new(),
+            0,
+            self.memory.part(MemoryCategory::Messages),
+            true,
+        );
         follower.root = layout::TOPICS;
         backlog.entries.into_iter().for_each(|entry| follower.push(entry));
         self.get_mut(id).follower = Some(follower);

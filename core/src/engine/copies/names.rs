@@ -8,12 +8,12 @@ use alloc::vec::Vec;
 
 /// Which file has which path. Several files can have the same one. A file that has lost its name is forgotten.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Names {
+pub(super) struct FilePaths {
     paths: BTreeMap<FileId, String>,
     files: BTreeSet<(String, FileId)>,
 }
 
-impl Names {
+impl FilePaths {
     pub(super) fn add(&mut self, file: FileId, path: &str) {
         self.paths.insert(file, path.into());
         self.files.insert((path.into(), file));
@@ -78,7 +78,7 @@ mod tests {
 
     #[test]
     fn a_path_follows_renames_and_a_file_without_a_name_is_forgotten() {
-        let mut names = Names::default();
+        let mut names = FilePaths::default();
         for (file, path) in [(1, "t/a"), (2, "t/a/x"), (3, "t/ab"), (4, "t/b"), (5, "t/b")] {
             names.add(FileId(file), path);
         }

@@ -14,7 +14,7 @@ use crate::engine::format::frame::LogId;
 use crate::engine::format::history::History;
 use crate::engine::format::layout::{self, address_key};
 use crate::engine::io::Io;
-use crate::engine::io::opened::Opened;
+use crate::engine::io::opened::OpenFile;
 use crate::engine::io::reading::{list_or_nothing, read_whole};
 use alloc::collections::BTreeSet;
 use alloc::format;
@@ -52,7 +52,7 @@ pub(crate) async fn remaining(io: &Io, mut omitted: Vec<String>) -> Vec<String> 
     omitted.retain(|address| !files.contains(&layout::forgotten(address)));
     for path in omitted.iter().map(|address| layout::omitted(address)).filter(|path| !files.contains(path)) {
         if io.make_dir(layout::HELD).await.is_ok() && io.force_dir(layout::DATA).await.is_ok() {
-            let _ = Opened::create(io, path).await;
+            let _ = OpenFile::create(io, path).await;
         }
     }
     omitted

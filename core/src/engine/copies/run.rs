@@ -3,10 +3,10 @@
 //! Before the broker answers without a copy, it writes a new number into all others (crash story: *the copy that had left*). First it writes to all of
 //! them that the number was tried. `choose.rs` says why.
 
-use super::{SharedCopies, State};
+use super::{CopyState, SharedCopies};
 use crate::engine::effect::{CopyId, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use crate::engine::recovery::membership;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -59,8 +59,8 @@ pub(crate) async fn begin_run(first: Io, copies: SharedCopies) -> Result<(), Not
     copies.is_unsettled = joined.clone().any(|id| !copies.get_mut(id).is_complete());
     for id in joined {
         let copy = copies.get_mut(id);
-        if copy.state == State::Whole {
-            copy.state = State::Member;
+        if copy.state == CopyState::Whole {
+            copy.state = CopyState::Member;
             copy.pause_ns = super::RETRY_NS;
             copy.lost_because = String::new();
             if copy.is_store {
@@ -94,14 +94,14 @@ async fn write(first: &Io, copies: &SharedCopies, id: Option<CopyId>, membership
     let written = poll_fn(|context| match id {
         Some(id) if !copies.borrow_mut().get_mut(id).is_complete() => {
             let detail = String::from("it was lost while a new run began");
-            Poll::Ready(Err(Trouble::Halt(IoError { kind: IoErrorKind::Other, detail })))
+            Poll::Ready(Err(StorageError::Halt(IoError { kind: IoErrorKind::Other, detail })))
         }
         _ => writing.as_mut().poll(context),
     });
-    written.await.map_err(|trouble| match (id, trouble) {
-        (Some(id), Trouble::Full(error) | Trouble::Halt(error)) => NotBegun::Copy(id, error),
-        (None, Trouble::Full(_)) => NotBegun::Full,
-        (None, Trouble::Halt(error)) => NotBegun::First(error),
+    written.await.map_err(|error| match (id, error) {
+        (Some(id), StorageError::Full(error) | StorageError::Halt(error)) => NotBegun::Copy(id, error),
+        (None, StorageError::Full(_)) => NotBegun::Full,
+        (None, StorageError::Halt(error)) => NotBegun::First(error),
     })?;
     let mut copies = copies.borrow_mut();
     match id {

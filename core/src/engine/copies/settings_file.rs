@@ -10,14 +10,14 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 /// Values of settings by their names. Each is one word.
-pub(crate) type Values = BTreeMap<String, String>;
+pub(crate) type SettingValues = BTreeMap<String, String>;
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct SettingsFile {
     /// Stands for the directories whose broker has written it. A takeover changes that.
     pub(crate) writer: u64,
     /// Those in effect.
-    pub(crate) values: Values,
+    pub(crate) values: SettingValues,
     /// The settings whose values are a predecessor's.
     pub(crate) held: BTreeSet<String>,
     /// The differences that the operator has accepted: two values, sorted.

@@ -5,24 +5,24 @@ use alloc::collections::BTreeMap;
 
 /// The changes of that disk that have not ended.
 #[derive(Default)]
-pub(super) struct Stall {
-    changes: BTreeMap<EffectId, Change>,
+pub(super) struct StallDetector {
+    changes: BTreeMap<EffectId, ChangeInFlight>,
     /// When a force has ended last. One slow effect among others that reach the device is no stall.
     forced_ns: u64,
 }
 
-struct Change {
+struct ChangeInFlight {
     begun_ns: u64,
     is_force: bool,
 }
 
-impl Stall {
+impl StallDetector {
     /// Effects begin in the order of their ids.
     pub(super) fn begin(&mut self, now_ns: u64, id: EffectId, effect: &Effect) {
         let is_force = matches!(effect, Effect::Force { .. } | Effect::ForceDir { .. });
         let is_write = matches!(effect, Effect::Write { .. } | Effect::Reserve { .. } | Effect::Truncate { .. });
         if is_force || is_write || super::stream::changes_names(effect) {
-            self.changes.insert(id, Change { begun_ns: now_ns, is_force });
+            self.changes.insert(id, ChangeInFlight { begun_ns: now_ns, is_force });
         }
     }
 

@@ -14,12 +14,12 @@
 //! A file that is missing, torn or damaged shows nothing. So if the directory can't write it, as on a full disk, it is
 //! removed. The number of the run then still shows an image that is a minute old (`RUN_NS_MAX`).
 
-use super::{SharedCopies, Unmade};
+use super::{ResyncError, SharedCopies};
 use crate::engine::effect::{CopyId, Effect, FileId};
 use crate::engine::format::layout;
-use crate::engine::format::stamp::Stamp;
-use crate::engine::io::opened::Opened;
-use crate::engine::io::{Io, IoResult, Trouble};
+use crate::engine::format::stamp::UploadStamp;
+use crate::engine::io::opened::OpenFile;
+use crate::engine::io::{Io, IoResult, StorageError};
 use crate::engine::log::files;
 use bytes::Bytes;
 
@@ -28,22 +28,22 @@ use bytes::Bytes;
 pub(crate) struct Stamps {
     count: u64,
     /// The file in the directory, once its name is durable.
-    file: Option<Opened>,
+    file: Option<OpenFile>,
     /// Effects for the store wait for the next stamp.
     pub(crate) is_due: bool,
     pub(crate) is_writing: bool,
     /// The last one that was passed on to the store.
-    pub(crate) sent: Option<Stamp>,
+    pub(crate) sent: Option<UploadStamp>,
     /// The last one that a heartbeat has followed into the store.
-    pub(crate) stored: Option<Stamp>,
+    pub(crate) stored: Option<UploadStamp>,
 }
 
 /// Gives the first stamp to a store that has been made. From now on its effects wait for stamps.
-pub(super) async fn begin(first: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), Unmade> {
+pub(super) async fn begin(first: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), ResyncError> {
     let store = first.on_copy(id);
-    let stamp = force_next(first, copies).await.map_err(Unmade::First)?;
-    let opened = open_or_create(&store).await.map_err(Unmade::Copy)?;
-    store.write(opened.file, 0, stamp.render().into()).await.map_err(Unmade::Copy)?;
+    let stamp = force_next(first, copies).await.map_err(ResyncError::First)?;
+    let opened = open_or_create(&store).await.map_err(ResyncError::Copy)?;
+    store.write(opened.file, 0, stamp.render().into()).await.map_err(ResyncError::Copy)?;
     let mut copies = copies.borrow_mut();
     copies.stamps.sent = Some(stamp);
     copies.making(id).begin_stamps(opened.keep_open());
@@ -77,13 +77,13 @@ pub(super) fn is_for_stamp(effect: &Effect, stamp_file: Option<FileId>) -> bool 
 }
 
 /// Step 1.
-async fn force_next(first: &Io, copies: &SharedCopies) -> IoResult<Stamp> {
+async fn force_next(first: &Io, copies: &SharedCopies) -> IoResult<UploadStamp> {
     let _lock = first.lock(layout::STAMP).await;
     let (stamp, stored, kept) = {
         let mut copies = copies.borrow_mut();
         copies.stamps.count += 1;
         let epoch = copies.recorder().get().epoch().id;
-        (Stamp { epoch, count: copies.stamps.count }, copies.stamps.stored, copies.stamps.file.take())
+        (UploadStamp { epoch, count: copies.stamps.count }, copies.stamps.stored, copies.stamps.file.take())
     };
     let is_new = kept.is_none();
     let written = async {
@@ -106,14 +106,14 @@ async fn force_next(first: &Io, copies: &SharedCopies) -> IoResult<Stamp> {
             }
             copies.borrow_mut().stamps.file = Some(opened);
         }
-        Err(_) => files::remove(first, layout::DATA, layout::STAMP).await.map_err(Trouble::into_error)?,
+        Err(_) => files::remove(first, layout::DATA, layout::STAMP).await.map_err(StorageError::into_error)?,
     }
     Ok(stamp)
 }
 
-async fn open_or_create(io: &Io) -> IoResult<Opened> {
-    match Opened::open(io, layout::STAMP).await? {
+async fn open_or_create(io: &Io) -> IoResult<OpenFile> {
+    match OpenFile::open(io, layout::STAMP).await? {
         Some((opened, _)) => Ok(opened),
-        None => Opened::create(io, layout::STAMP.into()).await,
+        None => OpenFile::create(io, layout::STAMP.into()).await,
     }
 }

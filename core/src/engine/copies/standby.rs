@@ -42,9 +42,7 @@ impl Standby {
 
     /// Copies what does not change any more from the store into this directory, so that a takeover has less to do. Returns how many files it has copied.
     pub fn copy_ahead(store: CopyId) -> Tool<u64> {
-        Tool::running(
-            move |io| async move { copy_ahead(&io, store).await.map_err(|unmade| unmade.into_error().detail) },
-        )
+        Tool::running(move |io| async move { copy_ahead(&io, store).await.map_err(|error| error.into_error().detail) })
     }
 
     /// Takes what [`Standby::look`] has returned, or any text that changes with each write to the store. Returns whether to take over now.

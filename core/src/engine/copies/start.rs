@@ -10,8 +10,8 @@ use super::handover::Handover;
 use super::location::{Location, Locations};
 use super::{SharedCopies, omitted};
 use crate::engine::config::Config;
-use crate::engine::damage::aside::{Aside, report};
-use crate::engine::damage::heal::directory::{Healing, Mode};
+use crate::engine::damage::aside::{DamagedFolder, report};
+use crate::engine::damage::heal::directory::{DirectoryHealer, HealMode};
 use crate::engine::damage::records;
 use crate::engine::damage::running_copies::RunningCopies;
 use crate::engine::effect::{CopyId, FieldValue, Halt, Report};
@@ -19,13 +19,13 @@ use crate::engine::format::copies_file::Membership;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::history::{Epoch, History, RESTORED, Removal, UNBROKEN, WITHOUT_COPIES};
 use crate::engine::format::{layout, topic_file};
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use crate::engine::log::create::new_log_id;
-use crate::engine::log::history::{self, Recorder};
+use crate::engine::log::history::{self, HistoryRecorder};
 use crate::engine::log::{LogStorage, ballast};
 use crate::engine::recovery::data_format::{may_heal, write_format};
-use crate::engine::recovery::inspect::{TopicFindings, inspect};
-use crate::engine::recovery::start::{self as recovery, Role, Started, halt};
+use crate::engine::recovery::inspect::{LogInspection, inspect};
+use crate::engine::recovery::start::{self as recovery, LogRole, RecoveredDirectory, halt};
 use crate::engine::recovery::{membership, partitions};
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -41,28 +41,28 @@ pub(crate) async fn start(
     address: String,
     copies: Option<SharedCopies>,
     handover: &Handover,
-) -> Result<(Started, Option<Rc<Recorder>>), Halt> {
+) -> Result<(RecoveredDirectory, Option<Rc<HistoryRecorder>>), Halt> {
     let new_id = || new_log_id(&io, &config, layout::HISTORY);
     let (mut healing, in_copies_file) = (None, io.features());
     if let Some(copies) = &copies
         && may_heal(&io).await
     {
         let sources = copies.open_sources(&io, &config).await;
-        let begun = Healing::begin(&io, Mode::Start, own, sources, new_id()).await;
-        let mut begun = begun.map_err(|trouble| halt(trouble, "healing"))?;
+        let begun = DirectoryHealer::begin(&io, HealMode::Start, own, sources, new_id()).await;
+        let mut begun = begun.map_err(|error| halt(error, "healing"))?;
         begun.is_takeover = copies.borrow().is_takeover;
         healing = Some(begun);
     }
     let (mut unfinished, mut not_found) = (Vec::new(), Vec::new());
     let inspecting = async {
         let mut findings = match &mut healing {
-            Some(healing) => healing.inspect(&config).await.map_err(Trouble::into_error)??,
+            Some(healing) => healing.inspect(&config).await.map_err(StorageError::into_error)??,
             None => inspect(&io, &config).await?,
         };
         partitions::judge(&io, &mut findings).await;
-        let abandoned = findings.abandoned.iter().flat_map(TopicFindings::with_queues);
+        let abandoned = findings.abandoned.iter().flat_map(LogInspection::with_queues);
         unfinished.extend(abandoned.map(|log| Removal::of_log(log.toml.log_id)));
-        let logs = findings.topics.iter().flat_map(TopicFindings::with_queues);
+        let logs = findings.topics.iter().flat_map(LogInspection::with_queues);
         unfinished.extend(logs.filter(|log| log.is_unfinished()).map(|log| Removal::of_log(log.toml.log_id)));
         not_found.extend(findings.redo.logs_with_frames().map(Removal::of_log));
         Ok(findings)
@@ -86,12 +86,12 @@ pub(crate) async fn start(
     };
     history.epoch_mut().last_run = (own.set, own.served_run());
     if !started.has_history {
-        begin_history(&io, &mut history).await.map_err(|trouble| halt(trouble, "beginning an epoch"))?;
+        begin_history(&io, &mut history).await.map_err(|error| halt(error, "beginning an epoch"))?;
     }
     unfinished.into_iter().for_each(|removal| history.add_removal(removal));
     // While a topic is quarantined, all records without a log stay in the commit log.
     if started.quarantined.is_empty() && !not_found.iter().all(|removal| history.is_removed(removal)) {
-        keep_commit_log(&io).await.or_else(Trouble::unless_full).map_err(|trouble| halt(trouble, "healing"))?;
+        keep_commit_log(&io).await.or_else(StorageError::unless_full).map_err(|error| halt(error, "healing"))?;
     }
     let logs = started.logs.iter().map(|found| &found.log).map(|log| (log.id(), log.dir().into(), log.next().0));
     // Each run between the last one of this directory and the new one may have been a start elsewhere.
@@ -113,18 +113,18 @@ pub(crate) async fn start(
         history.epoch_mut().broken_run = WITHOUT_COPIES;
     }
     for found in &started.logs {
-        if let Role::Topic { groups, toml } = &found.role {
+        if let LogRole::Topic { groups, toml } = &found.role {
             history.set_groups(toml.log_id, groups.iter().map(|(group, _)| group.clone()).collect());
         }
     }
-    let recorder = Rc::new(Recorder::new(history));
+    let recorder = Rc::new(HistoryRecorder::new(history));
     let served = Membership { begun: 0, first: own.first || own.is_taking_over(), ..own };
     if let Some(copies) = &copies {
         copies.borrow_mut().begin_epoch(served, &recorder);
     }
     let is_outdated = served != own || (own.run > 0 && in_copies_file != io.features());
     let saved = save(&io, &mut started, &recorder, is_outdated.then_some(served), is_old_history_true).await;
-    saved.map_err(|trouble| halt(trouble, "beginning an epoch"))?;
+    saved.map_err(|error| halt(error, "beginning an epoch"))?;
     if own.run > 0 {
         omitted::remove_outdated_files(&io, &started.omitted_copies).await;
     }
@@ -173,18 +173,18 @@ fn report_unfetched(io: &Io, dir: String, offsets: Range<u64>) {
 /// Lets open transactions survive the first start with copies (P24). In a directory with transactions, a restore or a
 /// repair would have named the history in the format. The file is written before step 1, because a crash after that
 /// step would look like a restore.
-async fn begin_history(io: &Io, history: &mut History) -> Result<(), Trouble> {
+async fn begin_history(io: &Io, history: &mut History) -> Result<(), StorageError> {
     if history.epoch().number > 0 || !io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
         return Ok(());
     }
     history.epoch_mut().broken_run = UNBROKEN;
-    Recorder::new(history.clone()).save_if_room(io).await
+    HistoryRecorder::new(history.clone()).save_if_room(io).await
 }
 
 /// The first checkpoint frees the records of a log that has vanished, and they may be all that is left of it (P20).
-async fn keep_commit_log(io: &Io) -> Result<(), Trouble> {
-    let (dir, mut aside) = (layout::topic(layout::COMMIT_LOG), Aside::new(io));
-    for base in records::bases(io, &dir).await.map_err(Trouble::Halt)? {
+async fn keep_commit_log(io: &Io) -> Result<(), StorageError> {
+    let (dir, mut aside) = (layout::topic(layout::COMMIT_LOG), DamagedFolder::new(io));
+    for base in records::bases(io, &dir).await.map_err(StorageError::Halt)? {
         let path = layout::segment(&dir, base);
         let kept = aside.keep(&path).await?;
         report(io, "HEAL_FAILED", &path, kept.as_deref(), ("reason", "the commit log has messages of a missing log"));
@@ -198,11 +198,11 @@ async fn keep_commit_log(io: &Io) -> Result<(), Trouble> {
 /// would be forgotten, the leader epoch could go back, and transactions would abort.
 async fn save(
     io: &Io,
-    started: &mut Started,
-    recorder: &Recorder,
+    started: &mut RecoveredDirectory,
+    recorder: &HistoryRecorder,
     own: Option<Membership>,
     is_old_history_true: bool,
-) -> Result<(), Trouble> {
+) -> Result<(), StorageError> {
     let has_history = started.has_history;
     let name_feature = async || {
         if has_history { Ok(()) } else { write_format(io, topic_file::render_format_with_history()).await }
@@ -212,23 +212,23 @@ async fn save(
         recorder.save(io).await
     };
     let mut written = write().await;
-    let is_tight = matches!(written, Err(Trouble::Full(_)));
+    let is_tight = matches!(written, Err(StorageError::Full(_)));
     if is_tight {
         started.ballast = false;
         ballast::release(io).await?;
         written = write().await;
     }
-    if matches!(written, Err(Trouble::Full(_))) && !is_old_history_true {
+    if matches!(written, Err(StorageError::Full(_))) && !is_old_history_true {
         let text = recorder.get().render();
         name_feature().await?;
         history::write_without_spare(io, text).await?;
     }
-    written.or_else(Trouble::unless_full)?;
+    written.or_else(StorageError::unless_full)?;
     if let Some(own) = own {
         membership::write(io, own).await?;
     }
     if is_tight {
-        ballast::make_reserve(io, started.reserve_bytes).await.or_else(Trouble::unless_full)?;
+        ballast::make_reserve(io, started.reserve_bytes).await.or_else(StorageError::unless_full)?;
     }
     Ok(())
 }

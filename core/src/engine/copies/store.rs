@@ -18,7 +18,7 @@
 use crate::engine::effect::{Effect, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::layout;
-use crate::engine::format::stamp::Stamp;
+use crate::engine::format::stamp::UploadStamp;
 use crate::engine::io::reading::read_whole;
 use crate::engine::io::{Io, IoResult};
 use crate::engine::log::history;
@@ -50,14 +50,16 @@ pub(crate) async fn read_text(io: &Io, path: &str) -> IoResult<Option<String>> {
 }
 
 /// `None`: it is missing or damaged.
-pub(super) async fn read_stamp(io: &Io) -> IoResult<Option<Stamp>> {
-    Ok(read_whole(io, layout::STAMP).await?.and_then(|file| Stamp::of_file(&file)))
+pub(super) async fn read_stamp(io: &Io) -> IoResult<Option<UploadStamp>> {
+    Ok(read_whole(io, layout::STAMP).await?.and_then(|file| UploadStamp::of_file(&file)))
 }
 
 /// Whether a store lacks what it has once kept of a directory with the same id. Then it may lack a takeover too.
 pub(crate) async fn is_put_back(directory: &Io, store: &Io) -> IoResult<bool> {
     let text = read_text(directory, layout::STAMP).await.unwrap_or_default().unwrap_or_default();
-    let Some(kept) = text.lines().nth(1).and_then(Stamp::parse).filter(|kept| kept.count > 0) else { return Ok(false) };
+    let Some(kept) = text.lines().nth(1).and_then(UploadStamp::parse).filter(|kept| kept.count > 0) else {
+        return Ok(false);
+    };
     let Some(stored) = read_stamp(store).await? else { return Ok(false) };
     if stored.epoch == kept.epoch {
         return Ok(stored.is_before(kept));

@@ -4,7 +4,7 @@
 //! A copy that has carried out a beginning of this sequence is in a state that a crash could have left in the first directory. Recovery
 //! from those states is what the whole project proves. So groups, work queues, settings and packing are copied without code of their own.
 
-use super::names::Names;
+use super::names::FilePaths;
 use crate::engine::effect::{Effect, EffectId, FileId, IoErrorKind};
 use crate::engine::format::layout;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -12,7 +12,7 @@ use alloc::vec::Vec;
 
 /// What a copy has to carry out.
 #[derive(Clone, Debug)]
-pub(super) struct Entry {
+pub(super) struct StreamEntry {
     /// The effect on the first directory.
     pub(super) id: EffectId,
     /// Its number in the sequence. The first is 1.
@@ -31,7 +31,7 @@ pub(super) struct Entry {
 
 /// The sequence. It keeps only what is not completed yet.
 #[derive(Debug, Default)]
-pub(super) struct Stream {
+pub(super) struct EffectStream {
     /// How many effects have completed.
     pub(super) position: u64,
     /// How many had completed when the effect was emitted that has completed last.
@@ -40,14 +40,14 @@ pub(super) struct Stream {
     /// Forces that have not completed, and the writes that they have to cover and that have not completed either.
     forces: BTreeMap<EffectId, BTreeSet<EffectId>>,
     /// What the copies have not got yet.
-    new: Vec<Entry>,
+    new: Vec<StreamEntry>,
     /// The files that the broker has open.
-    pub(super) names: Names,
+    pub(super) names: FilePaths,
     /// The file of `stamps.rs`. Each of its writes would otherwise need another stamp.
     pub(super) ignored: Option<FileId>,
 }
 
-impl Stream {
+impl EffectStream {
     pub(super) fn emitted(&mut self, now_ns: u64, id: EffectId, effect: &Effect) {
         let is_copied = match effect {
             Effect::MakeDir { path }
@@ -93,7 +93,15 @@ impl Stream {
         }
         let was_write = changed_file(&effect).is_some();
         let position = self.position;
-        self.new.push(Entry { id, position, after, completed_ns: now_ns, effect, is_ahead: false, found_nothing });
+        self.new.push(StreamEntry {
+            id,
+            position,
+            after,
+            completed_ns: now_ns,
+            effect,
+            is_ahead: false,
+            found_nothing,
+        });
         if was_write && !self.forces.is_empty() {
             for covered in self.forces.values_mut() {
                 covered.remove(&id);
@@ -105,7 +113,7 @@ impl Stream {
     /// The copies can begin with forces whose writes have completed.
     fn begin_forces(&mut self, now_ns: u64) {
         let (position, in_flight) = (self.position, &self.in_flight);
-        let ready = self.forces.extract_if(.., |_, covered| covered.is_empty()).map(|(id, _)| Entry {
+        let ready = self.forces.extract_if(.., |_, covered| covered.is_empty()).map(|(id, _)| StreamEntry {
             id,
             position,
             after: 0,
@@ -118,7 +126,7 @@ impl Stream {
     }
 
     /// Takes what was added since the last call.
-    pub(super) fn take_new(&mut self) -> Vec<Entry> {
+    pub(super) fn take_new(&mut self) -> Vec<StreamEntry> {
         core::mem::take(&mut self.new)
     }
 

@@ -1,21 +1,21 @@
 //! Takes over from another broker, which has a copy in an object store. `store.rs` says what that broker does then.
 
-use super::mirror::{Confirmed, Succession};
+use super::mirror::{ConfirmedState, Succession};
 use super::store::{read_stamp, read_text};
 use super::transfer::{
-    Unmade, bring, closed_segments, copy, copy_failed, finish_exchange, force_names, keep_only, list, make_dirs,
+    ResyncError, bring, closed_segments, copy, copy_failed, finish_exchange, force_names, keep_only, list, make_dirs,
 };
 use crate::engine::config::Config;
 use crate::engine::effect::{CopyId, Effect, IoError, IoErrorKind};
-use crate::engine::format::alive::Alive;
+use crate::engine::format::alive::PairHeartbeat;
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::{layout, old_primary, taken, topic_file};
-use crate::engine::io::opened::Opened;
-use crate::engine::io::{Io, IoResult, Trouble, side_by_side};
+use crate::engine::io::opened::OpenFile;
+use crate::engine::io::{Io, IoResult, StorageError, side_by_side};
 use crate::engine::log::{ballast, files};
 use crate::engine::recovery::data_format::write_format;
-use crate::engine::recovery::inspect::{Conclusion, DirectoryFindings, TopicFindings, inspect};
+use crate::engine::recovery::inspect::{Conclusion, DirectoryInspection, LogInspection, inspect};
 use crate::engine::recovery::membership::{self, MembershipError};
 use alloc::boxed::Box;
 use alloc::format;
@@ -34,12 +34,12 @@ const HEARTBEAT_NS: u64 = 4_000_000_000;
 /// Returns how many were copied. What is there already is not looked at: [`take_over`] compares it.
 ///
 /// What is on disk if this is interrupted: `topics.new`, which no start serves.
-pub(super) async fn copy_ahead(io: &Io, id: CopyId) -> Result<u64, Unmade> {
+pub(super) async fn copy_ahead(io: &Io, id: CopyId) -> Result<u64, ResyncError> {
     let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
-    let (dirs, paths) = list(&store, layout::TOPICS).await.map_err(Unmade::First)?;
+    let (dirs, paths) = list(&store, layout::TOPICS).await.map_err(ResyncError::First)?;
     let closed: Vec<String> = closed_segments(&paths).into_iter().collect();
-    let there = keep_only(&to, &dirs, &closed).await.map_err(Unmade::Copy)?;
-    make_dirs(&to, &dirs).await.map_err(Unmade::Copy)?;
+    let there = keep_only(&to, &dirs, &closed).await.map_err(ResyncError::Copy)?;
+    make_dirs(&to, &dirs).await.map_err(ResyncError::Copy)?;
     let mut copied = 0;
     // One after the other: a standby has time, and the broker that serves goes first.
     for path in closed.iter().filter(|path| !there.contains(*path)) {
@@ -61,26 +61,26 @@ pub(super) async fn take_over(
     set: LogId,
     last_sign: Option<&str>,
     pair: Option<&Succession>,
-) -> Result<(), Unmade> {
+) -> Result<(), ResyncError> {
     let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
     let unfinished = Membership { set, ..Membership::default() };
     if let Some(pair) = pair {
-        check_not_put_back(&store, before, pair).await.map_err(Unmade::First)?;
-        to.remove(layout::ROOM_PROBE).await.map_err(Unmade::Copy)?;
+        check_not_put_back(&store, before, pair).await.map_err(ResyncError::First)?;
+        to.remove(layout::ROOM_PROBE).await.map_err(ResyncError::Copy)?;
     }
     // An image has left one, which would show that the directory is old. The next step makes the removal durable.
-    to.remove(layout::STAMP).await.map_err(Unmade::Copy)?;
+    to.remove(layout::STAMP).await.map_err(ResyncError::Copy)?;
     membership::write(&to, unfinished).await.map_err(copy_failed)?;
-    to.force_dir(layout::DATA_PARENT).await.map_err(Unmade::Copy)?;
-    files::remove_tree(&to, layout::TOPICS).await.map_err(Unmade::Copy)?;
+    to.force_dir(layout::DATA_PARENT).await.map_err(ResyncError::Copy)?;
+    files::remove_tree(&to, layout::TOPICS).await.map_err(ResyncError::Copy)?;
 
     // Crash story: two standbys took over at the same time. One read the last sign of life before the other had written its own, and then forced its own
     // disk for seconds. Its claim shut out the other one, which was serving by then. So the sign is read in the last moment.
-    if is_used_again(&store, before, last_sign, pair).await.map_err(Unmade::First)? {
+    if is_used_again(&store, before, last_sign, pair).await.map_err(ResyncError::First)? {
         let detail = "a broker uses it again, so the standby does not take over".into();
-        return Err(Unmade::First(IoError { kind: IoErrorKind::Other, detail }));
+        return Err(ResyncError::First(IoError { kind: IoErrorKind::Other, detail }));
     }
-    store.call(Effect::Claim).await.map_err(Unmade::First)?;
+    store.call(Effect::Claim).await.map_err(ResyncError::First)?;
     let taken = take_claimed(io, id, before, unfinished, pair).await;
     if let (Err(_), Some(pair)) = (&taken, pair) {
         // If this fails too, the old primary hears it on the link, or goes on when the store has been silent.
@@ -96,28 +96,28 @@ async fn take_claimed(
     before: Membership,
     unfinished: Membership,
     pair: Option<&Succession>,
-) -> Result<(), Unmade> {
+) -> Result<(), ResyncError> {
     let (store, to, set) = (io.on_copy(id), io.on_copy(CopyId(0)), unfinished.set);
     // From now on a restore of the store ends the claim.
     if let Some(pair) = pair {
-        check_not_put_back(&store, before, pair).await.map_err(Unmade::First)?;
+        check_not_put_back(&store, before, pair).await.map_err(ResyncError::First)?;
     }
     // Other standbys see that somebody was faster.
     let alive = pair.map(Succession::taking_over);
-    show_life(store.clone(), alive.clone()).await.map_err(Unmade::First)?;
+    show_life(store.clone(), alive.clone()).await.map_err(ResyncError::First)?;
     with_heartbeats(&store, &alive, bring_topics(io, id, unfinished, pair)).await?;
 
     write_format(&to, topic_file::render_format_with_history()).await.map_err(copy_failed)?;
     let taken = with_heartbeats(&store, &alive, check_logs(&store, &to, pair)).await?;
     if let Some(pair) = pair {
-        prepare_start(&to, before.set, pair).await.map_err(Unmade::Copy)?;
+        prepare_start(&to, before.set, pair).await.map_err(ResyncError::Copy)?;
     }
 
     let run = before.run.max(before.tried) + 1;
-    store.make_dir(layout::TAKEN).await.map_err(Unmade::First)?;
-    replace(&store, &layout::taken(&before.set), Bytes::from(taken)).await.map_err(Unmade::First)?;
+    store.make_dir(layout::TAKEN).await.map_err(ResyncError::First)?;
+    replace(&store, &layout::taken(&before.set), Bytes::from(taken)).await.map_err(ResyncError::First)?;
     let owned = Membership { set, run, tried: run, ..before };
-    replace(&store, layout::COPIES, Bytes::from(owned.render_with(io.features()))).await.map_err(Unmade::First)?;
+    replace(&store, layout::COPIES, Bytes::from(owned.render_with(io.features()))).await.map_err(ResyncError::First)?;
 
     let complete =
         Membership { run, tried: run, first: true, alone: true, stored: run, directories: 1, needed: 1, ..unfinished };
@@ -130,7 +130,7 @@ async fn check_not_put_back(store: &Io, before: Membership, pair: &Succession) -
         let known = pair.known();
         (known.confirmed, known.is_ordered)
     };
-    let Some(Confirmed { set, run, stamp }) = confirmed.filter(|_| !is_ordered) else { return Ok(()) };
+    let Some(ConfirmedState { set, run, stamp }) = confirmed.filter(|_| !is_ordered) else { return Ok(()) };
     let is_put_back = match before.set == set {
         true => before.run < run || read_stamp(store).await?.is_some_and(|stored| stored.is_before(stamp)),
         false => read_text(store, &layout::taken(&set)).await?.is_none(),
@@ -155,13 +155,18 @@ async fn is_used_again(
 }
 
 /// Makes `topics.new` in the first directory the same as the topics in the store, renames it, and forces it.
-async fn bring_topics(io: &Io, id: CopyId, unfinished: Membership, pair: Option<&Succession>) -> Result<(), Unmade> {
+async fn bring_topics(
+    io: &Io,
+    id: CopyId,
+    unfinished: Membership,
+    pair: Option<&Succession>,
+) -> Result<(), ResyncError> {
     let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
-    finish_exchange(&store).await.map_err(Unmade::First)?;
-    let (dirs, mut paths) = list(&store, layout::TOPICS).await.map_err(Unmade::First)?;
+    finish_exchange(&store).await.map_err(ResyncError::First)?;
+    let (dirs, mut paths) = list(&store, layout::TOPICS).await.map_err(ResyncError::First)?;
     paths.sort_unstable();
-    keep_only(&to, &dirs, &paths).await.map_err(Unmade::Copy)?;
-    make_dirs(&to, &dirs).await.map_err(Unmade::Copy)?;
+    keep_only(&to, &dirs, &paths).await.map_err(ResyncError::Copy)?;
+    make_dirs(&to, &dirs).await.map_err(ResyncError::Copy)?;
     pair.into_iter().for_each(|pair| pair.known().is_same_as_store = true);
     let one = |io: Io, path: String| async move {
         let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
@@ -173,20 +178,20 @@ async fn bring_topics(io: &Io, id: CopyId, unfinished: Membership, pair: Option<
     side_by_side(io, COPIED_AT_ONCE, paths, one).await?;
     adopt_late_features(&store, &to, unfinished).await?;
     // A force of a directory that has failed can't be repeated (P10). The next attempt removes what has this name.
-    to.rename(layout::TOPICS_NEW, layout::TOPICS).await.map_err(Unmade::Copy)?;
-    force_names(&to, layout::TOPICS).await.map_err(Unmade::Copy)
+    to.rename(layout::TOPICS_NEW, layout::TOPICS).await.map_err(ResyncError::Copy)?;
+    force_names(&to, layout::TOPICS).await.map_err(ResyncError::Copy)
 }
 
 /// The old broker can have enabled a feature of the format after this process first read the store, up to the claim.
-async fn adopt_late_features(store: &Io, to: &Io, unfinished: Membership) -> Result<(), Unmade> {
+async fn adopt_late_features(store: &Io, to: &Io, unfinished: Membership) -> Result<(), ResyncError> {
     let listed = to.features();
     match membership::read_file(store, layout::COPIES).await {
         Ok(_) if to.features() == listed => Ok(()),
         Ok(_) => membership::write(to, unfinished).await.map_err(copy_failed),
-        Err(MembershipError::Io(error)) => Err(Unmade::First(error)),
+        Err(MembershipError::Io(error)) => Err(ResyncError::First(error)),
         Err(MembershipError::Damaged(reason) | MembershipError::Newer(reason)) => {
             let detail = format!("{} has changed during the takeover: {reason}", layout::COPIES);
-            Err(Unmade::First(IoError { kind: IoErrorKind::Other, detail }))
+            Err(ResyncError::First(IoError { kind: IoErrorKind::Other, detail }))
         }
     }
 }
@@ -194,9 +199,9 @@ async fn adopt_late_features(store: &Io, to: &Io, unfinished: Membership) -> Res
 /// Writes heartbeats while the work makes progress. Otherwise two standbys would interrupt each other's long takeovers for ever.
 async fn with_heartbeats<T>(
     store: &Io,
-    alive: &Option<Alive>,
-    work: impl Future<Output = Result<T, Unmade>>,
-) -> Result<T, Unmade> {
+    alive: &Option<PairHeartbeat>,
+    work: impl Future<Output = Result<T, ResyncError>>,
+) -> Result<T, ResyncError> {
     let mut work = pin!(work);
     let (mut result, mut heartbeat, mut last_ns) = (None, None, store.now().monotonic_ns);
     poll_fn(|context| {
@@ -218,25 +223,25 @@ async fn with_heartbeats<T>(
     .await
 }
 
-/// Returns where each topic ends. In a pair it first mends damage of the mirror from the store, and fails if the start
+/// Returns where each topic ends. In a pair it first heals damage of the mirror from the store, and fails if the start
 /// would be refused, so that the old primary keeps its place. Otherwise damage is left to the start: then the operator
 /// has a directory that can be repaired.
-async fn check_logs(store: &Io, to: &Io, pair: Option<&Succession>) -> Result<String, Unmade> {
+async fn check_logs(store: &Io, to: &Io, pair: Option<&Succession>) -> Result<String, ResyncError> {
     let mut found = inspect_ends(to).await?;
     let Some(pair) = pair else { return Ok(ends(&found, &[])) };
     let salvaged = mem::take(&mut pair.known().salvaged);
-    let logs = found.topics.iter().flat_map(TopicFindings::with_queues);
-    let in_doubt: Vec<String> = logs.filter(|log| log.conclusion != Conclusion::Ok).map(TopicFindings::dir).collect();
+    let logs = found.topics.iter().flat_map(LogInspection::with_queues);
+    let in_doubt: Vec<String> = logs.filter(|log| log.conclusion != Conclusion::Ok).map(LogInspection::dir).collect();
     if !in_doubt.is_empty() {
         pair.compare_again(store, to, &in_doubt).await?;
         found = inspect_ends(to).await?;
     }
     let takes_damage = pair.known().is_ordered || pair.known().serves_healthy;
-    let mut logs = found.topics.iter().flat_map(TopicFindings::with_queues);
+    let mut logs = found.topics.iter().flat_map(LogInspection::with_queues);
     if let Some(log) = logs.find(|log| log.conclusion == Conclusion::Corrupt && !takes_damage) {
         let detail =
             format!("{} is damaged there; start the primary, or send the signal USR1 and repair it", log.dir());
-        return Err(Unmade::First(IoError { kind: IoErrorKind::Other, detail }));
+        return Err(ResyncError::First(IoError { kind: IoErrorKind::Other, detail }));
     }
     Ok(ends(&found, &salvaged))
 }
@@ -252,16 +257,16 @@ async fn prepare_start(to: &Io, old_set: LogId, pair: &Succession) -> IoResult<(
 }
 
 /// Reads no closed segment, and leaves no file open.
-async fn inspect_ends(io: &Io) -> Result<DirectoryFindings, Unmade> {
+async fn inspect_ends(io: &Io) -> Result<DirectoryInspection, ResyncError> {
     let config = Config { check_before_ready_bytes: 1, ..Config::default() };
-    let found = inspect(io, &config).await.map_err(Unmade::Copy)?;
+    let found = inspect(io, &config).await.map_err(ResyncError::Copy)?;
     found.topics.iter().for_each(|topic| topic.close(io));
     Ok(found)
 }
 
 /// The text for `format/taken.rs`. A log counts only up to its first file among `salvaged`. So the old primary keeps
 /// the rest, which it may have whole.
-fn ends(found: &DirectoryFindings, salvaged: &[String]) -> String {
+fn ends(found: &DirectoryInspection, salvaged: &[String]) -> String {
     let mut lines = String::new();
     for log in &found.topics {
         let (dir, mut end) = (log.dir(), log.end);
@@ -276,19 +281,19 @@ fn ends(found: &DirectoryFindings, salvaged: &[String]) -> String {
 
 /// Writes a new sign of life into the store, for standbys. If another broker has taken over, this fails.
 /// `alive`: what it says in a pair.
-pub(crate) async fn show_life(store: Io, alive: Option<Alive>) -> IoResult<()> {
+pub(crate) async fn show_life(store: Io, alive: Option<PairHeartbeat>) -> IoResult<()> {
     // The number alone could be that of another process.
     let sign = format!("{} {}\n", store.now().wall_ms, store.unique());
     let Some(alive) = alive else { return replace(&store, layout::ALIVE, Bytes::from(sign)).await };
     // A pair has more heartbeats. A store keeps everything in order, so one force, and so one request, is enough.
     let tmp = layout::tmp(layout::ALIVE);
     store.remove(&tmp).await?;
-    let file = Opened::create(&store, tmp.clone()).await?;
+    let file = OpenFile::create(&store, tmp.clone()).await?;
     store.write(file.file, 0, Bytes::from(sign + &alive.render())).await?;
     store.rename(&tmp, layout::ALIVE).await?;
     store.force_dir(layout::DATA).await
 }
 
 async fn replace(io: &Io, path: &str, bytes: Bytes) -> IoResult<()> {
-    files::replace(io, layout::parent(path), path, bytes).await.map_err(Trouble::into_error)
+    files::replace(io, layout::parent(path), path, bytes).await.map_err(StorageError::into_error)
 }

@@ -3,8 +3,8 @@
 use crate::engine::effect::{DirEntry, Effect, IoError, IoErrorKind};
 use crate::engine::format::layout;
 use crate::engine::format::sidecar::{self, FILE_BYTES_MAX};
-use crate::engine::io::opened::Opened;
-use crate::engine::io::{Io, IoResult, Trouble, side_by_side};
+use crate::engine::io::opened::OpenFile;
+use crate::engine::io::{Io, IoResult, StorageError, side_by_side};
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::format;
 use alloc::string::String;
@@ -19,31 +19,31 @@ const DIRS_AT_ONCE: usize = 64;
 
 /// Why a copy was not made.
 #[derive(Debug)]
-pub(crate) enum Unmade {
+pub(crate) enum ResyncError {
     /// The first directory can't be read.
     First(IoError),
     /// The copy can't be written.
     Copy(IoError),
 }
 
-impl Unmade {
+impl ResyncError {
     pub(crate) fn into_error(self) -> IoError {
-        let (Unmade::First(error) | Unmade::Copy(error)) = self;
+        let (ResyncError::First(error) | ResyncError::Copy(error)) = self;
         error
     }
 }
 
 /// How a file is read to be copied.
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum Reading {
+pub(super) enum ReadMode {
     /// What a store has lost comes as zeros.
     Salvaging,
     /// That is an error. Each read is as long as an object of the store, which saves requests.
     Exact,
 }
 
-pub(super) fn copy_failed(trouble: Trouble) -> Unmade {
-    Unmade::Copy(trouble.into_error())
+pub(super) fn copy_failed(error: StorageError) -> ResyncError {
+    ResyncError::Copy(error.into_error())
 }
 
 /// This directory and all below it, each after the one that contains it, and all files.
@@ -117,27 +117,37 @@ pub(super) async fn make_dirs(to: &Io, dirs: &[String]) -> IoResult<()> {
 }
 
 /// Copies a file as it is now, and forces it. Returns false if there is none of this name any more.
-pub(super) async fn copy(first: &Io, to: &Io, path: &str) -> Result<bool, Unmade> {
+pub(super) async fn copy(first: &Io, to: &Io, path: &str) -> Result<bool, ResyncError> {
     let place = layout::in_copy(layout::TOPICS_NEW, path);
     let Some(copy) = copy_unforced(first, path, to, place).await? else { return Ok(false) };
-    to.force(copy.file).await.map_err(Unmade::Copy)?;
+    to.force(copy.file).await.map_err(ResyncError::Copy)?;
     Ok(true)
 }
 
 /// Copies a file to this place. `None` if there is none of this name any more.
-pub(crate) async fn copy_unforced(first: &Io, path: &str, to: &Io, place: String) -> Result<Option<Opened>, Unmade> {
-    let Some((from, length)) = Opened::open(first, path).await.map_err(Unmade::First)? else { return Ok(None) };
-    let copy = Opened::create(to, place).await.map_err(Unmade::Copy)?;
-    copy_range(&from, &copy, 0..length, Reading::Salvaging).await?;
+pub(crate) async fn copy_unforced(
+    first: &Io,
+    path: &str,
+    to: &Io,
+    place: String,
+) -> Result<Option<OpenFile>, ResyncError> {
+    let Some((from, length)) = OpenFile::open(first, path).await.map_err(ResyncError::First)? else { return Ok(None) };
+    let copy = OpenFile::create(to, place).await.map_err(ResyncError::Copy)?;
+    copy_range(&from, &copy, 0..length, ReadMode::Salvaging).await?;
     Ok(Some(copy))
 }
 
 /// Copies a part of a file. Returns where it ends: earlier if the file was cut off meanwhile.
-pub(super) async fn copy_range(from: &Opened, to: &Opened, range: Range<u64>, how: Reading) -> Result<u64, Unmade> {
+pub(super) async fn copy_range(
+    from: &OpenFile,
+    to: &OpenFile,
+    range: Range<u64>,
+    how: ReadMode,
+) -> Result<u64, ResyncError> {
     let Range { start: mut position, end } = range;
     let (read_bytes, at_once) = match how {
-        Reading::Salvaging => (READ_BYTES, READS_AT_ONCE),
-        Reading::Exact => (4 * READ_BYTES, READS_AT_ONCE / 2),
+        ReadMode::Salvaging => (READ_BYTES, READS_AT_ONCE),
+        ReadMode::Exact => (4 * READ_BYTES, READS_AT_ONCE / 2),
     };
     let (mut reads, mut next) = (VecDeque::new(), position);
     let mut result = Ok(());
@@ -150,16 +160,16 @@ pub(super) async fn copy_range(from: &Opened, to: &Opened, range: Range<u64>, ho
         let Some((at, length, read)) = reads.pop_front() else { return result.map(|()| position) };
         // Also after an error: what was read takes memory until somebody takes it.
         let read = match from.io.wait_read(read).await {
-            Err(error) if error.kind == IoErrorKind::LostContent && how == Reading::Salvaging => {
+            Err(error) if error.kind == IoErrorKind::LostContent && how == ReadMode::Salvaging => {
                 salvage(from, at, length).await
             }
             read => read,
         };
-        let read = read.map_err(Unmade::First);
+        let read = read.map_err(ResyncError::First);
         result = match (result, read) {
             (Ok(()), Ok(bytes)) if at == position && !bytes.is_empty() => {
                 position += bytes.len() as u64;
-                to.io.write(to.file, at, bytes).await.map_err(Unmade::Copy)
+                to.io.write(to.file, at, bytes).await.map_err(ResyncError::Copy)
             }
             (Ok(()), Ok(_)) => Ok(()),
             (Err(error), _) | (_, Err(error)) => Err(error),
@@ -169,7 +179,7 @@ pub(super) async fn copy_range(from: &Opened, to: &Opened, range: Range<u64>, ho
 
 /// Reads what a store still has of a range, with zeros for the rest. The checksums of the records then show what is lost (P7). Otherwise one
 /// damaged object would keep every other message in the store out of reach.
-async fn salvage(from: &Opened, position: u64, length: u32) -> IoResult<Bytes> {
+async fn salvage(from: &OpenFile, position: u64, length: u32) -> IoResult<Bytes> {
     /// A store has a checksum for so many bytes.
     const PAGE: u32 = 4 << 10;
     let mut bytes = Vec::new();
@@ -184,32 +194,37 @@ async fn salvage(from: &Opened, position: u64, length: u32) -> IoResult<Bytes> {
 }
 
 /// As [`copy`], from a store into a file that was copied ahead. What has the same bytes stays. The store compares hashes, so nothing is fetched for that.
-pub(super) async fn bring(store: &Io, to: &Io, path: &str) -> Result<(), Unmade> {
+pub(super) async fn bring(store: &Io, to: &Io, path: &str) -> Result<(), ResyncError> {
     let place = layout::in_copy(layout::TOPICS_NEW, path);
-    let Some((own, length)) = Opened::open(to, &place).await.map_err(Unmade::Copy)? else {
+    let Some((own, length)) = OpenFile::open(to, &place).await.map_err(ResyncError::Copy)? else {
         return copy(store, to, path).await.map(|_| ());
     };
-    let Some((from, wanted)) = Opened::open(store, path).await.map_err(Unmade::First)? else { return Ok(()) };
+    let Some((from, wanted)) = OpenFile::open(store, path).await.map_err(ResyncError::First)? else { return Ok(()) };
     let position = common_length(&from, &own, wanted, length).await?;
-    let end = copy_range(&from, &own, position..wanted, Reading::Salvaging).await?;
+    let end = copy_range(&from, &own, position..wanted, ReadMode::Salvaging).await?;
     if end < length {
-        to.call(Effect::Truncate { file: own.file, length: end }).await.map_err(Unmade::Copy)?;
+        to.call(Effect::Truncate { file: own.file, length: end }).await.map_err(ResyncError::Copy)?;
     }
-    to.force(own.file).await.map_err(Unmade::Copy)
+    to.force(own.file).await.map_err(ResyncError::Copy)
 }
 
 /// For how many bytes a file on a disk, of this `length`, begins as one in the store does, of the length `wanted`.
-pub(super) async fn common_length(from: &Opened, own: &Opened, wanted: u64, length: u64) -> Result<u64, Unmade> {
+pub(super) async fn common_length(
+    from: &OpenFile,
+    own: &OpenFile,
+    wanted: u64,
+    length: u64,
+) -> Result<u64, ResyncError> {
     let (store, to) = (&from.io, &own.io);
     // After a failed force the page cache has the right bytes and the disk has not, so read the disk (P10).
-    to.force(own.file).await.map_err(Unmade::Copy)?;
-    to.call(Effect::DropCache { file: own.file }).await.map_err(Unmade::Copy)?;
+    to.force(own.file).await.map_err(ResyncError::Copy)?;
+    to.call(Effect::DropCache { file: own.file }).await.map_err(ResyncError::Copy)?;
     let mut position = 0;
     while position < length.min(wanted) {
-        let bytes = to.read(own.file, position, to.scaled(READ_BYTES) as u32).await.map_err(Unmade::Copy)?;
+        let bytes = to.read(own.file, position, to.scaled(READ_BYTES) as u32).await.map_err(ResyncError::Copy)?;
         let read = bytes.len() as u64;
         let is_same = read > 0 && position + read <= wanted;
-        if !is_same || !store.compare(from.file, position, bytes).await.map_err(Unmade::First)? {
+        if !is_same || !store.compare(from.file, position, bytes).await.map_err(ResyncError::First)? {
             break;
         }
         position += read;
@@ -221,9 +236,9 @@ pub(super) async fn common_length(from: &Opened, own: &Opened, wanted: u64, leng
 ///
 /// An index has a hash of the offsets, positions and times of all frames. So with the same index and length a segment
 /// is the same, unless one of the two is damaged. The scrub finds that, and heals it from the other one.
-pub(super) async fn link_by_index(first: &Io, store: &Io, path: &str) -> Result<bool, Unmade> {
-    let own = Opened::open(first, path).await.map_err(Unmade::First)?;
-    let stored = Opened::open(store, path).await.map_err(Unmade::Copy)?;
+pub(super) async fn link_by_index(first: &Io, store: &Io, path: &str) -> Result<bool, ResyncError> {
+    let own = OpenFile::open(first, path).await.map_err(ResyncError::First)?;
+    let stored = OpenFile::open(store, path).await.map_err(ResyncError::Copy)?;
     let (Some((_, length)), Some((stored, stored_length))) = (own, stored) else { return Ok(false) };
     let Ok(Some(index)) = read(first, &layout::index_of(path)).await else { return Ok(false) };
     let is_same = length == stored_length
@@ -232,7 +247,7 @@ pub(super) async fn link_by_index(first: &Io, store: &Io, path: &str) -> Result<
         && is_same(first, store, true, &layout::index_of(path)).await?;
     if is_same {
         let link = Effect::Link { from: path.into(), to: layout::in_copy(layout::TOPICS_NEW, path) };
-        store.call(link).await.map_err(Unmade::Copy)?;
+        store.call(link).await.map_err(ResyncError::Copy)?;
     }
     Ok(is_same)
 }
@@ -241,7 +256,7 @@ pub(super) async fn link_by_index(first: &Io, store: &Io, path: &str) -> Result<
 ///
 /// The same bytes can be read from a file whose force has failed, although the disk does not have them. So a directory must have the index of a segment too: it was
 /// written after a force of the whole segment had succeeded there.
-pub(super) async fn link(first: &Io, to: &Io, is_store: bool, path: &str) -> Result<bool, Unmade> {
+pub(super) async fn link(first: &Io, to: &Io, is_store: bool, path: &str) -> Result<bool, ResyncError> {
     if !is_store {
         let index = layout::index_of(path);
         // A small segment has none. It is copied.
@@ -254,17 +269,17 @@ pub(super) async fn link(first: &Io, to: &Io, is_store: bool, path: &str) -> Res
         return Ok(false);
     }
     let link = Effect::Link { from: path.into(), to: layout::in_copy(layout::TOPICS_NEW, path) };
-    to.call(link).await.map(|_| true).map_err(Unmade::Copy)
+    to.call(link).await.map(|_| true).map_err(ResyncError::Copy)
 }
 
 /// Whether a file has the same bytes in both directories. Then it is forced in the copy: a person may have copied it there a moment ago.
-async fn is_same(first: &Io, to: &Io, is_store: bool, path: &str) -> Result<bool, Unmade> {
-    let one = Opened::open(first, path).await.map_err(Unmade::First)?;
-    let other = Opened::open(to, path).await.map_err(Unmade::Copy)?;
+async fn is_same(first: &Io, to: &Io, is_store: bool, path: &str) -> Result<bool, ResyncError> {
+    let one = OpenFile::open(first, path).await.map_err(ResyncError::First)?;
+    let other = OpenFile::open(to, path).await.map_err(ResyncError::Copy)?;
     let (Some((one, length)), Some((other, other_length))) = (one, other) else { return Ok(false) };
     let mut position = 0;
     while length == other_length && position < length {
-        let bytes = first.read(one.file, position, to.scaled(READ_BYTES) as u32).await.map_err(Unmade::First)?;
+        let bytes = first.read(one.file, position, to.scaled(READ_BYTES) as u32).await.map_err(ResyncError::First)?;
         let read = bytes.len() as u64;
         let is_same = match is_store {
             true => to.compare(other.file, position, bytes).await,
@@ -277,14 +292,14 @@ async fn is_same(first: &Io, to: &Io, is_store: bool, path: &str) -> Result<bool
         position += read;
     }
     if length == other_length && !is_store {
-        to.force(other.file).await.map_err(Unmade::Copy)?;
+        to.force(other.file).await.map_err(ResyncError::Copy)?;
     }
     Ok(length == other_length)
 }
 
 /// Reads an index file.
 async fn read(io: &Io, path: &str) -> IoResult<Option<Bytes>> {
-    let Some((opened, length)) = Opened::open(io, path).await? else { return Ok(None) };
+    let Some((opened, length)) = OpenFile::open(io, path).await? else { return Ok(None) };
     io.read(opened.file, 0, length.min(FILE_BYTES_MAX as u64) as u32).await.map(Some)
 }
 

@@ -3,14 +3,14 @@
 use crate::engine::effect::{Effect, FieldValue, IoErrorKind, Report};
 use crate::engine::format::layout;
 use crate::engine::io::reading::list_or_nothing;
-use crate::engine::io::{Io, IoResult, Trouble};
+use crate::engine::io::{Io, IoResult, StorageError};
 use crate::engine::log::files;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
 /// A new folder in `damaged/`. It is made for the first file.
-pub(crate) struct Aside {
+pub(crate) struct DamagedFolder {
     io: Io,
     folder: Option<String>,
 }
@@ -22,16 +22,16 @@ pub(crate) async fn next_folder(io: &Io) -> IoResult<String> {
     Ok(layout::damaged(last + 1))
 }
 
-impl Aside {
-    pub(crate) fn new(io: &Io) -> Aside {
-        Aside { io: io.clone(), folder: None }
+impl DamagedFolder {
+    pub(crate) fn new(io: &Io) -> DamagedFolder {
+        DamagedFolder { io: io.clone(), folder: None }
     }
 
     /// Where this file is to be kept. The directories up to there exist, and are forced.
-    pub(crate) async fn place_for(&mut self, path: &str) -> Result<String, Trouble> {
+    pub(crate) async fn place_for(&mut self, path: &str) -> Result<String, StorageError> {
         let folder = match &self.folder {
             Some(folder) => folder,
-            None => self.folder.insert(next_folder(&self.io).await.map_err(Trouble::Halt)?),
+            None => self.folder.insert(next_folder(&self.io).await.map_err(StorageError::Halt)?),
         };
         let place = format!("{folder}/{path}");
         files::make_dirs(&self.io, layout::parent(&place)).await?;
@@ -39,8 +39,8 @@ impl Aside {
     }
 
     /// Gives a file a second, durable name, which takes no space. Returns it, or `None` if there is no such file.
-    pub(crate) async fn keep(&mut self, path: &str) -> Result<Option<String>, Trouble> {
-        let entries = list_or_nothing(&self.io, layout::parent(path)).await.map_err(Trouble::Halt)?;
+    pub(crate) async fn keep(&mut self, path: &str) -> Result<Option<String>, StorageError> {
+        let entries = list_or_nothing(&self.io, layout::parent(path)).await.map_err(StorageError::Halt)?;
         if !entries.iter().any(|entry| path.rsplit('/').next() == Some(&entry.name)) {
             return Ok(None);
         }
@@ -48,13 +48,13 @@ impl Aside {
             let place = self.place_for(path).await?;
             match self.io.call(Effect::Link { from: path.into(), to: place.clone() }).await {
                 Ok(_) => {
-                    self.io.force_dir(layout::parent(&place)).await.map_err(Trouble::Halt)?;
+                    self.io.force_dir(layout::parent(&place)).await.map_err(StorageError::Halt)?;
                     return Ok(Some(place));
                 }
                 Err(error) if error.kind == IoErrorKind::Exists => self.folder = None,
                 Err(error) if error.kind == IoErrorKind::NotFound => return Ok(None),
                 // Nothing has changed, so a file system without hard links is no reason to halt.
-                Err(error) => return Err(Trouble::Full(error)),
+                Err(error) => return Err(StorageError::Full(error)),
             }
         }
     }

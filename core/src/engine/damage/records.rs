@@ -3,13 +3,13 @@
 //! Two copies can have a record at different positions or in different segments: recovery divides segments, and
 //! packing shortens them.
 
-use crate::engine::budget::account::Part;
+use crate::engine::budget::account::Reservation;
 use crate::engine::damage::salvage::{Piece, Salvage, Unreadable};
 use crate::engine::effect::FileId;
 use crate::engine::format::frame::{self, Frame, Kind, LogId, Salt};
 use crate::engine::format::packed::{self, RemovedRun};
 use crate::engine::format::{layout, message};
-use crate::engine::io::opened::Opened;
+use crate::engine::io::opened::OpenFile;
 use crate::engine::io::reading::list_with_retry;
 use crate::engine::io::{Io, IoResult};
 use crate::engine::recovery::redo::Redo;
@@ -23,22 +23,22 @@ use core::ops::Range;
 const READ_BYTES: u64 = 256 << 10;
 
 /// A valid frame other than padding.
-pub(crate) struct Record {
+pub(crate) struct IntactRecord {
     pub(crate) offsets: Range<u64>,
     pub(crate) kind: Kind,
     pub(crate) payload: Vec<u8>,
     /// Everything below this offset was durable when it was written.
     pub(crate) evidence: u64,
-    /// See [`Record::unpacked`].
-    plain_payload: OnceCell<(Vec<u8>, Part)>,
+    /// See [`IntactRecord::unpacked`].
+    plain_payload: OnceCell<(Vec<u8>, Reservation)>,
 }
 
-impl Record {
+impl IntactRecord {
     /// `payload`: a buffer to use again.
-    pub(crate) fn new(frame: &Frame<'_>, mut payload: Vec<u8>) -> Record {
+    pub(crate) fn new(frame: &Frame<'_>, mut payload: Vec<u8>) -> IntactRecord {
         frame.payload.clone_into(&mut payload);
         let (offsets, evidence) = (frame.offset..frame.offset + frame.count, frame.evidence().unwrap_or(0));
-        Record { offsets, kind: frame.kind, payload, evidence, plain_payload: OnceCell::new() }
+        IntactRecord { offsets, kind: frame.kind, payload, evidence, plain_payload: OnceCell::new() }
     }
 
     pub(crate) fn frame(&self) -> Frame<'_> {
@@ -72,8 +72,8 @@ impl Record {
     }
 
     /// The first of these offsets at which this batch has a message, and the other one a gap. If there is none, their
-    /// end. `None`: as for [`Record::rows`].
-    pub(crate) async fn first_removed_in(&self, io: &Io, other: &Record, offsets: Range<u64>) -> Option<u64> {
+    /// end. `None`: as for [`IntactRecord::rows`].
+    pub(crate) async fn first_removed_in(&self, io: &Io, other: &IntactRecord, offsets: Range<u64>) -> Option<u64> {
         let mut other_rows = other.rows(io, offsets.clone()).await?.peekable();
         for row in self.rows(io, offsets.clone()).await? {
             while other_rows.next_if(|other| other.end <= row.start).is_some() {}
@@ -107,14 +107,14 @@ impl Record {
 }
 
 /// The segment that is being read.
-enum File {
-    Own(Opened),
+enum OpenSegment {
+    Own(OpenFile),
     /// A log has opened it, and closes it.
     Lent(FileId),
 }
 
 /// A cursor that moves forward through one log. Its memory is that of one read and a few frames.
-pub(crate) struct Records {
+pub(crate) struct RecordCursor {
     io: Io,
     dir: String,
     id: LogId,
@@ -126,10 +126,10 @@ pub(crate) struct Records {
     end: Option<u64>,
     /// Which of them is being read.
     at: usize,
-    reading: Option<(File, u64, Salvage)>,
-    record: Option<Record>,
+    reading: Option<(OpenSegment, u64, Salvage)>,
+    record: Option<IntactRecord>,
     /// What follows behind the segments.
-    in_memory: VecDeque<Record>,
+    in_memory: VecDeque<IntactRecord>,
     /// The segments in which it has passed over something that is no frame.
     pub(crate) flawed: BTreeSet<u64>,
     /// An effect has failed, so there may be records that it has not seen.
@@ -142,16 +142,16 @@ pub(crate) async fn bases(io: &Io, dir: &str) -> IoResult<Vec<u64>> {
     Ok(entries.iter().filter_map(|entry| layout::parse_segment(&entry.name)).collect())
 }
 
-impl Records {
-    pub(crate) async fn open(io: &Io, dir: &str, id: LogId) -> Records {
+impl RecordCursor {
+    pub(crate) async fn open(io: &Io, dir: &str, id: LogId) -> RecordCursor {
         let listed = bases(io, dir).await;
-        let none = Records::of_segment(io, dir, id, 0, None);
-        Records { has_failed: listed.is_err(), bases: listed.unwrap_or_default(), is_listed: true, ..none }
+        let none = RecordCursor::of_segment(io, dir, id, 0, None);
+        RecordCursor { has_failed: listed.is_err(), bases: listed.unwrap_or_default(), is_listed: true, ..none }
     }
 
     /// Reads one segment alone. `end`: the base offset of the next one.
-    pub(crate) fn of_segment(io: &Io, dir: &str, id: LogId, base: u64, end: Option<u64>) -> Records {
-        Records {
+    pub(crate) fn of_segment(io: &Io, dir: &str, id: LogId, base: u64, end: Option<u64>) -> RecordCursor {
+        RecordCursor {
             io: io.clone(),
             dir: dir.into(),
             id,
@@ -168,21 +168,21 @@ impl Records {
     }
 
     /// Reads a closed segment with these offsets through the file that a log has open. It may have lost its name.
-    pub(crate) fn of_open_file(io: &Io, id: LogId, offsets: Range<u64>, file: FileId, length: u64) -> Records {
+    pub(crate) fn of_open_file(io: &Io, id: LogId, offsets: Range<u64>, file: FileId, length: u64) -> RecordCursor {
         let Range { start: base, end } = offsets;
-        let reading = Some((File::Lent(file), length, Salvage::new(Salt::new(&id, base), base, Some(end))));
-        Records { reading, ..Records::of_segment(io, "", id, base, Some(end)) }
+        let reading = Some((OpenSegment::Lent(file), length, Salvage::new(Salt::new(&id, base), base, Some(end))));
+        RecordCursor { reading, ..RecordCursor::of_segment(io, "", id, base, Some(end)) }
     }
 
     /// The frames of a log in the commit log of a copy. These are all in memory.
-    pub(crate) fn of_freed(io: &Io, id: LogId, redo: &Redo, has_failed: bool) -> Records {
+    pub(crate) fn of_freed(io: &Io, id: LogId, redo: &Redo, has_failed: bool) -> RecordCursor {
         let frames = redo.get(&id).into_iter().flat_map(|pending| pending.frames());
-        let in_memory = frames.map(|frame| Record::new(&frame, Vec::new())).collect();
-        Records { bases: Vec::new(), in_memory, has_failed, ..Records::of_segment(io, "", id, 0, None) }
+        let in_memory = frames.map(|frame| IntactRecord::new(&frame, Vec::new())).collect();
+        RecordCursor { bases: Vec::new(), in_memory, has_failed, ..RecordCursor::of_segment(io, "", id, 0, None) }
     }
 
     /// The record with this offset, or else the next whole one. The offset must not go back between calls.
-    pub(crate) async fn seek(&mut self, offset: u64) -> Option<&Record> {
+    pub(crate) async fn seek(&mut self, offset: u64) -> Option<&IntactRecord> {
         while self.bases.get(self.at + 1).is_some_and(|next| *next <= offset) {
             self.next_segment();
         }
@@ -195,8 +195,8 @@ impl Records {
         self.record.as_ref()
     }
 
-    /// What the last [`Records::seek`] has returned.
-    pub(crate) fn current(&self) -> Option<&Record> {
+    /// What the last [`RecordCursor::seek`] has returned.
+    pub(crate) fn current(&self) -> Option<&IntactRecord> {
         self.record.as_ref()
     }
 
@@ -204,7 +204,7 @@ impl Records {
     pub(crate) fn replace_current(&mut self, payload: &[u8]) {
         let old = self.record.take().expect("it was just found");
         let frame = frame::outline(old.offsets.start, payload).expect("it is a valid frame");
-        self.record = Some(Record { evidence: old.evidence, ..Record::new(&frame, Vec::new()) });
+        self.record = Some(IntactRecord { evidence: old.evidence, ..IntactRecord::new(&frame, Vec::new()) });
     }
 
     fn next_segment(&mut self) {
@@ -224,29 +224,29 @@ impl Records {
     async fn step(&mut self, base: u64) {
         let next_base = self.bases.get(self.at + 1).copied().or(self.end);
         let Some((file, length, salvage)) = &mut self.reading else {
-            let opened = Opened::open(&self.io, &layout::segment(&self.dir, base)).await;
+            let opened = OpenFile::open(&self.io, &layout::segment(&self.dir, base)).await;
             self.has_failed |= opened.is_err();
             if matches!(opened, Ok(None)) && self.is_listed && self.list_again(base).await {
                 return;
             }
             let Ok(Some((file, length))) = opened else { return self.next_segment() };
             let salvage = Salvage::new(Salt::new(&self.id, base), base, next_base).with_features(self.io.features());
-            self.reading = Some((File::Own(file), length, salvage));
+            self.reading = Some((OpenSegment::Own(file), length, salvage));
             return;
         };
         match salvage.next() {
             Piece::Frame { frame, .. } if frame.kind == Kind::Padding => {}
             Piece::Frame { frame, .. } => {
                 let payload = self.record.take().map_or_else(Vec::new, |record| record.payload);
-                self.record = Some(Record::new(&frame, payload));
+                self.record = Some(IntactRecord::new(&frame, payload));
             }
             Piece::Unreadable(Unreadable { next, .. }) => self.flawed.extend(next.map(|_| base)),
             Piece::NeedBytes { position } => {
                 let end = (*length).min(position + self.io.scaled(READ_BYTES));
                 let (bytes, has_failed) = match file {
-                    File::Own(file) => file.read_around_errors(position..end).await,
-                    File::Lent(_) if position >= end => Default::default(),
-                    File::Lent(file) => match self.io.read(*file, position, (end - position) as u32).await {
+                    OpenSegment::Own(file) => file.read_around_errors(position..end).await,
+                    OpenSegment::Lent(_) if position >= end => Default::default(),
+                    OpenSegment::Lent(file) => match self.io.read(*file, position, (end - position) as u32).await {
                         Ok(bytes) => (bytes, false),
                         Err(_) => (Default::default(), true),
                     },

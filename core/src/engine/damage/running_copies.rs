@@ -1,11 +1,11 @@
 //! What the scrub and healing need from the copies of a running broker. `copies/`, the floor above, implements it.
 
-use super::heal::source::Source;
+use super::heal::source::HealSource;
 use crate::engine::config::Config;
 use crate::engine::effect::CopyId;
-use crate::engine::format::log_file::Target;
+use crate::engine::format::log_file::LogFile;
 use crate::engine::io::Io;
-use crate::engine::log::history::Recorder;
+use crate::engine::log::history::HistoryRecorder;
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -19,10 +19,10 @@ pub(crate) trait RunningCopies {
     async fn caught_up(&self) -> Vec<CopyId>;
 
     /// Opens every copy that is known to belong to this data, including those that are lost or incomplete.
-    async fn open_sources(&self, io: &Io, config: &Config) -> Vec<Source>;
+    async fn open_sources(&self, io: &Io, config: &Config) -> Vec<HealSource>;
 
     /// The primary's history.
-    fn recorder(&self) -> Rc<Recorder>;
+    fn recorder(&self) -> Rc<HistoryRecorder>;
 
     /// The copy's name in reports.
     fn name(&self, copy: CopyId) -> String;
@@ -39,7 +39,7 @@ pub(crate) trait RunningCopies {
     fn has_watched_changed(&self) -> bool;
 
     /// Queues a file of the log in `dir` for healing. `copy` is `None` if the damage is in the primary.
-    fn found_damage(&self, dir: String, target: Target, copy: Option<CopyId>);
+    fn found_damage(&self, dir: String, target: LogFile, copy: Option<CopyId>);
 
     /// Has `copies.toml` written again in all directories.
     fn rewrite_membership(&self);

@@ -7,7 +7,7 @@ use crate::engine::format::compression::Decoders;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::{self, Frame, Invalid, Salt};
 use crate::engine::format::scan::{Scan, Step};
-use crate::engine::format::search::{Place, Search};
+use crate::engine::format::search::{FramePosition, Search};
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 use bytes::Bytes;
@@ -30,18 +30,18 @@ pub enum Piece<'a> {
         position: u64,
     },
     /// The end. Behind this place there is nothing, or only zeros.
-    End(Place),
+    End(FramePosition),
 }
 
 /// A part of a segment without a valid frame.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Unreadable {
     /// Where it begins, and the offset that should be there.
-    pub begin: Place,
+    pub begin: FramePosition,
     /// What is wrong at its beginning.
     pub invalid: Invalid,
     /// The next valid frame. `None`: there is none up to the end of the file.
-    pub next: Option<Place>,
+    pub next: Option<FramePosition>,
 }
 
 /// Walks over a segment from its beginning to its end, also behind damage.
@@ -50,7 +50,7 @@ pub struct Salvage {
     salt: Salt,
     /// The base offset of the next segment.
     next_base: Option<u64>,
-    state: State,
+    state: SalvageState,
     /// The last call of `push` has brought no bytes.
     at_end: bool,
     /// Those of the directory, and of the frames so far.
@@ -60,17 +60,17 @@ pub struct Salvage {
 }
 
 #[derive(Debug)]
-enum State {
+enum SalvageState {
     /// Frames follow each other.
     Frames(Scan),
     /// Looks for the next valid frame. The search has the bytes up to `read_to`.
     Searching {
-        begin: Place,
+        begin: FramePosition,
         invalid: Invalid,
         search: Box<Search>,
         read_to: u64,
     },
-    Ended(Place),
+    Ended(FramePosition),
 }
 
 impl Salvage {
@@ -79,7 +79,7 @@ impl Salvage {
         Salvage {
             salt,
             next_base,
-            state: State::Frames(Scan::new(salt, 0, base)),
+            state: SalvageState::Frames(Scan::new(salt, 0, base)),
             at_end: false,
             features: FrameFeatures::NONE,
             decoders: None,
@@ -105,12 +105,12 @@ impl Salvage {
     pub fn push(&mut self, bytes: &Bytes) {
         self.at_end = bytes.is_empty();
         match &mut self.state {
-            State::Frames(scan) => scan.push(bytes),
-            State::Searching { search, read_to, .. } => {
+            SalvageState::Frames(scan) => scan.push(bytes),
+            SalvageState::Searching { search, read_to, .. } => {
                 search.push(bytes);
                 *read_to += bytes.len() as u64;
             }
-            State::Ended(_) => {}
+            SalvageState::Ended(_) => {}
         }
     }
 
@@ -119,8 +119,8 @@ impl Salvage {
     pub fn next(&mut self) -> Piece<'_> {
         let (position, size) = loop {
             match &mut self.state {
-                State::Ended(end) => return Piece::End(*end),
-                State::Frames(scan) => {
+                SalvageState::Ended(end) => return Piece::End(*end),
+                SalvageState::Frames(scan) => {
                     let invalid = match scan.step() {
                         Step::Frame { position, frame } => break (position, frame.size()),
                         Step::Invalid(invalid) => Some(invalid),
@@ -129,9 +129,9 @@ impl Salvage {
                             return Piece::NeedBytes { position: scan.position() + scan.rest().len() as u64 };
                         }
                     };
-                    let begin = Place { position: scan.position(), offset: scan.expected() };
+                    let begin = FramePosition { position: scan.position(), offset: scan.expected() };
                     self.state = match invalid {
-                        None => State::Ended(begin),
+                        None => SalvageState::Ended(begin),
                         Some(invalid) => {
                             let mut search =
                                 Search::new(begin.position, begin.offset, self.salt).with_features(self.features);
@@ -140,11 +140,11 @@ impl Salvage {
                             }
                             search.push(scan.rest());
                             let read_to = begin.position + scan.rest().len() as u64;
-                            State::Searching { begin, invalid, search: Box::new(search), read_to }
+                            SalvageState::Searching { begin, invalid, search: Box::new(search), read_to }
                         }
                     };
                 }
-                State::Searching { begin, invalid, search, read_to } => {
+                SalvageState::Searching { begin, invalid, search, read_to } => {
                     if self.at_end {
                         search.end();
                     }
@@ -152,25 +152,25 @@ impl Salvage {
                     if let Some(next) = next {
                         // Its bytes are read again, because the search keeps only what it needs.
                         self.at_end = false;
-                        self.state = State::Frames(Scan::new(self.salt, next.position, next.offset));
+                        self.state = SalvageState::Frames(Scan::new(self.salt, next.position, next.offset));
                     } else if !self.at_end {
                         return Piece::NeedBytes { position: *read_to };
                     } else if search.found().nonzero_end.is_none() {
-                        self.state = State::Ended(begin);
+                        self.state = SalvageState::Ended(begin);
                         continue;
                     } else {
-                        self.state = State::Ended(Place { position: *read_to, offset: begin.offset });
+                        self.state = SalvageState::Ended(FramePosition { position: *read_to, offset: begin.offset });
                     }
                     return Piece::Unreadable(Unreadable { begin, invalid, next });
                 }
             }
         };
-        let State::Frames(scan) = &self.state else { unreachable!("only a scan finds a frame") };
+        let SalvageState::Frames(scan) = &self.state else { unreachable!("only a scan finds a frame") };
         let frame = frame::decoded_before(scan.passed(size)).expect("the scan has decoded it");
         self.features = self.features.union(FrameFeatures::of(&frame));
         if self.decoders.is_some_and(|decoders| frame.unpack(&mut Vec::new(), decoders).is_none()) {
-            let begin = Place { position, offset: frame.offset };
-            let next = Some(Place { position: scan.position(), offset: scan.expected() });
+            let begin = FramePosition { position, offset: frame.offset };
+            let next = Some(FramePosition { position: scan.position(), offset: scan.expected() });
             return Piece::Unreadable(Unreadable { begin, invalid: Invalid::UnknownKind, next });
         }
         Piece::Frame { position, frame }

@@ -2,18 +2,18 @@
 //! every copy. It changes nothing. With copies, what it finds in logs goes to `heal/running.rs` at once.
 
 use crate::engine::config::Config;
-use crate::engine::damage::records::Records;
+use crate::engine::damage::records::RecordCursor;
 use crate::engine::damage::running_copies::{RunningCopies, reader};
 use crate::engine::effect::{CopyId, Effect, IoErrorKind};
 use crate::engine::format::frame::{HEADER_BYTES, LogId};
 use crate::engine::format::watermark::Watermark;
 use crate::engine::format::{layout, topic_file};
 use crate::engine::io::Io;
-use crate::engine::io::opened::Opened;
+use crate::engine::io::opened::OpenFile;
 use crate::engine::io::reading::read_whole;
 use crate::engine::log::{LogHandle, WeakLog, history};
 use crate::engine::recovery::membership;
-use crate::engine::recovery::metadata_files::{SmallFile, Target};
+use crate::engine::recovery::metadata_files::{LogFile, MetadataFile};
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -26,7 +26,7 @@ const FILE_BYTES: u64 = 4096;
 
 /// What the task and the broker tell each other.
 #[derive(Default)]
-pub(crate) struct Pace {
+pub(crate) struct ScrubPace {
     /// Bytes a second.
     pub(crate) rate: Cell<u64>,
     pub(crate) checked_bytes: Cell<u64>,
@@ -37,10 +37,10 @@ pub(crate) type RootDamage = (&'static str, Option<CopyId>);
 
 /// The damage that is left to the caller.
 #[derive(Default)]
-pub(crate) struct Findings {
+pub(crate) struct ScrubResult {
     pub(crate) in_root: Vec<RootDamage>,
     /// Empty if there are copies.
-    pub(crate) in_logs: Vec<(LogHandle, Target)>,
+    pub(crate) in_logs: Vec<(LogHandle, LogFile)>,
 }
 
 /// Checks all these logs, each with its small files.
@@ -48,17 +48,18 @@ pub(crate) async fn scrub_files(
     io: Io,
     copies: Option<impl RunningCopies>,
     config: Rc<Config>,
-    logs: Vec<(WeakLog, Vec<SmallFile>)>,
-    pace: Rc<Pace>,
-) -> Findings {
+    logs: Vec<(WeakLog, Vec<MetadataFile>)>,
+    pace: Rc<ScrubPace>,
+) -> ScrubResult {
     let mut places = Vec::from([None]);
     if let Some(copies) = &copies {
         places.extend(copies.caught_up().await.into_iter().map(Some));
     }
-    let mut findings = Findings::default();
+    let mut findings = ScrubResult::default();
     for place in places {
         let on = place.map_or_else(|| io.clone(), |copy| reader(&io, copy, &config));
-        let mut scrub = Scrub { io: on, place, copies: copies.as_ref(), pace: &pace, unpaced: 0, damaged: Vec::new() };
+        let mut scrub =
+            DirectoryScrub { io: on, place, copies: copies.as_ref(), pace: &pace, unpaced: 0, damaged: Vec::new() };
         for (log, small) in &logs {
             if let Some(log) = log.upgrade() {
                 scrub.log(&log, small).await;
@@ -71,25 +72,25 @@ pub(crate) async fn scrub_files(
 }
 
 /// The scrub of one directory.
-struct Scrub<'a, C> {
+struct DirectoryScrub<'a, C> {
     io: Io,
     place: Option<CopyId>,
     copies: Option<&'a C>,
-    pace: &'a Pace,
+    pace: &'a ScrubPace,
     /// The bytes since the last pause.
     unpaced: u64,
-    /// See [`Findings::in_logs`].
-    damaged: Vec<(LogHandle, Target)>,
+    /// See [`ScrubResult::in_logs`].
+    damaged: Vec<(LogHandle, LogFile)>,
 }
 
-impl<C: RunningCopies> Scrub<'_, C> {
+impl<C: RunningCopies> DirectoryScrub<'_, C> {
     /// Whether the directory answers and follows. Otherwise what it lacks is no damage.
     fn counts(&self) -> bool {
         let is_member = |(copies, copy): (&C, _)| copies.is_member(copy);
         !self.io.has_timed_out() && self.copies.zip(self.place).is_none_or(is_member)
     }
 
-    async fn log(&mut self, log: &LogHandle, small: &[SmallFile]) {
+    async fn log(&mut self, log: &LogHandle, small: &[MetadataFile]) {
         let (dir, id) = (String::from(log.dir()), log.id());
         let segments = log.written_segments();
         let (active, durable) = (log.active_base().0, log.durable().0);
@@ -101,7 +102,7 @@ impl<C: RunningCopies> Scrub<'_, C> {
             if !self.counts() || (self.drop_cache(&file.path(&dir)).await && self.is_whole(file, &dir, &id).await) {
                 continue;
             }
-            let target = Target::Small(file.clone());
+            let target = LogFile::Small(file.clone());
             if self.is_worth_telling(log, &target).await {
                 self.found(log, target);
             }
@@ -111,13 +112,13 @@ impl<C: RunningCopies> Scrub<'_, C> {
             // The first half has read these, but through open files, which may have lost their names.
             let was_read = self.place.is_none() && base < active && layout::is_of_topic(&dir);
             self.rest(FILE_BYTES).await;
-            let records = Records::of_segment(&self.io, &dir, id, base, None);
+            let records = RecordCursor::of_segment(&self.io, &dir, id, base, None);
             let has_unwritten = base == active && offsets.end.max(base) < durable;
             let is_whole = async |scrub: &mut Self| was_read || scrub.has_all(records, offsets, has_unwritten).await;
             if !self.counts() || (self.drop_cache(&path).await && is_whole(self).await) {
                 continue;
             }
-            let target = Target::Segment(base);
+            let target = LogFile::Segment(base);
             if self.is_worth_telling(log, &target).await && log.segment_of(base).is_some_and(|it| it.file == file) {
                 self.found(log, target);
             }
@@ -126,31 +127,31 @@ impl<C: RunningCopies> Scrub<'_, C> {
 
     /// A check also fails for lack of descriptors, or if the broker has removed the file. A needless heal does no harm,
     /// but without copies the operator would be told to repair.
-    async fn is_worth_telling(&self, log: &LogHandle, target: &Target) -> bool {
+    async fn is_worth_telling(&self, log: &LogHandle, target: &LogFile) -> bool {
         if self.copies.is_some() {
             return true;
         }
-        match (Opened::open(&self.io, &target.path(log.dir())).await, target) {
+        match (OpenFile::open(&self.io, &target.path(log.dir())).await, target) {
             (Ok(Some(_)), _) => true,
-            (Ok(None), Target::Small(file)) => matches!(file, SmallFile::Toml | SmallFile::Watermark),
-            (Ok(None), Target::Segment(_)) => !log.is_packing(),
+            (Ok(None), LogFile::Small(file)) => matches!(file, MetadataFile::Toml | MetadataFile::Watermark),
+            (Ok(None), LogFile::Segment(_)) => !log.is_packing(),
             (Err(error), _) => error.kind != IoErrorKind::TooManyFiles,
         }
     }
 
     /// A watermark needs both slots, because a power loss can tear one. A read can see a write half done, so it is repeated.
-    async fn is_whole(&self, file: &SmallFile, dir: &str, id: &LogId) -> bool {
+    async fn is_whole(&self, file: &MetadataFile, dir: &str, id: &LogId) -> bool {
         let has_both =
             |content: &[u8]| matches!(Watermark::read(content), Watermark { running: Some(_), anchored: Some(_) });
         let read = async || {
-            file.whole(&self.io, dir, id).await.is_some_and(|it| *file != SmallFile::Watermark || has_both(&it))
+            file.whole(&self.io, dir, id).await.is_some_and(|it| *file != MetadataFile::Watermark || has_both(&it))
         };
         read().await || read().await
     }
 
     /// Lets the next reads come from the device. Returns whether the file is there.
     async fn drop_cache(&self, path: &str) -> bool {
-        let opened = match Opened::open(&self.io, path).await {
+        let opened = match OpenFile::open(&self.io, path).await {
             Ok(Some((opened, _))) => opened,
             other => return other.is_err_and(|error| error.kind == IoErrorKind::TooManyFiles),
         };
@@ -159,7 +160,7 @@ impl<C: RunningCopies> Scrub<'_, C> {
     }
 
     /// `has_unwritten`: more frames may follow. The commit log has them, but a start must be able to read their place.
-    async fn has_all(&mut self, mut records: Records, mut offsets: Range<u64>, has_unwritten: bool) -> bool {
+    async fn has_all(&mut self, mut records: RecordCursor, mut offsets: Range<u64>, has_unwritten: bool) -> bool {
         while !offsets.is_empty() {
             let Some(record) = records.seek(offsets.start).await.filter(|it| it.offsets.start == offsets.start) else {
                 return false;
@@ -179,7 +180,7 @@ impl<C: RunningCopies> Scrub<'_, C> {
         }
     }
 
-    fn found(&mut self, log: &LogHandle, target: Target) {
+    fn found(&mut self, log: &LogHandle, target: LogFile) {
         if self.counts() && !log.is_retired() {
             match self.copies {
                 Some(copies) => copies.found_damage(log.dir().into(), target, self.place),

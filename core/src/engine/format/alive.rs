@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 
 /// What the broker that has written the heartbeat does.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) enum Stage {
+pub(crate) enum HeartbeatStage {
     #[default]
     Serving,
     /// It has stopped with everything in the store, so that its standby takes over.
@@ -20,26 +20,26 @@ pub(crate) enum Stage {
     Abandoned,
 }
 
-const STAGES: [(Stage, &str); 4] = [
-    (Stage::Serving, "serving"),
-    (Stage::Released, "released"),
-    (Stage::TakingOver, "taking-over"),
-    (Stage::Abandoned, "abandoned"),
+const STAGES: [(HeartbeatStage, &str); 4] = [
+    (HeartbeatStage::Serving, "serving"),
+    (HeartbeatStage::Released, "released"),
+    (HeartbeatStage::TakingOver, "taking-over"),
+    (HeartbeatStage::Abandoned, "abandoned"),
 ];
 
 /// What a broker of a pair says in its heartbeat.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Alive {
-    pub(crate) stage: Stage,
+pub(crate) struct PairHeartbeat {
+    pub(crate) stage: HeartbeatStage,
     /// Where the standby can reach it: `host:port`.
     pub(crate) link_addresses: Vec<String>,
     /// How many takeovers have followed each other closely without an order.
     pub(crate) takeovers: u32,
 }
 
-impl Alive {
-    pub(crate) fn at(stage: Stage) -> Alive {
-        Alive { stage, ..Alive::default() }
+impl PairHeartbeat {
+    pub(crate) fn at(stage: HeartbeatStage) -> PairHeartbeat {
+        PairHeartbeat { stage, ..PairHeartbeat::default() }
     }
 
     /// Whether another machine than the one with these link addresses has written it. A port can change at a restart.
@@ -57,8 +57,8 @@ impl Alive {
     }
 
     /// Reads the whole file. A broker outside a pair counts as serving, without an address.
-    pub(crate) fn parse(text: &str) -> Alive {
-        let mut alive = Alive::default();
+    pub(crate) fn parse(text: &str) -> PairHeartbeat {
+        let mut alive = PairHeartbeat::default();
         for line in text.lines().skip(1) {
             match line.split_once(' ') {
                 Some(("stage", word)) => {
@@ -82,8 +82,8 @@ mod tests {
     #[test]
     fn what_was_written_is_read_and_an_earlier_heartbeat_is_one_that_serves() {
         let link_addresses = Vec::from(["a:1".into(), "[::1]:2".into()]);
-        let alive = Alive { stage: Stage::Released, link_addresses, takeovers: 3 };
-        assert_eq!(Alive::parse(&format!("1 2\n{}later lines\n", alive.render())), alive);
-        assert_eq!(Alive::parse("1 2\n"), Alive::at(Stage::Serving));
+        let alive = PairHeartbeat { stage: HeartbeatStage::Released, link_addresses, takeovers: 3 };
+        assert_eq!(PairHeartbeat::parse(&format!("1 2\n{}later lines\n", alive.render())), alive);
+        assert_eq!(PairHeartbeat::parse("1 2\n"), PairHeartbeat::at(HeartbeatStage::Serving));
     }
 }

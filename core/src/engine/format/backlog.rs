@@ -48,7 +48,7 @@ const BLOCK_BYTES: u64 = 192;
 
 /// Entries by offset, and the scheduled ones by time. Two trees with a node for each entry would take three times the memory.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Index {
+pub(crate) struct BacklogIndex {
     /// By an offset that is not above their first one. None is empty.
     blocks: BTreeMap<u64, Block>,
     /// The earliest time of each block that has one.
@@ -67,7 +67,7 @@ fn earliest_ms(entries: &[Entry]) -> Option<i64> {
     entries.iter().filter(|entry| entry.is_scheduled()).map(|entry| entry.due_ms).min()
 }
 
-impl Index {
+impl BacklogIndex {
     pub(crate) fn len(&self) -> u64 {
         self.len
     }
@@ -204,7 +204,7 @@ mod tests {
     proptest! {
         #[test]
         fn it_is_a_map(full in 0u64..400, steps in prop::collection::vec((0u64..800, prop::option::of(-2i64..50)), 0..900)) {
-            let (mut index, mut map) = (Index::default(), BTreeMap::new());
+            let (mut index, mut map) = (BacklogIndex::default(), BTreeMap::new());
             for (offset, due_ms) in (0..full).map(|n| (2 * n, Some(n as i64 % 7))).chain(steps) {
                 match due_ms.map(|due_ms| Entry { offset, due_ms, key: 0 }) {
                     Some(entry) => {

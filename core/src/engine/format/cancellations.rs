@@ -10,12 +10,12 @@
 //!
 //! They matter only after a reset has moved the queue back before one of them. That reset needs a format feature.
 
-use super::journal::Run;
+use super::journal::OffsetRun;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-pub(crate) const MARK: Run = (0, 0);
+pub(crate) const MARK: OffsetRun = (0, 0);
 /// The memory for a range, and its bytes in the list.
 const RANGE_MEMORY: u64 = 40;
 const RANGE_BYTES: u64 = 24;

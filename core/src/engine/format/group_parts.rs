@@ -2,7 +2,7 @@
 //!
 //! | key | value |
 //! |---|---|
-//! | `members <group>` | the [`Root`]: a short text itself, `parts <slot>`, `unstored <wait ms>`, or null |
+//! | `members <group>` | the [`MembersRoot`]: a short text itself, `parts <slot>`, `unstored <wait ms>`, or null |
 //! | `part.<slot>.<index> <group>` | the next bytes of the text in slot 0 or 1, or null. Index 0 begins a new text. |
 //!
 //! The text has lines of percent-encoded words (`group_members.rs`, `consumer_group.rs`). Earlier releases skip the
@@ -25,7 +25,7 @@ const GROWTH_MAX: usize = 3;
 
 /// Says where the members of a group are.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) enum Root {
+pub(crate) enum MembersRoot {
     #[default]
     NoMembers,
     /// The root's value is the text.
@@ -39,28 +39,28 @@ pub(crate) enum Root {
     },
 }
 
-impl Root {
+impl MembersRoot {
     /// With the name of the group. `None`: it is another kind of message.
-    pub(crate) fn parse(message: &Message<'_>) -> Option<(Arc<str>, Root)> {
+    pub(crate) fn parse(message: &Message<'_>) -> Option<(Arc<str>, MembersRoot)> {
         let group = name_in_key(message, ROOT_PREFIX)?;
         let wait_ms = || str::from_utf8(message.value.strip_prefix(b"unstored ")?).ok()?.parse::<u32>().ok();
         let root = match message.value {
-            b"" => Root::NoMembers,
-            b"parts 0" => Root::Parts { slot: 0 },
-            b"parts 1" => Root::Parts { slot: 1 },
-            _ => wait_ms().map_or(Root::Inline, |wait_ms| Root::Unstored { wait_ms: wait_ms.into() }),
+            b"" => MembersRoot::NoMembers,
+            b"parts 0" => MembersRoot::Parts { slot: 0 },
+            b"parts 1" => MembersRoot::Parts { slot: 1 },
+            _ => wait_ms().map_or(MembersRoot::Inline, |wait_ms| MembersRoot::Unstored { wait_ms: wait_ms.into() }),
         };
         Some((group, root))
     }
 
-    /// Only [`Root::Inline`] uses the text.
+    /// Only [`MembersRoot::Inline`] uses the text.
     pub(crate) fn push_to(self, batch: &mut Batch, group: &str, text: &[u8]) {
         let mut push = |value: &[u8]| push_keyed(batch, ROOT_PREFIX, group, value);
         match self {
-            Root::NoMembers => push(&[]),
-            Root::Inline => push(text),
-            Root::Parts { slot } => push(format!("parts {slot}").as_bytes()),
-            Root::Unstored { wait_ms } => push(format!("unstored {wait_ms}").as_bytes()),
+            MembersRoot::NoMembers => push(&[]),
+            MembersRoot::Inline => push(text),
+            MembersRoot::Parts { slot } => push(format!("parts {slot}").as_bytes()),
+            MembersRoot::Unstored { wait_ms } => push(format!("unstored {wait_ms}").as_bytes()),
         }
     }
 }
@@ -94,12 +94,12 @@ impl PartKey {
 /// A text that is being written. It shares long words with the members, so a large group is not copied (P13).
 #[derive(Default)]
 pub(crate) struct Text {
-    pieces: VecDeque<Piece>,
+    pieces: VecDeque<TextPiece>,
     /// What follows the pieces, encoded.
     pub(super) end: Vec<u8>,
 }
 
-struct Piece {
+struct TextPiece {
     bytes: Bytes,
     is_encoded: bool,
 }
@@ -114,7 +114,7 @@ impl Text {
             percent::encode(&mut self.end, last);
         } else {
             self.close_piece();
-            self.pieces.push_back(Piece { bytes: last.clone(), is_encoded: false });
+            self.pieces.push_back(TextPiece { bytes: last.clone(), is_encoded: false });
         }
         self.end.push(b'\n');
     }
@@ -155,12 +155,12 @@ impl Text {
     fn close_piece(&mut self) {
         if !self.end.is_empty() {
             let bytes = core::mem::take(&mut self.end).into_boxed_slice().into();
-            self.pieces.push_back(Piece { bytes, is_encoded: true });
+            self.pieces.push_back(TextPiece { bytes, is_encoded: true });
         }
     }
 }
 
-impl Piece {
+impl TextPiece {
     fn growth_max(&self) -> usize {
         if self.is_encoded { 1 } else { GROWTH_MAX }
     }
@@ -213,19 +213,19 @@ mod tests {
             let key = CommitKey { group: group.into(), topic: "t".into(), partition: Some(0) };
             GroupCommit { key, value: None }.push_to(&mut batch);
             let message = batch.messages().next().expect("one");
-            assert_eq!((Root::parse(&message), PartKey::parse(&message)), (None, None));
+            assert_eq!((MembersRoot::parse(&message), PartKey::parse(&message)), (None, None));
         }
     }
 
     proptest! {
         #[test]
         fn roots_and_parts_come_back_and_are_no_commits(group: String, slot in 0..2usize, index: u32) {
-            for root in [Root::NoMembers, Root::Inline, Root::Parts { slot }, Root::Unstored { wait_ms: 9 }] {
+            for root in [MembersRoot::NoMembers, MembersRoot::Inline, MembersRoot::Parts { slot }, MembersRoot::Unstored { wait_ms: 9 }] {
                 let (key, mut batch) = (PartKey { slot, index }, Batch::default());
                 root.push_to(&mut batch, &group, b"text");
                 key.push_to(&mut batch, &group, b"text");
                 let messages = Vec::from_iter(batch.messages());
-                prop_assert_eq!(Root::parse(&messages[0]), Some((Arc::from(&group[..]), root)));
+                prop_assert_eq!(MembersRoot::parse(&messages[0]), Some((Arc::from(&group[..]), root)));
                 prop_assert_eq!(PartKey::parse(&messages[1]), Some((Arc::from(&group[..]), key)));
                 for message in &messages {
                     prop_assert_eq!((GroupCommit::parse(message), parse_loss(message)), (None, None));

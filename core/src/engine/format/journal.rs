@@ -13,7 +13,7 @@ use alloc::vec::Vec;
 use core::ops::Range;
 
 /// Consecutive offsets: the first one, and how many there are.
-pub type Run = (u64, u32);
+pub type OffsetRun = (u64, u32);
 
 /// Why a message became a dead letter: what happened after its last delivery.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -61,7 +61,7 @@ pub(crate) fn letters_producer(journal: &LogId) -> u64 {
 /// Says that a message must become a dead letter. However often it is published there, it always has this sequence, so
 /// it is stored only once.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Dying {
+pub struct PendingDeadLetter {
     /// Together with the first eight bytes of the journal's log id, this is the publish id of the dead letter (P16).
     pub sequence: u32,
     /// What happened after its last delivery.
@@ -70,7 +70,7 @@ pub struct Dying {
 
 /// The state of an unconfirmed message, as far as it survives a restart.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Kept {
+pub struct PendingMessage {
     /// How often it was delivered.
     pub deliveries: u32,
     /// It is not delivered again before this time: milliseconds since 1970, wall clock. 0: at once.
@@ -79,16 +79,16 @@ pub struct Kept {
     /// so it is 0 in an [`Operation`].
     pub delay_ms: u64,
     /// Set if the message must become a dead letter.
-    pub dying: Option<Dying>,
+    pub dying: Option<PendingDeadLetter>,
 }
 
 /// The content of one frame of a journal.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Operation {
     /// These messages were delivered once more.
-    Reserve(Vec<Run>),
+    Reserve(Vec<OffsetRun>),
     /// These messages were confirmed, or are no longer in the log.
-    Confirm(Vec<Run>),
+    Confirm(Vec<OffsetRun>),
     /// A message was given back.
     Abort {
         /// The message.
@@ -101,7 +101,7 @@ pub enum Operation {
         /// The message.
         offset: u64,
         /// Its sequence as a dead letter, and the reason.
-        dying: Dying,
+        dying: PendingDeadLetter,
     },
     /// The complete state. The operations before it are no longer needed.
     Checkpoint {
@@ -110,18 +110,18 @@ pub enum Operation {
         /// The sequence of the next dead letter.
         sequence: u32,
         /// All unconfirmed messages below `next`, in the order of their offsets.
-        pending: Vec<(u64, Kept)>,
+        pending: Vec<(u64, PendingMessage)>,
     },
 }
 
 /// The state that the journal's operations add up to.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Replayed {
+pub struct JournalState {
     /// No message from this offset on was ever reserved. All messages below it were durable in the topic, because only
     /// durable messages are delivered (P4).
     pub next: u64,
     /// All unconfirmed messages below `next`.
-    pub pending: BTreeMap<u64, Kept>,
+    pub pending: BTreeMap<u64, PendingMessage>,
     /// The sequence of the next dead letter.
     pub sequence: u32,
 }
@@ -138,15 +138,15 @@ const _: () = assert!(PENDING_CEILING * CHECKPOINT_ENTRY_BYTES + 64 < crate::eng
 /// How many bytes one message takes in a checkpoint.
 pub(crate) const CHECKPOINT_ENTRY_BYTES: u64 = 8 + 4 + 8 + 4 + 1;
 
-pub(crate) fn encode_reserve(runs: &[Run]) -> Vec<u8> {
+pub(crate) fn encode_reserve(runs: &[OffsetRun]) -> Vec<u8> {
     encode_runs(RESERVE, runs)
 }
 
-pub(crate) fn encode_confirm(runs: &[Run]) -> Vec<u8> {
+pub(crate) fn encode_confirm(runs: &[OffsetRun]) -> Vec<u8> {
     encode_runs(CONFIRM, runs)
 }
 
-pub(super) fn encode_runs(operation: u8, runs: &[Run]) -> Vec<u8> {
+pub(super) fn encode_runs(operation: u8, runs: &[OffsetRun]) -> Vec<u8> {
     let mut out = Vec::with_capacity(1 + runs.len() * 12);
     out.push(operation);
     for (first, count) in runs {
@@ -163,7 +163,7 @@ pub(crate) fn encode_abort(offset: u64, due_ms: i64) -> Vec<u8> {
     out
 }
 
-pub(crate) fn encode_dying(offset: u64, dying: Dying) -> Vec<u8> {
+pub(crate) fn encode_dying(offset: u64, dying: PendingDeadLetter) -> Vec<u8> {
     let mut out = Vec::from([DYING]);
     out.extend_from_slice(&offset.to_be_bytes());
     out.extend_from_slice(&dying.sequence.to_be_bytes());
@@ -171,11 +171,15 @@ pub(crate) fn encode_dying(offset: u64, dying: Dying) -> Vec<u8> {
     out
 }
 
-pub(crate) fn encode_checkpoint(state: &Replayed) -> Vec<u8> {
+pub(crate) fn encode_checkpoint(state: &JournalState) -> Vec<u8> {
     encode_state(state.next, state.sequence, state.pending.iter())
 }
 
-fn encode_state<'a>(next: u64, sequence: u32, pending: impl ExactSizeIterator<Item = (&'a u64, &'a Kept)>) -> Vec<u8> {
+fn encode_state<'a>(
+    next: u64,
+    sequence: u32,
+    pending: impl ExactSizeIterator<Item = (&'a u64, &'a PendingMessage)>,
+) -> Vec<u8> {
     let mut out = Vec::with_capacity(13 + pending.len() * CHECKPOINT_ENTRY_BYTES as usize);
     out.push(CHECKPOINT);
     out.extend_from_slice(&next.to_be_bytes());
@@ -206,10 +210,10 @@ impl Operation {
             CHECKPOINT => {
                 let next = u64::from_be_bytes(take(&mut rest)?);
                 let sequence = u32::from_be_bytes(take(&mut rest)?);
-                let mut pending: Vec<(u64, Kept)> = Vec::new();
+                let mut pending: Vec<(u64, PendingMessage)> = Vec::new();
                 while !rest.is_empty() {
                     let offset = u64::from_be_bytes(take(&mut rest)?);
-                    let kept = Kept {
+                    let kept = PendingMessage {
                         deliveries: u32::from_be_bytes(take(&mut rest)?),
                         due_ms: i64::from_be_bytes(take(&mut rest)?),
                         delay_ms: 0,
@@ -242,7 +246,7 @@ impl Operation {
     }
 }
 
-impl Replayed {
+impl JournalState {
     /// Applies the content of one frame, which was recorded at `recorded_ms` (wall clock). `None` if it is no
     /// operation, or one that no broker writes at this place.
     pub fn apply(&mut self, operation: &[u8], recorded_ms: i64) -> Option<()> {
@@ -281,8 +285,10 @@ impl Replayed {
                 }
             }
             Operation::Checkpoint { next, sequence, pending } => {
-                let dated = |(offset, kept): (u64, Kept)| (offset, Kept { delay_ms: delay_ms(kept.due_ms), ..kept });
-                *self = Replayed { next, sequence, pending: pending.into_iter().map(dated).collect() };
+                let dated = |(offset, kept): (u64, PendingMessage)| {
+                    (offset, PendingMessage { delay_ms: delay_ms(kept.due_ms), ..kept })
+                };
+                *self = JournalState { next, sequence, pending: pending.into_iter().map(dated).collect() };
             }
         }
         Some(())
@@ -297,14 +303,14 @@ impl Replayed {
             if self.pending.len() as u64 >= PENDING_CEILING {
                 return None;
             }
-            self.pending.insert(self.next, Kept::default());
+            self.pending.insert(self.next, PendingMessage::default());
             self.next += 1;
         }
         Some(())
     }
 }
 
-pub(super) fn all_runs(rest: &mut &[u8]) -> Option<Vec<Run>> {
+pub(super) fn all_runs(rest: &mut &[u8]) -> Option<Vec<OffsetRun>> {
     let mut runs = Vec::new();
     while !rest.is_empty() {
         let (first, count) = (u64::from_be_bytes(take(rest)?), u32::from_be_bytes(take(rest)?));
@@ -314,17 +320,17 @@ pub(super) fn all_runs(rest: &mut &[u8]) -> Option<Vec<Run>> {
     Some(runs)
 }
 
-pub(super) fn range((first, count): Run) -> Range<u64> {
+pub(super) fn range((first, count): OffsetRun) -> Range<u64> {
     first..first + u64::from(count)
 }
 
-/// Reads a [`Dying`]. If sequence and reason are both 0, there is none.
-fn dying(rest: &mut &[u8]) -> Option<Option<Dying>> {
+/// Reads a [`PendingDeadLetter`]. If sequence and reason are both 0, there is none.
+fn dying(rest: &mut &[u8]) -> Option<Option<PendingDeadLetter>> {
     let sequence = u32::from_be_bytes(take(rest)?);
     let [reason] = take(rest)?;
     match (sequence, reason) {
         (0, 0) => Some(None),
-        (_, reason) => Some(Some(Dying { sequence, reason: Reason::from_byte(reason)? })),
+        (_, reason) => Some(Some(PendingDeadLetter { sequence, reason: Reason::from_byte(reason)? })),
     }
 }
 
@@ -335,8 +341,8 @@ pub(super) fn take<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {
 }
 
 /// Combines offsets, which must be in ascending order, into runs.
-pub(crate) fn runs(offsets: impl IntoIterator<Item = u64>) -> Vec<Run> {
-    let mut runs: Vec<Run> = Vec::new();
+pub(crate) fn runs(offsets: impl IntoIterator<Item = u64>) -> Vec<OffsetRun> {
+    let mut runs: Vec<OffsetRun> = Vec::new();
     for offset in offsets {
         match runs.last_mut() {
             Some((first, count)) if *first + u64::from(*count) == offset => *count += 1,
@@ -353,15 +359,15 @@ mod tests {
 
     const RECORDED_MS: i64 = 90;
 
-    fn replay(operations: &[Vec<u8>]) -> Replayed {
-        let mut state = Replayed::default();
+    fn replay(operations: &[Vec<u8>]) -> JournalState {
+        let mut state = JournalState::default();
         operations.iter().for_each(|operation| state.apply(operation, RECORDED_MS).expect("an operation"));
         state
     }
 
     #[test]
     fn what_is_reserved_is_pending_until_it_is_confirmed() {
-        let dying = Dying { sequence: 7, reason: Reason::Expired };
+        let dying = PendingDeadLetter { sequence: 7, reason: Reason::Expired };
         let state = replay(&[
             encode_reserve(&[(0, 3)]),
             encode_confirm(&[(1, 1)]),
@@ -371,8 +377,12 @@ mod tests {
             // No reservation of 3 and 4 was recorded.
             encode_confirm(&[(5, 1)]),
         ]);
-        let kept =
-            |deliveries, due_ms, dying| Kept { deliveries, due_ms, delay_ms: if due_ms == 0 { 0 } else { 9 }, dying };
+        let kept = |deliveries, due_ms, dying| PendingMessage {
+            deliveries,
+            due_ms,
+            delay_ms: if due_ms == 0 { 0 } else { 9 },
+            dying,
+        };
         let pending: Vec<_> = state.pending.clone().into_iter().collect();
         assert_eq!(
             pending,
@@ -387,12 +397,12 @@ mod tests {
         let whole = [
             encode_reserve(&[(0, 3)]),
             encode_abort(2, 99),
-            encode_dying(2, Dying { sequence: 0, reason: Reason::Stolen }),
+            encode_dying(2, PendingDeadLetter { sequence: 0, reason: Reason::Stolen }),
             encode_checkpoint(&replay(&[encode_reserve(&[(0, 3)])])),
         ];
         for operation in &whole {
             for cut in 1..operation.len() {
-                let mut state = Replayed::default();
+                let mut state = JournalState::default();
                 // After a cut between two entries, the rest is still an operation, with fewer entries.
                 let between = match operation[0] {
                     RESERVE => cut == 1,
@@ -401,7 +411,7 @@ mod tests {
                 };
                 assert_eq!(state.apply(&operation[..cut], 0).is_some(), cut >= 1 && between, "{operation:?} at {cut}");
             }
-            assert_eq!(Replayed::default().apply(&[operation, &[0][..]].concat(), 0), None, "{operation:?}");
+            assert_eq!(JournalState::default().apply(&[operation, &[0][..]].concat(), 0), None, "{operation:?}");
         }
         for wrong in [
             &[][..],
@@ -409,15 +419,15 @@ mod tests {
             &[6],
             &encode_reserve(&[(u64::MAX, 1)]),
             &encode_reserve(&[(PENDING_CEILING, 1)]),
-            &[&encode_dying(1, Dying { sequence: 0, reason: Reason::Stolen })[..13], &[7]].concat(),
+            &[&encode_dying(1, PendingDeadLetter { sequence: 0, reason: Reason::Stolen })[..13], &[7]].concat(),
         ] {
-            assert_eq!(Replayed::default().apply(wrong, 0), None, "{wrong:?}");
+            assert_eq!(JournalState::default().apply(wrong, 0), None, "{wrong:?}");
         }
-        let mut state = Replayed { next: 1, ..Replayed::default() };
-        state.pending.insert(1, Kept::default());
-        assert_eq!(Replayed::default().apply(&encode_checkpoint(&state), 0), None, "pending at next");
+        let mut state = JournalState { next: 1, ..JournalState::default() };
+        state.pending.insert(1, PendingMessage::default());
+        assert_eq!(JournalState::default().apply(&encode_checkpoint(&state), 0), None, "pending at next");
         let twice = [encode_checkpoint(&replay(&[encode_reserve(&[(0, 1)])])), Vec::from([0; 25])].concat();
-        assert_eq!(Replayed::default().apply(&twice, 0), None, "pending twice");
+        assert_eq!(JournalState::default().apply(&twice, 0), None, "pending twice");
     }
 
     #[test]
@@ -425,7 +435,7 @@ mod tests {
         for (at, (reason, word)) in Reason::ALL.into_iter().enumerate() {
             assert_eq!((reason.as_str(), reason as usize), (word, at + 1));
             let mut state = replay(&[encode_reserve(&[(4, 1)])]);
-            let dying = Dying { sequence: u32::MAX, reason };
+            let dying = PendingDeadLetter { sequence: u32::MAX, reason };
             state.apply(&encode_dying(4, dying), 0).expect("an operation");
             assert_eq!(state.pending[&4].dying, Some(dying));
             assert_eq!(replay(&[encode_checkpoint(&state)]), state);
@@ -435,7 +445,7 @@ mod tests {
     proptest! {
         #[test]
         fn no_bytes_panic(operation in prop::collection::vec(any::<u8>(), 0..60)) {
-            let _ = Replayed::default().apply(&operation, 0);
+            let _ = JournalState::default().apply(&operation, 0);
         }
 
         #[test]

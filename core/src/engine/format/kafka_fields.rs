@@ -20,7 +20,7 @@ const STRING_COPIES: usize = 4;
 /// A type that a field of a request can have.
 pub(crate) trait Decode: Sized {
     /// `None`: the request is malformed.
-    fn decode(reader: &mut Reader) -> Option<Self>;
+    fn decode(reader: &mut FieldReader) -> Option<Self>;
 }
 
 /// Bytes that are not copied, and so keep the whole request in memory. A field of the type `Bytes` is a copy.
@@ -29,7 +29,7 @@ pub(crate) struct SharedBytes(pub(crate) Bytes);
 
 /// Reads a request. `None` always means that it is malformed.
 #[derive(Clone)]
-pub(crate) struct Reader {
+pub(crate) struct FieldReader {
     rest: Bytes,
     pub(crate) version: i16,
     pub(crate) is_flexible: bool,
@@ -38,9 +38,9 @@ pub(crate) struct Reader {
     memory: usize,
 }
 
-impl Reader {
-    pub(crate) fn new(rest: Bytes) -> Reader {
-        Reader { rest, version: 0, is_flexible: false, entries: 0, memory: 0 }
+impl FieldReader {
+    pub(crate) fn new(rest: Bytes) -> FieldReader {
+        FieldReader { rest, version: 0, is_flexible: false, entries: 0, memory: 0 }
     }
 
     /// How many entries of arrays were read.
@@ -95,7 +95,10 @@ impl Reader {
     }
 
     /// Reads the end of a structure. What `read_field` leaves of the field with a tag is skipped.
-    pub(crate) fn tagged_fields(&mut self, read_field: &mut dyn FnMut(usize, &mut Reader) -> Option<()>) -> Option<()> {
+    pub(crate) fn tagged_fields(
+        &mut self,
+        read_field: &mut dyn FnMut(usize, &mut FieldReader) -> Option<()>,
+    ) -> Option<()> {
         let count = if self.is_flexible { self.varint()? } else { 0 };
         self.count(count)?;
         for _ in 0..count {
@@ -122,7 +125,7 @@ macro_rules! decode_numbers {
     ($($type:ty),*) => {$(
         impl Decode for $type {
             #[inline(never)]
-            fn decode(reader: &mut Reader) -> Option<Self> {
+            fn decode(reader: &mut FieldReader) -> Option<Self> {
                 let number = Self::from_be_bytes(*reader.rest.first_chunk()?);
                 reader.rest.advance(size_of::<Self>());
                 Some(number)
@@ -139,19 +142,19 @@ decode_numbers!(i8, i16, i32, i64, u128);
 pub(crate) struct Float64(pub(crate) i64);
 
 impl Decode for Float64 {
-    fn decode(reader: &mut Reader) -> Option<Self> {
+    fn decode(reader: &mut FieldReader) -> Option<Self> {
         reader.read().map(Float64)
     }
 }
 
 impl Decode for bool {
-    fn decode(reader: &mut Reader) -> Option<Self> {
+    fn decode(reader: &mut FieldReader) -> Option<Self> {
         Some(reader.read::<i8>()? != 0)
     }
 }
 
 impl Decode for Option<String> {
-    fn decode(reader: &mut Reader) -> Option<Self> {
+    fn decode(reader: &mut FieldReader) -> Option<Self> {
         let length = if reader.is_flexible { reader.length()? } else { reader.read::<i16>()?.try_into().ok() };
         let Some(length) = length else { return Some(None) };
         // It may be sent back in a version that is not flexible.
@@ -162,20 +165,20 @@ impl Decode for Option<String> {
 }
 
 impl Decode for String {
-    fn decode(reader: &mut Reader) -> Option<Self> {
+    fn decode(reader: &mut FieldReader) -> Option<Self> {
         reader.read::<Option<String>>().map(Option::unwrap_or_default)
     }
 }
 
 impl Decode for SharedBytes {
-    fn decode(reader: &mut Reader) -> Option<Self> {
+    fn decode(reader: &mut FieldReader) -> Option<Self> {
         let length = reader.length()?;
         reader.take(length.unwrap_or(0)).map(SharedBytes)
     }
 }
 
 impl Decode for Bytes {
-    fn decode(reader: &mut Reader) -> Option<Self> {
+    fn decode(reader: &mut FieldReader) -> Option<Self> {
         let SharedBytes(bytes) = reader.read()?;
         reader.memory += bytes.len();
         Some(Bytes::copy_from_slice(&bytes))
@@ -183,7 +186,7 @@ impl Decode for Bytes {
 }
 
 impl<T: Decode> Decode for Option<Vec<T>> {
-    fn decode(reader: &mut Reader) -> Option<Self> {
+    fn decode(reader: &mut FieldReader) -> Option<Self> {
         let Some(count) = reader.length()? else { return Some(None) };
         reader.count(count)?;
         // Each entry has at least one byte, so a wrong count allocates little (P13).
@@ -196,7 +199,7 @@ impl<T: Decode> Decode for Option<Vec<T>> {
 }
 
 impl<T: Decode> Decode for Vec<T> {
-    fn decode(reader: &mut Reader) -> Option<Self> {
+    fn decode(reader: &mut FieldReader) -> Option<Self> {
         reader.read::<Option<Vec<T>>>().map(Option::unwrap_or_default)
     }
 }

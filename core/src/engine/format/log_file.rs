@@ -4,7 +4,7 @@ use alloc::string::String;
 
 /// A file that is read and replaced as a whole.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum SmallFile {
+pub(crate) enum MetadataFile {
     Producers,
     Group(String),
     Toml,
@@ -13,8 +13,8 @@ pub(crate) enum SmallFile {
 
 /// A file of a log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Target {
-    Small(SmallFile),
+pub(crate) enum LogFile {
+    Small(MetadataFile),
     /// The segment at this offset.
     Segment(u64),
 }

@@ -28,18 +28,18 @@ pub(crate) fn merged(dir: &str) -> String {
 
 /// Padding that tells the age of the tombstones after it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Stamp {
+pub(crate) struct TombstoneStamp {
     /// They have had no older value since this time, in milliseconds since 1970.
     pub(crate) since_ms: i64,
     /// It holds below this offset, and up to the next stamp.
     pub(crate) end: u64,
 }
 
-impl Stamp {
+impl TombstoneStamp {
     /// `None`: the frame is something else.
-    pub(crate) fn of(frame: &Frame<'_>) -> Option<Stamp> {
+    pub(crate) fn of(frame: &Frame<'_>) -> Option<TombstoneStamp> {
         let end = frame.payload[PREFIX_BYTES..].strip_prefix(&[STAMP]).filter(|_| frame.kind == Kind::Padding)?;
-        Some(Stamp { since_ms: frame.stamped_ms(), end: u64::from_be_bytes(end.try_into().ok()?) })
+        Some(TombstoneStamp { since_ms: frame.stamped_ms(), end: u64::from_be_bytes(end.try_into().ok()?) })
     }
 
     /// Appends its frame. `offset` is that of the next one.

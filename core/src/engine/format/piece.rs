@@ -24,7 +24,7 @@ const BYTES_A_UNIT: usize = 4;
 const ENCODER_WORK: u64 = 512;
 
 /// Some messages of a batch. Offsets without one become gaps.
-pub(crate) struct Piece {
+pub(crate) struct BatchPiece {
     first: u64,
     next: u64,
     messages: Batch,
@@ -32,10 +32,10 @@ pub(crate) struct Piece {
     may_hide_tombstone: bool,
 }
 
-impl Piece {
+impl BatchPiece {
     /// Its frame begins at the offset `first`.
-    pub(crate) fn new(first: u64, may_hide_tombstone: bool) -> Piece {
-        Piece { first, next: first, messages: Batch::default(), may_hide_tombstone }
+    pub(crate) fn new(first: u64, may_hide_tombstone: bool) -> BatchPiece {
+        BatchPiece { first, next: first, messages: Batch::default(), may_hide_tombstone }
     }
 
     pub(crate) fn push(&mut self, offset: u64, message: &Message<'_>) {
@@ -86,7 +86,7 @@ impl Piece {
         best.unwrap_or(payload)
     }
 
-    /// As [`Piece::payload`], for an `original` that is plain.
+    /// As [`BatchPiece::payload`], for an `original` that is plain.
     pub(crate) fn plain_payload(self, original: &Frame<'_>, end: u64) -> Vec<u8> {
         assert!(!self.is_empty() && self.next <= end);
         let in_gaps = (end - self.first) as u32 - self.messages.count();

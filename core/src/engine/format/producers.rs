@@ -28,7 +28,7 @@ pub(crate) fn is_of_text((producer, _): Id) -> bool {
 
 /// Where a publish with an id was stored.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct First {
+pub struct StoredPublish {
     /// Its offset. For a batch, the offset of the first message.
     pub offset: u64,
     /// How many messages it has.
@@ -39,7 +39,7 @@ pub struct First {
 
 /// A closed segment.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Closed {
+pub struct ClosedSegment {
     /// Its base offset.
     pub base: u64,
     /// The base offset of the segment after it.
@@ -54,11 +54,11 @@ pub struct Closed {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Producers {
     /// The publishes that are remembered, in the order of their offsets.
-    pub publishes: Vec<(Id, First)>,
+    pub publishes: Vec<(Id, StoredPublish)>,
     /// The file has all remembered publishes below this offset.
     pub below: u64,
     /// The closed segments below this offset, in order.
-    pub closed: Vec<Closed>,
+    pub closed: Vec<ClosedSegment>,
 }
 
 impl Producers {
@@ -101,7 +101,7 @@ pub(crate) fn encode_with_transactions(
     out.extend_from_slice(if has_transactions { &MAGIC_3 } else { &MAGIC });
     out.extend_from_slice(log_id);
     out.extend_from_slice(&(publishes.len() as u32).to_be_bytes());
-    for ((producer, sequence), First { offset, count, time_ms }) in publishes {
+    for ((producer, sequence), StoredPublish { offset, count, time_ms }) in publishes {
         out.extend_from_slice(&producer.to_be_bytes());
         out.extend_from_slice(&sequence.to_be_bytes());
         out.extend_from_slice(&offset.to_be_bytes());
@@ -112,7 +112,7 @@ pub(crate) fn encode_with_transactions(
     if has_transactions {
         transactions.encode(&mut out);
     }
-    for Closed { base, end, bytes, newest_ms } in closed {
+    for ClosedSegment { base, end, bytes, newest_ms } in closed {
         for number in [base, end, bytes] {
             out.extend_from_slice(&number.to_be_bytes());
         }
@@ -139,7 +139,8 @@ pub fn parse_with_transactions(file: &[u8], log_id: &LogId) -> Option<(Producers
         return None;
     }
     let (entries, rest) = rest.split_at_checked(count.checked_mul(ENTRY_BYTES)?)?;
-    let publishes: Option<Vec<(Id, First)>> = entries.as_chunks::<ENTRY_BYTES>().0.iter().map(read_entry).collect();
+    let publishes: Option<Vec<(Id, StoredPublish)>> =
+        entries.as_chunks::<ENTRY_BYTES>().0.iter().map(read_entry).collect();
     let publishes = publishes.filter(|publishes| {
         publishes
             .is_sorted_by(|(_, a), (_, b)| a.offset.checked_add(u64::from(a.count)).is_some_and(|end| end <= b.offset))
@@ -156,7 +157,7 @@ pub fn parse_with_transactions(file: &[u8], log_id: &LogId) -> Option<(Producers
     let closed = closed.iter().map(|bytes| {
         let (numbers, _) = bytes.as_chunks::<8>();
         let [base, end, bytes, newest_ms] = [0, 1, 2, 3].map(|at| u64::from_be_bytes(numbers[at]));
-        Closed { base, end, bytes, newest_ms: newest_ms as i64 }
+        ClosedSegment { base, end, bytes, newest_ms: newest_ms as i64 }
     });
     Some((Producers { publishes, below: u64::from_be_bytes(*below), closed: closed.collect() }, transactions))
 }
@@ -174,13 +175,13 @@ pub(crate) fn log_id(file: &[u8]) -> Option<LogId> {
     parse(file, &id).map(|_| id)
 }
 
-fn read_entry(entry: &[u8; ENTRY_BYTES]) -> Option<(Id, First)> {
+fn read_entry(entry: &[u8; ENTRY_BYTES]) -> Option<(Id, StoredPublish)> {
     let (producer, rest) = entry.split_first_chunk()?;
     let (sequence, rest) = rest.split_first_chunk()?;
     let (offset, rest) = rest.split_first_chunk()?;
     let (count, rest) = rest.split_first_chunk()?;
     let time_ms = i64::from_be_bytes(*rest.first_chunk()?);
-    let first = First { offset: u64::from_be_bytes(*offset), count: u32::from_be_bytes(*count), time_ms };
+    let first = StoredPublish { offset: u64::from_be_bytes(*offset), count: u32::from_be_bytes(*count), time_ms };
     (first.count > 0).then_some(((u64::from_be_bytes(*producer), u32::from_be_bytes(*sequence)), first))
 }
 
@@ -193,11 +194,13 @@ mod tests {
 
     #[test]
     fn what_is_hurt_is_refused() {
-        let publishes =
-            [((1, 1), First { offset: 0, count: 1, time_ms: 5 }), ((2, 1), First { offset: 1, count: 3, time_ms: 6 })];
+        let publishes = [
+            ((1, 1), StoredPublish { offset: 0, count: 1, time_ms: 5 }),
+            ((2, 1), StoredPublish { offset: 1, count: 3, time_ms: 6 }),
+        ];
         let closed = [
-            Closed { base: 0, end: 2, bytes: 70, newest_ms: 5 },
-            Closed { base: 2, end: 4, bytes: 80, newest_ms: i64::MIN },
+            ClosedSegment { base: 0, end: 2, bytes: 70, newest_ms: 5 },
+            ClosedSegment { base: 2, end: 4, bytes: 80, newest_ms: i64::MIN },
         ];
         let producers = Producers { publishes: publishes.into(), below: 4, closed: closed.into() };
         let file = encode(&producers, &LOG_ID);
@@ -219,7 +222,7 @@ mod tests {
         file.extend_from_slice(&[0, 0, 0, 0, 0, 0, 0, 3, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0, 9, 0, 0, 0, 2]);
         file.extend_from_slice(&50_i64.to_be_bytes());
         file.extend_from_slice(&crc32c::crc32c(&file).to_be_bytes());
-        let publishes = Vec::from([((3, 7), First { offset: 9, count: 2, time_ms: 50 })]);
+        let publishes = Vec::from([((3, 7), StoredPublish { offset: 9, count: 2, time_ms: 50 })]);
         assert_eq!(parse(&file, &LOG_ID), Some(Producers { publishes, below: 10, closed: Vec::new() }));
     }
 

@@ -2,9 +2,9 @@
 //! deliveries have failed. The last two don't fit into a checkpoint. So pages with them follow each checkpoint, between other
 //! operations, and the older segments stay until the last page is forced. docs/file-format.md describes the bytes.
 
-use super::backlog::{Entry, Index};
+use super::backlog::{BacklogIndex, Entry};
 use super::cancellations::{self, Cancellations};
-use super::journal::{self, Replayed, Run};
+use super::journal::{self, JournalState, OffsetRun};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -41,7 +41,7 @@ pub enum Extension<'a> {
         errors: Vec<(u64, &'a str)>,
     },
     /// These messages of the backlog have become pending.
-    Take(Vec<Run>),
+    Take(Vec<OffsetRun>),
     /// All jobs that the queue knows to be cancelled.
     Cancellations {
         /// Their offsets. A range that ends before it begins stands for jobs that a move has skipped.
@@ -118,7 +118,7 @@ impl<'a> Extension<'a> {
 /// Why the last delivery of pending messages has failed, by their offsets.
 pub(crate) type Errors = BTreeMap<u64, String>;
 
-pub(crate) fn encode_checkpoint(state: &Replayed, backlog: &Index) -> Vec<u8> {
+pub(crate) fn encode_checkpoint(state: &JournalState, backlog: &BacklogIndex) -> Vec<u8> {
     let checkpoint = journal::encode_checkpoint(state);
     match backlog.first() {
         Some(first) => Extension::Continued { first, checkpoint: &checkpoint }.encode(),
@@ -127,7 +127,12 @@ pub(crate) fn encode_checkpoint(state: &Replayed, backlog: &Index) -> Vec<u8> {
 }
 
 /// The page that begins at this offset, and where the next one begins. `None`: it is the last one.
-pub(crate) fn encode_page(backlog: &Index, errors: &Errors, from: u64, entries_max: u64) -> (Vec<u8>, Option<u64>) {
+pub(crate) fn encode_page(
+    backlog: &BacklogIndex,
+    errors: &Errors,
+    from: u64,
+    entries_max: u64,
+) -> (Vec<u8>, Option<u64>) {
     let entries_end = backlog.from(from).nth(entries_max as usize).map(|entry| entry.offset);
     let errors_end = errors.range(from..).nth(entries_max.div_ceil(64) as usize).map(|(offset, _)| *offset);
     let next = entries_end.into_iter().chain(errors_end).min();
@@ -144,8 +149,8 @@ pub(crate) fn encode_cancellations(all: &Cancellations) -> Vec<u8> {
 /// The state that all frames of a journal add up to.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct QueueState {
-    pub(crate) replayed: Replayed,
-    pub(crate) backlog: Index,
+    pub(crate) replayed: JournalState,
+    pub(crate) backlog: BacklogIndex,
     pub(crate) errors: Errors,
     pub(crate) cancellations: Cancellations,
     /// The pages behind the last checkpoint have not repeated the backlog from this offset on.
@@ -157,12 +162,12 @@ pub(crate) struct QueueState {
 impl QueueState {
     /// The state of a queue that begins at this offset.
     pub(crate) fn at(next: u64) -> QueueState {
-        QueueState { replayed: Replayed { next, ..Replayed::default() }, ..QueueState::default() }
+        QueueState { replayed: JournalState { next, ..JournalState::default() }, ..QueueState::default() }
     }
 
     /// Every message below this offset is confirmed.
     pub(crate) fn confirmed(&self) -> u64 {
-        let Replayed { next, pending, .. } = &self.replayed;
+        let JournalState { next, pending, .. } = &self.replayed;
         pending.keys().next().copied().into_iter().chain(self.backlog.first()).fold(*next, u64::min)
     }
 
@@ -177,7 +182,7 @@ impl QueueState {
         self.replayed.next.max(self.cancellations.end())
     }
 
-    /// As [`Replayed::apply`].
+    /// As [`JournalState::apply`].
     pub(crate) fn apply(&mut self, operation: &[u8], recorded_ms: i64) -> Option<()> {
         match Extension::parse(operation) {
             Some(Extension::Continued { first, checkpoint }) => {
@@ -231,7 +236,7 @@ impl QueueState {
                         }
                     }
                     journal::Operation::Checkpoint { pending, .. } => {
-                        (self.backlog, self.unrepeated) = (Index::default(), None);
+                        (self.backlog, self.unrepeated) = (BacklogIndex::default(), None);
                         self.errors.retain(|offset, _| pending.binary_search_by_key(offset, |(at, _)| *at).is_ok());
                     }
                     _ => {}
@@ -315,7 +320,7 @@ mod tests {
         ];
         let mut state = replay(&before);
         // Message 0 is done, and 1 is taken.
-        state.replayed.pending = [(1, journal::Kept::default())].into();
+        state.replayed.pending = [(1, journal::PendingMessage::default())].into();
         let after = replay(before.iter().chain([&encode_checkpoint(&state.replayed, &state.backlog)]));
         let left: Vec<_> = after.backlog.from(0).map(|entry| (entry.offset, entry.is_taken())).collect();
         assert_eq!(left, [(1, true), (2, false)]);

@@ -46,12 +46,12 @@ use core::array;
 
 /// What the search has found.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Found {
+pub struct SearchOutcome {
     /// Valid frames with the expected offset or a higher one. They don't overlap, because the search continues behind
     /// each of them.
     pub frames: u64,
     /// The first of them.
-    pub first: Option<Place>,
+    pub first: Option<FramePosition>,
     /// The strongest evidence among them. If several are equal, the first.
     pub evidence: Option<Evidence>,
     /// The position in the file after the last byte that is not zero.
@@ -62,7 +62,7 @@ pub struct Found {
 
 /// A place in a segment: an offset, and where its frame begins in the file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Place {
+pub struct FramePosition {
     /// The position in the file.
     pub position: u64,
     /// The offset.
@@ -124,7 +124,7 @@ pub struct Search {
     prefixes: Prefixes,
     /// Created for the first candidate. Most tails are zeros and have none.
     powers: Option<Box<Powers>>,
-    found: Found,
+    found: SearchOutcome,
 }
 
 /// In a segment without runs, each offset takes more bytes than this. A message in a batch has its length, its kind
@@ -153,7 +153,7 @@ impl Search {
             decided: 0,
             prefixes: Prefixes::default(),
             powers: None,
-            found: Found::default(),
+            found: SearchOutcome::default(),
         }
     }
 
@@ -195,7 +195,7 @@ impl Search {
     }
 
     /// What was found so far, for a reader that needs only the next frame.
-    pub fn found(&self) -> &Found {
+    pub fn found(&self) -> &SearchOutcome {
         &self.found
     }
 
@@ -205,7 +205,7 @@ impl Search {
     }
 
     /// Ends the search after the last bytes.
-    pub fn finish(mut self) -> Found {
+    pub fn finish(mut self) -> SearchOutcome {
         self.end();
         self.found
     }
@@ -325,10 +325,10 @@ pub fn derive_salt(bytes: &[u8]) -> Option<Salt> {
     Some(Salt(multiply(checksum_of(header) ^ from_zero, power(X8_INVERSE, covered))))
 }
 
-impl Found {
+impl SearchOutcome {
     fn count(&mut self, frame: &Frame<'_>, position: u64) {
         self.frames += 1;
-        self.first.get_or_insert(Place { position, offset: frame.offset });
+        self.first.get_or_insert(FramePosition { position, offset: frame.offset });
         if let Some(durable) = frame.evidence()
             && self.evidence.is_none_or(|strongest| durable > strongest.durable)
         {
@@ -527,8 +527,8 @@ mod tests {
     const SALT: Salt = Salt(0x5eed_0001);
 
     /// The same search, done in the simplest way.
-    fn naive(bytes: &[u8], position: u64, expected: u64) -> Found {
-        let mut found = Found::default();
+    fn naive(bytes: &[u8], position: u64, expected: u64) -> SearchOutcome {
+        let mut found = SearchOutcome::default();
         let mut at = 0;
         while at < bytes.len() {
             match frame::decode(&bytes[at..], SALT) {
@@ -543,7 +543,7 @@ mod tests {
         found
     }
 
-    fn search(bytes: &[u8], piece: usize, position: u64, expected: u64) -> Found {
+    fn search(bytes: &[u8], piece: usize, position: u64, expected: u64) -> SearchOutcome {
         let mut search = Search::new(position, expected, SALT);
         for bytes in bytes.chunks(piece) {
             search.push(bytes);
@@ -559,8 +559,8 @@ mod tests {
         value
     }
 
-    fn without_work(found: Found) -> Found {
-        Found { work: Work::default(), ..found }
+    fn without_work(found: SearchOutcome) -> SearchOutcome {
+        SearchOutcome { work: Work::default(), ..found }
     }
 
     fn frame(salt: Salt, offset: u64, durable: u64, kind: Kind, body: &[u8]) -> Vec<u8> {
@@ -655,7 +655,7 @@ mod tests {
         bytes.extend_from_slice(&frame(SALT, 101, 95, Kind::Message, b"behind it"));
         let found = search(&bytes, 1 << 20, 0, 50);
         assert_eq!(found.frames, 2);
-        assert_eq!(found.first, Some(Place { position: 12_345, offset: 100 }));
+        assert_eq!(found.first, Some(FramePosition { position: 12_345, offset: 100 }));
         assert_eq!(found.evidence, Some(Evidence { durable: 95, position: (bytes.len() - 38) as u64 }));
     }
 
@@ -711,7 +711,10 @@ mod tests {
         // The last three zeros may be the beginning of a length.
         [1000, 1 << 20, 1 << 20].into_iter().for_each(|end| search.push(&zeros[3..end]));
         assert_eq!(search.window.capacity(), 1 << 20);
-        assert_eq!(search.finish(), Found { work: Work { moved_bytes: 3 * 3, ..Work::default() }, ..Found::default() });
+        assert_eq!(
+            search.finish(),
+            SearchOutcome { work: Work { moved_bytes: 3 * 3, ..Work::default() }, ..SearchOutcome::default() }
+        );
     }
 
     #[test]
@@ -763,7 +766,7 @@ mod tests {
     /// Debug builds search fewer bytes, because each takes a hundred times as long.
     const WORST_BYTES: usize = if cfg!(debug_assertions) { 2 << 20 } else { 64 << 20 };
 
-    fn assert_linear(found: &Found, bytes: usize) {
+    fn assert_linear(found: &SearchOutcome, bytes: usize) {
         let (bytes, work) = (bytes as u64, found.work);
         assert!(work.candidates <= bytes);
         assert_eq!(work.multiplications, 2 * work.candidates + Powers::MULTIPLICATIONS);
@@ -775,7 +778,7 @@ mod tests {
 
     /// Searches a repeated pattern. Offset 0 is expected, so the pattern must have small offsets eight bytes after its
     /// lengths.
-    fn worst(period: &[u8]) -> Found {
+    fn worst(period: &[u8]) -> SearchOutcome {
         let bytes: Vec<u8> = period.iter().copied().cycle().take(WORST_BYTES).collect();
         let found = search(&bytes, 1 << 20, 0, 0);
         assert_linear(&found, bytes.len());

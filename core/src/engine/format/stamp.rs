@@ -13,14 +13,14 @@ const SPARE_POSITIONS: [usize; 2] = [4096, 8192];
 
 /// The content of the file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Stamp {
+pub(crate) struct UploadStamp {
     /// The id of the epoch. Counts of different epochs can't be compared.
     pub(crate) epoch: LogId,
     pub(crate) count: u64,
 }
 
-impl Stamp {
-    pub(crate) fn is_before(self, other: Stamp) -> bool {
+impl UploadStamp {
+    pub(crate) fn is_before(self, other: UploadStamp) -> bool {
         self.epoch == other.epoch && self.count < other.count
     }
 
@@ -35,10 +35,10 @@ impl Stamp {
     }
 
     /// The first line of a file, or a later stamp of the same epoch in a spare line.
-    pub(crate) fn of_file(file: &[u8]) -> Option<Stamp> {
+    pub(crate) fn of_file(file: &[u8]) -> Option<UploadStamp> {
         let at = |position: usize| {
             let line = file.get(position..)?.split(|byte| *byte == b'\n').next()?;
-            Stamp::parse(str::from_utf8(line).ok()?)
+            UploadStamp::parse(str::from_utf8(line).ok()?)
         };
         let mut latest = at(0)?;
         for spare in SPARE_POSITIONS.into_iter().filter_map(at) {
@@ -50,10 +50,10 @@ impl Stamp {
     }
 
     /// `None`: it is torn or damaged.
-    pub(crate) fn parse(text: &str) -> Option<Stamp> {
+    pub(crate) fn parse(text: &str) -> Option<UploadStamp> {
         let mut words = text.split(' ');
         let epoch = u128::from_str_radix(words.next()?, 16).ok()?.to_be_bytes();
-        let stamp = Stamp { epoch, count: words.next()?.parse().ok()? };
+        let stamp = UploadStamp { epoch, count: words.next()?.parse().ok()? };
         (stamp.render().trim_end() == text.trim_end()).then_some(stamp)
     }
 }
@@ -64,26 +64,26 @@ mod tests {
 
     #[test]
     fn p18_a_first_line_that_shows_an_earlier_stamp_does_not_count() {
-        let stamp = |epoch, count| Stamp { epoch: [epoch; 16], count };
+        let stamp = |epoch, count| UploadStamp { epoch: [epoch; 16], count };
         let mut file = stamp(1, 3).render().into_bytes();
-        assert_eq!(Stamp::of_file(&file), Some(stamp(1, 3)));
+        assert_eq!(UploadStamp::of_file(&file), Some(stamp(1, 3)));
         for spare in [stamp(1, 16), stamp(2, 17)] {
             file.resize(spare.spare_position() as usize, 0);
             file.extend(spare.render().bytes());
         }
-        assert_eq!(Stamp::of_file(&file), Some(stamp(1, 16)));
+        assert_eq!(UploadStamp::of_file(&file), Some(stamp(1, 16)));
     }
 
     #[test]
     fn what_was_written_is_read_and_no_damage_gives_another_stamp() {
-        let stamp = Stamp { epoch: [0xab; 16], count: 17 };
+        let stamp = UploadStamp { epoch: [0xab; 16], count: 17 };
         let text = stamp.render();
-        assert_eq!(Stamp::parse(&text), Some(stamp));
-        assert_eq!(text.len(), Stamp { count: u64::MAX, ..Stamp::default() }.render().len());
+        assert_eq!(UploadStamp::parse(&text), Some(stamp));
+        assert_eq!(text.len(), UploadStamp { count: u64::MAX, ..UploadStamp::default() }.render().len());
         for bit in 0..text.len() * 8 {
             let mut bytes = text.clone().into_bytes();
             bytes[bit / 8] ^= 1 << (bit % 8);
-            assert!(Stamp::parse(&String::from_utf8_lossy(&bytes)).is_none_or(|read| read == stamp));
+            assert!(UploadStamp::parse(&String::from_utf8_lossy(&bytes)).is_none_or(|read| read == stamp));
         }
     }
 }

@@ -27,7 +27,7 @@ pub struct OpenTransaction {
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-struct Open {
+struct OpenEntry {
     head: OpenTransaction,
     records: OffsetTally,
 }
@@ -45,7 +45,7 @@ pub struct TransactionIndex {
     unseen_below: u64,
     /// See [`TransactionIndex::store_even_if_empty`].
     is_stored_empty: bool,
-    open: BTreeMap<TransactionKey, Open>,
+    open: BTreeMap<TransactionKey, OpenEntry>,
     /// What the open transactions take in the file.
     open_bytes: u64,
     /// The offset of each abort's marker, by the transaction and its first offset.
@@ -61,7 +61,7 @@ pub(crate) struct Checkpoint {
     index: TransactionIndex,
 }
 
-impl Open {
+impl OpenEntry {
     fn encoded_bytes(&self) -> u64 {
         OPEN_BYTES + self.records.encoded_bytes()
     }
@@ -86,7 +86,7 @@ impl TransactionIndex {
             for open in self.open.values_mut() {
                 open.records = OffsetTally::default();
             }
-            self.open_bytes = self.open.values().map(Open::encoded_bytes).sum();
+            self.open_bytes = self.open.values().map(OpenEntry::encoded_bytes).sum();
         }
     }
 
@@ -102,7 +102,7 @@ impl TransactionIndex {
 
     pub(crate) fn note_records(&mut self, segment: u64, offsets: Range<u64>, transaction: TransactionKey, epoch: i16) {
         let head = OpenTransaction { transaction, producer_epoch: epoch, first_offset: offsets.start };
-        let mut open = self.take_open(transaction).unwrap_or(Open { head, records: OffsetTally::default() });
+        let mut open = self.take_open(transaction).unwrap_or(OpenEntry { head, records: OffsetTally::default() });
         self.advance(offsets.clone());
         open.records.add(segment, offsets);
         self.put_open(open);
@@ -134,13 +134,13 @@ impl TransactionIndex {
         self.end = frame.end;
     }
 
-    fn take_open(&mut self, transaction: TransactionKey) -> Option<Open> {
+    fn take_open(&mut self, transaction: TransactionKey) -> Option<OpenEntry> {
         let open = self.open.remove(&transaction)?;
         self.open_bytes -= open.encoded_bytes();
         Some(open)
     }
 
-    fn put_open(&mut self, open: Open) {
+    fn put_open(&mut self, open: OpenEntry) {
         self.take_open(open.head.transaction);
         self.open_bytes += open.encoded_bytes();
         self.open.insert(open.head.transaction, open);
@@ -290,7 +290,7 @@ impl TransactionIndex {
         out.put_u64(self.known_from);
         out.put_u64(self.unseen_below);
         out.put_u32(self.open.len() as u32);
-        for Open { head, records } in self.open.values() {
+        for OpenEntry { head, records } in self.open.values() {
             put_key(out, head.transaction);
             out.put_i16(head.producer_epoch);
             out.put_u64(head.first_offset);
@@ -315,7 +315,7 @@ impl TransactionIndex {
             let transaction = get_key(&mut fields);
             let head =
                 OpenTransaction { transaction, producer_epoch: fields.get_i16(), first_offset: fields.get_u64() };
-            index.put_open(Open { head, records: OffsetTally::parse(rest)? });
+            index.put_open(OpenEntry { head, records: OffsetTally::parse(rest)? });
         }
         for _ in 0..rest.try_get_u32().ok()? {
             let mut fields = rest.split_off(..ABORTED_BYTES as usize)?;

@@ -37,7 +37,7 @@ pub(crate) struct ProducerEpoch {
 
 /// What has become of a producer's last transaction.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) enum Stage {
+pub(crate) enum TransactionStage {
     /// It has begun none since it was initialized.
     #[default]
     Empty,
@@ -46,8 +46,12 @@ pub(crate) enum Stage {
     Aborted,
 }
 
-const STAGES: [(Stage, &str); 4] =
-    [(Stage::Empty, "empty"), (Stage::Open, "open"), (Stage::Committed, "committed"), (Stage::Aborted, "aborted")];
+const STAGES: [(TransactionStage, &str); 4] = [
+    (TransactionStage::Empty, "empty"),
+    (TransactionStage::Open, "open"),
+    (TransactionStage::Committed, "committed"),
+    (TransactionStage::Aborted, "aborted"),
+];
 
 /// See the module.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -58,26 +62,26 @@ pub(crate) struct IdState {
     pub(crate) timeout_ms: u64,
     /// See `coordinator/lineage.rs`.
     pub(crate) last_break: u64,
-    pub(crate) stage: Stage,
+    pub(crate) stage: TransactionStage,
     /// Both are those of the last transaction.
     pub(crate) serial: u64,
     pub(crate) began_ms: i64,
     /// The committed transactions whose marker some log may lack, the oldest first. The last commit is always here.
     pub(crate) commits: Vec<TransactionKey>,
     /// Empty unless the transaction is open.
-    pub(crate) parts: Parts,
+    pub(crate) parts: TransactionParts,
 }
 
 /// What a producer has added to its transaction.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Parts {
+pub(crate) struct TransactionParts {
     /// By the escaped names of their topics. Each has its log's durable watermark from when it was added.
     pub(crate) partitions: BTreeMap<Arc<str>, BTreeMap<u32, u64>>,
     /// Each with the offsets that it gets at the commit.
     pub(crate) groups: BTreeMap<Arc<str>, BTreeMap<CommitKey, CommitValue>>,
 }
 
-impl Parts {
+impl TransactionParts {
     pub(crate) fn has(&self, topic: &str, index: u32) -> bool {
         self.partitions.get(topic).is_some_and(|indexes| indexes.contains_key(&index))
     }
@@ -106,7 +110,7 @@ pub(crate) fn id_of(message: &Message<'_>) -> Option<Arc<str>> {
 
 impl IdState {
     pub(crate) fn is_open(&self) -> bool {
-        self.stage == Stage::Open
+        self.stage == TransactionStage::Open
     }
 
     /// The last transaction, unless the stage is `Empty`.
@@ -211,7 +215,10 @@ mod tests {
     #[test]
     fn a_state_is_written_as_the_format_says() {
         let state = IdState::parse(VALUE.as_bytes()).expect("it is valid");
-        assert_eq!((state.stage, state.transaction()), (Stage::Open, TransactionKey { producer_id: 7, serial: 12 }));
+        assert_eq!(
+            (state.stage, state.transaction()),
+            (TransactionStage::Open, TransactionKey { producer_id: 7, serial: 12 })
+        );
         assert_eq!(Vec::from_iter(state.parts.offsets().map(|(_, value)| value.position())), [17, 4]);
         assert_eq!(state.render(), VALUE.as_bytes());
         for invalid in [String::new(), format!("{VALUE}newer\n"), VALUE.replace("open", "prepared")] {
@@ -235,11 +242,11 @@ mod tests {
             previous: Some(producer),
             timeout_ms: max,
             last_break: max,
-            stage: Stage::Committed,
+            stage: TransactionStage::Committed,
             serial: max,
             began_ms: i64::MIN,
             commits: Vec::from([TransactionKey { producer_id: producer.id, serial: max }]),
-            parts: Parts::default(),
+            parts: TransactionParts::default(),
         };
         let mut batch = Batch::default();
         push_id(&mut batch, "% ", Some(&ended));

@@ -8,9 +8,9 @@ pub(crate) mod opened;
 pub(crate) mod reading;
 mod storage_error;
 
-pub(crate) use storage_error::Trouble;
+pub(crate) use storage_error::StorageError;
 
-use crate::engine::budget::account::{Account, Part};
+use crate::engine::budget::account::{Account, Reservation};
 use crate::engine::budget::meter::Meter;
 use crate::engine::effect::{
     CopyId, DirEntry, Effect, EffectId, Effects, FieldValue, FileId, IoError, IoErrorKind, Outcome, Report, Version,
@@ -37,17 +37,17 @@ pub(crate) type IoResult<T = Outcome> = Result<T, IoError>;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct TaskId {
     pub(crate) number: u64,
-    pub(crate) home: Home,
+    pub(crate) home: TaskOwner,
 }
 
 impl TaskId {
     /// The task of a program that has no other.
-    pub(crate) const ONLY: TaskId = TaskId { number: 0, home: Home::Broker };
+    pub(crate) const ONLY: TaskId = TaskId { number: 0, home: TaskOwner::Broker };
 }
 
 /// Who owns a task.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Home {
+pub(crate) enum TaskOwner {
     Broker,
     Catalogue,
     CommitLog,
@@ -84,13 +84,13 @@ impl LogKey {
 
 /// Who gets the completion of an effect.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Owner {
+pub(crate) enum EffectOwner {
     /// Nobody: the result is ignored.
     Nobody,
     /// A task.
     Task(TaskId),
     /// A log.
-    Log(LogKey, Work),
+    Log(LogKey, LogWork),
     /// The broker, which has removed the ballast.
     BallastRemoved,
     /// What carries out the broker's effects in a copy of the data directory too.
@@ -108,7 +108,7 @@ pub struct Numbers {
 
 /// Disk work that a log starts without a task.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Work {
+pub(crate) enum LogWork {
     /// A write of frames.
     Write,
     /// A force of the active segment.
@@ -121,7 +121,7 @@ pub(crate) enum Work {
 
 /// How far the start of the broker is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Progress {
+pub(crate) struct StartProgress {
     /// How many topics there are.
     pub(crate) topics: u64,
     /// How many of them have been read.
@@ -131,19 +131,19 @@ pub(crate) struct Progress {
 }
 
 #[derive(Default)]
-struct Shared {
+struct IoState {
     now: Now,
     next_effect: u64,
     next_file: u64,
     outbox: Vec<(EffectId, Effect)>,
     /// What the backend has not been offered yet.
     offers: Vec<Offer>,
-    reads: Reads,
+    reads: ReadsInFlight,
     /// See [`Io::count_buffer`].
     buffers: Account,
     /// Who waits for what was emitted.
-    waiting: BTreeMap<EffectId, Waiting>,
-    progress: Progress,
+    waiting: BTreeMap<EffectId, AwaitedEffect>,
+    progress: StartProgress,
     meter: Meter,
     threshold_divisor: u64,
     decoders: Decoders,
@@ -186,7 +186,7 @@ struct Offer {
 
 /// The reads of all tasks. What was read takes memory until its task continues. So that a thousand clients that ask at the
 /// same moment don't take a thousand times as much, only some reads run at a time (P13).
-struct Reads {
+struct ReadsInFlight {
     /// How many bytes they may ask for together. A larger read runs alone.
     bytes_max: u64,
     running: BTreeMap<EffectId, u32>,
@@ -201,13 +201,13 @@ const READ_BYTES_MAX: u64 = 8 << 20;
 /// The outbox keeps its allocation from one event to the next, if it has room for at most so many effects.
 const OUTBOX_KEPT: usize = 64;
 
-impl Default for Reads {
-    fn default() -> Reads {
-        Reads { bytes_max: READ_BYTES_MAX, running: BTreeMap::new(), bytes: 0, waiting: VecDeque::new() }
+impl Default for ReadsInFlight {
+    fn default() -> ReadsInFlight {
+        ReadsInFlight { bytes_max: READ_BYTES_MAX, running: BTreeMap::new(), bytes: 0, waiting: VecDeque::new() }
     }
 }
 
-impl Shared {
+impl IoState {
     fn scaled(&self, threshold: u64) -> u64 {
         if self.threshold_divisor <= 1 { threshold } else { (threshold / self.threshold_divisor).max(2) }
     }
@@ -234,7 +234,7 @@ impl Shared {
 
 /// The results that a task has not asked for yet. They belong to the task and end with it. So a task that ends early, or
 /// is dropped, leaves nothing in memory.
-type Results = RefCell<BTreeMap<EffectId, IoResult>>;
+type UnclaimedResults = RefCell<BTreeMap<EffectId, IoResult>>;
 
 /// How long each effect of an [`Io`] may take.
 #[derive(Default)]
@@ -250,15 +250,15 @@ impl Timeout {
     }
 }
 
-struct Waiting {
-    owner: Owner,
-    lane: Option<Lane>,
-    results: Option<Weak<Results>>,
+struct AwaitedEffect {
+    owner: EffectOwner,
+    lane: Option<ParallelLane>,
+    results: Option<Weak<UnclaimedResults>>,
 }
 
 /// One of the futures that [`side_by_side`] runs.
 #[derive(Clone)]
-struct Lane {
+struct ParallelLane {
     number: usize,
     /// The numbers of the futures that can continue.
     ready: Rc<RefCell<VecDeque<usize>>>,
@@ -267,11 +267,11 @@ struct Lane {
 /// Emits effects on behalf of one owner.
 #[derive(Clone)]
 pub(crate) struct Io {
-    shared: Rc<RefCell<Shared>>,
-    owner: Owner,
-    lane: Option<Lane>,
+    shared: Rc<RefCell<IoState>>,
+    owner: EffectOwner,
+    lane: Option<ParallelLane>,
     /// Only a task has results.
-    results: Option<Rc<Results>>,
+    results: Option<Rc<UnclaimedResults>>,
     /// The copy of the data directory on which the effects are carried out. `None`: the one from which the broker serves.
     copy: Option<CopyId>,
     /// How many nanoseconds an effect may take. 0 once one has taken longer.
@@ -301,7 +301,7 @@ impl Io {
     pub(crate) fn new() -> Io {
         Io {
             shared: Rc::default(),
-            owner: Owner::Nobody,
+            owner: EffectOwner::Nobody,
             lane: None,
             results: None,
             copy: None,
@@ -311,8 +311,8 @@ impl Io {
     }
 
     /// Returns an `Io` whose completions go to `owner`.
-    pub(crate) fn owned_by(&self, owner: Owner) -> Io {
-        let results = matches!(owner, Owner::Task(_)).then(Rc::default);
+    pub(crate) fn owned_by(&self, owner: EffectOwner) -> Io {
+        let results = matches!(owner, EffectOwner::Task(_)).then(Rc::default);
         Io {
             shared: self.shared.clone(),
             owner,
@@ -380,7 +380,7 @@ impl Io {
             *id
         };
         match self.complete(id, Err(IoError { kind: IoErrorKind::Other, detail: "it has not answered".into() })) {
-            Some((Owner::Task(task), _)) => Some(task),
+            Some((EffectOwner::Task(task), _)) => Some(task),
             _ => unreachable!("only tasks have timeouts"),
         }
     }
@@ -404,8 +404,8 @@ impl Io {
     }
 
     /// Who gets the completion of what this `Io` emits.
-    fn waiting(&self) -> Waiting {
-        Waiting { owner: self.owner, lane: self.lane.clone(), results: self.results.as_ref().map(Rc::downgrade) }
+    fn waiting(&self) -> AwaitedEffect {
+        AwaitedEffect { owner: self.owner, lane: self.lane.clone(), results: self.results.as_ref().map(Rc::downgrade) }
     }
 
     /// Names the copy on which the effect is carried out.
@@ -503,7 +503,7 @@ impl Io {
         !self.shared.borrow().gave_way.is_empty()
     }
 
-    pub(crate) fn progress(&self) -> Progress {
+    pub(crate) fn progress(&self) -> StartProgress {
         self.shared.borrow().progress
     }
 
@@ -595,7 +595,11 @@ impl Io {
         let id = EffectId(shared.next_effect);
         let is_on_disk = matches!(effect, Effect::CloseFile { .. });
         // A tool is never told that a close has ended, so it must not wait for one.
-        if is_on_disk && self.copy.is_none() && !shared.has_silent_closes && self.owner != Owner::Task(TaskId::ONLY) {
+        if is_on_disk
+            && self.copy.is_none()
+            && !shared.has_silent_closes
+            && self.owner != EffectOwner::Task(TaskId::ONLY)
+        {
             shared.closes.insert(id);
         }
         shared.outbox.push((id, if is_on_disk { self.addressed(effect) } else { effect }));
@@ -634,8 +638,8 @@ impl Io {
     }
 
     /// Counts a large buffer of a task that has no log, so that the caches make room for it (P13).
-    pub(crate) fn count_buffer(&self) -> Part {
-        let mut part = Part::default();
+    pub(crate) fn count_buffer(&self) -> Reservation {
+        let mut part = Reservation::default();
         part.join(&self.shared.borrow().buffers);
         part
     }
@@ -672,9 +676,9 @@ impl Io {
 
     /// Takes the result of an effect, and returns who owns it. For a task the result is kept until the task asks for
     /// it. For other owners it is returned. `None`: no such effect was emitted, or it is completed already.
-    pub(crate) fn complete(&self, id: EffectId, result: IoResult) -> Option<(Owner, Option<IoResult>)> {
+    pub(crate) fn complete(&self, id: EffectId, result: IoResult) -> Option<(EffectOwner, Option<IoResult>)> {
         let mut shared = self.shared.borrow_mut();
-        let Some(Waiting { owner, lane, results }) = shared.waiting.remove(&id) else {
+        let Some(AwaitedEffect { owner, lane, results }) = shared.waiting.remove(&id) else {
             shared.closes.remove(&id);
             return None;
         };
@@ -686,11 +690,11 @@ impl Io {
         if let Ok(Outcome::Read(bytes)) = &result {
             shared.progress.bytes_read += bytes.len() as u64;
         }
-        if let Owner::Task(_) = owner {
+        if let EffectOwner::Task(_) = owner {
             if let Some(results) = results.and_then(|results| results.upgrade()) {
                 results.borrow_mut().insert(id, result);
             }
-            if let Some(Lane { number, ready }) = lane {
+            if let Some(ParallelLane { number, ready }) = lane {
                 ready.borrow_mut().push_back(number);
             }
             return Some((owner, None));
@@ -722,7 +726,7 @@ impl Io {
     #[cfg_attr(not(test), expect(dead_code, reason = "only the tests offer an effect"))]
     pub(crate) async fn offer(&self, effect: Effect) -> Option<IoResult> {
         // A tool is called only for completions, so it could not go on after a declined offer.
-        if self.owner == Owner::Task(TaskId::ONLY) {
+        if self.owner == EffectOwner::Task(TaskId::ONLY) {
             return None;
         }
         let (id, is_taken) = (self.park(), Rc::new(Cell::new(false)));
@@ -900,7 +904,7 @@ pub(crate) async fn side_by_side<T, R, E, F: Future<Output = Result<R, E>>>(
             while running.len() < at_once
                 && let Some((number, item)) = items.next()
             {
-                let lane = Lane { number, ready: ready.clone() };
+                let lane = ParallelLane { number, ready: ready.clone() };
                 running.insert(number, Box::pin(run(Io { lane: Some(lane), ..io.clone() }, item)));
                 results.push(None);
                 ready.borrow_mut().push_back(number);
@@ -964,7 +968,7 @@ mod tests {
     fn p13_a_task_that_ends_early_leaves_no_result_in_memory() {
         let io = Io::new();
         let bytes = Bytes::from(alloc::vec![0; 1000]);
-        let task = io.owned_by(Owner::Task(TaskId::ONLY));
+        let task = io.owned_by(EffectOwner::Task(TaskId::ONLY));
         let read = || task.start(Effect::Read { file: FileId(1), position: 0, length: 1000 });
         let (before, after) = (read(), read());
         io.complete(before, Ok(Outcome::Read(bytes.clone())));

@@ -11,16 +11,16 @@ use core::ops::Range;
 const PIECE_BYTES: u64 = 4096;
 
 /// An open file.
-pub(crate) struct Opened {
+pub(crate) struct OpenFile {
     pub(crate) io: Io,
     pub(crate) file: FileId,
     closes: bool,
 }
 
-impl Opened {
+impl OpenFile {
     /// Opens a file, and returns it with its length. `None` if there is none of this name.
-    pub(crate) async fn open(io: &Io, path: &str) -> IoResult<Option<(Opened, u64)>> {
-        let mut opened = Opened { io: io.clone(), file: io.file_id(), closes: true };
+    pub(crate) async fn open(io: &Io, path: &str) -> IoResult<Option<(OpenFile, u64)>> {
+        let mut opened = OpenFile { io: io.clone(), file: io.file_id(), closes: true };
         let result = io.call(Effect::Open { file: opened.file, path: path.into() }).await;
         // After a timeout it may still be opened.
         opened.closes = result.is_ok() || io.has_timed_out();
@@ -31,8 +31,8 @@ impl Opened {
         }
     }
 
-    pub(crate) async fn create(io: &Io, path: String) -> IoResult<Opened> {
-        let opened = Opened { io: io.clone(), file: io.file_id(), closes: true };
+    pub(crate) async fn create(io: &Io, path: String) -> IoResult<OpenFile> {
+        let opened = OpenFile { io: io.clone(), file: io.file_id(), closes: true };
         io.call(Effect::Create { file: opened.file, path }).await?;
         Ok(opened)
     }
@@ -64,7 +64,7 @@ impl Opened {
     }
 }
 
-impl Drop for Opened {
+impl Drop for OpenFile {
     fn drop(&mut self) {
         if self.closes {
             self.io.close(self.file);

@@ -2,7 +2,7 @@
 
 use super::describe::{BrokerDefaults, TopicConfig};
 use super::stored::{BYTES_MAX, KafkaConfigs, definition, too_long};
-use super::table::{CONFIGS, Definition, MAX_COMPACTION_LAG, MIN_COMPACTION_LAG, items, number, trim};
+use super::table::{CONFIGS, ConfigDefinition, MAX_COMPACTION_LAG, MIN_COMPACTION_LAG, items, number, trim};
 use crate::engine::settings::Change;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
@@ -32,7 +32,7 @@ impl ConfigChange {
     /// Replaces an earlier edit of that config.
     pub(crate) fn add(&mut self, name: &str, edit: Edit) -> Result<(), String> {
         // No topic has it, so it is gone as wanted.
-        if edit == Edit::Delete && Definition::named(name).is_none() {
+        if edit == Edit::Delete && ConfigDefinition::named(name).is_none() {
             return Ok(());
         }
         let config = definition(name)?;
@@ -80,7 +80,7 @@ impl ConfigChange {
     fn check_lags(&self, after: &TopicConfig, defaults: &BrokerDefaults) -> Result<(), String> {
         let names = [MIN_COMPACTION_LAG, MAX_COMPACTION_LAG];
         let sets_one = names.iter().any(|name| matches!(self.0.get(name), Some(Edit::Set(_))));
-        match names.map(|name| number(&after.value(Definition::named(name)?, defaults)?)) {
+        match names.map(|name| number(&after.value(ConfigDefinition::named(name)?, defaults)?)) {
             [Some(min), Some(max)] if sets_one && min > max => {
                 Err(format!("{MIN_COMPACTION_LAG} is {min}, but must not exceed {MAX_COMPACTION_LAG}, which is {max}"))
             }
@@ -91,7 +91,7 @@ impl ConfigChange {
     /// What it does to the settings. `after` is the result of [`ConfigChange::apply`].
     pub(crate) fn of_settings(&self, after: &TopicConfig) -> Change {
         let mut change = Change::default();
-        for (setting, _) in self.0.keys().filter_map(|name| Definition::named(name)?.setting) {
+        for (setting, _) in self.0.keys().filter_map(|name| ConfigDefinition::named(name)?.setting) {
             change.add(setting, after.settings.get(setting));
         }
         change
@@ -102,7 +102,7 @@ impl ConfigChange {
         let mut words = Vec::from([self.of_settings(after).show()]);
         words.retain(|settings| !settings.is_empty());
         for name in self.0.keys() {
-            let has_setting = Definition::named(name).is_some_and(|config| config.setting.is_some());
+            let has_setting = ConfigDefinition::named(name).is_some_and(|config| config.setting.is_some());
             match after.kafka.get(name) {
                 Some(text) => words.push(format!("{name}={}", trim(text).escape_debug())),
                 None if !has_setting && before.kafka.get(name).is_some() => words.push(format!("{name}=default")),

@@ -1,7 +1,7 @@
 //! The value that each config has for a topic, and who has set it.
 
 use super::stored::KafkaConfigs;
-use super::table::{CONFIGS, Definition, MAX_MESSAGE_BYTES, Mapping};
+use super::table::{CONFIGS, ConfigDefinition, MAX_MESSAGE_BYTES, Mapping};
 use crate::engine::settings::{Origin, Settings};
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -22,7 +22,7 @@ pub(crate) struct BrokerDefaults {
 /// One config of a topic.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct DescribedConfig {
-    pub(crate) definition: &'static Definition,
+    pub(crate) definition: &'static ConfigDefinition,
     /// The value that holds, and then the one that it overrides. Never empty.
     pub(crate) values: Vec<(String, Origin)>,
 }
@@ -47,11 +47,11 @@ impl TopicConfig {
     }
 
     /// The value that holds.
-    pub(super) fn value(&self, config: &Definition, defaults: &BrokerDefaults) -> Option<String> {
+    pub(super) fn value(&self, config: &ConfigDefinition, defaults: &BrokerDefaults) -> Option<String> {
         self.own_value(config, defaults).or_else(|| defaults.value(config).map(|(text, _)| text))
     }
 
-    fn own_value(&self, config: &Definition, defaults: &BrokerDefaults) -> Option<String> {
+    fn own_value(&self, config: &ConfigDefinition, defaults: &BrokerDefaults) -> Option<String> {
         let text = self.kafka.get(config.name);
         let Some((setting, mapping)) = config.setting else { return text.map(String::from) };
         let value = self.settings.get(setting)?;
@@ -62,7 +62,7 @@ impl TopicConfig {
 }
 
 impl BrokerDefaults {
-    fn value(&self, config: &Definition) -> Option<(String, Origin)> {
+    fn value(&self, config: &ConfigDefinition) -> Option<(String, Origin)> {
         let Some((setting, mapping)) = config.setting else { return Some((config.default?.into(), Origin::Default)) };
         let (value, origin) = match self.settings.get(setting) {
             Some(value) => (value, Origin::Broker),
@@ -71,7 +71,7 @@ impl BrokerDefaults {
         Some((self.show(config, mapping, value), origin))
     }
 
-    fn show(&self, config: &Definition, mapping: Mapping, value: u64) -> String {
+    fn show(&self, config: &ConfigDefinition, mapping: Mapping, value: u64) -> String {
         if config.name == MAX_MESSAGE_BYTES && value == 0 {
             return self.message_bytes_max.to_string();
         }

@@ -12,4 +12,4 @@ pub(crate) mod table;
 pub(crate) use change::{ConfigChange, Edit};
 pub(crate) use describe::{BrokerDefaults, DescribedConfig, TopicConfig};
 pub(crate) use stored::{KafkaConfigs, RecordRules};
-pub(crate) use table::Values;
+pub(crate) use table::ConfigValues;

@@ -1,6 +1,6 @@
 //! What a topic stores of Kafka's configs beside its settings.
 
-use super::table::{self, Definition, number, quoted, trim};
+use super::table::{self, ConfigDefinition, number, quoted, trim};
 use crate::engine::settings::{Change, Setting, Settings};
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -17,10 +17,10 @@ pub(super) type Texts = BTreeMap<&'static str, String>;
 
 /// The values that the settings of a topic can't reproduce, as they were set. All are valid. Its partitions share them.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct KafkaConfigs(Option<Arc<Shared>>);
+pub(crate) struct KafkaConfigs(Option<Arc<ConfigState>>);
 
 #[derive(PartialEq, Eq, Debug)]
-struct Shared {
+struct ConfigState {
     texts: Texts,
     rules: RecordRules,
 }
@@ -56,7 +56,7 @@ impl KafkaConfigs {
             decompressed_bytes_max: limit(table::MAX_DECOMPRESSED_BYTES).map(|bytes| bytes as usize),
             is_uncompressed: texts.get(table::COMPRESSION_TYPE).is_some_and(|text| trim(text) == "uncompressed"),
         };
-        Ok(KafkaConfigs((!texts.is_empty()).then(|| Arc::new(Shared { texts, rules }))))
+        Ok(KafkaConfigs((!texts.is_empty()).then(|| Arc::new(ConfigState { texts, rules }))))
     }
 
     /// Takes the names and values that a file has.
@@ -118,8 +118,8 @@ impl KafkaConfigs {
     }
 }
 
-pub(super) fn definition(name: &str) -> Result<&'static Definition, String> {
-    Definition::named(name).ok_or_else(|| format!("{} is no topic config of Kafka 4.4", quoted(name)))
+pub(super) fn definition(name: &str) -> Result<&'static ConfigDefinition, String> {
+    ConfigDefinition::named(name).ok_or_else(|| format!("{} is no topic config of Kafka 4.4", quoted(name)))
 }
 
 pub(super) fn too_long() -> String {

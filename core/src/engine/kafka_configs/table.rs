@@ -22,44 +22,44 @@ const CODECS: [&str; 6] = ["producer", "uncompressed", "gzip", "snappy", "lz4", 
 const POLICIES: [&str; 3] = ["delete", "compact", "compact,delete"];
 
 /// A later row needs another feature of the format, because this version takes an unknown name for damage.
-pub(crate) static CONFIGS: &[Definition] = &[
-    mapped(CLEANUP_POLICY, Values::Policies, Setting::Compact, Mapping::Policy),
-    stored("compression.gzip.level", Values::GzipLevel, "-1"),
-    stored("compression.lz4.level", Values::Int { min: 1, max: 17 }, "9"),
-    stored(COMPRESSION_TYPE, Values::Word(&CODECS), "producer"),
-    stored("compression.zstd.level", Values::Int { min: -131_072, max: 22 }, "3"),
+pub(crate) static CONFIGS: &[ConfigDefinition] = &[
+    mapped(CLEANUP_POLICY, ConfigValues::Policies, Setting::Compact, Mapping::Policy),
+    stored("compression.gzip.level", ConfigValues::GzipLevel, "-1"),
+    stored("compression.lz4.level", ConfigValues::Int { min: 1, max: 17 }, "9"),
+    stored(COMPRESSION_TYPE, ConfigValues::Word(&CODECS), "producer"),
+    stored("compression.zstd.level", ConfigValues::Int { min: -131_072, max: 22 }, "3"),
     mapped("delete.retention.ms", long(0), Setting::TombstoneMs, Mapping::Number),
-    stored("errors.deadletterqueue.group.enable", Values::Boolean, "false"),
+    stored("errors.deadletterqueue.group.enable", ConfigValues::Boolean, "false"),
     stored("file.delete.delay.ms", long(0), "60000"),
     stored("flush.messages", long(1), UNLIMITED),
     stored("flush.ms", long(0), UNLIMITED),
-    stored("follower.replication.throttled.replicas", Values::Replicas, ""),
+    stored("follower.replication.throttled.replicas", ConfigValues::Replicas, ""),
     stored("index.interval.bytes", int(0), "4096"),
-    stored("leader.replication.throttled.replicas", Values::Replicas, ""),
+    stored("leader.replication.throttled.replicas", ConfigValues::Replicas, ""),
     stored("local.retention.bytes", long(-2), "-2"),
     stored("local.retention.ms", long(-2), "-2"),
     mapped(MAX_COMPACTION_LAG, long(1), Setting::CompactMaxLagMs, Mapping::Limit { off: i64::MAX }),
-    stored(MAX_DECOMPRESSED_BYTES, Values::Int { min: 1, max: i32::MAX - 8 }, "2147483639"),
+    stored(MAX_DECOMPRESSED_BYTES, ConfigValues::Int { min: 1, max: i32::MAX - 8 }, "2147483639"),
     // Kafka takes more, but no frame could hold such a message.
     mapped(
         MAX_MESSAGE_BYTES,
-        Values::Int { min: 0, max: PAYLOAD_BYTES_CEILING as i32 },
+        ConfigValues::Int { min: 0, max: PAYLOAD_BYTES_CEILING as i32 },
         Setting::MaxMessageBytes,
         Mapping::Limit { off: -1 },
     ),
     // Kafka's default is an hour. That would refuse records that earlier versions have taken.
     stored(TIMESTAMP_AFTER_MAX, long(0), UNLIMITED),
     stored(TIMESTAMP_BEFORE_MAX, long(0), UNLIMITED),
-    stored(TIMESTAMP_TYPE, Values::Word(&["CreateTime", LOG_APPEND_TIME]), "CreateTime"),
-    stored("min.cleanable.dirty.ratio", Values::Ratio, "0.5"),
+    stored(TIMESTAMP_TYPE, ConfigValues::Word(&["CreateTime", LOG_APPEND_TIME]), "CreateTime"),
+    stored("min.cleanable.dirty.ratio", ConfigValues::Ratio, "0.5"),
     mapped(MIN_COMPACTION_LAG, long(0), Setting::CompactLagMs, Mapping::Number),
     stored(MIN_INSYNC_REPLICAS, int(1), "1"),
-    stored("preallocate", Values::Boolean, "false"),
+    stored("preallocate", ConfigValues::Boolean, "false"),
     stored("remote.copy.lag.bytes", long(-1), "-1"),
     stored("remote.copy.lag.ms", long(-1), "0"),
-    stored("remote.log.copy.disable", Values::Boolean, "false"),
-    stored("remote.log.delete.on.disable", Values::Boolean, "false"),
-    stored("remote.storage.enable", Values::Boolean, "false"),
+    stored("remote.log.copy.disable", ConfigValues::Boolean, "false"),
+    stored("remote.log.delete.on.disable", ConfigValues::Boolean, "false"),
+    stored("remote.storage.enable", ConfigValues::Boolean, "false"),
     mapped("retention.bytes", long(i64::MIN), Setting::RetainBytes, Mapping::Limit { off: -1 }),
     mapped("retention.ms", long(-1), Setting::RetainMs, Mapping::Limit { off: -1 }),
     // The least of Kafka 3, from which topics move in too.
@@ -67,18 +67,18 @@ pub(crate) static CONFIGS: &[Definition] = &[
     stored("segment.index.bytes", int(4), "10485760"),
     stored("segment.jitter.ms", long(0), "0"),
     mapped("segment.ms", long(1), Setting::RollMs, Mapping::Limit { off: i64::MAX }),
-    stored("unclean.leader.election.enable", Values::Boolean, "false"),
+    stored("unclean.leader.election.enable", ConfigValues::Boolean, "false"),
     unlisted("internal.segment.bytes", int(i32::MIN)),
     // Kafka 4 has dropped these two. Topics that move in from Kafka 3 can have them.
-    unlisted("message.downconversion.enable", Values::Boolean),
-    unlisted("message.format.version", Values::Version),
+    unlisted("message.downconversion.enable", ConfigValues::Boolean),
+    unlisted("message.format.version", ConfigValues::Version),
 ];
 
 /// A row of the table.
 #[derive(PartialEq, Eq, Debug)]
-pub(crate) struct Definition {
+pub(crate) struct ConfigDefinition {
     pub(crate) name: &'static str,
-    pub(crate) values: Values,
+    pub(crate) values: ConfigValues,
     /// Without a default and a setting, it is only listed where it is set.
     pub(crate) default: Option<&'static str>,
     pub(crate) setting: Option<(Setting, Mapping)>,
@@ -86,7 +86,7 @@ pub(crate) struct Definition {
 
 /// The values that a config can have.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Values {
+pub(crate) enum ConfigValues {
     Boolean,
     Int { min: i32, max: i32 },
     GzipLevel,
@@ -109,28 +109,28 @@ pub(crate) enum Mapping {
     Policy,
 }
 
-const fn mapped(name: &'static str, values: Values, setting: Setting, mapping: Mapping) -> Definition {
-    Definition { name, values, default: None, setting: Some((setting, mapping)) }
+const fn mapped(name: &'static str, values: ConfigValues, setting: Setting, mapping: Mapping) -> ConfigDefinition {
+    ConfigDefinition { name, values, default: None, setting: Some((setting, mapping)) }
 }
 
-const fn stored(name: &'static str, values: Values, default: &'static str) -> Definition {
-    Definition { name, values, default: Some(default), setting: None }
+const fn stored(name: &'static str, values: ConfigValues, default: &'static str) -> ConfigDefinition {
+    ConfigDefinition { name, values, default: Some(default), setting: None }
 }
 
-const fn unlisted(name: &'static str, values: Values) -> Definition {
-    Definition { name, values, default: None, setting: None }
+const fn unlisted(name: &'static str, values: ConfigValues) -> ConfigDefinition {
+    ConfigDefinition { name, values, default: None, setting: None }
 }
 
-const fn int(min: i32) -> Values {
-    Values::Int { min, max: i32::MAX }
+const fn int(min: i32) -> ConfigValues {
+    ConfigValues::Int { min, max: i32::MAX }
 }
 
-const fn long(min: i64) -> Values {
-    Values::Long { min }
+const fn long(min: i64) -> ConfigValues {
+    ConfigValues::Long { min }
 }
 
-impl Definition {
-    pub(crate) fn named(name: &str) -> Option<&'static Definition> {
+impl ConfigDefinition {
+    pub(crate) fn named(name: &str) -> Option<&'static ConfigDefinition> {
         CONFIGS.iter().find(|config| config.name == name)
     }
 
@@ -172,22 +172,22 @@ impl Mapping {
     }
 }
 
-impl Values {
+impl ConfigValues {
     pub(crate) fn is_list(self) -> bool {
-        matches!(self, Values::Policies | Values::Replicas)
+        matches!(self, ConfigValues::Policies | ConfigValues::Replicas)
     }
 
     fn contain(self, text: &str) -> bool {
         match self {
-            Values::Boolean => text.eq_ignore_ascii_case("true") || text.eq_ignore_ascii_case("false"),
-            Values::Int { min, max } => text.parse().is_ok_and(|value: i32| (min..=max).contains(&value)),
-            Values::GzipLevel => matches!(number(text), Some(-1 | 1..=9)),
-            Values::Long { min } => number(text).is_some_and(|value| value >= min),
-            Values::Ratio => is_ratio(text),
-            Values::Word(words) => words.contains(&text),
-            Values::Version => text.split(['.', '-']).all(|part| is_digits(part.trim_start_matches("IV"))),
-            Values::Policies => items(text).all(|item| item == "delete" || item == "compact"),
-            Values::Replicas => {
+            ConfigValues::Boolean => text.eq_ignore_ascii_case("true") || text.eq_ignore_ascii_case("false"),
+            ConfigValues::Int { min, max } => text.parse().is_ok_and(|value: i32| (min..=max).contains(&value)),
+            ConfigValues::GzipLevel => matches!(number(text), Some(-1 | 1..=9)),
+            ConfigValues::Long { min } => number(text).is_some_and(|value| value >= min),
+            ConfigValues::Ratio => is_ratio(text),
+            ConfigValues::Word(words) => words.contains(&text),
+            ConfigValues::Version => text.split(['.', '-']).all(|part| is_digits(part.trim_start_matches("IV"))),
+            ConfigValues::Policies => items(text).all(|item| item == "delete" || item == "compact"),
+            ConfigValues::Replicas => {
                 let is_pair = |item: &str| item.split_once(':').is_some_and(|(a, b)| is_digits(a) && is_digits(b));
                 text == "*" || items(text).all(|item| item.is_empty() || is_pair(item))
             }
@@ -196,16 +196,16 @@ impl Values {
 
     fn in_words(self) -> String {
         match self {
-            Values::Boolean => "true or false".into(),
-            Values::Int { min, max } => format!("a whole number from {min} to {max}"),
-            Values::GzipLevel => "1 to 9, or -1".into(),
-            Values::Long { min: i64::MIN } => "a whole number of 64 bits".into(),
-            Values::Long { min } => format!("a whole number from {min} to {UNLIMITED}"),
-            Values::Ratio => "a number from 0 to 1".into(),
-            Values::Word(words) => words.join(" or "),
-            Values::Version => "a version such as 3.0-IV1".into(),
-            Values::Policies => "'delete', 'compact', 'compact,delete' or empty".into(),
-            Values::Replicas => "* or a list of partition:broker".into(),
+            ConfigValues::Boolean => "true or false".into(),
+            ConfigValues::Int { min, max } => format!("a whole number from {min} to {max}"),
+            ConfigValues::GzipLevel => "1 to 9, or -1".into(),
+            ConfigValues::Long { min: i64::MIN } => "a whole number of 64 bits".into(),
+            ConfigValues::Long { min } => format!("a whole number from {min} to {UNLIMITED}"),
+            ConfigValues::Ratio => "a number from 0 to 1".into(),
+            ConfigValues::Word(words) => words.join(" or "),
+            ConfigValues::Version => "a version such as 3.0-IV1".into(),
+            ConfigValues::Policies => "'delete', 'compact', 'compact,delete' or empty".into(),
+            ConfigValues::Replicas => "* or a list of partition:broker".into(),
         }
     }
 }

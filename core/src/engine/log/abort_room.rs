@@ -9,7 +9,7 @@
 use super::{Log, LogHandle, Roll};
 use crate::engine::effect::{Effect, FileId};
 use crate::engine::format::transaction::MARKER_BYTES;
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use core::ops::{Add, Sub};
 
 /// See the module.
@@ -23,30 +23,30 @@ pub(super) struct AbortRoom {
 
 /// The frames with which the coordinator would abort the open transactions.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Outcomes {
+pub(crate) struct AbortFrames {
     pub(crate) count: u64,
     pub(crate) bytes: u64,
 }
 
-impl Add for Outcomes {
-    type Output = Outcomes;
+impl Add for AbortFrames {
+    type Output = AbortFrames;
 
-    fn add(self, other: Outcomes) -> Outcomes {
-        Outcomes { count: self.count + other.count, bytes: self.bytes + other.bytes }
+    fn add(self, other: AbortFrames) -> AbortFrames {
+        AbortFrames { count: self.count + other.count, bytes: self.bytes + other.bytes }
     }
 }
 
-impl Sub for Outcomes {
-    type Output = Outcomes;
+impl Sub for AbortFrames {
+    type Output = AbortFrames;
 
-    fn sub(self, other: Outcomes) -> Outcomes {
-        Outcomes { count: self.count - other.count, bytes: self.bytes - other.bytes }
+    fn sub(self, other: AbortFrames) -> AbortFrames {
+        AbortFrames { count: self.count - other.count, bytes: self.bytes - other.bytes }
     }
 }
 
 impl LogHandle {
     /// For the log of the coordinator: from now on each frame leaves space for these.
-    pub(crate) fn keep_room_for(&self, outcomes: Outcomes) {
+    pub(crate) fn keep_room_for(&self, outcomes: AbortFrames) {
         let log = &mut *self.borrow_mut();
         if log.config.space_ahead > 0 {
             log.abort_room.bytes = outcomes.bytes + outcomes.count * log.room_of_end(0);
@@ -94,7 +94,7 @@ impl Log {
 }
 
 /// Reserves the space for a recovered log, and at least `bytes_min`. A full disk does not stop the start.
-pub(crate) async fn reserve_at_start(io: &Io, log: &LogHandle, bytes_min: u64) -> Result<(), Trouble> {
+pub(crate) async fn reserve_at_start(io: &Io, log: &LogHandle, bytes_min: u64) -> Result<(), StorageError> {
     let (file, ready, needed) = {
         let log = log.borrow();
         (log.active().file, log.space.ready, log.active().end + log.abort_room_to_reserve().max(bytes_min))
@@ -102,8 +102,8 @@ pub(crate) async fn reserve_at_start(io: &Io, log: &LogHandle, bytes_min: u64) -
     if needed <= ready {
         return Ok(());
     }
-    if let Err(trouble) = reserve(io, file, ready, needed).await {
-        return trouble.unless_full();
+    if let Err(error) = reserve(io, file, ready, needed).await {
+        return error.unless_full();
     }
     let mut log = log.borrow_mut();
     log.space.ready = needed;
@@ -112,7 +112,7 @@ pub(crate) async fn reserve_at_start(io: &Io, log: &LogHandle, bytes_min: u64) -
 }
 
 /// It is forced, so that a power loss does not give the space away.
-pub(super) async fn reserve(io: &Io, file: FileId, from: u64, end: u64) -> Result<(), Trouble> {
-    io.call(Effect::Reserve { file, position: from, length: end - from }).await.map_err(Trouble::full_or_halt)?;
-    io.force(file).await.map_err(Trouble::Halt)
+pub(super) async fn reserve(io: &Io, file: FileId, from: u64, end: u64) -> Result<(), StorageError> {
+    io.call(Effect::Reserve { file, position: from, length: end - from }).await.map_err(StorageError::full_or_halt)?;
+    io.force(file).await.map_err(StorageError::Halt)
 }

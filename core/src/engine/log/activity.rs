@@ -6,13 +6,13 @@ use crate::engine::units::Instant;
 /// Invariant: the stage only advances, so a log that winds down never serves again.
 #[derive(Default)]
 pub(super) struct Activity {
-    stage: Stage,
+    stage: ActivityStage,
     last_change_ns: u64,
     tasks: InUse,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
-enum Stage {
+enum ActivityStage {
     #[default]
     Serving,
     /// The broker stops.
@@ -23,21 +23,21 @@ enum Stage {
 
 impl Activity {
     pub(super) fn wind_down(&mut self) {
-        self.stage = self.stage.max(Stage::WindingDown);
+        self.stage = self.stage.max(ActivityStage::WindingDown);
     }
 
     pub(super) fn retire(&mut self) {
-        self.stage = Stage::Retired;
+        self.stage = ActivityStage::Retired;
     }
 
     /// Whether the broker stops, or the log was deleted.
     pub(super) fn is_winding_down(&self) -> bool {
-        self.stage >= Stage::WindingDown
+        self.stage >= ActivityStage::WindingDown
     }
 
     #[inline]
     pub(super) fn is_retired(&self) -> bool {
-        self.stage == Stage::Retired
+        self.stage == ActivityStage::Retired
     }
 
     /// A message was published, or something else in the log's directory is changed.

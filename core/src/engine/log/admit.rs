@@ -7,10 +7,10 @@
 mod transactional;
 
 use super::capacity::OverTotal;
-use super::dedup::First;
+use super::dedup::StoredPublish;
 use super::{Log, LogHandle, Roll};
 use crate::engine::api::{Content, Publish};
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::frame::{self, Kind, Salt};
@@ -49,7 +49,7 @@ pub(crate) enum Admission {
     /// It got this offset.
     Admitted(u64),
     /// It is a repeated publish, which was stored here before (P16).
-    Known(First),
+    Known(StoredPublish),
     /// It must wait for a roll, for reserved space, or for a write.
     Wait,
     /// It exceeds the capacity of all topics together. There is room only if some of their oldest messages are removed.
@@ -60,7 +60,7 @@ pub(crate) enum Admission {
 
 /// The result of appending an operation to a journal.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Appended {
+pub(crate) enum JournalAppend {
     /// It got this offset.
     At(u64),
     /// It must wait for a roll, for reserved space, or for a write.
@@ -109,23 +109,23 @@ impl LogHandle {
     }
 
     /// Appends an operation to a journal.
-    pub(crate) fn append(&self, operation: &[u8]) -> Appended {
+    pub(crate) fn append(&self, operation: &[u8]) -> JournalAppend {
         let log = &mut *self.borrow_mut();
         match log.make_room_for_operation((frame::OVERHEAD_BYTES + operation.len()) as u64) {
-            None => Appended::At(log.put_value(Kind::QueueOperation, operation)),
-            Some(Admission::Refused(_)) => Appended::Full,
-            Some(_) => Appended::Later,
+            None => JournalAppend::At(log.put_value(Kind::QueueOperation, operation)),
+            Some(Admission::Refused(_)) => JournalAppend::Full,
+            Some(_) => JournalAppend::Later,
         }
     }
 
     /// Where this publish was stored before (P16).
     #[inline]
-    pub(crate) fn known(&self, publish: &Publish) -> Option<First> {
+    pub(crate) fn known(&self, publish: &Publish) -> Option<StoredPublish> {
         self.borrow().known(publish)
     }
 
     /// The publish with this id, if it is in the dedup window.
-    pub(crate) fn known_id(&self, id: (u64, u32)) -> Option<First> {
+    pub(crate) fn known_id(&self, id: (u64, u32)) -> Option<StoredPublish> {
         let log = self.borrow();
         log.dedup.known(id, log.io.now().wall_ms, log.rules.dedup)
     }
@@ -156,7 +156,7 @@ impl LogHandle {
 impl Log {
     /// Where this publish was stored before (P16).
     #[inline]
-    pub(super) fn known(&self, publish: &Publish) -> Option<First> {
+    pub(super) fn known(&self, publish: &Publish) -> Option<StoredPublish> {
         publish.id.and_then(|id| self.dedup.known(id, self.io.now().wall_ms, self.rules.dedup))
     }
 
@@ -178,7 +178,7 @@ impl Log {
             return Some(refusal);
         }
         let id = publish.id?;
-        if self.memory.budget.is_full(Use::State) && self.dedup.grows(id, self.rules.dedup) {
+        if self.memory.budget.is_full(MemoryCategory::State) && self.dedup.grows(id, self.rules.dedup) {
             return self.admit_producer_state().err();
         }
         None
@@ -221,7 +221,7 @@ impl Log {
             }
         });
         if let Some(id) = publish.id {
-            self.dedup.note(id, First { offset, count, time_ms: now.wall_ms }, self.rules.dedup);
+            self.dedup.note(id, StoredPublish { offset, count, time_ms: now.wall_ms }, self.rules.dedup);
         }
         if publish.content.due().needs_look_ahead() {
             self.hints.note_scheduled(self.next());
@@ -305,7 +305,7 @@ impl Log {
         let (messages_max, bytes_max) = (self.config.queue_messages, self.config.queue_bytes);
         let has_room = messages + u64::from(count) <= u64::from(messages_max) && bytes + size <= bytes_max;
         // A topic without a queue takes a message in any case, so that no other topic can stop it.
-        let has_memory = !self.memory.budget.is_full(Use::Messages);
+        let has_memory = !self.memory.budget.is_full(MemoryCategory::Messages);
         if has_room && has_memory {
             return None;
         }
@@ -316,7 +316,7 @@ impl Log {
             return Some(Admission::Wait);
         }
         if !has_memory {
-            return Some(Admission::Refused(self.memory.budget.refusal(Use::Messages)));
+            return Some(Admission::Refused(self.memory.budget.refusal(MemoryCategory::Messages)));
         }
         Some(Admission::Refused(RequestError::new(
             Code::QueueFull,

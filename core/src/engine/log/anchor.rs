@@ -11,15 +11,15 @@
 use crate::engine::effect::FileId;
 use crate::engine::format::layout;
 use crate::engine::format::watermark::{self, Slot};
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use crate::engine::log::{Log, LogHandle, Roll, SlotRole};
 use bytes::Bytes;
 
 impl LogHandle {
     /// Forces the watermark file as it is.
-    pub(crate) async fn force_watermark(&self, io: &Io) -> Result<(), Trouble> {
+    pub(crate) async fn force_watermark(&self, io: &Io) -> Result<(), StorageError> {
         let file = self.borrow().watermark.file();
-        io.force(file).await.map_err(Trouble::Halt)
+        io.force(file).await.map_err(StorageError::Halt)
     }
 }
 
@@ -33,7 +33,7 @@ impl Log {
 
 /// Writes and forces both slots with the log's current values. `first` is written first, unless it is known that a slot
 /// may be torn.
-pub(crate) async fn anchor(io: &Io, log: &LogHandle, first: SlotRole) -> Result<(), Trouble> {
+pub(crate) async fn anchor(io: &Io, log: &LogHandle, first: SlotRole) -> Result<(), StorageError> {
     assert!(!log.borrow().commit.is_slot_in_flight(), "an anchoring has the watermark file to itself (P8)");
     log.borrow_mut().watermark.begin_anchoring();
     let result = write_both(io, log, first).await;
@@ -41,7 +41,7 @@ pub(crate) async fn anchor(io: &Io, log: &LogHandle, first: SlotRole) -> Result<
     result
 }
 
-async fn write_both(io: &Io, log: &LogHandle, first: SlotRole) -> Result<(), Trouble> {
+async fn write_both(io: &Io, log: &LogHandle, first: SlotRole) -> Result<(), StorageError> {
     if log.borrow().watermark.needs_renewal() {
         // Another task may be forcing the old file. That fails if the file loses its name meanwhile.
         while log.borrow().watermark.is_clearing() {
@@ -65,7 +65,7 @@ async fn write_both(io: &Io, log: &LogHandle, first: SlotRole) -> Result<(), Tro
             log.borrow_mut().watermark.slot_failed(place);
         }
         written?;
-        io.force(file).await.map_err(Trouble::Halt)?;
+        io.force(file).await.map_err(StorageError::Halt)?;
         log.borrow_mut().watermark.slot_forced(place);
     }
     let mut log = log.borrow_mut();
@@ -78,12 +78,12 @@ async fn write_both(io: &Io, log: &LogHandle, first: SlotRole) -> Result<(), Tro
 }
 
 /// Writes a slot into a watermark file, and does not force it.
-pub(crate) async fn write_slot(io: &Io, file: FileId, place: SlotRole, slot: &Slot) -> Result<(), Trouble> {
+pub(crate) async fn write_slot(io: &Io, file: FileId, place: SlotRole, slot: &Slot) -> Result<(), StorageError> {
     let position = match place {
         SlotRole::Running => watermark::RUNNING_POSITION,
         SlotRole::Anchored => watermark::ANCHORED_POSITION,
     };
-    io.write(file, position, Bytes::copy_from_slice(&watermark::encode(slot))).await.map_err(Trouble::full_or_halt)
+    io.write(file, position, Bytes::copy_from_slice(&watermark::encode(slot))).await.map_err(StorageError::full_or_halt)
 }
 
 /// Anchors if the slots have different starts: a new file with both slots replaces the old one.
@@ -101,29 +101,29 @@ pub(crate) async fn write_slot(io: &Io, file: FileId, place: SlotRole, slot: &Sl
 /// fails. The next process finds the new file, and removes the segments below its start. A power loss brings back the
 /// old file with the old start. So if nothing was written to a watermark file since it was created, it is replaced once
 /// more.
-pub(crate) async fn renew_watermark(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
+pub(crate) async fn renew_watermark(io: &Io, log: &LogHandle) -> Result<(), StorageError> {
     let (dir, slot) = {
         let mut log = log.borrow_mut();
         (log.identity.dir.clone(), log.next_slot(false))
     };
     let path = layout::watermark(&dir);
     let tmp = layout::tmp(&path);
-    io.remove(&tmp).await.map_err(Trouble::Halt)?;
-    let file = io.create(tmp.clone()).await.map_err(Trouble::full_or_halt)?;
+    io.remove(&tmp).await.map_err(StorageError::Halt)?;
+    let file = io.create(tmp.clone()).await.map_err(StorageError::full_or_halt)?;
     let bytes = Bytes::copy_from_slice(&watermark::encode(&slot));
     for position in [watermark::RUNNING_POSITION, watermark::ANCHORED_POSITION] {
         if let Err(error) = io.write(file, position, bytes.clone()).await {
             io.close(file);
-            let trouble = Trouble::full_or_halt(error);
-            if let Trouble::Full(_) = trouble {
-                io.remove(&tmp).await.map_err(Trouble::Halt)?;
+            let error = StorageError::full_or_halt(error);
+            if let StorageError::Full(_) = error {
+                io.remove(&tmp).await.map_err(StorageError::Halt)?;
             }
-            return Err(trouble);
+            return Err(error);
         }
     }
-    io.force(file).await.map_err(Trouble::Halt)?;
-    io.rename(&tmp, &path).await.map_err(Trouble::Halt)?;
-    io.force_dir(&dir).await.map_err(Trouble::Halt)?;
+    io.force(file).await.map_err(StorageError::Halt)?;
+    io.rename(&tmp, &path).await.map_err(StorageError::Halt)?;
+    io.force_dir(&dir).await.map_err(StorageError::Halt)?;
     let mut log = log.borrow_mut();
     let durable = log.own_durable();
     io.close(log.watermark.renewed(file, durable));

@@ -12,8 +12,8 @@
 use crate::engine::config::Config;
 use crate::engine::effect::{Effect, FileId, IoErrorKind, Outcome};
 use crate::engine::format::layout;
-use crate::engine::io::opened::Opened;
-use crate::engine::io::{Io, IoResult, Trouble};
+use crate::engine::io::opened::OpenFile;
+use crate::engine::io::{Io, IoResult, StorageError};
 
 /// Both files grow in steps of this size. While they grow, their fixed parts make up for the difference.
 const STEP_BYTES: u64 = 256 << 10;
@@ -31,16 +31,16 @@ const HISTORY_LINES_FREE: u64 = 1024;
 
 /// The sizes of both files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Sizes {
+pub(crate) struct BallastSizes {
     pub(crate) ballast: u64,
     pub(crate) reserve: u64,
 }
 
-impl Sizes {
+impl BallastSizes {
     /// For so many logs, whose `producers` files can need this much. If no ballast is configured, there is neither file.
-    pub(crate) fn new(io: &Io, config: &Config, logs: usize, producers_bytes: u64) -> Sizes {
+    pub(crate) fn new(io: &Io, config: &Config, logs: usize, producers_bytes: u64) -> BallastSizes {
         if config.ballast_bytes == 0 {
-            return Sizes::default();
+            return BallastSizes::default();
         }
         let in_steps = |bytes: u64| bytes.next_multiple_of(io.scaled(STEP_BYTES));
         let slack = io.scaled(SLACK_BYTES).max(2 * BLOCK_BYTES);
@@ -48,7 +48,7 @@ impl Sizes {
         // Recovery may have to pad the end of each log.
         let padding = if config.pad_forces == 0 { 0 } else { 2 * u64::from(config.pad_forces).max(BLOCK_BYTES) };
         let history = (logs as u64).saturating_sub(HISTORY_LINES_FREE) * HISTORY_LINE_BYTES;
-        Sizes {
+        BallastSizes {
             ballast: config.ballast_bytes + in_steps(producers_bytes),
             reserve: copy + in_steps(producers_bytes + logs as u64 * padding + history),
         }
@@ -72,32 +72,32 @@ pub(crate) fn copied_bytes_max(io: &Io, config: &Config) -> u64 {
 
 /// Gives the ballast this size. If it is 0, the ballast is removed. If space is missing, no part of it is left. Nothing
 /// else may remove the file meanwhile.
-pub(crate) async fn make(io: &Io, bytes: u64) -> Result<(), Trouble> {
+pub(crate) async fn make(io: &Io, bytes: u64) -> Result<(), StorageError> {
     if bytes == 0 {
-        return io.remove(layout::BALLAST).await.map_err(Trouble::Halt);
+        return io.remove(layout::BALLAST).await.map_err(StorageError::Halt);
     }
     let (file, length) = open(io, layout::BALLAST).await?;
     let resized = resize(io, file, length, bytes).await;
     close(io, file).await;
-    if let Err(Trouble::Full(_)) = resized {
-        io.remove(layout::BALLAST).await.map_err(Trouble::Halt)?;
+    if let Err(StorageError::Full(_)) = resized {
+        io.remove(layout::BALLAST).await.map_err(StorageError::Halt)?;
     }
     resized
 }
 
 /// Gives the reserve this size. If it is 0, the reserve is removed. On `Full` it has as much as there was room for.
-pub(crate) async fn make_reserve(io: &Io, bytes: u64) -> Result<(), Trouble> {
+pub(crate) async fn make_reserve(io: &Io, bytes: u64) -> Result<(), StorageError> {
     if bytes == 0 {
-        return io.remove(layout::RESERVE).await.map_err(Trouble::Halt);
+        return io.remove(layout::RESERVE).await.map_err(StorageError::Halt);
     }
     let (file, mut length) = open(io, layout::RESERVE).await?;
     let mut resized = resize(io, file, length, bytes).await;
     // A large write can fail as a whole where most of it would fit.
     let mut piece = bytes.saturating_sub(length) / 2;
-    while matches!(resized, Err(Trouble::Full(_))) && piece >= BLOCK_BYTES {
+    while matches!(resized, Err(StorageError::Full(_))) && piece >= BLOCK_BYTES {
         match resize(io, file, length, length + piece).await {
             Ok(()) => length += piece,
-            Err(Trouble::Full(_)) => {}
+            Err(StorageError::Full(_)) => {}
             halt => resized = halt,
         }
         piece /= 2;
@@ -110,7 +110,7 @@ pub(crate) async fn make_reserve(io: &Io, bytes: u64) -> Result<(), Trouble> {
 pub(crate) async fn probe_room(io: &Io, bytes: u64) -> IoResult<()> {
     io.remove(layout::ROOM_PROBE).await?;
     let taken = async {
-        let opened = Opened::create(io, layout::ROOM_PROBE.into()).await?;
+        let opened = OpenFile::create(io, layout::ROOM_PROBE.into()).await?;
         io.call(Effect::Reserve { file: opened.file, position: 0, length: bytes.max(BLOCK_BYTES) }).await?;
         io.force(opened.file).await
     };
@@ -120,24 +120,24 @@ pub(crate) async fn probe_room(io: &Io, bytes: u64) -> IoResult<()> {
 
 /// The room that a start takes for both files, at least.
 pub(crate) fn start_bytes(io: &Io, config: &Config) -> u64 {
-    let Sizes { ballast, reserve } = Sizes::new(io, config, 0, 0);
+    let BallastSizes { ballast, reserve } = BallastSizes::new(io, config, 0, 0);
     ballast + reserve
 }
 
 /// Removes both files, for a start that finds the disk full.
-pub(crate) async fn release(io: &Io) -> Result<(), Trouble> {
-    io.remove(layout::BALLAST).await.map_err(Trouble::Halt)?;
-    io.remove(layout::RESERVE).await.map_err(Trouble::Halt)?;
+pub(crate) async fn release(io: &Io) -> Result<(), StorageError> {
+    io.remove(layout::BALLAST).await.map_err(StorageError::Halt)?;
+    io.remove(layout::RESERVE).await.map_err(StorageError::Halt)?;
     // Some file systems reuse the blocks only when the removal is durable.
-    io.force_dir(layout::DATA).await.map_err(Trouble::Halt)
+    io.force_dir(layout::DATA).await.map_err(StorageError::Halt)
 }
 
-async fn open(io: &Io, path: &str) -> Result<(FileId, u64), Trouble> {
+async fn open(io: &Io, path: &str) -> Result<(FileId, u64), StorageError> {
     match io.create(path.into()).await {
         Err(error) if error.kind == IoErrorKind::Exists => io.open(path.into()).await,
         created => created.map(|file| (file, 0)),
     }
-    .map_err(Trouble::full_or_halt)
+    .map_err(StorageError::full_or_halt)
 }
 
 /// The removal of a file frees no space while it is open.
@@ -148,7 +148,7 @@ async fn close(io: &Io, file: FileId) {
     let _ = io.call(Effect::CloseFile { file }).await;
 }
 
-async fn resize(io: &Io, file: FileId, length: u64, bytes: u64) -> Result<(), Trouble> {
+async fn resize(io: &Io, file: FileId, length: u64, bytes: u64) -> Result<(), StorageError> {
     let resized = if length < bytes {
         io.call(Effect::Reserve { file, position: length, length: bytes - length }).await
     } else if length > bytes {
@@ -156,5 +156,5 @@ async fn resize(io: &Io, file: FileId, length: u64, bytes: u64) -> Result<(), Tr
     } else {
         Ok(Outcome::Done)
     };
-    resized.map(|_| ()).map_err(Trouble::full_or_halt)
+    resized.map(|_| ()).map_err(StorageError::full_or_halt)
 }

@@ -10,7 +10,7 @@
 //! If there is no room for a new message, the topic's setting `on-full` decides: the message is refused, or the oldest
 //! messages are removed.
 
-use crate::engine::budget::account::{Account, Part};
+use crate::engine::budget::account::{Account, Reservation};
 use crate::engine::config::Config;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout;
@@ -40,11 +40,11 @@ pub(crate) fn new_topic(config: &Config) -> u64 {
 /// The size of a log. It is updated whenever files grow or are removed, because adding them up takes longer the longer
 /// the log is.
 #[derive(Debug, Default)]
-pub(crate) struct Size {
+pub(crate) struct LogSize {
     bytes: u64,
     counted: u64,
     /// What all files take on the disk.
-    disk: Part,
+    disk: Reservation,
     /// The part of it that is not the active segment.
     closed: u64,
     /// The length of the active segment, with the space that is reserved in it.
@@ -52,10 +52,10 @@ pub(crate) struct Size {
     /// What the `producers` file can take.
     producers: u64,
     /// Adds 1 to the broker's count of logs until this log is closed.
-    log_count: Part,
+    log_count: Reservation,
 }
 
-impl Size {
+impl LogSize {
     /// The size of all segments.
     pub(crate) fn bytes(&self) -> u64 {
         self.bytes
@@ -118,7 +118,7 @@ impl OverTotal {
 
 /// A segment that may be removed to make room.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Droppable {
+pub(crate) struct DroppableSegment {
     pub(crate) newest_ms: Option<i64>,
     /// How many bytes this frees.
     pub(crate) bytes: u64,
@@ -142,7 +142,7 @@ impl LogHandle {
     }
 
     /// The segment at this index, if it has messages.
-    pub(crate) fn droppable(&self, at: usize) -> Option<Droppable> {
+    pub(crate) fn droppable(&self, at: usize) -> Option<DroppableSegment> {
         let log = self.borrow();
         let segment = log.segments.get(at)?;
         let next = log.segments.get(at + 1).map_or(log.next(), |next| next.base);
@@ -154,7 +154,7 @@ impl LogHandle {
         let segment_bytes = if is_active { 0 } else { log.closed_on_disk(segment.end) };
         let active_bytes = if is_active || is_last { log.active_on_disk() } else { 0 };
         let (newest_ms, bytes) = (segment.index.time_max_ms(), segment_bytes + active_bytes);
-        (next > segment.base).then_some(Droppable { newest_ms, bytes })
+        (next > segment.base).then_some(DroppableSegment { newest_ms, bytes })
     }
 
     /// Asks for the removal of all segments up to and including the one at this index. If that is the active one, it is

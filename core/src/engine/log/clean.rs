@@ -10,18 +10,18 @@
 //! directory is changed, [`clear`] must have returned (crash story: *the mark that stayed*). The simulator checks that
 //! for every change.
 
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use crate::engine::log::anchor::write_slot;
 use crate::engine::log::{LogHandle, SlotRole};
 
 /// Marks the log as clean. Every force in its directory must have succeeded, and nothing may be under way there.
-pub(crate) async fn mark(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
+pub(crate) async fn mark(io: &Io, log: &LogHandle) -> Result<(), StorageError> {
     log.borrow_mut().watermark.begin_marking();
     let file = log.borrow().watermark.file();
     let slot = log.borrow_mut().next_slot(true);
     match write_slot(io, file, SlotRole::Running, &slot).await {
         // The disk is full. Without the mark only the next start takes longer.
-        Err(Trouble::Full(_)) => return Ok(()),
+        Err(StorageError::Full(_)) => return Ok(()),
         written => written?,
     }
     log.borrow_mut().watermark.end_marking(slot.sequence);
@@ -33,7 +33,7 @@ pub(crate) async fn mark(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
 ///
 /// The slot without the mark is forced. Crash story: if it were not, a failed write-back could bring the slot with the
 /// mark back into the page cache, while the change after it is only there.
-pub(crate) async fn clear(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
+pub(crate) async fn clear(io: &Io, log: &LogHandle) -> Result<(), StorageError> {
     log.borrow_mut().activity.note_change(io.now().monotonic_ns);
     // Healing can replace the file at any time.
     let file = || log.borrow().watermark.file();
@@ -51,7 +51,7 @@ pub(crate) async fn clear(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
     let slot = log.borrow_mut().next_slot(false);
     let cleared = async {
         write_slot(io, file(), SlotRole::Running, &slot).await?;
-        io.force(file()).await.map_err(Trouble::Halt)
+        io.force(file()).await.map_err(StorageError::Halt)
     };
     let cleared = cleared.await;
     log.borrow_mut().watermark.end_clearing(io, cleared.is_ok());

@@ -16,17 +16,17 @@
 //!   waits no longer than the configured limit and half the time of a recent force, and never for a lone producer.
 //! - **Sharing.** While other logs need forces too, the commit log takes the place of the force ([`share`](super::share)).
 
-use crate::engine::api::{ByLevel, Level, Ticket};
+use crate::engine::api::{ByLevel, Level, OperationId};
 use crate::engine::budget::account::InUse;
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::config::Config;
 use crate::engine::effect::{ConnectionId, Effect, EffectId, IoError, IoErrorKind};
 use crate::engine::format::frame;
 use crate::engine::format::watermark::{self, Slot};
-use crate::engine::io::{Owner, Trouble, Work};
+use crate::engine::io::{EffectOwner, LogWork, StorageError};
 use crate::engine::log::coverage::{Boundary, CommitLogCoverage};
 use crate::engine::log::gather::Gather;
-use crate::engine::log::recent::{Recent, RecentBatches};
+use crate::engine::log::recent::{RecentBatch, RecentBatches};
 use crate::engine::log::rules::Flush;
 use crate::engine::log::storage::Sharing;
 use crate::engine::log::{Log, LogHandle, Roll, SlotRole};
@@ -47,7 +47,7 @@ pub(super) const HELD_BYTES_MAX: u64 = 32 << 10;
 
 /// Frames that are written together.
 #[derive(Debug)]
-pub(super) struct Batch {
+pub(super) struct WriteBatch {
     pub(super) bytes: Vec<u8>,
     position: u64,
     first: u64,
@@ -55,7 +55,7 @@ pub(super) struct Batch {
 }
 
 /// Frames that the file may not have yet.
-pub(super) struct Unwritten<'a> {
+pub(super) struct UnwrittenFrames<'a> {
     pub(super) bytes: &'a [u8],
     pub(super) position: u64,
     pub(super) offsets: Range<u64>,
@@ -63,7 +63,7 @@ pub(super) struct Unwritten<'a> {
 
 /// A write that has been emitted.
 #[derive(Debug)]
-struct Write {
+struct WriteInFlight {
     bytes: Bytes,
     position: u64,
     first: u64,
@@ -83,7 +83,7 @@ enum WriteState {
 
 /// A force in flight. What it covers was fixed when it was emitted.
 #[derive(Debug)]
-struct Force {
+struct ForceInFlight {
     id: EffectId,
     end: Boundary,
     /// Tells other logs that their forces would run beside this one.
@@ -95,7 +95,7 @@ struct Force {
 
 /// A force that has succeeded.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Forced {
+pub(crate) struct CompletedForce {
     pub(crate) took_ns: u64,
     /// How many messages no earlier force had covered.
     pub(crate) messages: u64,
@@ -103,16 +103,16 @@ pub(crate) struct Forced {
 
 /// A request that waits until a mark has passed an offset.
 #[derive(Clone, Debug)]
-pub(crate) struct Waiter {
+pub(crate) struct MarkWaiter {
     pub(crate) offset: u64,
-    pub(crate) ticket: Ticket,
+    pub(crate) ticket: OperationId,
     /// The reply that it gets then.
-    pub(crate) answer: Answer,
+    pub(crate) answer: PendingReply,
 }
 
 /// The reply to a request that waits for a mark.
 #[derive(Clone, Debug)]
-pub(crate) enum Answer {
+pub(crate) enum PendingReply {
     /// The message has reached the level of the mark.
     Published {
         /// For a batch: how many messages it has.
@@ -129,11 +129,11 @@ pub(crate) enum Answer {
 
 /// The state of group commit.
 #[derive(Debug, Default)]
-pub(super) struct Commit {
-    queue: VecDeque<Batch>,
+pub(super) struct GroupCommitState {
+    queue: VecDeque<WriteBatch>,
     /// The size of the last batch that the log has held back. The next one begins that large, and so is not copied while it grows.
     expected_bytes: u64,
-    writes: VecDeque<Write>,
+    writes: VecDeque<WriteInFlight>,
     /// Writes were emitted for everything below this offset.
     emitted: u64,
     /// Everything below this offset is written to the log's own file.
@@ -141,7 +141,7 @@ pub(super) struct Commit {
     /// Where the frames of the completed writes end.
     pub(super) written_position: u64,
     planned_position: u64,
-    force: Option<Force>,
+    force: Option<ForceInFlight>,
     /// The last force that was refused because of a failed write. The error of that write may not have arrived yet.
     failed_force: Option<EffectId>,
     /// Everything below this offset is covered by a force of the log's own file that has succeeded.
@@ -153,7 +153,7 @@ pub(super) struct Commit {
     slot_wanted: Option<u64>,
     pub(super) slot_failed: bool,
     /// The requests that wait for the mark of a level.
-    pub(super) waiting: ByLevel<VecDeque<Waiter>>,
+    pub(super) waiting: ByLevel<VecDeque<MarkWaiter>>,
     /// Until when some of those for `REPLICATED` wait, by their offsets (`patience.rs`).
     pub(super) patience: BTreeMap<u64, Instant>,
     /// The broker itself needs everything up to and including this offset to be forced.
@@ -180,7 +180,7 @@ pub(super) struct Commit {
 
 /// What the broker has to do after it has pumped a log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Pumped {
+pub(crate) struct PumpResult {
     /// Pump again at this time.
     pub(crate) wake_ns: Option<u64>,
     /// Everything is forced: begin the roll.
@@ -189,10 +189,10 @@ pub(crate) struct Pumped {
     pub(crate) repair: bool,
 }
 
-impl Commit {
+impl GroupCommitState {
     /// The state after recovery. All frames are forced, and end at the offset `next` and at `position` in the file.
-    pub(crate) fn recovered(next: u64, position: u64) -> Commit {
-        Commit {
+    pub(crate) fn recovered(next: u64, position: u64) -> GroupCommitState {
+        GroupCommitState {
             emitted: next,
             written: next,
             forced: next,
@@ -203,7 +203,7 @@ impl Commit {
             },
             written_position: position,
             planned_position: position,
-            ..Commit::default()
+            ..GroupCommitState::default()
         }
     }
 
@@ -216,7 +216,7 @@ impl Commit {
         offset: u64,
         count: u32,
         size: u64,
-    ) -> &mut Batch {
+    ) -> &mut WriteBatch {
         let (messages, bytes) =
             if config.group_commit { (u64::from(config.batch_messages), config.batch_bytes) } else { (1, 0) };
         let fits = self.queue.back().is_some_and(|batch| {
@@ -226,7 +226,12 @@ impl Commit {
         });
         if !fits {
             let capacity = size.max(512).max(self.expected_bytes) as usize;
-            self.queue.push_back(Batch { bytes: Vec::with_capacity(capacity), position, first: offset, end: offset });
+            self.queue.push_back(WriteBatch {
+                bytes: Vec::with_capacity(capacity),
+                position,
+                first: offset,
+                end: offset,
+            });
         }
         self.planned_position = position + size;
         self.queue.back_mut().expect("just pushed or fitting")
@@ -262,10 +267,10 @@ impl Commit {
     }
 
     /// All frames behind the completed writes, in order.
-    pub(super) fn unwritten(&self) -> impl Iterator<Item = Unwritten<'_>> {
+    pub(super) fn unwritten(&self) -> impl Iterator<Item = UnwrittenFrames<'_>> {
         let writes = self.writes.iter().map(|it| (&it.bytes[..], it.position, it.first..it.end));
         let queued = self.queue.iter().map(|it| (&it.bytes[..], it.position, it.first..it.end));
-        writes.chain(queued).map(|(bytes, position, offsets)| Unwritten { bytes, position, offsets })
+        writes.chain(queued).map(|(bytes, position, offsets)| UnwrittenFrames { bytes, position, offsets })
     }
 
     pub(super) fn is_forcing(&self) -> bool {
@@ -287,7 +292,7 @@ impl Commit {
     /// Adds a waiting request, in the order of offsets. Nearly all requests come in this order. Only a repeated publish
     /// waits for an earlier offset.
     #[inline(always)]
-    pub(crate) fn wait(&mut self, level: Level, waiter: Waiter) {
+    pub(crate) fn wait(&mut self, level: Level, waiter: MarkWaiter) {
         let waiting = &mut self.waiting[level];
         // Offsets go up, except for a repeated publish.
         match waiting.back() {
@@ -376,7 +381,7 @@ impl LogHandle {
 
 impl Log {
     /// Emits all writes and forces that can begin now.
-    pub(super) fn pump(&mut self, sharing: &Sharing) -> Pumped {
+    pub(super) fn pump(&mut self, sharing: &Sharing) -> PumpResult {
         let wake_ns = if self.shares(sharing) {
             self.pump_shared(sharing)
         } else {
@@ -392,7 +397,7 @@ impl Log {
             && !self.watermark.is_anchoring()
             && (!self.space.full || self.retention.rolls);
         self.update_memory_usage();
-        Pumped { wake_ns, roll, repair }
+        PumpResult { wake_ns, roll, repair }
     }
 
     /// Whether the commit log takes the place of the next force.
@@ -458,16 +463,16 @@ impl Log {
         }
     }
 
-    fn next_batch(&mut self) -> Option<Batch> {
-        let Commit { queue, coverage, .. } = &mut self.commit;
+    fn next_batch(&mut self) -> Option<WriteBatch> {
+        let GroupCommitState { queue, coverage, .. } = &mut self.commit;
         queue.pop_front_if(|batch| !coverage.bars(batch.position))
     }
 
-    fn emit_batch(&mut self, batch: Batch) {
+    fn emit_batch(&mut self, batch: WriteBatch) {
         if batch.end > batch.first.max(self.commit.coverage.covered.offset) {
             self.commit.unforced_since_ns.get_or_insert(self.io.now().monotonic_ns);
         }
-        let is_held = self.is_sharing() && !self.memory.budget.is_tight(Use::Messages);
+        let is_held = self.is_sharing() && !self.memory.budget.is_tight(MemoryCategory::Messages);
         self.commit.expected_bytes = if is_held { (batch.bytes.len() as u64).min(HELD_BYTES_MAX) * 9 / 8 } else { 0 };
         debug_assert_eq!(batch.first, self.commit.emitted, "batches are written in order, without a hole");
         self.commit.emitted = batch.end;
@@ -480,10 +485,10 @@ impl Log {
         let memory = (bytes.capacity() + BATCH_BYTES) as u64;
         let bytes = Bytes::from(bytes);
         let effect = Effect::Write { file: self.active().file, position, bytes: bytes.clone() };
-        let state = WriteState::InFlight(self.io.owned_by(Owner::Log(self.key(), Work::Write)).start(effect));
+        let state = WriteState::InFlight(self.io.owned_by(EffectOwner::Log(self.key(), LogWork::Write)).start(effect));
         let Range { start: first, end } = offsets;
         self.keep_for_record(position, &bytes, memory);
-        self.commit.writes.push_back(Write { bytes, position, first, end, memory, state });
+        self.commit.writes.push_back(WriteInFlight { bytes, position, first, end, memory, state });
     }
 
     fn can_force(&self) -> bool {
@@ -526,10 +531,11 @@ impl Log {
         self.emit_padding();
         let (file, now_ns) = (self.active().file, self.io.now().monotonic_ns);
         let commit = &mut self.commit;
-        let id = self.io.owned_by(Owner::Log(self.identity.key.get(), Work::Force)).start(Effect::Force { file });
+        let id =
+            self.io.owned_by(EffectOwner::Log(self.identity.key.get(), LogWork::Force)).start(Effect::Force { file });
         let since_ns = commit.unforced_since_ns.take().unwrap_or(now_ns);
         let end = Boundary { position: commit.queued_from(), offset: commit.emitted };
-        commit.force = Some(Force { id, end, _counted: counted, begun_ns: now_ns, since_ns });
+        commit.force = Some(ForceInFlight { id, end, _counted: counted, begun_ns: now_ns, since_ns });
         commit.gather.close_batch();
     }
 
@@ -598,7 +604,7 @@ impl Log {
         segment.end += size;
         self.resize(size, 0);
         self.commit.planned_position = position + size;
-        self.commit.queue.push_back(Batch { bytes, position, first: offset, end: offset });
+        self.commit.queue.push_back(WriteBatch { bytes, position, first: offset, end: offset });
     }
 
     /// Writes the running slot, but never during an anchoring: a power loss could then tear both slots.
@@ -616,7 +622,7 @@ impl Log {
         self.commit.slot = Some(durable);
         self.watermark.begin_running_slot();
         let slot = self.next_slot(false);
-        self.io.owned_by(Owner::Log(self.key(), Work::Slot)).start(Effect::Write {
+        self.io.owned_by(EffectOwner::Log(self.key(), LogWork::Slot)).start(Effect::Write {
             file: self.watermark.file(),
             position: watermark::RUNNING_POSITION,
             bytes: Bytes::copy_from_slice(&watermark::encode(&slot)),
@@ -631,22 +637,22 @@ impl Log {
     }
 
     /// A write of frames has ended.
-    pub(super) fn write_ended(&mut self, id: EffectId, result: Result<(), IoError>) -> Result<(), Trouble> {
+    pub(super) fn write_ended(&mut self, id: EffectId, result: Result<(), IoError>) -> Result<(), StorageError> {
         let commit = &mut self.commit;
         let write = commit.writes.iter_mut().find(|write| write.state == WriteState::InFlight(id));
         let Some(write) = write else { return Ok(()) };
-        let trouble = match result {
+        let error = match result {
             Ok(()) => {
                 write.state = WriteState::Done;
                 None
             }
             Err(error) => {
                 write.state = WriteState::Failed;
-                Some(Trouble::full_or_halt(error))
+                Some(StorageError::full_or_halt(error))
             }
         };
         self.take_written();
-        trouble.map_or(Ok(()), Err)
+        error.map_or(Ok(()), Err)
     }
 
     /// Moves the written mark past the writes that are done, in order.
@@ -659,9 +665,9 @@ impl Log {
             self.marks.advance_written(write.end);
             if write.end > write.first {
                 let segment = self.segments.active();
-                let Write { bytes, position, first, end, memory, .. } = write;
+                let WriteInFlight { bytes, position, first, end, memory, .. } = write;
                 let (base, salt) = (segment.base, segment.salt);
-                commit.recent.push(Recent { first, end, base, salt, position, bytes, memory });
+                commit.recent.push(RecentBatch { first, end, base, salt, position, bytes, memory });
             }
         }
     }
@@ -669,7 +675,7 @@ impl Log {
     /// There may be disk space again: repeats every write that has failed, in order.
     pub(super) fn retry_writes(&mut self) {
         let file = self.active().file;
-        let io = self.io.owned_by(Owner::Log(self.key(), Work::Write));
+        let io = self.io.owned_by(EffectOwner::Log(self.key(), LogWork::Write));
         // Writes that are in flight are left alone. Writes after a failed one are repeated too, even if they were done.
         let mut failed = false;
         for write in &mut self.commit.writes {
@@ -684,7 +690,7 @@ impl Log {
 
     /// A force has ended. If it failed, the broker halts, unless only an earlier write had failed. Returns what a force that
     /// has succeeded has done.
-    pub(super) fn force_ended(&mut self, result: Result<(), IoError>) -> Result<Option<Forced>, Trouble> {
+    pub(super) fn force_ended(&mut self, result: Result<(), IoError>) -> Result<Option<CompletedForce>, StorageError> {
         let now_ns = self.io.now().monotonic_ns;
         let (next, durable) = (self.next(), self.own_durable());
         let commit = &mut self.commit;
@@ -717,7 +723,7 @@ impl Log {
                     }
                 }
                 self.take_written();
-                Ok(Some(Forced { took_ns: took, messages }))
+                Ok(Some(CompletedForce { took_ns: took, messages }))
             }
             // The write has reported its own error. It will be repeated, and then forced.
             Err(error) if error.kind == IoErrorKind::AfterFailedWrite => {
@@ -726,12 +732,12 @@ impl Log {
                 Ok(None)
             }
             // Never repeat a failed force: the page cache then shows data that the disk does not have (P10).
-            Err(error) => Err(Trouble::Halt(error)),
+            Err(error) => Err(StorageError::Halt(error)),
         }
     }
 
     /// The write of the running slot has ended. If it succeeded, the durable watermark moves.
-    pub(super) fn slot_ended(&mut self, result: Result<(), IoError>) -> Result<(), Trouble> {
+    pub(super) fn slot_ended(&mut self, result: Result<(), IoError>) -> Result<(), StorageError> {
         let durable = self.commit.slot.take().expect("a slot write was in flight");
         match result {
             Ok(()) => {
@@ -742,9 +748,9 @@ impl Log {
             }
             Err(error) => {
                 self.commit.slot_wanted = Some(self.commit.slot_wanted.unwrap_or(durable).max(durable));
-                let trouble = Trouble::full_or_halt(error);
+                let error = StorageError::full_or_halt(error);
                 self.commit.slot_failed = true;
-                Err(trouble)
+                Err(error)
             }
         }
     }

@@ -9,23 +9,23 @@
 //! - A pass [settles](super::pack) every frame of a transaction below its end, so the log can forget these aborts.
 //! - A tombstone, which is a message with a null value, goes in a later pass than the messages that it has replaced. Crash story: the
 //!   tombstone was removed, and the power failed before the older segment was rewritten. The deleted value was back.
-//! - The pass that has removed the older values gives the tombstone a [`Stamp`] in its segment. Its age counts from
+//! - The pass that has removed the older values gives the tombstone a [`TombstoneStamp`] in its segment. Its age counts from
 //!   then, also across restarts.
 //! - A replaced value stays if the log would grow without it, because retention by size could then remove live keys.
-//!   But it [must go](Keys::must_remove) if its key has a tombstone, which would otherwise go first.
+//!   But it [must go](CompactionKeys::must_remove) if its key has a tombstone, which would otherwise go first.
 //! - Messages without a key stay. So do those that work queues act on: a retry is older than its offset says, and a scheduled message
 //!   must not go silently (P6).
 
 use super::age::Ages;
-use super::read::{self, Wanted};
+use super::read::{self, ReadRequest};
 use super::walk::{self, SegmentPosition};
-use super::{Checked, Log, LogHandle};
+use super::{Log, LogHandle, SegmentHealth};
 use crate::engine::api::Item;
-use crate::engine::budget::account::Part;
+use crate::engine::budget::account::Reservation;
 use crate::engine::error::RequestError;
 use crate::engine::format::frame::{self, Frame, LogId};
 use crate::engine::format::message::Message;
-use crate::engine::format::packed::{Stamp, has_key};
+use crate::engine::format::packed::{TombstoneStamp, has_key};
 use crate::engine::io::Io;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -52,7 +52,7 @@ pub(crate) fn key_hash(log: &LogId, message: &Message<'_>) -> Option<KeyHash> {
 }
 
 /// What a pass knows.
-pub(crate) struct Keys {
+pub(crate) struct CompactionKeys {
     log: LogId,
     /// The last offset of each key that the pass has read.
     latest: BTreeMap<KeyHash, u64>,
@@ -65,18 +65,18 @@ pub(crate) struct Keys {
     pub(crate) end: u64,
     /// Otherwise the pass only settles transactions, and all messages stay.
     pub(crate) compacts: bool,
-    pub(crate) expired: Expired,
+    pub(crate) expired: ExpiredTombstones,
     /// The times of the oldest and the newest stamp of a tombstone that has to stay for now.
     pub(crate) oldest_stamp_ms: Cell<Option<i64>>,
     pub(crate) newest_stamp_ms: Cell<Option<i64>>,
-    memory: Part,
+    memory: Reservation,
     /// For the one compressed batch that the pass works on.
-    batch_memory: RefCell<Part>,
+    batch_memory: RefCell<Reservation>,
 }
 
 /// Which tombstones with a stamp have stayed long enough. Either is enough.
 #[derive(Clone, Copy)]
-pub(crate) struct Expired {
+pub(crate) struct ExpiredTombstones {
     /// Those with a stamp of this time or before.
     pub(crate) until_ms: i64,
     /// Those below this offset. The clock may have been ahead when they got their stamps.
@@ -85,7 +85,7 @@ pub(crate) struct Expired {
 
 /// What a pass does with a message.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Fate {
+pub(super) enum CompactionAction {
     Stays,
     /// It is a tombstone that stays, and whose age begins now.
     NeedsStamp,
@@ -95,9 +95,14 @@ pub(super) enum Fate {
     Expired,
 }
 
-impl Keys {
-    pub(crate) fn new(log: &LogHandle, expired: Expired, memory: Part, batch_memory: Part) -> Keys {
-        Keys {
+impl CompactionKeys {
+    pub(crate) fn new(
+        log: &LogHandle,
+        expired: ExpiredTombstones,
+        memory: Reservation,
+        batch_memory: Reservation,
+    ) -> CompactionKeys {
+        CompactionKeys {
             log: log.id(),
             latest: BTreeMap::new(),
             deleted: BTreeSet::new(),
@@ -114,13 +119,22 @@ impl Keys {
     }
 
     /// For a pass that only settles the transactions below `end`.
-    pub(crate) fn none(log: &LogHandle, end: u64) -> Keys {
-        let nothing = Expired { until_ms: i64::MIN, below: 0 };
-        Keys { end, compacts: false, ..Keys::new(log, nothing, Part::default(), Part::default()) }
+    pub(crate) fn none(log: &LogHandle, end: u64) -> CompactionKeys {
+        let nothing = ExpiredTombstones { until_ms: i64::MIN, below: 0 };
+        CompactionKeys {
+            end,
+            compacts: false,
+            ..CompactionKeys::new(log, nothing, Reservation::default(), Reservation::default())
+        }
     }
 
     /// Reads the keys of these messages, but no more than `max` different ones. A deleted key counts twice.
-    pub(crate) async fn read(&mut self, reader: &Reader, offsets: Range<u64>, max: u64) -> Result<(), RequestError> {
+    pub(crate) async fn read(
+        &mut self,
+        reader: &CompactionReader,
+        offsets: Range<u64>,
+        max: u64,
+    ) -> Result<(), RequestError> {
         let first_left = reader.find(offsets.clone(), |offset, message| {
             if self.entries() >= max {
                 return true;
@@ -146,21 +160,25 @@ impl Keys {
     }
 
     /// `stamp`: the last one before the message in its segment.
-    pub(super) fn fate(&self, offset: u64, message: &Message<'_>, stamp: Option<Stamp>) -> Fate {
-        let Some(key) = key_hash(&self.log, message).filter(|_| offset < self.end) else { return Fate::Stays };
+    pub(super) fn fate(&self, offset: u64, message: &Message<'_>, stamp: Option<TombstoneStamp>) -> CompactionAction {
+        let Some(key) = key_hash(&self.log, message).filter(|_| offset < self.end) else {
+            return CompactionAction::Stays;
+        };
         let is_replaced = self.latest.get(&key).is_some_and(|latest| *latest > offset);
         if is_replaced {
-            return Fate::Replaced;
+            return CompactionAction::Replaced;
         }
         if !message.is_null() {
-            return Fate::Stays;
+            return CompactionAction::Stays;
         }
         match stamp.filter(|stamp| offset < stamp.end) {
-            None => Fate::NeedsStamp,
-            Some(stamp) if stamp.since_ms <= self.expired.until_ms || offset < self.expired.below => Fate::Expired,
+            None => CompactionAction::NeedsStamp,
+            Some(stamp) if stamp.since_ms <= self.expired.until_ms || offset < self.expired.below => {
+                CompactionAction::Expired
+            }
             Some(stamp) => {
                 self.note(stamp);
-                Fate::Stays
+                CompactionAction::Stays
             }
         }
     }
@@ -177,27 +195,27 @@ impl Keys {
     }
 
     /// A tombstone with this stamp stays.
-    pub(super) fn note(&self, Stamp { since_ms, .. }: Stamp) {
+    pub(super) fn note(&self, TombstoneStamp { since_ms, .. }: TombstoneStamp) {
         self.oldest_stamp_ms.update(|oldest| Some(oldest.map_or(since_ms, |oldest| oldest.min(since_ms))));
         self.newest_stamp_ms.update(|newest| newest.max(Some(since_ms)));
     }
 }
 
 /// Reads a log for a pass.
-pub(crate) struct Reader {
+pub(crate) struct CompactionReader {
     pub(crate) io: Io,
     pub(crate) log: LogHandle,
 }
 
 /// A compressed frame that a walk has met. A walk can't pause, so it is unpacked afterwards.
-struct Deferred {
+struct DeferredFrame {
     position: u64,
     offset: u64,
     payload: Vec<u8>,
-    stamp: Option<Stamp>,
+    stamp: Option<TombstoneStamp>,
 }
 
-impl Reader {
+impl CompactionReader {
     /// The first of these messages for which `is_it` holds. If the log is wound down meanwhile, that is the next one.
     async fn find(
         &self,
@@ -210,7 +228,7 @@ impl Reader {
                 return Ok(Some(next));
             }
             let bytes_max = self.io.scaled(READ_BYTES);
-            let wanted = Wanted { next, limit: offsets.end, messages_max: u64::MAX, bytes_max, hint };
+            let wanted = ReadRequest { next, limit: offsets.end, messages_max: u64::MAX, bytes_max, hint };
             let delivered = read::deliver(self.io.clone(), self.log.clone(), wanted).await;
             delivered.damage.map_or(Ok(()), Err)?;
             self.io.spend(MESSAGE_WORK * delivered.count);
@@ -229,9 +247,13 @@ impl Reader {
 
     /// A message from `next` on for which its segment must be rewritten, in the first segment that has one. If the pass
     /// is cancelled meanwhile, that is the next message.
-    pub(crate) async fn next_to_change(&self, keys: &Keys, mut next: u64) -> Result<Option<u64>, RequestError> {
-        let Reader { io, log } = self;
-        let mut interrupted: Option<(SegmentPosition, Option<Stamp>)> = None;
+    pub(crate) async fn next_to_change(
+        &self,
+        keys: &CompactionKeys,
+        mut next: u64,
+    ) -> Result<Option<u64>, RequestError> {
+        let CompactionReader { io, log } = self;
+        let mut interrupted: Option<(SegmentPosition, Option<TombstoneStamp>)> = None;
         loop {
             next = next.max(log.borrow().start());
             if next >= keys.end {
@@ -248,17 +270,22 @@ impl Reader {
                     found = Some(frame.offset.max(first));
                     return false;
                 }
-                stamp = Stamp::of(&frame).or(stamp);
+                stamp = TombstoneStamp::of(&frame).or(stamp);
                 for (offset, message) in frame.messages().filter(|_| keys.compacts).into_iter().flatten() {
                     io.spend(MESSAGE_WORK);
-                    if offset >= first && keys.fate(offset, &message, stamp) != Fate::Stays {
+                    if offset >= first && keys.fate(offset, &message, stamp) != CompactionAction::Stays {
                         found = Some(offset);
                         return false;
                     }
                 }
                 next = next.max(frame.offset + frame.count);
                 if keys.compacts && next > first && frame.record_batch().is_some() && has_key(&frame) {
-                    deferred.push(Deferred { position, offset: frame.offset, payload: frame.payload.to_vec(), stamp });
+                    deferred.push(DeferredFrame {
+                        position,
+                        offset: frame.offset,
+                        payload: frame.payload.to_vec(),
+                        stamp,
+                    });
                     deferred_bytes += frame.size() as u64;
                     if deferred_bytes >= io.scaled(DEFERRED_BYTES) {
                         interrupted =
@@ -283,17 +310,17 @@ impl Reader {
         }
     }
 
-    /// As [`Reader::next_to_change`], in these frames of the segment at `base`.
+    /// As [`CompactionReader::next_to_change`], in these frames of the segment at `base`.
     async fn next_in_compressed(
         &self,
-        keys: &Keys,
+        keys: &CompactionKeys,
         first: u64,
         base: u64,
-        frames: Vec<Deferred>,
+        frames: Vec<DeferredFrame>,
     ) -> Result<Option<u64>, RequestError> {
-        let Reader { io, log } = self;
+        let CompactionReader { io, log } = self;
         let mut buffer = Vec::new();
-        for Deferred { position, offset, payload, stamp } in frames {
+        for DeferredFrame { position, offset, payload, stamp } in frames {
             if log.is_packing_cancelled() {
                 return Ok(Some(offset.max(first)));
             }
@@ -303,7 +330,7 @@ impl Reader {
                 messages.ok_or_else(|| read::corrupt(log, offset, base, position, DOES_NOT_UNPACK))?
             {
                 io.work(MESSAGE_WORK).await;
-                if offset >= first && keys.fate(offset, &message, stamp) != Fate::Stays {
+                if offset >= first && keys.fate(offset, &message, stamp) != CompactionAction::Stays {
                     return Ok(Some(offset));
                 }
             }
@@ -343,7 +370,8 @@ impl LogHandle {
         let log = self.borrow();
         let mut closed = log.segments.closed();
         let (segment, after) = closed.find(|(_, after)| offset < after.base)?;
-        let is_free = segment.checked != Checked::Damaged && log.mending.segment.is_none() && !log.packing.is_healed;
+        let is_free =
+            segment.checked != SegmentHealth::Damaged && log.healing.segment.is_none() && !log.packing.is_healed;
         (is_free && offset >= log.start()).then_some(segment.base..after.base)
     }
 
@@ -356,7 +384,7 @@ impl LogHandle {
     pub(crate) fn pass_ended(&self, end: u64) {
         let log = &mut *self.borrow_mut();
         // A heal can bring records of transactions back, which still need their outcomes.
-        if log.mending.segment.is_none() && !log.packing.is_healed {
+        if log.healing.segment.is_none() && !log.packing.is_healed {
             log.forget_transactions_below(end);
         }
     }

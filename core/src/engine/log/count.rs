@@ -14,13 +14,13 @@ pub(crate) struct MessageCounts {
     skipped: Range<u64>,
     hidden: OffsetTally,
     /// The closed segments that have lost messages, in order.
-    packed: Vec<Packed>,
+    packed: Vec<PackedCounts>,
 }
 
-struct Packed {
+struct PackedCounts {
     offsets: Range<u64>,
     removed: u64,
-    /// The sum of [`Packed::removed_in`] for all segments before it.
+    /// The sum of [`PackedCounts::removed_in`] for all segments before it.
     removed_before: u64,
 }
 
@@ -37,7 +37,7 @@ impl LogHandle {
         for (segment, next) in log.segments.closed() {
             let removed = segment.removed.min(next.base - segment.base);
             if removed > 0 {
-                let segment = Packed { offsets: segment.base..next.base, removed, removed_before };
+                let segment = PackedCounts { offsets: segment.base..next.base, removed, removed_before };
                 removed_before += segment.removed_in(&segment.offsets, &hidden);
                 packed.push(segment);
             }
@@ -99,7 +99,7 @@ impl LastGap {
     }
 }
 
-impl Packed {
+impl PackedCounts {
     /// How many of its removed messages are certainly in this range, which overlaps it. Its hidden offsets may be
     /// among the removed ones, and are no messages.
     fn removed_in(&self, range: &Range<u64>, hidden: &OffsetTally) -> u64 {
@@ -116,7 +116,7 @@ mod tests {
     #[test]
     fn whole_segments_count_exactly_and_cut_ones_never_too_low() {
         let packed = [(10..20, 8, 0), (30..40, 10, 8), (40..50, 3, 18)];
-        let packed = packed.map(|(offsets, removed, removed_before)| Packed { offsets, removed, removed_before });
+        let packed = packed.map(|(offsets, removed, removed_before)| PackedCounts { offsets, removed, removed_before });
         let counts = MessageCounts { start: 5, skipped: 0..0, hidden: OffsetTally::default(), packed: packed.into() };
         for (start, end, expected) in [(0, 60, 34), (10, 20, 2), (15, 20, 2), (19, 45, 16), (20, 30, 10), (50, 9, 0)] {
             assert_eq!(counts.between(Offset(start)..Offset(end)), expected, "{start}..{end}");
@@ -128,7 +128,7 @@ mod tests {
         let mut hidden = OffsetTally::default();
         hidden.add(0, 2..5);
         hidden.add(10, 14..16);
-        let packed = Vec::from([Packed { offsets: 0..10, removed: 4, removed_before: 0 }]);
+        let packed = Vec::from([PackedCounts { offsets: 0..10, removed: 4, removed_before: 0 }]);
         let counts = MessageCounts { start: 0, skipped: 18..20, hidden, packed };
         for (start, end, expected) in [(0, 20, 12), (0, 5, 2), (14, 16, 0), (18, 20, 0)] {
             assert_eq!(counts.between(Offset(start)..Offset(end)), expected, "{start}..{end}");
@@ -139,7 +139,7 @@ mod tests {
     fn p24_hidden_offsets_before_a_packed_segment_are_no_messages() {
         let mut hidden = OffsetTally::default();
         hidden.add(0, 2..5);
-        let packed = Vec::from([Packed { offsets: 10..20, removed: 4, removed_before: 0 }]);
+        let packed = Vec::from([PackedCounts { offsets: 10..20, removed: 4, removed_before: 0 }]);
         assert_eq!(MessageCounts { start: 0, skipped: 0..0, hidden, packed }.between(Offset(0)..Offset(20)), 13);
     }
 }

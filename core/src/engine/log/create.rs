@@ -12,13 +12,13 @@
 
 use super::files::{empty_dir, make, remove_tree};
 use super::watermark_file::WatermarkFile;
-use super::{Log, LogHandle, Parts};
+use super::{Log, LogHandle, LogParts};
 use crate::engine::config::Config;
 use crate::engine::effect::{Effect, FileId, IoErrorKind};
 use crate::engine::format::frame::LogId;
 use crate::engine::format::layout;
 use crate::engine::format::watermark::{self, Slot};
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use alloc::string::String;
 use bytes::Bytes;
 use core::hash::Hasher;
@@ -26,12 +26,17 @@ use siphasher::sip::SipHasher24;
 
 /// Creates the log in its directory. `toml` is the text of its `topic.toml` or `queue.toml`. On `Full` the files that
 /// were created are removed, as far as possible. The next start removes the rest.
-pub(crate) async fn create(io: Io, parts: Parts, toml: String) -> Result<LogHandle, Trouble> {
+pub(crate) async fn create(io: Io, parts: LogParts, toml: String) -> Result<LogHandle, StorageError> {
     create_with(io, parts, toml, true).await
 }
 
 /// The same, and a partition gets the directory for work queues only if `has_queues`.
-pub(crate) async fn create_with(io: Io, parts: Parts, toml: String, has_queues: bool) -> Result<LogHandle, Trouble> {
+pub(crate) async fn create_with(
+    io: Io,
+    parts: LogParts,
+    toml: String,
+    has_queues: bool,
+) -> Result<LogHandle, StorageError> {
     let dir = parts.dir.clone();
     let tmp = layout::tmp(&dir);
     let has_leftover = !io.list(&tmp).await.is_err_and(|error| error.kind == IoErrorKind::NotFound);
@@ -42,29 +47,29 @@ pub(crate) async fn create_with(io: Io, parts: Parts, toml: String, has_queues: 
             recorder.save(&io).await?;
         }
         forget_name(&io, &tmp).await?;
-        remove_tree(&io, &tmp).await.map_err(Trouble::Halt)?;
+        remove_tree(&io, &tmp).await.map_err(StorageError::Halt)?;
     }
-    if let Err(trouble) = fill(&io, &tmp, parts.id, toml, has_queues).await {
-        if let Trouble::Full(_) = trouble {
-            remove_tree(&io, &tmp).await.map_err(Trouble::Halt)?;
+    if let Err(error) = fill(&io, &tmp, parts.id, toml, has_queues).await {
+        if let StorageError::Full(_) = error {
+            remove_tree(&io, &tmp).await.map_err(StorageError::Halt)?;
         }
-        return Err(trouble);
+        return Err(error);
     }
-    io.rename(&tmp, &dir).await.map_err(Trouble::Halt)?;
-    io.force_dir(layout::parent(&dir)).await.map_err(Trouble::Halt)?;
+    io.rename(&tmp, &dir).await.map_err(StorageError::Halt)?;
+    io.force_dir(layout::parent(&dir)).await.map_err(StorageError::Halt)?;
     match open_first(&io, &dir, parts.id).await {
         Ok((watermark, segment)) => {
             let mut log = Log::new(parts, WatermarkFile::new(watermark, watermark::SEQUENCE_UNFINISHED + 2, None));
             log.push_segment(segment, 0);
             Ok(LogHandle::new(log))
         }
-        Err(trouble) => {
+        Err(error) => {
             // The next attempt needs the name.
-            if let Trouble::Full(_) = trouble {
+            if let StorageError::Full(_) = error {
                 unname(&io, &dir).await?;
-                remove_tree(&io, &tmp).await.map_err(Trouble::Halt)?;
+                remove_tree(&io, &tmp).await.map_err(StorageError::Halt)?;
             }
-            Err(trouble)
+            Err(error)
         }
     }
 }
@@ -72,11 +77,11 @@ pub(crate) async fn create_with(io: Io, parts: Parts, toml: String, has_queues: 
 /// Takes the name of a log's directory away for good, by renaming it to `<name>.tmp`, which is returned. The caller
 /// then removes that directory. If it were emptied under its own name, a power loss could leave half a topic, and the
 /// next start would refuse it.
-pub(crate) async fn unname(io: &Io, dir: &str) -> Result<String, Trouble> {
+pub(crate) async fn unname(io: &Io, dir: &str) -> Result<String, StorageError> {
     let tmp = layout::tmp(dir);
-    remove_tree(io, &tmp).await.map_err(Trouble::Halt)?;
-    io.rename(dir, &tmp).await.map_err(Trouble::Halt)?;
-    io.force_dir(layout::parent(dir)).await.map_err(Trouble::Halt)?;
+    remove_tree(io, &tmp).await.map_err(StorageError::Halt)?;
+    io.rename(dir, &tmp).await.map_err(StorageError::Halt)?;
+    io.force_dir(layout::parent(dir)).await.map_err(StorageError::Halt)?;
     Ok(tmp)
 }
 
@@ -84,8 +89,8 @@ pub(crate) async fn unname(io: &Io, dir: &str) -> Result<String, Trouble> {
 ///
 /// Crash story: the directory was emptied, so the next start took it for an interrupted creation. A stale copy still
 /// had the log, and the start was refused (P8). So the watermark stays: it shows which log was deleted.
-pub(crate) async fn free_space(io: &Io, tmp: &str) -> Result<(), Trouble> {
-    empty_dir(io, tmp, Some(&layout::watermark(tmp))).await.map(drop).map_err(Trouble::Halt)
+pub(crate) async fn free_space(io: &Io, tmp: &str) -> Result<(), StorageError> {
+    empty_dir(io, tmp, Some(&layout::watermark(tmp))).await.map(drop).map_err(StorageError::Halt)
 }
 
 /// Makes sure that `<name>.tmp` never gets its name back. Must be called before the directory is emptied.
@@ -98,7 +103,7 @@ pub(crate) async fn free_space(io: &Io, tmp: &str) -> Result<(), Trouble> {
 ///
 /// So the name is removed once more: an empty directory is created with this name and removed again, and that is
 /// forced. After a power loss in between there may be the empty directory. It counts as an unfinished topic.
-pub(crate) async fn forget_name(io: &Io, tmp: &str) -> Result<(), Trouble> {
+pub(crate) async fn forget_name(io: &Io, tmp: &str) -> Result<(), StorageError> {
     let Some(dir) = layout::left_behind(tmp) else { return Ok(()) };
     if io.list(tmp).await.is_err() {
         return Ok(());
@@ -106,20 +111,20 @@ pub(crate) async fn forget_name(io: &Io, tmp: &str) -> Result<(), Trouble> {
     match io.call(Effect::MakeDir { path: dir.into() }).await {
         // The name belongs to another topic now.
         Err(error) if error.kind == IoErrorKind::Exists => return Ok(()),
-        made => made.map_err(Trouble::full_or_halt)?,
+        made => made.map_err(StorageError::full_or_halt)?,
     };
-    io.call(Effect::RemoveDir { path: dir.into() }).await.map_err(Trouble::Halt)?;
-    io.force_dir(layout::parent(dir)).await.map_err(Trouble::Halt)
+    io.call(Effect::RemoveDir { path: dir.into() }).await.map_err(StorageError::Halt)?;
+    io.force_dir(layout::parent(dir)).await.map_err(StorageError::Halt)
 }
 
 /// Opens the files of a log that has its name, and marks the log as finished.
-async fn open_first(io: &Io, dir: &str, log_id: LogId) -> Result<(FileId, FileId), Trouble> {
-    let (watermark, _) = io.open(layout::watermark(dir)).await.map_err(Trouble::full_or_halt)?;
+async fn open_first(io: &Io, dir: &str, log_id: LogId) -> Result<(FileId, FileId), StorageError> {
+    let (watermark, _) = io.open(layout::watermark(dir)).await.map_err(StorageError::full_or_halt)?;
     let segment = match io.open(layout::segment(dir, 0)).await {
         Ok((segment, _)) => segment,
         Err(error) => {
             io.close(watermark);
-            return Err(Trouble::full_or_halt(error));
+            return Err(StorageError::full_or_halt(error));
         }
     };
     // Write both slots. A later power loss can bring back an old version of a slot that is being written. If the other
@@ -131,28 +136,28 @@ async fn open_first(io: &Io, dir: &str, log_id: LogId) -> Result<(FileId, FileId
         if let Err(error) = io.write(watermark, position, bytes).await {
             io.close(watermark);
             io.close(segment);
-            return Err(Trouble::full_or_halt(error));
+            return Err(StorageError::full_or_halt(error));
         }
-        io.force(watermark).await.map_err(Trouble::Halt)?;
+        io.force(watermark).await.map_err(StorageError::Halt)?;
     }
     Ok((watermark, segment))
 }
 
-async fn fill(io: &Io, dir: &str, log_id: LogId, toml: String, has_queues: bool) -> Result<(), Trouble> {
+async fn fill(io: &Io, dir: &str, log_id: LogId, toml: String, has_queues: bool) -> Result<(), StorageError> {
     let mut dirs = layout::inner_dirs_with(dir, has_queues);
-    io.call(Effect::MakeDir { path: dir.into() }).await.map_err(Trouble::full_or_halt)?;
+    io.call(Effect::MakeDir { path: dir.into() }).await.map_err(StorageError::full_or_halt)?;
     for path in &dirs {
-        io.call(Effect::MakeDir { path: path.clone() }).await.map_err(Trouble::full_or_halt)?;
+        io.call(Effect::MakeDir { path: path.clone() }).await.map_err(StorageError::full_or_halt)?;
     }
     make(io, layout::log_toml(dir), Bytes::from(toml)).await?;
     // Both slots are valid from the beginning. So if no slot can be read later, it is damage and not a crash.
     make(io, layout::watermark(dir), Bytes::from(watermark::new_file(&first_slot(log_id)))).await?;
-    let segment = io.create(layout::segment(dir, 0)).await.map_err(Trouble::full_or_halt)?;
+    let segment = io.create(layout::segment(dir, 0)).await.map_err(StorageError::full_or_halt)?;
     // A power loss before the rename leaves only a leftover, whichever forces have ended. So they need no order.
     dirs.push(dir.into());
     let forced = io.force_all(&[segment], &dirs).await;
     io.close(segment);
-    forced.map_err(Trouble::Halt)
+    forced.map_err(StorageError::Halt)
 }
 
 fn first_slot(log_id: LogId) -> Slot {

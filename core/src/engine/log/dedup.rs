@@ -19,16 +19,16 @@
 //! producer that starts its sequences again, and so would answering `OK`.
 
 use crate::engine::api::Publish;
-use crate::engine::budget::account::Part;
+use crate::engine::budget::account::Reservation;
 use crate::engine::config::Config;
 use crate::engine::error::KafkaError;
 use crate::engine::format::frame::{Frame, LogId};
 use crate::engine::format::layout;
-use crate::engine::format::producers::{self, Closed, Producers};
-pub(crate) use crate::engine::format::producers::{First, Id};
+use crate::engine::format::producers::{self, ClosedSegment, Producers};
+pub(crate) use crate::engine::format::producers::{Id, StoredPublish};
 use crate::engine::format::record_batch::producer_id_of;
 use crate::engine::format::transaction_index::TransactionIndex;
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use crate::engine::log::{Log, LogHandle, clean, files};
 use crate::engine::settings::{Policy, Setting};
 use alloc::collections::{BTreeMap, VecDeque};
@@ -76,7 +76,7 @@ impl Window {
 /// A full disk must not prevent removals, because they free space. So the ballast has room for this file
 /// ([`Dedup::room`]). The segments that are removed afterwards free more than the file has grown: a frame is larger
 /// than its entry in the file.
-pub(crate) async fn store_below(io: &Io, log: &LogHandle, end: u64) -> Result<(), Trouble> {
+pub(crate) async fn store_below(io: &Io, log: &LogHandle, end: u64) -> Result<(), StorageError> {
     let (dir, file) = {
         let mut log = log.borrow_mut();
         // The file must reach at least as far as the last one, because the start may be moving there already.
@@ -183,11 +183,11 @@ pub(crate) struct Dedup {
     /// How many entries the orders of both have.
     entries: u64,
     /// The most bytes that the topic's `producers` file can take on the disk.
-    pub(crate) room: Part,
+    pub(crate) room: Reservation,
     /// The part of it that is for transactions.
     transaction_bytes: u64,
     /// Its 1 in the number of topics that need such room.
-    pub(crate) needs_room: Part,
+    pub(crate) needs_room: Reservation,
     /// The producers, by the offset of their last publish.
     by_last: BTreeMap<u64, u64>,
     /// Whether the topic has a `producers` file.
@@ -196,7 +196,7 @@ pub(crate) struct Dedup {
 
 #[derive(Debug, Default)]
 struct Producer<S> {
-    firsts: BTreeMap<S, First>,
+    firsts: BTreeMap<S, StoredPublish>,
     /// Sequences and offsets, in the order of the offsets. If a sequence was stored again, it is in here twice.
     order: VecDeque<(S, u64)>,
     /// Its last publish came in Kafka's protocol.
@@ -217,7 +217,7 @@ impl<S: Ord + Copy> Producer<S> {
     }
 
     /// Adds a publish. Returns how many are known more.
-    fn add(&mut self, sequence: S, first: First) -> u64 {
+    fn add(&mut self, sequence: S, first: StoredPublish) -> u64 {
         self.order.push_back((sequence, first.offset));
         u64::from(self.firsts.insert(sequence, first).is_none())
     }
@@ -249,19 +249,19 @@ impl<S: Ord + Copy> Producer<S> {
 
 impl Dedup {
     /// Where this publish was stored, if it is remembered. It may not be written to the disk yet.
-    pub(crate) fn known(&self, id: Id, now_ms: i64, window: Window) -> Option<First> {
+    pub(crate) fn known(&self, id: Id, now_ms: i64, window: Window) -> Option<StoredPublish> {
         if window.sequences == 0 { None } else { self.find(id, now_ms, window.age_ms_max) }
     }
 
     /// The last publish of the highest of these producers that is remembered.
-    pub(crate) fn last_of(&self, producers: RangeInclusive<u64>) -> Option<(Id, First)> {
+    pub(crate) fn last_of(&self, producers: RangeInclusive<u64>) -> Option<(Id, StoredPublish)> {
         let (producer, entry) = self.producers.range(producers).next_back()?;
         let (sequence, _) = entry.order.back()?;
         Some(((*producer, *sequence), *entry.firsts.get(sequence)?))
     }
 
     /// Where this publish was stored, if it is remembered and no older than `age_ms_max`.
-    fn find(&self, id: Id, now_ms: i64, age_ms_max: Option<u64>) -> Option<First> {
+    fn find(&self, id: Id, now_ms: i64, age_ms_max: Option<u64>) -> Option<StoredPublish> {
         let first = match producers::is_of_text(id) {
             true => *self.texts.firsts.get(&id)?,
             false => *self.producers.get(&id.0)?.firsts.get(&id.1)?,
@@ -272,7 +272,7 @@ impl Dedup {
     }
 
     /// Remembers a publish that was stored. Publishes must be added in the order of their offsets.
-    pub(crate) fn note(&mut self, (producer, sequence): Id, first: First, window: Window) {
+    pub(crate) fn note(&mut self, (producer, sequence): Id, first: StoredPublish, window: Window) {
         if window.sequences == 0 {
             return;
         }
@@ -406,7 +406,7 @@ impl Dedup {
             && let Some(time_ms) = frame.time_ms()
         {
             let is_from_kafka = self.is_from_kafka(frame, id);
-            self.note(id, First { offset: frame.offset, count: frame.count as u32, time_ms }, window);
+            self.note(id, StoredPublish { offset: frame.offset, count: frame.count as u32, time_ms }, window);
             if is_from_kafka {
                 self.note_kafka_producer(id.0);
             }
@@ -432,8 +432,8 @@ impl Dedup {
     }
 
     /// The publishes below `end` that are remembered, in the order of their offsets.
-    fn below(&self, end: u64) -> Vec<(Id, First)> {
-        let mut found: Vec<(Id, First)> = Vec::new();
+    fn below(&self, end: u64) -> Vec<(Id, StoredPublish)> {
+        let mut found: Vec<(Id, StoredPublish)> = Vec::new();
         for (producer, entry) in &self.producers {
             let firsts = entry.firsts.iter().filter(|(_, first)| first.offset < end);
             found.extend(firsts.map(|(sequence, first)| ((*producer, *sequence), *first)));
@@ -448,7 +448,7 @@ impl Dedup {
     pub(crate) fn encode_below(
         &self,
         end: u64,
-        closed: Vec<Closed>,
+        closed: Vec<ClosedSegment>,
         transactions: &TransactionIndex,
         log_id: &LogId,
         now_ms: i64,
@@ -469,7 +469,7 @@ impl Dedup {
 }
 
 /// Kafka numbers the records, not the batches, and begins again at 0 after 31 bits.
-fn next_kafka_sequence(sequence: u32, batch: First) -> u32 {
+fn next_kafka_sequence(sequence: u32, batch: StoredPublish) -> u32 {
     sequence.wrapping_add(batch.count) & i32::MAX as u32
 }
 
@@ -483,8 +483,8 @@ mod tests {
     const WIDE: Window = Window { sequences: 100, producers: 100, texts: 3, age_ms_max: None };
     const LOG_ID: LogId = [7; 16];
 
-    fn first(offset: u64) -> First {
-        First { offset, count: 1, time_ms: 1000 + offset as i64 }
+    fn first(offset: u64) -> StoredPublish {
+        StoredPublish { offset, count: 1, time_ms: 1000 + offset as i64 }
     }
 
     fn noted(ids: &[Id], window: Window) -> Dedup {
@@ -513,10 +513,10 @@ mod tests {
         assert!(dedup.find((1, 1), 1501, Some(500)).is_none());
         assert!(dedup.find((1, 1), i64::MAX, None).is_some());
         assert!(dedup.find((1, 1), i64::MIN, Some(0)).is_some(), "the clock was set back");
-        dedup.note((1, 1), First { offset: 9, count: 3, time_ms: 2000 }, Window { sequences: 2, ..WIDE });
+        dedup.note((1, 1), StoredPublish { offset: 9, count: 3, time_ms: 2000 }, Window { sequences: 2, ..WIDE });
         dedup.note((1, 2), first(12), Window { sequences: 2, ..WIDE });
         // The first entry of the sequence is dropped, but the publish of the second entry stays.
-        assert_eq!(dedup.find((1, 1), 2000, Some(5)), Some(First { offset: 9, count: 3, time_ms: 2000 }));
+        assert_eq!(dedup.find((1, 1), 2000, Some(5)), Some(StoredPublish { offset: 9, count: 3, time_ms: 2000 }));
     }
 
     #[test]
@@ -553,7 +553,7 @@ mod tests {
         let empty = stored.encode_below(3, vec![], &none, &LOG_ID, 5000, Some(10)).expect("an empty file");
         assert_eq!(parse(&empty, &LOG_ID), Some(Producers { below: 3, ..Producers::default() }));
         assert_eq!(Dedup::default().encode_below(u64::MAX, vec![], &none, &LOG_ID, 0, None), None);
-        let closed = vec![Closed { base: 0, end: 3, bytes: 9, newest_ms: 9 }];
+        let closed = vec![ClosedSegment { base: 0, end: 3, bytes: 9, newest_ms: 9 }];
         assert!(Dedup::default().encode_below(3, closed, &none, &LOG_ID, 0, None).is_some());
     }
 

@@ -1,8 +1,8 @@
 //! Drives one log: starts its writes, forces, rolls, anchorings and removals, and handles their results.
 
-use super::commit::{Answer, Waiter};
+use super::commit::{MarkWaiter, PendingReply};
 use super::index::IndexEntries;
-use super::retention::{self, Step};
+use super::retention::{self, RetentionStep};
 use super::{LogHandle, Roll, SlotRole, anchor, clean, dedup, roll, sidecar};
 use crate::engine::api::{Level, Reply};
 use crate::engine::context::notice::Notice;
@@ -11,8 +11,8 @@ use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{EffectId, FileId};
 use crate::engine::error::{Code, RequestError};
-use crate::engine::io::{Home, IoResult, LogKey, TaskId, Trouble, Work};
-use crate::engine::log::storage::Disk;
+use crate::engine::io::{IoResult, LogKey, LogWork, StorageError, TaskId, TaskOwner};
+use crate::engine::log::storage::DiskState;
 use crate::engine::operation::{Output, ReplyAt};
 use crate::engine::units::{Instant, Offset};
 use alloc::format;
@@ -23,26 +23,26 @@ use core::mem;
 /// A log and the tasks that keep it up.
 pub(crate) struct Driver {
     log: LogHandle,
-    tasks: Tasks<Ended>,
+    tasks: Tasks<UpkeepResult>,
     is_idle_timer_set: bool,
 }
 
 /// The result of a task.
-enum Ended {
-    Anchoring(Result<(), Trouble>),
-    Roll(Result<Rc<IndexEntries>, Trouble>),
+enum UpkeepResult {
+    Anchoring(Result<(), StorageError>),
+    Roll(Result<Rc<IndexEntries>, StorageError>),
     Sidecar,
     /// The publishes below this offset were to be stored.
-    Preparation(Offset, Result<(), Trouble>),
-    Removal(Result<(), Trouble>),
-    CleanMark(Result<(), Trouble>),
-    Seal(Result<(), Trouble>),
+    Preparation(Offset, Result<(), StorageError>),
+    Removal(Result<(), StorageError>),
+    CleanMark(Result<(), StorageError>),
+    Seal(Result<(), StorageError>),
 }
 
 /// What the owner of the log has to act on, in this order.
 #[derive(Clone, Copy, Default)]
 #[must_use]
-pub(crate) struct Progress {
+pub(crate) struct LogProgress {
     /// There is a new active segment.
     pub(crate) has_rolled: bool,
     /// The log may take more.
@@ -53,9 +53,10 @@ pub(crate) struct Progress {
     pub(crate) moved: Option<Level>,
 }
 
-impl Progress {
+impl LogProgress {
     /// For trying again what waits for room.
-    pub(crate) const ROOM: Progress = Progress { has_rolled: false, has_room: true, has_anchored: false, moved: None };
+    pub(crate) const ROOM: LogProgress =
+        LogProgress { has_rolled: false, has_room: true, has_anchored: false, moved: None };
 }
 
 impl LogHandle {
@@ -74,7 +75,7 @@ impl LogHandle {
 impl Driver {
     pub(crate) fn new(cx: &Context, key: LogKey, log: LogHandle) -> Driver {
         log.register(cx, key);
-        Driver { log, tasks: Tasks::new(Home::Log(key)), is_idle_timer_set: false }
+        Driver { log, tasks: Tasks::new(TaskOwner::Log(key)), is_idle_timer_set: false }
     }
 
     pub(crate) fn log(&self) -> &LogHandle {
@@ -96,7 +97,7 @@ impl Driver {
         if pumped.roll {
             self.log.borrow_mut().roll = Roll::Running;
             let log = self.log.clone();
-            self.tasks.spawn(cx, self.log.in_use(), |io| async move { Ended::Roll(roll::roll(io, log).await) });
+            self.tasks.spawn(cx, self.log.in_use(), |io| async move { UpkeepResult::Roll(roll::roll(io, log).await) });
         }
         self.retain(cx);
         if self.log.borrow_mut().begin_wanted_anchor() {
@@ -106,11 +107,17 @@ impl Driver {
     }
 
     /// An effect that the log has started without a task has ended.
-    pub(crate) fn completed(&mut self, cx: &mut Context, work: Work, id: EffectId, result: IoResult<()>) -> Progress {
+    pub(crate) fn completed(
+        &mut self,
+        cx: &mut Context,
+        work: LogWork,
+        id: EffectId,
+        result: IoResult<()>,
+    ) -> LogProgress {
         let mut log = self.log.borrow_mut();
         let (doing, ended, moved) = match work {
-            Work::Write => ("writing", log.write_ended(id, result), Some(Level::Written)),
-            Work::Force => {
+            LogWork::Write => ("writing", log.write_ended(id, result), Some(Level::Written)),
+            LogWork::Force => {
                 let ended = log.force_ended(result);
                 if let Ok(Some(forced)) = &ended {
                     let is_shared = self.log.storage().sharing.is_commit_log(log.key());
@@ -120,32 +127,32 @@ impl Driver {
                 }
                 ("forcing", ended.map(|_| ()), None)
             }
-            Work::Slot => ("recording the line of", log.slot_ended(result), Some(Level::Durable)),
-            Work::Reserve => ("making room in", log.reserved(result), None),
+            LogWork::Slot => ("recording the line of", log.slot_ended(result), Some(Level::Durable)),
+            LogWork::Reserve => ("making room in", log.reserved(result), None),
         };
         drop(log);
-        Progress { moved, ..self.step_ended(cx, doing, ended) }
+        LogProgress { moved, ..self.step_ended(cx, doing, ended) }
     }
 
     /// Continues a task. `None`: it has not ended, or belongs to somebody else.
-    pub(crate) fn resume(&mut self, cx: &mut Context, task: TaskId) -> Option<Progress> {
+    pub(crate) fn resume(&mut self, cx: &mut Context, task: TaskId) -> Option<LogProgress> {
         Some(match self.tasks.resume(task)? {
-            Ended::Anchoring(result) => {
-                self.log.borrow_mut().retention.blocked |= matches!(result, Err(Trouble::Full(_)));
+            UpkeepResult::Anchoring(result) => {
+                self.log.borrow_mut().retention.blocked |= matches!(result, Err(StorageError::Full(_)));
                 let progress = self.step_ended(cx, "anchoring", result);
                 cx.notify(Notice::SpaceFreed);
-                Progress { has_anchored: true, ..progress }
+                LogProgress { has_anchored: true, ..progress }
             }
-            Ended::Roll(result) => self.rolled(cx, result),
-            Ended::Sidecar => Progress::default(),
-            Ended::Preparation(start, result) => {
+            UpkeepResult::Roll(result) => self.rolled(cx, result),
+            UpkeepResult::Sidecar => LogProgress::default(),
+            UpkeepResult::Preparation(start, result) => {
                 self.log.borrow_mut().retention.prepare_ended(start.0, result.is_ok());
-                if matches!(result, Err(Trouble::Full(_))) && !self.log.storage().disk.has_ballast() {
+                if matches!(result, Err(StorageError::Full(_))) && !self.log.storage().disk.has_ballast() {
                     self.refuse_purges(cx);
                 }
                 self.step_ended(cx, "moving the start of", result)
             }
-            Ended::Removal(result) => {
+            UpkeepResult::Removal(result) => {
                 self.log.borrow_mut().retention.remove_ended();
                 let first_base = self.log.borrow().segments[0].base;
                 self.log.borrow_mut().forget_transactions_below(first_base);
@@ -154,22 +161,22 @@ impl Driver {
                 cx.notify(Notice::SpaceFreed);
                 progress
             }
-            Ended::CleanMark(result) => self.step_ended(cx, "marking", result),
-            Ended::Seal(result) => {
+            UpkeepResult::CleanMark(result) => self.step_ended(cx, "marking", result),
+            UpkeepResult::Seal(result) => {
                 match result {
                     Ok(()) => cx.notify(Notice::Sealed),
                     Err(error) => cx.halt("recording the line at the stop", &error.into_error()),
                 }
-                Progress::default()
+                LogProgress::default()
             }
         })
     }
 
-    fn step_ended(&self, cx: &mut Context, doing: &str, result: Result<(), Trouble>) -> Progress {
+    fn step_ended(&self, cx: &mut Context, doing: &str, result: Result<(), StorageError>) -> LogProgress {
         let has_room = result.is_ok();
         match result {
             Ok(()) => {}
-            Err(Trouble::Full(error)) => {
+            Err(StorageError::Full(error)) => {
                 if self.log.storage().disk.is_probing() {
                     self.log.borrow_mut().met_probe();
                 } else if self.log.storage().disk.can_release(&error) && cx.is_serving() {
@@ -180,10 +187,10 @@ impl Driver {
                 // Whether the waiters are refused depends on what maintenance can free, so they are retried after that.
                 cx.notify(Notice::DiskFull(error, Some(self.log.key())));
             }
-            Err(Trouble::Halt(error)) => cx.halt(&format!("{doing} topic {}", self.log.name()), &error),
+            Err(StorageError::Halt(error)) => cx.halt(&format!("{doing} topic {}", self.log.name()), &error),
         }
         cx.pump_soon(self.log.key());
-        Progress { has_room, ..Progress::default() }
+        LogProgress { has_room, ..LogProgress::default() }
     }
 
     /// Answers the operations that wait for this level, as far as their messages are below `mark` (P3).
@@ -207,14 +214,14 @@ impl Driver {
     /// Writes the durable watermark and the log start into both slots of the watermark file.
     fn anchor(&mut self, cx: &mut Context, first: SlotRole) {
         let log = self.log.clone();
-        let anchor = |io| async move { Ended::Anchoring(anchor::anchor(&io, &log, first).await) };
+        let anchor = |io| async move { UpkeepResult::Anchoring(anchor::anchor(&io, &log, first).await) };
         self.tasks.spawn(cx, self.log.in_use(), anchor);
     }
 
-    fn rolled(&mut self, cx: &mut Context, result: Result<Rc<IndexEntries>, Trouble>) -> Progress {
+    fn rolled(&mut self, cx: &mut Context, result: Result<Rc<IndexEntries>, StorageError>) -> LogProgress {
         let mut log = self.log.borrow_mut();
         log.retention.rolls = false;
-        if matches!(result, Err(Trouble::Full(_))) {
+        if matches!(result, Err(StorageError::Full(_))) {
             // A broker that stops needs no new segment.
             log.roll = if cx.is_serving() { Roll::Wanted } else { Roll::No };
             log.space.full = true;
@@ -227,11 +234,11 @@ impl Driver {
             let (log, places) = (self.log.clone(), places.clone());
             self.tasks.spawn(cx, self.log.in_use(), |io| async move {
                 sidecar::write(io, log, base, places).await;
-                Ended::Sidecar
+                UpkeepResult::Sidecar
             });
             cx.notify(Notice::Rolled);
         }
-        Progress { has_rolled: result.is_ok(), ..self.step_ended(cx, "rolling", result.map(|_| ())) }
+        LogProgress { has_rolled: result.is_ok(), ..self.step_ended(cx, "rolling", result.map(|_| ())) }
     }
 
     // ---- retention: `retention.rs` decides which messages are removed ----
@@ -253,19 +260,19 @@ impl Driver {
             let Some(step) = self.log.borrow_mut().begin_retention() else { break };
             let log = self.log.clone();
             match step {
-                Step::Prepare(start) => {
+                RetentionStep::Prepare(start) => {
                     self.tasks.spawn(cx, self.log.in_use(), |io| async move {
-                        Ended::Preparation(Offset(start), dedup::store_below(&io, &log, start).await)
+                        UpkeepResult::Preparation(Offset(start), dedup::store_below(&io, &log, start).await)
                     });
                 }
-                Step::Anchor => self.anchor(cx, SlotRole::Running),
-                Step::Remove => {
+                RetentionStep::Anchor => self.anchor(cx, SlotRole::Running),
+                RetentionStep::Remove => {
                     let gone = log.borrow_mut().take_removable();
                     let files: Vec<FileId> = gone.iter().map(|segment| segment.file).collect();
                     files.iter().for_each(|file| self.log.storage().indexes.forget(*file));
                     cx.notify(Notice::CloseFiles(files));
                     let bases = gone.iter().map(|segment| segment.base).collect();
-                    let remove = |io| async move { Ended::Removal(retention::remove(&io, &log, bases).await) };
+                    let remove = |io| async move { UpkeepResult::Removal(retention::remove(&io, &log, bases).await) };
                     self.tasks.spawn_later(cx, self.log.in_use(), remove);
                 }
             }
@@ -325,7 +332,7 @@ impl Driver {
             self.anchor(cx, SlotRole::Running);
         } else if is_settled && !is_changing && !is_committing {
             drop(log);
-            let mark = |io| async move { Ended::CleanMark(clean::mark(&io, &shared).await) };
+            let mark = |io| async move { UpkeepResult::CleanMark(clean::mark(&io, &shared).await) };
             self.tasks.spawn(cx, self.log.in_use(), mark);
         } else {
             if is_quiet && !mem::replace(&mut log.commit.flush_now, true) {
@@ -354,27 +361,27 @@ impl Driver {
                 anchor::anchor(&io, &log, SlotRole::Running).await?;
                 clean::mark(&io, &log).await
             };
-            Ended::Seal(sealing.await)
+            UpkeepResult::Seal(sealing.await)
         });
     }
 }
 
 /// `level`: that which its message has reached.
 #[inline(always)]
-fn answer(cx: &mut Context, now: Instant, waiter: Waiter, level: Level) {
+fn answer(cx: &mut Context, now: Instant, waiter: MarkWaiter, level: Level) {
     match waiter.answer {
-        Answer::Published { batch, since } => {
+        PendingReply::Published { batch, since } => {
             cx.statistics.acknowledged(level, now.ns_since(since));
             cx.outbox.push(waiter.ticket, Output::Published { offset: Offset(waiter.offset), level, batch });
         }
-        Answer::Confirmed { count } => cx.notify(Notice::Replicate(ReplyAt::confirmed(waiter.ticket, count))),
-        Answer::Held => cx.outbox.push(waiter.ticket, Output::Release),
+        PendingReply::Confirmed { count } => cx.notify(Notice::Replicate(ReplyAt::confirmed(waiter.ticket, count))),
+        PendingReply::Held => cx.outbox.push(waiter.ticket, Output::Release),
     }
 }
 
 /// When a log looks again whether it is idle. With many logs, all look at the same times, so that the backend can carry
 /// out their forces together.
-fn next_idle_check(cx: &Context, disk: &Disk) -> Instant {
+fn next_idle_check(cx: &Context, disk: &DiskState) -> Instant {
     const MANY_LOGS: u64 = 256;
     let at = cx.now().after_ms(cx.config.idle_anchor_ms);
     if disk.log_count() < MANY_LOGS {

@@ -2,7 +2,7 @@
 
 use crate::engine::effect::{Effect, IoError, IoErrorKind};
 use crate::engine::format::layout;
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;
@@ -10,13 +10,13 @@ use bytes::Bytes;
 use core::pin::Pin;
 
 /// Creates a file and forces it. Its directory is not forced.
-pub(crate) async fn make(io: &Io, path: String, bytes: Bytes) -> Result<(), Trouble> {
-    let file = io.create(path).await.map_err(Trouble::full_or_halt)?;
+pub(crate) async fn make(io: &Io, path: String, bytes: Bytes) -> Result<(), StorageError> {
+    let file = io.create(path).await.map_err(StorageError::full_or_halt)?;
     let result = async {
         if !bytes.is_empty() {
-            io.write(file, 0, bytes).await.map_err(Trouble::full_or_halt)?;
+            io.write(file, 0, bytes).await.map_err(StorageError::full_or_halt)?;
         }
-        io.force(file).await.map_err(Trouble::Halt)
+        io.force(file).await.map_err(StorageError::Halt)
     }
     .await;
     io.close(file);
@@ -24,28 +24,28 @@ pub(crate) async fn make(io: &Io, path: String, bytes: Bytes) -> Result<(), Trou
 }
 
 /// Replaces a file: write `<path>.tmp`, force it, rename it, force the directory. On `Full` the old file is unchanged.
-pub(crate) async fn replace(io: &Io, dir: &str, path: &str, bytes: Bytes) -> Result<(), Trouble> {
+pub(crate) async fn replace(io: &Io, dir: &str, path: &str, bytes: Bytes) -> Result<(), StorageError> {
     let tmp = layout::tmp(path);
     let mut made = make(io, tmp.clone(), bytes.clone()).await;
-    if matches!(&made, Err(Trouble::Halt(error)) if error.kind == IoErrorKind::Exists) {
+    if matches!(&made, Err(StorageError::Halt(error)) if error.kind == IoErrorKind::Exists) {
         // A crash has left this file.
-        io.remove(&tmp).await.map_err(Trouble::Halt)?;
+        io.remove(&tmp).await.map_err(StorageError::Halt)?;
         made = make(io, tmp.clone(), bytes).await;
     }
-    if let Err(trouble) = made {
-        if let Trouble::Full(_) = trouble {
-            io.remove(&tmp).await.map_err(Trouble::Halt)?;
+    if let Err(error) = made {
+        if let StorageError::Full(_) = error {
+            io.remove(&tmp).await.map_err(StorageError::Halt)?;
         }
-        return Err(trouble);
+        return Err(error);
     }
-    io.rename(&tmp, path).await.map_err(Trouble::Halt)?;
-    io.force_dir(dir).await.map_err(Trouble::Halt)
+    io.rename(&tmp, path).await.map_err(StorageError::Halt)?;
+    io.force_dir(dir).await.map_err(StorageError::Halt)
 }
 
 /// Removes a file and forces the directory, so that no power loss can bring the file back.
-pub(crate) async fn remove(io: &Io, dir: &str, path: &str) -> Result<(), Trouble> {
-    io.remove(path).await.map_err(Trouble::Halt)?;
-    io.force_dir(dir).await.map_err(Trouble::Halt)
+pub(crate) async fn remove(io: &Io, dir: &str, path: &str) -> Result<(), StorageError> {
+    io.remove(path).await.map_err(StorageError::Halt)?;
+    io.force_dir(dir).await.map_err(StorageError::Halt)
 }
 
 /// Removes a directory and everything in it. It is no error if there is none.
@@ -79,9 +79,9 @@ pub(super) async fn empty_dir(io: &Io, dir: &str, kept: Option<&str>) -> Result<
 }
 
 /// Forces a file that is not open.
-pub(crate) async fn force(io: &Io, path: String) -> Result<(), Trouble> {
-    let (file, _) = io.open(path).await.map_err(Trouble::full_or_halt)?;
-    let forced = io.force(file).await.map_err(Trouble::Halt);
+pub(crate) async fn force(io: &Io, path: String) -> Result<(), StorageError> {
+    let (file, _) = io.open(path).await.map_err(StorageError::full_or_halt)?;
+    let forced = io.force(file).await.map_err(StorageError::Halt);
     io.close(file);
     forced
 }
@@ -90,16 +90,16 @@ pub(crate) async fn force(io: &Io, path: String) -> Result<(), Trouble> {
 ///
 /// An empty one is created anew, because the force of its name may have failed (crash story: *the directory that was
 /// only found*).
-pub(crate) fn make_dirs<'a>(io: &'a Io, dir: &'a str) -> Pin<Box<dyn Future<Output = Result<(), Trouble>> + 'a>> {
+pub(crate) fn make_dirs<'a>(io: &'a Io, dir: &'a str) -> Pin<Box<dyn Future<Output = Result<(), StorageError>> + 'a>> {
     Box::pin(async move {
         match io.list(dir).await {
             Err(error) if error.kind == IoErrorKind::NotFound => make_dirs(io, layout::parent(dir)).await?,
             Ok(entries) if entries.is_empty() && dir != layout::DATA => {
-                io.call(Effect::RemoveDir { path: dir.into() }).await.map_err(Trouble::Halt)?;
+                io.call(Effect::RemoveDir { path: dir.into() }).await.map_err(StorageError::Halt)?;
             }
-            listed => return listed.map(|_| ()).map_err(Trouble::Halt),
+            listed => return listed.map(|_| ()).map_err(StorageError::Halt),
         }
-        io.make_dir(dir).await.map_err(Trouble::full_or_halt)?;
-        io.force_dir(layout::parent(dir)).await.map_err(Trouble::Halt)
+        io.make_dir(dir).await.map_err(StorageError::full_or_halt)?;
+        io.force_dir(layout::parent(dir)).await.map_err(StorageError::Halt)
     })
 }

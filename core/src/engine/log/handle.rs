@@ -1,9 +1,9 @@
 //! The general methods of a [`LogHandle`]: names, files, marks, waiting, settings, and the end of a log.
 
-use super::commit::{Answer, Waiter};
+use super::commit::{MarkWaiter, PendingReply};
 use super::rules::Rules;
-use super::{Boundary, LogHandle, LogStorage, Roll, Segment, Shared};
-use crate::engine::api::{Level, Ticket, TopicStatus};
+use super::{Boundary, LogHandle, LogState, LogStorage, Roll, Segment};
+use crate::engine::api::{Level, OperationId, TopicStatus};
 use crate::engine::budget::account::InUse;
 use crate::engine::config::Config;
 use crate::engine::context::Context;
@@ -19,7 +19,7 @@ use core::mem;
 use core::ops::Range;
 
 /// A handle that does not keep a deleted log in memory.
-pub(crate) struct WeakLog(Weak<Shared>);
+pub(crate) struct WeakLog(Weak<LogState>);
 
 impl WeakLog {
     pub(crate) fn upgrade(&self) -> Option<LogHandle> {
@@ -206,8 +206,8 @@ impl LogHandle {
 
     /// Lets an operation wait until the message at this offset has reached the level.
     #[inline]
-    pub(crate) fn wait(&self, level: Level, offset: Offset, ticket: Ticket, answer: Answer) {
-        self.borrow_mut().commit.wait(level, Waiter { offset: offset.0, ticket, answer });
+    pub(crate) fn wait(&self, level: Level, offset: Offset, ticket: OperationId, answer: PendingReply) {
+        self.borrow_mut().commit.wait(level, MarkWaiter { offset: offset.0, ticket, answer });
     }
 
     pub(crate) fn has_waiters(&self, level: Level) -> bool {
@@ -216,7 +216,7 @@ impl LogHandle {
 
     /// Removes the first waiter for this level, if its message is below `mark`.
     #[inline]
-    pub(crate) fn pop_waiter(&self, level: Level, mark: Offset) -> Option<Waiter> {
+    pub(crate) fn pop_waiter(&self, level: Level, mark: Offset) -> Option<MarkWaiter> {
         let waiting = &mut self.borrow_mut().commit.waiting[level];
         if waiting.is_empty() {
             // Otherwise each log would keep the memory for its largest burst, which nobody counts (P13).
@@ -288,7 +288,7 @@ impl LogHandle {
     // ---- retention and settings ----
 
     /// Asks for a new log start. `purge` is answered when the messages below it are removed.
-    pub(crate) fn want_start(&self, cx: &mut Context, start: Offset, purge: Option<Ticket>) {
+    pub(crate) fn want_start(&self, cx: &mut Context, start: Offset, purge: Option<OperationId>) {
         let mut log = self.borrow_mut();
         log.retention.purges.extend(purge.map(|ticket| (start.0, ticket)));
         log.want_start(start.0);
@@ -408,14 +408,14 @@ impl LogHandle {
     }
 
     /// Takes it out of the budgets. Returns its open files, and the operations that were still waiting.
-    pub(crate) fn close(&self) -> (Vec<FileId>, Vec<Ticket>) {
+    pub(crate) fn close(&self) -> (Vec<FileId>, Vec<OperationId>) {
         assert!(self.can_close(), "a log that something works on is never deleted");
         let mut log = self.borrow_mut();
         log.size.leave();
         log.dedup.room.leave();
         log.dedup.needs_room.leave();
         let waiters = Level::ALL.map(|level| mem::take(&mut log.commit.waiting[level]));
-        let mut orphans: Vec<Ticket> = waiters.into_iter().flatten().map(|waiter| waiter.ticket).collect();
+        let mut orphans: Vec<OperationId> = waiters.into_iter().flatten().map(|waiter| waiter.ticket).collect();
         orphans.extend(mem::take(&mut log.retention.purges).into_iter().map(|(_, ticket)| ticket));
         let files = log.files();
         files.iter().for_each(|file| log.storage.indexes.forget(*file));

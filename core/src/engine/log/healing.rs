@@ -1,9 +1,9 @@
 //! What a running log has to know about the healing of its files (`damage/heal/running.rs`).
 
 use super::index::Index;
-use super::{Checked, Log, LogHandle};
+use super::{Log, LogHandle, SegmentHealth};
 use crate::engine::effect::FileId;
-use crate::engine::format::log_file::Target;
+use crate::engine::format::log_file::LogFile;
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -11,7 +11,7 @@ use core::cell::Cell;
 
 /// The state of healing in one log.
 #[derive(Debug, Default)]
-pub(super) struct Mending {
+pub(super) struct HealingState {
     /// An offset that a reader could not read.
     pub(super) unreadable: Cell<Option<u64>>,
     /// The segments in which readers have met damage that no copy can heal, each with the last such offset.
@@ -19,7 +19,7 @@ pub(super) struct Mending {
     /// The base offset of the segment that is being healed. It is neither packed nor removed meanwhile.
     pub(super) segment: Option<u64>,
     /// The files that could not be healed, and when that was tried last.
-    failed: BTreeMap<Target, Instant>,
+    failed: BTreeMap<LogFile, Instant>,
 }
 
 /// Whether a segment can be healed.
@@ -46,27 +46,27 @@ pub(crate) struct NewSegment {
 impl LogHandle {
     /// An offset that a reader could not read since the last call.
     pub(crate) fn take_unreadable(&self) -> Option<Offset> {
-        self.borrow().mending.unreadable.take().map(Offset)
+        self.borrow().healing.unreadable.take().map(Offset)
     }
 
     /// Counts the segment with this offset as damaged. The scrub may not read it for days, or while it is active.
     pub(crate) fn count_as_damaged(&self, offset: Offset) {
         let log = &mut *self.borrow_mut();
         let met = log.segment_of(offset.0).map(|segment| (segment.file, offset));
-        log.mending.met_by_readers.retain(|file, _| log.segments.iter().any(|segment| segment.file == *file));
-        log.mending.met_by_readers.extend(met);
+        log.healing.met_by_readers.retain(|file, _| log.segments.iter().any(|segment| segment.file == *file));
+        log.healing.met_by_readers.extend(met);
     }
 
     /// The offsets for which segments count as damaged.
     pub(crate) fn counted_as_damaged(&self) -> Vec<Offset> {
-        self.borrow().mending.met_by_readers.values().copied().collect()
+        self.borrow().healing.met_by_readers.values().copied().collect()
     }
 
     /// This offset can be read again.
     pub(crate) fn count_as_readable(&self, offset: Offset) {
-        let mending = &mut self.borrow_mut().mending;
-        mending.met_by_readers.retain(|_, met| *met != offset);
-        mending.unreadable.update(|unreadable| unreadable.filter(|unreadable| *unreadable != offset.0));
+        let healing = &mut self.borrow_mut().healing;
+        healing.met_by_readers.retain(|_, met| *met != offset);
+        healing.unreadable.update(|unreadable| unreadable.filter(|unreadable| *unreadable != offset.0));
     }
 
     /// Begins to heal the segment with this base offset, if that is possible.
@@ -76,7 +76,7 @@ impl LogHandle {
             Some(next) if next <= log.start() => Healable::Gone,
             Some(_) if log.packing.segment == Some(base) => Healable::Later,
             Some(next) => {
-                log.mending.segment = Some(base);
+                log.healing.segment = Some(base);
                 Healable::Now(Offset(next))
             }
             None => Healable::Active { is_empty: log.next() == base, is_closing: log.retention.rolls },
@@ -84,17 +84,17 @@ impl LogHandle {
     }
 
     /// An attempt to heal a file has ended. `failed`: when, if it has failed.
-    pub(crate) fn healing_ended(&self, file: Target, failed: Option<Instant>) {
+    pub(crate) fn healing_ended(&self, file: LogFile, failed: Option<Instant>) {
         let log = &mut *self.borrow_mut();
-        log.mending.segment = None;
+        log.healing.segment = None;
         match failed {
-            Some(at) => log.mending.failed.insert(file, at),
-            None => log.mending.failed.remove(&file),
+            Some(at) => log.healing.failed.insert(file, at),
+            None => log.healing.failed.remove(&file),
         };
     }
 
     pub(crate) fn forget_failed_heals(&self) {
-        self.borrow_mut().mending.failed.clear();
+        self.borrow_mut().healing.failed.clear();
     }
 
     /// The next anchoring replaces the watermark file.
@@ -109,7 +109,7 @@ impl LogHandle {
         let (old, old_end) = (segment.file, segment.end);
         index.close();
         (segment.file, segment.end, segment.index, segment.removed) = (file, end, index, removed);
-        (segment.checked, segment.heals) = (Checked::Whole, segment.heals + 1);
+        (segment.checked, segment.heals) = (SegmentHealth::Whole, segment.heals + 1);
         log.storage.indexes.forget(old);
         log.resize(end, old_end);
         log.restart_compaction();
@@ -118,7 +118,7 @@ impl LogHandle {
 
     /// When the last attempt to heal this file has failed.
     #[inline]
-    pub(crate) fn healing_failed(&self, file: &Target) -> Option<Instant> {
+    pub(crate) fn healing_failed(&self, file: &LogFile) -> Option<Instant> {
         self.borrow().healing_failed(file)
     }
 
@@ -130,21 +130,22 @@ impl LogHandle {
 
 impl Log {
     /// When the last attempt to heal this file has failed.
-    pub(super) fn healing_failed(&self, file: &Target) -> Option<Instant> {
-        self.mending.failed.get(file).copied()
+    pub(super) fn healing_failed(&self, file: &LogFile) -> Option<Instant> {
+        self.healing.failed.get(file).copied()
     }
 
     /// The files that are still in use, and could not be healed.
-    pub(super) fn unhealed_files(&self) -> impl Iterator<Item = &Target> {
-        let is_in_use = |file: &&Target| !matches!(file, Target::Segment(base) if self.segment_of(*base).is_none());
-        self.mending.failed.keys().filter(is_in_use)
+    pub(super) fn unhealed_files(&self) -> impl Iterator<Item = &LogFile> {
+        let is_in_use = |file: &&LogFile| !matches!(file, LogFile::Segment(base) if self.segment_of(*base).is_none());
+        self.healing.failed.keys().filter(is_in_use)
     }
 
     /// The number of segments in which damage was found, and of other files that can't be healed.
     pub(super) fn damaged_files(&self) -> u64 {
-        let met = &self.mending.met_by_readers;
-        let damaged = self.segments.iter().filter(|it| it.checked == Checked::Damaged || met.contains_key(&it.file));
-        let files = damaged.map(|segment| Target::Segment(segment.base)).chain(self.unhealed_files().cloned());
+        let met = &self.healing.met_by_readers;
+        let damaged =
+            self.segments.iter().filter(|it| it.checked == SegmentHealth::Damaged || met.contains_key(&it.file));
+        let files = damaged.map(|segment| LogFile::Segment(segment.base)).chain(self.unhealed_files().cloned());
         files.collect::<BTreeSet<_>>().len() as u64
     }
 }

@@ -3,7 +3,7 @@
 //!
 //! The answers here need no frames, and can lack older hidden offsets. `read/transactional.rs` finds those.
 
-use super::{Checked, Log, LogHandle};
+use super::{Log, LogHandle, SegmentHealth};
 use crate::engine::format::offset_tally::OffsetTally;
 use crate::engine::units::Offset;
 use core::ops::Range;
@@ -73,7 +73,8 @@ impl LogHandle {
             return tally;
         }
         for (segment, next) in log.segments.closed() {
-            let is_unknown = segment.checked != Checked::Whole && segment.base < log.transactions().forgotten_below();
+            let is_unknown =
+                segment.checked != SegmentHealth::Whole && segment.base < log.transactions().forgotten_below();
             let count = if is_unknown { u64::MAX } else { segment.removed };
             if count > 0 {
                 tally.add_within(segment.base..next.base, count);

@@ -1,7 +1,7 @@
 //! What a log remembers to save its readers work.
 
 use crate::engine::effect::FileId;
-use crate::engine::format::search::Place;
+use crate::engine::format::search::FramePosition;
 use core::ops::Range;
 
 /// Invariant: a reader can find all of this in the frames too. So none of it is stored, and a start begins without it.
@@ -18,7 +18,7 @@ struct DamagedRange {
     file: FileId,
     begin: u64,
     /// The first valid frame after the damage, or the end of the segment.
-    next: Place,
+    next: FramePosition,
 }
 
 impl ReadHints {
@@ -50,12 +50,12 @@ impl ReadHints {
     }
 
     /// A reader has found no valid frame from the position `begin` up to `next`.
-    pub(super) fn note_damage(&mut self, file: FileId, begin: u64, next: Place) {
+    pub(super) fn note_damage(&mut self, file: FileId, begin: u64, next: FramePosition) {
         self.last_damage = Some(DamagedRange { file, begin, next });
     }
 
     /// Where the last damage that a reader has met ends, if it includes this position.
-    pub(super) fn end_of_damage(&self, file: FileId, position: u64) -> Option<Place> {
+    pub(super) fn end_of_damage(&self, file: FileId, position: u64) -> Option<FramePosition> {
         let damage = self.last_damage?;
         (damage.file == file && (damage.begin..damage.next.position).contains(&position)).then_some(damage.next)
     }

@@ -7,7 +7,7 @@ use crate::engine::effect::{EffectId, IoError};
 use crate::engine::format::history::{History, Removal};
 use crate::engine::format::layout;
 use crate::engine::io::reading::read_whole;
-use crate::engine::io::{Io, IoResult, Trouble};
+use crate::engine::io::{Io, IoResult, StorageError};
 use crate::engine::log::files;
 use alloc::format;
 use alloc::string::String;
@@ -16,7 +16,7 @@ use bytes::Bytes;
 use core::cell::{Cell, Ref, RefCell};
 
 /// Where the history of a directory is whole.
-pub(crate) enum Stored {
+pub(crate) enum StoredHistory {
     InFile(History),
     OnlyInSpare(History),
     /// Both files are missing or damaged.
@@ -24,32 +24,32 @@ pub(crate) enum Stored {
 }
 
 /// Fails if no file is whole and the device has not read one of them, which may be whole at the next attempt.
-pub(crate) async fn find(io: &Io) -> IoResult<Stored> {
+pub(crate) async fn find(io: &Io) -> IoResult<StoredHistory> {
     let file = read_file(io, layout::HISTORY).await;
     if let Ok(Some(history)) = file {
-        return Ok(Stored::InFile(history));
+        return Ok(StoredHistory::InFile(history));
     }
     match read_file(io, layout::HISTORY_SPARE).await? {
-        Some(history) => Ok(Stored::OnlyInSpare(history)),
-        None => file.map(|_| Stored::Nowhere),
+        Some(history) => Ok(StoredHistory::OnlyInSpare(history)),
+        None => file.map(|_| StoredHistory::Nowhere),
     }
 }
 
 /// Reads the history of a directory, or else its spare. `None`: both are missing or damaged.
 pub(crate) async fn read(io: &Io) -> IoResult<Option<History>> {
     Ok(match find(io).await? {
-        Stored::InFile(history) | Stored::OnlyInSpare(history) => Some(history),
-        Stored::Nowhere => None,
+        StoredHistory::InFile(history) | StoredHistory::OnlyInSpare(history) => Some(history),
+        StoredHistory::Nowhere => None,
     })
 }
 
 /// A start writes the history again, so it must not go on without one that it could not read.
 ///
 /// Crash story: four reads in a row failed. The start began a new history, and Kafka's leader epochs went back (P20).
-pub(crate) fn unreadable(error: IoError) -> Trouble {
+pub(crate) fn unreadable(error: IoError) -> StorageError {
     let (file, spare) = (layout::HISTORY, layout::HISTORY_SPARE);
     let detail = format!("{error}; start again, and if that fails too, move {file} and {spare} out of the directory");
-    Trouble::Halt(IoError { detail, ..error })
+    StorageError::Halt(IoError { detail, ..error })
 }
 
 /// Reads one of the two files. `None`: it is missing or damaged.
@@ -58,14 +58,14 @@ pub(crate) async fn read_file(io: &Io, path: &str) -> IoResult<Option<History>> 
 }
 
 /// Replaces both files.
-pub(crate) async fn write(io: &Io, text: String) -> Result<(), Trouble> {
+pub(crate) async fn write(io: &Io, text: String) -> Result<(), StorageError> {
     let text = Bytes::from(text);
     files::replace(io, layout::TOPICS, layout::HISTORY_SPARE, text.clone()).await?;
     files::replace(io, layout::TOPICS, layout::HISTORY, text).await
 }
 
 /// For a start on a full disk: one of the two files gives its space to the new text. A whole one stays meanwhile.
-pub(crate) async fn write_without_spare(io: &Io, text: String) -> Result<(), Trouble> {
+pub(crate) async fn write_without_spare(io: &Io, text: String) -> Result<(), StorageError> {
     let is_whole = matches!(read_file(io, layout::HISTORY).await, Ok(Some(_)));
     files::remove(io, layout::TOPICS, if is_whole { layout::HISTORY_SPARE } else { layout::HISTORY }).await?;
     files::replace(io, layout::TOPICS, layout::HISTORY, text.into()).await?;
@@ -73,7 +73,7 @@ pub(crate) async fn write_without_spare(io: &Io, text: String) -> Result<(), Tro
 }
 
 /// The history of the primary, shared by the tasks that change it.
-pub(crate) struct Recorder {
+pub(crate) struct HistoryRecorder {
     history: RefCell<History>,
     /// How many changes there were, and how many of them are in the file.
     changes: Cell<u64>,
@@ -82,10 +82,10 @@ pub(crate) struct Recorder {
     waiting: RefCell<Option<Vec<EffectId>>>,
 }
 
-impl Recorder {
+impl HistoryRecorder {
     /// The history counts as not saved yet.
-    pub(crate) fn new(history: History) -> Recorder {
-        Recorder { history: history.into(), changes: 1.into(), saved: 0.into(), waiting: None.into() }
+    pub(crate) fn new(history: History) -> HistoryRecorder {
+        HistoryRecorder { history: history.into(), changes: 1.into(), saved: 0.into(), waiting: None.into() }
     }
 
     pub(crate) fn get(&self) -> Ref<'_, History> {
@@ -108,7 +108,7 @@ impl Recorder {
 
     /// Returns when all changes so far are durable. A crash leaves the old file or the new one. The task must not be
     /// dropped meanwhile, because others may wait for it.
-    pub(crate) async fn save(&self, io: &Io) -> Result<(), Trouble> {
+    pub(crate) async fn save(&self, io: &Io) -> Result<(), StorageError> {
         let wanted = self.changes.get();
         while self.saved.get() < wanted {
             let parked = self.waiting.borrow_mut().as_mut().map(|waiting| {
@@ -130,9 +130,9 @@ impl Recorder {
         Ok(())
     }
 
-    /// As [`Recorder::save`], but a full disk is no error: the changes stay in memory for the next attempt.
-    pub(crate) async fn save_if_room(&self, io: &Io) -> Result<(), Trouble> {
-        self.save(io).await.or_else(Trouble::unless_full)
+    /// As [`HistoryRecorder::save`], but a full disk is no error: the changes stay in memory for the next attempt.
+    pub(crate) async fn save_if_room(&self, io: &Io) -> Result<(), StorageError> {
+        self.save(io).await.or_else(StorageError::unless_full)
     }
 }
 
@@ -142,10 +142,10 @@ impl Recorder {
 /// A full disk must not stop the removal of a log (P11), so then the record is written into the space that it frees.
 pub(crate) async fn remove(
     io: &Io,
-    recorder: Option<&Recorder>,
+    recorder: Option<&HistoryRecorder>,
     removals: Vec<Removal>,
-    removing: impl Future<Output = Result<(), Trouble>>,
-) -> Result<(), Trouble> {
+    removing: impl Future<Output = Result<(), StorageError>>,
+) -> Result<(), StorageError> {
     let Some(recorder) = recorder else { return removing.await };
     recorder.change(|history| removals.into_iter().for_each(|removal| history.add_removal(removal)));
     recorder.save_if_room(io).await?;
@@ -154,7 +154,7 @@ pub(crate) async fn remove(
 }
 
 /// Call this when a group's file was written: if the group was deleted before, a missing file is damage again.
-pub(crate) async fn revive(io: &Io, recorder: Option<&Recorder>, group: &Removal) -> Result<(), Trouble> {
+pub(crate) async fn revive(io: &Io, recorder: Option<&HistoryRecorder>, group: &Removal) -> Result<(), StorageError> {
     let Some(recorder) = recorder.filter(|recorder| recorder.get().is_removed(group)) else { return Ok(()) };
     recorder.change(|history| history.drop_removal(group));
     recorder.save_if_room(io).await

@@ -1,8 +1,8 @@
 //! How much memory a log takes (P13). It is counted whenever the log is pumped, and not for each message.
 
-use crate::engine::budget::account::Part;
-use crate::engine::budget::memory::{Memory, Use};
-use crate::engine::budget::reserve::Addition;
+use crate::engine::budget::account::Reservation;
+use crate::engine::budget::memory::{Memory, MemoryCategory};
+use crate::engine::budget::reserve::StateGrowth;
 use crate::engine::error::RequestError;
 use crate::engine::log::{Log, LogHandle};
 
@@ -20,9 +20,9 @@ const PUBLISH_STATE_BYTES: u64 = 1 << 10;
 #[derive(Debug, Default)]
 pub(crate) struct MemoryUsage {
     pub(super) budget: Memory,
-    state: Part,
-    messages: Part,
-    caches: Part,
+    state: Reservation,
+    messages: Reservation,
+    caches: Reservation,
 }
 
 impl LogHandle {
@@ -42,9 +42,9 @@ impl Log {
     pub(super) fn join_memory(&mut self, memory: &Memory) {
         self.memory = MemoryUsage {
             budget: memory.clone(),
-            state: memory.part(Use::State),
-            messages: memory.part(Use::Messages),
-            caches: memory.part(Use::Caches),
+            state: memory.part(MemoryCategory::State),
+            messages: memory.part(MemoryCategory::Messages),
+            caches: memory.part(MemoryCategory::Caches),
         };
         self.update_memory_usage();
         self.recount_files();
@@ -55,7 +55,7 @@ impl Log {
     pub(super) fn admit_producer_state(&self) -> Result<(), RequestError> {
         let (object, bytes) =
             (format_args!("producers {}", self.identity.name), self.dedup.memory() + self.transactions.memory);
-        self.memory.budget.admit(Addition { object, bytes, added_bytes: PUBLISH_STATE_BYTES }).map(drop)
+        self.memory.budget.admit(StateGrowth { object, bytes, added_bytes: PUBLISH_STATE_BYTES }).map(drop)
     }
 
     /// Gives back the memory of publishes that need not be remembered any more.

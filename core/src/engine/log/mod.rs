@@ -57,9 +57,9 @@ pub(crate) mod walk;
 mod watermark_file;
 
 pub(crate) use coverage::Boundary;
-pub(crate) use driver::{Driver, Progress};
+pub(crate) use driver::{Driver, LogProgress};
 pub(crate) use handle::WeakLog;
-pub(crate) use segments::{Checked, Segment};
+pub(crate) use segments::{Segment, SegmentHealth};
 pub(crate) use storage::LogStorage;
 pub(crate) use watermark_file::SlotRole;
 
@@ -78,11 +78,11 @@ use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
-use capacity::Size;
-use commit::Commit;
+use capacity::LogSize;
+use commit::GroupCommitState;
 use core::cell::{Cell, Ref, RefCell, RefMut};
 use dedup::Dedup;
-use healing::Mending;
+use healing::HealingState;
 use hints::ReadHints;
 use index::IndexEntries;
 use marks::Marks;
@@ -105,7 +105,7 @@ pub(crate) enum Roll {
 
 /// The space in the active segment that was reserved in advance (see [`space`]).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-struct Space {
+struct Preallocation {
     /// Where the space that is ready ends.
     ready: u64,
     /// Where the chunk ends that is being written now.
@@ -120,16 +120,16 @@ struct Space {
     probed_at: Option<u64>,
     /// A step was under way when the ballast or a probe gave its space back. It may have failed just before that.
     may_miss_release: bool,
-    pace: space::Pace,
+    pace: space::PreallocationPace,
 }
 
 /// A log, as its owner and the tasks that work on it share it. No method keeps the log borrowed after it has returned,
 /// so a caller can hold a handle across an `await`.
 #[derive(Clone)]
-pub(crate) struct LogHandle(Rc<Shared>);
+pub(crate) struct LogHandle(Rc<LogState>);
 
-struct Shared {
-    identity: Rc<Identity>,
+struct LogState {
+    identity: Rc<LogIdentity>,
     storage: Rc<LogStorage>,
     log: RefCell<Log>,
 }
@@ -137,7 +137,7 @@ struct Shared {
 impl LogHandle {
     fn new(log: Log) -> LogHandle {
         let (identity, storage) = (log.identity.clone(), log.storage.clone());
-        LogHandle(Rc::new(Shared { identity, storage, log: RefCell::new(log) }))
+        LogHandle(Rc::new(LogState { identity, storage, log: RefCell::new(log) }))
     }
 
     #[inline]
@@ -152,7 +152,7 @@ impl LogHandle {
 }
 
 /// What names a log. None of it changes once the broker serves the log.
-struct Identity {
+struct LogIdentity {
     /// [`LogKey::NONE`] until the log gets its [`Driver`].
     key: Cell<LogKey>,
     /// For messages to people: the topic's name, or `topic/queue` for a journal.
@@ -163,7 +163,7 @@ struct Identity {
 
 /// A running log. The type of each part says what holds for it.
 struct Log {
-    identity: Rc<Identity>,
+    identity: Rc<LogIdentity>,
     storage: Rc<LogStorage>,
     io: Io,
     config: Rc<Config>,
@@ -175,9 +175,9 @@ struct Log {
     hints: ReadHints,
 
     // What the log takes of the disk and of the memory.
-    size: Size,
+    size: LogSize,
     memory: MemoryUsage,
-    space: Space,
+    space: Preallocation,
     abort_room: AbortRoom,
 
     // What the log remembers of its producers.
@@ -185,15 +185,15 @@ struct Log {
     transactions: Transactions,
 
     // The work in progress.
-    commit: Commit,
+    commit: GroupCommitState,
     roll: Roll,
     retention: Retention,
     packing: PackState,
-    mending: Mending,
+    healing: HealingState,
 }
 
 /// What a new log needs, apart from what its files contain.
-pub(crate) struct Parts {
+pub(crate) struct LogParts {
     pub(crate) io: Io,
     pub(crate) config: Rc<Config>,
     pub(crate) storage: Rc<LogStorage>,
@@ -203,7 +203,7 @@ pub(crate) struct Parts {
     pub(crate) rules: Rules,
 }
 
-impl Parts {
+impl LogParts {
     /// For a topic, or for the commit log.
     pub(crate) fn of_topic(
         io: Io,
@@ -211,9 +211,9 @@ impl Parts {
         storage: &Rc<LogStorage>,
         name: &str,
         toml: &TopicToml,
-    ) -> Parts {
+    ) -> LogParts {
         let policy = defaults::policy(name, &toml.settings_in_force(), config);
-        Parts {
+        LogParts {
             io,
             config: config.clone(),
             storage: storage.clone(),
@@ -232,8 +232,8 @@ impl Parts {
         topic: &str,
         group: &str,
         id: LogId,
-    ) -> Parts {
-        Parts {
+    ) -> LogParts {
+        LogParts {
             io,
             config: config.clone(),
             storage: storage.clone(),
@@ -247,10 +247,10 @@ impl Parts {
 
 impl Log {
     /// Creates a log without segments, with all marks at 0.
-    fn new(parts: Parts, watermark: WatermarkFile) -> Log {
-        let Parts { io, config, storage, name, dir, id, rules } = parts;
+    fn new(parts: LogParts, watermark: WatermarkFile) -> Log {
+        let LogParts { io, config, storage, name, dir, id, rules } = parts;
         Log {
-            identity: Rc::new(Identity { key: Cell::new(LogKey::NONE), name, dir, id }),
+            identity: Rc::new(LogIdentity { key: Cell::new(LogKey::NONE), name, dir, id }),
             storage,
             io,
             config,
@@ -260,17 +260,17 @@ impl Log {
             watermark,
             activity: Activity::default(),
             hints: ReadHints::default(),
-            size: Size::default(),
+            size: LogSize::default(),
             memory: MemoryUsage::default(),
-            space: Space::default(),
+            space: Preallocation::default(),
             abort_room: AbortRoom::default(),
             dedup: Dedup::default(),
             transactions: Transactions::default(),
-            commit: Commit::default(),
+            commit: GroupCommitState::default(),
             roll: Roll::No,
             retention: Retention::default(),
             packing: PackState::default(),
-            mending: Mending::default(),
+            healing: HealingState::default(),
         }
     }
 
@@ -358,12 +358,12 @@ impl Log {
             removed: 0,
             kept: None,
             heals: 0,
-            checked: Checked::Whole,
+            checked: SegmentHealth::Whole,
             begun: Instant(self.io.now().monotonic_ns),
         });
         self.checkpoint_transactions();
         self.store_closed();
-        self.space = Space::default();
+        self.space = Preallocation::default();
         self.reset_pace();
         self.recount_files();
         self.retention.due = true;

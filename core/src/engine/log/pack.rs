@@ -27,16 +27,16 @@ use crate::engine::format::frame::Salt;
 use crate::engine::format::scan::{Scan, Step};
 use crate::engine::format::transaction::Fate;
 use crate::engine::format::{layout, packed};
-use crate::engine::io::{Io, Trouble};
-use crate::engine::log::compact::{DOES_NOT_UNPACK, Keys};
+use crate::engine::io::{Io, StorageError};
+use crate::engine::log::compact::{CompactionKeys, DOES_NOT_UNPACK};
 use crate::engine::log::index::Index;
-use crate::engine::log::{Checked, Log, LogHandle, Segment, clean, dedup};
+use crate::engine::log::{Log, LogHandle, Segment, SegmentHealth, clean, dedup};
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use core::ops::Range;
-use output::Output;
+use output::PackOutput;
 
 const READ_BYTES: u64 = 1 << 20;
 /// How many bytes are written between two forces of the new file. One force of the whole file would delay the forces
@@ -65,7 +65,7 @@ pub(super) struct PackState {
 }
 
 /// Which messages stay in a segment.
-pub(crate) enum Keep {
+pub(crate) enum PackFilter {
     /// Those that are not confirmed, and all others of their batches.
     Unconfirmed {
         /// Their offsets, which ascend.
@@ -74,15 +74,15 @@ pub(crate) enum Keep {
         is_compacted: bool,
     },
     /// Those that compaction leaves. Batches get gaps for that, or are split.
-    Latest(Rc<Keys>),
+    Latest(Rc<CompactionKeys>),
     /// All of them, and those of the following segments below this offset. See [`merge`].
     All { end: u64 },
 }
 
-impl Keep {
+impl PackFilter {
     /// For [`Segment::kept`].
     fn live(&self) -> u64 {
-        if let Keep::Unconfirmed { live, .. } = self { live.len() as u64 } else { u64::MAX }
+        if let PackFilter::Unconfirmed { live, .. } = self { live.len() as u64 } else { u64::MAX }
     }
 }
 
@@ -99,7 +99,7 @@ pub(crate) struct NewFile {
 
 /// The result of packing a segment.
 #[derive(Debug)]
-pub(crate) enum Packed {
+pub(crate) enum PackResult {
     /// The new file has replaced the old one.
     Done { new: NewFile, live: u64 },
     /// The log uses the merged file. These are the old ones.
@@ -135,7 +135,7 @@ impl LogHandle {
         let next = next.min(log.first_unstable().unwrap_or(u64::MAX));
         let closed = log.segments.closed();
         let all = closed.map(|(segment, after)| (segment, segment.offsets(after)));
-        let all = all.filter(|_| log.mending.segment.is_none());
+        let all = all.filter(|_| log.healing.segment.is_none());
         // Segments below the start are about to be removed.
         let mut settled = all.filter(|(_, offsets)| offsets.end > log.start() && offsets.end <= next);
         let found = settled.find(|(segment, offsets)| {
@@ -144,7 +144,7 @@ impl LogHandle {
             // A batch stays as long as one of its messages is unconfirmed, so packing again may free nothing. Wait
             // until half of the messages that were left are confirmed.
             let is_new = segment.kept.is_none_or(|kept| live * 2 <= kept && live < kept);
-            segment.checked == Checked::Whole && live < there && live * 100 < there * below_percent && is_new
+            segment.checked == SegmentHealth::Whole && live < there && live * 100 < there * below_percent && is_new
         });
         found.map(|(_, offsets)| offsets)
     }
@@ -168,7 +168,7 @@ impl LogHandle {
     pub(crate) fn end_of_runs(&self) -> u64 {
         let log = self.borrow();
         let mut closed = log.segments.closed();
-        let last = closed.rfind(|(segment, _)| segment.removed > 0 || segment.checked != Checked::Whole);
+        let last = closed.rfind(|(segment, _)| segment.removed > 0 || segment.checked != SegmentHealth::Whole);
         last.map_or(0, |(_, after)| after.base)
     }
 
@@ -186,7 +186,7 @@ impl LogHandle {
         log.packing.failed += u64::from(has_failed);
     }
 
-    /// See [`Packed::Skipped`]. The segment is packed again only when half of these `live` messages are confirmed.
+    /// See [`PackResult::Skipped`]. The segment is packed again only when half of these `live` messages are confirmed.
     pub(crate) fn packing_skipped(&self, base: u64, live: u64) {
         let log = &mut *self.borrow_mut();
         if let Some(segment) = log.segments.find_mut(|segment| segment.base == base) {
@@ -220,7 +220,8 @@ impl LogHandle {
         log.packing.saved_bytes += segment.end.saturating_sub(end);
         log.retention.due = true;
         let before = core::mem::replace(&mut segment.end, end);
-        (segment.index, segment.removed, segment.kept, segment.checked) = (index, removed, Some(live), Checked::Whole);
+        (segment.index, segment.removed, segment.kept, segment.checked) =
+            (index, removed, Some(live), SegmentHealth::Whole);
         segment.heals += 1;
         let old = core::mem::replace(&mut segment.file, file);
         log.resize(end, before);
@@ -248,25 +249,25 @@ pub(crate) fn within(offsets: &[u64], range: Range<u64>) -> &[u64] {
 }
 
 /// Rewrites the segment at `base`.
-pub(crate) async fn pack(io: Io, log: LogHandle, base: u64, keep: Keep) -> Packed {
+pub(crate) async fn pack(io: Io, log: LogHandle, base: u64, keep: PackFilter) -> PackResult {
     let next = log.borrow().segments.iter().map(|segment| segment.base).find(|next| *next > base);
     match (&keep, next) {
-        (_, None) => Packed::GivenUp,
-        (Keep::All { end }, _) => merge::merge(io, log, base..*end).await,
+        (_, None) => PackResult::GivenUp,
+        (PackFilter::All { end }, _) => merge::merge(io, log, base..*end).await,
         (_, Some(end)) => rewrite(&io, &log, base..end, &keep).await,
     }
 }
 
 /// Replaces the file of the first segment by one for all these offsets.
-async fn rewrite(io: &Io, log: &LogHandle, Range { start: base, end }: Range<u64>, keep: &Keep) -> Packed {
+async fn rewrite(io: &Io, log: &LogHandle, Range { start: base, end }: Range<u64>, keep: &PackFilter) -> PackResult {
     // A merge would keep what is below the log start for longer.
     let is_wanted = || {
         let log = log.borrow();
         log.segments.iter().any(|segment| segment.base == base)
-            && !(matches!(keep, Keep::All { .. }) && base < log.start())
+            && !(matches!(keep, PackFilter::All { .. }) && base < log.start())
     };
     if !is_wanted() {
-        return Packed::GivenUp;
+        return PackResult::GivenUp;
     }
     let path = layout::segment(log.dir(), base);
     while log.borrow().retention.preparing {
@@ -282,16 +283,16 @@ async fn rewrite(io: &Io, log: &LogHandle, Range { start: base, end }: Range<u64
     log.borrow_mut().retention.preparing = false;
     match prepared {
         Ok(()) => {}
-        Err(Trouble::Full(error)) => return Packed::Failed(error),
-        Err(Trouble::Halt(error)) => return Packed::Halt(error),
+        Err(StorageError::Full(error)) => return PackResult::Failed(error),
+        Err(StorageError::Halt(error)) => return PackResult::Halt(error),
     }
     let tmp = layout::tmp(&path);
     if let Err(error) = io.remove(&tmp).await {
-        return Packed::Halt(error);
+        return PackResult::Halt(error);
     }
     let file = match io.create(tmp.clone()).await {
         Ok(file) => file,
-        Err(error) => return Packed::Failed(error),
+        Err(error) => return PackResult::Failed(error),
     };
     let written = match name::create_marker(io, &path).await {
         Ok(()) => write(io, log, base..end, keep, file).await,
@@ -303,13 +304,13 @@ async fn rewrite(io: &Io, log: &LogHandle, Range { start: base, end }: Range<u64
             // Nothing relies on the new file yet. So even a failed force of it is no reason to halt.
             io.close(file);
             if let Err(error) = name::remove_marker(io, &path).await {
-                return Packed::Halt(error);
+                return PackResult::Halt(error);
             }
             return match (io.remove(&tmp).await, given_up) {
-                (Err(error), _) => Packed::Halt(error),
-                (Ok(()), Err(error)) => Packed::Failed(error),
+                (Err(error), _) => PackResult::Halt(error),
+                (Ok(()), Err(error)) => PackResult::Failed(error),
                 (Ok(()), Ok(Err(unchanged))) => unchanged,
-                (Ok(()), Ok(Ok(_))) => Packed::GivenUp,
+                (Ok(()), Ok(Ok(_))) => PackResult::GivenUp,
             };
         }
     };
@@ -317,8 +318,8 @@ async fn rewrite(io: &Io, log: &LogHandle, Range { start: base, end }: Range<u64
     let index_path = layout::index(log.dir(), base);
     let _ = io.remove(&index_path).await;
     match name::replace(io, &path).await {
-        Ok(()) => Packed::Done { new, live: keep.live() },
-        Err(error) => Packed::Halt(error),
+        Ok(()) => PackResult::Done { new, live: keep.live() },
+        Err(error) => PackResult::Halt(error),
     }
 }
 
@@ -327,18 +328,18 @@ async fn write(
     io: &Io,
     log: &LogHandle,
     offsets: Range<u64>,
-    keep: &Keep,
+    keep: &PackFilter,
     file: FileId,
-) -> Result<Result<NewFile, Packed>, IoError> {
+) -> Result<Result<NewFile, PackResult>, IoError> {
     let (salt, index) = (Salt::new(&log.id(), offsets.start), log.storage().indexes.new_index());
-    let mut out = Output::new(salt, index, io.now().wall_ms);
+    let mut out = PackOutput::new(salt, index, io.now().wall_ms);
     let (mut base, mut written, mut forced) = (offsets.start, 0, 0);
     let mut first_length = None;
     while base < offsets.end {
         let (old, length, salt, end) = {
             let log = log.borrow();
             let Ok(at) = log.segments.binary_search_by_key(&base, |segment| segment.base) else {
-                return Ok(Err(Packed::GivenUp));
+                return Ok(Err(PackResult::GivenUp));
             };
             let segment = &log.segments[at];
             (segment.file, segment.end, segment.salt, log.segments[at + 1].base)
@@ -349,13 +350,13 @@ async fn write(
                 Step::Frame { position, frame } => {
                     let fate = log.borrow().fate(&frame);
                     // A change of the setting `visible` can take an outcome back. Its marker must not go then.
-                    if fate == Fate::Open && !matches!(keep, Keep::All { .. }) {
-                        return Ok(Err(Packed::GivenUp));
+                    if fate == Fate::Open && !matches!(keep, PackFilter::All { .. }) {
+                        return Ok(Err(PackResult::GivenUp));
                     }
                     let taken = out.take(io, &frame, fate, keep, base..end).await;
                     taken.ok_or_else(|| damaged(position, base, DOES_NOT_UNPACK))?;
                     if out.has_new_gaps && !io.enabled_features().contains(FrameFeatures::BATCH_GAPS) {
-                        return Ok(Err(Packed::NeedsFeature));
+                        return Ok(Err(PackResult::NeedsFeature));
                     }
                     // The compressed frames of one read can take long (P13).
                     let is_full = out.bytes.len() as u64 >= io.scaled(READ_BYTES);
@@ -374,7 +375,7 @@ async fn write(
                 }
             };
             if log.borrow().packing.cancelled {
-                return Ok(Err(Packed::GivenUp));
+                return Ok(Err(PackResult::GivenUp));
             }
             written = flush(io, file, &mut out, written).await?;
             if written - forced >= io.scaled(FORCE_BYTES) {
@@ -400,11 +401,11 @@ async fn write(
         }
         // While the next segment is there, a start must find the end of a frame where that begins.
         out.end_run();
-        if out.position > length && !out.is_required && !matches!(keep, Keep::All { .. }) {
-            if let Keep::Latest(keys) = keep {
+        if out.position > length && !out.is_required && !matches!(keep, PackFilter::All { .. }) {
+            if let PackFilter::Latest(keys) = keep {
                 keys.has_skipped.set(true);
             }
-            return Ok(Err(Packed::Skipped { live: keep.live() }));
+            return Ok(Err(PackResult::Skipped { live: keep.live() }));
         }
         if end < offsets.end {
             first_length.get_or_insert(length);
@@ -416,13 +417,13 @@ async fn write(
         out.pad(offsets.end);
     }
     flush(io, file, &mut out, written).await?;
-    let Output { position, mut index, removed, .. } = out;
+    let PackOutput { position, mut index, removed, .. } = out;
     io.force(file).await?;
     index.close();
     Ok(Ok(NewFile { file, end: position, index, removed }))
 }
 
-async fn flush(io: &Io, file: FileId, out: &mut Output, written: u64) -> Result<u64, IoError> {
+async fn flush(io: &Io, file: FileId, out: &mut PackOutput, written: u64) -> Result<u64, IoError> {
     if out.bytes.is_empty() {
         return Ok(written);
     }

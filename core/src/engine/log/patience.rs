@@ -2,8 +2,8 @@
 //! once more after an error.
 
 use super::LogHandle;
-use super::commit::{Answer, Waiter};
-use crate::engine::api::{Level, Ticket};
+use super::commit::{MarkWaiter, PendingReply};
+use crate::engine::api::{Level, OperationId};
 use crate::engine::units::Instant;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -17,7 +17,7 @@ impl LogHandle {
     }
 
     /// The operation has just stored a new message, and waits for the copies at least until then.
-    pub(crate) fn keep_waiting(&self, ticket: Ticket, until: Instant) {
+    pub(crate) fn keep_waiting(&self, ticket: OperationId, until: Instant) {
         let commit = &mut self.borrow_mut().commit;
         if let Some(waiter) = commit.waiting[Level::Replicated].back().filter(|last| last.ticket == ticket) {
             commit.patience.insert(waiter.offset, until);
@@ -26,12 +26,12 @@ impl LogHandle {
 
     /// Removes the waiters for `REPLICATED` whose messages are durable, and that have waited since `latest` or longer.
     /// Patient ones stay if they wait beyond `patience_end`.
-    pub(super) fn take_late_waiters(&self, latest: Instant, patience_end: Instant) -> Vec<Waiter> {
+    pub(super) fn take_late_waiters(&self, latest: Instant, patience_end: Instant) -> Vec<MarkWaiter> {
         let durable = self.durable().0;
         let commit = &mut self.borrow_mut().commit;
         let (waiting, patience) = (&mut commit.waiting[Level::Replicated], &mut commit.patience);
-        let is_late = |waiter: &mut Waiter| {
-            waiter.offset < durable && !matches!(waiter.answer, Answer::Published { since, .. } if since > latest)
+        let is_late = |waiter: &mut MarkWaiter| {
+            waiter.offset < durable && !matches!(waiter.answer, PendingReply::Published { since, .. } if since > latest)
         };
         let (mut late, mut patient) = (Vec::new(), VecDeque::new());
         while let Some(waiter) = waiting.pop_front_if(is_late) {

@@ -12,7 +12,7 @@ mod compressed;
 mod transactional;
 
 use super::unpacked::{BatchLocation, Permit};
-use super::walk::{self, Origin, READ_BYTES_MAX, READ_BYTES_MIN, SegmentPosition, Walked};
+use super::walk::{self, READ_BYTES_MAX, READ_BYTES_MIN, SegmentPosition, SegmentVersion, WalkEnd};
 use super::{LogHandle, sidecar};
 use crate::engine::api::{Attributes, Isolation, Item, Messages};
 use crate::engine::effect::{FileId, FileRange, IoError};
@@ -21,7 +21,7 @@ use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::{Frame, Kind, Salt};
 use crate::engine::format::message::{Message, Nulls, Totals};
 use crate::engine::format::record_batch::{RECORD_BYTES_MIN, RecordBatch};
-use crate::engine::format::search::{Place, Search};
+use crate::engine::format::search::{FramePosition, Search};
 use crate::engine::format::sidecar::Entry;
 use crate::engine::io::Io;
 use alloc::boxed::Box;
@@ -37,14 +37,14 @@ const ITEM_BYTES: u64 = 24;
 /// some messages only a short one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Hint {
-    origin: Origin,
+    origin: SegmentVersion,
     position: u64,
     offset: u64,
 }
 
 /// What a reader asks for.
 #[derive(Clone, Debug)]
-pub(crate) struct Wanted {
+pub(crate) struct ReadRequest {
     pub(crate) next: u64,
     /// The durable watermark when the request began.
     pub(crate) limit: u64,
@@ -55,10 +55,10 @@ pub(crate) struct Wanted {
 
 /// What only readers for Kafka's clients ask for.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Options<'a> {
+pub(crate) struct ReadOptions<'a> {
     /// Chooses the compressed batches that need not be unpacked: see [`Messages::for_each_stored`].
     pub(crate) takes_compressed: Option<&'a dyn Fn(&RecordBatch<'_>) -> bool>,
-    /// If the first frame has no more bytes than this, [`Wanted::bytes_max`] does not cut it.
+    /// If the first frame has no more bytes than this, [`ReadRequest::bytes_max`] does not cut it.
     pub(crate) whole_frame_bytes_max: u64,
     pub(crate) isolation: Isolation,
     /// The reply ends before a plain batch that does not fit, unless that is its first or was read anyway.
@@ -69,7 +69,7 @@ pub(crate) struct Options<'a> {
 
 /// What a reader gets.
 #[derive(Debug, Default)]
-pub(crate) struct Delivered {
+pub(crate) struct ReadResult {
     pub(crate) messages: Messages,
     /// The offset after the last one delivered.
     pub(crate) next: u64,
@@ -91,27 +91,27 @@ pub(crate) struct Delivered {
     pub(crate) is_undecided: bool,
 }
 
-impl Delivered {
+impl ReadResult {
     pub(crate) fn is_hidden(&self, offset: u64) -> bool {
         self.hidden.get(self.hidden.partition_point(|run| run.end <= offset)).is_some_and(|run| run.start <= offset)
     }
 }
 
 /// Whole frames of a closed segment.
-pub(crate) struct Raw {
+pub(crate) struct RawFrames {
     pub(crate) first: u64,
     pub(crate) range: FileRange,
     pub(crate) salt: Salt,
 }
 
 /// Reads messages from `wanted.next` on.
-pub(crate) fn deliver(io: Io, log: LogHandle, wanted: Wanted) -> impl Future<Output = Delivered> {
-    deliver_with(io, log, wanted, Options::default())
+pub(crate) fn deliver(io: Io, log: LogHandle, wanted: ReadRequest) -> impl Future<Output = ReadResult> {
+    deliver_with(io, log, wanted, ReadOptions::default())
 }
 
-pub(crate) async fn deliver_with(io: Io, log: LogHandle, wanted: Wanted, options: Options<'_>) -> Delivered {
-    let mut sink = Sink {
-        delivered: Delivered { next: wanted.next, hint: wanted.hint, ..Delivered::default() },
+pub(crate) async fn deliver_with(io: Io, log: LogHandle, wanted: ReadRequest, options: ReadOptions<'_>) -> ReadResult {
+    let mut sink = FrameSink {
+        delivered: ReadResult { next: wanted.next, hint: wanted.hint, ..ReadResult::default() },
         walked: 0,
         full: false,
         log: log.clone(),
@@ -146,18 +146,18 @@ pub(crate) async fn deliver_with(io: Io, log: LogHandle, wanted: Wanted, options
         if let Some(batch) = recent.or_else(|| log.borrow().unwritten_from(sink.delivered.next))
             && let Some(file) = file_of(&log, sink.delivered.next)
         {
-            let origin = Origin { base: batch.base, removed: 0, heals: 0 };
+            let origin = SegmentVersion { base: batch.base, removed: 0, heals: 0 };
             let chunk = Chunk { origin, file, salt: batch.salt, position: batch.position, bytes: &batch.bytes };
             let mut walked = sink.take_frames(&io, &chunk, chunk.position);
             if sink.to_unpack.is_some() {
                 walked = Box::pin(sink.unpack_and_continue(&io, &chunk)).await;
             }
-            if let Walked::Damaged(position) = walked {
+            if let WalkEnd::Damaged(position) = walked {
                 sink.damage(batch.base, position, "a damaged record in memory");
             }
             continue;
         }
-        let Some(Located { mut place, offset, frame_bytes }) =
+        let Some(ReadStart { mut place, offset, frame_bytes }) =
             locate(&io, &log, sink.delivered.next, sink.delivered.hint).await
         else {
             // Retention may have moved the start in the meantime.
@@ -194,20 +194,20 @@ pub(crate) async fn deliver_with(io: Io, log: LogHandle, wanted: Wanted, options
                         walked = Box::pin(sink.unpack_and_continue(&io, &chunk)).await;
                     }
                     match walked {
-                        Walked::Stopped => continue 'reading,
-                        Walked::Damaged(position) => Some((position, "a damaged record".into())),
-                        Walked::NeedBytes { position, .. } if is_short => {
+                        WalkEnd::Stopped => continue 'reading,
+                        WalkEnd::Damaged(position) => Some((position, "a damaged record".into())),
+                        WalkEnd::NeedBytes { position, .. } if is_short => {
                             Some((position, "the file is shorter than it was".into()))
                         }
-                        Walked::NeedBytes { position, bytes }
+                        WalkEnd::NeedBytes { position, bytes }
                             if position < place.end && position + bytes > place.end =>
                         {
                             Some((position, "a record that does not end".into()))
                         }
-                        Walked::NeedBytes { position, .. } if position == place.position && asked < length => {
+                        WalkEnd::NeedBytes { position, .. } if position == place.position && asked < length => {
                             Some((position, "a record that can't be read to its end".into()))
                         }
-                        Walked::NeedBytes { position, bytes } => {
+                        WalkEnd::NeedBytes { position, bytes } => {
                             sink.full |= sink.has_no_room_for(chunk.rest(position), bytes);
                             place.position = position;
                             // Double the length of each read. With the largest length at once, the last message of a
@@ -246,11 +246,11 @@ pub(crate) async fn deliver_with(io: Io, log: LogHandle, wanted: Wanted, options
 }
 
 /// The last message or gap among these offsets. Hidden offsets at their end take a search backwards.
-pub(crate) async fn last(io: Io, log: LogHandle, mut offsets: Range<u64>, bytes_max: u64) -> Delivered {
-    let (mut last, mut step) = (Delivered::default(), 1);
+pub(crate) async fn last(io: Io, log: LogHandle, mut offsets: Range<u64>, bytes_max: u64) -> ReadResult {
+    let (mut last, mut step) = (ReadResult::default(), 1);
     while !offsets.is_empty() && last.damage.is_none() {
         let next = offsets.end.saturating_sub(step).max(offsets.start);
-        let wanted = Wanted { next, limit: offsets.end, messages_max: 1, bytes_max, hint: None };
+        let wanted = ReadRequest { next, limit: offsets.end, messages_max: 1, bytes_max, hint: None };
         let found = deliver(io.clone(), log.clone(), wanted).await;
         if found.messages.is_empty() && found.damage.is_none() {
             (offsets.end, step) = (next, step.saturating_mul(2));
@@ -273,7 +273,7 @@ fn file_of(log: &LogHandle, offset: u64) -> Option<FileId> {
 }
 
 /// After [`deliver`] has met damage: the offset of the next message that may be readable. It is at most `limit`.
-pub(crate) async fn next_readable(io: &Io, log: &LogHandle, delivered: &Delivered, limit: u64) -> u64 {
+pub(crate) async fn next_readable(io: &Io, log: &LogHandle, delivered: &ReadResult, limit: u64) -> u64 {
     let damaged = delivered.next;
     let place = log.borrow().segment_of(damaged).map(|segment| SegmentPosition::new(segment, delivered.damaged_at));
     let next = match place {
@@ -284,12 +284,12 @@ pub(crate) async fn next_readable(io: &Io, log: &LogHandle, delivered: &Delivere
 }
 
 /// The first valid frame from `place` on whose offset is at least `expected`. If there is none, the end of the segment.
-async fn behind_damage(io: &Io, log: &LogHandle, place: SegmentPosition, expected: u64) -> Place {
+async fn behind_damage(io: &Io, log: &LogHandle, place: SegmentPosition, expected: u64) -> FramePosition {
     let (known, end) = {
         let log = log.borrow();
         let after = log.segments.partition_point(|segment| segment.base <= place.origin.base);
         let end = log.segments.get(after).map_or(log.next(), |next| next.base);
-        (log.hints.end_of_damage(place.file, place.position), Place { position: place.end, offset: end })
+        (log.hints.end_of_damage(place.file, place.position), FramePosition { position: place.end, offset: end })
     };
     if let Some(next) = known.filter(|next| next.offset >= expected) {
         return next;
@@ -332,7 +332,7 @@ pub(crate) async fn raw(
     offset: u64,
     bytes_max: u64,
     decodes_all: bool,
-) -> Result<Option<Raw>, RequestError> {
+) -> Result<Option<RawFrames>, RequestError> {
     loop {
         if let Some(found) = raw_if_unchanged(&io, &log, offset, bytes_max, decodes_all).await? {
             return Ok(found);
@@ -353,8 +353,8 @@ async fn raw_if_unchanged(
     offset: u64,
     bytes_max: u64,
     decodes_all: bool,
-) -> Result<Option<Option<Raw>>, RequestError> {
-    let Some(Located { place, .. }) = locate(io, log, offset, None).await else {
+) -> Result<Option<Option<RawFrames>>, RequestError> {
+    let Some(ReadStart { place, .. }) = locate(io, log, offset, None).await else {
         let is_gone = offset < log.borrow().start();
         return if is_gone { Ok(None) } else { Err(corrupt(log, offset, 0, 0, "no segment holds it")) };
     };
@@ -405,7 +405,7 @@ async fn raw_if_unchanged(
         return Ok(None);
     }
     let range = FileRange { file: place.file, position, length: end - position };
-    Ok(Some((end > position).then_some(Raw { first, range, salt: place.salt })))
+    Ok(Some((end > position).then_some(RawFrames { first, range, salt: place.salt })))
 }
 
 /// Whether the segment with this offset may have a batch that [needs unpacking](needs_unpacking).
@@ -480,10 +480,10 @@ pub(crate) async fn find_time(io: Io, log: LogHandle, time_ms: i64, limit: u64) 
 }
 
 /// Collects frames until there are enough for one reply.
-struct Sink<'a> {
-    wanted: Wanted,
-    options: Options<'a>,
-    delivered: Delivered,
+struct FrameSink<'a> {
+    wanted: ReadRequest,
+    options: ReadOptions<'a>,
+    delivered: ReadResult,
     /// The offset after the last frame that was read, whether it was wanted or not.
     walked: u64,
     full: bool,
@@ -498,7 +498,7 @@ struct Sink<'a> {
 
 /// Bytes of a segment that begin with a frame.
 struct Chunk<'a> {
-    origin: Origin,
+    origin: SegmentVersion,
     file: FileId,
     salt: Salt,
     /// Where they are in the file.
@@ -515,12 +515,12 @@ impl Chunk<'_> {
 
 /// Adjacent frames that are delivered together.
 #[derive(Default)]
-struct Run {
+struct FrameRun {
     bytes: Range<usize>,
     offsets: Range<u64>,
 }
 
-impl Sink<'_> {
+impl FrameSink<'_> {
     fn is_full(&self) -> bool {
         self.full || self.messages_left() == 0 || self.delivered.next >= self.wanted.limit
     }
@@ -541,8 +541,8 @@ impl Sink<'_> {
     }
 
     /// Takes those of the frames in `chunk` that are wanted, from the position `begin` of the file on.
-    fn take_frames(&mut self, io: &Io, chunk: &Chunk<'_>, begin: u64) -> Walked {
-        let mut run = Run::default();
+    fn take_frames(&mut self, io: &Io, chunk: &Chunk<'_>, begin: u64) -> WalkEnd {
+        let mut run = FrameRun::default();
         let walked = walk::frames(io, chunk.rest(begin), chunk.salt, begin, |position, frame, totals| {
             self.take(chunk, position, &frame, totals, &mut run)
         });
@@ -550,8 +550,8 @@ impl Sink<'_> {
         walked
     }
 
-    fn end_run(&mut self, bytes: &Bytes, run: &mut Run) {
-        let Run { bytes: taken, offsets } = core::mem::take(run);
+    fn end_run(&mut self, bytes: &Bytes, run: &mut FrameRun) {
+        let FrameRun { bytes: taken, offsets } = core::mem::take(run);
         if !offsets.is_empty() {
             self.delivered.messages.push_frames(bytes.slice(taken), offsets);
         }
@@ -564,7 +564,7 @@ impl Sink<'_> {
         position: u64,
         frame: &Frame<'_>,
         totals: Option<Totals>,
-        run: &mut Run,
+        run: &mut FrameRun,
     ) -> bool {
         let &Chunk { origin, bytes, .. } = chunk;
         let end = frame.offset + frame.count;
@@ -610,7 +610,7 @@ impl Sink<'_> {
         let next = self.delivered.next;
         if next > first {
             if run.offsets.is_empty() {
-                *run = Run { bytes: at..at, offsets: first..first };
+                *run = FrameRun { bytes: at..at, offsets: first..first };
             }
             (run.bytes.end, run.offsets.end) = (at + frame.size(), next);
             self.delivered.hint =
@@ -668,7 +668,7 @@ impl Sink<'_> {
 
 pub(super) fn corrupt(log: &LogHandle, offset: u64, base: u64, position: u64, what: &str) -> RequestError {
     let log = log.borrow();
-    log.mending.unreadable.set(Some(offset));
+    log.healing.unreadable.set(Some(offset));
     RequestError::new(
         Code::Corrupt,
         format!(
@@ -679,7 +679,7 @@ pub(super) fn corrupt(log: &LogHandle, offset: u64, base: u64, position: u64, wh
 }
 
 /// Where to start looking for an offset.
-struct Located {
+struct ReadStart {
     place: SegmentPosition,
     /// The frame at this place has this offset, or contains it.
     offset: u64,
@@ -687,9 +687,9 @@ struct Located {
     frame_bytes: u64,
 }
 
-async fn locate(io: &Io, log: &LogHandle, offset: u64, hint: Option<Hint>) -> Option<Located> {
+async fn locate(io: &Io, log: &LogHandle, offset: u64, hint: Option<Hint>) -> Option<ReadStart> {
     loop {
-        let origin = Origin::of(log.borrow().segment_of(offset)?);
+        let origin = SegmentVersion::of(log.borrow().segment_of(offset)?);
         let (at, position) = match hint {
             Some(hint) if hint.origin == origin && hint.offset == offset => (offset, hint.position),
             _ if offset == origin.base => (offset, 0),
@@ -703,27 +703,27 @@ async fn locate(io: &Io, log: &LogHandle, offset: u64, hint: Option<Hint>) -> Op
         let after = log.segments.partition_point(|segment| segment.base <= offset);
         let segment = log.segments.get(after.checked_sub(1)?)?;
         // If the segment was packed or merged while its index was read, try again.
-        if Origin::of(segment) == origin {
+        if SegmentVersion::of(segment) == origin {
             let next_base = log.segments.get(after).map_or(log.next(), |next| next.base);
             let messages = next_base.saturating_sub(segment.base).max(1);
             let place = SegmentPosition::new(segment, position);
-            return Some(Located { place, offset: at, frame_bytes: segment.end / messages + 16 });
+            return Some(ReadStart { place, offset: at, frame_bytes: segment.end / messages + 16 });
         }
     }
 }
 
 /// A message as it is stored.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Stored {
+pub(crate) struct StoredMessage {
     pub(crate) timestamp_ms: i64,
     pub(crate) attributes: Attributes,
     pub(crate) nulls: Nulls,
     pub(crate) value: Bytes,
 }
 
-impl Stored {
-    fn of(message: &Message<'_>) -> Stored {
-        Stored {
+impl StoredMessage {
+    fn of(message: &Message<'_>) -> StoredMessage {
+        StoredMessage {
             timestamp_ms: message.timestamp_ms,
             attributes: Attributes::of(message),
             nulls: message.nulls(),
@@ -733,13 +733,13 @@ impl Stored {
 }
 
 /// Reads one message below the durable watermark. `None`: it is gone.
-pub(crate) async fn message(io: Io, log: LogHandle, offset: u64) -> Result<Option<Stored>, RequestError> {
+pub(crate) async fn message(io: Io, log: LogHandle, offset: u64) -> Result<Option<StoredMessage>, RequestError> {
     loop {
         let is_gone = || offset < log.borrow().start();
         if file_of(&log, offset).is_some_and(|file| log.storage().unpacked.contains(file, offset)) {
             return Box::pin(compressed_message(io, log, offset)).await;
         }
-        let Some(Located { mut place, offset: mut walked, .. }) = locate(&io, &log, offset, None).await else {
+        let Some(ReadStart { mut place, offset: mut walked, .. }) = locate(&io, &log, offset, None).await else {
             return if is_gone() { Ok(None) } else { Err(corrupt(&log, offset, 0, 0, "no segment holds it")) };
         };
         let (mut found, mut is_compressed) = (None, false);
@@ -750,7 +750,7 @@ pub(crate) async fn message(io: Io, log: LogHandle, offset: u64) -> Result<Optio
             }
             is_compressed = needs_unpacking(&frame);
             let mut messages = frame.messages().into_iter().flatten();
-            let stored = messages.find(|(at, _)| *at == offset).map(|(_, message)| Stored::of(&message));
+            let stored = messages.find(|(at, _)| *at == offset).map(|(_, message)| StoredMessage::of(&message));
             // A run stands for messages that are gone.
             let is_run = matches!(frame.kind, Kind::LostRun | Kind::RemovedRun);
             found = if is_run { Some(None) } else { stored.map(Some) };
@@ -779,8 +779,8 @@ pub(crate) async fn message(io: Io, log: LogHandle, offset: u64) -> Result<Optio
 }
 
 /// [`message`] for one in a batch that [needs unpacking](needs_unpacking).
-async fn compressed_message(io: Io, log: LogHandle, offset: u64) -> Result<Option<Stored>, RequestError> {
-    let wanted = Wanted { next: offset, limit: offset + 1, messages_max: 1, bytes_max: 0, hint: None };
+async fn compressed_message(io: Io, log: LogHandle, offset: u64) -> Result<Option<StoredMessage>, RequestError> {
+    let wanted = ReadRequest { next: offset, limit: offset + 1, messages_max: 1, bytes_max: 0, hint: None };
     let delivered = deliver(io, log, wanted).await;
     if delivered.is_undecided {
         return Err(RequestError::new(Code::Starting, "the end of its transaction is not visible yet; try again"));
@@ -788,7 +788,7 @@ async fn compressed_message(io: Io, log: LogHandle, offset: u64) -> Result<Optio
     let mut found = None;
     delivered.messages.for_each(|item| {
         if let Item::Message { message, .. } = item {
-            found = Some(Stored::of(&message));
+            found = Some(StoredMessage::of(&message));
         }
     });
     delivered.damage.map_or(Ok(found), Err)

@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 /// A written batch in memory, or the last part of one.
 #[derive(Clone, Debug)]
-pub(crate) struct Recent {
+pub(crate) struct RecentBatch {
     pub(super) first: u64,
     pub(super) end: u64,
     /// The base offset of the segment that contains it.
@@ -21,7 +21,7 @@ pub(crate) struct Recent {
 /// The newest batches of one log, up to a limit for their memory.
 #[derive(Debug, Default)]
 pub(crate) struct RecentBatches {
-    batches: VecDeque<Recent>,
+    batches: VecDeque<RecentBatch>,
     /// How much memory they take.
     bytes: u64,
     /// The last search: the first offset of the batch, the offset that was looked for, and where its frame begins in
@@ -32,7 +32,7 @@ pub(crate) struct RecentBatches {
 }
 
 impl RecentBatches {
-    pub(super) fn push(&mut self, batch: Recent) {
+    pub(super) fn push(&mut self, batch: RecentBatch) {
         self.bytes += batch.memory;
         self.batches.push_back(batch);
         self.trim();
@@ -69,7 +69,7 @@ impl RecentBatches {
 
     /// Finds the batch that contains `offset`, and returns it from the frame of that offset on. The place is
     /// remembered, so a consumer that takes one message at a time does not walk over the earlier frames each time.
-    pub(crate) fn find(&mut self, offset: u64) -> Option<Recent> {
+    pub(crate) fn find(&mut self, offset: u64) -> Option<RecentBatch> {
         let at = self.batches.partition_point(|batch| batch.end <= offset);
         let batch = self.batches.get(at).filter(|batch| batch.first <= offset)?;
         let (first, sought, mut skipped) = self.sought;
@@ -78,7 +78,11 @@ impl RecentBatches {
         }
         skipped = frame_of(&batch.bytes, skipped, offset);
         self.sought = (batch.first, offset, skipped);
-        Some(Recent { position: batch.position + skipped as u64, bytes: batch.bytes.slice(skipped..), ..batch.clone() })
+        Some(RecentBatch {
+            position: batch.position + skipped as u64,
+            bytes: batch.bytes.slice(skipped..),
+            ..batch.clone()
+        })
     }
 }
 
@@ -101,12 +105,12 @@ mod tests {
 
     const SALT: Salt = Salt(7);
 
-    fn batch(offsets: core::ops::Range<u64>) -> Recent {
+    fn batch(offsets: core::ops::Range<u64>) -> RecentBatch {
         let mut bytes = Vec::new();
         for offset in offsets.clone() {
             frame::encode(&mut bytes, SALT, offset, 0, Kind::Message as u8, 0, |out| out.extend_from_slice(b"value"));
         }
-        Recent {
+        RecentBatch {
             first: offsets.start,
             end: offsets.end,
             base: 0,

@@ -1,19 +1,19 @@
 //! Makes a running log of what recovery has found and restored.
 
-use super::commit::Commit;
+use super::commit::GroupCommitState;
 use super::dedup::Dedup;
 use super::marks::Marks;
 use super::retention::Retention;
 use super::segments::Segments;
 use super::watermark_file::WatermarkFile;
-use super::{Log, LogHandle, Parts, Segment};
+use super::{Log, LogHandle, LogParts, Segment};
 use crate::engine::effect::FileId;
 use crate::engine::format::transaction_index::TransactionIndex;
 use crate::engine::units::Offset;
 use alloc::collections::VecDeque;
 
 /// The files of a log after recovery. All frames in them are forced.
-pub(crate) struct Recovered {
+pub(crate) struct RecoveredLog {
     pub(crate) watermark: FileId,
     /// The sequence of the slot that was written last.
     pub(crate) sequence: u64,
@@ -30,8 +30,8 @@ pub(crate) struct Recovered {
 }
 
 impl LogHandle {
-    pub(crate) fn recovered(parts: Parts, found: Recovered) -> LogHandle {
-        let Recovered { start: Offset(start), end: Offset(end), stored_below: Offset(stored_below), .. } = found;
+    pub(crate) fn recovered(parts: LogParts, found: RecoveredLog) -> LogHandle {
+        let RecoveredLog { start: Offset(start), end: Offset(end), stored_below: Offset(stored_below), .. } = found;
         let watermark = WatermarkFile::new(found.watermark, found.sequence, found.is_clean.then_some(end));
         let mut log = Log::new(parts, watermark);
         log.marks = Marks::recovered(start, end);
@@ -40,7 +40,7 @@ impl LogHandle {
         // What was removed was stored before.
         log.retention = Retention::recovered(start, stored_below.max(log.segments[0].base));
         log.space.ready = found.ready_bytes;
-        log.commit = Commit::recovered(end, log.active().end);
+        log.commit = GroupCommitState::recovered(end, log.active().end);
         log.recover_transactions(found.transactions);
         log.store_closed();
         log.resize(log.segments.iter().map(|segment| segment.end).sum(), 0);

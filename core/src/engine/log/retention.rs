@@ -21,11 +21,11 @@
 //! after its first record, so `drop-oldest` gives these a short *reprieve*, in all partitions of that transaction.
 //! `broker/reprieves.rs` bounds how long publishers wait for it.
 
-use crate::engine::api::Ticket;
+use crate::engine::api::OperationId;
 use crate::engine::event::Now;
 use crate::engine::format::layout;
-use crate::engine::format::producers::{self, Closed};
-use crate::engine::io::{Io, Trouble};
+use crate::engine::format::producers::{self, ClosedSegment};
+use crate::engine::io::{Io, StorageError};
 use crate::engine::log::age::Ages;
 use crate::engine::log::{Log, LogHandle, Roll, Segment, dedup};
 use crate::engine::units::Instant;
@@ -68,7 +68,7 @@ pub(super) struct Retention {
     /// keeps this up to date.
     pub(super) consumed: Option<u64>,
     /// The clients that wait for a `PURGE`, each with the offset that the log start must reach.
-    pub(super) purges: Vec<(u64, Ticket)>,
+    pub(super) purges: Vec<(u64, OperationId)>,
     /// Those that run, sorted by their ends. A transaction has at most one.
     reprieves: VecDeque<Reprieve>,
 }
@@ -83,7 +83,7 @@ struct Reprieve {
 
 /// A step that can begin.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Step {
+pub(crate) enum RetentionStep {
     /// Call [`dedup::store_below`] with this offset.
     Prepare(u64),
     /// Anchor the new log start.
@@ -127,7 +127,7 @@ impl Retention {
         while self.reprieves.pop_front_if(|reprieve| reprieve.end <= now || !self.purges.is_empty()).is_some() {}
     }
 
-    /// [`Step::Prepare`] has ended. If `is_stored` is false, the disk was full.
+    /// [`RetentionStep::Prepare`] has ended. If `is_stored` is false, the disk was full.
     pub(crate) fn prepare_ended(&mut self, start: u64, is_stored: bool) {
         self.preparing = false;
         self.blocked |= !is_stored;
@@ -146,7 +146,7 @@ impl Retention {
         self.closed > self.prepared
     }
 
-    /// [`Step::Remove`] has ended.
+    /// [`RetentionStep::Remove`] has ended.
     pub(crate) fn remove_ended(&mut self) {
         self.removing = false;
     }
@@ -312,7 +312,7 @@ impl Log {
     }
 
     /// The next step that can begin now. It counts as begun.
-    pub(super) fn begin_retention(&mut self) -> Option<Step> {
+    pub(super) fn begin_retention(&mut self) -> Option<RetentionStep> {
         if self.activity.is_retired() {
             return None;
         }
@@ -324,12 +324,12 @@ impl Log {
         }
         // Don't remove a segment that is being packed or healed: the new file would be renamed to its name afterwards.
         let is_packed =
-            [self.packing.segment, self.mending.segment].into_iter().flatten().any(|base| base < self.start());
+            [self.packing.segment, self.healing.segment].into_iter().flatten().any(|base| base < self.start());
         let is_prepared = self.segments.get(1).is_some_and(|second| second.base <= self.retention.prepared);
         let can_remove = !self.retention.removing && !self.retention.keeps_files && !is_packed;
         if self.is_removable() && is_prepared && can_remove {
             self.retention.removing = true;
-            return Some(Step::Remove);
+            return Some(RetentionStep::Remove);
         }
         let (own_durable, retention) = (self.own_durable(), &mut self.retention);
         // The watermark file can't have a start above its own line. The force is under way.
@@ -339,14 +339,14 @@ impl Log {
         let to_store = retention.goal().max(retention.closed);
         if to_store > retention.prepared && !retention.preparing {
             retention.preparing = true;
-            return Some(Step::Prepare(to_store));
+            return Some(RetentionStep::Prepare(to_store));
         }
         // A roll anchors anyway, so wait for it, unless it can't begin because the disk is full.
         let no_roll = self.roll == Roll::No || (self.roll == Roll::Wanted && self.space.full && !retention.rolls);
         if retention.goal().min(retention.prepared) > self.start() && no_roll && self.can_anchor() {
             self.record_start();
             self.watermark.begin_anchoring();
-            return Some(Step::Anchor);
+            return Some(RetentionStep::Anchor);
         }
         None
     }
@@ -365,11 +365,11 @@ impl Log {
     }
 
     /// The closed segments below `end`, as the `producers` file has them. A journal has no such file.
-    pub(super) fn closed_below(&self, end: u64) -> Vec<Closed> {
+    pub(super) fn closed_below(&self, end: u64) -> Vec<ClosedSegment> {
         let closed = self.segments.closed().filter(|(_, next)| next.base <= end);
         let closed = closed.filter(|_| self.has_publishers());
         closed
-            .map(|(segment, next)| Closed {
+            .map(|(segment, next)| ClosedSegment {
                 base: segment.base,
                 end: next.base,
                 bytes: segment.end,
@@ -400,7 +400,7 @@ impl Log {
     }
 
     /// The clients whose `PURGE` is done: the log start is recorded, and the segments below it are removed.
-    pub(super) fn purges_done(&mut self) -> Vec<Ticket> {
+    pub(super) fn purges_done(&mut self) -> Vec<OperationId> {
         if self.retention.removing || self.is_removable() {
             return Vec::new();
         }
@@ -419,7 +419,7 @@ impl Log {
 
 /// Prepares the log start for the anchoring in a roll. The roll closes the active segment, so the policies may allow a
 /// higher start than before.
-pub(crate) async fn prepare_at_roll(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
+pub(crate) async fn prepare_at_roll(io: &Io, log: &LogHandle) -> Result<(), StorageError> {
     let start = {
         let mut log = log.borrow_mut();
         let start = log.policy_start(io.now(), true);
@@ -439,12 +439,12 @@ pub(crate) async fn prepare_at_roll(io: &Io, log: &LogHandle) -> Result<(), Trou
 ///
 /// The log has no clean mark: the anchoring that moved the start has cleared it, and none is written while segments below the
 /// start are left. To clear it here would not be safe, because it can fail on a full disk. Then these files would stay.
-pub(crate) async fn remove(io: &Io, log: &LogHandle, bases: Vec<u64>) -> Result<(), Trouble> {
+pub(crate) async fn remove(io: &Io, log: &LogHandle, bases: Vec<u64>) -> Result<(), StorageError> {
     let dir = &log.borrow().identity.dir.clone();
     for base in bases {
         // Remove the sidecar first: it is useless without its segment. If that fails, the next start removes it.
         let _ = io.remove(&layout::index(dir, base)).await;
-        io.remove(&layout::segment(dir, base)).await.map_err(Trouble::Halt)?;
+        io.remove(&layout::segment(dir, base)).await.map_err(StorageError::Halt)?;
     }
-    io.force_dir(&layout::log(dir)).await.map_err(Trouble::Halt)
+    io.force_dir(&layout::log(dir)).await.map_err(StorageError::Halt)
 }

@@ -16,13 +16,13 @@
 
 use crate::engine::effect::{Effect, FileId};
 use crate::engine::format::layout;
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use crate::engine::log::index::IndexEntries;
 use crate::engine::log::{LogHandle, Roll, SlotRole, abort_room, anchor, clean, retention};
 use alloc::rc::Rc;
 
 /// Rolls, and returns the index of the closed segment. On `Full` nothing is damaged, and the roll can be repeated.
-pub(crate) async fn roll(io: Io, log: LogHandle) -> Result<Rc<IndexEntries>, Trouble> {
+pub(crate) async fn roll(io: Io, log: LogHandle) -> Result<Rc<IndexEntries>, StorageError> {
     let (file, end, base, dir) = {
         let log = log.borrow();
         assert_eq!(log.own_durable(), log.next(), "the watermark leaves a segment before there is a new one (P1)");
@@ -31,19 +31,19 @@ pub(crate) async fn roll(io: Io, log: LogHandle) -> Result<Rc<IndexEntries>, Tro
     clean::clear(&io, &log).await?;
     let path = layout::segment(&dir, base);
     let prepared = prepare_next(&io, &log, &path).await?;
-    io.call(Effect::Truncate { file, length: end }).await.map_err(Trouble::Halt)?;
+    io.call(Effect::Truncate { file, length: end }).await.map_err(StorageError::Halt)?;
     log.borrow_mut().space.ready = end;
-    io.force(file).await.map_err(Trouble::Halt)?;
+    io.force(file).await.map_err(StorageError::Halt)?;
     let anchored = move_line_and_start(&io, &log).await;
-    if let (Err(Trouble::Full(_)), Some(next)) = (&anchored, &prepared) {
+    if let (Err(StorageError::Full(_)), Some(next)) = (&anchored, &prepared) {
         discard(&io, next.file, &path).await?;
     }
     anchored?;
     let new = match &prepared {
-        Some(next) => io.rename(&layout::tmp(&path), &path).await.map(|()| next.file).map_err(Trouble::Halt)?,
-        None => io.create(path).await.map_err(Trouble::full_or_halt)?,
+        Some(next) => io.rename(&layout::tmp(&path), &path).await.map(|()| next.file).map_err(StorageError::Halt)?,
+        None => io.create(path).await.map_err(StorageError::full_or_halt)?,
     };
-    io.force_dir(&layout::log(&dir)).await.map_err(Trouble::Halt)?;
+    io.force_dir(&layout::log(&dir)).await.map_err(StorageError::Halt)?;
     let mut log = log.borrow_mut();
     log.roll = Roll::No;
     let closed = log.push_segment(new, base);
@@ -55,7 +55,7 @@ pub(crate) async fn roll(io: Io, log: LogHandle) -> Result<Rc<IndexEntries>, Tro
 }
 
 /// Step 2.
-async fn move_line_and_start(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
+async fn move_line_and_start(io: &Io, log: &LogHandle) -> Result<(), StorageError> {
     retention::prepare_at_roll(io, log).await?;
     log.borrow_mut().record_start();
     anchor::anchor(io, log, SlotRole::Running).await
@@ -68,15 +68,15 @@ struct NextSegment {
 }
 
 /// If transactions are open, does all that needs space while the old segment still has theirs.
-async fn prepare_next(io: &Io, log: &LogHandle, path: &str) -> Result<Option<NextSegment>, Trouble> {
+async fn prepare_next(io: &Io, log: &LogHandle, path: &str) -> Result<Option<NextSegment>, StorageError> {
     let reserved_bytes = log.borrow().abort_room_to_reserve();
     if reserved_bytes == 0 {
         return Ok(None);
     }
     retention::prepare_at_roll(io, log).await?;
-    let file = io.create(layout::tmp(path)).await.map_err(Trouble::full_or_halt)?;
+    let file = io.create(layout::tmp(path)).await.map_err(StorageError::full_or_halt)?;
     match abort_room::reserve(io, file, 0, reserved_bytes).await {
-        Err(full @ Trouble::Full(_)) => {
+        Err(full @ StorageError::Full(_)) => {
             discard(io, file, path).await?;
             // To remove the old segment may be the only way to get space (P11). The transactions get it first.
             let log = log.borrow();
@@ -86,7 +86,7 @@ async fn prepare_next(io: &Io, log: &LogHandle, path: &str) -> Result<Option<Nex
     }
 }
 
-async fn discard(io: &Io, file: FileId, path: &str) -> Result<(), Trouble> {
+async fn discard(io: &Io, file: FileId, path: &str) -> Result<(), StorageError> {
     io.close(file);
-    io.remove(&layout::tmp(path)).await.map_err(Trouble::Halt)
+    io.remove(&layout::tmp(path)).await.map_err(StorageError::Halt)
 }

@@ -87,14 +87,14 @@ pub(crate) struct Segment {
     pub(crate) kept: Option<u64>,
     /// How often it was healed or rewritten since the start. That can move its frames.
     pub(crate) heals: u32,
-    pub(crate) checked: Checked,
+    pub(crate) checked: SegmentHealth,
     /// When this process has begun it, or found it. No earlier segment has got a message since.
     pub(crate) begun: Instant,
 }
 
 /// What is known about the frames of a segment.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Checked {
+pub(crate) enum SegmentHealth {
     /// This process has not read them yet. So `removed` and the fingerprint of the index are not known.
     NotYet,
     /// This process has read or written all of them.

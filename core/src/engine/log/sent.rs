@@ -4,7 +4,7 @@
 //! The head of a compressed batch has its highest time, so a search unpacks only near its result.
 
 use super::LogHandle;
-use super::read::{self, Wanted};
+use super::read::{self, ReadRequest};
 use crate::engine::api::{Isolation, Item, StoredItem};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::record_batch::RecordBatch;
@@ -20,13 +20,13 @@ pub(crate) const READ_BYTES: u64 = 1 << 20;
 const STRETCH_READS: u64 = 8;
 
 /// Stretches in order, each with a time that none of its messages exceeds.
-pub(crate) type Times = Rc<RefCell<VecDeque<(Range<u64>, i64)>>>;
+pub(crate) type TimeBounds = Rc<RefCell<VecDeque<(Range<u64>, i64)>>>;
 
 /// One search.
-pub(crate) struct Search<'a> {
+pub(crate) struct TimeSearch<'a> {
     pub(crate) io: Io,
     pub(crate) log: LogHandle,
-    pub(crate) times: Times,
+    pub(crate) times: TimeBounds,
     /// It concerns the messages below this offset.
     pub(crate) limit: u64,
     pub(crate) is_wanted: &'a dyn Fn() -> bool,
@@ -34,14 +34,14 @@ pub(crate) struct Search<'a> {
 
 /// The best message so far.
 #[derive(Clone, Copy)]
-struct Found {
+struct BestMatch {
     offset: u64,
     time_ms: i64,
     /// The message is in a compressed batch, at or after `offset`.
     is_compressed: bool,
 }
 
-impl Search<'_> {
+impl TimeSearch<'_> {
     /// The offset and the time of the first message from this time on. `None`: of the first one with the highest time.
     pub(crate) async fn find(&self, time_ms: Option<i64>) -> Result<Option<(u64, i64)>, RequestError> {
         let found = match time_ms {
@@ -51,7 +51,7 @@ impl Search<'_> {
         Ok(found.map(|found| (found.offset, found.time_ms)))
     }
 
-    async fn latest(&self) -> Result<Option<Found>, RequestError> {
+    async fn latest(&self) -> Result<Option<BestMatch>, RequestError> {
         // The message with the highest time that was noted may be gone.
         let noted = self.times.borrow().iter().map(|(_, max)| *max).max().unwrap_or(i64::MIN);
         let found = match self.from(0, noted, false).await? {
@@ -66,9 +66,9 @@ impl Search<'_> {
     }
 
     /// Looks at the messages from this offset and this time on, and returns the first, or else the latest.
-    async fn from(&self, offset: u64, mut time_ms: i64, takes_first: bool) -> Result<Option<Found>, RequestError> {
+    async fn from(&self, offset: u64, mut time_ms: i64, takes_first: bool) -> Result<Option<BestMatch>, RequestError> {
         let start = self.log.borrow().start();
-        let (mut next, mut found, mut hint) = (offset.max(start), None::<Found>, None);
+        let (mut next, mut found, mut hint) = (offset.max(start), None::<BestMatch>, None);
         while self.times.borrow_mut().pop_front_if(|(offsets, _)| offsets.end <= start).is_some() {}
         let (mut begin, mut reads, mut highest) = (next, 0, i64::MIN);
         while next < self.limit && !(takes_first && found.is_some()) {
@@ -80,10 +80,10 @@ impl Search<'_> {
                 return Err(RequestError::new(Code::Stopping, "the search was given up; try again"));
             }
             let bytes_max = self.io.scaled(READ_BYTES);
-            let wanted = Wanted { next, limit: self.limit, messages_max: u64::MAX, bytes_max, hint };
+            let wanted = ReadRequest { next, limit: self.limit, messages_max: u64::MAX, bytes_max, hint };
             let is_head_enough = move |batch: &RecordBatch<'_>| !takes_first || *batch.times_ms().end() < time_ms;
             // As in Kafka, the result can be an aborted record. So the noted times hold for both isolation levels.
-            let options = read::Options {
+            let options = read::ReadOptions {
                 takes_compressed: Some(&is_head_enough),
                 isolation: Isolation::Uncommitted,
                 ..Default::default()
@@ -92,10 +92,10 @@ impl Search<'_> {
             delivered.messages.for_each_stored(|item| {
                 let seen = match item {
                     StoredItem::Plain(Item::Message { offset, message, .. }) => {
-                        Found { offset, time_ms: message.time_ms(), is_compressed: false }
+                        BestMatch { offset, time_ms: message.time_ms(), is_compressed: false }
                     }
                     StoredItem::Compressed { batch, offsets } => {
-                        Found { offset: offsets.start, time_ms: *batch.times_ms().end(), is_compressed: true }
+                        BestMatch { offset: offsets.start, time_ms: *batch.times_ms().end(), is_compressed: true }
                     }
                     StoredItem::Plain(_) => return,
                 };

@@ -10,12 +10,12 @@
 //! - **A barrier** keeps the part of a transaction, and everything behind it, out of the file until the whole record is
 //!   forced. Otherwise a crash could leave this part alone (crash story: *the part that came first*).
 
-use super::commit::{Commit, HELD_BYTES_MAX};
+use super::commit::{GroupCommitState, HELD_BYTES_MAX};
 use super::coverage::Boundary;
-use super::recent::{self, Recent};
+use super::recent::{self, RecentBatch};
 use super::{Log, LogHandle, Roll};
 use crate::engine::api::Level;
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::format::commit_record;
 use crate::engine::log::storage::Sharing;
 use alloc::vec::Vec;
@@ -108,7 +108,7 @@ impl Log {
             return;
         }
         if end - coverage.covered.position > self.io.scaled(SHARED_BYTES_MAX)
-            || self.memory.budget.is_tight(Use::Messages)
+            || self.memory.budget.is_tight(MemoryCategory::Messages)
         {
             coverage.kept.clear();
             coverage.kept_memory = 0;
@@ -138,7 +138,7 @@ impl Log {
 
     /// How many bytes a record would need for them. `None`: only a force of its own file can cover them.
     pub(super) fn uncovered_bytes(&self) -> Option<u64> {
-        let (Commit { coverage, .. }, end) = (&self.commit, self.active().end);
+        let (GroupCommitState { coverage, .. }, end) = (&self.commit, self.active().end);
         let first = coverage.kept.front().map_or(self.commit.queued_from(), |(position, ..)| *position);
         let bytes = end - coverage.covered.position;
         (first <= coverage.covered.position && bytes <= self.io.scaled(SHARED_BYTES_MAX)).then_some(bytes)
@@ -172,7 +172,7 @@ impl Log {
     pub(super) fn may_hold(&self) -> bool {
         self.active().end - self.commit.queued_from() < self.io.scaled(HELD_BYTES_MAX)
             && self.commit.waiting[Level::Written].is_empty()
-            && !self.memory.budget.is_tight(Use::Messages)
+            && !self.memory.budget.is_tight(MemoryCategory::Messages)
             && (self.commit.is_forcing() || !self.needs_own_force())
     }
 
@@ -200,12 +200,12 @@ impl Log {
     }
 
     /// The frames in memory from the one with this offset on, if the file may not have it yet.
-    pub(super) fn unwritten_from(&self, offset: u64) -> Option<Recent> {
+    pub(super) fn unwritten_from(&self, offset: u64) -> Option<RecentBatch> {
         let piece = self.commit.unwritten().find(|piece| piece.offsets.contains(&offset))?;
         let skipped = recent::frame_of(piece.bytes, 0, offset);
         let (base, salt, position) = (self.active().base, self.active().salt, piece.position + skipped as u64);
         let bytes = Bytes::copy_from_slice(&piece.bytes[skipped..]);
-        Some(Recent { first: piece.offsets.start, end: piece.offsets.end, base, salt, position, bytes, memory: 0 })
+        Some(RecentBatch { first: piece.offsets.start, end: piece.offsets.end, base, salt, position, bytes, memory: 0 })
     }
 
     /// The bytes of the active segment in this range that its file may not have yet, and their position. `None`: the file

@@ -14,13 +14,13 @@
 //!
 //! If a check fails, the segment is read from its beginning, as if there were no sidecar, and a new one is written.
 
-use crate::engine::budget::account::Part;
+use crate::engine::budget::account::Reservation;
 use crate::engine::effect::{FileId, IoErrorKind};
 use crate::engine::format::frame::{self, Decoded, LogId, Salt};
 use crate::engine::format::layout;
 use crate::engine::format::sidecar::Entry;
 use crate::engine::io::Io;
-use crate::engine::log::check::{Check, Progress};
+use crate::engine::log::check::{CheckProgress, SegmentCheck};
 use crate::engine::log::index::{Index, IndexEntries};
 use crate::engine::log::{LogHandle, Segment};
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -34,15 +34,15 @@ pub(crate) use crate::engine::format::sidecar::{FILE_BYTES_MAX, Sidecar, decode,
 /// The indexes of closed segments that are in memory, for all topics together. If they exceed the limit, those that
 /// were not used for the longest time are dropped (P13).
 #[derive(Clone)]
-pub(crate) struct Indexes(Rc<RefCell<Shared>>);
+pub(crate) struct IndexCache(Rc<RefCell<CacheState>>);
 
-struct Shared {
+struct CacheState {
     stride: u64,
     bytes_max: u64,
-    bytes: Part,
+    bytes: Reservation,
     uses: u64,
     /// For each segment, identified by its open file: when its index was last used, and the index.
-    kept: BTreeMap<FileId, (u64, Kept)>,
+    kept: BTreeMap<FileId, (u64, CachedIndex)>,
     by_use: BTreeMap<u64, FileId>,
     /// The segments whose sidecar is being written.
     writing: BTreeSet<FileId>,
@@ -50,20 +50,20 @@ struct Shared {
 
 /// An index in memory.
 #[derive(Clone)]
-struct Kept {
+struct CachedIndex {
     places: Rc<IndexEntries>,
     /// Whether it was built from the frames, and not read from a sidecar.
     made: bool,
 }
 
-impl Kept {
+impl CachedIndex {
     fn bytes(&self) -> u64 {
         const OVERHEAD: usize = 160;
         (OVERHEAD + self.places.0.len() * size_of::<Entry>()) as u64
     }
 }
 
-impl Shared {
+impl CacheState {
     fn trim(&mut self) {
         while self.bytes.bytes() > self.bytes_max {
             let (_, oldest) = self.by_use.pop_first().expect("bytes are counted");
@@ -73,10 +73,10 @@ impl Shared {
     }
 }
 
-impl Indexes {
+impl IndexCache {
     /// `part`: what they take of the memory.
-    pub(crate) fn new(stride: u64, bytes_max: u64, part: Part) -> Indexes {
-        Indexes(Rc::new(RefCell::new(Shared {
+    pub(crate) fn new(stride: u64, bytes_max: u64, part: Reservation) -> IndexCache {
+        IndexCache(Rc::new(RefCell::new(CacheState {
             stride,
             bytes_max,
             bytes: part,
@@ -94,10 +94,10 @@ impl Indexes {
 
     /// Keeps the index of a segment that has just been closed.
     pub(crate) fn keep_closed(&self, file: FileId, places: &Rc<IndexEntries>) {
-        self.keep(file, Kept { places: places.clone(), made: true });
+        self.keep(file, CachedIndex { places: places.clone(), made: true });
     }
 
-    fn keep(&self, file: FileId, kept: Kept) {
+    fn keep(&self, file: FileId, kept: CachedIndex) {
         self.forget(file);
         let mut shared = self.0.borrow_mut();
         shared.uses += 1;
@@ -116,7 +116,7 @@ impl Indexes {
         shared.trim();
     }
 
-    fn get(&self, file: FileId) -> Option<Kept> {
+    fn get(&self, file: FileId) -> Option<CachedIndex> {
         let mut shared = self.0.borrow_mut();
         shared.uses += 1;
         let now = shared.uses;
@@ -148,7 +148,7 @@ impl Indexes {
 }
 
 /// What a reader has to know of a closed segment.
-struct Closed {
+struct ClosedSegmentInfo {
     file: FileId,
     base: u64,
     end: u64,
@@ -159,10 +159,10 @@ struct Closed {
 }
 
 /// The segment at `base`, if it still exists and is closed.
-fn closed(log: &LogHandle, base: u64) -> Option<Closed> {
+fn closed(log: &LogHandle, base: u64) -> Option<ClosedSegmentInfo> {
     let log = log.borrow();
     let segment: &Segment = log.segment_of(base).filter(|segment| segment.base == base)?;
-    (log.active().base != base).then(|| Closed {
+    (log.active().base != base).then(|| ClosedSegmentInfo {
         file: segment.file,
         base,
         end: segment.end,
@@ -189,7 +189,7 @@ pub(crate) async fn begin(io: &Io, log: &LogHandle, base: u64, pick: impl Fn(&In
         Some(kept) => kept,
         None => match load(io, &closed).await {
             Some(places) => {
-                let kept = Kept { places: Rc::new(places), made: false };
+                let kept = CachedIndex { places: Rc::new(places), made: false };
                 indexes.keep(closed.file, kept.clone());
                 kept
             }
@@ -206,7 +206,7 @@ pub(crate) async fn begin(io: &Io, log: &LogHandle, base: u64, pick: impl Fn(&In
 }
 
 /// Reads the sidecar. `None` if there is none that belongs to this segment.
-async fn load(io: &Io, closed: &Closed) -> Option<IndexEntries> {
+async fn load(io: &Io, closed: &ClosedSegmentInfo) -> Option<IndexEntries> {
     let (file, length) = io.open(closed.path.clone()).await.ok()?;
     let bytes = if length <= FILE_BYTES_MAX as u64 { io.read(file, 0, length as u32).await.ok() } else { None };
     io.close(file);
@@ -219,7 +219,7 @@ async fn load(io: &Io, closed: &Closed) -> Option<IndexEntries> {
 }
 
 /// Whether the frame of this entry really is at its position.
-async fn stands(io: &Io, log: &LogHandle, closed: &Closed, entry: Entry) -> bool {
+async fn stands(io: &Io, log: &LogHandle, closed: &ClosedSegmentInfo, entry: Entry) -> bool {
     const FRAME_BYTES_GUESSED: u64 = 4 << 10;
     let mut wanted = io.scaled(FRAME_BYTES_GUESSED);
     loop {
@@ -239,17 +239,17 @@ async fn stands(io: &Io, log: &LogHandle, closed: &Closed, entry: Entry) -> bool
 
 /// Builds the index from the frames, and writes the sidecar. If there is damage, the index ends before it, and no
 /// sidecar is written. The reader then finds the damage itself.
-async fn rebuild(io: &Io, log: &LogHandle, indexes: &Indexes, segment: &Closed) -> Kept {
-    let check = Check::begin(&log.borrow(), segment.base);
-    let Some(mut check) = check else { return Kept { places: Rc::default(), made: true } };
+async fn rebuild(io: &Io, log: &LogHandle, indexes: &IndexCache, segment: &ClosedSegmentInfo) -> CachedIndex {
+    let check = SegmentCheck::begin(&log.borrow(), segment.base);
+    let Some(mut check) = check else { return CachedIndex { places: Rc::default(), made: true } };
     let (places, is_whole) = loop {
         match check.read_on(io, log).await {
-            Progress::More => {}
-            Progress::Whole(places) => break (places, true),
-            Progress::Damaged(_) | Progress::Gone => break (check.into_places(), false),
+            CheckProgress::More => {}
+            CheckProgress::Whole(places) => break (places, true),
+            CheckProgress::Damaged(_) | CheckProgress::Gone => break (check.into_places(), false),
         }
     };
-    let kept = Kept { places, made: true };
+    let kept = CachedIndex { places, made: true };
     if is_whole && is_there(log, segment) {
         indexes.keep(segment.file, kept.clone());
         // The fingerprint may have been unknown until now.
@@ -270,7 +270,7 @@ pub(crate) async fn write(io: Io, log: LogHandle, base: u64, places: Rc<IndexEnt
 }
 
 /// Writes the sidecar. If that fails, the file is removed, as far as possible.
-async fn store(io: &Io, log: &LogHandle, indexes: &Indexes, closed: &Closed, places: &IndexEntries) {
+async fn store(io: &Io, log: &LogHandle, indexes: &IndexCache, closed: &ClosedSegmentInfo, places: &IndexEntries) {
     // Two readers may have found at the same time that there is no sidecar.
     if log.borrow().space.full || !indexes.begin_writing(closed.file) {
         return;
@@ -293,11 +293,11 @@ async fn store(io: &Io, log: &LogHandle, indexes: &Indexes, closed: &Closed, pla
     indexes.end_writing(closed.file);
 }
 
-fn is_there(log: &LogHandle, closed: &Closed) -> bool {
+fn is_there(log: &LogHandle, closed: &ClosedSegmentInfo) -> bool {
     log.borrow().segment_of(closed.base).is_some_and(|segment| segment.file == closed.file)
 }
 
-async fn create(io: &Io, log: &LogHandle, closed: &Closed) -> Option<FileId> {
+async fn create(io: &Io, log: &LogHandle, closed: &ClosedSegmentInfo) -> Option<FileId> {
     // Retention removes the sidecar of a segment that it takes out of the log. No new one may be created after that.
     if !is_there(log, closed) {
         return None;
@@ -320,8 +320,8 @@ mod tests {
     #[test]
     fn no_more_is_kept_than_the_bound_allows() {
         let places = || Rc::new(IndexEntries(vec![Entry::first(0); 5]));
-        let one = Kept { places: places(), made: true }.bytes();
-        let indexes = Indexes::new(1, 3 * one, Part::default());
+        let one = CachedIndex { places: places(), made: true }.bytes();
+        let indexes = IndexCache::new(1, 3 * one, Reservation::default());
         let is_kept = |file: u64| indexes.0.borrow().kept.contains_key(&FileId(file));
         (0..3).for_each(|file| indexes.keep_closed(FileId(file), &places()));
         assert!(indexes.get(FileId(0)).is_some());

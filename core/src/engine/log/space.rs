@@ -11,7 +11,7 @@
 
 use super::Log;
 use crate::engine::effect::{Effect, IoError, ZEROED_BYTES_MAX};
-use crate::engine::io::{Owner, Trouble, Work};
+use crate::engine::io::{EffectOwner, LogWork, StorageError};
 
 const BLOCK_BYTES: u64 = 4096;
 /// From this many bytes for each force, zeros cost more than they save.
@@ -21,7 +21,7 @@ const LARGE_CHUNK_BYTES_MAX: u64 = 4 << 20;
 
 /// Decides the time and the length of the next chunk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(super) struct Pace {
+pub(super) struct PreallocationPace {
     /// The next chunk is reserved when less than this is free.
     margin: u64,
     /// How far the segment was needed at the last chunk, and how many forces the log had had by then.
@@ -39,7 +39,8 @@ impl Log {
     /// Must be called when the log has got its active segment.
     pub(super) fn reset_pace(&mut self) {
         let (margin, needed, forces) = (self.margin_of_zeros(), self.active().end, self.commit.forces);
-        self.space.pace = Pace { margin, needed, forces, is_large: false, is_tight: false, ..self.space.pace };
+        self.space.pace =
+            PreallocationPace { margin, needed, forces, is_large: false, is_tight: false, ..self.space.pace };
     }
 
     /// Reserves the next chunk early, so that no publish has to wait for it.
@@ -64,8 +65,13 @@ impl Log {
             None => (from + self.zeros_ahead().min(ZEROED_BYTES_MAX).min(self.ahead_max()), self.margin_of_zeros()),
         };
         let end = chunk_end.min(self.active_bytes_max()).max(needed);
-        self.space.pace =
-            Pace { margin, needed, forces: self.commit.forces, is_large: large.is_some(), ..self.space.pace };
+        self.space.pace = PreallocationPace {
+            margin,
+            needed,
+            forces: self.commit.forces,
+            is_large: large.is_some(),
+            ..self.space.pace
+        };
         self.begin_chunk(from, end);
     }
 
@@ -79,7 +85,7 @@ impl Log {
         self.space.coming = Some(end);
         self.recount_active();
         let effect = Effect::Reserve { file: self.active().file, position: from, length: end - from };
-        self.io.owned_by(Owner::Log(self.key(), Work::Reserve)).start(effect);
+        self.io.owned_by(EffectOwner::Log(self.key(), LogWork::Reserve)).start(effect);
     }
 
     /// How far zeros are written ahead: half the size of the log, up to `--space-ahead`.
@@ -112,21 +118,21 @@ impl Log {
     }
 
     /// A chunk was reserved, or this has failed.
-    pub(super) fn reserved(&mut self, result: Result<(), IoError>) -> Result<(), Trouble> {
+    pub(super) fn reserved(&mut self, result: Result<(), IoError>) -> Result<(), StorageError> {
         let end = self.space.coming.take().expect("a chunk was under way");
         let Err(error) = result else {
             self.space.ready = end;
             return Ok(());
         };
         self.recount_active();
-        let trouble = Trouble::full_or_halt(error);
-        let is_full = matches!(trouble, Trouble::Full(_));
+        let error = StorageError::full_or_halt(error);
+        let is_full = matches!(error, StorageError::Full(_));
         // The disk may still have room for the messages. Those that wait try again, with a smaller chunk.
         if is_full && self.space.pace.is_large {
             (self.space.pace.is_tight, self.space.pace.margin) = (true, self.margin_of_zeros());
             return Ok(());
         }
         self.space.full = is_full;
-        Err(trouble)
+        Err(error)
     }
 }

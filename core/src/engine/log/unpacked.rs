@@ -1,15 +1,15 @@
 //! The cache of compressed and of large plain batches, for all topics together. Without it, a consumer that takes one
 //! message at a time would read, verify and unpack a whole batch for each.
 //!
-//! A batch is cut into [`Piece`]s with their own allocations. So a reader walks over few messages to find its own, and
+//! A batch is cut into [`UnpackedPiece`]s with their own allocations. So a reader walks over few messages to find its own, and
 //! its reply keeps only those alive. The cache has *windows*: consecutive pieces of one batch.
 //!
 //! A queue reads its partitions in turn, and their batches may not all fit. If the least recently used one were
 //! dropped, every read would miss. So a window is only halved, and keeps what its last reader needs next. The order
 //! is that of GreedyDual-Size: large windows come first, and unused ones lose their priority over time.
 
-use super::walk::Origin;
-use crate::engine::budget::account::Part;
+use super::walk::SegmentVersion;
+use crate::engine::budget::account::Reservation;
 use crate::engine::budget::memory::Memory;
 use crate::engine::effect::{EffectId, FileId};
 use crate::engine::io::Io;
@@ -26,12 +26,12 @@ const WINDOW_BYTES: u64 = 384;
 const PIECE_BYTES: u64 = 128;
 
 /// Some messages of a compressed batch, as plain frames without gaps. Offsets that no frame has are gaps.
-pub(super) struct Piece {
+pub(super) struct UnpackedPiece {
     pub(super) offsets: Range<u64>,
     pub(super) frame: Bytes,
 }
 
-impl Piece {
+impl UnpackedPiece {
     pub(super) fn memory(&self) -> u64 {
         PIECE_BYTES + self.frame.len() as u64
     }
@@ -42,7 +42,7 @@ impl Piece {
 pub(super) struct BatchLocation {
     /// A segment that is compacted or healed gets another file, so no removed message comes back from the cache.
     pub(super) file: FileId,
-    pub(super) origin: Origin,
+    pub(super) origin: SegmentVersion,
     pub(super) position: u64,
     pub(super) end_position: u64,
     pub(super) end_offset: u64,
@@ -52,15 +52,15 @@ pub(super) struct BatchLocation {
 
 /// See the module.
 #[derive(Clone, Default)]
-pub(crate) struct UnpackedCache(Rc<RefCell<Shared>>);
+pub(crate) struct UnpackedCache(Rc<RefCell<CacheState>>);
 
 #[derive(Default)]
-struct Shared {
+struct CacheState {
     bytes_max: u64,
-    bytes: Part,
+    bytes: Reservation,
     /// They don't overlap.
-    windows: BTreeMap<Key, Window>,
-    by_rank: BTreeMap<Rank, Key>,
+    windows: BTreeMap<WindowKey, Window>,
+    by_rank: BTreeMap<Rank, WindowKey>,
     /// The priority of the window that was halved last. None has a lower one.
     floor: u64,
     last_sequence: u64,
@@ -69,7 +69,7 @@ struct Shared {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Key {
+struct WindowKey {
     file: FileId,
     end_offset: u64,
 }
@@ -84,7 +84,7 @@ struct Rank {
 struct Window {
     location: BatchLocation,
     /// Never empty.
-    pieces: VecDeque<Piece>,
+    pieces: VecDeque<UnpackedPiece>,
     memory: u64,
     /// Where its last reader continues.
     cursor: u64,
@@ -93,8 +93,8 @@ struct Window {
 
 impl UnpackedCache {
     /// `part`: what it takes of the memory.
-    pub(crate) fn new(part: Part) -> UnpackedCache {
-        UnpackedCache(Rc::new(RefCell::new(Shared { bytes: part, ..Shared::default() })))
+    pub(crate) fn new(part: Reservation) -> UnpackedCache {
+        UnpackedCache(Rc::new(RefCell::new(CacheState { bytes: part, ..CacheState::default() })))
     }
 
     /// Sets the limit to a quarter of the memory for caches. If that runs out, the other caches shrink to half of it.
@@ -125,7 +125,12 @@ impl UnpackedCache {
     }
 
     /// Passes the piece with this offset to `take`, which returns where its reader continues. False if there is none.
-    pub(super) fn read(&self, file: FileId, offset: u64, take: impl FnOnce(&Piece, &BatchLocation) -> u64) -> bool {
+    pub(super) fn read(
+        &self,
+        file: FileId,
+        offset: u64,
+        take: impl FnOnce(&UnpackedPiece, &BatchLocation) -> u64,
+    ) -> bool {
         let shared = &mut *self.0.borrow_mut();
         let Some((key, window)) = shared.windows.range_mut(ending_after(file, offset)).next() else { return false };
         let piece = &window.pieces[window.pieces.partition_point(|piece| piece.offsets.end <= offset)];
@@ -144,11 +149,11 @@ impl UnpackedCache {
     }
 
     /// Keeps the pieces of a batch around `cursor`, where its reader continues, up to those that the cache has already.
-    pub(super) fn insert(&self, location: BatchLocation, mut pieces: VecDeque<Piece>, cursor: u64) {
+    pub(super) fn insert(&self, location: BatchLocation, mut pieces: VecDeque<UnpackedPiece>, cursor: u64) {
         let mut shared = self.0.borrow_mut();
         let (file, offset) = (location.file, cursor.min(location.end_offset - 1));
         let later = ending_after(file, offset);
-        let before = shared.windows.range(Key { file, end_offset: 0 }..later.start).next_back();
+        let before = shared.windows.range(WindowKey { file, end_offset: 0 }..later.start).next_back();
         let start = before.map_or(0, |(key, _)| key.end_offset);
         let end = shared.windows.range(later).next().map_or(u64::MAX, |(_, window)| window.pieces[0].offsets.start);
         pieces.retain(|piece| start <= piece.offsets.start && piece.offsets.end <= end);
@@ -175,12 +180,12 @@ impl UnpackedCache {
     }
 }
 
-impl Shared {
-    fn add(&mut self, location: BatchLocation, mut pieces: VecDeque<Piece>, cursor: u64) {
+impl CacheState {
+    fn add(&mut self, location: BatchLocation, mut pieces: VecDeque<UnpackedPiece>, cursor: u64) {
         let Some(last) = pieces.back() else { return };
-        let key = Key { file: location.file, end_offset: last.offsets.end };
+        let key = WindowKey { file: location.file, end_offset: last.offsets.end };
         pieces.shrink_to_fit();
-        let memory = WINDOW_BYTES + pieces.iter().map(Piece::memory).sum::<u64>();
+        let memory = WINDOW_BYTES + pieces.iter().map(UnpackedPiece::memory).sum::<u64>();
         self.bytes.set(self.bytes.bytes() + memory);
         self.last_sequence += 1;
         let priority = priority(self.floor, memory, cursor >= key.end_offset);
@@ -209,8 +214,8 @@ fn priority(floor: u64, memory: u64, is_finished: bool) -> u64 {
     if is_finished { floor } else { floor + 1 + BYTES_MAX / memory }
 }
 
-fn ending_after(file: FileId, offset: u64) -> Range<Key> {
-    Key { file, end_offset: offset + 1 }..Key { file, end_offset: u64::MAX }
+fn ending_after(file: FileId, offset: u64) -> Range<WindowKey> {
+    WindowKey { file, end_offset: offset + 1 }..WindowKey { file, end_offset: u64::MAX }
 }
 
 /// The right to unpack a batch that takes several turns. Only one task has it, so a thousand consumers need no more
@@ -238,7 +243,7 @@ impl Drop for Permit {
 mod tests {
     use super::*;
     use crate::engine::effect::Outcome;
-    use crate::engine::io::{Owner, TaskId, poll};
+    use crate::engine::io::{EffectOwner, TaskId, poll};
     use alloc::boxed::Box;
 
     /// A batch has so many messages, each in a piece of 1 KiB.
@@ -252,16 +257,18 @@ mod tests {
 
     /// Reads one message. Returns 1 if its batch had to be unpacked.
     fn misses(cache: &UnpackedCache, file: u64, offset: u64) -> u64 {
-        let take = |piece: &Piece, location: &BatchLocation| {
+        let take = |piece: &UnpackedPiece, location: &BatchLocation| {
             assert_eq!((location.file, piece.offsets.start), (FileId(file), offset));
             offset + 1
         };
         if cache.read(FileId(file), offset, take) {
             return 0;
         }
-        let (end_offset, origin) = ((offset + 1).next_multiple_of(BATCH), Origin { base: 0, removed: 0, heals: 0 });
+        let (end_offset, origin) =
+            ((offset + 1).next_multiple_of(BATCH), SegmentVersion { base: 0, removed: 0, heals: 0 });
         let frame = Bytes::from_static(&[0; 1024 - PIECE_BYTES as usize]);
-        let pieces = (end_offset - BATCH..end_offset).map(|at| Piece { offsets: at..at + 1, frame: frame.clone() });
+        let pieces =
+            (end_offset - BATCH..end_offset).map(|at| UnpackedPiece { offsets: at..at + 1, frame: frame.clone() });
         let location =
             BatchLocation { file: FileId(file), origin, position: 0, end_position: 0, end_offset, is_plain: false };
         cache.insert(location, pieces.collect(), offset + 1);
@@ -301,7 +308,7 @@ mod tests {
 
     #[test]
     fn the_permit_passes_over_a_cancelled_task() {
-        let (cache, io) = (UnpackedCache::default(), Io::new().owned_by(Owner::Task(TaskId::ONLY)));
+        let (cache, io) = (UnpackedCache::default(), Io::new().owned_by(EffectOwner::Task(TaskId::ONLY)));
         let [mut first, mut cancelled, mut last] = [(); 3].map(|()| Box::pin(cache.permit(&io)));
         let resume_all = || {
             while let Some(id) = io.next_to_continue() {

@@ -13,23 +13,23 @@ pub(super) const READ_BYTES_MAX: u64 = 1 << 20;
 
 /// Identifies a segment until it is packed or healed, which moves its frames.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Origin {
+pub(crate) struct SegmentVersion {
     pub(crate) base: u64,
     /// How many offsets packing has removed.
     pub(crate) removed: u64,
     pub(crate) heals: u32,
 }
 
-impl Origin {
-    pub(super) fn of(segment: &Segment) -> Origin {
-        Origin { base: segment.base, removed: segment.removed, heals: segment.heals }
+impl SegmentVersion {
+    pub(super) fn of(segment: &Segment) -> SegmentVersion {
+        SegmentVersion { base: segment.base, removed: segment.removed, heals: segment.heals }
     }
 }
 
 /// A place in a segment file.
 #[derive(Clone, Copy)]
 pub(super) struct SegmentPosition {
-    pub(super) origin: Origin,
+    pub(super) origin: SegmentVersion,
     pub(super) file: FileId,
     pub(super) salt: Salt,
     pub(super) position: u64,
@@ -40,7 +40,7 @@ pub(super) struct SegmentPosition {
 impl SegmentPosition {
     pub(super) fn new(segment: &Segment, position: u64) -> SegmentPosition {
         let Segment { file, salt, end, .. } = *segment;
-        SegmentPosition { origin: Origin::of(segment), file, salt, position, end }
+        SegmentPosition { origin: SegmentVersion::of(segment), file, salt, position, end }
     }
 
     /// Whether the segment still uses this file. Otherwise the file is closed and must not be read.
@@ -55,7 +55,7 @@ impl SegmentPosition {
 }
 
 /// Why a walk has ended.
-pub(super) enum Walked {
+pub(super) enum WalkEnd {
     /// The callback asked to stop.
     Stopped,
     /// The frame at `position` needs this many bytes.
@@ -74,7 +74,7 @@ pub(super) fn frames(
     salt: Salt,
     begin: u64,
     mut visit: impl FnMut(u64, Frame<'_>, Option<Totals>) -> bool,
-) -> Walked {
+) -> WalkEnd {
     let (mut at, mut work) = (0, 0);
     let walked = loop {
         let position = begin + at as u64;
@@ -87,12 +87,12 @@ pub(super) fn frames(
         match frame::decode_with(&bytes[at..], salt, is_batch) {
             Decoded::Frame(frame) => {
                 if !visit(position, frame, totals) {
-                    break Walked::Stopped;
+                    break WalkEnd::Stopped;
                 }
                 at += frame.size();
             }
-            Decoded::NeedBytes(n) => break Walked::NeedBytes { position, bytes: n as u64 },
-            Decoded::Invalid(_) => break Walked::Damaged(position),
+            Decoded::NeedBytes(n) => break WalkEnd::NeedBytes { position, bytes: n as u64 },
+            Decoded::Invalid(_) => break WalkEnd::Damaged(position),
         }
     };
     io.spend(work + meter::bytes(at));
@@ -134,9 +134,9 @@ pub(super) async fn from(
         });
         let damaged = move |position: u64| if place.ends_before(log, next) { Ok(()) } else { Err(position) };
         match walked {
-            Walked::Stopped => return Ok(()),
-            Walked::Damaged(position) => return damaged(position),
-            Walked::NeedBytes { position, bytes } => {
+            WalkEnd::Stopped => return Ok(()),
+            WalkEnd::Damaged(position) => return damaged(position),
+            WalkEnd::NeedBytes { position, bytes } => {
                 if is_short || (position + bytes > end && position < end) {
                     return damaged(position);
                 }

@@ -4,16 +4,16 @@
 //! That also finds the stamps of its tombstones.
 
 use super::aborts;
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
 use crate::engine::error::RequestError;
-use crate::engine::io::{Home, PartitionId, TaskId};
+use crate::engine::io::{PartitionId, TaskId, TaskOwner};
 use crate::engine::log::LogHandle;
-use crate::engine::log::compact::{Expired, KEY_BYTES, Keys, Reader};
-use crate::engine::log::pack::Keep;
+use crate::engine::log::compact::{CompactionKeys, CompactionReader, ExpiredTombstones, KEY_BYTES};
+use crate::engine::log::pack::PackFilter;
 use crate::engine::partition::{PackCandidate, Partition, Partitions};
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::BTreeMap;
@@ -31,22 +31,22 @@ const KEYS_MAX: u64 = 1 << 20;
 const TOMBSTONE_PASSES: u64 = 8;
 
 /// The keys of a pass, and the offset of the next message that has to go or needs a stamp.
-type Found = (Rc<Keys>, Option<u64>);
+type NextToCompact = (Rc<CompactionKeys>, Option<u64>);
 
 /// See the module.
 pub(super) struct Compaction {
-    topics: BTreeMap<PartitionId, Progress>,
+    topics: BTreeMap<PartitionId, CompactionProgress>,
     pass: Option<Pass>,
     is_merging: bool,
     /// The topic of the pass or the merge that runs, or else of the last one. Those behind it come first.
     last: PartitionId,
     /// At most one. It ends with the next message that has to go.
-    tasks: Tasks<Result<Found, RequestError>>,
+    tasks: Tasks<Result<NextToCompact, RequestError>>,
     timer: Option<Instant>,
 }
 
 #[derive(Default)]
-struct Progress {
+struct CompactionProgress {
     /// No message below this offset replaces another one any more.
     clean: u64,
     /// The times of the oldest and the newest stamp of a tombstone below that offset.
@@ -63,26 +63,29 @@ struct Progress {
     has_skipped: bool,
 }
 
-impl Progress {
-    fn expired(&self, cx: &Context, tombstone_ms: u64) -> Expired {
+impl CompactionProgress {
+    fn expired(&self, cx: &Context, tombstone_ms: u64) -> ExpiredTombstones {
         let wall_ms = cx.io.now().wall_ms;
         // Such a stamp says nothing about its age, so the monotonic clock has to.
         let is_ahead = self.newest_stamp_ms > Some(wall_ms);
         let stamped = self.stamped.filter(|(since, _)| is_ahead && since.after_ms(tombstone_ms) <= cx.now());
-        Expired { until_ms: wall_ms.saturating_sub_unsigned(tombstone_ms), below: stamped.map_or(0, |(_, end)| end) }
+        ExpiredTombstones {
+            until_ms: wall_ms.saturating_sub_unsigned(tombstone_ms),
+            below: stamped.map_or(0, |(_, end)| end),
+        }
     }
 }
 
 struct Pass {
     /// With the offset of a message that has to go, until its segment is rewritten.
-    found: Option<(Rc<Keys>, u64)>,
+    found: Option<(Rc<CompactionKeys>, u64)>,
     /// Where it goes on after that.
-    rewriting: Option<(Rc<Keys>, u64)>,
+    rewriting: Option<(Rc<CompactionKeys>, u64)>,
 }
 
 impl Compaction {
     pub(super) fn new() -> Compaction {
-        let tasks = Tasks::new(Home::Maintenance);
+        let tasks = Tasks::new(TaskOwner::Maintenance);
         Compaction {
             topics: BTreeMap::new(),
             pass: None,
@@ -220,20 +223,25 @@ impl Compaction {
         }
         self.pass = Some(Pass { found: None, rewriting: None });
         log.begin_pass();
-        let (keys, shared) = (Rc::new(Keys::none(log, offsets.end)), log.clone());
-        self.tasks.spawn(cx, log.in_use(), |io| next_to_go(Reader { io, log: shared }, keys, offsets.start));
+        let (keys, shared) = (Rc::new(CompactionKeys::none(log, offsets.end)), log.clone());
+        self.tasks.spawn(cx, log.in_use(), |io| next_to_go(CompactionReader { io, log: shared }, keys, offsets.start));
         None
     }
 
-    fn begin(&mut self, cx: &mut Context, log: &LogHandle, new: Range<u64>, expired: Expired) {
+    fn begin(&mut self, cx: &mut Context, log: &LogHandle, new: Range<u64>, expired: ExpiredTombstones) {
         self.last = log.key().partition;
         self.pass = Some(Pass { found: None, rewriting: None });
         log.begin_pass();
-        let mut keys = Keys::new(log, expired, cx.memory.part(Use::State), cx.memory.part(Use::Caches));
-        let max = cx.io.scaled(KEYS_MAX).min(cx.memory.left(Use::State) / 4 / KEY_BYTES).max(1);
+        let mut keys = CompactionKeys::new(
+            log,
+            expired,
+            cx.memory.part(MemoryCategory::State),
+            cx.memory.part(MemoryCategory::Caches),
+        );
+        let max = cx.io.scaled(KEYS_MAX).min(cx.memory.left(MemoryCategory::State) / 4 / KEY_BYTES).max(1);
         let shared = log.clone();
         self.tasks.spawn(cx, log.in_use(), |io| async move {
-            let reader = Reader { io, log: shared };
+            let reader = CompactionReader { io, log: shared };
             keys.read(&reader, new, max).await?;
             next_to_go(reader, Rc::new(keys), 0).await
         });
@@ -296,7 +304,10 @@ impl Compaction {
             return None;
         };
         pass.rewriting = Some((keys.clone(), segment.end));
-        Some((self.last, PackCandidate { base: Offset(segment.start), keep: Keep::Latest(keys), journals: Vec::new() }))
+        Some((
+            self.last,
+            PackCandidate { base: Offset(segment.start), keep: PackFilter::Latest(keys), journals: Vec::new() },
+        ))
     }
 
     /// A segment was rewritten, perhaps for a pass. Without success no later one may be: it can have the tombstones.
@@ -310,7 +321,7 @@ impl Compaction {
             return self.end(cx, partitions, RETRY_MS);
         };
         let shared = log.clone();
-        self.tasks.spawn(cx, log.in_use(), |io| next_to_go(Reader { io, log: shared }, keys, next));
+        self.tasks.spawn(cx, log.in_use(), |io| next_to_go(CompactionReader { io, log: shared }, keys, next));
     }
 
     fn end(&mut self, cx: &mut Context, partitions: &Partitions, pause_ms: u64) {
@@ -322,7 +333,11 @@ impl Compaction {
     }
 }
 
-async fn next_to_go(reader: Reader, keys: Rc<Keys>, from: u64) -> Result<Found, RequestError> {
+async fn next_to_go(
+    reader: CompactionReader,
+    keys: Rc<CompactionKeys>,
+    from: u64,
+) -> Result<NextToCompact, RequestError> {
     let found = reader.next_to_change(&keys, from).await?;
     Ok((keys, found))
 }

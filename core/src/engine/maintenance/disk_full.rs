@@ -7,9 +7,9 @@ use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{Effect, FieldValue, IoError, IoErrorKind};
 use crate::engine::format::layout;
-use crate::engine::io::{Home, IoResult, Owner, TaskId, Trouble};
-use crate::engine::log::ballast::{self, Sizes};
-use crate::engine::log::{LogStorage, Progress};
+use crate::engine::io::{EffectOwner, IoResult, StorageError, TaskId, TaskOwner};
+use crate::engine::log::ballast::{self, BallastSizes};
+use crate::engine::log::{LogProgress, LogStorage};
 use crate::engine::partition::Partitions;
 use alloc::rc::Rc;
 use core::mem;
@@ -30,7 +30,7 @@ pub(super) struct DiskFull {
     /// The ballast is removed when the task has ended.
     removal_waits: bool,
     /// At most one, which changes the sizes of both files.
-    resizing: Tasks<(Sizes, Result<(), Trouble>)>,
+    resizing: Tasks<(BallastSizes, Result<(), StorageError>)>,
 }
 
 impl DiskFull {
@@ -41,7 +41,7 @@ impl DiskFull {
             ballast: 0,
             reserve: 0,
             removal_waits: false,
-            resizing: Tasks::new(Home::Maintenance),
+            resizing: Tasks::new(TaskOwner::Maintenance),
         }
     }
 
@@ -74,7 +74,7 @@ impl DiskFull {
         if lacks_space && !mem::replace(&mut self.lacks_space, true) {
             for partition in partitions.all_mut().filter(|it| !it.log().stores_progress()) {
                 partition.log().set_full(true);
-                partition.progress(cx, partition.log().key(), Progress::ROOM);
+                partition.progress(cx, partition.log().key(), LogProgress::ROOM);
             }
         }
     }
@@ -83,15 +83,19 @@ impl DiskFull {
     fn remove_ballast(&mut self, cx: &Context) {
         self.removal_waits = !self.resizing.is_empty();
         if !self.removal_waits {
-            cx.io.owned_by(Owner::BallastRemoved).start(Effect::Remove { path: layout::BALLAST.into() });
+            cx.io.owned_by(EffectOwner::BallastRemoved).start(Effect::Remove { path: layout::BALLAST.into() });
         }
     }
 
     /// How large the ballast and the reserve must be now.
-    pub(super) fn sizes(&self, cx: &Context) -> Sizes {
-        let sizes =
-            Sizes::new(&cx.io, &cx.config, self.storage.disk.log_count() as usize, self.storage.disk.producers_bytes());
-        Sizes { reserve: sizes.reserve.max(self.reserve), ..sizes }
+    pub(super) fn sizes(&self, cx: &Context) -> BallastSizes {
+        let sizes = BallastSizes::new(
+            &cx.io,
+            &cx.config,
+            self.storage.disk.log_count() as usize,
+            self.storage.disk.producers_bytes(),
+        );
+        BallastSizes { reserve: sizes.reserve.max(self.reserve), ..sizes }
     }
 
     /// Makes both files larger if more publishes are remembered than they have room for.
@@ -119,7 +123,7 @@ impl DiskFull {
     }
 
     /// `probe`: the size that the ballast has for a moment.
-    fn resize(&mut self, cx: &mut Context, sizes: Sizes, probe: Option<u64>) {
+    fn resize(&mut self, cx: &mut Context, sizes: BallastSizes, probe: Option<u64>) {
         self.resizing.spawn(cx, None, |io| async move {
             let resizing = async {
                 ballast::make_reserve(&io, sizes.reserve).await?;
@@ -147,9 +151,9 @@ impl DiskFull {
                 partitions.logs().for_each(|log| log.set_full(false));
             }
             Ok(()) => {}
-            Err(Trouble::Full(_)) if was_probe => arm(cx),
-            Err(Trouble::Full(error)) => cx.notify(Notice::DiskFull(error, None)),
-            Err(Trouble::Halt(error)) => {
+            Err(StorageError::Full(_)) if was_probe => arm(cx),
+            Err(StorageError::Full(error)) => cx.notify(Notice::DiskFull(error, None)),
+            Err(StorageError::Halt(error)) => {
                 return cx.halt(if was_probe { "making the ballast" } else { "making the ballast larger" }, &error);
             }
         }
@@ -164,7 +168,7 @@ impl DiskFull {
 
 /// A failure of the device halts the broker, as at any other removal of the ballast (P10).
 pub(super) fn ballast_removed(cx: &mut Context, partitions: &mut Partitions, result: IoResult<()>) {
-    if let Err(Trouble::Halt(error)) = result.map_err(Trouble::full_or_halt)
+    if let Err(StorageError::Halt(error)) = result.map_err(StorageError::full_or_halt)
         && error.kind != IoErrorKind::NotFound
     {
         return cx.halt("removing the ballast", &error);

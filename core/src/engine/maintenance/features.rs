@@ -18,9 +18,9 @@ use crate::engine::copies::SharedCopies;
 use crate::engine::effect::CopyId;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::features::FrameFeatures;
-use crate::engine::io::{Home, Io, TaskId, Trouble};
+use crate::engine::io::{Io, StorageError, TaskId, TaskOwner};
 use crate::engine::log::LogStorage;
-use crate::engine::operation::{Cause, HandlerResult, Outcome};
+use crate::engine::operation::{HandlerResult, Outcome, WakeCondition};
 use crate::engine::recovery::{data_format, membership};
 use crate::engine::units::Instant;
 use alloc::rc::Rc;
@@ -34,19 +34,19 @@ pub(super) struct FeatureUpgrade {
     copies: Option<SharedCopies>,
     /// What is enabled when the tasks have ended.
     pending: FrameFeatures,
-    tasks: Tasks<Ended>,
+    tasks: Tasks<FeatureResult>,
     not_before: Instant,
 }
 
-enum Ended {
+enum FeatureResult {
     /// `false`: its `plimsoll.toml` can't be read.
-    Primary(Result<bool, Trouble>),
-    Copy(CopyId, Result<bool, Trouble>),
+    Primary(Result<bool, StorageError>),
+    Copy(CopyId, Result<bool, StorageError>),
 }
 
 impl FeatureUpgrade {
     pub(super) fn new(storage: Rc<LogStorage>) -> FeatureUpgrade {
-        let tasks = Tasks::new(Home::Maintenance);
+        let tasks = Tasks::new(TaskOwner::Maintenance);
         FeatureUpgrade { storage, copies: None, pending: FrameFeatures::NONE, tasks, not_before: Instant::default() }
     }
 
@@ -67,7 +67,7 @@ impl FeatureUpgrade {
             }
             self.begin(cx, features);
         }
-        Ok(Outcome::wait([Cause::Features]))
+        Ok(Outcome::wait([WakeCondition::Features]))
     }
 
     /// For work that tries again by itself. It may free space, so a full disk does not prevent the attempt.
@@ -80,13 +80,16 @@ impl FeatureUpgrade {
     fn begin(&mut self, cx: &mut Context, features: FrameFeatures) {
         cx.io.add_features(features);
         self.pending = features;
-        self.tasks.spawn(cx, None, |io| async move { Ended::Primary(list_features(&io, false).await) });
+        self.tasks.spawn(cx, None, |io| async move { FeatureResult::Primary(list_features(&io, false).await) });
         // A stop must not shorten it, because that would give up healthy copies.
         let timeout_ns = cx.config.copy_timeout_ms.saturating_mul(1_000_000);
         let following = self.copies.as_ref().map(|copies| copies.borrow().following()).unwrap_or_default();
         for (copy, is_store) in following {
             self.tasks.spawn(cx, None, |io| async move {
-                Ended::Copy(copy, list_features(&io.on_copy(copy).with_full_timeout(timeout_ns), is_store).await)
+                FeatureResult::Copy(
+                    copy,
+                    list_features(&io.on_copy(copy).with_full_timeout(timeout_ns), is_store).await,
+                )
             });
         }
     }
@@ -96,23 +99,25 @@ impl FeatureUpgrade {
         match self.tasks.resume(task) {
             None => return,
             // A copy that is being made gets its `plimsoll.toml` at the end.
-            Some(Ended::Primary(Ok(true)) | Ended::Copy(_, Ok(_))) => {}
-            Some(Ended::Copy(copy, Err(trouble))) => cx.notify(Notice::CopyFailed(copy, trouble.into_error())),
-            Some(Ended::Primary(Ok(false) | Err(Trouble::Full(_)))) => self.pending = FrameFeatures::NONE,
-            Some(Ended::Primary(Err(Trouble::Halt(error)))) => return cx.halt("writing the format", &error),
+            Some(FeatureResult::Primary(Ok(true)) | FeatureResult::Copy(_, Ok(_))) => {}
+            Some(FeatureResult::Copy(copy, Err(error))) => cx.notify(Notice::CopyFailed(copy, error.into_error())),
+            Some(FeatureResult::Primary(Ok(false) | Err(StorageError::Full(_)))) => self.pending = FrameFeatures::NONE,
+            Some(FeatureResult::Primary(Err(StorageError::Halt(error)))) => {
+                return cx.halt("writing the format", &error);
+            }
         }
         if self.tasks.is_empty() {
             if self.pending.is_empty() {
                 self.not_before = cx.now().after_ms(RETRY_MS);
             }
             cx.io.enable_features(self.pending);
-            cx.notify(Notice::Wake(Cause::Features));
+            cx.notify(Notice::Wake(WakeCondition::Features));
         }
     }
 }
 
 /// Step 2 in one directory. Returns whether that has a valid `plimsoll.toml`.
-async fn list_features(io: &Io, is_store: bool) -> Result<bool, Trouble> {
+async fn list_features(io: &Io, is_store: bool) -> Result<bool, StorageError> {
     let has_format = data_format::list_features(io).await?;
     membership::list_features(io, is_store).await?;
     Ok(has_format)

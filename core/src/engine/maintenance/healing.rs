@@ -6,15 +6,15 @@ use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::copies::SharedCopies;
 use crate::engine::damage::aside::report;
-use crate::engine::damage::heal::running::{Mend, Mended, mend_root};
-use crate::engine::damage::scrub::{Findings, Pace, scrub_files};
+use crate::engine::damage::heal::running::{FileHealer, HealResult, heal_root_files};
+use crate::engine::damage::scrub::{ScrubPace, ScrubResult, scrub_files};
 use crate::engine::effect::{CopyId, FieldValue, IoError, IoErrorKind};
-use crate::engine::io::{Home, Io, LogKey, TaskId, Trouble};
+use crate::engine::io::{Io, LogKey, StorageError, TaskId, TaskOwner};
 use crate::engine::log::LogHandle;
 use crate::engine::log::healing::Healable;
-use crate::engine::log::read::{self, Wanted};
+use crate::engine::log::read::{self, ReadRequest};
 use crate::engine::partition::Partitions;
-use crate::engine::recovery::metadata_files::{SmallFile, Target};
+use crate::engine::recovery::metadata_files::{LogFile, MetadataFile};
 use crate::engine::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
@@ -30,25 +30,25 @@ pub(super) struct Healing {
     /// `None`: there is nothing to heal from.
     copies: Option<SharedCopies>,
     /// The damaged files, and where each is damaged. `None` is the primary.
-    waiting: BTreeMap<(LogKey, Target), BTreeSet<Option<CopyId>>>,
+    waiting: BTreeMap<(LogKey, LogFile), BTreeSet<Option<CopyId>>>,
     /// Those that could not be healed on a full disk. They wait again as soon as it has room.
-    without_room: BTreeMap<(LogKey, Target), BTreeSet<Option<CopyId>>>,
+    without_room: BTreeMap<(LogKey, LogFile), BTreeSet<Option<CopyId>>>,
     /// These two tasks can wait for the copies instead of an effect of their own.
-    mending: Option<TaskId>,
+    in_flight: Option<TaskId>,
     scrubbing: Option<TaskId>,
-    tasks: Tasks<Ended>,
-    pace: Rc<Pace>,
+    tasks: Tasks<HealingResult>,
+    pace: Rc<ScrubPace>,
     healed: u64,
     /// How many files that belong to no log the last scrub has left damaged.
     damaged_in_root: u64,
 }
 
 /// The result of a task.
-enum Ended {
-    Mending(LogHandle, Target, Result<Mended, Trouble>),
-    Scrub(Findings),
+enum HealingResult {
+    File(LogHandle, LogFile, Result<HealResult, StorageError>),
+    Scrub(ScrubResult),
     /// The healing of the files that belong to no log.
-    Root(Result<(), Trouble>),
+    Root(Result<(), StorageError>),
     /// The second look at what readers could not read.
     Reread,
 }
@@ -59,9 +59,9 @@ impl Healing {
             copies: None,
             waiting: BTreeMap::new(),
             without_room: BTreeMap::new(),
-            mending: None,
+            in_flight: None,
             scrubbing: None,
-            tasks: Tasks::new(Home::Maintenance),
+            tasks: Tasks::new(TaskOwner::Maintenance),
             pace: Rc::default(),
             healed: 0,
             damaged_in_root: 0,
@@ -91,7 +91,7 @@ impl Healing {
         for log in partitions.logs() {
             let Some(offset) = log.take_unreadable() else { continue };
             if self.copies.is_some() {
-                self.heal(cx, log, Target::Segment(offset.0), None);
+                self.heal(cx, log, LogFile::Segment(offset.0), None);
             } else {
                 log.count_as_damaged(offset);
             }
@@ -99,8 +99,8 @@ impl Healing {
     }
 
     /// Notes a damaged file. A segment is named by any of its offsets.
-    pub(super) fn heal(&mut self, cx: &Context, log: &LogHandle, mut file: Target, place: Option<CopyId>) {
-        if let Target::Segment(offset) = &mut file {
+    pub(super) fn heal(&mut self, cx: &Context, log: &LogHandle, mut file: LogFile, place: Option<CopyId>) {
+        if let LogFile::Segment(offset) = &mut file {
             let Some(base) = log.segment_of(*offset).map(|segment| segment.base) else { return };
             *offset = base;
         }
@@ -113,7 +113,7 @@ impl Healing {
     /// Continues the tasks that can wait for the copies, and takes over what was found.
     pub(super) fn copies_changed(&mut self, cx: &mut Context, partitions: &Partitions) {
         let Some(copies) = self.copies.clone() else { return };
-        for task in [self.mending, self.scrubbing].into_iter().flatten() {
+        for task in [self.in_flight, self.scrubbing].into_iter().flatten() {
             if !cx.has_ended() {
                 self.resume(cx, task);
             }
@@ -134,49 +134,49 @@ impl Healing {
                 self.waiting.entry(file).or_default().extend(places);
             }
         }
-        if self.waiting.is_empty() || self.mending.is_some() || !cx.is_serving() {
+        if self.waiting.is_empty() || self.in_flight.is_some() || !cx.is_serving() {
             return false;
         }
         let files: Vec<_> = self.waiting.keys().cloned().collect();
         files.into_iter().any(|file| self.begin(cx, partitions, &file))
     }
 
-    fn begin(&mut self, cx: &mut Context, partitions: &Partitions, file: &(LogKey, Target)) -> bool {
+    fn begin(&mut self, cx: &mut Context, partitions: &Partitions, file: &(LogKey, LogFile)) -> bool {
         let (key, target) = file.clone();
         let (Some(log), Some(copies)) = (partitions.log(key).filter(|log| !log.is_retired()), self.copies.clone())
         else {
             return self.waiting.remove(file).is_some();
         };
         let (end, known) = match &target {
-            Target::Small(small) => {
+            LogFile::Small(small) => {
                 (Offset(0), partitions.get(key.partition).and_then(|it| it.known_content(key, small)))
             }
             // Healing relies on the tombstones that it sees in other segments.
-            Target::Segment(_) if log.is_packing() => return false,
+            LogFile::Segment(_) if log.is_packing() => return false,
             // A merge has replaced it in every directory.
-            Target::Segment(base) if log.segment_of(*base).is_some_and(|segment| segment.base < *base) => {
+            LogFile::Segment(base) if log.segment_of(*base).is_some_and(|segment| segment.base < *base) => {
                 return self.waiting.remove(file).is_some();
             }
-            Target::Segment(base) => {
+            LogFile::Segment(base) => {
                 let healable = log.begin_healing(Offset(*base));
                 let Healable::Now(end) = healable else { return self.make_healable(cx, log, file, healable) };
                 (end, None)
             }
         };
         let (log, damaged_in) = (log.clone(), self.waiting[file].clone());
-        self.mending = Some(self.tasks.spawn(cx, log.in_use(), |io| async move {
-            let mend = Mend { io, copies, log: log.clone(), damaged_in };
+        self.in_flight = Some(self.tasks.spawn(cx, log.in_use(), |io| async move {
+            let healer = FileHealer { io, copies, log: log.clone(), damaged_in };
             let result = match &target {
-                Target::Segment(base) => mend.segment(*base..end.0).await,
-                Target::Small(small) => mend.small(small, known).await,
+                LogFile::Segment(base) => healer.segment(*base..end.0).await,
+                LogFile::Small(small) => healer.small(small, known).await,
             };
-            Ended::Mending(log, target, result)
+            HealingResult::File(log, target, result)
         }));
         true
     }
 
     /// A segment can't be healed as it is. Returns whether anything has changed.
-    fn make_healable(&mut self, cx: &mut Context, log: &LogHandle, file: &(LogKey, Target), state: Healable) -> bool {
+    fn make_healable(&mut self, cx: &mut Context, log: &LogHandle, file: &(LogKey, LogFile), state: Healable) -> bool {
         match state {
             Healable::Gone => drop(self.waiting.remove(file)),
             // An empty segment can't be closed, and messages must not go to a file without a name. A start makes it
@@ -194,7 +194,7 @@ impl Healing {
                 }
             }
             Healable::Active { .. } if log.storage().disk.is_full() => {
-                self.mended(cx, log, file.1.clone(), Ok(Mended::Failed("the disk is full".into())));
+                self.file_healed(cx, log, file.1.clone(), Ok(HealResult::Failed("the disk is full".into())));
             }
             Healable::Active { is_closing: false, .. } => {
                 log.want_roll();
@@ -208,26 +208,24 @@ impl Healing {
     /// Continues a task, if it is this one's.
     pub(super) fn resume(&mut self, cx: &mut Context, task: TaskId) {
         match self.tasks.resume(task) {
-            None | Some(Ended::Reread) => {}
-            Some(Ended::Mending(log, file, result)) => self.mended(cx, &log, file, result),
-            Some(Ended::Scrub(findings)) => {
+            None | Some(HealingResult::Reread) => {}
+            Some(HealingResult::File(log, file, result)) => self.file_healed(cx, &log, file, result),
+            Some(HealingResult::Scrub(findings)) => {
                 self.scrubbing = None;
                 let Some(copies) = self.copies.clone() else { return self.count_damage(cx, findings) };
                 // These files are written again from memory.
                 let (damaged, config) = (findings.in_root, cx.config.clone());
                 self.healed += damaged.len() as u64;
-                self.tasks.spawn(
-                    cx,
-                    None,
-                    |io| async move { Ended::Root(mend_root(io, copies, config, damaged).await) },
-                );
+                self.tasks.spawn(cx, None, |io| async move {
+                    HealingResult::Root(heal_root_files(io, copies, config, damaged).await)
+                });
             }
-            Some(Ended::Root(result)) => cx.halt_if_failed("writing the history of the directory", result),
+            Some(HealingResult::Root(result)) => cx.halt_if_failed("writing the history of the directory", result),
         }
     }
 
     /// Reports what a scrub without copies has found. It counts until the next round.
-    fn count_damage(&mut self, cx: &mut Context, findings: Findings) {
+    fn count_damage(&mut self, cx: &mut Context, findings: ScrubResult) {
         let report_damage = |cx: &Context, file: String| {
             let reason = FieldValue::Text("it is missing, or can't be read whole".into());
             cx.report("DAMAGED", [("file", FieldValue::Text(file)), ("reason", reason)]);
@@ -238,7 +236,7 @@ impl Healing {
         }
         for (log, file) in findings.in_logs.into_iter().filter(|(log, _)| !log.is_retired()) {
             let path = file.path(log.dir());
-            if file == Target::Small(SmallFile::Watermark) {
+            if file == LogFile::Small(MetadataFile::Watermark) {
                 log.renew_watermark();
                 cx.pump_soon(log.key());
                 report(&cx.io, "HEALED", &path, None, ("from", "memory"));
@@ -250,18 +248,24 @@ impl Healing {
         }
     }
 
-    fn mended(&mut self, cx: &mut Context, log: &LogHandle, file: Target, result: Result<Mended, Trouble>) {
-        self.mending = None;
+    fn file_healed(
+        &mut self,
+        cx: &mut Context,
+        log: &LogHandle,
+        file: LogFile,
+        result: Result<HealResult, StorageError>,
+    ) {
+        self.in_flight = None;
         let places = self.waiting.remove(&(log.key(), file.clone())).unwrap_or_default();
         cx.pump_soon(log.key());
         let failure: Option<String> = match result {
-            Ok(Mended::Done) => None,
-            Ok(Mended::Segment(new)) => {
+            Ok(HealResult::Done) => None,
+            Ok(HealResult::Segment(new)) => {
                 cx.notify(Notice::CloseFiles(Vec::from([log.use_healed(new)])));
                 None
             }
-            Ok(Mended::Failed(reason)) | Err(Trouble::Full(IoError { detail: reason, .. })) => Some(reason),
-            Err(Trouble::Halt(error)) => return cx.halt("healing a file", &error),
+            Ok(HealResult::Failed(reason)) | Err(StorageError::Full(IoError { detail: reason, .. })) => Some(reason),
+            Err(StorageError::Halt(error)) => return cx.halt("healing a file", &error),
         };
         if let Some(reason) = &failure {
             report(&cx.io, "HEAL_FAILED", &file.path(log.dir()), None, ("reason", reason));
@@ -305,7 +309,7 @@ impl Healing {
         let copies = self.copies.clone();
         let logs = partitions.all().flat_map(|it| it.logs().map(move |log| (log.downgrade(), it.small_files(log))));
         let (logs, config, pace) = (logs.collect(), cx.config.clone(), self.pace.clone());
-        let scrub = |io| async move { Ended::Scrub(scrub_files(io, copies, config, logs, pace).await) };
+        let scrub = |io| async move { HealingResult::Scrub(scrub_files(io, copies, config, logs, pace).await) };
         self.scrubbing = Some(self.tasks.spawn(cx, None, scrub));
     }
 
@@ -316,12 +320,12 @@ impl Healing {
 }
 
 /// The device may have had a passing failure. The rest of the round would not show that for an active segment.
-async fn reread(io: Io, log: LogHandle, offsets: Vec<Offset>) -> Ended {
+async fn reread(io: Io, log: LogHandle, offsets: Vec<Offset>) -> HealingResult {
     for offset in offsets {
-        let wanted = Wanted { next: offset.0, limit: offset.0 + 1, messages_max: 1, bytes_max: 0, hint: None };
+        let wanted = ReadRequest { next: offset.0, limit: offset.0 + 1, messages_max: 1, bytes_max: 0, hint: None };
         if read::deliver(io.clone(), log.clone(), wanted).await.damage.is_none() {
             log.count_as_readable(offset);
         }
     }
-    Ended::Reread
+    HealingResult::Reread
 }

@@ -36,7 +36,7 @@ use scrub::Scrub;
 use snapshot::Snapshot;
 
 /// Whether clients have sent requests after a time. The scrub is slower then.
-pub(crate) type Activity<'a> = &'a dyn Fn(Instant) -> bool;
+pub(crate) type ClientActivity<'a> = &'a dyn Fn(Instant) -> bool;
 
 /// The parts of maintenance, and what they need of each other.
 pub(crate) struct Maintenance {
@@ -82,7 +82,7 @@ impl Maintenance {
         cx: &mut Context,
         partitions: &mut Partitions,
         task: TaskId,
-        activity: Activity<'_>,
+        activity: ClientActivity<'_>,
     ) {
         self.disk.resume(cx, partitions, task);
         self.scrub.resume(cx, &mut self.healing, task, activity);
@@ -225,7 +225,7 @@ impl Maintenance {
         self.packing.look_for_compaction(cx, partitions);
     }
 
-    pub(crate) fn scrub_timer(&mut self, cx: &mut Context, partitions: &Partitions, activity: Activity<'_>) {
+    pub(crate) fn scrub_timer(&mut self, cx: &mut Context, partitions: &Partitions, activity: ClientActivity<'_>) {
         self.scrub.step(cx, partitions, &mut self.healing, activity);
     }
 

@@ -4,7 +4,7 @@ use crate::engine::context::Context;
 use crate::engine::context::former_partner::FormerPartner;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::copies::{CopyStatus, omitted};
-use crate::engine::io::{Home, TaskId};
+use crate::engine::io::{TaskId, TaskOwner};
 use crate::engine::log::LogStorage;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -19,7 +19,7 @@ pub(super) struct OmittedCopies {
 
 impl OmittedCopies {
     pub(super) fn new() -> OmittedCopies {
-        OmittedCopies { addresses: Vec::new(), polling: Tasks::new(Home::Maintenance) }
+        OmittedCopies { addresses: Vec::new(), polling: Tasks::new(TaskOwner::Maintenance) }
     }
 
     pub(super) fn watch(&mut self, cx: &mut Context, addresses: Vec<String>) {
@@ -53,6 +53,6 @@ impl OmittedCopies {
     }
 
     pub(super) fn stop(&mut self) {
-        self.polling = Tasks::new(Home::Maintenance);
+        self.polling = Tasks::new(TaskOwner::Maintenance);
     }
 }

@@ -10,8 +10,8 @@ use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
 use crate::engine::effect::FieldValue;
-use crate::engine::io::{Home, LogKey, PartitionId, TaskId};
-use crate::engine::log::pack::{self, Keep, Packed};
+use crate::engine::io::{LogKey, PartitionId, TaskId, TaskOwner};
+use crate::engine::log::pack::{self, PackFilter, PackResult};
 use crate::engine::partition::{PackCandidate, Partition, Partitions};
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::BTreeMap;
@@ -33,9 +33,9 @@ pub(super) struct Packing {
     /// It waits until the journals are forced.
     chosen: Option<(PartitionId, PackCandidate)>,
     /// At most one.
-    tasks: Tasks<(PartitionId, Offset, Packed)>,
+    tasks: Tasks<(PartitionId, Offset, PackResult)>,
     is_timer_set: bool,
-    /// See [`Packed::NeedsFeature`].
+    /// See [`PackResult::NeedsFeature`].
     needs_feature: bool,
     compaction: Compaction,
 }
@@ -45,7 +45,7 @@ impl Packing {
         Packing {
             due: BTreeMap::new(),
             chosen: None,
-            tasks: Tasks::new(Home::Maintenance),
+            tasks: Tasks::new(TaskOwner::Maintenance),
             is_timer_set: false,
             needs_feature: false,
             compaction: Compaction::new(),
@@ -84,7 +84,7 @@ impl Packing {
 
     fn choose_merge(&mut self, partition: &Partition, Range { start, end }: Range<u64>) {
         partition.log().begin_packing(start);
-        let candidate = PackCandidate { base: Offset(start), keep: Keep::All { end }, journals: Vec::new() };
+        let candidate = PackCandidate { base: Offset(start), keep: PackFilter::All { end }, journals: Vec::new() };
         self.chosen = Some((partition.id(), candidate));
     }
 
@@ -126,9 +126,9 @@ impl Packing {
         };
         let Some((id, PackCandidate { base, keep, .. })) = self.chosen.take_if(is_ready) else { return false };
         let partition = partitions.get(id).filter(|partition| match &keep {
-            Keep::Unconfirmed { .. } => partition.packs_below().is_some(),
-            Keep::Latest(keys) if keys.compacts => partition.compaction().is_some(),
-            Keep::Latest(_) | Keep::All { .. } => !partition.log().is_retired(),
+            PackFilter::Unconfirmed { .. } => partition.packs_below().is_some(),
+            PackFilter::Latest(keys) if keys.compacts => partition.compaction().is_some(),
+            PackFilter::Latest(_) | PackFilter::All { .. } => !partition.log().is_retired(),
         });
         let log = partition.map(|partition| partition.log().clone()).filter(|log| !log.is_packing_cancelled());
         // That segment comes first. The chosen one is found again later.
@@ -144,7 +144,7 @@ impl Packing {
         self.tasks.spawn(cx, log.as_ref().and_then(|log| log.in_use()), |io| async move {
             match log {
                 Some(log) => (id, base, pack::pack(io, log, base.0, keep).await),
-                None => (id, base, Packed::GivenUp),
+                None => (id, base, PackResult::GivenUp),
             }
         });
         true
@@ -159,8 +159,8 @@ impl Packing {
             }
         }
         let Some((id, base, packed)) = self.tasks.resume(task) else { return self.compaction.has_candidate() };
-        let is_done = matches!(packed, Packed::Done { .. } | Packed::Merged(_) | Packed::Skipped { .. });
-        self.needs_feature = matches!(packed, Packed::NeedsFeature);
+        let is_done = matches!(packed, PackResult::Done { .. } | PackResult::Merged(_) | PackResult::Skipped { .. });
+        self.needs_feature = matches!(packed, PackResult::NeedsFeature);
         if let Some(partition) = partitions.get(id) {
             self.ended(cx, partition, base, packed);
         }
@@ -168,37 +168,37 @@ impl Packing {
         true
     }
 
-    fn ended(&mut self, cx: &mut Context, partition: &Partition, base: Offset, packed: Packed) {
+    fn ended(&mut self, cx: &mut Context, partition: &Partition, base: Offset, packed: PackResult) {
         let id = partition.id();
         let log = partition.log();
-        log.packing_ended(matches!(packed, Packed::Failed(_)));
+        log.packing_ended(matches!(packed, PackResult::Failed(_)));
         match packed {
-            Packed::Done { new, live } => {
+            PackResult::Done { new, live } => {
                 // Another segment may be worth packing.
                 self.due.entry(id).or_default();
                 let old = Vec::from_iter(log.use_packed(base.0, live, new));
                 cx.notify(Notice::CloseFiles(old));
             }
-            Packed::Skipped { live } => {
+            PackResult::Skipped { live } => {
                 self.due.entry(id).or_default();
                 log.packing_skipped(base.0, live);
             }
-            Packed::Merged(old) => {
+            PackResult::Merged(old) => {
                 self.due.entry(id).or_default();
                 cx.notify(Notice::CloseFiles(old));
             }
-            Packed::Copied(old) => {
+            PackResult::Copied(old) => {
                 self.due.entry(id).or_default();
                 cx.notify(Notice::CloseFiles([old].into()));
             }
-            Packed::GivenUp if log.is_packing_cancelled() => _ = self.due.entry(id).or_default(),
-            Packed::GivenUp | Packed::NeedsFeature => {}
+            PackResult::GivenUp if log.is_packing_cancelled() => _ = self.due.entry(id).or_default(),
+            PackResult::GivenUp | PackResult::NeedsFeature => {}
             // This includes a full disk. It does not stop producers, because the space of the new file was freed again.
-            Packed::Failed(error) => {
+            PackResult::Failed(error) => {
                 self.due.insert(id, cx.now().after_ms(RETRY_MS));
                 report_failure(cx, partition, base, format!("{error}"));
             }
-            Packed::Halt(error) => cx.halt("packing a segment", &error),
+            PackResult::Halt(error) => cx.halt("packing a segment", &error),
         }
         cx.pump_soon(partition.log().key());
     }
@@ -219,7 +219,7 @@ impl Packing {
         if let Some((id, candidate)) = self.chosen.take()
             && let Some(partition) = partitions.get(id)
         {
-            self.ended(cx, partition, candidate.base, Packed::GivenUp);
+            self.ended(cx, partition, candidate.base, PackResult::GivenUp);
         }
     }
 }

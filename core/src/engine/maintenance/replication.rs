@@ -10,19 +10,19 @@ use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::copies::{
-    Choice, Copies, CopyStatus, Health, Location, NotBegun, SharedCopies, State, Unmade, begin_run, end_run, make_copy,
-    show_life, stamps,
+    Choice, Copies, CopyState, CopyStatus, Location, NotBegun, PrimaryHealth, ResyncError, SharedCopies, begin_run,
+    end_run, make_copy, show_life, stamps,
 };
 use crate::engine::damage::running_copies::reader;
 use crate::engine::effect::{CopyId, DirEntry, EffectId, Effects, FieldValue, Halt, HaltKind, IoError, IoErrorKind};
-use crate::engine::format::alive::{Alive, Stage};
+use crate::engine::format::alive::{HeartbeatStage, PairHeartbeat};
 use crate::engine::format::layout;
-use crate::engine::format::stamp::Stamp;
+use crate::engine::format::stamp::UploadStamp;
 use crate::engine::io::reading::list_or_nothing;
-use crate::engine::io::{Home, Io, IoResult, Owner, TaskId, Trouble};
+use crate::engine::io::{EffectOwner, Io, IoResult, StorageError, TaskId, TaskOwner};
 use crate::engine::log::LogHandle;
-use crate::engine::log::history::Recorder;
-use crate::engine::operation::{Cause, ReplyAt};
+use crate::engine::log::history::HistoryRecorder;
+use crate::engine::operation::{ReplyAt, WakeCondition};
 use crate::engine::partition::Partitions;
 use crate::engine::units::{Instant, Offset};
 use alloc::format;
@@ -42,9 +42,9 @@ const PAIR_HEARTBEAT_MS: u64 = 2_000;
 /// The copies of a broker that has some.
 pub(crate) struct Replication {
     /// `None` until the start has ended.
-    recorder: Option<Rc<Recorder>>,
+    recorder: Option<Rc<HistoryRecorder>>,
     copies: SharedCopies,
-    tasks: Tasks<Ended>,
+    tasks: Tasks<ReplicationResult>,
     /// [`Timer::Copies`] is set.
     is_watching: bool,
     heartbeat: Option<TaskId>,
@@ -55,27 +55,27 @@ pub(crate) struct Replication {
     /// See [`Replication::doubts_store_since`].
     doubt_began: Option<Instant>,
     /// What heartbeats say. `None`: the broker is in no pair.
-    alive: Option<Alive>,
+    alive: Option<PairHeartbeat>,
     /// The store says that this broker has handed over.
     has_released: bool,
 }
 
 /// The result of a task.
-enum Ended {
+enum ReplicationResult {
     Listing(CopyId, IoResult<Vec<DirEntry>>),
     Heartbeat {
         store: CopyId,
         began: Instant,
         /// The last one that was sent before it.
-        stamp: Option<Stamp>,
+        stamp: Option<UploadStamp>,
         written: IoResult<()>,
     },
     Stamp(IoResult<()>),
     Release(IoResult<()>),
-    Making(CopyId, Result<(), Unmade>),
+    Making(CopyId, Result<(), ResyncError>),
     /// A run was to begin, or the last one to end.
     Run(Result<(), NotBegun>),
-    History(Result<(), Trouble>),
+    History(Result<(), StorageError>),
 }
 
 impl Replication {
@@ -96,7 +96,7 @@ impl Replication {
         Some(Replication {
             recorder: None,
             copies: Rc::new(RefCell::new(Copies::new(choice, &cx.memory, cx.config.memory_bytes))),
-            tasks: Tasks::new(Home::Replication),
+            tasks: Tasks::new(TaskOwner::Replication),
             is_watching: false,
             heartbeat: None,
             is_ending: false,
@@ -143,12 +143,12 @@ impl Replication {
         self.copies.borrow_mut().join_pair(is_same_as_store);
     }
 
-    pub(crate) fn health(&self, cx: &Context) -> Health {
+    pub(crate) fn health(&self, cx: &Context) -> PrimaryHealth {
         self.copies.borrow().health(cx.now().0)
     }
 
     /// Takes effect with the next heartbeat, unless the broker hands over.
-    pub(crate) fn say_in_heartbeats(&mut self, alive: Alive) {
+    pub(crate) fn say_in_heartbeats(&mut self, alive: PairHeartbeat) {
         if !self.is_releasing() {
             self.alive = Some(alive);
         }
@@ -159,10 +159,10 @@ impl Replication {
     pub(crate) fn release(&mut self, cx: &mut Context) -> bool {
         let store = self.copies.borrow().claimed_store().filter(|_| self.is_ending && !self.is_releasing());
         let (Some(store), Some(alive)) = (store, &mut self.alive) else { return false };
-        alive.stage = Stage::Released;
+        alive.stage = HeartbeatStage::Released;
         let (alive, timeout_ns) = (alive.clone(), cx.config.copy_timeout_ms * 1_000_000);
         self.tasks.spawn(cx, None, |io| async move {
-            Ended::Release(show_life(io.on_copy(store).with_full_timeout(timeout_ns), Some(alive)).await)
+            ReplicationResult::Release(show_life(io.on_copy(store).with_full_timeout(timeout_ns), Some(alive)).await)
         });
         true
     }
@@ -175,7 +175,7 @@ impl Replication {
     }
 
     fn is_releasing(&self) -> bool {
-        self.alive.as_ref().is_some_and(|alive| alive.stage == Stage::Released)
+        self.alive.as_ref().is_some_and(|alive| alive.stage == HeartbeatStage::Released)
     }
 
     pub(crate) fn has_released(&self) -> bool {
@@ -219,11 +219,11 @@ impl Replication {
     pub(crate) fn resume(&mut self, cx: &mut Context, partitions: &Partitions, task: TaskId) {
         match self.tasks.resume(task) {
             None => {}
-            Some(Ended::Listing(copy, Ok(entries))) if !entries.iter().any(|entry| entry.is_dir) => {
+            Some(ReplicationResult::Listing(copy, Ok(entries))) if !entries.iter().any(|entry| entry.is_dir) => {
                 self.lose(cx, copy, "its topics have vanished");
             }
-            Some(Ended::Listing(..)) => {}
-            Some(Ended::Heartbeat { store, began, stamp, written }) => {
+            Some(ReplicationResult::Listing(..)) => {}
+            Some(ReplicationResult::Heartbeat { store, began, stamp, written }) => {
                 self.heartbeat = None;
                 match written {
                     Ok(()) => {
@@ -235,21 +235,25 @@ impl Replication {
                     Err(error) => self.failed(cx, partitions, store, &error),
                 }
             }
-            Some(Ended::Stamp(Ok(()))) => self.copies.borrow_mut().stamps.is_writing = false,
-            Some(Ended::Stamp(Err(error))) => cx.halt("counting the uploads to the store", &error),
-            Some(Ended::Release(written)) => self.has_released = written.is_ok(),
-            Some(Ended::Making(id, Ok(()))) => {
+            Some(ReplicationResult::Stamp(Ok(()))) => self.copies.borrow_mut().stamps.is_writing = false,
+            Some(ReplicationResult::Stamp(Err(error))) => cx.halt("counting the uploads to the store", &error),
+            Some(ReplicationResult::Release(written)) => self.has_released = written.is_ok(),
+            Some(ReplicationResult::Making(id, Ok(()))) => {
                 self.save_history(cx);
                 let mut copies = self.copies.borrow_mut();
                 let copy = copies.get_mut(id);
-                (copy.state, copy.task) = (State::Whole, None);
+                (copy.state, copy.task) = (CopyState::Whole, None);
             }
-            Some(Ended::Making(id, Err(Unmade::Copy(error)))) => self.failed(cx, partitions, id, &error),
-            Some(Ended::Making(id, Err(Unmade::First(error)))) => {
+            Some(ReplicationResult::Making(id, Err(ResyncError::Copy(error)))) => {
+                self.failed(cx, partitions, id, &error)
+            }
+            Some(ReplicationResult::Making(id, Err(ResyncError::First(error)))) => {
                 self.lose(cx, id, &format!("it can't be made: {error}"))
             }
-            Some(Ended::Run(result)) => self.run_changed(cx, partitions, result),
-            Some(Ended::History(result)) => cx.halt_if_failed("writing the history of the directory", result),
+            Some(ReplicationResult::Run(result)) => self.run_changed(cx, partitions, result),
+            Some(ReplicationResult::History(result)) => {
+                cx.halt_if_failed("writing the history of the directory", result)
+            }
         }
     }
 
@@ -279,7 +283,11 @@ impl Replication {
         if mem::take(&mut self.copies.borrow_mut().stamps.is_due) {
             self.copies.borrow_mut().stamps.is_writing = true;
             let copies = self.copies();
-            self.tasks.spawn(cx, None, |io| async move { Ended::Stamp(stamps::upload_next(io, copies).await) });
+            self.tasks.spawn(
+                cx,
+                None,
+                |io| async move { ReplicationResult::Stamp(stamps::upload_next(io, copies).await) },
+            );
         }
     }
 
@@ -324,7 +332,7 @@ impl Replication {
         let (since, doubt) = (self.lacks_copies_since(cx), self.doubts_store_since(cx));
         let doubt_has_ended = mem::replace(&mut self.doubt_began, doubt).is_some() && doubt.is_none();
         if (mem::replace(&mut self.shortage_began, since).is_some() && since.is_none()) || doubt_has_ended {
-            cx.notify(Notice::Wake(Cause::Copies));
+            cx.notify(Notice::Wake(WakeCondition::Copies));
         }
     }
 
@@ -358,7 +366,8 @@ impl Replication {
         if cx.is_serving() && copies.needs_run(now.0) {
             drop(copies);
             let copies = self.copies();
-            let task = self.tasks.spawn(cx, None, |io| async move { Ended::Run(begin_run(io, copies).await) });
+            let task =
+                self.tasks.spawn(cx, None, |io| async move { ReplicationResult::Run(begin_run(io, copies).await) });
             self.copies.borrow_mut().run_task = Some(task);
         }
     }
@@ -389,11 +398,14 @@ impl Replication {
         }
         let to_make = if cx.is_serving() { self.copies.borrow().to_make(now.0) } else { Vec::new() };
         for id in to_make {
-            self.copies.borrow_mut().get_mut(id).state = State::Making;
-            let follows = cx.io.owned_by(Owner::Follower(id)).on_copy(id);
+            self.copies.borrow_mut().get_mut(id).state = CopyState::Making;
+            let follows = cx.io.owned_by(EffectOwner::Follower(id)).on_copy(id);
             let (copies, expected, config) = (self.copies(), partitions.expected_paths(), cx.config.clone());
             let make = |io| async move {
-                Ended::Making(id, make_copy(io, follows, copies, id, expected, &config, reserve_bytes).await)
+                ReplicationResult::Making(
+                    id,
+                    make_copy(io, follows, copies, id, expected, &config, reserve_bytes).await,
+                )
             };
             let task = self.tasks.spawn(cx, None, make);
             self.copies.borrow_mut().get_mut(id).task = Some(task);
@@ -418,7 +430,7 @@ impl Replication {
         for copy in members {
             let config = cx.config.clone();
             self.tasks.spawn(cx, None, |io| async move {
-                Ended::Listing(copy, list_or_nothing(&reader(&io, copy, &config), layout::TOPICS).await)
+                ReplicationResult::Listing(copy, list_or_nothing(&reader(&io, copy, &config), layout::TOPICS).await)
             });
         }
         self.save_history(cx);
@@ -434,7 +446,7 @@ impl Replication {
         }
         let (alive, began, stamp) = (self.alive.clone(), cx.now(), self.copies.borrow().stamps.sent);
         let write = |io: Io| async move {
-            Ended::Heartbeat { store, began, stamp, written: show_life(io.on_copy(store), alive).await }
+            ReplicationResult::Heartbeat { store, began, stamp, written: show_life(io.on_copy(store), alive).await }
         };
         self.heartbeat = Some(self.tasks.spawn(cx, None, write));
     }
@@ -442,7 +454,7 @@ impl Replication {
     /// Saves the changes of the history that no task waits for.
     fn save_history(&mut self, cx: &mut Context) {
         if let Some(recorder) = self.recorder.clone().filter(|recorder| recorder.needs_saving() && !cx.has_ended()) {
-            self.tasks.spawn(cx, None, |io| async move { Ended::History(recorder.save(&io).await) });
+            self.tasks.spawn(cx, None, |io| async move { ReplicationResult::History(recorder.save(&io).await) });
         }
     }
 
@@ -459,7 +471,7 @@ impl Replication {
         }
         // Another broker has taken over, or is about to. It has everything that was answered REPLICATED. Before the
         // store has everything, the broker does not know what that is.
-        let was_complete = self.copies.borrow_mut().get_mut(id).state == State::Member;
+        let was_complete = self.copies.borrow_mut().get_mut(id).state == CopyState::Member;
         for partition in partitions.by_name().filter(|it| was_complete && !layout::has_brokers_state(it.full_name())) {
             let (replicated, durable) = (partition.log().mark(Level::Replicated), partition.log().durable());
             if replicated < durable {
@@ -476,7 +488,7 @@ impl Replication {
 
     /// A copy can't be used any more.
     pub(crate) fn lose(&mut self, cx: &mut Context, id: CopyId, reason: &str) {
-        if matches!(self.copies.borrow_mut().get_mut(id).state, State::Lost { .. } | State::Unusable) {
+        if matches!(self.copies.borrow_mut().get_mut(id).state, CopyState::Lost { .. } | CopyState::Unusable) {
             return;
         }
         self.give_up(cx, id);
@@ -529,7 +541,7 @@ impl Replication {
 
     fn report_members(&self, cx: &Context) {
         let copies = self.copies.borrow();
-        let members = copies.iter().filter(|(_, copy)| copy.state == State::Member);
+        let members = copies.iter().filter(|(_, copy)| copy.state == CopyState::Member);
         let names: Vec<&str> = members.map(|(_, copy)| copy.name.as_str()).collect();
         let fields = [
             ("needed", FieldValue::Number(copies.needed())),
@@ -546,7 +558,7 @@ impl Replication {
         self.copies.borrow_mut().hurry_from_now_on();
         cx.io.hurry();
         let making: Vec<CopyId> =
-            self.copies.borrow().iter().filter(|(_, copy)| copy.state == State::Making).map(|(id, _)| id).collect();
+            self.copies.borrow().iter().filter(|(_, copy)| copy.state == CopyState::Making).map(|(id, _)| id).collect();
         making.into_iter().for_each(|id| self.give_up(cx, id));
         self.abandon_heartbeat();
     }
@@ -565,7 +577,7 @@ impl Replication {
         }
         self.is_ending = true;
         let copies = self.copies();
-        let task = self.tasks.spawn(cx, None, |io| async move { Ended::Run(end_run(io, copies).await) });
+        let task = self.tasks.spawn(cx, None, |io| async move { ReplicationResult::Run(end_run(io, copies).await) });
         self.copies.borrow_mut().run_task = Some(task);
         true
     }

@@ -7,7 +7,7 @@
 //! A round through everything has a second half, for all other files (`damage/scrub.rs`). With copies, what is damaged
 //! is healed.
 
-use super::Activity;
+use super::ClientActivity;
 use super::healing::Healing;
 use crate::engine::api::ScrubStatus;
 use crate::engine::context::Context;
@@ -16,11 +16,11 @@ use crate::engine::context::timers::Timer;
 use crate::engine::effect::{Effect, FieldValue, IoError, IoErrorKind};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout;
-use crate::engine::io::{Home, Io, PartitionId, TaskId};
+use crate::engine::io::{Io, PartitionId, TaskId, TaskOwner};
 use crate::engine::log::LogHandle;
-use crate::engine::log::check::{Check, Progress};
+use crate::engine::log::check::{CheckProgress, SegmentCheck};
 use crate::engine::partition::Partitions;
-use crate::engine::recovery::metadata_files::Target;
+use crate::engine::recovery::metadata_files::LogFile;
 use crate::engine::units::{Instant, Offset};
 
 /// A client that has sent a request within this time counts as active.
@@ -35,25 +35,25 @@ const PACKING_MS: u64 = 100;
 /// The state of scrubbing.
 pub(super) struct Scrub {
     /// `None`: the next round has not begun.
-    round: Option<Round>,
+    round: Option<ScrubRound>,
     /// When the last round through everything began. At first, when the broker became ready.
     last: Instant,
     /// When it continues, unless a piece is being read.
     timer: Option<Instant>,
     /// At most one.
-    pieces: Tasks<Piece>,
+    pieces: Tasks<CheckedPiece>,
 }
 
 /// A piece of a segment that was read.
-struct Piece {
+struct CheckedPiece {
     log: LogHandle,
-    check: Check,
+    check: SegmentCheck,
     bytes: u64,
-    progress: Result<Progress, IoError>,
+    progress: Result<CheckProgress, IoError>,
 }
 
 /// One round through all topics.
-struct Round {
+struct ScrubRound {
     /// Check only what the start has not read.
     unread_only: bool,
     begun: Instant,
@@ -61,7 +61,7 @@ struct Round {
     /// are. Segments that are closed from then on wait for the next round.
     next: Option<(PartitionId, Offset)>,
     /// The segment that is being checked, between two pieces.
-    running: Option<(PartitionId, Check)>,
+    running: Option<(PartitionId, SegmentCheck)>,
     checked_bytes: u64,
     total_bytes: u64,
     damaged: u64,
@@ -69,9 +69,9 @@ struct Round {
     has_second_half: bool,
 }
 
-impl Round {
+impl ScrubRound {
     /// The segment to go on with.
-    fn next_check<'a>(&mut self, partitions: &'a Partitions) -> Option<(&'a LogHandle, Check)> {
+    fn next_check<'a>(&mut self, partitions: &'a Partitions) -> Option<(&'a LogHandle, SegmentCheck)> {
         if let Some((partition, check)) = self.running.take().and_then(|(id, check)| Some((partitions.get(id)?, check)))
         {
             return Some((partition.log(), check));
@@ -89,7 +89,7 @@ impl Round {
 
 impl Scrub {
     pub(super) fn new() -> Scrub {
-        Scrub { round: None, last: Instant::ZERO, timer: None, pieces: Tasks::new(Home::Maintenance) }
+        Scrub { round: None, last: Instant::ZERO, timer: None, pieces: Tasks::new(TaskOwner::Maintenance) }
     }
 
     /// The broker is ready: begins with what the start has not read.
@@ -158,7 +158,7 @@ impl Scrub {
     }
 
     fn begin_round(&mut self, cx: &mut Context, partitions: &Partitions, healing: &mut Healing, unread_only: bool) {
-        let mut round = Round {
+        let mut round = ScrubRound {
             unread_only,
             begun: cx.now(),
             next: Some(Default::default()),
@@ -186,7 +186,7 @@ impl Scrub {
         cx: &mut Context,
         partitions: &Partitions,
         healing: &mut Healing,
-        activity: Activity<'_>,
+        activity: ClientActivity<'_>,
     ) {
         self.timer = None;
         if !cx.is_serving() || cx.config.scrub_rate == 0 {
@@ -203,19 +203,25 @@ impl Scrub {
         self.pieces.spawn(cx, log.in_use(), |io| async move {
             let before = check.position();
             let progress = read_piece(&io, &log, &mut check).await;
-            Piece { log, bytes: check.position().saturating_sub(before), check, progress }
+            CheckedPiece { log, bytes: check.position().saturating_sub(before), check, progress }
         });
     }
 
     /// Continues a task, if it is this one's.
-    pub(super) fn resume(&mut self, cx: &mut Context, healing: &mut Healing, task: TaskId, activity: Activity<'_>) {
-        let Some(Piece { log, check, bytes, progress }) = self.pieces.resume(task) else { return };
+    pub(super) fn resume(
+        &mut self,
+        cx: &mut Context,
+        healing: &mut Healing,
+        task: TaskId,
+        activity: ClientActivity<'_>,
+    ) {
+        let Some(CheckedPiece { log, check, bytes, progress }) = self.pieces.resume(task) else { return };
         let round = self.round.as_mut().expect("it ends only between two pieces");
         round.checked_bytes += bytes;
         match progress {
-            Ok(Progress::More) => round.running = Some((log.key().partition, check)),
-            Ok(Progress::Whole(_) | Progress::Gone) => {}
-            Ok(Progress::Damaged(damage)) => {
+            Ok(CheckProgress::More) => round.running = Some((log.key().partition, check)),
+            Ok(CheckProgress::Whole(_) | CheckProgress::Gone) => {}
+            Ok(CheckProgress::Damaged(damage)) => {
                 round.damaged += 1;
                 let fields = [
                     ("topic", FieldValue::Text(log.name().into())),
@@ -225,7 +231,7 @@ impl Scrub {
                     ("reason", FieldValue::Text(damage.reason)),
                 ];
                 cx.report("DAMAGED", fields);
-                healing.heal(cx, &log, Target::Segment(check.base()), None);
+                healing.heal(cx, &log, LogFile::Segment(check.base()), None);
             }
             // The broker itself has removed or replaced the segment meanwhile.
             Err(error) if error.kind == IoErrorKind::NotFound && !log.uses_file(check.file()) => {}
@@ -236,7 +242,7 @@ impl Scrub {
             }
             // The force has succeeded, but the file has no name any more.
             Err(error) if error.kind == IoErrorKind::NotFound && cx.has_copies => {
-                healing.heal(cx, &log, Target::Segment(check.base()), None);
+                healing.heal(cx, &log, LogFile::Segment(check.base()), None);
             }
             Err(error) => return cx.halt("forcing a closed segment", &error),
         }
@@ -272,15 +278,15 @@ impl Scrub {
 }
 
 /// By how much the rate is divided now.
-fn slowdown(cx: &Context, activity: Activity<'_>) -> u64 {
+fn slowdown(cx: &Context, activity: ClientActivity<'_>) -> u64 {
     if activity(cx.now().before_ms(ACTIVE_MS)) { SLOWER_WHEN_ACTIVE } else { 1 }
 }
 
 /// Reads the next piece of a segment from the device, and not from a cache that hides damage. The error is that of a failed
 /// force.
-async fn read_piece(io: &Io, log: &LogHandle, check: &mut Check) -> Result<Progress, IoError> {
+async fn read_piece(io: &Io, log: &LogHandle, check: &mut SegmentCheck) -> Result<CheckProgress, IoError> {
     if !check.is_there(log) {
-        return Ok(Progress::Gone);
+        return Ok(CheckProgress::Gone);
     }
     let file = check.file();
     if check.position() == 0 {
@@ -289,7 +295,7 @@ async fn read_piece(io: &Io, log: &LogHandle, check: &mut Check) -> Result<Progr
         let _ = io.call(Effect::DropCache { file }).await;
     }
     let progress = check.read_on(io, log).await;
-    if !matches!(progress, Progress::More | Progress::Gone) {
+    if !matches!(progress, CheckProgress::More | CheckProgress::Gone) {
         let _ = io.call(Effect::DropCache { file }).await;
     }
     Ok(progress)

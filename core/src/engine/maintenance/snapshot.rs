@@ -16,7 +16,7 @@
 //! - The broker stops. Then the snapshot stays where it is, and the next start removes it, as after a crash.
 
 use super::disk_full::retry_writes;
-use crate::engine::api::{Reply, Ticket};
+use crate::engine::api::{OperationId, Reply};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
@@ -24,10 +24,10 @@ use crate::engine::effect::{ConnectionId, Effect, FieldValue, IoError};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout;
 use crate::engine::format::topic_file::{add_features, render_format};
-use crate::engine::io::{Home, Io, TaskId};
+use crate::engine::io::{Io, TaskId, TaskOwner};
 use crate::engine::log::files;
 use crate::engine::log::snapshot::{self, LogSnapshot, SnapshotError};
-use crate::engine::operation::{Cause, HandlerResult, Outcome};
+use crate::engine::operation::{HandlerResult, Outcome, WakeCondition};
 use crate::engine::partition::{Partition, Partitions};
 use alloc::format;
 use alloc::rc::Rc;
@@ -41,16 +41,16 @@ use core::task::Poll;
 
 /// The state of the snapshot.
 pub(super) struct Snapshot {
-    stage: Stage,
+    stage: SnapshotStage,
     /// Tells the running task to end after its current step.
     given_up: Rc<Cell<bool>>,
     /// Producers wait for the space that the snapshot takes.
     frees_space: bool,
-    tasks: Tasks<Ended>,
+    tasks: Tasks<SnapshotResult>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Stage {
+enum SnapshotStage {
     /// There is no snapshot.
     No,
     /// Files are being linked. None may be removed.
@@ -62,36 +62,41 @@ enum Stage {
 }
 
 /// The result of a task.
-enum Ended {
-    Linking(Ticket, Result<Vec<LogSnapshot>, SnapshotError>),
-    Filling(Ticket, Result<(), SnapshotError>),
+enum SnapshotResult {
+    Linking(OperationId, Result<Vec<LogSnapshot>, SnapshotError>),
+    Filling(OperationId, Result<(), SnapshotError>),
     Removal(Result<(), IoError>),
 }
 
 impl Snapshot {
     pub(super) fn new() -> Snapshot {
-        Snapshot { stage: Stage::No, given_up: Rc::default(), frees_space: false, tasks: Tasks::new(Home::Maintenance) }
+        Snapshot {
+            stage: SnapshotStage::No,
+            given_up: Rc::default(),
+            frees_space: false,
+            tasks: Tasks::new(TaskOwner::Maintenance),
+        }
     }
 
     /// Whether no segment may be removed or packed, and no topic deleted.
     pub(super) fn needs_files(&self) -> bool {
-        matches!(self.stage, Stage::Linking(_))
+        matches!(self.stage, SnapshotStage::Linking(_))
     }
 
-    pub(super) fn begin(&mut self, cx: &mut Context, partitions: &Partitions, operation: Ticket) -> HandlerResult {
+    pub(super) fn begin(&mut self, cx: &mut Context, partitions: &Partitions, operation: OperationId) -> HandlerResult {
         match self.stage {
-            Stage::No if partitions.storage().disk.is_full() => {
+            SnapshotStage::No if partitions.storage().disk.is_full() => {
                 return Err(RequestError::new(Code::DiskFull, "the disk is full; a backup needs some space there"));
             }
-            Stage::No => {}
-            Stage::Removing => return Ok(Outcome::wait([Cause::Snapshot])),
+            SnapshotStage::No => {}
+            SnapshotStage::Removing => return Ok(Outcome::wait([WakeCondition::Snapshot])),
             _ => return Err(no_snapshot("another backup is being made; try again when it has ended")),
         }
         // A backup without a partition would in time replace the last one that has it.
         partitions.check_none_missing()?;
         let log_snapshots: Vec<LogSnapshot> = partitions.by_name().flat_map(Partition::snapshots).collect();
         partitions.logs().for_each(|log| log.keep_files(cx, true));
-        let given_up = self.enter(Stage::Linking(operation.connection));
+        let given_up = self.enter(SnapshotStage::Linking(operation.connection));
         let ids = || log_snapshots.iter().map(LogSnapshot::log_id).collect();
         let history = partitions.storage().recorder().map(|recorder| recorder.get().for_backup(&ids()));
         self.tasks.spawn(cx, None, |io| async move {
@@ -105,19 +110,19 @@ impl Snapshot {
                 }
                 Ok(log_snapshots)
             };
-            Ended::Linking(operation, linking.await)
+            SnapshotResult::Linking(operation, linking.await)
         });
         Ok(Outcome::BLOCKING)
     }
 
     /// Begins a stage that can be given up anew.
-    fn enter(&mut self, stage: Stage) -> Rc<Cell<bool>> {
+    fn enter(&mut self, stage: SnapshotStage) -> Rc<Cell<bool>> {
         (self.stage, self.given_up) = (stage, Rc::default());
         self.given_up.clone()
     }
 
     pub(super) fn end(&mut self, cx: &mut Context, connection: ConnectionId) -> HandlerResult {
-        if self.stage != Stage::Whole(connection) {
+        if self.stage != SnapshotStage::Whole(connection) {
             return Err(no_snapshot("this connection has no snapshot; the broker removes it when the disk is full"));
         }
         self.remove(cx);
@@ -128,9 +133,9 @@ impl Snapshot {
     pub(super) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) {
         match self.tasks.resume(task) {
             None => {}
-            Some(Ended::Linking(operation, linked)) => {
+            Some(SnapshotResult::Linking(operation, linked)) => {
                 partitions.logs().for_each(|log| log.keep_files(cx, false));
-                self.stage = Stage::Filling(operation.connection);
+                self.stage = SnapshotStage::Filling(operation.connection);
                 let given_up = self.given_up.clone();
                 self.tasks.spawn(cx, None, |io| async move {
                     let filling = async {
@@ -139,24 +144,24 @@ impl Snapshot {
                         }
                         Ok(())
                     };
-                    Ended::Filling(operation, filling.await)
+                    SnapshotResult::Filling(operation, filling.await)
                 });
             }
-            Some(Ended::Filling(operation, filled)) => {
+            Some(SnapshotResult::Filling(operation, filled)) => {
                 self.filled(cx, operation, filled);
                 // A broker that stops removes no snapshot, so nobody may wait for its space.
-                if self.frees_space && matches!(self.stage, Stage::No) {
+                if self.frees_space && matches!(self.stage, SnapshotStage::No) {
                     self.removed(cx, partitions, Ok(()));
                 }
             }
-            Some(Ended::Removal(result)) => self.removed(cx, partitions, result),
+            Some(SnapshotResult::Removal(result)) => self.removed(cx, partitions, result),
         }
     }
 
-    fn filled(&mut self, cx: &mut Context, operation: Ticket, filled: Result<(), SnapshotError>) {
+    fn filled(&mut self, cx: &mut Context, operation: OperationId, filled: Result<(), SnapshotError>) {
         let error = match filled {
             Ok(()) if !self.given_up.get() => {
-                self.stage = Stage::Whole(operation.connection);
+                self.stage = SnapshotStage::Whole(operation.connection);
                 return cx.outbox.answer(operation, Reply::Snapshot { directory: cx.config.directory.clone() });
             }
             _ if !cx.is_serving() => cx.refusal(),
@@ -169,21 +174,21 @@ impl Snapshot {
 
     fn remove(&mut self, cx: &mut Context) {
         if !cx.is_serving() {
-            self.stage = Stage::No;
+            self.stage = SnapshotStage::No;
             return;
         }
-        let given_up = self.enter(Stage::Removing);
+        let given_up = self.enter(SnapshotStage::Removing);
         self.tasks.spawn(cx, None, |io| async move {
             let mut removal = pin!(files::remove_tree(&io, layout::SNAPSHOT));
             // A removal has one effect at a time. So it can end after any of them.
             let removal =
                 poll_fn(|context| if given_up.get() { Poll::Ready(Ok(())) } else { removal.as_mut().poll(context) });
-            Ended::Removal(removal.await)
+            SnapshotResult::Removal(removal.await)
         });
     }
 
     fn removed(&mut self, cx: &mut Context, partitions: &mut Partitions, result: Result<(), IoError>) {
-        self.stage = Stage::No;
+        self.stage = SnapshotStage::No;
         if let Err(error) = result {
             // The next snapshot or the next start tries again.
             cx.report("SNAPSHOT_NOT_REMOVED", [("reason", FieldValue::Text(format!("{error}")))]);
@@ -196,16 +201,16 @@ impl Snapshot {
             retry_writes(cx, partitions);
             partitions.all_mut().for_each(|partition| partition.retry_waiters(cx));
         }
-        cx.notify(Notice::Wake(Cause::Snapshot));
+        cx.notify(Notice::Wake(WakeCondition::Snapshot));
     }
 
     /// The disk is full. Removes the snapshot if there is one, and lets producers wait for that. Returns whether it does.
     pub(super) fn free_space(&mut self, cx: &mut Context, partitions: &Partitions) -> bool {
         match self.stage {
-            Stage::No => return false,
-            Stage::Linking(_) | Stage::Filling(_) => self.give_up(),
-            Stage::Whole(_) => self.remove(cx),
-            Stage::Removing => {}
+            SnapshotStage::No => return false,
+            SnapshotStage::Linking(_) | SnapshotStage::Filling(_) => self.give_up(),
+            SnapshotStage::Whole(_) => self.remove(cx),
+            SnapshotStage::Removing => {}
         }
         self.frees_space = true;
         partitions.logs().for_each(|log| log.set_freeing(true));
@@ -215,14 +220,14 @@ impl Snapshot {
     /// The client is gone, and needs no snapshot.
     pub(super) fn leave(&mut self, cx: &mut Context, connection: ConnectionId) {
         match self.stage {
-            Stage::Linking(owner) | Stage::Filling(owner) if owner == connection => self.give_up(),
-            Stage::Whole(owner) if owner == connection => self.remove(cx),
+            SnapshotStage::Linking(owner) | SnapshotStage::Filling(owner) if owner == connection => self.give_up(),
+            SnapshotStage::Whole(owner) if owner == connection => self.remove(cx),
             _ => {}
         }
     }
 
     pub(super) fn is_used_by(&self, connection: ConnectionId) -> bool {
-        self.stage == Stage::Whole(connection)
+        self.stage == SnapshotStage::Whole(connection)
     }
 
     /// Ends what is running after its current step.

@@ -5,7 +5,7 @@
 use super::consumer::Consumer;
 use crate::engine::access::{User, Users, host};
 use crate::engine::acl::ProvisionedUser;
-use crate::engine::api::Ticket;
+use crate::engine::api::OperationId;
 use crate::engine::effect::ConnectionId;
 use crate::engine::io::{LogKey, PartitionId};
 use crate::engine::units::Offset;
@@ -50,7 +50,7 @@ impl Principal {
 
 /// Why an operation keeps its session from running the next request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Block {
+pub(crate) enum BlockReason {
     Running,
     WaitingForMessages,
     Waiting,
@@ -92,10 +92,10 @@ impl Usage {
 
 /// A view of a connection. It can outlive the connection.
 #[derive(Clone, Debug)]
-pub(crate) struct Caller(Rc<State>);
+pub(crate) struct Caller(Rc<CallerState>);
 
 #[derive(Debug)]
-struct State {
+struct CallerState {
     connection: ConnectionId,
     peer: String,
     reached: RefCell<String>,
@@ -107,7 +107,7 @@ struct State {
     has_ended: Cell<bool>,
     may_return: Cell<bool>,
     /// By the number of the operation, each with the memory that it takes.
-    blocks: RefCell<BTreeMap<u64, (Block, u64)>>,
+    blocks: RefCell<BTreeMap<u64, (BlockReason, u64)>>,
     /// The part of that memory which a read has given back while it waits for its turn.
     unused_bytes: Cell<u64>,
     usage: RefCell<Usage>,
@@ -180,24 +180,25 @@ impl Caller {
     /// Whether it has closed its sending side while it waits for messages, as a consumer that was killed. It can't send
     /// an ACK, so nobody needs to wait for it.
     pub(crate) fn has_left(&self) -> bool {
-        self.has_ended() && self.has(Block::WaitingForMessages)
+        self.has_ended() && self.has(BlockReason::WaitingForMessages)
     }
 
     /// Whether one of its operations blocks it for this reason.
-    pub(crate) fn has(&self, block: Block) -> bool {
+    pub(crate) fn has(&self, block: BlockReason) -> bool {
         self.0.blocks.borrow().values().any(|(other, _)| *other == block)
     }
 
     /// Whether this operation is one of its own, and has not ended.
-    pub(crate) fn is_blocked_by(&self, operation: Ticket) -> bool {
+    pub(crate) fn is_blocked_by(&self, operation: OperationId) -> bool {
         operation.connection == self.connection() && self.0.blocks.borrow().contains_key(&operation.request)
     }
 
     /// Its operations that wait.
-    pub(crate) fn waiting(&self) -> Vec<Ticket> {
+    pub(crate) fn waiting(&self) -> Vec<OperationId> {
         let blocks = self.0.blocks.borrow();
-        let waiting = blocks.iter().filter(|(_, (block, _))| !matches!(block, Block::Running | Block::Paced));
-        waiting.map(|(number, _)| Ticket { connection: self.connection(), request: *number }).collect()
+        let waiting =
+            blocks.iter().filter(|(_, (block, _))| !matches!(block, BlockReason::Running | BlockReason::Paced));
+        waiting.map(|(number, _)| OperationId { connection: self.connection(), request: *number }).collect()
     }
 
     /// So much of the memory that is set aside for its reply does not count for now.
@@ -215,7 +216,7 @@ pub(crate) struct CallerControl(Caller);
 
 impl CallerControl {
     pub(crate) fn new(connection: ConnectionId, peer: String, principal: Principal) -> CallerControl {
-        CallerControl(Caller(Rc::new(State {
+        CallerControl(Caller(Rc::new(CallerState {
             connection,
             peer,
             reached: RefCell::default(),
@@ -231,7 +232,7 @@ impl CallerControl {
         })))
     }
 
-    fn state(&self) -> &State {
+    fn state(&self) -> &CallerState {
         &self.0.0
     }
 
@@ -261,7 +262,7 @@ impl CallerControl {
     }
 
     /// The operation with this number blocks the session, and takes this much memory.
-    pub(crate) fn block(&self, number: u64, block: Block, bytes: u64) {
+    pub(crate) fn block(&self, number: u64, block: BlockReason, bytes: u64) {
         self.state().blocks.borrow_mut().insert(number, (block, bytes));
     }
 
@@ -283,7 +284,7 @@ impl CallerControl {
 
     /// Whether its scripts may begin no further operation.
     pub(crate) fn blocks_scripts(&self) -> bool {
-        self.state().blocks.borrow().values().any(|(block, _)| *block != Block::Paced)
+        self.state().blocks.borrow().values().any(|(block, _)| *block != BlockReason::Paced)
     }
 
     /// The memory of the operations that block it.

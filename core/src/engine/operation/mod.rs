@@ -1,6 +1,6 @@
 //! Operations: what sessions and partitions exchange.
 //!
-//! A session turns a request on the wire into one or more operations. Each has an id, its [`Ticket`], and exactly one
+//! A session turns a request on the wire into one or more operations. Each has an id, its [`OperationId`], and exactly one
 //! result. Whoever runs an operation either returns that result or leaves it in the [`Outbox`] later. The session puts
 //! the results in order.
 
@@ -10,13 +10,13 @@ mod outbox;
 mod rights;
 mod waiters;
 
-pub(crate) use caller::{Block, Caller, CallerControl, LastBatchId, Principal};
+pub(crate) use caller::{BlockReason, Caller, CallerControl, LastBatchId, Principal};
 pub(crate) use consumer::Consumer;
 pub(crate) use outbox::{Outbox, Output, ReplyAt};
-pub(crate) use waiters::{Cause, Waiters};
+pub(crate) use waiters::{Waiters, WakeCondition};
 
-use crate::engine::acl::Needs;
-use crate::engine::api::{Reply, Request, Ticket};
+use crate::engine::acl::RequiredAcls;
+use crate::engine::api::{OperationId, Reply, Request};
 use crate::engine::config::Config;
 use crate::engine::error::RequestError;
 use crate::engine::units::Instant;
@@ -26,7 +26,7 @@ use alloc::vec::Vec;
 /// An operation, apart from what it asks for.
 #[derive(Clone, Debug)]
 pub(crate) struct Operation {
-    pub(crate) id: Ticket,
+    pub(crate) id: OperationId,
     pub(crate) caller: Caller,
     /// When its request was read.
     pub(crate) received: Instant,
@@ -45,7 +45,7 @@ pub(crate) struct Operation {
     /// is due when it is durable.
     pub(crate) is_held_change: bool,
     /// What ACLs must allow, if its caller is a provisioned user. Only requests of Kafka's have any.
-    pub(crate) needs: Needs,
+    pub(crate) needs: RequiredAcls,
 }
 
 /// What has become of an operation after one attempt.
@@ -68,7 +68,7 @@ pub(crate) type HandlerResult = Result<Outcome, RequestError>;
 #[derive(Debug)]
 pub(crate) struct Wait {
     /// It runs again when any of these happens. Never empty.
-    pub(crate) causes: Vec<Cause>,
+    pub(crate) causes: Vec<WakeCondition>,
     /// When to give up and answer with [`Request::result_at_deadline`].
     pub(crate) deadline: Option<Instant>,
     /// What to run then, if it is not the same request.
@@ -80,12 +80,17 @@ impl Outcome {
     pub(crate) const BLOCKING: Outcome = Outcome::Blocking { reply_bytes: 0 };
 
     /// A wait without a deadline.
-    pub(crate) fn wait(causes: impl Into<Vec<Cause>>) -> Outcome {
+    pub(crate) fn wait(causes: impl Into<Vec<WakeCondition>>) -> Outcome {
         Outcome::Wait(Wait { causes: causes.into(), deadline: None, request: None })
     }
 
     /// For a FETCH, READ or RESERVE that finds no message: it waits for as long as it asks, within the limit.
-    pub(crate) fn no_messages(config: &Config, now: Instant, causes: impl Into<Vec<Cause>>, wait_ms: u64) -> Outcome {
+    pub(crate) fn no_messages(
+        config: &Config,
+        now: Instant,
+        causes: impl Into<Vec<WakeCondition>>,
+        wait_ms: u64,
+    ) -> Outcome {
         if wait_ms == 0 {
             return Outcome::Done(Reply::no_messages());
         }

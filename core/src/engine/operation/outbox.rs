@@ -1,6 +1,6 @@
 //! The one way from an operation to its session.
 
-use crate::engine::api::{FanOut, Label, Level, Reply, Ticket, not_replicated};
+use crate::engine::api::{FanOut, Level, OperationId, PartitionLabel, Reply, not_replicated};
 use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::format::names;
 use crate::engine::units::Offset;
@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 
 /// The results that the sessions have not taken yet, in order. The broker empties it before each notice.
 #[derive(Default)]
-pub(crate) struct Outbox(Vec<(Ticket, Output)>);
+pub(crate) struct Outbox(Vec<(OperationId, Output)>);
 
 /// A result, or a step towards one.
 #[derive(Debug, PartialEq)]
@@ -29,7 +29,7 @@ pub(crate) enum Output {
     /// The broker's time of a script's batch. Its result follows. This replaces the time of an earlier attempt.
     AppendTime(i64),
     /// The result follows, and has to tell its partition. This replaces the label of an earlier attempt.
-    Label(Label),
+    Label(PartitionLabel),
     /// There is no result: the session runs the request in each partition instead.
     FanOut(Box<FanOut>),
     /// The result, which must not be sent before [`Output::Release`]. Its bytes count from now on (P13).
@@ -41,21 +41,21 @@ pub(crate) enum Output {
 
 impl Outbox {
     #[inline]
-    pub(crate) fn push(&mut self, operation: Ticket, output: Output) {
+    pub(crate) fn push(&mut self, operation: OperationId, output: Output) {
         self.0.push((operation, output));
     }
 
     #[inline]
-    pub(crate) fn answer(&mut self, operation: Ticket, reply: Reply) {
+    pub(crate) fn answer(&mut self, operation: OperationId, reply: Reply) {
         self.push(operation, Output::Reply(reply));
     }
 
-    pub(crate) fn finish(&mut self, operation: Ticket, result: Result<Reply, RequestError>) {
+    pub(crate) fn finish(&mut self, operation: OperationId, result: Result<Reply, RequestError>) {
         self.push(operation, result.map_or_else(Output::Refused, Output::Reply));
     }
 
     /// Refuses with a sentence that may have escaped names, which people should see unescaped.
-    pub(crate) fn refuse(&mut self, operation: Ticket, mut error: RequestError) {
+    pub(crate) fn refuse(&mut self, operation: OperationId, mut error: RequestError) {
         // Kafka's errors quote only what the client has sent.
         if error.for_kafka().is_none() {
             error.sentence = names::unescape_in_sentence(&error.sentence);
@@ -70,7 +70,7 @@ impl Outbox {
 
     /// Passes every entry to `take`, and forgets it.
     #[inline]
-    pub(crate) fn drain(&mut self, mut take: impl FnMut(Ticket, &Output)) {
+    pub(crate) fn drain(&mut self, mut take: impl FnMut(OperationId, &Output)) {
         /// One force can answer a hundred thousand publishes. Their room is not kept.
         const ENTRIES_KEPT: usize = 1024;
         self.0.iter().for_each(|(operation, output)| take(*operation, output));
@@ -82,12 +82,12 @@ impl Outbox {
 /// A result that lacks only the level that was reached.
 #[derive(Debug)]
 pub(crate) struct ReplyAt {
-    operation: Ticket,
-    result: Unleveled,
+    operation: OperationId,
+    result: ReplyKind,
 }
 
 #[derive(Debug)]
-enum Unleveled {
+enum ReplyKind {
     Acked(Offset),
     Confirmed(u64),
     Forced,
@@ -97,47 +97,47 @@ enum Unleveled {
 }
 
 impl ReplyAt {
-    pub(crate) fn acked(operation: Ticket, committed: Offset) -> ReplyAt {
-        ReplyAt { operation, result: Unleveled::Acked(committed) }
+    pub(crate) fn acked(operation: OperationId, committed: Offset) -> ReplyAt {
+        ReplyAt { operation, result: ReplyKind::Acked(committed) }
     }
 
-    pub(crate) fn confirmed(operation: Ticket, count: u64) -> ReplyAt {
-        ReplyAt { operation, result: Unleveled::Confirmed(count) }
+    pub(crate) fn confirmed(operation: OperationId, count: u64) -> ReplyAt {
+        ReplyAt { operation, result: ReplyKind::Confirmed(count) }
     }
 
-    pub(crate) fn forced(operation: Ticket) -> ReplyAt {
-        ReplyAt { operation, result: Unleveled::Forced }
+    pub(crate) fn forced(operation: OperationId) -> ReplyAt {
+        ReplyAt { operation, result: ReplyKind::Forced }
     }
 
     /// `results`: see [`Reply::Committed`].
-    pub(crate) fn committed(operation: Ticket, results: Option<Vec<u64>>) -> ReplyAt {
-        ReplyAt { operation, result: Unleveled::Committed(results) }
+    pub(crate) fn committed(operation: OperationId, results: Option<Vec<u64>>) -> ReplyAt {
+        ReplyAt { operation, result: ReplyKind::Committed(results) }
     }
 
     /// For a client that can't be told of a lower level. It gets [`KafkaError::NotReplicated`] instead.
-    pub(crate) fn if_replicated(operation: Ticket, result: Result<Reply, RequestError>) -> ReplyAt {
-        ReplyAt { operation, result: Unleveled::IfReplicated(Box::new(result)) }
+    pub(crate) fn if_replicated(operation: OperationId, result: Result<Reply, RequestError>) -> ReplyAt {
+        ReplyAt { operation, result: ReplyKind::IfReplicated(Box::new(result)) }
     }
 
     /// For the reply to a change in a pair, which its session holds. That gets [`Output::Release`], or an error.
-    pub(crate) fn change(operation: Ticket) -> ReplyAt {
-        ReplyAt { operation, result: Unleveled::Change }
+    pub(crate) fn change(operation: OperationId) -> ReplyAt {
+        ReplyAt { operation, result: ReplyKind::Change }
     }
 
     /// `level`: `None` if the request has named none.
     pub(crate) fn answer(self, outbox: &mut Outbox, level: Option<Level>) {
         let reached = level.unwrap_or(Level::Durable);
         let reply = match self.result {
-            Unleveled::Acked(Offset(committed)) => Reply::Acked { committed, level },
-            Unleveled::Confirmed(count) => Reply::Confirmed { count, level },
-            Unleveled::Forced => Reply::Forced { level: reached },
-            Unleveled::Committed(results) => Reply::Committed { level: reached, results },
-            Unleveled::IfReplicated(result) if reached == Level::Replicated => {
+            ReplyKind::Acked(Offset(committed)) => Reply::Acked { committed, level },
+            ReplyKind::Confirmed(count) => Reply::Confirmed { count, level },
+            ReplyKind::Forced => Reply::Forced { level: reached },
+            ReplyKind::Committed(results) => Reply::Committed { level: reached, results },
+            ReplyKind::IfReplicated(result) if reached == Level::Replicated => {
                 return outbox.finish(self.operation, *result);
             }
-            Unleveled::IfReplicated(_) => return outbox.refuse(self.operation, KafkaError::NotReplicated.into()),
-            Unleveled::Change if reached == Level::Replicated => return outbox.push(self.operation, Output::Release),
-            Unleveled::Change => return outbox.refuse(self.operation, not_replicated()),
+            ReplyKind::IfReplicated(_) => return outbox.refuse(self.operation, KafkaError::NotReplicated.into()),
+            ReplyKind::Change if reached == Level::Replicated => return outbox.push(self.operation, Output::Release),
+            ReplyKind::Change => return outbox.refuse(self.operation, not_replicated()),
         };
         outbox.answer(self.operation, reply);
     }

@@ -1,6 +1,6 @@
 //! Lists of waiting operations, by what they wait for. Each partition has its own, and the broker has one for the rest.
 
-use crate::engine::api::Ticket;
+use crate::engine::api::OperationId;
 use crate::engine::effect::ConnectionId;
 use crate::engine::io::{LogKey, PartitionId};
 use alloc::collections::{BTreeMap, VecDeque};
@@ -9,7 +9,7 @@ use alloc::sync::Arc;
 
 /// What an operation waits for.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Cause {
+pub(crate) enum WakeCondition {
     /// Space in a log: a roll, a chunk of reserved space or a write.
     Room(LogKey),
     /// Consumers may get more messages.
@@ -52,35 +52,49 @@ pub(crate) enum Cause {
     Transaction(Arc<str>),
 }
 
-impl Cause {
+impl WakeCondition {
     /// The partition that has the waiters. `None`: the broker has them.
     pub(crate) fn partition(&self) -> Option<PartitionId> {
         match self {
-            Cause::Room(log) | Cause::Message(log) | Cause::Reads(log) => Some(log.partition),
-            Cause::Replicated(id) | Cause::DeadLetter(id) => Some(*id),
-            Cause::Pause => None,
-            Cause::Visible(id) | Cause::Durable(id) | Cause::Group(id) | Cause::Queue(id, _) => Some(*id),
-            Cause::Topic(_) | Cause::Capacity | Cause::CommitLog | Cause::Snapshot | Cause::Features => None,
-            Cause::Topics | Cause::Rotation | Cause::Copies | Cause::Watched(_) | Cause::Transaction(_) => None,
+            WakeCondition::Room(log) | WakeCondition::Message(log) | WakeCondition::Reads(log) => Some(log.partition),
+            WakeCondition::Replicated(id) | WakeCondition::DeadLetter(id) => Some(*id),
+            WakeCondition::Pause => None,
+            WakeCondition::Visible(id)
+            | WakeCondition::Durable(id)
+            | WakeCondition::Group(id)
+            | WakeCondition::Queue(id, _) => Some(*id),
+            WakeCondition::Topic(_)
+            | WakeCondition::Capacity
+            | WakeCondition::CommitLog
+            | WakeCondition::Snapshot
+            | WakeCondition::Features => None,
+            WakeCondition::Topics
+            | WakeCondition::Rotation
+            | WakeCondition::Copies
+            | WakeCondition::Watched(_)
+            | WakeCondition::Transaction(_) => None,
         }
     }
 
     /// Whether a reply without messages can end the wait.
     pub(crate) fn is_for_messages(&self) -> bool {
-        matches!(self, Cause::Visible(_) | Cause::Message(_) | Cause::Watched(_) | Cause::Pause)
+        matches!(
+            self,
+            WakeCondition::Visible(_) | WakeCondition::Message(_) | WakeCondition::Watched(_) | WakeCondition::Pause
+        )
     }
 }
 
 /// Waiting operations, in order of arrival. No list is empty.
 #[derive(Default)]
-pub(crate) struct Waiters(BTreeMap<Cause, VecDeque<Ticket>>);
+pub(crate) struct Waiters(BTreeMap<WakeCondition, VecDeque<OperationId>>);
 
 impl Waiters {
-    pub(crate) fn add(&mut self, cause: Cause, operation: Ticket) {
+    pub(crate) fn add(&mut self, cause: WakeCondition, operation: OperationId) {
         self.0.entry(cause).or_default().push_back(operation);
     }
 
-    pub(crate) fn remove(&mut self, cause: &Cause, operation: Ticket) {
+    pub(crate) fn remove(&mut self, cause: &WakeCondition, operation: OperationId) {
         if let Some(waiting) = self.0.get_mut(cause) {
             waiting.retain(|other| *other != operation);
             if waiting.is_empty() {
@@ -89,12 +103,12 @@ impl Waiters {
         }
     }
 
-    pub(crate) fn count(&self, cause: &Cause) -> usize {
+    pub(crate) fn count(&self, cause: &WakeCondition) -> usize {
         self.0.get(cause).map_or(0, VecDeque::len)
     }
 
     /// Removes the operation that has waited longest.
-    pub(crate) fn pop(&mut self, cause: &Cause) -> Option<Ticket> {
+    pub(crate) fn pop(&mut self, cause: &WakeCondition) -> Option<OperationId> {
         let waiting = self.0.get_mut(cause)?;
         let first = waiting.pop_front();
         if waiting.is_empty() {
@@ -103,12 +117,12 @@ impl Waiters {
         first
     }
 
-    pub(crate) fn take_all(&mut self) -> impl Iterator<Item = Ticket> + use<> {
+    pub(crate) fn take_all(&mut self) -> impl Iterator<Item = OperationId> + use<> {
         core::mem::take(&mut self.0).into_values().flatten()
     }
 
     /// Removes all operations that wait for this cause.
-    pub(crate) fn take(&mut self, cause: &Cause) -> VecDeque<Ticket> {
+    pub(crate) fn take(&mut self, cause: &WakeCondition) -> VecDeque<OperationId> {
         self.0.remove(cause).unwrap_or_default()
     }
 }

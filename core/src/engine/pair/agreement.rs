@@ -8,7 +8,7 @@ use super::compared::{self, CLIENT_AUTHORITIES, Difference, PASSWORDS, USERS};
 use super::protection;
 use crate::engine::access::Users;
 use crate::engine::config::Config;
-use crate::engine::copies::settings_file::{SettingsFile, Values};
+use crate::engine::copies::settings_file::{SettingValues, SettingsFile};
 use alloc::collections::BTreeMap;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -18,13 +18,13 @@ pub(crate) struct Agreement {
     writer: u64,
     /// What the operator has given this machine.
     config: Rc<Config>,
-    own: Values,
-    held: Values,
+    own: SettingValues,
+    held: SettingValues,
     /// Those of the predecessor, while `held` needs them.
     held_users: Users,
     accepted: BTreeMap<String, [String; 2]>,
     /// As it said last. Empty: it was not heard, or is of a version that says nothing.
-    standby: Values,
+    standby: SettingValues,
     /// See [`SettingsFile::partner`].
     partner: Vec<String>,
 }
@@ -32,16 +32,16 @@ pub(crate) struct Agreement {
 impl Agreement {
     /// For a start. `file`: what the last primary has left. `heard`: what that has said last on the link, which is
     /// newer if it had lost the store.
-    pub(super) fn new(config: Rc<Config>, writer: u64, file: SettingsFile, heard: Values) -> Agreement {
+    pub(super) fn new(config: Rc<Config>, writer: u64, file: SettingsFile, heard: SettingValues) -> Agreement {
         let SettingsFile { writer: last_writer, mut values, held, accepted, users, partner } = file;
         let mut agreement = Agreement {
             writer,
             own: compared::values_of(&config),
             config,
-            held: Values::new(),
+            held: SettingValues::new(),
             held_users: users,
             accepted,
-            standby: Values::new(),
+            standby: SettingValues::new(),
             partner: if last_writer == writer { partner } else { Vec::new() },
         };
         if last_writer == writer {
@@ -55,7 +55,7 @@ impl Agreement {
     }
 
     /// Holds those of these values that keep more than the ones in effect.
-    fn hold(&mut self, values: Values) {
+    fn hold(&mut self, values: SettingValues) {
         let in_effect = self.values();
         for (name, value) in values {
             if protection::must_hold(&in_effect, &name, &value) && !self.is_accepted(&name, &value) {
@@ -87,11 +87,11 @@ impl Agreement {
     }
 
     /// The values that are in effect.
-    pub(super) fn values(&self) -> Values {
+    pub(super) fn values(&self) -> SettingValues {
         self.own.clone().into_iter().chain(self.held.clone()).collect()
     }
 
-    pub(super) fn held(&self) -> &Values {
+    pub(super) fn held(&self) -> &SettingValues {
         &self.held
     }
 
@@ -143,7 +143,7 @@ impl Agreement {
     }
 
     /// The standby has these settings now.
-    pub(super) fn compare(&mut self, standby: Values) {
+    pub(super) fn compare(&mut self, standby: SettingValues) {
         self.standby = standby;
         for (name, own) in &self.own {
             if name != PASSWORDS && self.standby.get(name) == Some(own) {

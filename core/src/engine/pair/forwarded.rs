@@ -13,7 +13,7 @@ pub(super) const REQUESTS_MAX: usize = 16;
 
 /// A request of one of the standby's clients.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Forwarded {
+pub(super) struct ForwardedRequest {
     /// As whom the client has signed in. Empty: it has not.
     pub(super) user: String,
     pub(super) peer: String,
@@ -26,7 +26,7 @@ pub(super) struct Forwarded {
 pub(super) struct Forwarding {
     /// The sender is a primary that takes requests.
     pub(super) is_offered: bool,
-    pub(super) requests: Vec<(u128, Forwarded)>,
+    pub(super) requests: Vec<(u128, ForwardedRequest)>,
     /// All that the connection has got. Empty: it was closed instead.
     pub(super) outputs: Vec<(u128, Vec<u8>)>,
 }
@@ -34,7 +34,7 @@ pub(super) struct Forwarding {
 impl Forwarding {
     pub(super) fn render(&self) -> String {
         let mut text = String::from(if self.is_offered { "forwarding offered\n" } else { "" });
-        for (id, Forwarded { user, peer, input }) in &self.requests {
+        for (id, ForwardedRequest { user, peer, input }) in &self.requests {
             let [user, peer, input] = [user.as_bytes(), peer.as_bytes(), input].map(|it| BASE64_STANDARD.encode(it));
             text += &format!("forwarded {id} {user} {peer} {input}\n");
         }
@@ -55,7 +55,7 @@ impl Forwarding {
                 "forwarding" => all.is_offered = true,
                 "forwarded" => {
                     let (id, user, peer) = (words.next()?.parse().ok()?, text(words.next()?)?, text(words.next()?)?);
-                    all.requests.push((id, Forwarded { user, peer, input: bytes(words.next()?)? }));
+                    all.requests.push((id, ForwardedRequest { user, peer, input: bytes(words.next()?)? }));
                 }
                 "answered" => all.outputs.push((words.next()?.parse().ok()?, bytes(words.next()?)?)),
                 _ => {}
@@ -71,7 +71,8 @@ mod tests {
 
     #[test]
     fn the_lines_come_back_among_others() {
-        let request = |user: &str| Forwarded { user: user.into(), peer: "[::1]:2".into(), input: [0, 10, 255].into() };
+        let request =
+            |user: &str| ForwardedRequest { user: user.into(), peer: "[::1]:2".into(), input: [0, 10, 255].into() };
         let all = Forwarding {
             is_offered: true,
             requests: [(1, request("CN=a b\n")), (u128::MAX, request(""))].into(),

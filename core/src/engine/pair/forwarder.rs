@@ -1,11 +1,11 @@
 //! The standby's side of forwarding. Kafka's admin clients send some requests to any broker, and give up at every
 //! error code. So the standby has its primary answer them.
 
-use super::forwarded::{Forwarded, Forwarding, REQUESTS_MAX};
-use crate::engine::api::{Reply, Ticket};
+use super::forwarded::{ForwardedRequest, Forwarding, REQUESTS_MAX};
+use crate::engine::api::{OperationId, Reply};
 use crate::engine::context::Context;
 use crate::engine::log::create::new_log_id;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Principal, Wait};
+use crate::engine::operation::{HandlerResult, Operation, Outcome, Principal, Wait, WakeCondition};
 use crate::engine::units::Instant;
 use alloc::collections::BTreeMap;
 use alloc::string::String;
@@ -20,19 +20,19 @@ const FIND_PRIMARY_MS: u64 = 5_000;
 pub(crate) struct Forwarder {
     /// The primary takes requests, as it said last. An earlier version does not.
     is_offered: bool,
-    open: BTreeMap<Ticket, Open>,
+    open: BTreeMap<OperationId, OpenRequest>,
 }
 
-struct Open {
+struct OpenRequest {
     id: u128,
-    request: Forwarded,
+    request: ForwardedRequest,
     deadline: Instant,
     output: Option<Vec<u8>>,
 }
 
 /// How far a request can get now.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Way {
+pub(super) enum LinkAvailability {
     Open,
     /// No primary is heard that serves.
     Interrupted,
@@ -42,28 +42,31 @@ pub(super) enum Way {
 
 impl Forwarder {
     /// Runs the command `Forward`, for the first time or after a wait. An error means that nothing was sent.
-    pub(super) fn run(&mut self, cx: &Context, op: &Operation, input: &[u8], way: Way) -> HandlerResult {
+    pub(super) fn run(&mut self, cx: &Context, op: &Operation, input: &[u8], way: LinkAvailability) -> HandlerResult {
         let now = cx.now();
-        let deadline =
-            op.deadline.unwrap_or(now.after_ms(if way == Way::Open { RESPONSE_MS } else { FIND_PRIMARY_MS }));
-        let is_over = way == Way::Ended || now >= deadline;
+        let deadline = op.deadline.unwrap_or(now.after_ms(if way == LinkAvailability::Open {
+            RESPONSE_MS
+        } else {
+            FIND_PRIMARY_MS
+        }));
+        let is_over = way == LinkAvailability::Ended || now >= deadline;
         if let Some(open) = self.open.get(&op.id) {
             if open.output.is_some() || is_over {
                 let output = self.open.remove(&op.id).and_then(|open| open.output);
                 return Ok(Outcome::Done(Reply::Forwarded(output.unwrap_or_default())));
             }
-        } else if is_over || (way == Way::Open && !self.is_offered) {
+        } else if is_over || (way == LinkAvailability::Open && !self.is_offered) {
             return Err(cx.refusal());
-        } else if way == Way::Open && self.open.len() < REQUESTS_MAX {
+        } else if way == LinkAvailability::Open && self.open.len() < REQUESTS_MAX {
             let user = match &*op.caller.principal() {
                 Principal::Unknown | Principal::Operator => String::new(),
                 user => user.name().into(),
             };
-            let request = Forwarded { user, peer: op.caller.peer().into(), input: input.into() };
+            let request = ForwardedRequest { user, peer: op.caller.peer().into(), input: input.into() };
             let id = u128::from_be_bytes(new_log_id(&cx.io, &cx.config, "a forwarded request"));
-            self.open.insert(op.id, Open { id, request, deadline, output: None });
+            self.open.insert(op.id, OpenRequest { id, request, deadline, output: None });
         }
-        Ok(Outcome::Wait(Wait { causes: Vec::from([Cause::Topics]), deadline: Some(deadline), request: None }))
+        Ok(Outcome::Wait(Wait { causes: Vec::from([WakeCondition::Topics]), deadline: Some(deadline), request: None }))
     }
 
     pub(super) fn take_in(&mut self, now: Instant, heard: &mut Forwarding) {
@@ -77,7 +80,7 @@ impl Forwarder {
         }
     }
 
-    pub(super) fn unanswered(&self) -> Vec<(u128, Forwarded)> {
+    pub(super) fn unanswered(&self) -> Vec<(u128, ForwardedRequest)> {
         self.open.values().filter(|open| open.output.is_none()).map(|open| (open.id, open.request.clone())).collect()
     }
 

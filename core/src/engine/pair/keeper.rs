@@ -6,9 +6,9 @@
 use super::agreement::Agreement;
 use super::compared;
 use super::link::Link;
-use super::message::Message;
+use super::message::LinkMessage;
 use super::protection;
-use crate::engine::api::{Level, Ticket};
+use crate::engine::api::{Level, OperationId};
 use crate::engine::config::Config;
 use crate::engine::context::Context;
 use crate::engine::context::tasks::Tasks;
@@ -18,7 +18,7 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::format::frame::LogId;
 use crate::engine::format::layout;
 use crate::engine::io::reading::read_whole;
-use crate::engine::io::{Home, Io, TaskId, Trouble};
+use crate::engine::io::{Io, StorageError, TaskId, TaskOwner};
 use crate::engine::log::files;
 use crate::engine::operation::{Operation, ReplyAt};
 use crate::engine::units::Instant;
@@ -34,16 +34,16 @@ const CHECK_MS: u64 = 30_000;
 
 /// What a primary knows of the one before it, until it has read the file.
 #[derive(Clone)]
-pub(crate) struct Inheritance {
+pub(crate) struct PredecessorInfo {
     writer: u64,
     heard: String,
     link_addresses: Vec<String>,
 }
 
-impl Inheritance {
-    pub(super) fn new(set: LogId, heard: String, link_addresses: Vec<String>) -> Inheritance {
+impl PredecessorInfo {
+    pub(super) fn new(set: LogId, heard: String, link_addresses: Vec<String>) -> PredecessorInfo {
         // The id itself is a secret.
-        Inheritance { writer: SipHasher24::new().hash(&set), heard, link_addresses }
+        PredecessorInfo { writer: SipHasher24::new().hash(&set), heard, link_addresses }
     }
 
     /// The first step of a start: recovery already forgets by these settings.
@@ -68,32 +68,32 @@ impl Inheritance {
     }
 }
 
-/// The last step of a start. A full disk must not prevent that (P11): [`Keeper`] tries again.
-pub(crate) async fn store_at_start(io: &Io, agreement: &Agreement) -> Result<(), Trouble> {
-    store(io, agreement.file().render()).await.or_else(Trouble::unless_full)
+/// The last step of a start. A full disk must not prevent that (P11): [`SettingsKeeper`] tries again.
+pub(crate) async fn store_at_start(io: &Io, agreement: &Agreement) -> Result<(), StorageError> {
+    store(io, agreement.file().render()).await.or_else(StorageError::unless_full)
 }
 
-pub(crate) struct Keeper {
+pub(crate) struct SettingsKeeper {
     agreement: Agreement,
     /// The standby's settings that were compared last. `None`: the next ones are news.
     compared: Option<String>,
     /// The configuration in effect is no longer the agreement's.
     has_new_config: bool,
     /// One at a time. It ends with the operations that have waited for it.
-    tasks: Tasks<(Vec<Ticket>, Result<(), Trouble>)>,
+    tasks: Tasks<(Vec<OperationId>, Result<(), StorageError>)>,
     /// The operations that wait for the next write.
-    accepting: Vec<Ticket>,
+    accepting: Vec<OperationId>,
     /// When the last write began. `None`: one is due.
     stored: Option<Instant>,
 }
 
-impl Keeper {
-    pub(super) fn new(cx: &mut Context, link: &mut Link, agreement: Agreement) -> Keeper {
-        let keeper = Keeper {
+impl SettingsKeeper {
+    pub(super) fn new(cx: &mut Context, link: &mut Link, agreement: Agreement) -> SettingsKeeper {
+        let keeper = SettingsKeeper {
             agreement,
             compared: None,
             has_new_config: false,
-            tasks: Tasks::new(Home::Pair),
+            tasks: Tasks::new(TaskOwner::Pair),
             accepting: Vec::new(),
             stored: None,
         };
@@ -125,7 +125,7 @@ impl Keeper {
     }
 
     /// The standby has named its settings.
-    pub(super) fn heard(&mut self, cx: &mut Context, link: &mut Link, standby: &Message) {
+    pub(super) fn heard(&mut self, cx: &mut Context, link: &mut Link, standby: &LinkMessage) {
         let settings = standby.settings.as_str();
         let has_new_users = standby.users.as_ref().is_some_and(|users| self.agreement.follow_users(users));
         let has_moved = self.agreement.note_partner(&standby.link_addresses);
@@ -178,13 +178,13 @@ impl Keeper {
         for operation in accepting {
             match result {
                 Ok(()) => cx.answer_at(Some(Level::Replicated), ReplyAt::forced(operation)),
-                Err(Trouble::Full(_)) => {
+                Err(StorageError::Full(_)) => {
                     let sentence = "the differences are accepted, but the disk is too full to store that; make room, \
                                     and repeat it";
                     cx.outbox.refuse(operation, RequestError::new(Code::DiskFull, sentence));
                 }
                 // The halt answers it.
-                Err(Trouble::Halt(_)) => {}
+                Err(StorageError::Halt(_)) => {}
             }
         }
         cx.halt_if_failed("writing the settings of the pair", result);
@@ -194,7 +194,7 @@ impl Keeper {
     }
 }
 
-async fn store(io: &Io, file: Vec<u8>) -> Result<(), Trouble> {
+async fn store(io: &Io, file: Vec<u8>) -> Result<(), StorageError> {
     if read_whole(io, layout::SETTINGS).await.is_ok_and(|there| there.as_ref() == Some(&file)) {
         return Ok(());
     }

@@ -3,12 +3,12 @@
 
 use super::compared::{self, Difference};
 use super::forwarded::Forwarding;
-use super::forwarder::{Forwarder, Way};
-use super::message::{Message, State};
+use super::forwarder::{Forwarder, LinkAvailability};
+use super::message::{LinkMessage, PeerState};
 use super::proxy::Proxy;
 use crate::engine::access::Users;
 use crate::engine::context::Context;
-use crate::engine::copies::settings_file::Values;
+use crate::engine::copies::settings_file::SettingValues;
 use crate::engine::effect::FieldValue;
 use crate::engine::event::LinkEvent;
 use crate::engine::format::frame::LogId;
@@ -62,11 +62,11 @@ pub(crate) struct Link {
     /// How many messages this machine has set aside.
     pub(super) set_aside: u64,
     /// The last message of the other broker, and when it came.
-    last: Option<(Message, Instant)>,
-    /// See [`Message::settings`].
+    last: Option<(LinkMessage, Instant)>,
+    /// See [`LinkMessage::settings`].
     pub(super) settings: String,
     /// A standby's, from which those are made.
-    values: Values,
+    values: SettingValues,
     /// A standby's.
     users: Option<Users>,
     /// The primary finds them, and the standby has what that said last.
@@ -79,28 +79,28 @@ pub(crate) struct Link {
 
 impl Link {
     /// Returns a message that has come.
-    pub(super) fn take_in(&mut self, now: Instant, event: LinkEvent) -> Option<Message> {
+    pub(super) fn take_in(&mut self, now: Instant, event: LinkEvent) -> Option<LinkMessage> {
         match event {
             LinkEvent::Connected { own_address } => self.own_address = own_address,
             LinkEvent::Refused | LinkEvent::Probed { .. } => {}
             LinkEvent::Received(bytes) => {
-                let mut message = Message::parse(&bytes)?;
+                let mut message = LinkMessage::parse(&bytes)?;
                 let mut forwarding = Forwarding::parse(&bytes)?;
                 self.forwarder.take_in(now, &mut forwarding);
                 self.proxy.take_in(forwarding.requests);
                 let topics = message.topics.take();
                 self.last = Some((message.clone(), now));
-                return Some(Message { topics, ..message });
+                return Some(LinkMessage { topics, ..message });
             }
         }
         None
     }
 
-    pub(super) fn say(&mut self, message: Message) {
-        let message = Message { address: self.own_address.clone(), set_aside: self.set_aside, ..message };
-        let differences = if message.state == State::Standby { Vec::new() } else { self.differences.clone() };
+    pub(super) fn say(&mut self, message: LinkMessage) {
+        let message = LinkMessage { address: self.own_address.clone(), set_aside: self.set_aside, ..message };
+        let differences = if message.state == PeerState::Standby { Vec::new() } else { self.differences.clone() };
         let users = self.users.as_ref().filter(|_| self.last().is_some_and(|primary| primary.holds_users)).cloned();
-        self.said = Message { settings: self.settings.clone(), differences, users, ..message }.render();
+        self.said = LinkMessage { settings: self.settings.clone(), differences, users, ..message }.render();
         self.say_again();
     }
 
@@ -120,9 +120,9 @@ impl Link {
     /// For a standby: has the primary answer a request. `is_ending`: it has made its decision.
     pub(crate) fn forward(&mut self, cx: &Context, op: &Operation, input: &[u8], is_ending: bool) -> HandlerResult {
         let way = match self.partner(cx.now()) {
-            _ if is_ending => Way::Ended,
-            Some(primary) if primary.state == State::Serving => Way::Open,
-            _ => Way::Interrupted,
+            _ if is_ending => LinkAvailability::Ended,
+            Some(primary) if primary.state == PeerState::Serving => LinkAvailability::Open,
+            _ => LinkAvailability::Interrupted,
         };
         let before = self.forwarder.len();
         let result = self.forwarder.run(cx, op, input, way);
@@ -144,7 +144,8 @@ impl Link {
         if compared::note_expiry(&mut self.values, &cx.config, cx.io.now().wall_ms) {
             self.settings = compared::render(&self.values);
         }
-        if let Some(primary) = self.last().filter(|it| it.state == State::Serving && it.differences != self.differences)
+        if let Some(primary) =
+            self.last().filter(|it| it.state == PeerState::Serving && it.differences != self.differences)
         {
             self.set_differences(cx, primary.differences.clone());
         }
@@ -175,7 +176,7 @@ impl Link {
         self.target = target;
     }
 
-    pub(super) fn last(&self) -> Option<&Message> {
+    pub(super) fn last(&self) -> Option<&LinkMessage> {
         self.last.as_ref().map(|(message, _)| message)
     }
 
@@ -185,8 +186,8 @@ impl Link {
     }
 
     /// The last message, if it is recent.
-    pub(super) fn partner(&self, now: Instant) -> Option<&Message> {
-        self.last().filter(|last| last.state != State::Stopped && self.quiet_ms(now) < Some(LINKED_MS))
+    pub(super) fn partner(&self, now: Instant) -> Option<&LinkMessage> {
+        self.last().filter(|last| last.state != PeerState::Stopped && self.quiet_ms(now) < Some(LINKED_MS))
     }
 
     /// Tells the operator whether a takeover could happen now.

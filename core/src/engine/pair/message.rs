@@ -4,10 +4,10 @@
 
 use super::compared::Difference;
 use crate::engine::access::Users;
-use crate::engine::acl::Registry;
-use crate::engine::acl::record::{self, Record};
+use crate::engine::acl::UserRegistry;
+use crate::engine::acl::record::{self, AccessRecord};
 use crate::engine::api::TopicView;
-use crate::engine::format::stamp::Stamp;
+use crate::engine::format::stamp::UploadStamp;
 use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::String;
@@ -16,7 +16,7 @@ use alloc::vec::Vec;
 
 /// What the sender does.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(super) enum State {
+pub(super) enum PeerState {
     /// It has the data, and does not serve yet.
     #[default]
     Starting,
@@ -31,19 +31,19 @@ pub(super) enum State {
     Stopped,
 }
 
-const STATES: [(State, &str); 7] = [
-    (State::Starting, "starting"),
-    (State::Serving, "serving"),
-    (State::Released, "released"),
-    (State::Halted, "halted"),
-    (State::Standby, "standby"),
-    (State::TakingOver, "taking-over"),
-    (State::Stopped, "stopped"),
+const STATES: [(PeerState, &str); 7] = [
+    (PeerState::Starting, "starting"),
+    (PeerState::Serving, "serving"),
+    (PeerState::Released, "released"),
+    (PeerState::Halted, "halted"),
+    (PeerState::Standby, "standby"),
+    (PeerState::TakingOver, "taking-over"),
+    (PeerState::Stopped, "stopped"),
 ];
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(super) struct Message {
-    pub(super) state: State,
+pub(super) struct LinkMessage {
+    pub(super) state: PeerState,
     /// Where clients reach the sender: `host:port`.
     pub(super) address: String,
     /// How many messages it has set aside.
@@ -60,13 +60,13 @@ pub(super) struct Message {
     pub(super) stalled_ms: u64,
     /// From the primary: how much it has sent to the store since it was complete. `None`: it is not.
     pub(super) uploaded_bytes: Option<u64>,
-    /// From the primary. See [`Alive::takeovers`](crate::engine::format::alive::Alive::takeovers).
+    /// From the primary. See [`Alive::takeovers`](crate::engine::format::alive::PairHeartbeat::takeovers).
     pub(super) takeovers: u32,
-    /// From the primary: [`Health::store_run`](crate::engine::copies::Health::store_run), or 0 while the store is not
+    /// From the primary: [`Health::store_run`](crate::engine::copies::PrimaryHealth::store_run), or 0 while the store is not
     /// complete. The standby repeats the one at which its last update of the mirror began. `None`: an earlier release.
     pub(super) store_run: Option<u64>,
     /// From the primary: the store has kept this stamp.
-    pub(super) stored: Option<Stamp>,
+    pub(super) stored: Option<UploadStamp>,
     /// From the standby: the files of which that update has found parts to be lost in the store.
     pub(super) lost: Vec<String>,
     /// From the standby: it will not take over now, so a primary that has handed over is to go on.
@@ -82,18 +82,18 @@ pub(super) struct Message {
     /// From the primary.
     pub(super) differences: Vec<Difference>,
     /// From the primary, if the standby has another version.
-    pub(super) topics: Option<Topics>,
+    pub(super) topics: Option<TopicList>,
 }
 
 /// What Kafka's Metadata says of the primary.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Topics {
+pub(crate) struct TopicList {
     pub(crate) cluster_id: u128,
     pub(crate) leader_epoch: u32,
     /// By their escaped names. `None`: it is not served, because it is damaged.
     pub(crate) rows: BTreeMap<Arc<str>, Option<TopicRow>>,
     /// The standby signs them in, and tells them of the topics that they may see.
-    pub(crate) provisioned: Registry,
+    pub(crate) provisioned: UserRegistry,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -110,7 +110,7 @@ impl TopicRow {
     }
 }
 
-impl Message {
+impl LinkMessage {
     pub(super) fn render(&self) -> Vec<u8> {
         let (_, state) = STATES.iter().find(|(state, _)| *state == self.state).expect("each state has a row");
         let mut text = format!("state {state}\naddress {}\nobstacle {}\n", self.address, self.obstacle);
@@ -133,7 +133,7 @@ impl Message {
         for Difference { setting, is_accepted, description } in &self.differences {
             text += &format!("difference {setting} {is_accepted} {description}\n");
         }
-        if let Some(Topics { cluster_id, leader_epoch, rows, provisioned }) = &self.topics {
+        if let Some(TopicList { cluster_id, leader_epoch, rows, provisioned }) = &self.topics {
             text += &format!("cluster {cluster_id} {leader_epoch}\n");
             for (name, row) in rows {
                 text += &match row {
@@ -143,7 +143,7 @@ impl Message {
                     None => format!("topic {name}\n"),
                 };
             }
-            for Record { key, value } in provisioned.contents().iter().map(Record::of) {
+            for AccessRecord { key, value } in provisioned.contents().iter().map(AccessRecord::of) {
                 text += &format!("provisioned {value} {key}\n");
             }
         }
@@ -151,8 +151,8 @@ impl Message {
     }
 
     /// `None`: a known line has a wrong value.
-    pub(super) fn parse(bytes: &[u8]) -> Option<Message> {
-        let (mut message, mut users) = (Message::default(), None);
+    pub(super) fn parse(bytes: &[u8]) -> Option<LinkMessage> {
+        let (mut message, mut users) = (LinkMessage::default(), None);
         for (name, value) in core::str::from_utf8(bytes).ok()?.lines().filter_map(|line| line.split_once(' ')) {
             let mut words = value.split_whitespace();
             match name {
@@ -167,7 +167,7 @@ impl Message {
                 "takeovers" => message.takeovers = value.parse().ok()?,
                 "uploaded-bytes" => message.uploaded_bytes = Some(value.parse().ok()?),
                 "store-run" => message.store_run = Some(value.parse().ok()?),
-                "stored" => message.stored = Some(Stamp::parse(value)?),
+                "stored" => message.stored = Some(UploadStamp::parse(value)?),
                 "lost" => message.lost.push(value.into()),
                 "declines" => message.declines = value.parse().ok()?,
                 "settings" => message.settings = value.into(),
@@ -182,7 +182,7 @@ impl Message {
                 }),
                 "cluster" => {
                     let (cluster_id, leader_epoch) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
-                    message.topics = Some(Topics { cluster_id, leader_epoch, ..Topics::default() });
+                    message.topics = Some(TopicList { cluster_id, leader_epoch, ..TopicList::default() });
                 }
                 "topic" => {
                     let name = words.next()?.into();
@@ -217,10 +217,10 @@ mod tests {
     fn a_message_comes_back_also_with_lines_of_a_later_version() {
         let row = |is_alias| Some(TopicRow { id: u128::MAX, partitions: 3, is_alias });
         let rows = [("a".into(), row(false)), ("b".into(), None), ("c".into(), row(true))].into();
-        let mut provisioned = Registry::default();
+        let mut provisioned = UserRegistry::default();
         provisioned.apply(&record::parse("acl shop Allow Read Topic Literal a%20b *", "1").expect("an ACL"));
-        let message = Message {
-            state: State::Released,
+        let message = LinkMessage {
+            state: PeerState::Released,
             address: "[::1]:7717".into(),
             set_aside: 1,
             obstacle: "a sentence with spaces".into(),
@@ -231,7 +231,7 @@ mod tests {
             uploaded_bytes: Some(5),
             takeovers: 6,
             store_run: Some(9),
-            stored: Some(Stamp { epoch: [1; 16], count: 10 }),
+            stored: Some(UploadStamp { epoch: [1; 16], count: 10 }),
             lost: Vec::from(["one/file".into(), "another".into()]),
             declines: true,
             settings: "a=1 b=2".into(),
@@ -239,10 +239,10 @@ mod tests {
             holds_users: true,
             users: Users::parse("anna $argon2id$hash publish=a%20b").ok(),
             differences: [Difference { setting: "a".into(), is_accepted: true, description: "x y".into() }].into(),
-            topics: Some(Topics { cluster_id: 7, leader_epoch: 8, rows, provisioned }),
+            topics: Some(TopicList { cluster_id: 7, leader_epoch: 8, rows, provisioned }),
         };
-        assert_eq!(Message::parse(&[&message.render()[..], b"later 1\n"].concat()), Some(message));
-        assert_eq!(Message::parse(&Message::default().render()), Some(Message::default()));
-        assert_eq!(Message::parse(b"topic a 1 2\n"), None);
+        assert_eq!(LinkMessage::parse(&[&message.render()[..], b"later 1\n"].concat()), Some(message));
+        assert_eq!(LinkMessage::parse(&LinkMessage::default().render()), Some(LinkMessage::default()));
+        assert_eq!(LinkMessage::parse(b"topic a 1 2\n"), None);
     }
 }

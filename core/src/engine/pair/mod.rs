@@ -43,9 +43,9 @@ pub(crate) use agreement::Agreement;
 pub use compared::Difference;
 pub(crate) use keeper::store_at_start;
 pub use link::{LinkTarget, PairStatus};
-pub(crate) use message::{TopicRow, Topics};
+pub(crate) use message::{TopicList, TopicRow};
 pub(crate) use primary::Primary;
-pub(crate) use proxy::Tap;
+pub(crate) use proxy::EffectInterceptor;
 pub use standby::Decision;
 pub(crate) use standby::{Standby, StandbySettings};
 

@@ -8,7 +8,7 @@
 //! 3. While it is removed under the name `topics`: as after step 2 of a return (`set_aside.rs`). The folder is not made
 //!    a second time, because files may be missing by now.
 
-use super::set_aside::{self, Origin, Taken};
+use super::set_aside::{self, SetAsideSource, StoreAtTakeover};
 use crate::engine::copies::Succession;
 use crate::engine::effect::IoErrorKind;
 use crate::engine::format::frame::LogId;
@@ -33,7 +33,14 @@ pub(super) async fn set_aside_if_foreign(home: &Io, store: &Io, succession: &Suc
         Ok(_) => home.force_dir(layout::SET_ASIDE).await?,
         Err(error) if error.kind == IoErrorKind::NotFound => {
             let ends = set_aside::ends_in_store(store, &mirror, Some(&stored)).await?;
-            set_aside::keep(&mirror, home, &folder, Origin::Mirror, &Taken { ends, history: Some(stored) }).await?;
+            set_aside::keep(
+                &mirror,
+                home,
+                &folder,
+                SetAsideSource::Mirror,
+                &StoreAtTakeover { ends, history: Some(stored) },
+            )
+            .await?;
         }
         Err(error) => return Err(error),
     }

@@ -1,9 +1,9 @@
 //! The broker of a pair that serves. It answers its standby, names it to Kafka's clients, and hands over to it.
 
 use super::agreement::Agreement;
-use super::keeper::{Inheritance, Keeper};
+use super::keeper::{PredecessorInfo, SettingsKeeper};
 use super::link::{LINKED_MS, Link, LinkTarget, PairStatus, STILL_COPYING, node_of, other_node};
-use super::message::{Message, State, Topics};
+use super::message::{LinkMessage, PeerState, TopicList};
 use super::proxy::Proxy;
 use super::set_aside;
 use super::watch::patience;
@@ -11,13 +11,13 @@ use crate::engine::api::{Cluster, Node};
 use crate::engine::config::{Config, TAKEOVER_AFTER_MS_MIN};
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::{Context, Phase};
-use crate::engine::copies::{Health, Succession};
+use crate::engine::copies::{PrimaryHealth, Succession};
 use crate::engine::damage::running_copies::reader;
 use crate::engine::effect::{ConnectionId, CopyId, Halt, HaltKind};
 use crate::engine::event::LinkEvent;
-use crate::engine::format::alive::{Alive, Stage};
+use crate::engine::format::alive::{HeartbeatStage, PairHeartbeat};
 use crate::engine::format::frame::LogId;
-use crate::engine::io::{Home, Io, IoResult, TaskId};
+use crate::engine::io::{Io, IoResult, TaskId, TaskOwner};
 use crate::engine::operation::Operation;
 use crate::engine::units::Instant;
 use alloc::collections::BTreeSet;
@@ -44,7 +44,7 @@ pub(crate) struct Primary {
     takeovers: u32,
     serves_since: Option<Instant>,
     /// As it was at the last message or heartbeat.
-    health: Health,
+    health: PrimaryHealth,
     /// How often the topics have changed.
     topic_changes: u32,
     /// The connections whose last Metadata named no standby.
@@ -56,9 +56,9 @@ pub(crate) struct Primary {
     reported: Option<String>,
     /// The operator has ordered a switch-over, so the process goes on as the standby.
     is_switching: bool,
-    pub(crate) inheritance: Inheritance,
+    pub(crate) inheritance: PredecessorInfo,
     /// `None` until the start has ended.
-    pub(crate) keeper: Option<Keeper>,
+    pub(crate) keeper: Option<SettingsKeeper>,
 }
 
 impl Primary {
@@ -74,21 +74,21 @@ impl Primary {
             home,
             takeovers: known.takeovers,
             serves_since: None,
-            health: Health::default(),
+            health: PrimaryHealth::default(),
             topic_changes: 0,
             told_alone: BTreeSet::new(),
-            tasks: Tasks::new(Home::Pair),
+            tasks: Tasks::new(TaskOwner::Pair),
             has_counted: false,
             reported: None,
             is_switching: false,
-            inheritance: Inheritance::new(set, known.predecessor_settings.clone(), known.predecessor_link.clone()),
+            inheritance: PredecessorInfo::new(set, known.predecessor_settings.clone(), known.predecessor_link.clone()),
             keeper: None,
         }
     }
 
     /// The start has ended, and goes by this.
     pub(crate) fn started(&mut self, cx: &mut Context, agreement: Agreement) {
-        self.keeper = Some(Keeper::new(cx, &mut self.link, agreement));
+        self.keeper = Some(SettingsKeeper::new(cx, &mut self.link, agreement));
         self.link.proxy.is_offered = true;
         cx.leader_lease.extend(cx.now().after_ms(TAKEOVER_AFTER_MS_MIN));
     }
@@ -108,7 +108,7 @@ impl Primary {
     }
 
     /// Call this before each heartbeat. Returns what that is to say.
-    pub(crate) fn heartbeat(&mut self, cx: &mut Context, health: Health) -> Alive {
+    pub(crate) fn heartbeat(&mut self, cx: &mut Context, health: PrimaryHealth) -> PairHeartbeat {
         self.health = health;
         let serves_since = *self.serves_since.get_or_insert(cx.now());
         if cx.now().ms_since(serves_since) >= SETTLED_MS * patience(self.takeovers) {
@@ -119,7 +119,11 @@ impl Primary {
             self.keeper.iter_mut().for_each(|keeper| keeper.store_if_due(cx));
             self.report(cx);
         }
-        Alive { stage: Stage::Serving, link_addresses: self.link_addresses.clone(), takeovers: self.takeovers }
+        PairHeartbeat {
+            stage: HeartbeatStage::Serving,
+            link_addresses: self.link_addresses.clone(),
+            takeovers: self.takeovers,
+        }
     }
 
     fn count_set_aside(&mut self, cx: &mut Context) {
@@ -149,17 +153,17 @@ impl Primary {
         &mut self,
         cx: &mut Context,
         event: LinkEvent,
-        health: Health,
+        health: PrimaryHealth,
         leader_epoch: u32,
-        topics: impl FnOnce(&Context) -> Topics,
+        topics: impl FnOnce(&Context) -> TopicList,
     ) -> BTreeSet<ConnectionId> {
         let Some(standby) = self.link.take_in(cx.now(), event) else { return BTreeSet::new() };
         self.health = health;
         // Without the store it could not find that out, and its clients would stay.
-        if standby.state == State::TakingOver && !(health.is_store_complete && health.stalled_ms == 0) {
+        if standby.state == PeerState::TakingOver && !(health.is_store_complete && health.stalled_ms == 0) {
             cx.halt_with(Halt { kind: HaltKind::Superseded, reason: "the standby takes over".into() });
         }
-        if standby.state != State::Standby || cx.has_ended() {
+        if standby.state != PeerState::Standby || cx.has_ended() {
             return BTreeSet::new();
         }
         cx.leader_lease.extend(cx.now().after_ms(LINKED_MS));
@@ -168,8 +172,8 @@ impl Primary {
         }
         let has_started = cx.phase() >= Phase::Serving;
         let topics_version = (u64::from(leader_epoch) << 32 | u64::from(self.topic_changes)) * u64::from(has_started);
-        self.link.say(Message {
-            state: if has_started { State::Serving } else { State::Starting },
+        self.link.say(LinkMessage {
+            state: if has_started { PeerState::Serving } else { PeerState::Starting },
             obstacle: self.obstacle(cx),
             asked_ns: standby.asked_ns,
             topics_version,
@@ -178,9 +182,9 @@ impl Primary {
             takeovers: self.takeovers,
             store_run: Some(if health.is_store_complete { health.store_run } else { 0 }),
             stored: health.stored,
-            holds_users: self.keeper.as_ref().is_some_and(Keeper::holds_users),
+            holds_users: self.keeper.as_ref().is_some_and(SettingsKeeper::holds_users),
             topics: (has_started && standby.topics_version != topics_version).then(|| topics(cx)),
-            ..Message::default()
+            ..LinkMessage::default()
         });
         if cx.is_serving() {
             self.report(cx);
@@ -212,7 +216,7 @@ impl Primary {
 
     /// The files of which the standby has found parts to be lost, since the store was last made.
     pub(crate) fn lost_in_store(&self, cx: &Context) -> &[String] {
-        let is_current = |standby: &&Message| standby.store_run == Some(self.health.store_run);
+        let is_current = |standby: &&LinkMessage| standby.store_run == Some(self.health.store_run);
         self.standby(cx).filter(is_current).map_or(&[], |standby| &standby.lost)
     }
 
@@ -220,8 +224,8 @@ impl Primary {
         self.serves_since.is_none_or(|since| cx.now().ms_since(since) < RETURN_MS)
     }
 
-    fn standby(&self, cx: &Context) -> Option<&Message> {
-        self.link.partner(cx.now()).filter(|partner| partner.state == State::Standby)
+    fn standby(&self, cx: &Context) -> Option<&LinkMessage> {
+        self.link.partner(cx.now()).filter(|partner| partner.state == PeerState::Standby)
     }
 
     fn report(&mut self, cx: &Context) {
@@ -256,7 +260,7 @@ impl Primary {
     }
 
     /// The operator orders a switch-over. Returns the standby's address, or why that can't take over now.
-    pub(crate) fn switch_over(&mut self, cx: &Context, health: Health) -> Result<String, String> {
+    pub(crate) fn switch_over(&mut self, cx: &Context, health: PrimaryHealth) -> Result<String, String> {
         self.health = health;
         let PairStatus { obstacle, partner, .. } = self.status(cx);
         self.is_switching = obstacle.is_empty();
@@ -268,7 +272,7 @@ impl Primary {
     }
 
     /// Whether a stop is to end by handing over.
-    pub(crate) fn has_ready_standby(&mut self, cx: &Context, health: Health) -> bool {
+    pub(crate) fn has_ready_standby(&mut self, cx: &Context, health: PrimaryHealth) -> bool {
         self.health = health;
         self.obstacle(cx).is_empty()
     }
@@ -276,11 +280,11 @@ impl Primary {
     /// The store has everything, and says that this broker has handed over.
     pub(crate) fn released(&mut self, cx: &Context) {
         self.link.report_hand_over(cx);
-        self.link.say(Message { state: State::Released, ..Message::default() });
+        self.link.say(LinkMessage { state: PeerState::Released, ..LinkMessage::default() });
     }
 
     /// The broker can't go on with its disk, and a restart may end in the same way.
     pub(crate) fn halted(&mut self) {
-        self.link.say(Message { state: State::Halted, takeovers: self.takeovers, ..Message::default() });
+        self.link.say(LinkMessage { state: PeerState::Halted, takeovers: self.takeovers, ..LinkMessage::default() });
     }
 }

@@ -2,13 +2,13 @@
 
 use super::compared::{CLIENT_AUTHORITIES, NONE, USERS, name_of};
 use crate::engine::config::{Config, ROWS};
-use crate::engine::copies::settings_file::Values;
+use crate::engine::copies::settings_file::SettingValues;
 use crate::engine::settings::{MS_MAX, SETTINGS, Setting};
 use alloc::string::ToString;
 
 /// Which values of a setting keep more.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Safer {
+enum SaferDirection {
     Larger,
     Smaller,
     /// 0 is no bound.
@@ -19,29 +19,31 @@ enum Safer {
 }
 
 /// Without a default arm, so that a new setting can't be forgotten.
-fn of_topic(setting: Setting) -> Option<Safer> {
+fn of_topic(setting: Setting) -> Option<SaferDirection> {
     use Setting::*;
     match setting {
-        RetainMs | RetainBytes | CapacityBytes | DedupMs | MaxDeliveries | CompactMaxLagMs => Some(Safer::LargerOrOff),
-        DedupSequences | DedupTexts | CompactLagMs | TombstoneMs | Visible => Some(Safer::Larger),
-        RetainConsumed | OnFull | PackBelow => Some(Safer::Smaller),
-        Compact => Some(Safer::Compaction),
+        RetainMs | RetainBytes | CapacityBytes | DedupMs | MaxDeliveries | CompactMaxLagMs => {
+            Some(SaferDirection::LargerOrOff)
+        }
+        DedupSequences | DedupTexts | CompactLagMs | TombstoneMs | Visible => Some(SaferDirection::Larger),
+        RetainConsumed | OnFull | PackBelow => Some(SaferDirection::Smaller),
+        Compact => Some(SaferDirection::Compaction),
         FlushIntervalMs | FlushMessages | RollMs | MaxMessageBytes | Partitions => None,
         #[cfg(test)]
         Test => None,
     }
 }
 
-fn safer(name: &str) -> Option<Safer> {
+fn safer(name: &str) -> Option<SaferDirection> {
     match name {
-        "total-capacity" | "kafka-group-expiry" => Some(Safer::LargerOrOff),
-        "transactional-id-expiry" | "max-producers" | "xadd-level" => Some(Safer::Larger),
+        "total-capacity" | "kafka-group-expiry" => Some(SaferDirection::LargerOrOff),
+        "transactional-id-expiry" | "max-producers" | "xadd-level" => Some(SaferDirection::Larger),
         _ => of_topic(SETTINGS.iter().find(|row| name_of(row) == name)?.setting),
     }
 }
 
 /// Whether a machine with the settings `own` has to go by this value of its predecessor.
-pub(super) fn must_hold(own: &Values, name: &str, value: &str) -> bool {
+pub(super) fn must_hold(own: &SettingValues, name: &str, value: &str) -> bool {
     let has_none = |name: &str| own.get(name).is_some_and(|own| own == NONE);
     if [USERS, CLIENT_AUTHORITIES].contains(&name) {
         return value != NONE && has_none(name) && has_none(USERS);
@@ -49,10 +51,10 @@ pub(super) fn must_hold(own: &Values, name: &str, value: &str) -> bool {
     let own = own.get(name).and_then(|own| own.parse::<u64>().ok());
     let (Some(safer), Some(own), Ok(theirs)) = (safer(name), own, value.parse::<u64>()) else { return false };
     match safer {
-        Safer::Larger => theirs > own,
-        Safer::Smaller => theirs < own,
-        Safer::LargerOrOff => own != 0 && (theirs == 0 || theirs > own),
-        Safer::Compaction => theirs != own && theirs < 2,
+        SaferDirection::Larger => theirs > own,
+        SaferDirection::Smaller => theirs < own,
+        SaferDirection::LargerOrOff => own != 0 && (theirs == 0 || theirs > own),
+        SaferDirection::Compaction => theirs != own && theirs < 2,
     }
 }
 
@@ -67,9 +69,9 @@ pub(super) fn apply(config: &mut Config, name: &str, value: &str) {
 }
 
 /// For a predecessor of which nothing can be read: with these no default removes a message or a commit.
-pub(super) fn keeping_all(config: &Config) -> Values {
+pub(super) fn keeping_all(config: &Config) -> SettingValues {
     use Setting::*;
-    let mut values = Values::from([("kafka-group-expiry".into(), "0".into())]);
+    let mut values = SettingValues::from([("kafka-group-expiry".into(), "0".into())]);
     for setting in [RetainMs, RetainBytes, RetainConsumed, OnFull, MaxDeliveries] {
         values.insert(name_of(setting.definition()).into(), "0".into());
     }

@@ -1,7 +1,7 @@
 //! The primary's side of forwarding. Each request gets a connection that only the broker knows, so it meets the same
 //! rights, limits and audit as any other. For those connections this file stands in for the backend.
 
-use super::forwarded::{Forwarded, REQUESTS_MAX};
+use super::forwarded::{ForwardedRequest, REQUESTS_MAX};
 use crate::engine::access::Identity;
 use crate::engine::effect::{ConnectionId, Effect, EffectId, Effects, ReplyPart};
 use crate::engine::event::{Event, RECEIVED_BYTES_MAX};
@@ -19,14 +19,14 @@ const OUTPUT_BYTES_MAX: usize = 32 << 20;
 pub(crate) struct Proxy {
     /// The broker serves, or has served.
     pub(super) is_offered: bool,
-    requests: BTreeMap<u128, Running>,
+    requests: BTreeMap<u128, ProxiedRequest>,
     connections: u64,
     /// For the broker.
     events: VecDeque<Event>,
     has_new_output: bool,
 }
 
-struct Running {
+struct ProxiedRequest {
     /// `None`: the output is complete.
     connection: Option<ConnectionId>,
     /// How many it is to get.
@@ -36,7 +36,7 @@ struct Running {
 
 impl Proxy {
     /// These are all requests whose responses the standby lacks.
-    pub(super) fn take_in(&mut self, wanted: Vec<(u128, Forwarded)>) {
+    pub(super) fn take_in(&mut self, wanted: Vec<(u128, ForwardedRequest)>) {
         self.requests.retain(|id, running| {
             let is_wanted = wanted.iter().any(|(other, _)| other == id);
             let abandoned = running.connection.filter(|_| !is_wanted);
@@ -51,9 +51,9 @@ impl Proxy {
         }
     }
 
-    fn begin(&mut self, Forwarded { user, peer, input }: Forwarded) -> Running {
+    fn begin(&mut self, ForwardedRequest { user, peer, input }: ForwardedRequest) -> ProxiedRequest {
         let Some(responses) = count_forwardable(&input) else {
-            return Running { connection: None, responses: 0, output: Vec::new() };
+            return ProxiedRequest { connection: None, responses: 0, output: Vec::new() };
         };
         let connection = ConnectionId(FIRST_CONNECTION + self.connections);
         self.connections += 1;
@@ -64,7 +64,7 @@ impl Proxy {
         for part in input.chunks(RECEIVED_BYTES_MAX as usize) {
             self.events.push_back(Event::Received { connection, bytes: Bytes::copy_from_slice(part) });
         }
-        Running { connection: Some(connection), responses, output: Vec::new() }
+        ProxiedRequest { connection: Some(connection), responses, output: Vec::new() }
     }
 
     /// Whether the broker can have effects for it.
@@ -77,7 +77,7 @@ impl Proxy {
         self.events.pop_front()
     }
 
-    /// Carries out an effect that a [`Tap`] has kept back.
+    /// Carries out an effect that a [`EffectInterceptor`] has kept back.
     pub(crate) fn carry_out(&mut self, effect: Effect) {
         let (connection, part) = match effect {
             Effect::Reply { connection, part: ReplyPart::Bytes(part) } => (connection, Some(part)),
@@ -110,12 +110,12 @@ impl Proxy {
 }
 
 /// Stands before the backend, and keeps back the effects for a [`Proxy`].
-pub(crate) struct Tap<'a> {
+pub(crate) struct EffectInterceptor<'a> {
     pub(crate) backend: &'a mut dyn Effects,
     pub(crate) kept: Vec<Effect>,
 }
 
-impl Effects for Tap<'_> {
+impl Effects for EffectInterceptor<'_> {
     fn emit(&mut self, id: EffectId, effect: Effect) {
         match &effect {
             Effect::Reply { connection, .. }

@@ -12,7 +12,7 @@
 //!    the standby writes into the files that it has.
 
 use crate::engine::config::Config;
-use crate::engine::copies::{Succession, Unmade, copy_unforced, force_names, list};
+use crate::engine::copies::{ResyncError, Succession, copy_unforced, force_names, list};
 use crate::engine::damage::records;
 use crate::engine::effect::{Effect, FieldValue, IoError, IoErrorKind, Report};
 use crate::engine::format::copies_file::Membership;
@@ -21,11 +21,11 @@ use crate::engine::format::frame::LogId;
 use crate::engine::format::history::{History, Removal};
 use crate::engine::format::set_aside::{self, OnlyHere};
 use crate::engine::format::{layout, names, topic_file};
-use crate::engine::io::opened::Opened;
+use crate::engine::io::opened::OpenFile;
 use crate::engine::io::reading::{list_or_nothing, read_whole};
-use crate::engine::io::{Io, IoResult, Trouble};
+use crate::engine::io::{Io, IoResult, StorageError};
 use crate::engine::log::{ballast, files, history};
-use crate::engine::recovery::inspect::{Conclusion, Damage, DirectoryFindings, TopicFindings, inspect};
+use crate::engine::recovery::inspect::{Conclusion, Damage, DirectoryInspection, LogInspection, inspect};
 use crate::engine::recovery::{membership, metadata_files};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
@@ -33,13 +33,13 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 /// What the store had when another broker took over from it.
-pub(super) struct Taken {
+pub(super) struct StoreAtTakeover {
     pub(super) ends: BTreeMap<LogId, u64>,
     /// That of the store now. `None`: it is damaged.
     pub(super) history: Option<History>,
 }
 
-impl Taken {
+impl StoreAtTakeover {
     /// The first offset of a log that the store may have lacked. After a power loss it can have had other messages
     /// below its end, so the epochs count too.
     fn first_lacked(&self, own: Option<&History>, log: &LogId) -> u64 {
@@ -55,7 +55,7 @@ impl Taken {
 /// For an old image or mirror, whose ends no takeover has noted: how far the store has each of its logs at least.
 pub(super) async fn ends_in_store(store: &Io, image: &Io, history: Option<&History>) -> IoResult<BTreeMap<LogId, u64>> {
     // While a file is open, the store shows one moment. Otherwise it would read its database again and again.
-    let _moment = Opened::open(store, layout::COPIES).await?;
+    let _moment = OpenFile::open(store, layout::COPIES).await?;
     let mut ends = BTreeMap::new();
     for dir in metadata_files::topic_dirs(image).await? {
         let Some(id) = metadata_files::log_id(image, &dir).await else { continue };
@@ -68,7 +68,7 @@ pub(super) async fn ends_in_store(store: &Io, image: &Io, history: Option<&Histo
 
 /// Where the messages are.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Origin {
+pub(super) enum SetAsideSource {
     /// In the topics of `--data`.
     Home,
     /// In its mirror.
@@ -78,38 +78,44 @@ pub(super) enum Origin {
 }
 
 /// Step 1. `from` reads the superseded topics, and `home` is the directory of `--data`.
-pub(super) async fn keep(from: &Io, home: &Io, folder: &str, origin: Origin, taken: &Taken) -> IoResult<()> {
+pub(super) async fn keep(
+    from: &Io,
+    home: &Io,
+    folder: &str,
+    origin: SetAsideSource,
+    taken: &StoreAtTakeover,
+) -> IoResult<()> {
     let (only_here, mut paths) = find(from, origin, taken).await?;
     if only_here.is_empty() {
         return Ok(());
     }
     // The room is for just such a moment (P11).
-    ballast::release(home).await.map_err(Trouble::into_error)?;
+    ballast::release(home).await.map_err(StorageError::into_error)?;
     let unfinished = layout::tmp(folder);
     files::remove_tree(home, &unfinished).await?;
     files::remove_tree(home, folder).await?;
-    paths.extend((origin != Origin::Mirror).then(|| layout::FORMAT.into()));
+    paths.extend((origin != SetAsideSource::Mirror).then(|| layout::FORMAT.into()));
     for path in &paths {
         let place = format!("{unfinished}/{path}");
-        files::make_dirs(home, layout::parent(&place)).await.map_err(Trouble::into_error)?;
-        if origin != Origin::Copy {
-            let root = if origin == Origin::Mirror { layout::TOPICS_NEW } else { layout::TOPICS };
+        files::make_dirs(home, layout::parent(&place)).await.map_err(StorageError::into_error)?;
+        if origin != SetAsideSource::Copy {
+            let root = if origin == SetAsideSource::Mirror { layout::TOPICS_NEW } else { layout::TOPICS };
             let from = if layout::is_in(path, layout::TOPICS) { layout::in_copy(root, path) } else { path.clone() };
             match home.call(Effect::Link { from, to: place.clone() }).await {
                 Err(error) if error.kind == IoErrorKind::NotFound => continue,
                 linked => linked?,
             };
-        } else if copy_unforced(from, path, home, place.clone()).await.map_err(Unmade::into_error)?.is_none() {
+        } else if copy_unforced(from, path, home, place.clone()).await.map_err(ResyncError::into_error)?.is_none() {
             continue;
         }
-        files::force(home, place).await.map_err(Trouble::into_error)?;
+        files::force(home, place).await.map_err(StorageError::into_error)?;
     }
-    if origin == Origin::Mirror {
+    if origin == SetAsideSource::Mirror {
         let path = layout::join(&unfinished, layout::FORMAT);
-        files::make(home, path, format_of_mirror().into()).await.map_err(Trouble::into_error)?;
+        files::make(home, path, format_of_mirror().into()).await.map_err(StorageError::into_error)?;
     }
     let text = set_aside::render(&only_here).into();
-    files::make(home, layout::set_aside_list(&unfinished), text).await.map_err(Trouble::into_error)?;
+    files::make(home, layout::set_aside_list(&unfinished), text).await.map_err(StorageError::into_error)?;
     force_names(home, &unfinished).await?;
     home.rename(&unfinished, folder).await?;
     home.force_dir(layout::SET_ASIDE).await?;
@@ -130,18 +136,18 @@ fn format_of_mirror() -> Vec<u8> {
 }
 
 /// The messages that the store lacked, and the files that an export of them needs.
-async fn find(io: &Io, origin: Origin, taken: &Taken) -> IoResult<(Vec<OnlyHere>, BTreeSet<String>)> {
+async fn find(io: &Io, origin: SetAsideSource, taken: &StoreAtTakeover) -> IoResult<(Vec<OnlyHere>, BTreeSet<String>)> {
     let (mut only_here, mut paths) = (Vec::new(), BTreeSet::new());
     if list_or_nothing(io, layout::TOPICS).await?.is_empty() {
         return Ok((only_here, paths));
     }
     let own = history::read(io).await?;
     let format = match origin {
-        Origin::Mirror => format_of_mirror(),
-        Origin::Home | Origin::Copy => read_whole(io, layout::FORMAT).await?.unwrap_or_default(),
+        SetAsideSource::Mirror => format_of_mirror(),
+        SetAsideSource::Home | SetAsideSource::Copy => read_whole(io, layout::FORMAT).await?.unwrap_or_default(),
     };
     let found = inspect(io, &Config { check_before_ready_bytes: 1, ..Config::default() }).await?;
-    let is_damaged = |log: &TopicFindings| log.conclusion == Conclusion::Corrupt;
+    let is_damaged = |log: &LogInspection| log.conclusion == Conclusion::Corrupt;
     let may_hide_any = topic_file::has_staged_heal(&format) || found.commit_log().is_some_and(is_damaged);
     let mut needed = Vec::new();
     // Kafka's commits name offsets of this directory, so nobody imports them.
@@ -175,14 +181,14 @@ async fn find(io: &Io, origin: Origin, taken: &Taken) -> IoResult<(Vec<OnlyHere>
 
 /// Whether a damaged log is known to have no message from `first` on: its damage is in earlier messages, and the last
 /// record after that is whole.
-async fn ends_before(io: &Io, found: &DirectoryFindings, log: &TopicFindings, first: u64) -> bool {
+async fn ends_before(io: &Io, found: &DirectoryInspection, log: &LogInspection, first: u64) -> bool {
     let id = log.toml.log_id;
     let is_early = |damage: &Damage| damage.file.ends_with(layout::LOG_SUFFIX) && damage.expected < first;
     let in_commit_log = found.redo.get(&id).map_or(0, |pending| pending.end).max(log.pending.end);
     if !log.damage.as_ref().is_some_and(is_early) || log.line.max(in_commit_log) > first {
         return false;
     }
-    let mut records = records::Records::open(io, &log.dir(), id).await;
+    let mut records = records::RecordCursor::open(io, &log.dir(), id).await;
     let has_last = records.seek(first - 1).await.is_some_and(|record| record.offsets.end == first);
     has_last && records.seek(first).await.is_none() && !records.has_failed
 }
@@ -190,8 +196,8 @@ async fn ends_before(io: &Io, found: &DirectoryFindings, log: &TopicFindings, fi
 /// Step 2.
 pub(super) async fn give_up_messages(io: &Io, set: LogId) -> IoResult<()> {
     // Without the ballast a standby has room for what the primary has.
-    ballast::release(io).await.map_err(Trouble::into_error)?;
-    membership::write(io, Membership { set, ..Membership::default() }).await.map_err(Trouble::into_error)
+    ballast::release(io).await.map_err(StorageError::into_error)?;
+    membership::write(io, Membership { set, ..Membership::default() }).await.map_err(StorageError::into_error)
 }
 
 /// Step 3, in a directory that has no messages. An interrupted takeover leaves `topics` too.

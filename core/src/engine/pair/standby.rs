@@ -2,10 +2,10 @@
 
 use super::fitness::Fitness;
 use super::link::{Link, LinkTarget, PairStatus, STILL_COPYING, node_of, other_node};
-use super::message::{Message, State, Topics};
+use super::message::{LinkMessage, PeerState, TopicList};
 use super::set_aside;
-use super::survey::{self, HOME, Mirrored, Situation, store_of};
-use super::watch::{Reason, Watch};
+use super::survey::{self, HOME, MirrorResult, SurveyResult, store_of};
+use super::watch::{FailureDetector, TakeoverReason};
 use crate::engine::access::Right;
 use crate::engine::api::{Cluster, Node, Reply};
 use crate::engine::config::TAKEOVER_AFTER_MS_MIN;
@@ -13,17 +13,17 @@ use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
-use crate::engine::copies::{Confirmed, Given, Succession, Unmade};
+use crate::engine::copies::{ConfirmedState, Given, ResyncError, Succession};
 use crate::engine::effect::{Effect, FieldValue, IoErrorKind};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::event::LinkEvent;
-use crate::engine::format::alive::{Alive, Stage};
+use crate::engine::format::alive::{HeartbeatStage, PairHeartbeat};
 use crate::engine::format::frame::LogId;
-use crate::engine::format::stamp::Stamp;
+use crate::engine::format::stamp::UploadStamp;
 use crate::engine::format::topic_file;
-use crate::engine::io::{Home, Io, IoResult, TaskId};
+use crate::engine::io::{Io, IoResult, TaskId, TaskOwner};
 use crate::engine::log::ballast;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Wait};
+use crate::engine::operation::{HandlerResult, Operation, Outcome, Wait, WakeCondition};
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
 use alloc::collections::BTreeSet;
@@ -84,12 +84,12 @@ pub(crate) struct StandbySettings {
     pub(crate) requires_data: bool,
 }
 
-enum Ended {
+enum StandbyResult {
     /// The id of their messages, and the primary from which they have taken over.
     Directories(Option<LogId>, Option<LinkTarget>),
     Poll(Instant, IoResult<Option<String>>),
-    Survey(IoResult<Situation>),
-    Mirror(Result<Mirrored, Unmade>),
+    Survey(IoResult<SurveyResult>),
+    Mirror(Result<MirrorResult, ResyncError>),
     Claim(IoResult<()>),
     /// With whether a takeover waits for it.
     StoreProbe(bool, IoResult<()>),
@@ -99,12 +99,12 @@ enum Ended {
 
 /// A round is an update of the mirror, after a survey if anything is in doubt.
 #[derive(Default)]
-struct Round {
+struct MirrorRound {
     begun: Instant,
     /// What the store's last write and the primary's uploads were then.
     last_write: Option<String>,
     uploaded_bytes: Option<u64>,
-    /// See [`Message::store_run`].
+    /// See [`LinkMessage::store_run`].
     store_run: u64,
     /// Why it has failed.
     failure: Option<String>,
@@ -112,8 +112,8 @@ struct Round {
 
 /// What the last update of the mirror has left.
 #[derive(Default)]
-struct Mirror {
-    /// As in the [`Round`] of that update.
+struct MirrorState {
+    /// As in the [`MirrorRound`] of that update.
     uploaded_bytes: Option<u64>,
     store_run: u64,
     lost: Vec<String>,
@@ -126,32 +126,32 @@ pub(crate) struct Standby {
     takeover_after_ms: u64,
     requires_data: bool,
     succession: Succession,
-    tasks: Tasks<Ended>,
+    tasks: Tasks<StandbyResult>,
     begun: Instant,
     /// The id of this machine's messages. `None`: it has none.
     own_set: Option<LogId>,
     /// The machine from which it has taken them over.
     old_primary: Option<LinkTarget>,
     /// `None`: no survey has succeeded.
-    situation: Option<Situation>,
+    situation: Option<SurveyResult>,
     /// When a survey has first shown the present primary.
     found_primary: Instant,
-    watch: Watch,
+    watch: FailureDetector,
     /// When the last poll began, and whether it still runs.
     polled: Option<(Instant, bool)>,
     /// Only one task at a time reads the store's files, because each new look closes those that are open.
     reader: Option<TaskId>,
-    round: Round,
+    round: MirrorRound,
     pause_ms: u64,
     /// `None`: no update has ended.
-    mirror: Option<Mirror>,
+    mirror: Option<MirrorState>,
     fitness: Fitness,
     /// The files of settings that a later version has written.
     unreadable: BTreeSet<String>,
     /// When the last count of what is set aside began. `None`: one is due.
     counted: Option<Instant>,
     is_counting: bool,
-    topics: Option<(u64, Topics)>,
+    topics: Option<(u64, TopicList)>,
     /// The primary has answered a message that was sent at this time.
     confirmed: Instant,
     is_stopped: bool,
@@ -177,16 +177,16 @@ impl Standby {
             takeover_after_ms: settings.takeover_after_ms,
             requires_data: settings.requires_data,
             succession,
-            tasks: Tasks::new(Home::Pair),
+            tasks: Tasks::new(TaskOwner::Pair),
             begun: Instant::default(),
             own_set: None,
             old_primary: None,
             situation: None,
             found_primary: Instant::default(),
-            watch: if has_failed { Watch::after_failed_takeover() } else { Watch::default() },
+            watch: if has_failed { FailureDetector::after_failed_takeover() } else { FailureDetector::default() },
             polled: None,
             reader: None,
-            round: Round::default(),
+            round: MirrorRound::default(),
             pause_ms: PAUSE_MS.0,
             mirror: None,
             fitness: Fitness::default(),
@@ -205,8 +205,9 @@ impl Standby {
     pub(crate) fn start(&mut self, cx: &mut Context) {
         self.begun = cx.now();
         let given = self.given.clone();
-        let look =
-            |io| async move { Ended::Directories(survey::own_set(&io, &given).await, survey::old_primary(&io).await) };
+        let look = |io| async move {
+            StandbyResult::Directories(survey::own_set(&io, &given).await, survey::old_primary(&io).await)
+        };
         self.reader = Some(self.tasks.spawn(cx, None, look));
         self.tick(cx);
     }
@@ -217,11 +218,11 @@ impl Standby {
 
     /// Ends all work. Any step of it may be interrupted by a crash too.
     pub(crate) fn stop(&mut self) {
-        self.tasks = Tasks::new(Home::Pair);
+        self.tasks = Tasks::new(TaskOwner::Pair);
         self.is_stopped = true;
         // Otherwise the primary would take it for ready a little longer, and hand over to nobody.
         if self.decision.is_none() && self.own_set.is_none() {
-            self.link.say(Message { state: State::Stopped, ..Message::default() });
+            self.link.say(LinkMessage { state: PeerState::Stopped, ..LinkMessage::default() });
         }
     }
 
@@ -266,19 +267,19 @@ impl Standby {
             }
             if self.topics.as_ref().is_some_and(|(version, _)| *version == message.topics_version) {
                 self.confirmed = Instant(message.asked_ns);
-                cx.notify(Notice::Wake(Cause::Topics));
+                cx.notify(Notice::Wake(WakeCondition::Topics));
             }
         }
         self.advance(cx);
     }
 
-    fn note_primary(&mut self, primary: &Message) {
+    fn note_primary(&mut self, primary: &LinkMessage) {
         let mut known = self.succession.known();
-        if primary.state == State::Serving {
+        if primary.state == PeerState::Serving {
             known.failures = 0;
         }
         if let (Some(target), Some(run @ 1..), Some(stamp)) = (&self.link.target, primary.store_run, primary.stored) {
-            known.confirmed = Some(Confirmed { set: target.key, run, stamp });
+            known.confirmed = Some(ConfirmedState { set: target.key, run, stamp });
         }
     }
 
@@ -286,7 +287,7 @@ impl Standby {
         let Some(ended) = self.tasks.resume(task) else { return };
         self.reader.take_if(|reader| *reader == task);
         match ended {
-            Ended::Directories(own_set, old_primary) => {
+            StandbyResult::Directories(own_set, old_primary) => {
                 self.own_set = own_set;
                 if own_set.is_some() {
                     self.old_primary = old_primary;
@@ -294,35 +295,41 @@ impl Standby {
                 }
                 self.begin_round(cx);
             }
-            Ended::Poll(asked, last_write) => {
+            StandbyResult::Poll(asked, last_write) => {
                 self.polled = Some((asked, false));
                 self.watch.polled(asked, cx.now(), last_write.ok());
             }
-            Ended::Survey(Ok(situation)) => self.surveyed(cx, situation),
-            Ended::Mirror(Ok(Mirrored { settings, mut lost })) => {
+            StandbyResult::Survey(Ok(situation)) => self.surveyed(cx, situation),
+            StandbyResult::Mirror(Ok(MirrorResult { settings, mut lost })) => {
                 lost.truncate(LOST_NAMED_MAX);
-                let Round { uploaded_bytes, store_run, .. } = self.round;
-                self.mirror = Some(Mirror { uploaded_bytes, store_run, lost, has_disk_failed: false });
+                let MirrorRound { uploaded_bytes, store_run, .. } = self.round;
+                self.mirror = Some(MirrorState { uploaded_bytes, store_run, lost, has_disk_failed: false });
                 for (path, is_newer) in settings {
                     let _ = if is_newer { self.unreadable.insert(path) } else { self.unreadable.remove(&path) };
                 }
                 self.unreadable.retain(|path| self.succession.has_file(path));
                 self.round.failure = None;
             }
-            Ended::Mirror(Err(Unmade::Copy(error))) => {
-                self.mirror = Some(Mirror { has_disk_failed: true, ..Mirror::default() });
+            StandbyResult::Mirror(Err(ResyncError::Copy(error))) => {
+                self.mirror = Some(MirrorState { has_disk_failed: true, ..MirrorState::default() });
                 self.round.failure = Some(error.detail);
             }
-            Ended::Claim(Ok(())) => self.decide(cx, Decision::Serve),
-            Ended::Claim(Err(error)) if error.kind == IoErrorKind::Exists => self.situation = Some(Situation::Emptied),
-            Ended::Claim(Err(error)) | Ended::Survey(Err(error)) if error.kind == IoErrorKind::Superseded => {
+            StandbyResult::Claim(Ok(())) => self.decide(cx, Decision::Serve),
+            StandbyResult::Claim(Err(error)) if error.kind == IoErrorKind::Exists => {
+                self.situation = Some(SurveyResult::Emptied)
+            }
+            StandbyResult::Claim(Err(error)) | StandbyResult::Survey(Err(error))
+                if error.kind == IoErrorKind::Superseded =>
+            {
                 self.begin_round(cx)
             }
-            Ended::Survey(Err(error)) | Ended::Mirror(Err(Unmade::First(error))) | Ended::Claim(Err(error)) => {
-                self.situation.take_if(|situation| *situation == Situation::Unused);
+            StandbyResult::Survey(Err(error))
+            | StandbyResult::Mirror(Err(ResyncError::First(error)))
+            | StandbyResult::Claim(Err(error)) => {
+                self.situation.take_if(|situation| *situation == SurveyResult::Unused);
                 self.round.failure = Some(error.detail);
             }
-            Ended::StoreProbe(is_for_takeover, written) => {
+            StandbyResult::StoreProbe(is_for_takeover, written) => {
                 if is_for_takeover || written.is_err() {
                     self.watch.probed(written.is_ok());
                 }
@@ -332,21 +339,21 @@ impl Standby {
                 }
                 self.fitness.store_probed(written);
             }
-            Ended::DiskProbe(result) => self.fitness.disk_probed(result),
-            Ended::Count(count) => {
+            StandbyResult::DiskProbe(result) => self.fitness.disk_probed(result),
+            StandbyResult::Count(count) => {
                 (self.link.set_aside, self.is_counting) = (count.unwrap_or(self.link.set_aside), false);
             }
         }
         self.advance(cx);
     }
 
-    fn surveyed(&mut self, cx: &mut Context, mut situation: Situation) {
-        if situation == Situation::Unused && self.requires_data {
-            situation = Situation::Emptied;
+    fn surveyed(&mut self, cx: &mut Context, mut situation: SurveyResult) {
+        if situation == SurveyResult::Unused && self.requires_data {
+            situation = SurveyResult::Emptied;
         }
-        if let Situation::Behind { set, alive } | Situation::Incomplete { set, alive } = &situation {
+        if let SurveyResult::Behind { set, alive } | SurveyResult::Incomplete { set, alive } = &situation {
             if self.link.target.as_ref().is_some_and(|target| target.key != *set) {
-                (self.watch, self.topics, self.mirror) = (Watch::default(), None, None);
+                (self.watch, self.topics, self.mirror) = (FailureDetector::default(), None, None);
                 self.pause_ms = PAUSE_MS.0;
                 self.polled.take_if(|(_, is_running)| !*is_running);
             }
@@ -355,19 +362,25 @@ impl Standby {
             }
             self.link.aim(Some(LinkTarget { key: *set, addresses: Some(alive.link_addresses.clone()) }));
             // Even if its primary is never heard, a store with an earlier set is then known to be put back.
-            self.succession.known().confirmed.get_or_insert(Confirmed { set: *set, run: 0, stamp: Stamp::default() });
+            self.succession.known().confirmed.get_or_insert(ConfirmedState {
+                set: *set,
+                run: 0,
+                stamp: UploadStamp::default(),
+            });
             // The survey may have set messages aside.
             (self.own_set, self.counted) = (None, None);
-            if alive.stage == Stage::Abandoned && self.link.last().is_none() {
+            if alive.stage == HeartbeatStage::Abandoned && self.link.last().is_none() {
                 self.watch.saw_abandoned();
             }
         }
-        if let Situation::Owner(alive) | Situation::Yielded(alive) = &situation {
+        if let SurveyResult::Owner(alive) | SurveyResult::Yielded(alive) = &situation {
             self.succession.known().takeovers = alive.takeovers;
         }
         // During a takeover the next heartbeat matters more: it says where the new primary is.
         match &situation {
-            Situation::Behind { set, alive } if alive.stage != Stage::TakingOver => self.update_mirror(cx, *set),
+            SurveyResult::Behind { set, alive } if alive.stage != HeartbeatStage::TakingOver => {
+                self.update_mirror(cx, *set)
+            }
             _ => self.round.failure = None,
         }
         self.situation = Some(situation);
@@ -375,7 +388,7 @@ impl Standby {
 
     fn update_mirror(&mut self, cx: &mut Context, set: LogId) {
         let (given, succession) = (self.given.clone(), self.succession.clone());
-        let update = |io| async move { Ended::Mirror(survey::mirror(&io, &given, &succession, set).await) };
+        let update = |io| async move { StandbyResult::Mirror(survey::mirror(&io, &given, &succession, set).await) };
         self.reader = Some(self.tasks.spawn(cx, None, update));
     }
 
@@ -392,7 +405,7 @@ impl Standby {
         if self.reader.is_none() {
             self.read_if_due(cx);
         }
-        if matches!(self.situation, Some(Situation::Behind { .. })) {
+        if matches!(self.situation, Some(SurveyResult::Behind { .. })) {
             self.probe_store_if_due(cx, false);
             self.probe_disk_if_due(cx);
         }
@@ -402,10 +415,10 @@ impl Standby {
     fn next_decision(&mut self, cx: &mut Context) -> Option<Decision> {
         let (now, is_ordered) = (cx.now(), mem::take(&mut self.is_ordered));
         let (set, alive) = match &self.situation {
-            Some(Situation::Owner(_)) => return Some(Decision::Serve),
-            Some(Situation::Refused(sentence)) => return Some(Decision::Refuse(sentence.clone())),
-            Some(Situation::Yielded(alive)) => {
-                let is_image = alive.stage == Stage::Serving;
+            Some(SurveyResult::Owner(_)) => return Some(Decision::Serve),
+            Some(SurveyResult::Refused(sentence)) => return Some(Decision::Refuse(sentence.clone())),
+            Some(SurveyResult::Yielded(alive)) => {
+                let is_image = alive.stage == HeartbeatStage::Serving;
                 let silence_ms = if is_image { TAKEOVER_AFTER_MS_MIN } else { ABANDONED_MS };
                 let is_current = self.watch.last_write() == Some(&self.round.last_write);
                 let is_silent = is_current && self.watch.silent_ms() >= silence_ms;
@@ -413,18 +426,18 @@ impl Standby {
                 return (self.reader.is_none() && (is_silent || is_declined)).then_some(Decision::Serve);
             }
             // While the other machine waits, nobody has taken over.
-            Some(Situation::Unfenced) => {
-                let is_waiting = self.link.partner(now).is_some_and(|other| other.state == State::Standby);
+            Some(SurveyResult::Unfenced) => {
+                let is_waiting = self.link.partner(now).is_some_and(|other| other.state == PeerState::Standby);
                 return (is_ordered || is_waiting).then_some(Decision::Serve);
             }
             None if self.own_set.is_some() && self.lacks_store(now) => {
-                let is_waiting = |other: &Message| match other.state {
-                    State::Starting | State::Released => self.link.target == self.old_primary,
-                    state => state == State::Standby,
+                let is_waiting = |other: &LinkMessage| match other.state {
+                    PeerState::Starting | PeerState::Released => self.link.target == self.old_primary,
+                    state => state == PeerState::Standby,
                 };
                 return self.link.partner(now).is_some_and(is_waiting).then_some(Decision::Serve);
             }
-            Some(Situation::Behind { set, alive }) if self.unreadable.is_empty() => (*set, alive),
+            Some(SurveyResult::Behind { set, alive }) if self.unreadable.is_empty() => (*set, alive),
             _ => {
                 if is_ordered {
                     let reason = format!("the signal USR1 is ignored: {}", self.obstacle(now));
@@ -437,13 +450,13 @@ impl Standby {
             return None;
         }
         let takeovers = self.link.last().map_or(alive.takeovers, |primary| primary.takeovers);
-        let is_released = alive.stage == Stage::Released && self.link.last().is_none();
+        let is_released = alive.stage == HeartbeatStage::Released && self.link.last().is_none();
         let reason = match (is_ordered, is_released) {
-            (true, _) => Reason::Ordered,
-            (_, true) => Reason::Released,
+            (true, _) => TakeoverReason::Ordered,
+            (_, true) => TakeoverReason::Released,
             _ => self.watch.reason(self.takeover_after_ms, self.link.last().zip(self.link.quiet_ms(now)), takeovers)?,
         };
-        if reason == Reason::LeftStore && !self.is_in_doubt(now) && !self.watch.has_missed_writable_store() {
+        if reason == TakeoverReason::LeftStore && !self.is_in_doubt(now) && !self.watch.has_missed_writable_store() {
             if self.watch.needs_probe() {
                 self.probe_store_if_due(cx, true);
             }
@@ -459,7 +472,7 @@ impl Standby {
             known.predecessor_settings.clone_from(&primary.settings);
         }
         // A primary that hears of the takeover ends. A write of it that arrives late must not begin the wait anew.
-        let may_go_on = reason.rests_on_silence() && (reason != Reason::LeftStore || self.is_in_doubt(now));
+        let may_go_on = reason.rests_on_silence() && (reason != TakeoverReason::LeftStore || self.is_in_doubt(now));
         known.last_write = self.watch.last_write().cloned().flatten().filter(|_| may_go_on);
         known.takeovers = reason.takeovers_after(takeovers);
         Some(Decision::TakeOver)
@@ -486,7 +499,7 @@ impl Standby {
         if self.fitness.begin_store_probe(cx.now(), is_for_takeover) {
             let store = store_of(&self.given);
             self.tasks.spawn(cx, None, |io| async move {
-                Ended::StoreProbe(is_for_takeover, io.on_copy(store).call(Effect::ProbeWrite).await.map(drop))
+                StandbyResult::StoreProbe(is_for_takeover, io.on_copy(store).call(Effect::ProbeWrite).await.map(drop))
             });
         }
     }
@@ -499,7 +512,8 @@ impl Standby {
         }
         if self.fitness.begin_disk_probe(cx.now(), if is_in_round { None } else { Some(lag_bytes) }) {
             let bytes = if is_in_round { 0 } else { lag_bytes + ballast::start_bytes(&cx.io, &cx.config) };
-            let probe = |io: Io| async move { Ended::DiskProbe(ballast::probe_room(&io.on_copy(HOME), bytes).await) };
+            let probe =
+                |io: Io| async move { StandbyResult::DiskProbe(ballast::probe_room(&io.on_copy(HOME), bytes).await) };
             self.tasks.spawn(cx, None, probe);
         }
     }
@@ -516,17 +530,17 @@ impl Standby {
         self.store_run() > 0 && self.mirror.as_ref().is_some_and(|mirror| mirror.store_run != self.store_run())
     }
 
-    /// See [`Message::store_run`].
+    /// See [`LinkMessage::store_run`].
     fn store_run(&self) -> u64 {
         self.link.last().and_then(|primary| primary.store_run).unwrap_or(0)
     }
 
     fn decide(&mut self, cx: &mut Context, decision: Decision) {
         if decision == Decision::TakeOver {
-            self.link.say(Message { state: State::TakingOver, ..Message::default() });
+            self.link.say(LinkMessage { state: PeerState::TakingOver, ..LinkMessage::default() });
         }
         self.decision = Some(decision);
-        cx.notify(Notice::Wake(Cause::Topics));
+        cx.notify(Notice::Wake(WakeCondition::Topics));
         cx.notify(Notice::Stop);
     }
 
@@ -544,7 +558,11 @@ impl Standby {
         let interval_ms = if self.is_in_doubt(now) { POLL_IN_DOUBT_MS } else { POLL_MS };
         if self.polled.is_none_or(|(asked, is_running)| !is_running && now.ms_since(asked) >= interval_ms) {
             self.polled = Some((now, true));
-            self.tasks.spawn(cx, None, |io| async move { Ended::Poll(now, io.on_copy(store).last_write().await) });
+            self.tasks.spawn(
+                cx,
+                None,
+                |io| async move { StandbyResult::Poll(now, io.on_copy(store).last_write().await) },
+            );
         }
     }
 
@@ -552,18 +570,23 @@ impl Standby {
         let is_due = self.counted.is_none_or(|at| self.link.set_aside > 0 && cx.now().ms_since(at) >= COUNT_MS);
         if is_due && !self.is_counting {
             (self.counted, self.is_counting) = (Some(cx.now()), true);
-            self.tasks.spawn(cx, None, |io| async move { Ended::Count(set_aside::count(&io.on_copy(HOME)).await) });
+            self.tasks.spawn(
+                cx,
+                None,
+                |io| async move { StandbyResult::Count(set_aside::count(&io.on_copy(HOME)).await) },
+            );
         }
     }
 
     fn read_if_due(&mut self, cx: &mut Context) {
         let (now, last_write) = (cx.now(), self.watch.last_write().cloned());
         let has_changed = last_write.as_ref().is_some_and(|last_write| *last_write != self.round.last_write);
-        if let (Some(Situation::Unused), Some(last_write), false) = (&self.situation, last_write, has_changed)
+        if let (Some(SurveyResult::Unused), Some(last_write), false) = (&self.situation, last_write, has_changed)
             && (last_write.is_none() || self.watch.silent_ms() >= ABANDONED_MS)
         {
             let store = store_of(&self.given);
-            let claim = |io: Io| async move { Ended::Claim(survey::claim_unused(io.on_copy(store), last_write).await) };
+            let claim =
+                |io: Io| async move { StandbyResult::Claim(survey::claim_unused(io.on_copy(store), last_write).await) };
             self.reader = Some(self.tasks.spawn(cx, None, claim));
             return;
         }
@@ -596,9 +619,9 @@ impl Standby {
 
     fn awaits_takeover(&self) -> bool {
         match &self.situation {
-            Some(Situation::Behind { alive, .. }) => alive.stage == Stage::TakingOver,
-            Some(Situation::Yielded(alive)) => alive.stage != Stage::Serving,
-            situation => matches!(situation, Some(Situation::Unused | Situation::Unfenced)),
+            Some(SurveyResult::Behind { alive, .. }) => alive.stage == HeartbeatStage::TakingOver,
+            Some(SurveyResult::Yielded(alive)) => alive.stage != HeartbeatStage::Serving,
+            situation => matches!(situation, Some(SurveyResult::Unused | SurveyResult::Unfenced)),
         }
     }
 
@@ -608,7 +631,7 @@ impl Standby {
         self.round.uploaded_bytes = self.link.last().and_then(|primary| primary.uploaded_bytes);
         self.round.store_run = self.store_run();
         // A survey reads the store's database twice more, and would only confirm what the primary says.
-        if let Some(Situation::Behind { set, .. }) = self.situation
+        if let Some(SurveyResult::Behind { set, .. }) = self.situation
             && self.round.failure.is_none()
             && self.mirror.is_some()
             && !self.awaits_takeover()
@@ -617,18 +640,20 @@ impl Standby {
             return self.update_mirror(cx, set);
         }
         let (given, succession) = (self.given.clone(), self.succession.clone());
-        let look = |io| async move { Ended::Survey(survey::survey(&io, &given, &succession).await) };
+        let look = |io| async move { StandbyResult::Survey(survey::survey(&io, &given, &succession).await) };
         self.reader = Some(self.tasks.spawn(cx, None, look));
     }
 
     fn speak(&mut self, now: Instant) {
         let state = match (&self.situation, self.own_set) {
-            (Some(Situation::Yielded(Alive { stage: Stage::Released, .. })), _) => State::Released,
-            (_, Some(_)) => State::Starting,
-            (_, None) => State::Standby,
+            (Some(SurveyResult::Yielded(PairHeartbeat { stage: HeartbeatStage::Released, .. })), _) => {
+                PeerState::Released
+            }
+            (_, Some(_)) => PeerState::Starting,
+            (_, None) => PeerState::Standby,
         };
         let link_addresses = self.succession.known().link_addresses.clone();
-        self.link.say(Message {
+        self.link.say(LinkMessage {
             state,
             obstacle: self.own_obstacle(now).unwrap_or_default().into(),
             asked_ns: now.0,
@@ -638,7 +663,7 @@ impl Standby {
             lost: self.mirror.as_ref().map(|mirror| mirror.lost.clone()).unwrap_or_default(),
             declines: self.why_it_declines(now).is_some(),
             link_addresses,
-            ..Message::default()
+            ..LinkMessage::default()
         });
     }
 
@@ -651,32 +676,34 @@ impl Standby {
                  alone, start it with --copy in place of --pair"
             }
             None => "the standby can't read the store",
-            Some(Situation::Owner(_) | Situation::Refused(_) | Situation::Unused) => "the pair is starting",
-            Some(Situation::Yielded(Alive { stage: Stage::Serving, .. })) => {
+            Some(SurveyResult::Owner(_) | SurveyResult::Refused(_) | SurveyResult::Unused) => "the pair is starting",
+            Some(SurveyResult::Yielded(PairHeartbeat { stage: HeartbeatStage::Serving, .. })) => {
                 "another host has served from this directory or an image of it; this machine waits while that one runs"
             }
-            Some(Situation::Yielded(_)) => "this machine waits until the other one has taken over",
-            Some(Situation::Unfenced) => {
+            Some(SurveyResult::Yielded(_)) => "this machine waits until the other one has taken over",
+            Some(SurveyResult::Unfenced) => {
                 "the store was put back to an earlier time, so this machine waits for the other one, which may have \
                  taken over since; to serve without it, send the signal USR1"
             }
-            Some(Situation::Incomplete { .. }) => "the primary has not finished its first copy in the store",
-            Some(Situation::Emptied) => {
+            Some(SurveyResult::Incomplete { .. }) => "the primary has not finished its first copy in the store",
+            Some(SurveyResult::Emptied) => {
                 "the store is empty or damaged; check --pair, mount it, or start the machine that has the data and see \
                  its output; if its disk is lost too, start it empty and without --require-data, and this machine sets \
                  its mirror aside"
             }
-            Some(Situation::Newer) => NEWER,
-            Some(Situation::Behind { .. }) if !self.unreadable.is_empty() => NEWER,
-            Some(Situation::Behind { .. }) if self.is_store_away(now) => "the standby can't reach the store",
-            Some(Situation::Behind { .. }) if let Some(reason) = self.why_it_declines(now) => reason,
-            Some(Situation::Behind { .. }) if self.round.failure.is_some() => "the standby can't copy from the store",
-            Some(Situation::Behind { .. }) if self.awaits_takeover() => "the other machine is taking over",
-            Some(Situation::Behind { .. }) if self.mirror.is_none() || self.is_store_remade() => STILL_COPYING,
-            Some(Situation::Behind { .. }) if !self.fitness.has_results() => {
+            Some(SurveyResult::Newer) => NEWER,
+            Some(SurveyResult::Behind { .. }) if !self.unreadable.is_empty() => NEWER,
+            Some(SurveyResult::Behind { .. }) if self.is_store_away(now) => "the standby can't reach the store",
+            Some(SurveyResult::Behind { .. }) if let Some(reason) = self.why_it_declines(now) => reason,
+            Some(SurveyResult::Behind { .. }) if self.round.failure.is_some() => {
+                "the standby can't copy from the store"
+            }
+            Some(SurveyResult::Behind { .. }) if self.awaits_takeover() => "the other machine is taking over",
+            Some(SurveyResult::Behind { .. }) if self.mirror.is_none() || self.is_store_remade() => STILL_COPYING,
+            Some(SurveyResult::Behind { .. }) if !self.fitness.has_results() => {
                 "the standby checks its disk and the store"
             }
-            Some(Situation::Behind { .. }) => return None,
+            Some(SurveyResult::Behind { .. }) => return None,
         })
     }
 
@@ -705,14 +732,15 @@ impl Standby {
 
     /// For the metrics: for how long the primary has not written. `None`: the store can't be read, or is of no use.
     pub(crate) fn silent_ms(&self) -> Option<u64> {
-        let has_store = matches!(self.situation, Some(Situation::Behind { .. })) && self.watch.last_write().is_some();
+        let has_store =
+            matches!(self.situation, Some(SurveyResult::Behind { .. })) && self.watch.last_write().is_some();
         has_store.then(|| self.watch.silent_ms())
     }
 
     /// Prints what has changed. A start that is about to serve prints nothing.
     fn report(&mut self, cx: &Context) {
         let now = cx.now();
-        if matches!(self.situation, None | Some(Situation::Unused)) && !self.lacks_store(now) {
+        if matches!(self.situation, None | Some(SurveyResult::Unused)) && !self.lacks_store(now) {
             return;
         }
         if self.reported.is_none() {
@@ -742,7 +770,7 @@ impl Standby {
         let may_wait = self.decision.is_none() && op.deadline.is_none_or(|deadline| now < deadline);
         let wait = |ms: u64| {
             let deadline = op.deadline.or(Some(now.after_ms(ms)));
-            Ok(Outcome::Wait(Wait { causes: Vec::from([Cause::Topics]), deadline, request: None }))
+            Ok(Outcome::Wait(Wait { causes: Vec::from([WakeCondition::Topics]), deadline, request: None }))
         };
         let is_confirmed = self.confirmed >= op.received || names.is_some_and(|names| names.is_empty());
         if !is_confirmed && may_wait && !self.is_in_doubt(now) {

@@ -2,10 +2,10 @@
 
 use super::link::LinkTarget;
 use super::old_mirror;
-use super::set_aside::{self, Origin, Taken, ends_in_store};
-use crate::engine::copies::{Given, Succession, Unmade, look_at_directory, show_life, store};
+use super::set_aside::{self, SetAsideSource, StoreAtTakeover, ends_in_store};
+use crate::engine::copies::{Given, ResyncError, Succession, look_at_directory, show_life, store};
 use crate::engine::effect::{CopyId, Effect, IoError, IoErrorKind};
-use crate::engine::format::alive::{Alive, Stage};
+use crate::engine::format::alive::{HeartbeatStage, PairHeartbeat};
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::history::History;
@@ -25,19 +25,19 @@ pub(super) const HOME: CopyId = CopyId(0);
 
 /// What a machine is to do.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) enum Situation {
+pub(super) enum SurveyResult {
     /// It has messages, and nobody has taken over from it. With its last heartbeat.
-    Owner(Alive),
+    Owner(PairHeartbeat),
     /// The same, but it has handed over, or the other machine has begun to take over. Or the last heartbeat is from
     /// another host, and this machine may be an image of that one.
-    Yielded(Alive),
+    Yielded(PairHeartbeat),
     /// It has messages, and the store was put back to an earlier time. Only the other machine knows whether it has
     /// taken over since.
     Unfenced,
     /// The store has the complete data of another machine.
-    Behind { set: LogId, alive: Alive },
+    Behind { set: LogId, alive: PairHeartbeat },
     /// Another machine has not finished its first copy.
-    Incomplete { set: LogId, alive: Alive },
+    Incomplete { set: LogId, alive: PairHeartbeat },
     /// Neither the store nor this machine shows that there ever was a message.
     Unused,
     /// The store is empty, and was not always.
@@ -78,7 +78,7 @@ pub(super) async fn old_primary(io: &Io) -> Option<LinkTarget> {
 }
 
 /// Fails with [`IoErrorKind::Superseded`] if the store has passed to other directories meanwhile.
-pub(super) async fn survey(io: &Io, given: &Given, succession: &Succession) -> IoResult<Situation> {
+pub(super) async fn survey(io: &Io, given: &Given, succession: &Succession) -> IoResult<SurveyResult> {
     let store = io.on_copy(store_of(given));
     let found = directories(io, given).await;
     let with_messages = found.iter().filter_map(|(copy, it)| Some((*copy, it.filter(Membership::has_messages)?)));
@@ -91,19 +91,21 @@ pub(super) async fn survey(io: &Io, given: &Given, succession: &Succession) -> I
     let there = match membership::read_file(&store, layout::COPIES).await {
         Ok(there) => there,
         Err(MembershipError::Io(error)) => return Err(error),
-        Err(MembershipError::Newer(_)) => return Ok(Situation::Newer),
+        Err(MembershipError::Newer(_)) => return Ok(SurveyResult::Newer),
         // The broker leaves it to the operator whether such a store counts.
-        Err(MembershipError::Damaged(_)) if !with_messages.is_empty() => return Ok(Situation::Owner(Alive::default())),
-        Err(MembershipError::Damaged(_)) => return Ok(Situation::Emptied),
+        Err(MembershipError::Damaged(_)) if !with_messages.is_empty() => {
+            return Ok(SurveyResult::Owner(PairHeartbeat::default()));
+        }
+        Err(MembershipError::Damaged(_)) => return Ok(SurveyResult::Emptied),
     };
     let Some(there) = there else {
         return Ok(match with_messages[..] {
-            [_, ..] => Situation::Owner(Alive::default()),
-            [] if found.iter().any(|(_, membership)| membership.is_some()) => Situation::Emptied,
-            [] => Situation::Unused,
+            [_, ..] => SurveyResult::Owner(PairHeartbeat::default()),
+            [] if found.iter().any(|(_, membership)| membership.is_some()) => SurveyResult::Emptied,
+            [] => SurveyResult::Unused,
         });
     };
-    let alive = Alive::parse(&store::read_text(&store, layout::ALIVE).await?.unwrap_or_default());
+    let alive = PairHeartbeat::parse(&store::read_text(&store, layout::ALIVE).await?.unwrap_or_default());
     let is_whole_machine = found.len() == given.directories.len();
     let newest = with_messages.iter().max_by_key(|(_, it)| (it.run, it.first)).copied();
     let (mut own_set, mut is_old_image, mut is_put_back) = (there.set, false, false);
@@ -134,9 +136,9 @@ pub(super) async fn survey(io: &Io, given: &Given, succession: &Succession) -> I
         Ok(all_taken) => retire(io, superseded, &all_taken).await?,
         // Its history will show whether this is a successor, which makes the store again.
         Err(_) if there.run == 0 && superseded.iter().any(|(_, it)| it.stored > 0) => {
-            return Ok(Situation::Yielded(Alive::at(Stage::TakingOver)));
+            return Ok(SurveyResult::Yielded(PairHeartbeat::at(HeartbeatStage::TakingOver)));
         }
-        Err(sentence) => return Ok(Situation::Refused(sentence)),
+        Err(sentence) => return Ok(SurveyResult::Refused(sentence)),
     }
     if own.is_empty() && there.run > 0 && succession.known().mirrored_set != Some(there.set) {
         old_mirror::set_aside_if_foreign(&io.on_copy(HOME), &store, succession, there.set).await?;
@@ -145,23 +147,23 @@ pub(super) async fn survey(io: &Io, given: &Given, succession: &Succession) -> I
     let is_from_other_host = alive.is_from_other_host(&succession.known().link_addresses);
     let may_be_image = is_from_other_host && own.iter().all(|(_, it)| !it.clean);
     Ok(match (own.is_empty(), alive.stage) {
-        (false, _) if own_set != there.set => Situation::Owner(alive),
-        (false, _) if is_put_back => Situation::Unfenced,
-        (false, Stage::Serving) if may_be_image => Situation::Yielded(alive),
-        (false, Stage::Serving | Stage::Abandoned) => Situation::Owner(alive),
-        (false, _) => Situation::Yielded(alive),
-        (true, _) if there.run == 0 => Situation::Incomplete { set: there.set, alive },
-        (true, _) => Situation::Behind { set: there.set, alive },
+        (false, _) if own_set != there.set => SurveyResult::Owner(alive),
+        (false, _) if is_put_back => SurveyResult::Unfenced,
+        (false, HeartbeatStage::Serving) if may_be_image => SurveyResult::Yielded(alive),
+        (false, HeartbeatStage::Serving | HeartbeatStage::Abandoned) => SurveyResult::Owner(alive),
+        (false, _) => SurveyResult::Yielded(alive),
+        (true, _) if there.run == 0 => SurveyResult::Incomplete { set: there.set, alive },
+        (true, _) => SurveyResult::Behind { set: there.set, alive },
     })
 }
 
-async fn refuse_home(io: &Io, given: &Given) -> Situation {
+async fn refuse_home(io: &Io, given: &Given) -> SurveyResult {
     let home = &given.directories[HOME.0 as usize];
     let reason = match &home.unusable {
         Some(reason) => reason.clone(),
         None => look_at_directory(io, HOME, &home.name).await.err().unwrap_or("it has failed once".into()),
     };
-    Situation::Refused(format!("{} can't be used: {reason}", home.name))
+    SurveyResult::Refused(format!("{} can't be used: {reason}", home.name))
 }
 
 /// What the store has of each of these directories. The inner error is a sentence: it descends from none.
@@ -170,7 +172,7 @@ async fn find_taken(
     given: &Given,
     set_in_store: LogId,
     superseded: &[(CopyId, Membership)],
-) -> IoResult<Result<Vec<Taken>, String>> {
+) -> IoResult<Result<Vec<StoreAtTakeover>, String>> {
     let (store, name) = (io.on_copy(store_of(given)), &given.store.as_ref().expect("a pair has a store").name);
     let mut all_taken = Vec::new();
     for (copy, own) in superseded {
@@ -198,18 +200,18 @@ async fn find_taken(
                 "{directory} has an unfinished repair, or is of a later version; finish that, or use that version"
             )));
         }
-        all_taken.push(Taken { ends, history });
+        all_taken.push(StoreAtTakeover { ends, history });
     }
     Ok(Ok(all_taken))
 }
 
 /// Sets aside what only these directories have, and gives up the rest.
-async fn retire(io: &Io, mut superseded: Vec<(CopyId, Membership)>, all_taken: &[Taken]) -> IoResult<()> {
+async fn retire(io: &Io, mut superseded: Vec<(CopyId, Membership)>, all_taken: &[StoreAtTakeover]) -> IoResult<()> {
     // A copy has nothing that the directory lacks from which it was made.
     let has_served = superseded.iter().any(|(_, own)| own.first);
     for ((copy, own), taken) in superseded.iter().zip(all_taken).filter(|((_, own), _)| own.first || !has_served) {
         let folder = layout::set_aside(&own.set, copy.0);
-        let origin = if *copy == HOME { Origin::Home } else { Origin::Copy };
+        let origin = if *copy == HOME { SetAsideSource::Home } else { SetAsideSource::Copy };
         set_aside::keep(&io.on_copy(*copy), &io.on_copy(HOME), &folder, origin, taken).await?;
     }
     superseded.sort_by_key(|(_, own)| own.first);
@@ -227,7 +229,7 @@ async fn has_gone_on_from(stored: Option<&History>, directory: &Io) -> IoResult<
 }
 
 /// What an update of the mirror has found.
-pub(super) struct Mirrored {
+pub(super) struct MirrorResult {
     /// The files of settings that have changed, and whether a later version has written each.
     pub(super) settings: Vec<(String, bool)>,
     /// The files of which the store has lost a part.
@@ -236,27 +238,35 @@ pub(super) struct Mirrored {
 
 /// Brings the mirror of the store up to date, on a machine without messages. Fails unless the store has those with the
 /// id `set`.
-pub(super) async fn mirror(io: &Io, given: &Given, succession: &Succession, set: LogId) -> Result<Mirrored, Unmade> {
+pub(super) async fn mirror(
+    io: &Io,
+    given: &Given,
+    succession: &Succession,
+    set: LogId,
+) -> Result<MirrorResult, ResyncError> {
     let (home, mut found) = (io.on_copy(HOME), directories(io, given).await);
     // The survey passes over a directory that it can't read, so that may still have its messages.
     if found.first().is_none_or(|(copy, _)| *copy != HOME)
         || found.iter().any(|(_, it)| it.is_some_and(|it| it.has_messages()))
     {
-        return Err(Unmade::Copy(IoError { kind: IoErrorKind::Other, detail: "a directory could not be read".into() }));
+        return Err(ResyncError::Copy(IoError {
+            kind: IoErrorKind::Other,
+            detail: "a directory could not be read".into(),
+        }));
     }
-    set_aside::reuse_topics(&home, succession).await.map_err(Unmade::Copy)?;
+    set_aside::reuse_topics(&home, succession).await.map_err(ResyncError::Copy)?;
     // The primary of a takeover makes its other copies anew, and must not heal from what it has given up.
     for (copy, _) in found.drain(1..).filter(|(_, it)| it.is_some()) {
-        files::remove_tree(&io.on_copy(copy), layout::TOPICS).await.map_err(Unmade::Copy)?;
+        files::remove_tree(&io.on_copy(copy), layout::TOPICS).await.map_err(ResyncError::Copy)?;
     }
     let followed = succession.follow(&io.on_copy(store_of(given)), &home, set).await?;
     let mut settings = Vec::new();
     for path in followed.changed.into_iter().filter(|path| *path == layout::log_toml(layout::parent(path))) {
         let file = read_whole(&home, &layout::in_copy(layout::TOPICS_NEW, &path)).await;
-        let file = file.map_err(Unmade::Copy)?.unwrap_or_default();
+        let file = file.map_err(ResyncError::Copy)?.unwrap_or_default();
         settings.push((path, matches!(TopicToml::parse(&file), Err(FileError::UnknownFormat(_)))));
     }
-    Ok(Mirrored { settings, lost: followed.lost })
+    Ok(MirrorResult { settings, lost: followed.lost })
 }
 
 /// Claims a store that was never used, unless somebody has written to it since `last_write`. Of two machines that
@@ -266,5 +276,5 @@ pub(super) async fn claim_unused(store: Io, last_write: Option<String>) -> IoRes
         return Err(IoError { kind: IoErrorKind::Superseded, detail: "the other machine was faster".into() });
     }
     store.call(Effect::ClaimUnused).await?;
-    show_life(store, Some(Alive::at(Stage::TakingOver))).await
+    show_life(store, Some(PairHeartbeat::at(HeartbeatStage::TakingOver))).await
 }

@@ -3,7 +3,7 @@
 //! A takeover loses nothing that was answered `REPLICATED`, but sets aside what was only `DURABLE`. So it is quick only
 //! if two things agree: the primary has stopped answering on the link, and has stopped writing to the store.
 
-use super::message::{Message, State};
+use super::message::{LinkMessage, PeerState};
 use crate::engine::units::Instant;
 use alloc::string::String;
 
@@ -23,7 +23,7 @@ const DOUBLINGS_MAX: u32 = 10;
 
 /// Why the standby takes over.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Reason {
+pub(super) enum TakeoverReason {
     Ordered,
     Released,
     Halted,
@@ -36,32 +36,37 @@ pub(super) enum Reason {
     Again,
 }
 
-impl Reason {
+impl TakeoverReason {
     pub(super) fn sentence(self) -> &'static str {
         match self {
-            Reason::Ordered => "the signal USR1 has come",
-            Reason::Released => "the primary has handed over",
-            Reason::Halted => "the primary has halted",
-            Reason::Ended => "the primary's process has ended",
-            Reason::Hangs => "the primary neither answers nor writes to the store",
-            Reason::DiskHangs => "the primary's disk hangs",
-            Reason::LeftStore => "the primary has written nothing to the store for a long time",
-            Reason::Again => "the last attempt has failed, and the primary is still silent",
+            TakeoverReason::Ordered => "the signal USR1 has come",
+            TakeoverReason::Released => "the primary has handed over",
+            TakeoverReason::Halted => "the primary has halted",
+            TakeoverReason::Ended => "the primary's process has ended",
+            TakeoverReason::Hangs => "the primary neither answers nor writes to the store",
+            TakeoverReason::DiskHangs => "the primary's disk hangs",
+            TakeoverReason::LeftStore => "the primary has written nothing to the store for a long time",
+            TakeoverReason::Again => "the last attempt has failed, and the primary is still silent",
         }
     }
 
     /// Whether one more write to the store would prove it wrong.
     pub(super) fn rests_on_silence(self) -> bool {
-        matches!(self, Reason::Ended | Reason::Hangs | Reason::LeftStore | Reason::Again)
+        matches!(
+            self,
+            TakeoverReason::Ended | TakeoverReason::Hangs | TakeoverReason::LeftStore | TakeoverReason::Again
+        )
     }
 
     /// How many takeovers in a row there are with this one. Only those count after which the primary could have gone
     /// on, or the standby could fail in the same way.
     pub(super) fn takeovers_after(self, before: u32) -> u32 {
         match self {
-            Reason::Ordered | Reason::Released | Reason::Ended => 0,
-            Reason::Halted | Reason::Hangs | Reason::DiskHangs | Reason::LeftStore => before.saturating_add(1),
-            Reason::Again => before,
+            TakeoverReason::Ordered | TakeoverReason::Released | TakeoverReason::Ended => 0,
+            TakeoverReason::Halted | TakeoverReason::Hangs | TakeoverReason::DiskHangs | TakeoverReason::LeftStore => {
+                before.saturating_add(1)
+            }
+            TakeoverReason::Again => before,
         }
     }
 }
@@ -73,7 +78,7 @@ pub(super) fn patience(takeovers: u32) -> u64 {
 
 /// What the standby has seen of one primary.
 #[derive(Default)]
-pub(super) struct Watch {
+pub(super) struct FailureDetector {
     /// The last write to the store, and when a poll has shown it first. `None`: the last poll has failed.
     seen: Option<(Option<String>, Instant)>,
     /// For how long there has certainly been no other.
@@ -85,13 +90,13 @@ pub(super) struct Watch {
     has_poll_failed: bool,
     has_served: bool,
     is_refused: bool,
-    /// See [`Reason::Again`].
+    /// See [`TakeoverReason::Again`].
     has_takeover_failed: bool,
 }
 
-impl Watch {
-    pub(super) fn after_failed_takeover() -> Watch {
-        Watch { has_takeover_failed: true, ..Watch::default() }
+impl FailureDetector {
+    pub(super) fn after_failed_takeover() -> FailureDetector {
+        FailureDetector { has_takeover_failed: true, ..FailureDetector::default() }
     }
 
     /// The store says that a takeover has failed, perhaps that of the other machine.
@@ -132,8 +137,8 @@ impl Watch {
         }
     }
 
-    pub(super) fn heard(&mut self, state: State) {
-        self.has_served |= state == State::Serving;
+    pub(super) fn heard(&mut self, state: PeerState) {
+        self.has_served |= state == PeerState::Serving;
         (self.had_outage, self.is_refused, self.has_takeover_failed) = (false, false, false);
     }
 
@@ -156,9 +161,14 @@ impl Watch {
 
     /// `after_ms`: `--takeover-after`, where 0 means never. `heard`: the primary's last message, and its age.
     /// `takeovers`: how many there were in a row.
-    pub(super) fn reason(&self, after_ms: u64, heard: Option<(&Message, u64)>, takeovers: u32) -> Option<Reason> {
-        if heard.is_some_and(|(message, _)| message.state == State::Released) {
-            return Some(Reason::Released);
+    pub(super) fn reason(
+        &self,
+        after_ms: u64,
+        heard: Option<(&LinkMessage, u64)>,
+        takeovers: u32,
+    ) -> Option<TakeoverReason> {
+        if heard.is_some_and(|(message, _)| message.state == PeerState::Released) {
+            return Some(TakeoverReason::Released);
         }
         if self.seen.is_none() || after_ms == 0 {
             return None;
@@ -166,25 +176,25 @@ impl Watch {
         let mut factor = patience(takeovers);
         let outage_factor = if self.had_outage { 3 } else { 1 };
         if self.has_takeover_failed && self.silent_ms >= after_ms * outage_factor {
-            return Some(Reason::Again);
+            return Some(TakeoverReason::Again);
         }
         if let Some((message, quiet_ms)) = heard {
-            let has_ended = self.is_refused && self.has_served && message.state != State::Halted;
+            let has_ended = self.is_refused && self.has_served && message.state != PeerState::Halted;
             let limit_ms = after_ms * if has_ended { 1 } else { factor } * outage_factor;
-            if message.state == State::Halted && factor == 1 {
-                return Some(Reason::Halted);
+            if message.state == PeerState::Halted && factor == 1 {
+                return Some(TakeoverReason::Halted);
             }
             if message.stalled_ms >= after_ms * factor {
-                return Some(Reason::DiskHangs);
+                return Some(TakeoverReason::DiskHangs);
             }
             if quiet_ms.min(self.silent_ms) >= limit_ms {
-                return Some(if has_ended { Reason::Ended } else { Reason::Hangs });
+                return Some(if has_ended { TakeoverReason::Ended } else { TakeoverReason::Hangs });
             }
-            if message.state == State::Starting {
+            if message.state == PeerState::Starting {
                 factor *= START_PATIENCE;
             }
         }
-        (self.silent_ms >= after_ms.max(STORE_ALONE_MS) * factor).then_some(Reason::LeftStore)
+        (self.silent_ms >= after_ms.max(STORE_ALONE_MS) * factor).then_some(TakeoverReason::LeftStore)
     }
 }
 
@@ -198,7 +208,12 @@ mod tests {
     }
 
     /// Polls each second, while nobody writes. Returns the first second with a reason.
-    fn first_reason(mut watch: Watch, message: Option<Message>, answers: bool, takeovers: u32) -> (u64, Reason) {
+    fn first_reason(
+        mut watch: FailureDetector,
+        message: Option<LinkMessage>,
+        answers: bool,
+        takeovers: u32,
+    ) -> (u64, TakeoverReason) {
         for second in 0.. {
             watch.polled(at(second), at(second), Some(Some("write".into())));
             let heard = message.as_ref().map(|message| (message, if answers { 0 } else { second * 1000 }));
@@ -209,16 +224,16 @@ mod tests {
         unreachable!("the range has no end")
     }
 
-    fn serving() -> Option<Message> {
-        Some(Message { state: State::Serving, ..Message::default() })
+    fn serving() -> Option<LinkMessage> {
+        Some(LinkMessage { state: PeerState::Serving, ..LinkMessage::default() })
     }
 
     #[test]
     fn a_takeover_is_quick_only_if_link_and_store_agree() {
-        assert_eq!(first_reason(Watch::default(), serving(), false, 0), (4, Reason::Hangs));
-        assert_eq!(first_reason(Watch::default(), serving(), true, 0), (45, Reason::LeftStore));
-        assert_eq!(first_reason(Watch::default(), None, false, 0), (45, Reason::LeftStore));
-        let (mut watch, message) = (Watch::default(), serving().unwrap());
+        assert_eq!(first_reason(FailureDetector::default(), serving(), false, 0), (4, TakeoverReason::Hangs));
+        assert_eq!(first_reason(FailureDetector::default(), serving(), true, 0), (45, TakeoverReason::LeftStore));
+        assert_eq!(first_reason(FailureDetector::default(), None, false, 0), (45, TakeoverReason::LeftStore));
+        let (mut watch, message) = (FailureDetector::default(), serving().unwrap());
         for second in 0..100 {
             watch.polled(at(second), at(second), Some(Some(alloc::format!("{}", second / 2))));
             assert_eq!(watch.reason(TAKEOVER_AFTER_MS_MIN, Some((&message, second * 1000)), 0), None);
@@ -227,41 +242,45 @@ mod tests {
 
     #[test]
     fn a_store_that_fails_or_is_slow_shows_no_silence() {
-        let (mut watch, message) = (Watch::default(), serving().unwrap());
+        let (mut watch, message) = (FailureDetector::default(), serving().unwrap());
         for second in (0..300).step_by(3) {
             let last_write = (second < 150).then(|| Some("write".into()));
             watch.polled(at(second), at(second + 3), last_write);
             assert_eq!(watch.reason(TAKEOVER_AFTER_MS_MIN, Some((&message, second * 1000)), 0), None);
         }
-        assert_eq!(first_reason(watch, serving(), false, 0), (12, Reason::Hangs));
+        assert_eq!(first_reason(watch, serving(), false, 0), (12, TakeoverReason::Hangs));
     }
 
     #[test]
     fn a_long_start_keeps_its_place_and_a_failed_takeover_is_repeated_soon() {
-        assert_eq!(first_reason(Watch::default(), Some(Message::default()), true, 0), (450, Reason::LeftStore));
-        assert_eq!(first_reason(Watch::after_failed_takeover(), None, false, 0), (4, Reason::Again));
-        let mut watch = Watch::after_failed_takeover();
+        assert_eq!(
+            first_reason(FailureDetector::default(), Some(LinkMessage::default()), true, 0),
+            (450, TakeoverReason::LeftStore)
+        );
+        assert_eq!(first_reason(FailureDetector::after_failed_takeover(), None, false, 0), (4, TakeoverReason::Again));
+        let mut watch = FailureDetector::after_failed_takeover();
         watch.polled(at(0), at(0), Some(Some("an earlier write".into())));
-        assert_eq!(first_reason(watch, None, false, 0), (45, Reason::LeftStore));
+        assert_eq!(first_reason(watch, None, false, 0), (45, TakeoverReason::LeftStore));
     }
 
     #[test]
     fn a_halt_does_not_end_a_row_of_takeovers() {
-        let mut watch = Watch::default();
-        watch.heard(State::Serving);
+        let mut watch = FailureDetector::default();
+        watch.heard(PeerState::Serving);
         watch.refused();
         let (second, reason) =
-            first_reason(watch, Some(Message { state: State::Halted, ..Message::default() }), false, 4);
+            first_reason(watch, Some(LinkMessage { state: PeerState::Halted, ..LinkMessage::default() }), false, 4);
         assert_eq!((second, reason.takeovers_after(4)), (16, 5));
     }
 
     #[test]
     fn takeovers_in_a_row_wait_longer_unless_the_process_has_ended() {
-        let waits = [2, 3, 4, 5].map(|takeovers| first_reason(Watch::default(), serving(), false, takeovers).0);
+        let waits =
+            [2, 3, 4, 5].map(|takeovers| first_reason(FailureDetector::default(), serving(), false, takeovers).0);
         assert_eq!(waits, [4, 8, 16, 32]);
-        let mut watch = Watch::default();
-        watch.heard(State::Serving);
+        let mut watch = FailureDetector::default();
+        watch.heard(PeerState::Serving);
         watch.refused();
-        assert_eq!(first_reason(watch, serving(), false, 5), (4, Reason::Ended));
+        assert_eq!(first_reason(watch, serving(), false, 5), (4, TakeoverReason::Ended));
     }
 }

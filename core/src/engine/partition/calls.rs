@@ -14,9 +14,9 @@ use crate::engine::format::message::Batch;
 use crate::engine::format::record_batch::{RecordBatch, flag};
 use crate::engine::log::admit::{Admission, BROKER, Sender};
 use crate::engine::log::dedup::LastBatch;
-use crate::engine::log::read::{self, Wanted};
+use crate::engine::log::read::{self, ReadRequest};
 use crate::engine::log::sent;
-use crate::engine::operation::{Cause, HandlerResult, LastBatchId, Operation, Outcome};
+use crate::engine::operation::{HandlerResult, LastBatchId, Operation, Outcome, WakeCondition};
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -119,8 +119,13 @@ impl Partition {
         }
         let (bytes_max, whole_frame_bytes_max) =
             if Slice::is_for_one_batch(bytes_max) { (0, reply_bytes_max) } else { (bytes_max.min(reply_bytes_max), 0) };
-        let wanted =
-            Wanted { next: offset.0, limit: limit.0, messages_max: u64::MAX, bytes_max, hint: self.reads.hint.get() };
+        let wanted = ReadRequest {
+            next: offset.0,
+            limit: limit.0,
+            messages_max: u64::MAX,
+            bytes_max,
+            hint: self.reads.hint.get(),
+        };
         let caller = op.caller.clone();
         let (hint, last_gap) = (self.reads.hint.clone(), self.commits.last_gap.clone());
         self.reads.answer_with(cx, &self.topic, op, move |io| async move {
@@ -128,7 +133,7 @@ impl Partition {
                 let decodes = decodes_zstd || batch.head.compression != Compression::Zstd;
                 decodes && !batch.head.has(flag::HAS_QUEUE_HEADER)
             };
-            let mut options = read::Options {
+            let mut options = read::ReadOptions {
                 takes_compressed: None,
                 whole_frame_bytes_max,
                 isolation,
@@ -166,7 +171,7 @@ impl Partition {
     /// Call this whenever [`Partition::slice`] may give another result. Until then, connections repeat the last one.
     #[inline]
     pub(super) fn wake_fetches(&mut self, cx: &mut Context) {
-        self.watches.fire(|connection| cx.notify(Notice::Wake(Cause::Watched(connection))));
+        self.watches.fire(|connection| cx.notify(Notice::Wake(WakeCondition::Watched(connection))));
     }
 
     /// Up to where the log has what it had in a leader epoch. `None`: all of it.
@@ -212,7 +217,7 @@ impl Partition {
         let (log, times, caller) = (self.log().clone(), self.reads.sent_times.clone(), op.caller.clone());
         self.reads.answer_with(cx, &self.topic, op, move |io| async move {
             let is_wanted = || caller.is_connected();
-            let search = sent::Search { io, log: log.clone(), times, limit: visible.0, is_wanted: &is_wanted };
+            let search = sent::TimeSearch { io, log: log.clone(), times, limit: visible.0, is_wanted: &is_wanted };
             let found = search.find(time_ms).await?;
             Ok(Reply::Located(FoundOffset {
                 offset: found.map(|it| it.0),

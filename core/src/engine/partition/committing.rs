@@ -7,14 +7,14 @@ use crate::engine::error::RequestError;
 use crate::engine::format::names::folder;
 use crate::engine::io::LogKey;
 use crate::engine::log::storage::Ack;
-use crate::engine::log::{Boundary, Progress};
-use crate::engine::operation::{Cause, Operation};
+use crate::engine::log::{Boundary, LogProgress};
+use crate::engine::operation::{Operation, WakeCondition};
 use crate::engine::partition::queue::Confirmation;
 use crate::engine::units::Offset;
 use alloc::collections::BTreeSet;
 
 /// The result of checking a part of a transaction. The inner error is what it has to wait for.
-pub(crate) type Checked<T> = Result<Result<T, Cause>, RequestError>;
+pub(crate) type CheckResult<T> = Result<Result<T, WakeCondition>, RequestError>;
 
 impl Partition {
     // ---- records ----
@@ -24,9 +24,9 @@ impl Partition {
         let Some(log) = self.log_of(key) else { return };
         log.committed(cx, end);
         if log.has_waiters(Level::Written) {
-            self.progress(cx, key, Progress { moved: Some(Level::Written), ..Progress::default() });
+            self.progress(cx, key, LogProgress { moved: Some(Level::Written), ..LogProgress::default() });
         }
-        self.progress(cx, key, Progress { moved: Some(Level::Durable), ..Progress::ROOM });
+        self.progress(cx, key, LogProgress { moved: Some(Level::Durable), ..LogProgress::ROOM });
     }
 
     /// The record with this offset has made an acknowledgement durable.
@@ -58,7 +58,7 @@ impl Partition {
     /// A SEEK or DELETE has waited for this. Unless `has_freed`, the disk is full.
     pub(crate) fn checkpoint_ended(&mut self, cx: &mut Context, has_freed: bool) {
         self.groups.checkpoint_ended(cx, &self.topic, has_freed);
-        self.topic.wake(cx, &Cause::Group(self.id()));
+        self.topic.wake(cx, &WakeCondition::Group(self.id()));
     }
 
     // ---- transactions ----
@@ -71,7 +71,7 @@ impl Partition {
         group: &str,
         offsets: (&[u64], bool),
         confirmed: &mut BTreeSet<(LogKey, Offset)>,
-    ) -> Checked<Confirmation> {
+    ) -> CheckResult<Confirmation> {
         self.queue(&folder(group))?.0.check_part(cx, op, offsets, confirmed)
     }
 
@@ -88,7 +88,7 @@ impl Partition {
         group: &str,
         offset: Offset,
         earlier: Offset,
-    ) -> Checked<Ack> {
+    ) -> CheckResult<Ack> {
         let group = &*folder(group);
         self.check_not_queue(group)?;
         self.groups.check_part(cx, &self.topic, op, group, (offset, earlier))

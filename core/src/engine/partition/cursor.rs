@@ -14,12 +14,12 @@
 //! takes the higher of the two offsets. So a SEEK or DELETE waits until the commit log has no record of the group (crash
 //! story: *the record that was stale*).
 
-use crate::engine::api::Ticket;
+use crate::engine::api::OperationId;
 use crate::engine::effect::ConnectionId;
 use crate::engine::log::count::LastGap;
 use crate::engine::log::read::Hint;
 use crate::engine::log::storage::{Requester, Sharing};
-use crate::engine::operation::{Block, Caller, Consumer};
+use crate::engine::operation::{BlockReason, Caller, Consumer};
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::VecDeque;
 use alloc::string::String;
@@ -32,7 +32,7 @@ pub(super) struct Holder {
     /// The connection on which it has used the group last.
     pub(super) caller: Caller,
     /// Its last FETCH, which may still wait.
-    pub(super) fetch: Option<Ticket>,
+    pub(super) fetch: Option<OperationId>,
     /// When it last fetched or acknowledged in this group.
     pub(super) active: Instant,
     /// Everything from the committed offset up to here was sent to this consumer.
@@ -62,7 +62,7 @@ impl Holder {
 
 /// Why a group's offset is replaced.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Purpose {
+pub(super) enum ReplacementReason {
     /// An ACK: the offset only moves forward.
     Ack,
     /// The file gets the offset that is committed already: for a checkpoint, or so that there is a file.
@@ -73,9 +73,9 @@ pub(super) enum Purpose {
     Delete,
 }
 
-impl Purpose {
+impl ReplacementReason {
     fn moves_back(self) -> bool {
-        matches!(self, Purpose::Seek | Purpose::Delete)
+        matches!(self, ReplacementReason::Seek | ReplacementReason::Delete)
     }
 }
 
@@ -83,7 +83,7 @@ impl Purpose {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Replacement {
     offset: Offset,
-    pub(super) purpose: Purpose,
+    pub(super) purpose: ReplacementReason,
     pub(super) waiters: Vec<Requester>,
 }
 
@@ -163,12 +163,13 @@ impl Group {
     }
 
     pub(super) fn is_being_deleted(&self) -> bool {
-        self.running.iter().chain(&self.wished).any(|replacement| replacement.purpose == Purpose::Delete)
+        self.running.iter().chain(&self.wished).any(|replacement| replacement.purpose == ReplacementReason::Delete)
     }
 
     /// Everything below this offset is acknowledged, or is about to be.
     pub(super) fn acknowledged(&self) -> Offset {
-        let acks = self.running.iter().chain(&self.wished).filter(|replacement| replacement.purpose == Purpose::Ack);
+        let acks =
+            self.running.iter().chain(&self.wished).filter(|replacement| replacement.purpose == ReplacementReason::Ack);
         acks.map(|ack| ack.offset).fold(self.committed.max(self.promised.1), Offset::max)
     }
 
@@ -191,12 +192,12 @@ impl Group {
     /// Such an ACK needs a replacement after all. It came before any SEEK that waits.
     pub(super) fn wish_instead(&mut self, offset: Offset, waiters: Vec<Requester>) {
         self.end_promise();
-        match self.wished.front_mut().filter(|first| first.purpose == Purpose::Ack) {
+        match self.wished.front_mut().filter(|first| first.purpose == ReplacementReason::Ack) {
             Some(first) => {
                 first.offset = first.offset.max(offset);
                 first.waiters.extend(waiters);
             }
-            None => self.wished.push_front(Replacement { offset, purpose: Purpose::Ack, waiters }),
+            None => self.wished.push_front(Replacement { offset, purpose: ReplacementReason::Ack, waiters }),
         }
     }
 
@@ -250,7 +251,8 @@ impl Group {
     /// Whether the holder waits for messages here, or one of its requests is running. Then it is not idle.
     pub(super) fn is_in_use(&self) -> bool {
         let is_busy = |holder: &Holder| {
-            holder.caller.has(Block::Running) || holder.fetch.is_some_and(|fetch| holder.caller.is_blocked_by(fetch))
+            holder.caller.has(BlockReason::Running)
+                || holder.fetch.is_some_and(|fetch| holder.caller.is_blocked_by(fetch))
         };
         self.holder.as_ref().is_some_and(is_busy) || !self.is_settled()
     }
@@ -272,8 +274,12 @@ impl Group {
     }
 
     /// Asks for a replacement. ACKs are combined, but an ACK that comes after a SEEK is stored after it.
-    pub(super) fn wish(&mut self, purpose: Purpose, offset: Offset, waiter: Requester) {
-        match self.wished.back_mut().filter(|last| last.purpose == Purpose::Ack && purpose == Purpose::Ack) {
+    pub(super) fn wish(&mut self, purpose: ReplacementReason, offset: Offset, waiter: Requester) {
+        match self
+            .wished
+            .back_mut()
+            .filter(|last| last.purpose == ReplacementReason::Ack && purpose == ReplacementReason::Ack)
+        {
             Some(last) => {
                 last.offset = last.offset.max(offset);
                 last.waiters.push(waiter);
@@ -283,16 +289,16 @@ impl Group {
     }
 
     /// Begins the next replacement, if none is in progress. An ACK never moves the offset backwards (P5).
-    pub(super) fn begin(&mut self, sharing: &Sharing) -> Option<(Offset, Purpose)> {
+    pub(super) fn begin(&mut self, sharing: &Sharing) -> Option<(Offset, ReplacementReason)> {
         if self.running.is_some() {
             return None;
         }
         let may_move_back = self.promised.0 == 0 && !self.needs_checkpoint(sharing);
         let mut next = match self.due {
-            Some(_) => Replacement { offset: self.committed, purpose: Purpose::CatchUp, waiters: Vec::new() },
+            Some(_) => Replacement { offset: self.committed, purpose: ReplacementReason::CatchUp, waiters: Vec::new() },
             None => self.wished.pop_front_if(|next| may_move_back || !next.purpose.moves_back())?,
         };
-        if next.purpose == Purpose::Ack {
+        if next.purpose == ReplacementReason::Ack {
             next.offset = next.offset.max(self.committed);
         }
         let begun = (next.offset, next.purpose);
@@ -303,7 +309,7 @@ impl Group {
     /// The replacement is on the disk, and its directory is forced.
     pub(super) fn stored(&mut self) -> Replacement {
         let done = self.running.take().expect("a replacement was under way");
-        self.in_file = (done.purpose != Purpose::Delete).then_some(done.offset);
+        self.in_file = (done.purpose != ReplacementReason::Delete).then_some(done.offset);
         (self.needs_file, self.has_placeholder) = (false, false);
         self.due.take_if(|due| *due <= done.offset);
         if !done.purpose.moves_back() {
@@ -313,7 +319,7 @@ impl Group {
         self.committed = done.offset;
         // The holder has sent this SEEK itself: a SEEK takes the group from other connections, and keeps them away until
         // it is stored.
-        if let Some(holder) = self.holder.as_mut().filter(|_| done.purpose == Purpose::Seek) {
+        if let Some(holder) = self.holder.as_mut().filter(|_| done.purpose == ReplacementReason::Seek) {
             (holder.next, holder.hint) = (done.offset, None);
         }
         done
@@ -330,7 +336,7 @@ impl Group {
     /// The replacement has failed because the disk is full. The old offset stays.
     pub(super) fn refused(&mut self) -> Replacement {
         let failed = self.running.take().expect("a replacement was under way");
-        self.due.take_if(|_| failed.purpose == Purpose::CatchUp);
+        self.due.take_if(|_| failed.purpose == ReplacementReason::CatchUp);
         failed
     }
 }

@@ -1,45 +1,50 @@
 //! Writes and removes the files of an ordered group.
 
-use super::cursor::Purpose;
+use super::cursor::ReplacementReason;
 use crate::engine::format::history::Removal;
 use crate::engine::format::layout;
 use crate::engine::format::offset_file::encode_offset;
-use crate::engine::io::{Io, Trouble};
-use crate::engine::log::history::{self, Recorder};
+use crate::engine::io::{Io, StorageError};
+use crate::engine::log::history::{self, HistoryRecorder};
 use crate::engine::log::{LogHandle, clean, files};
 use crate::engine::units::Offset;
 use alloc::string::String;
 use bytes::Bytes;
 
 /// A replacement of the offset file of a group.
-pub(super) struct Commit {
+pub(super) struct OffsetFileWrite {
     pub(super) group: String,
     pub(super) offset: Offset,
-    pub(super) purpose: Purpose,
+    pub(super) purpose: ReplacementReason,
     /// The group has fetched, and has no offset file.
     pub(super) is_first: bool,
-    /// [`Commit::write`] keeps this up to date.
+    /// [`OffsetFileWrite::write`] keeps this up to date.
     pub(super) has_placeholder: bool,
 }
 
-impl Commit {
+impl OffsetFileWrite {
     /// On `Full` the offset is unchanged.
-    pub(super) async fn write(&mut self, io: &Io, log: &LogHandle, recorder: Option<&Recorder>) -> Result<(), Trouble> {
+    pub(super) async fn write(
+        &mut self,
+        io: &Io,
+        log: &LogHandle,
+        recorder: Option<&HistoryRecorder>,
+    ) -> Result<(), StorageError> {
         let dir = String::from(log.dir());
         let removal = Removal::of_group(log.id(), &self.group);
         clean::clear(io, log).await?;
-        if self.purpose != Purpose::Delete {
+        if self.purpose != ReplacementReason::Delete {
             self.store(io, &dir).await?;
             return history::revive(io, recorder, &removal).await;
         }
         let result = self.delete(io, &dir, recorder, &removal).await;
-        if let Err(Trouble::Full(_)) = result {
+        if let Err(StorageError::Full(_)) = result {
             history::revive(io, recorder, &removal).await?;
         }
         result
     }
 
-    async fn store(&mut self, io: &Io, dir: &str) -> Result<(), Trouble> {
+    async fn store(&mut self, io: &Io, dir: &str) -> Result<(), StorageError> {
         let (groups, placeholder) = (layout::groups(dir), layout::group_placeholder(dir, &self.group));
         let text = Bytes::from(encode_offset(self.offset.0));
         let result = files::replace(io, &groups, &layout::group_offset(dir, &self.group), text).await;
@@ -49,7 +54,7 @@ impl Commit {
                 self.has_placeholder = false;
             }
             // An empty file needs no block.
-            Err(Trouble::Full(_)) if self.is_first && !self.has_placeholder => {
+            Err(StorageError::Full(_)) if self.is_first && !self.has_placeholder => {
                 files::replace(io, &groups, &placeholder, Bytes::new()).await?;
                 self.has_placeholder = true;
             }
@@ -64,9 +69,9 @@ impl Commit {
         &mut self,
         io: &Io,
         dir: &str,
-        recorder: Option<&Recorder>,
+        recorder: Option<&HistoryRecorder>,
         removal: &Removal,
-    ) -> Result<(), Trouble> {
+    ) -> Result<(), StorageError> {
         if let Some(recorder) = recorder {
             recorder.change(|history| history.add_removal(removal.clone()));
             recorder.save(io).await?;

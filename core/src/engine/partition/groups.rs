@@ -4,8 +4,8 @@
 //! A client that gives its name keeps the groups that it holds when its connection ends. A group would stay with a name
 //! for ever, so it is freed when the name has not used it for a while.
 
-use super::cursor::{Group, Holder, Purpose};
-use super::group_file::Commit;
+use super::cursor::{Group, Holder, ReplacementReason};
+use super::group_file::OffsetFileWrite;
 use super::topic::{PartitionState, report_damage};
 use crate::engine::api::{GroupStatus, Level, Reply, SeekTo, command};
 use crate::engine::context::Context;
@@ -14,10 +14,10 @@ use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
 use crate::engine::effect::{ConnectionId, IoError};
 use crate::engine::error::{Code, RequestError};
-use crate::engine::io::{Home, TaskId, Trouble};
-use crate::engine::log::read::{self, Delivered, Wanted};
+use crate::engine::io::{StorageError, TaskId, TaskOwner};
+use crate::engine::log::read::{self, ReadRequest, ReadResult};
 use crate::engine::log::storage::{Ack, Requester};
-use crate::engine::operation::{Caller, Cause, Consumer, HandlerResult, Operation, Outcome, ReplyAt};
+use crate::engine::operation::{Caller, Consumer, HandlerResult, Operation, Outcome, ReplyAt, WakeCondition};
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -35,14 +35,14 @@ pub(super) struct Groups {
     /// Those that named consumers hold, or have held until recently. While there are any, [`Timer::Holds`] is set.
     held_by_name: BTreeSet<String>,
     /// Commits that have found no room, and wait for space that the broker is about to free.
-    awaiting_room: Vec<Attempt>,
+    awaiting_room: Vec<WriteAttempt>,
     /// Those whose files have to catch up with the commit log.
     due: BTreeSet<String>,
-    tasks: Tasks<Ended>,
+    tasks: Tasks<GroupTaskResult>,
 }
 
 /// What a FETCH asks for.
-pub(super) struct Fetch {
+pub(super) struct FetchRequest {
     pub(super) max: u64,
     pub(super) wait_ms: u64,
     pub(super) meta: bool,
@@ -51,8 +51,8 @@ pub(super) struct Fetch {
 }
 
 /// An attempt to replace the offset file of a group.
-struct Attempt {
-    commit: Commit,
+struct WriteAttempt {
+    commit: OffsetFileWrite,
     /// The first is 1.
     number: u32,
     /// What [`Disk::releases`](crate::engine::context::Disk::releases) was when it began.
@@ -61,10 +61,10 @@ struct Attempt {
 
 /// The result of a task.
 #[allow(clippy::large_enum_variant, reason = "it is never stored, and a box would cost each FETCH an allocation")]
-enum Ended {
-    Fetch { op: Operation, group: String, fetch: Fetch, delivered: Delivered },
+enum GroupTaskResult {
+    Fetch { op: Operation, group: String, fetch: FetchRequest, delivered: ReadResult },
     Search { op: Operation, group: String, found: Result<Offset, RequestError> },
-    Commit(Attempt, Result<(), Trouble>),
+    Commit(WriteAttempt, Result<(), StorageError>),
 }
 
 impl Groups {
@@ -75,7 +75,7 @@ impl Groups {
             held_by_name: BTreeSet::new(),
             awaiting_room: Vec::new(),
             due: BTreeSet::new(),
-            tasks: Tasks::new(Home::Log(topic.log.key())),
+            tasks: Tasks::new(TaskOwner::Log(topic.log.key())),
         }
     }
 
@@ -97,7 +97,7 @@ impl Groups {
         cx.recount_soon(topic.id());
     }
 
-    /// Gives a group its file, unless a replacement is under way. [`Cause::Group`] follows in both cases.
+    /// Gives a group its file, unless a replacement is under way. [`WakeCondition::Group`] follows in both cases.
     pub(super) fn store(&mut self, cx: &mut Context, topic: &PartitionState, name: &str) {
         if self.by_name[name].is_settled() {
             self.catch_up(cx, topic, name.into());
@@ -155,12 +155,14 @@ impl Groups {
     pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut PartitionState, task: TaskId) {
         match self.tasks.resume(task) {
             None => {}
-            Some(Ended::Fetch { op, group, fetch, delivered }) => {
+            Some(GroupTaskResult::Fetch { op, group, fetch, delivered }) => {
                 self.fetched(cx, topic, &op, &group, fetch, delivered)
             }
-            Some(Ended::Search { op, group, found }) => self.searched(cx, topic, &op, &group, found),
-            Some(Ended::Commit(attempt, Err(Trouble::Full(error)))) => self.found_no_room(cx, topic, attempt, error),
-            Some(Ended::Commit(attempt, result)) => self.committed(cx, topic, &attempt.commit.group, result),
+            Some(GroupTaskResult::Search { op, group, found }) => self.searched(cx, topic, &op, &group, found),
+            Some(GroupTaskResult::Commit(attempt, Err(StorageError::Full(error)))) => {
+                self.found_no_room(cx, topic, attempt, error)
+            }
+            Some(GroupTaskResult::Commit(attempt, result)) => self.committed(cx, topic, &attempt.commit.group, result),
         }
     }
 
@@ -173,7 +175,7 @@ impl Groups {
         topic: &PartitionState,
         op: &Operation,
         name: &str,
-        fetch: Fetch,
+        fetch: FetchRequest,
     ) -> HandlerResult {
         self.hold(cx, topic, &op.caller, name)?;
         self.note_active(cx, &op.caller, name).expect("just held").fetch = Some(op.id);
@@ -182,7 +184,7 @@ impl Groups {
         // topics a group that only looks ends with its holder, and does not use up `--max-groups`.
         if self.by_name[name].awaits_file() && topic.log.retains_consumed() {
             self.store_for_fetch(cx, topic, name);
-            return Ok(Outcome::wait([Cause::Group(topic.id())]));
+            return Ok(Outcome::wait([WakeCondition::Group(topic.id())]));
         }
         let (next, hint) = self.by_name[name].next_delivery().expect("just held");
         if topic.log.skip_hidden(next) >= limit {
@@ -192,14 +194,15 @@ impl Groups {
             {
                 return result;
             }
-            return Ok(Outcome::no_messages(&cx.config, cx.now(), [Cause::Visible(topic.id())], fetch.wait_ms));
+            return Ok(Outcome::no_messages(&cx.config, cx.now(), [WakeCondition::Visible(topic.id())], fetch.wait_ms));
         }
         let reply_bytes = cx.reply_bytes_max();
-        let wanted = Wanted { next: next.0, limit: limit.0, messages_max: fetch.max, bytes_max: reply_bytes, hint };
+        let wanted =
+            ReadRequest { next: next.0, limit: limit.0, messages_max: fetch.max, bytes_max: reply_bytes, hint };
         let (log, op, group) = (topic.log.clone(), op.clone(), String::from(name));
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
-            let delivered = op.caller.read(&io, &log, wanted, read::Options::default()).await;
-            Ended::Fetch { op, group, fetch, delivered }
+            let delivered = op.caller.read(&io, &log, wanted, read::ReadOptions::default()).await;
+            GroupTaskResult::Fetch { op, group, fetch, delivered }
         });
         Ok(Outcome::Blocking { reply_bytes })
     }
@@ -210,13 +213,13 @@ impl Groups {
         topic: &mut PartitionState,
         op: &Operation,
         name: &str,
-        fetch: Fetch,
-        delivered: Delivered,
+        fetch: FetchRequest,
+        delivered: ReadResult,
     ) {
         if !op.caller.is_connected() {
             return;
         }
-        let Delivered { mut messages, next, hint, damage, has_job_header, hidden, .. } = delivered;
+        let ReadResult { mut messages, next, hint, damage, has_job_header, hidden, .. } = delivered;
         if has_job_header {
             messages.hide_those_for_one_queue();
         }
@@ -232,7 +235,7 @@ impl Groups {
             report_damage(cx, damage);
         }
         topic.delivered += messages.count();
-        let Fetch { max, wait_ms, meta, full_name } = fetch;
+        let FetchRequest { max, wait_ms, meta, full_name } = fetch;
         match damage {
             Some(damage) if messages.is_empty() => cx.outbox.refuse(op.id, damage),
             // The log knows these hidden offsets now. So the FETCH waits, or gets the messages of another partition.
@@ -364,7 +367,7 @@ impl Groups {
             topic.log.storage().sharing.expect(&mut op.caller.usage().batch);
         } else {
             topic.log.storage().sharing.count_missed_force();
-            self.wish(cx, topic, name, Purpose::Ack, offset + 1, requester);
+            self.wish(cx, topic, name, ReplacementReason::Ack, offset + 1, requester);
         }
         // The next FETCH of a named consumer starts at the committed offset, so that must be stored first.
         Ok(if matches!(consumer, Consumer::Named(_)) { Outcome::BLOCKING } else { Outcome::Pending })
@@ -388,13 +391,17 @@ impl Groups {
             SeekTo::TimeMs(time_ms) => {
                 let (log, limit, op, group) = (topic.log.clone(), topic.log.decided_end(), op.clone(), name.into());
                 self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
-                    Ended::Search { op, group, found: read::find_time(io, log, time_ms, limit.0).await.map(Offset) }
+                    GroupTaskResult::Search {
+                        op,
+                        group,
+                        found: read::find_time(io, log, time_ms, limit.0).await.map(Offset),
+                    }
                 });
                 return Ok(Outcome::BLOCKING);
             }
         };
         let offset = offset.inspect_err(|_| self.forget_if_empty(cx, topic, name))?;
-        self.wish(cx, topic, name, Purpose::Seek, offset, Requester { operation: op.id, level: None });
+        self.wish(cx, topic, name, ReplacementReason::Seek, offset, Requester { operation: op.id, level: None });
         Ok(Outcome::BLOCKING)
     }
 
@@ -409,7 +416,9 @@ impl Groups {
         if op.caller.is_connected() {
             // Another connection may have become the holder during the search.
             match found.and_then(|offset| self.take_from_other(cx, topic, &op.caller, name).map(|()| offset)) {
-                Ok(to) => self.wish(cx, topic, name, Purpose::Seek, to, Requester { operation: op.id, level: None }),
+                Ok(to) => {
+                    self.wish(cx, topic, name, ReplacementReason::Seek, to, Requester { operation: op.id, level: None })
+                }
                 Err(error) => cx.outbox.refuse(op.id, error),
             }
         }
@@ -430,7 +439,7 @@ impl Groups {
             return Err(RequestError::new(Code::NoGroup, message));
         }
         self.take_from_other(cx, topic, &op.caller, name)?;
-        self.wish(cx, topic, name, Purpose::Delete, Offset(0), Requester { operation: op.id, level: None });
+        self.wish(cx, topic, name, ReplacementReason::Delete, Offset(0), Requester { operation: op.id, level: None });
         Ok(Outcome::BLOCKING)
     }
 
@@ -445,7 +454,7 @@ impl Groups {
         op: &Operation,
         name: &str,
         (offset, earlier): (Offset, Offset),
-    ) -> Result<Result<Ack, Cause>, RequestError> {
+    ) -> Result<Result<Ack, WakeCondition>, RequestError> {
         let delivered = self.note_active(cx, &op.caller, name).map_or(Offset(0), |holder| holder.delivered());
         let acknowledged = self.by_name.get(name).map_or(Offset(0), Group::acknowledged);
         if offset < acknowledged.max(earlier) {
@@ -460,7 +469,7 @@ impl Groups {
             return Ok(Ok(Ack { partition: topic.id(), group: name.into(), offset: offset + 1, requester: None }));
         }
         self.store(cx, topic, name);
-        Ok(Err(Cause::Group(topic.id())))
+        Ok(Err(WakeCondition::Group(topic.id())))
     }
 
     pub(super) fn promise(&mut self, ack: &Ack) {
@@ -530,7 +539,7 @@ impl Groups {
         cx: &mut Context,
         topic: &PartitionState,
         name: &str,
-        purpose: Purpose,
+        purpose: ReplacementReason,
         offset: Offset,
         waiter: Requester,
     ) {
@@ -548,12 +557,17 @@ impl Groups {
         }
         if let Some((offset, purpose)) = group.begin(&topic.log.storage().sharing) {
             let (is_first, has_placeholder) = (group.needs_file, group.has_placeholder);
-            self.write(cx, topic, Commit { group: name.into(), offset, purpose, is_first, has_placeholder }, 1);
+            self.write(
+                cx,
+                topic,
+                OffsetFileWrite { group: name.into(), offset, purpose, is_first, has_placeholder },
+                1,
+            );
         }
     }
 
     /// A commit is refused only if the broker has no space left to give it (P11).
-    fn found_no_room(&mut self, cx: &mut Context, topic: &mut PartitionState, attempt: Attempt, error: IoError) {
+    fn found_no_room(&mut self, cx: &mut Context, topic: &mut PartitionState, attempt: WriteAttempt, error: IoError) {
         let name = &attempt.commit.group;
         self.by_name.get_mut(name).expect("it is being stored").has_placeholder = attempt.commit.has_placeholder;
         let may_retry = attempt.number < ATTEMPTS_MAX;
@@ -566,41 +580,47 @@ impl Groups {
             self.awaiting_room.push(attempt);
             cx.notify(Notice::DiskFull(error, None));
         } else {
-            self.committed(cx, topic, name, Err(Trouble::Full(error)));
+            self.committed(cx, topic, name, Err(StorageError::Full(error)));
         }
     }
 
     /// Repeats the commits that have found no room, unless space is still being freed.
     pub(super) fn retry_commits(&mut self, cx: &mut Context, topic: &PartitionState) {
         if !topic.log.storage().disk.is_releasing() {
-            for Attempt { commit, number, .. } in mem::take(&mut self.awaiting_room) {
+            for WriteAttempt { commit, number, .. } in mem::take(&mut self.awaiting_room) {
                 self.write(cx, topic, commit, number + 1);
             }
         }
     }
 
-    fn write(&mut self, cx: &mut Context, topic: &PartitionState, mut commit: Commit, number: u32) {
+    fn write(&mut self, cx: &mut Context, topic: &PartitionState, mut commit: OffsetFileWrite, number: u32) {
         let (log, recorder, releases) =
             (topic.log.clone(), topic.log.storage().recorder().cloned(), topic.log.storage().disk.releases());
         self.tasks.spawn(cx, None, |io| async move {
             let result = commit.write(&io, &log, recorder.as_deref()).await;
-            Ended::Commit(Attempt { commit, number, releases }, result)
+            GroupTaskResult::Commit(WriteAttempt { commit, number, releases }, result)
         });
     }
 
-    fn committed(&mut self, cx: &mut Context, topic: &mut PartitionState, name: &str, result: Result<(), Trouble>) {
+    fn committed(
+        &mut self,
+        cx: &mut Context,
+        topic: &mut PartitionState,
+        name: &str,
+        result: Result<(), StorageError>,
+    ) {
         let full = match result {
             Ok(()) => None,
-            Err(Trouble::Full(error)) => Some(error),
-            Err(Trouble::Halt(error)) => return cx.halt(&format!("storing the offset of group {name}"), &error),
+            Err(StorageError::Full(error)) => Some(error),
+            Err(StorageError::Halt(error)) => return cx.halt(&format!("storing the offset of group {name}"), &error),
         };
         let group = self.by_name.get_mut(name).expect("a group is kept while it is being stored");
         let done = if full.is_none() { group.stored() } else { group.refused() };
-        if full.is_none() && done.purpose == Purpose::Delete {
+        if full.is_none() && done.purpose == ReplacementReason::Delete {
             release(topic, name, group);
         }
         let committed = group.committed();
-        if full.is_some() && done.purpose == Purpose::CatchUp {
+        if full.is_some() && done.purpose == ReplacementReason::CatchUp {
             topic.log.storage().sharing.fail_checkpoint();
         }
         if !group.is_due() {
@@ -611,9 +631,11 @@ impl Groups {
         for Requester { operation, level } in done.waiters {
             match done.purpose {
                 _ if full.is_some() => cx.outbox.refuse(operation, no_room(name, committed)),
-                Purpose::Ack | Purpose::CatchUp => cx.answer_at(level, ReplyAt::acked(operation, committed)),
-                Purpose::Seek => cx.outbox.answer(operation, Reply::Sought { offset: committed.0 }),
-                Purpose::Delete => {
+                ReplacementReason::Ack | ReplacementReason::CatchUp => {
+                    cx.answer_at(level, ReplyAt::acked(operation, committed))
+                }
+                ReplacementReason::Seek => cx.outbox.answer(operation, Reply::Sought { offset: committed.0 }),
+                ReplacementReason::Delete => {
                     cx.outbox.answer(operation, Reply::Deleted { topic: topic.name.clone(), group: Some(name.into()) });
                 }
             }
@@ -623,7 +645,7 @@ impl Groups {
         }
         self.begin_commit(cx, topic, name);
         self.forget_if_empty(cx, topic, name);
-        topic.wake(cx, &Cause::Group(topic.id()));
+        topic.wake(cx, &WakeCondition::Group(topic.id()));
     }
 }
 

@@ -6,7 +6,7 @@ use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names;
-use crate::engine::operation::{Cause, Consumer, Operation, Outcome, Wait};
+use crate::engine::operation::{Consumer, Operation, Outcome, Wait, WakeCondition};
 use crate::engine::partition::{NotPublished, Publisher};
 use crate::engine::units::Offset;
 use alloc::format;
@@ -33,7 +33,11 @@ impl Partition {
                 if deadline.is_none() || !self.queues.by_name().any(|queue| queue.has_dying(op.received)) {
                     return Ok(Outcome::Done(Reply::Done));
                 }
-                Ok(Outcome::Wait(Wait { causes: [Cause::DeadLetter(self.id())].into(), deadline, request: None }))
+                Ok(Outcome::Wait(Wait {
+                    causes: [WakeCondition::DeadLetter(self.id())].into(),
+                    deadline,
+                    request: None,
+                }))
             }
             JobsCommand::LocateJob { offset } => {
                 if Offset(*offset) >= self.log().next() {

@@ -1,7 +1,7 @@
 //! The logs that one name stands for: the partitions of `shop`, or all dead-letter logs of `shop.dead`.
 
 use super::queue::check_settings;
-use super::queues::{Creation, no_queue};
+use super::queues::{QueueCreation, no_queue};
 use super::{Partition, Partitions};
 use crate::engine::api::{NewQueue, PartitionName, QueueScope, Reply};
 use crate::engine::budget::meter;
@@ -9,7 +9,7 @@ use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::{layout, names};
 use crate::engine::io::PartitionId;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
+use crate::engine::operation::{HandlerResult, Operation, Outcome, WakeCondition};
 use crate::engine::topic::Topic;
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
@@ -83,9 +83,9 @@ impl LogSet {
     }
 
     /// What to wait for, as long as a log is deleting this work queue.
-    pub(crate) fn deletion_of(&self, partitions: &Partitions, group: &str) -> Option<Cause> {
+    pub(crate) fn deletion_of(&self, partitions: &Partitions, group: &str) -> Option<WakeCondition> {
         let last = self.served(partitions).filter(|partition| partition.queues.is_being_deleted(group)).last()?;
-        Some(Cause::Queue(last.id(), group.into()))
+        Some(WakeCondition::Queue(last.id(), group.into()))
     }
 
     /// Fails if this is the name of a work queue, so that no ordered group takes it in the other partitions.
@@ -194,7 +194,7 @@ impl Partitions {
                 return Ok(Some(partition.end_of_growth()));
             }
             if partition.queues.is_being_created(group) {
-                return Ok(Some(Outcome::wait([Cause::Queue(partition.id(), group.into())])));
+                return Ok(Some(Outcome::wait([WakeCondition::Queue(partition.id(), group.into())])));
             }
         }
         if let Some(wait) = self.clear_topic_begins(cx, set, group) {
@@ -229,7 +229,7 @@ impl Partitions {
             if let Some(queue) = queues.named(group) {
                 causes.extend(queue.clear_topic_begins(cx));
             } else if queues.is_being_created(group) {
-                causes.push(Cause::Queue(id, group.into()));
+                causes.push(WakeCondition::Queue(id, group.into()));
             }
             if causes.len() == FILES_AT_ONCE {
                 break;
@@ -253,7 +253,7 @@ impl Partitions {
         cx.io.spend(set.members.len() as u64 * meter::TOPIC);
         let folder = &*names::folder(&queue.name);
         if let Some(changing) = set.served(self).filter(|partition| partition.queues.is_changing(folder)).last() {
-            return Ok(Outcome::wait([Cause::Queue(changing.id(), folder.into())]));
+            return Ok(Outcome::wait([WakeCondition::Queue(changing.id(), folder.into())]));
         }
         if let Some(growing) = set.served(self).find(|it| it.topic.is_growing && !it.queues.has(folder)) {
             return Ok(growing.end_of_growth());
@@ -308,7 +308,7 @@ impl Partitions {
         all_begins.truncate(all_begins.iter().rposition(|offset| *offset > 0).map_or(0, |last| last + 1));
         let topic_begins = marked.or_else(|| (!set.is_of_dead_letters).then(|| all_begins.into()));
         for (id, begins) in lacking {
-            let creation = Creation { begins, settings, topic_begins: topic_begins.clone() };
+            let creation = QueueCreation { begins, settings, topic_begins: topic_begins.clone() };
             let partition = self.get_mut(id).expect("it is in the set");
             partition.queues.create(cx, &partition.topic, op, &queue.name, creation, false);
             new_logs.insert(partition.full_name().into(), begins.0);
@@ -352,7 +352,7 @@ impl Partitions {
             let partition = self.get_mut(*id).expect("it is in the set");
             if !partition.topic.is_paused(group) && causes.len() < FILES_AT_ONCE {
                 partition.store_pause(cx, group)?;
-                causes.push(Cause::Queue(*id, group.into()));
+                causes.push(WakeCondition::Queue(*id, group.into()));
             }
         }
         Ok(causes.pop().map(|cause| Outcome::wait([cause])))

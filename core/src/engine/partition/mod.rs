@@ -53,20 +53,21 @@ mod upkeep;
 
 pub(crate) use log_set::LogSet;
 pub(crate) use publish::{NotPublished, Publisher};
-pub(crate) use queue::{Confirmation, Holding};
+pub(crate) use queue::{Confirmation, WorkerLoad};
 pub(crate) use queues::not_created;
-pub(crate) use reading::{Read, Source};
-pub(crate) use removal::{Closed, Removed};
+pub(crate) use reading::{ReadSource, ReadyRead};
+pub(crate) use removal::{ClosedLogs, RemovalResult};
 pub(crate) use settings::check_settings;
 pub(crate) use table::Partitions;
 pub(crate) use topic::{no_topic, several};
 pub(crate) use upkeep::PackCandidate;
 
 use crate::engine::api::{
-    Awaited, Contents, Extent, GroupStatus, Level, Publish, QueueReport, ReadFrom, Ticket, TopicStatus, WatchList,
+    Awaited, GroupStatus, Level, LogContents, LogOffsets, OperationId, Publish, QueueReport, ReadFrom, TopicStatus,
+    WatchList,
 };
-use crate::engine::budget::account::Part;
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::account::Reservation;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{ConnectionId, EffectId};
@@ -74,10 +75,10 @@ use crate::engine::error::RequestError;
 use crate::engine::format::names;
 use crate::engine::format::queue_state::QueueState;
 use crate::engine::format::topic_file::TopicToml;
-use crate::engine::io::{Home, IoResult, LogKey, PartitionId, TaskId, Work};
+use crate::engine::io::{IoResult, LogKey, LogWork, PartitionId, TaskId, TaskOwner};
 use crate::engine::log::rules::Rules;
-use crate::engine::log::{Driver, LogHandle, Progress, defaults};
-use crate::engine::operation::{Caller, Cause, HandlerResult, Operation, Outcome, Waiters};
+use crate::engine::log::{Driver, LogHandle, LogProgress, defaults};
+use crate::engine::operation::{Caller, HandlerResult, Operation, Outcome, Waiters, WakeCondition};
 use crate::engine::settings::Setting;
 use crate::engine::units::{Instant, Offset};
 use alloc::string::String;
@@ -117,8 +118,8 @@ pub(crate) struct Partition {
     watches: WatchList,
     alterations: Alterations,
     /// What its groups take of the memory, and of the disk.
-    memory: Part,
-    disk: Part,
+    memory: Reservation,
+    disk: Reservation,
 }
 
 impl Partition {
@@ -141,7 +142,7 @@ impl Partition {
             part: None,
             is_growing: false,
         };
-        let mut disk = Part::default();
+        let mut disk = Reservation::default();
         topic.log.storage().disk.count(&mut disk);
         cx.recount_soon(key.partition);
         Partition {
@@ -154,7 +155,7 @@ impl Partition {
             reads: Reads::new(&topic),
             watches: WatchList::default(),
             alterations: Alterations::new(cx, &topic),
-            memory: cx.memory.part(Use::State),
+            memory: cx.memory.part(MemoryCategory::State),
             disk,
             topic,
         }
@@ -264,36 +265,36 @@ impl Partition {
     }
 
     /// What an operation has to wait for. `None`: it is there.
-    pub(crate) fn cause_of(&mut self, cx: &Context, awaited: &Awaited) -> Result<Option<Cause>, RequestError> {
+    pub(crate) fn cause_of(&mut self, cx: &Context, awaited: &Awaited) -> Result<Option<WakeCondition>, RequestError> {
         let visible = self.topic.visible(cx)?;
         match awaited {
             Awaited::Offset(offset) | Awaited::OffsetOrDeletion(offset) => {
                 let next = self.log().skip_hidden(self.log().start().max(Offset(*offset)));
-                Ok((next >= visible).then_some(Cause::Visible(self.id())))
+                Ok((next >= visible).then_some(WakeCondition::Visible(self.id())))
             }
             Awaited::Queue(name) => {
                 let (queue, topic) = self.queue(&names::folder(name))?;
-                Ok((!queue.can_deliver(cx, topic)).then_some(Cause::Message(queue.key())))
+                Ok((!queue.can_deliver(cx, topic)).then_some(WakeCondition::Message(queue.key())))
             }
         }
     }
 
     /// Runs a READ that begins in this partition.
-    pub(crate) fn read(&mut self, cx: &mut Context, op: &Operation, read: Read) -> Outcome {
+    pub(crate) fn read(&mut self, cx: &mut Context, op: &Operation, read: ReadyRead) -> Outcome {
         self.reads.read(cx, &self.topic, op, read)
     }
 
-    pub(crate) fn wait(&mut self, cause: Cause, operation: Ticket) {
+    pub(crate) fn wait(&mut self, cause: WakeCondition, operation: OperationId) {
         assert_eq!(cause.partition(), Some(self.id()));
         self.topic.waiters.add(cause, operation);
     }
 
-    pub(crate) fn stop_waiting(&mut self, cause: &Cause, operation: Ticket) {
+    pub(crate) fn stop_waiting(&mut self, cause: &WakeCondition, operation: OperationId) {
         self.topic.waiters.remove(cause, operation);
     }
 
     /// After [`Notice::Ready`]: takes the operation that has waited longest, if the queue has a message for it.
-    pub(crate) fn next_to_wake(&mut self, cx: &Context, queue: LogKey) -> Option<Ticket> {
+    pub(crate) fn next_to_wake(&mut self, cx: &Context, queue: LogKey) -> Option<OperationId> {
         self.queues.get(queue)?.next_to_wake(cx, &mut self.topic)
     }
 
@@ -349,7 +350,14 @@ impl Partition {
 
     /// An effect that one of its logs has started without a task has ended. The result of a write can arrive later than
     /// that of the force that covers it, and so after its queue is gone.
-    pub(crate) fn completed(&mut self, cx: &mut Context, key: LogKey, work: Work, id: EffectId, result: IoResult<()>) {
+    pub(crate) fn completed(
+        &mut self,
+        cx: &mut Context,
+        key: LogKey,
+        work: LogWork,
+        id: EffectId,
+        result: IoResult<()>,
+    ) {
         if let Some(progress) = self.driver_of(key).map(|driver| driver.completed(cx, work, id, result)) {
             self.progress(cx, key, progress);
         }
@@ -357,7 +365,7 @@ impl Partition {
 
     /// Continues one of its tasks.
     pub(crate) fn resume(&mut self, cx: &mut Context, task: TaskId) {
-        let Home::Log(key) = task.home else { unreachable!("{task:?} belongs to no partition") };
+        let TaskOwner::Log(key) = task.home else { unreachable!("{task:?} belongs to no partition") };
         if let Some(queue) = self.queues.get_mut(key) {
             return queue.resume(cx, &mut self.topic, task);
         }
@@ -378,7 +386,7 @@ impl Partition {
     }
 
     /// One of its logs has made progress.
-    pub(crate) fn progress(&mut self, cx: &mut Context, key: LogKey, progress: Progress) {
+    pub(crate) fn progress(&mut self, cx: &mut Context, key: LogKey, progress: LogProgress) {
         if let Some(queue) = self.queues.get_mut(key) {
             return queue.progress(cx, &mut self.topic, progress);
         }
@@ -388,7 +396,7 @@ impl Partition {
         }
         if progress.has_room {
             cx.notify(Notice::Room);
-            self.topic.wake(cx, &Cause::Room(key));
+            self.topic.wake(cx, &WakeCondition::Room(key));
         }
         if progress.has_anchored {
             self.queues.each_named(|queue| queue.start_moved(cx, &self.topic));
@@ -397,7 +405,7 @@ impl Partition {
         self.driver.answer_below(cx, level, self.log().mark(level));
         if level == Level::Durable {
             cx.notify(Notice::Durable(key));
-            self.topic.wake(cx, &Cause::Durable(key.partition));
+            self.topic.wake(cx, &WakeCondition::Durable(key.partition));
         }
         // Only now do readers see the messages (P4).
         if level == self.log().visible_level() || (level == Level::Replicated && self.log().storage().has_store.get()) {
@@ -406,8 +414,8 @@ impl Partition {
     }
 
     fn wake_consumers(&mut self, cx: &mut Context) {
-        self.topic.wake(cx, &Cause::Replicated(self.topic.id()));
-        self.topic.wake(cx, &Cause::Visible(self.topic.id()));
+        self.topic.wake(cx, &WakeCondition::Replicated(self.topic.id()));
+        self.topic.wake(cx, &WakeCondition::Visible(self.topic.id()));
         self.wake_fetches(cx);
         self.queues.each_named(|queue| queue.has_more(cx, &self.topic));
         // Nobody acknowledges an aborted transaction.
@@ -521,13 +529,13 @@ impl Partition {
     }
 
     /// See the command `CountContents`.
-    pub(crate) fn contents(&self, cx: &Context, with_queues: bool) -> Contents {
+    pub(crate) fn contents(&self, cx: &Context, with_queues: bool) -> LogContents {
         let queues = with_queues.then(|| self.queues.by_name()).into_iter().flatten();
-        Contents {
+        LogContents {
             messages: self.log().message_counts().between(self.log().start()..self.log().decided_end()),
             created_ms: self.toml().created_ms,
             queues: queues.map(|queue| queue.contents(cx, &self.topic)).collect(),
-            extent: Extent {
+            extent: LogOffsets {
                 start: self.log().start().0,
                 end: self.log().durable().0,
                 decided_end: self.log().decided_end().0,
@@ -557,9 +565,9 @@ impl Partition {
     /// Its topic has lost its name. Operations that wait here run again, and get an error.
     pub(crate) fn retire(&mut self, cx: &mut Context) {
         self.log().retire(cx);
-        self.topic.wake(cx, &Cause::Room(self.topic.log.key()));
-        self.topic.wake(cx, &Cause::Replicated(self.topic.id()));
-        self.topic.wake(cx, &Cause::Visible(self.topic.id()));
+        self.topic.wake(cx, &WakeCondition::Room(self.topic.log.key()));
+        self.topic.wake(cx, &WakeCondition::Replicated(self.topic.id()));
+        self.topic.wake(cx, &WakeCondition::Visible(self.topic.id()));
         self.wake_fetches(cx);
         let gone = no_topic(&self.topic.name);
         self.queues.retire_all(cx, &mut self.topic, &gone);
@@ -571,11 +579,11 @@ impl Partition {
     }
 
     /// Closes its logs, so that their files can be removed.
-    pub(crate) fn close(mut self, cx: &mut Context, closed: &mut Closed) {
+    pub(crate) fn close(mut self, cx: &mut Context, closed: &mut ClosedLogs) {
         // These messages are stored, and a takeover can undo the deletion. So they must not be refused.
         self.stop_waiting_for_copies(cx, Instant::NEVER);
         closed.add(cx, Some(self.log()), self.queues.all().collect());
-        self.topic.wake(cx, &Cause::Durable(self.topic.id()));
+        self.topic.wake(cx, &WakeCondition::Durable(self.topic.id()));
     }
 
     /// Whether one of its work queues is being deleted.

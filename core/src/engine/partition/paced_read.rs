@@ -1,11 +1,11 @@
 //! Reads for a client. Its first message or batch can exceed the memory that is set aside for the reply. Such reads
 //! [take turns](crate::engine::budget::permits) when there are many (P13).
 
-use crate::engine::budget::memory::Use;
-use crate::engine::budget::permits::{Lane, Waiter};
+use crate::engine::budget::memory::MemoryCategory;
+use crate::engine::budget::permits::{PermitLane, PermitWaiter};
 use crate::engine::io::Io;
 use crate::engine::log::LogHandle;
-use crate::engine::log::read::{self, Delivered, Options, Wanted};
+use crate::engine::log::read::{self, ReadOptions, ReadRequest, ReadResult};
 use crate::engine::operation::Caller;
 use alloc::boxed::Box;
 
@@ -14,7 +14,13 @@ const EXCESS_BYTES_MAX: u64 = 16 << 10;
 
 impl Caller {
     /// As [`read::deliver_with`], for a reply to this caller.
-    pub(crate) async fn read(&self, io: &Io, log: &LogHandle, wanted: Wanted, options: Options<'_>) -> Delivered {
+    pub(crate) async fn read(
+        &self,
+        io: &Io,
+        log: &LogHandle,
+        wanted: ReadRequest,
+        options: ReadOptions<'_>,
+    ) -> ReadResult {
         let bytes = {
             let delivered = read::deliver_with(io.clone(), log.clone(), wanted.clone(), options).await;
             if delivered.bytes.saturating_sub(wanted.bytes_max) <= EXCESS_BYTES_MAX || has_room(log, delivered.bytes) {
@@ -30,20 +36,21 @@ impl Caller {
         &self,
         io: &Io,
         log: &LogHandle,
-        wanted: Wanted,
-        options: Options<'_>,
+        wanted: ReadRequest,
+        options: ReadOptions<'_>,
         bytes: u64,
-    ) -> Delivered {
+    ) -> ReadResult {
         let memory = log.memory_budget();
         self.set_unused_bytes(wanted.bytes_max.max(options.whole_frame_bytes_max));
         memory.permits().recount(self.connection());
         let id = io.park();
-        let _permit = memory.permits().request(Lane::Replies, Waiter::Task(id), memory.room_for_reply(bytes));
+        let _permit =
+            memory.permits().request(PermitLane::Replies, PermitWaiter::Task(id), memory.room_for_reply(bytes));
         // This is no effect, and can't fail.
         let _ = io.wait(id).await;
         // Other reads must not take the room meanwhile.
-        let mut room = memory.part(Use::Clients);
-        room.set((2 * bytes).min(memory.left(Use::Clients) / 2));
+        let mut room = memory.part(MemoryCategory::Clients);
+        room.set((2 * bytes).min(memory.left(MemoryCategory::Clients) / 2));
         let delivered = read::deliver_with(io.clone(), log.clone(), wanted, options).await;
         self.set_unused_bytes(0);
         delivered
@@ -54,6 +61,7 @@ impl Caller {
 #[cold]
 fn has_room(log: &LogHandle, bytes: u64) -> bool {
     let memory = log.memory_budget();
-    let (left_bytes, room_bytes) = (memory.left(Use::Clients), memory.room_for_reply(bytes));
-    left_bytes / 4 >= room_bytes || (left_bytes >= room_bytes && memory.permits().try_take(Lane::Replies).is_some())
+    let (left_bytes, room_bytes) = (memory.left(MemoryCategory::Clients), memory.room_for_reply(bytes));
+    left_bytes / 4 >= room_bytes
+        || (left_bytes >= room_bytes && memory.permits().try_take(PermitLane::Replies).is_some())
 }

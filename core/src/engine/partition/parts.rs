@@ -1,13 +1,13 @@
 //! Finds the partitions of a topic, and tells each what its [`Topic`] says.
 
-use super::topic::{Part, no_partition};
+use super::topic::{PartitionPosition, no_partition};
 use super::{Partition, Partitions};
 use crate::engine::api::{Content, Publish, TopicPartition};
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names;
 use crate::engine::io::PartitionId;
-use crate::engine::topic::{Description, Topic};
+use crate::engine::topic::{Topic, TopicDescription};
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -29,8 +29,8 @@ impl Partition {
     }
 
     /// What its own file says about its topic.
-    pub(crate) fn description(&self) -> Description {
-        Description::of(self.topic_name(), self.toml())
+    pub(crate) fn description(&self) -> TopicDescription {
+        TopicDescription::of(self.topic_name(), self.toml())
     }
 
     /// If it was found by the name of a topic with several partitions: their number.
@@ -39,7 +39,7 @@ impl Partition {
         self.topic.part.as_ref().filter(|part| part.index == 0 && part.name != name).map(|_| self.count())
     }
 
-    fn set_part(&mut self, cx: &mut Context, part: Part) {
+    fn set_part(&mut self, cx: &mut Context, part: PartitionPosition) {
         if self.topic.part.as_ref() != Some(&part) {
             self.topic.part = Some(part);
             self.reconfigure(cx);
@@ -51,7 +51,7 @@ impl Partition {
 
 impl Partitions {
     /// Adds a topic with several partitions, or gives it other settings or more partitions. They must have their names.
-    pub(crate) fn set_topic(&mut self, cx: &mut Context, description: Description) {
+    pub(crate) fn set_topic(&mut self, cx: &mut Context, description: TopicDescription) {
         let find = |index| self.named(&description.folder(index)).map(Partition::id);
         let ids = (0..description.count()).map(find).collect();
         let groups = self.of_topic(&description.name).next().map(|first| first.topic_groups().clone());
@@ -60,7 +60,10 @@ impl Partitions {
         for (index, id) in topic.served() {
             let partition = self.get_mut(id).expect("just found");
             partition.share_topic_groups(cx, topic.kafka_groups());
-            partition.set_part(cx, Part { name: names::partition(topic.name(), index), index, topic: shared.clone() });
+            partition.set_part(
+                cx,
+                PartitionPosition { name: names::partition(topic.name(), index), index, topic: shared.clone() },
+            );
         }
         self.topics.insert(topic);
     }

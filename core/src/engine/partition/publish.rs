@@ -12,8 +12,8 @@ use crate::engine::format::transaction::TransactionKey;
 use crate::engine::log::LogHandle;
 use crate::engine::log::admit::{Admission, BROKER, Sender};
 use crate::engine::log::capacity::OverTotal;
-use crate::engine::log::commit::Answer;
-use crate::engine::operation::{Cause, LastBatchId, Operation, Outcome, Output};
+use crate::engine::log::commit::PendingReply;
+use crate::engine::operation::{LastBatchId, Operation, Outcome, Output, WakeCondition};
 use crate::engine::units::Offset;
 
 /// Why a publish has no offset.
@@ -76,7 +76,7 @@ impl Partition {
                 cx.outbox.push(op.id, Output::Duplicate);
                 (Offset(first.offset), publish.batch().map(|_| first.count))
             }
-            Admission::Wait => return Ok(Outcome::wait([Cause::Room(log.key())])),
+            Admission::Wait => return Ok(Outcome::wait([WakeCondition::Room(log.key())])),
             Admission::OverTotal(over) => return Err(NotPublished::OverTotal(over)),
             Admission::Refused(error) => return Err(NotPublished::Refused(error)),
         };
@@ -95,7 +95,7 @@ impl Partition {
             cx.statistics.acknowledged(level, cx.now().ns_since(op.received));
             cx.outbox.push(op.id, Output::Published { offset, level, batch });
         } else {
-            log.wait(level, offset, op.id, Answer::Published { batch, since: op.received });
+            log.wait(level, offset, op.id, PendingReply::Published { batch, since: op.received });
         }
         Ok(Outcome::Pending)
     }

@@ -2,9 +2,9 @@
 
 use super::queue::Queue;
 use super::queues_dir::QueuesDir;
-use super::removal::{Closed, Removed};
+use super::removal::{ClosedLogs, RemovalResult};
 use super::topic::{PartitionState, no_topic};
-use crate::engine::api::{Reply, SeekTo, Ticket, command};
+use crate::engine::api::{OperationId, Reply, SeekTo, command};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
@@ -14,10 +14,10 @@ use crate::engine::format::layout::LogName;
 use crate::engine::format::names;
 use crate::engine::format::queue_state::QueueState;
 use crate::engine::format::topic_file::TopicToml;
-use crate::engine::io::{Home, LogKey, TaskId, Trouble};
+use crate::engine::io::{LogKey, StorageError, TaskId, TaskOwner};
 use crate::engine::log::create::{self, new_log_id};
-use crate::engine::log::{Driver, LogHandle, Parts, Progress, read};
-use crate::engine::operation::{Cause, Operation, Outcome};
+use crate::engine::log::{Driver, LogHandle, LogParts, LogProgress, read};
+use crate::engine::operation::{Operation, Outcome, WakeCondition};
 use crate::engine::queue_settings::QueueSettings;
 use crate::engine::settings::Settings;
 use crate::engine::units::Offset;
@@ -38,27 +38,27 @@ pub(super) struct Queues {
     /// The names of those that are being created, each with the address of the client that has asked for it.
     creating: BTreeMap<String, String>,
     /// The names of those that are being deleted, each with its key and the operations that have asked for it.
-    deleting: BTreeMap<String, (LogKey, Vec<Ticket>)>,
+    deleting: BTreeMap<String, (LogKey, Vec<OperationId>)>,
     dir: Rc<QueuesDir>,
-    tasks: Tasks<Ended>,
+    tasks: Tasks<QueueTaskResult>,
 }
 
 /// What a new work queue stores. See [`TopicToml`].
-pub(super) struct Creation {
+pub(super) struct QueueCreation {
     pub(super) begins: Offset,
     pub(super) settings: QueueSettings,
     pub(super) topic_begins: Option<Arc<[u64]>>,
 }
 
 /// The result of a task.
-enum Ended {
+enum QueueTaskResult {
     Creation {
         name: String,
         toml: Box<TopicToml>,
-        opener: Option<Ticket>,
+        opener: Option<OperationId>,
         /// How often the broker had given space back when this began.
         releases: u64,
-        result: Result<LogHandle, Trouble>,
+        result: Result<LogHandle, StorageError>,
     },
     /// The search for the time at which an OPEN wants to begin.
     Search {
@@ -67,7 +67,7 @@ enum Ended {
         settings: QueueSettings,
         found: Result<Offset, RequestError>,
     },
-    Removal(Removed),
+    Removal(RemovalResult),
 }
 
 impl Queues {
@@ -78,7 +78,7 @@ impl Queues {
             creating: BTreeMap::new(),
             deleting: BTreeMap::new(),
             dir: Rc::new(QueuesDir::new(topic.toml.index() == 0)),
-            tasks: Tasks::new(Home::Log(topic.log.key())),
+            tasks: Tasks::new(TaskOwner::Log(topic.log.key())),
         }
     }
 
@@ -175,7 +175,7 @@ impl Queues {
         topic: &PartitionState,
         op: &Operation,
         full_name: &str,
-        Creation { begins, settings: queue, topic_begins }: Creation,
+        QueueCreation { begins, settings: queue, topic_begins }: QueueCreation,
         is_open: bool,
     ) {
         let name = &*names::folder(full_name);
@@ -191,15 +191,15 @@ impl Queues {
             ..TopicToml::new(id, cx.io.now().wall_ms, Settings::NONE)
         };
         let toml = Box::new(toml.named(full_name));
-        let parts = Parts::of_journal(cx.io.clone(), &cx.config, topic.log.storage(), &topic.name, name, id);
+        let parts = LogParts::of_journal(cx.io.clone(), &cx.config, topic.log.storage(), &topic.name, name, id);
         let (name, opener) = (String::from(full_name), is_open.then_some(op.id));
         let (dir, log, releases) = (self.dir.clone(), topic.log.clone(), topic.log.storage().disk.releases());
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
             let result = match dir.ensure(&io, &log).await {
                 Ok(()) => create::create(io, parts, toml.render()).await,
-                Err(trouble) => Err(trouble),
+                Err(error) => Err(error),
             };
-            Ended::Creation { name, toml, opener, releases, result }
+            QueueTaskResult::Creation { name, toml, opener, releases, result }
         });
         if !self.dir.is_durable() {
             // The log loses its clean mark, so it needs its idle timer again.
@@ -218,13 +218,18 @@ impl Queues {
     ) -> Outcome {
         let (log, limit, op, name) = (topic.log.clone(), topic.log.decided_end(), op.clone(), String::from(name));
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
-            Ended::Search { op, name, settings, found: read::find_time(io, log, time_ms, limit.0).await.map(Offset) }
+            QueueTaskResult::Search {
+                op,
+                name,
+                settings,
+                found: read::find_time(io, log, time_ms, limit.0).await.map(Offset),
+            }
         });
         Outcome::BLOCKING
     }
 
     /// Adds an operation to a deletion that is already running. Returns false if there is none.
-    pub(super) fn join_deletion(&mut self, name: &str, operation: Ticket) -> bool {
+    pub(super) fn join_deletion(&mut self, name: &str, operation: OperationId) -> bool {
         self.deleting.get_mut(name).map(|(_, deletes)| deletes.push(operation)).is_some()
     }
 
@@ -234,7 +239,7 @@ impl Queues {
         cx: &mut Context,
         topic: &mut PartitionState,
         name: &str,
-        operation: Option<Ticket>,
+        operation: Option<OperationId>,
     ) {
         let key = self.names.remove(name).expect("the partition has found it");
         self.deleting.insert(name.into(), (key, Vec::from_iter(operation)));
@@ -254,10 +259,10 @@ impl Queues {
         let mut keys = self.deleting.values().map(|(key, _)| *key);
         let Some(key) = keys.find(|key| self.get(*key).is_some_and(Queue::can_close)) else { return false };
         let queue = self.by_key.remove(&key).expect("just found");
-        let mut closed = Closed::default();
+        let mut closed = ClosedLogs::default();
         closed.add(cx, None, Vec::from([&queue]));
         let remove = closed.remove(topic.log.storage(), LogName::queue(&topic.name, queue.name()));
-        self.tasks.spawn_later(cx, None, |io| async move { Ended::Removal(remove(io).await) });
+        self.tasks.spawn_later(cx, None, |io| async move { QueueTaskResult::Removal(remove(io).await) });
         cx.notify(Notice::SpaceFreed);
         true
     }
@@ -266,7 +271,7 @@ impl Queues {
     pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut PartitionState, task: TaskId) {
         match self.tasks.resume(task) {
             None => {}
-            Some(Ended::Creation { name, toml, opener, result: Ok(log), .. }) => {
+            Some(QueueTaskResult::Creation { name, toml, opener, result: Ok(log), .. }) => {
                 let next = toml.begins;
                 self.add(cx, topic, name.clone(), log, (*toml, QueueState::at(next)));
                 // Its topic was deleted meanwhile, and that waits until this journal is at rest too.
@@ -275,13 +280,13 @@ impl Queues {
                     self.retire_all(cx, topic, &gone);
                 }
                 opener.into_iter().for_each(|open| cx.outbox.answer(open, Reply::Opened { next, is_new: true }));
-                topic.wake(cx, &Cause::Queue(topic.id(), names::folder(&name).into()));
+                topic.wake(cx, &WakeCondition::Queue(topic.id(), names::folder(&name).into()));
             }
-            Some(Ended::Creation { name, opener, releases, result: Err(trouble), .. }) => {
+            Some(QueueTaskResult::Creation { name, opener, releases, result: Err(error), .. }) => {
                 let name = String::from(names::folder(&name));
                 self.creating.remove(&name);
                 let place = LogName::queue(&topic.name, &name);
-                let Some(error) = not_created(cx, &place, trouble) else { return };
+                let Some(error) = not_created(cx, &place, error) else { return };
                 let message = format!(
                     "work queue {} of {} could not be made: {error}; make room, and try again",
                     names::unescape(&name),
@@ -291,11 +296,11 @@ impl Queues {
                 opener.into_iter().for_each(|open| cx.outbox.refuse(open, refusal.clone()));
                 // A first RESERVE may use the space of the ballast (P11).
                 if topic.log.storage().disk.helps_retry(&error, releases) {
-                    return topic.wake(cx, &Cause::Queue(topic.id(), name));
+                    return topic.wake(cx, &WakeCondition::Queue(topic.id(), name));
                 }
-                topic.refuse(cx, &Cause::Queue(topic.id(), name), &refusal);
+                topic.refuse(cx, &WakeCondition::Queue(topic.id(), name), &refusal);
             }
-            Some(Ended::Search { op, name, settings, found: Ok(Offset(offset)) }) => {
+            Some(QueueTaskResult::Search { op, name, settings, found: Ok(Offset(offset)) }) => {
                 let (topic, at) = (Some(topic.full_name().into()), SeekTo::Offset(offset));
                 cx.notify(Notice::Continue(Box::new((
                     op,
@@ -303,13 +308,13 @@ impl Queues {
                         .into(),
                 ))));
             }
-            Some(Ended::Search { op, found: Err(error), .. }) => cx.outbox.refuse(op.id, error),
-            Some(Ended::Removal(removed)) => {
+            Some(QueueTaskResult::Search { op, found: Err(error), .. }) => cx.outbox.refuse(op.id, error),
+            Some(QueueTaskResult::Removal(removed)) => {
                 let name = removed.name.queue.clone().expect("it was a queue");
                 removed.answer(cx, &self.deleting.remove(&name).expect("it was being deleted").1);
                 // If it was the slowest consumer of a full topic, no acknowledgement will come that frees the space.
                 topic.log.check_retention(cx);
-                topic.wake(cx, &Cause::Queue(topic.id(), name));
+                topic.wake(cx, &WakeCondition::Queue(topic.id(), name));
             }
         }
     }
@@ -319,19 +324,19 @@ impl Queues {
 /// again.
 fn retire(cx: &mut Context, topic: &mut PartitionState, queue: &mut Queue, gone: &RequestError) {
     queue.log().retire(cx);
-    queue.progress(cx, topic, Progress::ROOM);
-    topic.refuse(cx, &Cause::Message(queue.key()), gone);
-    topic.refuse(cx, &Cause::Reads(queue.key()), gone);
+    queue.progress(cx, topic, LogProgress::ROOM);
+    topic.refuse(cx, &WakeCondition::Message(queue.key()), gone);
+    topic.refuse(cx, &WakeCondition::Reads(queue.key()), gone);
 }
 
 /// A log could not be created. Returns the error if that is because the disk is full. Otherwise the broker halts.
-pub(crate) fn not_created(cx: &mut Context, name: &LogName, trouble: Trouble) -> Option<IoError> {
-    match trouble {
-        Trouble::Full(error) => {
+pub(crate) fn not_created(cx: &mut Context, name: &LogName, error: StorageError) -> Option<IoError> {
+    match error {
+        StorageError::Full(error) => {
             cx.notify(Notice::DiskFull(error.clone(), None));
             Some(error)
         }
-        Trouble::Halt(error) => {
+        StorageError::Halt(error) => {
             cx.halt(&format!("making topic {name}"), &error);
             None
         }

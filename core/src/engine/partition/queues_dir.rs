@@ -13,7 +13,7 @@
 
 use crate::engine::effect::{Effect, EffectId, IoErrorKind};
 use crate::engine::format::layout;
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use crate::engine::log::{LogHandle, clean};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -42,7 +42,7 @@ impl QueuesDir {
     }
 
     /// Returns when the directory of this partition's log has it, durably.
-    pub(super) async fn ensure(&self, io: &Io, log: &LogHandle) -> Result<(), Trouble> {
+    pub(super) async fn ensure(&self, io: &Io, log: &LogHandle) -> Result<(), StorageError> {
         while self.is_being_created.get() {
             let parked = io.park();
             self.waiting.borrow_mut().push(parked);
@@ -63,16 +63,16 @@ impl QueuesDir {
     }
 }
 
-async fn create(io: &Io, log: &LogHandle) -> Result<(), Trouble> {
+async fn create(io: &Io, log: &LogHandle) -> Result<(), StorageError> {
     clean::clear(io, log).await?;
     let dir = String::from(log.dir());
     let path = layout::queues(&dir);
     match io.call(Effect::RemoveDir { path: path.clone() }).await {
         // It has an entry.
         Err(error) if error.kind == IoErrorKind::Exists => return Ok(()),
-        Err(error) if error.kind != IoErrorKind::NotFound => return Err(Trouble::Halt(error)),
+        Err(error) if error.kind != IoErrorKind::NotFound => return Err(StorageError::Halt(error)),
         _ => {}
     }
-    io.make_dir(&path).await.map_err(Trouble::full_or_halt)?;
-    io.force_dir(&dir).await.map_err(Trouble::Halt)
+    io.make_dir(&path).await.map_err(StorageError::full_or_halt)?;
+    io.force_dir(&dir).await.map_err(StorageError::Halt)
 }

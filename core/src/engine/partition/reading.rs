@@ -2,18 +2,18 @@
 
 use super::topic::{PartitionState, report_damage};
 use crate::engine::api::{
-    Description, Item, Messages, ReadFrom, Reply, Request, Ticket, TopicRef, TopicStatus, WaitingState, command,
-    name_of,
+    Item, LogDescription, Messages, OperationId, ReadFrom, Reply, Request, TopicRef, TopicStatus, WaitingState,
+    command, name_of,
 };
 use crate::engine::budget::account::InUse;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::error::{Code, RequestError};
-use crate::engine::io::{Home, Io, TaskId};
+use crate::engine::io::{Io, TaskId, TaskOwner};
 use crate::engine::log::LogHandle;
-use crate::engine::log::read::{self, Hint, Wanted};
-use crate::engine::log::sent::Times;
+use crate::engine::log::read::{self, Hint, ReadRequest};
+use crate::engine::log::sent::TimeBounds;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
@@ -25,13 +25,13 @@ use core::ops::Range;
 
 /// The reads that run in a partition.
 pub(super) struct Reads {
-    tasks: Tasks<(Ticket, Ended)>,
+    tasks: Tasks<(OperationId, ReadTaskResult)>,
     /// Where the last slice has ended.
     pub(super) hint: Rc<Cell<Option<Hint>>>,
-    pub(super) sent_times: Times,
+    pub(super) sent_times: TimeBounds,
 }
 
-enum Ended {
+enum ReadTaskResult {
     /// The result, and the damage that was met.
     Reply(Reply, Option<RequestError>),
     /// It has failed. `is_damage`: the operator has to be told.
@@ -43,9 +43,9 @@ enum Ended {
 }
 
 /// A READ that has messages to read.
-pub(crate) struct Read {
+pub(crate) struct ReadyRead {
     /// Never empty.
-    pub(crate) from: Vec<Source>,
+    pub(crate) from: Vec<ReadSource>,
     /// All topics of the request, with their offsets.
     pub(crate) resolved: Vec<(TopicRef, ReadFrom)>,
     pub(crate) max: u64,
@@ -54,7 +54,7 @@ pub(crate) struct Read {
 }
 
 /// A topic that has messages for a READ.
-pub(crate) struct Source {
+pub(crate) struct ReadSource {
     pub(crate) topic: TopicRef,
     pub(crate) log: LogHandle,
     /// The first offset to read.
@@ -63,15 +63,15 @@ pub(crate) struct Source {
     pub(crate) index: Option<u32>,
 }
 
-impl Read {
+impl ReadyRead {
     /// The order in which the sources are read. Those with less than their share come first, and leave the rest to the others. Which of
     /// the others is first changes with the offsets, because there may be no room for all.
     fn order(&self) -> Vec<usize> {
         let mut order: Vec<usize> = (0..self.from.len()).collect();
         if order.len() > 1 {
-            let hash = |hash, source: &Source| crc32c::crc32c_append(hash, &source.next.0.to_be_bytes());
+            let hash = |hash, source: &ReadSource| crc32c::crc32c_append(hash, &source.next.0.to_be_bytes());
             order.rotate_left(self.from.iter().fold(0, hash) as usize % self.from.len());
-            let waiting = |source: &Source| source.log.stable().above(source.next.max(source.log.start()));
+            let waiting = |source: &ReadSource| source.log.stable().above(source.next.max(source.log.start()));
             if self.max >= order.len() as u64 {
                 order.sort_by_key(|index| waiting(&self.from[*index]).min(self.max));
             }
@@ -82,28 +82,34 @@ impl Read {
 
 impl Reads {
     pub(super) fn new(topic: &PartitionState) -> Reads {
-        Reads { tasks: Tasks::new(Home::Log(topic.log.key())), hint: Rc::default(), sent_times: Times::default() }
+        Reads {
+            tasks: Tasks::new(TaskOwner::Log(topic.log.key())),
+            hint: Rc::default(),
+            sent_times: TimeBounds::default(),
+        }
     }
 
     /// Continues a task, if it is a read. `status` is that of the partition.
     pub(super) fn resume(&mut self, cx: &mut Context, task: TaskId, status: impl FnOnce(&Context) -> TopicStatus) {
         let Some((operation, ended)) = self.tasks.resume(task) else { return };
         let reply = match ended {
-            Ended::Reply(reply, damage) => {
+            ReadTaskResult::Reply(reply, damage) => {
                 damage.iter().for_each(|damage| report_damage(cx, damage));
                 reply
             }
-            Ended::Failed { error, is_damage } => {
+            ReadTaskResult::Failed { error, is_damage } => {
                 if is_damage {
                     report_damage(cx, &error);
                 }
                 return cx.outbox.finish(operation, Err(error));
             }
-            Ended::Ends(first, last) => Reply::Description(Box::new(Description { status: status(cx), first, last })),
-            Ended::Again(again) if cx.is_serving() && again.0.caller.is_connected() => {
+            ReadTaskResult::Ends(first, last) => {
+                Reply::Description(Box::new(LogDescription { status: status(cx), first, last }))
+            }
+            ReadTaskResult::Again(again) if cx.is_serving() && again.0.caller.is_connected() => {
                 return cx.notify(Notice::Continue(again));
             }
-            Ended::Again(_) => Reply::no_messages(),
+            ReadTaskResult::Again(_) => Reply::no_messages(),
         };
         cx.outbox.answer(operation, reply);
     }
@@ -115,12 +121,12 @@ impl Reads {
         op: &Operation,
         read: impl FnOnce(Io) -> F + 'static,
     ) where
-        F: Future<Output = Result<Ended, RequestError>> + 'static,
+        F: Future<Output = Result<ReadTaskResult, RequestError>> + 'static,
     {
         let operation = op.id;
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
             // A future that was made outside of this block would take its room twice.
-            (operation, read(io).await.unwrap_or_else(|error| Ended::Failed { error, is_damage: false }))
+            (operation, read(io).await.unwrap_or_else(|error| ReadTaskResult::Failed { error, is_damage: false }))
         });
     }
 
@@ -136,14 +142,20 @@ impl Reads {
     {
         self.spawn(cx, topic, op, move |io| async move {
             Ok(match read(io).await {
-                Ok(told) => Ended::Reply(told, None),
-                Err(error) => Ended::Failed { is_damage: error.is(Code::Corrupt), error },
+                Ok(told) => ReadTaskResult::Reply(told, None),
+                Err(error) => ReadTaskResult::Failed { is_damage: error.is(Code::Corrupt), error },
             })
         });
     }
 
     /// Reads one log after the other, until the reply is full. Each has its share of the reply, so that a busy one starves no other.
-    pub(super) fn read(&mut self, cx: &mut Context, topic: &PartitionState, op: &Operation, request: Read) -> Outcome {
+    pub(super) fn read(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        request: ReadyRead,
+    ) -> Outcome {
         let (reply_bytes, reader) = (cx.reply_bytes_max(), op.clone());
         let in_use: Vec<Option<InUse>> = request.from.iter().map(|source| source.log.in_use()).collect();
         self.spawn(cx, topic, op, move |io| async move {
@@ -152,14 +164,14 @@ impl Reads {
             let (mut left, mut bytes_left, mut damage) = (request.max, reply_bytes, None);
             let mut has_skipped = false;
             for (index, sharers) in request.order().into_iter().zip((1..=parts.len() as u64).rev()) {
-                let Source { topic, log, next: Offset(next), index: partition } = &request.from[index];
+                let ReadSource { topic, log, next: Offset(next), index: partition } = &request.from[index];
                 let (messages_max, bytes_max) = (left.div_ceil(sharers), bytes_left.div_ceil(sharers));
                 // The messages before a damaged one are delivered. The next request gets the error.
                 if messages_max == 0 || bytes_max == 0 || damage.is_some() || !reader.caller.is_connected() {
                     break;
                 }
-                let wanted = Wanted { next: *next, limit: log.stable().0, messages_max, bytes_max, hint: None };
-                let delivered = reader.caller.read(&io, log, wanted, read::Options::default()).await;
+                let wanted = ReadRequest { next: *next, limit: log.stable().0, messages_max, bytes_max, hint: None };
+                let delivered = reader.caller.read(&io, log, wanted, read::ReadOptions::default()).await;
                 if let Some(partition) = partition.filter(|_| !delivered.messages.is_empty()) {
                     parts[index].push_partition(name_of(topic).into(), partition);
                 } else if request.resolved.len() > 1 && !delivered.messages.is_empty() {
@@ -174,12 +186,15 @@ impl Reads {
             let mut messages = parts.next().expect("there is a source");
             parts.for_each(|part| messages.append(part));
             if has_skipped && messages.is_empty() && damage.is_none() && request.wait_ms > 0 {
-                let Read { resolved: from, max, wait_ms, meta, .. } = request;
-                return Ok(Ended::Again(Box::new((reader, command::Read { from, max, wait_ms, meta }.into()))));
+                let ReadyRead { resolved: from, max, wait_ms, meta, .. } = request;
+                return Ok(ReadTaskResult::Again(Box::new((
+                    reader,
+                    command::Read { from, max, wait_ms, meta }.into(),
+                ))));
             }
             Ok(match damage {
-                Some(error) if messages.is_empty() => Ended::Failed { error, is_damage: true },
-                damage => Ended::Reply(Reply::Messages { messages, meta: request.meta }, damage),
+                Some(error) if messages.is_empty() => ReadTaskResult::Failed { error, is_damage: true },
+                damage => ReadTaskResult::Reply(Reply::Messages { messages, meta: request.meta }, damage),
             })
         });
         Outcome::Blocking { reply_bytes }
@@ -204,7 +219,7 @@ impl Reads {
         self.spawn(cx, topic, op, move |io| async move {
             let raw = read::raw(io, log, offset.0, bytes_max, decodes_all).await?;
             let frames = raw.map(|raw| Reply::Frames { first: raw.first, frames: Some((raw.range, raw.salt)) });
-            Ok(Ended::Reply(frames.unwrap_or(nothing), None))
+            Ok(ReadTaskResult::Reply(frames.unwrap_or(nothing), None))
         });
         Ok(Outcome::BLOCKING)
     }
@@ -212,7 +227,7 @@ impl Reads {
     pub(super) fn find(&mut self, cx: &mut Context, topic: &PartitionState, op: &Operation, time_ms: i64) -> Outcome {
         let (log, limit) = (topic.log.clone(), topic.log.decided_end());
         self.spawn(cx, topic, op, move |io| async move {
-            Ok(Ended::Reply(Reply::Found { offset: read::find_time(io, log, time_ms, limit.0).await? }, None))
+            Ok(ReadTaskResult::Reply(Reply::Found { offset: read::find_time(io, log, time_ms, limit.0).await? }, None))
         });
         Outcome::BLOCKING
     }
@@ -238,7 +253,7 @@ impl Reads {
             let (mut next, mut hint) = (unseen.start, None);
             while next < unseen.end && (listed.len() as u64) < max && caller.is_connected() {
                 let messages_max = max - listed.len() as u64;
-                let wanted = Wanted { next, limit: unseen.end, messages_max, bytes_max: reply_bytes, hint };
+                let wanted = ReadRequest { next, limit: unseen.end, messages_max, bytes_max: reply_bytes, hint };
                 let delivered = read::deliver(io.clone(), log.clone(), wanted).await;
                 delivered.messages.for_each(|item| {
                     if let Item::Message { offset, .. } = item {
@@ -254,7 +269,7 @@ impl Reads {
                     break;
                 }
             }
-            Ok(Ended::Reply(Reply::Waiting(listed), None))
+            Ok(ReadTaskResult::Reply(Reply::Waiting(listed), None))
         });
         Outcome::Blocking { reply_bytes }
     }
@@ -266,11 +281,11 @@ impl Reads {
             return result;
         }
         let reply_bytes = cx.reply_bytes_max();
-        let wanted = Wanted { next: start.0, limit: limit.0, messages_max: 1, bytes_max: reply_bytes, hint: None };
+        let wanted = ReadRequest { next: start.0, limit: limit.0, messages_max: 1, bytes_max: reply_bytes, hint: None };
         self.spawn(cx, topic, op, move |io| async move {
             let first = read::deliver(io.clone(), log.clone(), wanted).await;
             let last = read::last(io, log, start.0..limit.0, reply_bytes).await;
-            first.damage.or(last.damage).map_or(Ok(Ended::Ends(first.messages, last.messages)), Err)
+            first.damage.or(last.damage).map_or(Ok(ReadTaskResult::Ends(first.messages, last.messages)), Err)
         });
         Ok(Outcome::Blocking { reply_bytes })
     }

@@ -13,13 +13,13 @@
 //! others, so step 4 begins only when all have lost their names.
 
 use super::queue::Queue;
-use crate::engine::api::{Reply, Ticket};
+use crate::engine::api::{OperationId, Reply};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::history;
 use crate::engine::format::layout::LogName;
-use crate::engine::io::{Io, Trouble, side_by_side};
+use crate::engine::io::{Io, StorageError, side_by_side};
 use crate::engine::log::history::remove;
 use crate::engine::log::{LogHandle, LogStorage, create, files};
 use alloc::format;
@@ -29,22 +29,22 @@ use alloc::vec::Vec;
 const REMOVED_AT_ONCE: usize = 32;
 
 /// The end of steps 3 and 4.
-pub(crate) struct Removed {
+pub(crate) struct RemovalResult {
     pub(crate) name: LogName,
     /// The operations that were not finished before the deletion.
-    orphans: Vec<Ticket>,
-    result: Result<(), Trouble>,
+    orphans: Vec<OperationId>,
+    result: Result<(), StorageError>,
 }
 
 /// Logs that are closed, and are removed together: the partitions of a topic, or one work queue.
 #[derive(Default)]
-pub(crate) struct Closed {
+pub(crate) struct ClosedLogs {
     dirs: Vec<String>,
     removals: Vec<history::Removal>,
-    orphans: Vec<Ticket>,
+    orphans: Vec<OperationId>,
 }
 
-impl Closed {
+impl ClosedLogs {
     /// Closes a partition with all its queues, or one queue. Partition 0 must come first.
     pub(super) fn add(&mut self, cx: &mut Context, partition: Option<&LogHandle>, queues: Vec<&Queue>) {
         self.dirs.push(partition.unwrap_or_else(|| queues[0].log()).dir().into());
@@ -60,8 +60,8 @@ impl Closed {
 
     /// Returns the task for steps 3 and 4. Start it with
     /// [`spawn_later`](crate::engine::context::tasks::Tasks::spawn_later), because the files must be closed before.
-    pub(crate) fn remove(self, storage: &LogStorage, name: LogName) -> impl AsyncFnOnce(Io) -> Removed + use<> {
-        let Closed { dirs, mut removals, orphans } = self;
+    pub(crate) fn remove(self, storage: &LogStorage, name: LogName) -> impl AsyncFnOnce(Io) -> RemovalResult + use<> {
+        let ClosedLogs { dirs, mut removals, orphans } = self;
         if dirs.len() > 1 {
             // A full history forgets its oldest removals, and that of partition 0 is the evidence.
             removals.reverse();
@@ -79,22 +79,22 @@ impl Closed {
                     for dir in &nameless {
                         create::free_space(&io, dir).await?;
                     }
-                    if let Err(trouble) = recorder.save(&io).await {
-                        return trouble.unless_full();
+                    if let Err(error) = recorder.save(&io).await {
+                        return error.unless_full();
                     }
                 }
                 let remove_tree = |io: Io, dir: String| async move { files::remove_tree(&io, &dir).await };
-                side_by_side(&io, REMOVED_AT_ONCE, nameless, remove_tree).await.map(drop).map_err(Trouble::Halt)
+                side_by_side(&io, REMOVED_AT_ONCE, nameless, remove_tree).await.map(drop).map_err(StorageError::Halt)
             };
-            Removed { name, orphans, result: remove(&io, recorder.as_deref(), removals, removing).await }
+            RemovalResult { name, orphans, result: remove(&io, recorder.as_deref(), removals, removing).await }
         }
     }
 }
 
-impl Removed {
+impl RemovalResult {
     /// Answers the operations that have asked for the deletion, and those that it has overtaken.
-    pub(crate) fn answer(&self, cx: &mut Context, deletes: &[Ticket]) {
-        if let Err(Trouble::Full(error) | Trouble::Halt(error)) = &self.result {
+    pub(crate) fn answer(&self, cx: &mut Context, deletes: &[OperationId]) {
+        if let Err(StorageError::Full(error) | StorageError::Halt(error)) = &self.result {
             return cx.halt(&format!("deleting topic {}", self.name), error);
         }
         let LogName { topic, queue } = &self.name;

@@ -1,20 +1,20 @@
 //! Passes each operation on one partition to the part that runs it, and checks what concerns several parts.
 
 use super::Partition;
-use super::groups::Fetch;
-use super::queue::{self, Claiming, Queue, Reserve};
-use super::queues::{Creation, no_queue};
+use super::groups::FetchRequest;
+use super::queue::{self, ClaimRequest, Queue, ReserveRequest};
+use super::queues::{QueueCreation, no_queue};
 use super::settings::{self, Alteration};
 use super::topic::PartitionState;
 use crate::engine::api::{GroupCommand, LogCommand, QueueCommand, QueueReport, Reply, Request, SeekTo};
 use crate::engine::budget::meter;
-use crate::engine::budget::reserve::Addition;
+use crate::engine::budget::reserve::StateGrowth;
 use crate::engine::context::Context;
 use crate::engine::context::limits::Limit;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names;
 use crate::engine::log::memory::NEW_LOG_BYTES;
-use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome};
+use crate::engine::operation::{Consumer, HandlerResult, Operation, Outcome, WakeCondition};
 use crate::engine::queue_settings::QueueSettings;
 use crate::engine::settings::Change;
 use crate::engine::units::Offset;
@@ -81,7 +81,7 @@ impl Partition {
             GroupCommand::Fetch { max, wait_ms, meta } => {
                 self.ensure_group(cx, op, group)?;
                 let full_name = (full_name != group).then(|| full_name.into());
-                self.groups.fetch(cx, &self.topic, op, group, Fetch { max, wait_ms, meta, full_name })
+                self.groups.fetch(cx, &self.topic, op, group, FetchRequest { max, wait_ms, meta, full_name })
             }
             GroupCommand::Ack { offset, level } => {
                 self.check_not_queue(group)?;
@@ -115,7 +115,7 @@ impl Partition {
                 self.create_queue(cx, op, full_name, (Offset(0), QueueSettings::default()), false)
             }
             QueueCommand::Configure { .. } if self.queues.is_being_created(group) => {
-                Ok(Outcome::wait([Cause::Queue(self.id(), group.into())]))
+                Ok(Outcome::wait([WakeCondition::Queue(self.id(), group.into())]))
             }
             QueueCommand::Configure { ref change } => {
                 let (queue, topic) = self.queue(group)?;
@@ -124,12 +124,13 @@ impl Partition {
             QueueCommand::Reserve { max, wait_ms, lease_ms, meta, shares_reply, .. } => {
                 let (queue, topic) = self.queue(group)?;
                 let lease_ms = queue.lease_ms(cx, lease_ms);
-                let request = Reserve { max, wait_ms, lease_ms, meta, shares_reply, share_bytes_max: None };
+                let request = ReserveRequest { max, wait_ms, lease_ms, meta, shares_reply, share_bytes_max: None };
                 queue.reserve(cx, topic, op, request, reserved)
             }
             QueueCommand::Claim { ref claim, lease_ms, meta, shares_reply } => {
                 let (queue, topic) = self.queue(group)?;
-                let request = Claiming { claim: claim.clone(), until: cx.now().after_ms(lease_ms), meta, shares_reply };
+                let request =
+                    ClaimRequest { claim: claim.clone(), until: cx.now().after_ms(lease_ms), meta, shares_reply };
                 queue.claim(cx, topic, op, request, reserved)
             }
             QueueCommand::Reassign { ref claim, lease_ms } => {
@@ -255,7 +256,7 @@ impl Partition {
         let (max, own_max) = (cx.config.groups_max as usize, cx.config.groups_per_client_max as usize);
         let (topic, count) = (&self.topic.name, self.groups.by_name().len() + self.queues.len());
         let (object, bytes) = (format_args!("groups {topic}"), count as u64 * NEW_LOG_BYTES);
-        cx.memory.admit(Addition { object, bytes, added_bytes: NEW_LOG_BYTES })?;
+        cx.memory.admit(StateGrowth { object, bytes, added_bytes: NEW_LOG_BYTES })?;
         if count >= max {
             let message = format!(
                 "topic {topic} has {max} groups already, the most that --max-groups allows; DELETE some, or raise it"
@@ -317,14 +318,14 @@ impl Partition {
                 &self.topic,
                 op,
                 full_name,
-                Creation { begins, settings, topic_begins: None },
+                QueueCreation { begins, settings, topic_begins: None },
                 is_open,
             );
             if is_open {
                 return Ok(Outcome::BLOCKING);
             }
         }
-        Ok(Outcome::wait([Cause::Queue(self.id(), name.into())]))
+        Ok(Outcome::wait([WakeCondition::Queue(self.id(), name.into())]))
     }
 
     fn delete_group(&mut self, cx: &mut Context, op: &Operation, name: &str) -> HandlerResult {
@@ -353,11 +354,11 @@ impl Partition {
     fn pause(&mut self, cx: &mut Context, op: &Operation, name: &str, pauses: bool) -> HandlerResult {
         let topic = &self.topic;
         if self.queues.is_being_created(name) {
-            return Ok(Outcome::wait([Cause::Queue(self.id(), name.into())]));
+            return Ok(Outcome::wait([WakeCondition::Queue(self.id(), name.into())]));
         }
         // The pause would outlive the group. A work queue loses its name when its deletion begins.
         if pauses && self.groups.by_name().get(name).is_some_and(|group| group.is_being_deleted()) {
-            return Ok(Outcome::wait([Cause::Group(self.id())]));
+            return Ok(Outcome::wait([WakeCondition::Group(self.id())]));
         }
         if !self.has_group(name) && !topic.is_paused(name) && !self.will_be_paused(name) {
             let message = format!("topic {} has no group or work queue {name}", topic.name);

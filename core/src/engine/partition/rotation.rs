@@ -9,21 +9,21 @@
 use super::cursor::Group;
 use super::log_set::{FILES_AT_ONCE, LogSet};
 use super::{Partition, Partitions};
-use crate::engine::api::{Awaited, GroupCommand, Label, NewQueue, QueueCommand, Reply, Request};
+use crate::engine::api::{Awaited, GroupCommand, NewQueue, PartitionLabel, QueueCommand, Reply, Request};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output, Wait};
+use crate::engine::operation::{HandlerResult, Operation, Outcome, Output, Wait, WakeCondition};
 use alloc::vec::Vec;
 
 /// What the logs have answered, as long as none has delivered.
 #[derive(Default)]
-struct Round {
+struct RotationRound {
     /// These may bring messages at any time.
-    causes: Vec<Cause>,
+    causes: Vec<WakeCondition>,
     /// Work in progress, after which a log knows whether it has messages. Even a request without a wait waits for it.
-    unfinished: Vec<Cause>,
+    unfinished: Vec<WakeCondition>,
     /// The wait of a request that can't be told yet that a log has nothing.
     for_copies: Option<Wait>,
     error: Option<RequestError>,
@@ -45,7 +45,7 @@ impl Partitions {
         let name = request.group().expect("a consumer names its group");
         let group = &*names::folder(name);
         let op = &Operation { is_in_rotation: true, ..op.clone() };
-        let mut round = Round::default();
+        let mut round = RotationRound::default();
 
         let has_queue = |partition: &Partition| partition.queues.has(group) || partition.queues.is_changing(group);
         let is_new = !set.served(self).any(has_queue);
@@ -84,13 +84,13 @@ impl Partitions {
             if keeps_scope && !partition.has_group(group) {
                 let is_changing = partition.queues.is_changing(group);
                 let causes = if is_changing { &mut round.unfinished } else { &mut round.causes };
-                causes.push(Cause::Queue(partition.id(), group.into()));
+                causes.push(WakeCondition::Queue(partition.id(), group.into()));
                 round.is_served |= is_changing;
                 continue;
             }
             match partition.execute(cx, op, request, reserved) {
                 Ok(Outcome::Done(_)) => round.is_served = true,
-                Ok(Outcome::Wait(wait)) if matches!(wait.causes[..], [Cause::Replicated(_)]) => {
+                Ok(Outcome::Wait(wait)) if matches!(wait.causes[..], [WakeCondition::Replicated(_)]) => {
                     round.for_copies = Some(wait);
                     round.is_served = true;
                 }
@@ -101,7 +101,7 @@ impl Partitions {
                 }
                 Ok(delivery) => {
                     *partition.last_turn(group).expect("it delivers") = turn;
-                    cx.outbox.push(op.id, Output::Label(Label::Source(member.name(self))));
+                    cx.outbox.push(op.id, Output::Label(PartitionLabel::Source(member.name(self))));
                     return Ok(delivery);
                 }
                 Err(error) => {
@@ -161,7 +161,7 @@ impl Partitions {
             }
             partition.groups.store_for_fetch(cx, &partition.topic, group);
         }
-        lacking.last().map(|id| Outcome::wait([Cause::Group(*id)]))
+        lacking.last().map(|id| Outcome::wait([WakeCondition::Group(*id)]))
     }
 
     /// Where in the set the search begins, and the number of the next delivery.
@@ -189,7 +189,7 @@ impl Partition {
     }
 }
 
-impl Round {
+impl RotationRound {
     fn finish(mut self, cx: &Context, op: &Operation, set: &LogSet, request: &Request) -> HandlerResult {
         let wait_ms = request.delivery_wait_ms().unwrap_or(0);
         // A consumer that holds too many messages can't confirm any while it waits.
@@ -207,9 +207,10 @@ impl Round {
         }
         // For the same reason it does not wait for each log that is creating the queue.
         self.unfinished.reverse();
-        self.unfinished.dedup_by(|one, other| matches!((one, other), (Cause::Queue(..), Cause::Queue(..))));
+        self.unfinished
+            .dedup_by(|one, other| matches!((one, other), (WakeCondition::Queue(..), WakeCondition::Queue(..))));
         self.causes.append(&mut self.unfinished);
-        self.causes.push(if set.is_of_dead_letters { Cause::Topics } else { Cause::Rotation });
+        self.causes.push(if set.is_of_dead_letters { WakeCondition::Topics } else { WakeCondition::Rotation });
         Ok(Outcome::no_messages(&cx.config, cx.now(), self.causes, wait_ms))
     }
 }

@@ -2,19 +2,19 @@
 
 use super::Partition;
 use super::topic::PartitionState;
-use crate::engine::api::{Level, Reply, SettingValue, Ticket};
-use crate::engine::budget::account::Part;
-use crate::engine::budget::memory::Use;
+use crate::engine::api::{Level, OperationId, Reply, SettingValue};
+use crate::engine::budget::account::Reservation;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout;
 use crate::engine::format::topic_file::{PartitionOf, TopicToml};
-use crate::engine::io::{Home, Io, TaskId, Trouble};
+use crate::engine::io::{Io, StorageError, TaskId, TaskOwner};
 use crate::engine::kafka_configs::{ConfigChange, KafkaConfigs, TopicConfig};
 use crate::engine::log::{LogHandle, clean, defaults, files};
-use crate::engine::operation::{Cause, Outcome};
+use crate::engine::operation::{Outcome, WakeCondition};
 use crate::engine::settings::{Change, Setting, Settings, all_effective};
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
@@ -44,10 +44,10 @@ pub(super) enum Alteration {
 /// The changes that are not stored yet.
 pub(super) struct Alterations {
     /// The first one is being stored. One without an operation is for the catalogue, or for a new work queue.
-    queue: VecDeque<(Alteration, Option<Ticket>)>,
-    tasks: Tasks<Result<TopicToml, Trouble>>,
+    queue: VecDeque<(Alteration, Option<OperationId>)>,
+    tasks: Tasks<Result<TopicToml, StorageError>>,
     /// What Kafka's configs take. Partition 0 counts them for all.
-    memory: Part,
+    memory: Reservation,
 }
 
 impl Partition {
@@ -55,7 +55,7 @@ impl Partition {
         self.topic.config()
     }
 
-    pub(crate) fn alter_configs(&mut self, cx: &mut Context, operation: Ticket, change: ConfigChange) -> Outcome {
+    pub(crate) fn alter_configs(&mut self, cx: &mut Context, operation: OperationId, change: ConfigChange) -> Outcome {
         self.alterations.push(cx, &self.topic, operation, Alteration::KafkaConfigs(change))
     }
 
@@ -89,7 +89,7 @@ impl Partition {
         alterations.any(|alteration| matches!(alteration, Alteration::Pause { group, pauses: true } if group == name))
     }
 
-    /// Pauses a work queue that it is about to get. [`Cause::Queue`] follows.
+    /// Pauses a work queue that it is about to get. [`WakeCondition::Queue`] follows.
     pub(super) fn store_pause(&mut self, cx: &mut Context, name: &str) -> Result<(), RequestError> {
         if !self.will_be_paused(name) {
             self.check_room_for_pause()?;
@@ -108,8 +108,9 @@ impl Partition {
 
 impl Alterations {
     pub(super) fn new(cx: &Context, topic: &PartitionState) -> Alterations {
-        let tasks = Tasks::new(Home::Log(topic.log.key()));
-        let mut alterations = Alterations { queue: VecDeque::new(), tasks, memory: cx.memory.part(Use::State) };
+        let tasks = Tasks::new(TaskOwner::Log(topic.log.key()));
+        let mut alterations =
+            Alterations { queue: VecDeque::new(), tasks, memory: cx.memory.part(MemoryCategory::State) };
         alterations.count_memory(&topic.toml);
         alterations
     }
@@ -127,7 +128,7 @@ impl Alterations {
         &mut self,
         cx: &mut Context,
         topic: &PartitionState,
-        operation: Ticket,
+        operation: OperationId,
         alteration: Alteration,
     ) -> Outcome {
         self.queue.push_back((alteration, Some(operation)));
@@ -163,10 +164,10 @@ impl Alterations {
                 topic.toml = toml;
                 Ok(())
             }
-            Err(trouble) => Err(refusal(cx, &format!("topic {name}"), trouble)?),
+            Err(error) => Err(refusal(cx, &format!("topic {name}"), error)?),
         };
         if let Alteration::Pause { group, pauses: true } = &alteration {
-            let cause = Cause::Queue(topic.id(), group.clone());
+            let cause = WakeCondition::Queue(topic.id(), group.clone());
             match &result {
                 Err(error) if operation.is_none() => topic.refuse(cx, &cause, error),
                 _ => topic.wake(cx, &cause),
@@ -231,7 +232,7 @@ impl Alteration {
 }
 
 /// Replaces `topic.toml` or `queue.toml`.
-pub(super) async fn store(io: Io, log: LogHandle, toml: TopicToml) -> Result<TopicToml, Trouble> {
+pub(super) async fn store(io: Io, log: LogHandle, toml: TopicToml) -> Result<TopicToml, StorageError> {
     clean::clear(&io, &log).await?;
     let dir = String::from(log.dir());
     files::replace(&io, &dir, &layout::log_toml(&dir), Bytes::from(toml.render())).await?;
@@ -239,21 +240,21 @@ pub(super) async fn store(io: Io, log: LogHandle, toml: TopicToml) -> Result<Top
 }
 
 /// [`store`] has failed for this topic or work queue.
-pub(super) fn not_stored(cx: &mut Context, operation: Ticket, of: &str, trouble: Trouble) {
-    if let Some(error) = refusal(cx, of, trouble) {
+pub(super) fn not_stored(cx: &mut Context, operation: OperationId, of: &str, error: StorageError) {
+    if let Some(error) = refusal(cx, of, error) {
         cx.outbox.refuse(operation, error);
     }
 }
 
 /// `None`: the broker has halted.
-pub(super) fn refusal(cx: &mut Context, of: &str, trouble: Trouble) -> Option<RequestError> {
-    match trouble {
-        Trouble::Full(error) => {
+pub(super) fn refusal(cx: &mut Context, of: &str, error: StorageError) -> Option<RequestError> {
+    match error {
+        StorageError::Full(error) => {
             cx.notify(Notice::DiskFull(error, None));
             let message = format!("no room to store the settings of {of}; they stay as they are; try again");
             Some(RequestError::new(Code::DiskFull, message))
         }
-        Trouble::Halt(error) => {
+        StorageError::Halt(error) => {
             cx.halt(&format!("storing the settings of {of}"), &error);
             None
         }

@@ -1,12 +1,14 @@
 //! What a share group needs of its work queue in one partition. `queue` is always the folder of the queue's name.
 
 use super::Partition;
-use super::queue::{Holding, Reserve};
-use crate::engine::api::{Acknowledgement, AcquireLimits, Acquired, Label, QueueProgress, TopicIdPartition};
+use super::queue::{ReserveRequest, WorkerLoad};
+use crate::engine::api::{
+    Acknowledgement, AcquireLimits, AcquiredJobs, PartitionLabel, QueueProgress, TopicIdPartition,
+};
 use crate::engine::context::Context;
 use crate::engine::error::{KafkaError, RequestError};
 use crate::engine::io::LogKey;
-use crate::engine::operation::{Caller, Cause, Consumer, HandlerResult, Operation, Outcome, Output};
+use crate::engine::operation::{Caller, Consumer, HandlerResult, Operation, Outcome, Output, WakeCondition};
 use crate::engine::units::{Instant, Offset};
 
 impl Partition {
@@ -28,7 +30,7 @@ impl Partition {
         Some(self.queues.named(queue)?.share_progress(cx, &self.topic))
     }
 
-    pub(crate) fn holding(&self, cx: &Context, journal: LogKey, member: &Caller) -> Option<Holding> {
+    pub(crate) fn holding(&self, cx: &Context, journal: LogKey, member: &Caller) -> Option<WorkerLoad> {
         // Kafka's clients fetch in the background, so a fetch does not show that the member is idle.
         Some(self.queues.get(journal)?.holding(cx, member, Instant::ZERO))
     }
@@ -49,22 +51,28 @@ impl Partition {
     ) -> Option<(LogKey, Outcome)> {
         let queue = self.queues.named(queue)?;
         let lease_ms = queue.lease_ms(cx, None);
-        let request =
-            Reserve { max: records, wait_ms, lease_ms, meta: true, shares_reply: false, share_bytes_max: Some(bytes) };
+        let request = ReserveRequest {
+            max: records,
+            wait_ms,
+            lease_ms,
+            meta: true,
+            shares_reply: false,
+            share_bytes_max: Some(bytes),
+        };
         let outcome = match queue.reserve(cx, &self.topic, op, request, 0) {
             Ok(outcome) => outcome,
             Err(_) if queue.can_deliver(cx, &self.topic) => return None,
             // A queue at its limit delivers again when other consumers confirm.
-            Err(_) => Outcome::no_messages(&cx.config, cx.now(), [Cause::Message(queue.key())], wait_ms),
+            Err(_) => Outcome::no_messages(&cx.config, cx.now(), [WakeCondition::Message(queue.key())], wait_ms),
         };
         if let Outcome::Blocking { .. } = outcome {
-            let acquired = Acquired {
+            let acquired = AcquiredJobs {
                 partition,
                 leader_epoch: self.topic.log.storage().leader_epoch(),
                 uses_append_time: self.topic.kafka_configs().record_rules().uses_append_time,
                 reply_bytes_max: cx.reply_bytes_max(),
             };
-            cx.outbox.push(op.id, Output::Label(Label::Acquired(acquired.into())));
+            cx.outbox.push(op.id, Output::Label(PartitionLabel::Acquired(acquired.into())));
         }
         Some((queue.key(), outcome))
     }

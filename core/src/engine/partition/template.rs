@@ -6,7 +6,7 @@ use crate::engine::api::{GroupCommand, QueueCommand, Request};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::format::names;
-use crate::engine::operation::{Cause, Outcome};
+use crate::engine::operation::{Outcome, WakeCondition};
 use crate::engine::topic::{QueueTemplate, Template};
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
@@ -79,6 +79,6 @@ impl Partition {
     }
 
     pub(super) fn end_of_growth(&self) -> Outcome {
-        Outcome::wait([Cause::Topic(names::folder(self.topic_name()).into())])
+        Outcome::wait([WakeCondition::Topic(names::folder(self.topic_name()).into())])
     }
 }

@@ -5,8 +5,8 @@ use crate::engine::api::{Attributes, Body, Content, QueueStatus, Reply, Request,
 use crate::engine::config::Config;
 use crate::engine::effect::Effect;
 use crate::engine::event::Now;
-use crate::engine::io::{Owner, poll};
-use crate::engine::log::{LogStorage, Parts, create};
+use crate::engine::io::{EffectOwner, poll};
+use crate::engine::log::{LogParts, LogStorage, create};
 use crate::engine::operation::{CallerControl, HandlerResult, Output, Principal};
 use crate::engine::settings::{Setting, Settings};
 use crate::engine::testing::Files;
@@ -55,8 +55,8 @@ impl Rig {
         cx.enter(Phase::Serving);
         let toml = TopicToml::new([1; 16], 1, settings);
         let parts =
-            Parts::of_topic(cx.io.clone(), &cx.config, &LogStorage::new(&cx.config, &cx.memory), "orders", &toml);
-        let mut creating = pin!(create::create(cx.io.owned_by(Owner::Task(TaskId::ONLY)), parts, toml.render()));
+            LogParts::of_topic(cx.io.clone(), &cx.config, &LogStorage::new(&cx.config, &cx.memory), "orders", &toml);
+        let mut creating = pin!(create::create(cx.io.owned_by(EffectOwner::Task(TaskId::ONLY)), parts, toml.render()));
         let log = loop {
             if let Some(log) = poll(creating.as_mut()) {
                 break log.unwrap();
@@ -71,7 +71,7 @@ impl Rig {
 
     fn operation(&mut self, caller: &Caller) -> Operation {
         self.operations += 1;
-        let id = Ticket { connection: caller.connection(), request: self.operations };
+        let id = OperationId { connection: caller.connection(), request: self.operations };
         Operation {
             id,
             caller: caller.clone(),
@@ -125,8 +125,8 @@ impl Rig {
                 None => {
                     let Some((id, effect)) = self.effects.pop_front_if(|(_, effect)| !stops(effect)) else { return };
                     match self.cx.io.complete(id, self.files.carry_out(&effect).unwrap()) {
-                        Some((Owner::Task(task), _)) => self.partition.resume(&mut self.cx, task),
-                        Some((Owner::Log(log, work), _)) => {
+                        Some((EffectOwner::Task(task), _)) => self.partition.resume(&mut self.cx, task),
+                        Some((EffectOwner::Log(log, work), _)) => {
                             self.partition.completed(&mut self.cx, log, work, id, Ok(()))
                         }
                         _ => {}

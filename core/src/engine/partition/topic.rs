@@ -9,9 +9,9 @@ use crate::engine::format::{layout, names};
 use crate::engine::io::PartitionId;
 use crate::engine::kafka_configs::{KafkaConfigs, TopicConfig};
 use crate::engine::log::LogHandle;
-use crate::engine::operation::{Cause, HandlerResult, Outcome, Wait, Waiters};
+use crate::engine::operation::{HandlerResult, Outcome, Wait, Waiters, WakeCondition};
 use crate::engine::settings::{Policy, Setting, Settings};
-use crate::engine::topic::Description;
+use crate::engine::topic::TopicDescription;
 use crate::engine::units::Offset;
 use alloc::format;
 use alloc::rc::Rc;
@@ -32,18 +32,18 @@ pub(super) struct PartitionState {
     /// How many publishes of clients have asked for less than `REPLICATED`.
     pub(super) below_replicated: core::cell::Cell<u64>,
     /// `None`: its topic has only this partition.
-    pub(super) part: Option<Part>,
+    pub(super) part: Option<PartitionPosition>,
     /// Its topic is getting more partitions.
     pub(super) is_growing: bool,
 }
 
 /// The place of a partition among several.
 #[derive(Clone, PartialEq)]
-pub(super) struct Part {
+pub(super) struct PartitionPosition {
     /// Escaped: `orders%233`.
     pub(super) name: String,
     pub(super) index: u32,
-    pub(super) topic: Rc<Description>,
+    pub(super) topic: Rc<TopicDescription>,
 }
 
 impl PartitionState {
@@ -123,7 +123,11 @@ impl PartitionState {
     pub(super) fn await_confirmation(&self, cx: &Context) -> HandlerResult {
         let deadline = cx.serving_since().map(|since| since.after_ms(cx.config.replicated_wait_ms));
         if deadline.is_some_and(|deadline| cx.now() < deadline) {
-            return Ok(Outcome::Wait(Wait { causes: [Cause::Replicated(self.id())].into(), deadline, request: None }));
+            return Ok(Outcome::Wait(Wait {
+                causes: [WakeCondition::Replicated(self.id())].into(),
+                deadline,
+                request: None,
+            }));
         }
         let message = format!(
             "topic {} has messages that wait until the copies are complete after the start; try again, or bring the \
@@ -156,7 +160,7 @@ impl PartitionState {
     }
 
     /// Lets all operations that wait for this cause run again, in order of arrival.
-    pub(super) fn wake(&mut self, cx: &mut Context, cause: &Cause) {
+    pub(super) fn wake(&mut self, cx: &mut Context, cause: &WakeCondition) {
         self.waiters.take(cause).into_iter().for_each(|operation| cx.notify(Notice::Retry(operation)));
     }
 
@@ -165,7 +169,7 @@ impl PartitionState {
     }
 
     /// Ends all operations that wait for this cause.
-    pub(super) fn refuse(&mut self, cx: &mut Context, cause: &Cause, error: &RequestError) {
+    pub(super) fn refuse(&mut self, cx: &mut Context, cause: &WakeCondition, error: &RequestError) {
         self.waiters.take(cause).into_iter().for_each(|operation| cx.notify(Notice::Refuse(operation, error.clone())));
     }
 }

@@ -5,10 +5,10 @@ use crate::engine::api::Level;
 use crate::engine::context::Context;
 use crate::engine::format::offset_file::encode_offset;
 use crate::engine::io::LogKey;
-use crate::engine::log::pack::{self, Keep};
+use crate::engine::log::pack::{self, PackFilter};
 use crate::engine::log::snapshot::LogSnapshot;
-use crate::engine::log::{LogHandle, Progress};
-use crate::engine::recovery::metadata_files::SmallFile;
+use crate::engine::log::{LogHandle, LogProgress};
+use crate::engine::recovery::metadata_files::MetadataFile;
 use crate::engine::settings::Setting;
 use crate::engine::units::{Instant, Offset};
 use alloc::string::String;
@@ -17,7 +17,7 @@ use alloc::vec::Vec;
 /// A segment that is worth packing.
 pub(crate) struct PackCandidate {
     pub(crate) base: Offset,
-    pub(crate) keep: Keep,
+    pub(crate) keep: PackFilter,
     /// The others count as confirmed only when each of these journals is durable below its offset.
     pub(crate) journals: Vec<(LogKey, Offset)>,
 }
@@ -43,7 +43,7 @@ impl Partition {
         let waited: Vec<LogKey> =
             self.logs().filter(|log| log.probe_ended() || is_open_journal(log)).map(LogHandle::key).collect();
         for key in waited {
-            self.progress(cx, key, Progress::ROOM);
+            self.progress(cx, key, LogProgress::ROOM);
         }
     }
 
@@ -51,7 +51,7 @@ impl Partition {
     pub(crate) fn retry_waiters(&mut self, cx: &mut Context) {
         self.groups.retry_commits(cx, &self.topic);
         for key in self.logs().map(LogHandle::key).collect::<Vec<_>>() {
-            self.progress(cx, key, Progress::ROOM);
+            self.progress(cx, key, LogProgress::ROOM);
         }
     }
 
@@ -92,7 +92,7 @@ impl Partition {
         let journals = self.queues.by_name().map(|queue| (queue.key(), queue.log().next())).collect();
         let base = Offset(offsets.start);
         let (live, is_compacted) = (pack::within(&live, offsets).to_vec(), self.compaction().is_some());
-        Some(PackCandidate { base, keep: Keep::Unconfirmed { live, is_compacted }, journals })
+        Some(PackCandidate { base, keep: PackFilter::Unconfirmed { live, is_compacted }, journals })
     }
 
     // ---- snapshots and healing ----
@@ -107,23 +107,23 @@ impl Partition {
     }
 
     /// The small files that one of its logs has.
-    pub(crate) fn small_files(&self, log: &LogHandle) -> Vec<SmallFile> {
+    pub(crate) fn small_files(&self, log: &LogHandle) -> Vec<MetadataFile> {
         let groups = self.groups.by_name().iter().filter(|(_, group)| group.has_file() && log.key().is_of_topic());
-        let groups = groups.map(|(name, _)| SmallFile::Group(name.clone()));
-        let producers = log.has_producers_file().then_some(SmallFile::Producers);
-        [SmallFile::Toml, SmallFile::Watermark].into_iter().chain(producers).chain(groups).collect()
+        let groups = groups.map(|(name, _)| MetadataFile::Group(name.clone()));
+        let producers = log.has_producers_file().then_some(MetadataFile::Producers);
+        [MetadataFile::Toml, MetadataFile::Watermark].into_iter().chain(producers).chain(groups).collect()
     }
 
     /// What a small file says, if that is in memory and is not being changed.
-    pub(crate) fn known_content(&self, key: LogKey, file: &SmallFile) -> Option<String> {
+    pub(crate) fn known_content(&self, key: LogKey, file: &MetadataFile) -> Option<String> {
         match file {
             _ if !key.is_of_topic() => None,
-            SmallFile::Toml => self.alterations.are_settled().then(|| self.topic.toml.render()),
-            SmallFile::Group(name) => {
+            MetadataFile::Toml => self.alterations.are_settled().then(|| self.topic.toml.render()),
+            MetadataFile::Group(name) => {
                 let group = self.groups.by_name().get(name).filter(|group| group.has_file() && group.is_settled())?;
                 Some(encode_offset(group.committed().0))
             }
-            SmallFile::Producers | SmallFile::Watermark => None,
+            MetadataFile::Producers | MetadataFile::Watermark => None,
         }
     }
 
@@ -133,7 +133,7 @@ impl Partition {
     pub(crate) fn replicated(&mut self, cx: &mut Context, key: LogKey, mark: Offset) {
         if let Some(log) = self.log_of(key) {
             log.set_replicated(mark);
-            self.progress(cx, key, Progress { moved: Some(Level::Replicated), ..Progress::default() });
+            self.progress(cx, key, LogProgress { moved: Some(Level::Replicated), ..LogProgress::default() });
         }
     }
 

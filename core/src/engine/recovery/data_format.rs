@@ -1,12 +1,12 @@
 //! The file `plimsoll.toml`: whether a data directory belongs to Plimsoll, and whether this version knows its format.
 
-use super::repair_marker::Marker;
+use super::repair_marker::RepairMarker;
 use crate::engine::effect::IoError;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::layout;
 use crate::engine::format::topic_file::{self, FileError};
 use crate::engine::io::reading::read_small;
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use crate::engine::log::{ballast, files, history};
 use alloc::format;
 use alloc::string::String;
@@ -23,9 +23,9 @@ pub(crate) const ONLY_A_MIRROR: &str = "it has only topics.new, so it belongs to
 
 /// Why the data directory can't be used. Nothing was changed.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Refusal(pub(crate) String);
+pub(crate) struct FormatError(pub(crate) String);
 
-impl fmt::Display for Refusal {
+impl fmt::Display for FormatError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
@@ -58,9 +58,9 @@ impl DataDirectory {
 }
 
 /// Checks whether the directory belongs to Plimsoll. `None`: no broker has finished a first start in it.
-pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, Refusal> {
-    if let Some(marker) = Marker::read(io).await.map_err(unreadable)? {
-        return Err(Refusal(format!("a repair of this directory is not finished: {}", marker.advice)));
+pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, FormatError> {
+    if let Some(marker) = RepairMarker::read(io).await.map_err(unreadable)? {
+        return Err(FormatError(format!("a repair of this directory is not finished: {}", marker.advice)));
     }
     let entries = io.list(layout::DATA).await.map_err(unreadable)?;
     let format = read_small(io, layout::FORMAT).await.map_err(unreadable)?;
@@ -86,29 +86,30 @@ pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, Refus
                     }));
                 }
                 if entries.iter().any(|entry| entry.name == layout::TOPICS_NEW) {
-                    return Err(Refusal(ONLY_A_MIRROR.into()));
+                    return Err(FormatError(ONLY_A_MIRROR.into()));
                 }
-                Err(Refusal(format!(
+                Err(FormatError(format!(
                     "{} is there but the directory {} is missing; restore it from a backup",
                     layout::FORMAT,
                     layout::TOPICS
                 )))
             }
-            Err(FileError::UnknownFormat(format)) => Err(Refusal(format!(
+            Err(FileError::UnknownFormat(format)) => Err(FormatError(format!(
                 "{}: the data directory {}; use the version that wrote it",
                 layout::FORMAT,
                 topic_file::what_is_unknown(&bytes, format)
             ))),
-            Err(FileError::Damaged(reason)) => {
-                Err(Refusal(format!("{} can't be read ({reason}); plimsoll repair writes it again", layout::FORMAT)))
-            }
+            Err(FileError::Damaged(reason)) => Err(FormatError(format!(
+                "{} can't be read ({reason}); plimsoll repair writes it again",
+                layout::FORMAT
+            ))),
         };
     }
     // The damage comes first: a data directory has other files too.
     if entries.iter().any(|entry| entry.name == layout::TOPICS) {
         let topics = io.list(layout::TOPICS).await.map_err(unreadable)?;
         if let Some(topic) = topics.first() {
-            return Err(Refusal(format!(
+            return Err(FormatError(format!(
                 "{} is missing but there are topics ({}); plimsoll repair writes it again",
                 layout::FORMAT,
                 topic.name
@@ -117,9 +118,9 @@ pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, Refus
     }
     // An empty broker would draw the clients of the pair.
     if entries.iter().any(|entry| entry.name == layout::TOPICS_NEW) {
-        return Err(Refusal(ONLY_A_MIRROR.into()));
+        return Err(FormatError(ONLY_A_MIRROR.into()));
     }
-    is_free(entries.iter().map(|entry| &entry.name[..])).map_err(Refusal)?;
+    is_free(entries.iter().map(|entry| &entry.name[..])).map_err(FormatError)?;
     Ok(None)
 }
 
@@ -128,7 +129,7 @@ pub(crate) async fn may_heal(io: &Io) -> bool {
     let format = read_small(io, layout::FORMAT).await.unwrap_or_default().unwrap_or_default();
     io.add_features(FrameFeatures::listed_in(&format));
     let is_newer = matches!(topic_file::check_data_format(&format), Err(FileError::UnknownFormat(_)));
-    !is_newer && Marker::read(io).await == Ok(None)
+    !is_newer && RepairMarker::read(io).await == Ok(None)
 }
 
 /// Checks the names of all files in a directory before anything is created there. It belongs to Plimsoll, or has nothing
@@ -155,19 +156,19 @@ pub fn is_free<'a>(names: impl Iterator<Item = &'a str>) -> Result<(), String> {
     })
 }
 
-fn unreadable(error: IoError) -> Refusal {
-    Refusal(format!("the data directory can't be read: {error}"))
+fn unreadable(error: IoError) -> FormatError {
+    FormatError(format!("the data directory can't be read: {error}"))
 }
 
 /// Writes `plimsoll.toml`, and forces it with its name. It lists [`Io::features`] too.
-pub(crate) async fn write_format(io: &Io, text: String) -> Result<(), Trouble> {
+pub(crate) async fn write_format(io: &Io, text: String) -> Result<(), StorageError> {
     let _lock = io.lock(layout::FORMAT).await;
     replace_format(io, text).await
 }
 
 /// Adds [`Io::features`] to `plimsoll.toml`. If that is missing or damaged, the primary's is written from memory. For a
 /// copy's it returns false, because every version refuses that.
-pub(crate) async fn list_features(io: &Io) -> Result<bool, Trouble> {
+pub(crate) async fn list_features(io: &Io) -> Result<bool, StorageError> {
     let _lock = io.lock(layout::FORMAT).await;
     let read = read_small(io, layout::FORMAT).await;
     let file = match (read, io.known_format()) {
@@ -175,7 +176,7 @@ pub(crate) async fn list_features(io: &Io) -> Result<bool, Trouble> {
         (_, Some(known)) => known,
         (Ok(_), None) => return Ok(false),
         // A failed read has changed nothing, so it is no reason to halt.
-        (Err(error), None) => return Err(Trouble::Full(error)),
+        (Err(error), None) => return Err(StorageError::Full(error)),
     };
     replace_format(io, String::from_utf8_lossy(&file).into_owned()).await?;
     Ok(true)
@@ -183,19 +184,19 @@ pub(crate) async fn list_features(io: &Io) -> Result<bool, Trouble> {
 
 /// Call this before frames are fetched from copies, which may list more features than the directory's own, `listed`.
 /// A full disk must not prevent the start (P11). Recovery sets the space aside again.
-pub(crate) async fn adopt_features(io: &Io, listed: FrameFeatures) -> Result<(), Trouble> {
+pub(crate) async fn adopt_features(io: &Io, listed: FrameFeatures) -> Result<(), StorageError> {
     if listed.contains(io.features()) {
         return Ok(());
     }
     let mut written = list_features(io).await;
-    if let Err(Trouble::Full(_)) = written {
+    if let Err(StorageError::Full(_)) = written {
         ballast::release(io).await?;
         written = list_features(io).await;
     }
     written.map(|_| ())
 }
 
-async fn replace_format(io: &Io, text: String) -> Result<(), Trouble> {
+async fn replace_format(io: &Io, text: String) -> Result<(), StorageError> {
     let file = Bytes::from(topic_file::add_features(text, io.features()));
     files::replace(io, layout::DATA, layout::FORMAT, file.clone()).await?;
     io.note_format(&file);

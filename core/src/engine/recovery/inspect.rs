@@ -37,10 +37,10 @@ use crate::engine::config::Config;
 use crate::engine::effect::{FieldValue, FileId, HaltKind, IoError, IoErrorKind, Report};
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::{self, Decoded, Frame, Invalid, Kind, LogId, PREFIX_BYTES, Salt};
-use crate::engine::format::producers::{self, Closed, Producers};
+use crate::engine::format::producers::{self, ClosedSegment, Producers};
 use crate::engine::format::queue_state::QueueState;
 use crate::engine::format::scan::{Scan, Step};
-use crate::engine::format::search::{Found, Search};
+use crate::engine::format::search::{Search, SearchOutcome};
 use crate::engine::format::topic_file::{FileError, TopicToml};
 use crate::engine::format::transaction_index::TransactionIndex;
 use crate::engine::format::watermark::{self, Slot, Watermark};
@@ -52,10 +52,10 @@ use crate::engine::log::defaults;
 use crate::engine::log::forget;
 use crate::engine::log::index::Index;
 use crate::engine::recovery::read_topics::ReadTopics;
-use crate::engine::recovery::redo::{Pending, Redo};
+use crate::engine::recovery::redo::{PendingRedo, Redo};
 use crate::engine::recovery::tomls::{settings_among, settings_in_force};
 use crate::engine::settings::Settings;
-use crate::engine::topic::Description;
+use crate::engine::topic::TopicDescription;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -157,7 +157,7 @@ pub(crate) struct FoundSegment {
 
 /// One segment as it was found, for tools that show it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct SegmentFindings {
+pub struct SegmentInspection {
     /// The base offset.
     pub base: u64,
     /// The length of the file.
@@ -168,13 +168,13 @@ pub struct SegmentFindings {
 
 /// A topic, or the journal of a work queue, as it was found. Nothing was changed.
 #[derive(Debug)]
-pub struct TopicFindings {
+pub struct LogInspection {
     /// The topic's name.
     pub name: String,
     /// For a journal: the name of the work queue.
     pub group: Option<String>,
     /// The journals of the topic's work queues.
-    pub queues: Vec<TopicFindings>,
+    pub queues: Vec<LogInspection>,
     /// What recovery has decided.
     pub conclusion: Conclusion,
     /// How many messages there are from the start to the end of the log.
@@ -204,7 +204,7 @@ pub struct TopicFindings {
     /// Where its segments end.
     pub(crate) own_end: u64,
     /// What the commit log has for it.
-    pub(crate) pending: Pending,
+    pub(crate) pending: PendingRedo,
     /// That has moved a group.
     pub(crate) has_moved_group: bool,
     /// The ordered groups that have a [placeholder](layout::group_placeholder).
@@ -244,9 +244,9 @@ pub struct TopicFindings {
     pub(crate) index_below_line: Index,
 }
 
-impl TopicFindings {
-    pub(super) fn new(name: &str, group: Option<&str>, stride: u64) -> TopicFindings {
-        TopicFindings {
+impl LogInspection {
+    pub(super) fn new(name: &str, group: Option<&str>, stride: u64) -> LogInspection {
+        LogInspection {
             name: name.into(),
             group: group.map(String::from),
             queues: Vec::new(),
@@ -264,7 +264,7 @@ impl TopicFindings {
             unread_bytes: 0,
             elapsed_ms: 0,
             own_end: 0,
-            pending: Pending::default(),
+            pending: PendingRedo::default(),
             has_moved_group: false,
             placeholders: Vec::new(),
             toml: TopicToml::default(),
@@ -290,9 +290,9 @@ impl TopicFindings {
     }
 
     /// Its segments from the log start on. Reading ends at the first damage, so later segments may be missing.
-    pub fn segments(&self) -> Vec<SegmentFindings> {
+    pub fn segments(&self) -> Vec<SegmentInspection> {
         let shown =
-            |segment: &FoundSegment| SegmentFindings { base: segment.base, length: segment.length, end: segment.end };
+            |segment: &FoundSegment| SegmentInspection { base: segment.base, length: segment.length, end: segment.end };
         self.segments.iter().map(shown).collect()
     }
 
@@ -408,7 +408,7 @@ impl TopicFindings {
     }
 
     /// The topic, and the journals of its work queues.
-    pub fn with_queues(&self) -> impl Iterator<Item = &TopicFindings> {
+    pub fn with_queues(&self) -> impl Iterator<Item = &LogInspection> {
         [self].into_iter().chain(&self.queues)
     }
 
@@ -435,7 +435,7 @@ impl TopicFindings {
         self.group.as_ref().map_or(dir.clone(), |group| layout::queue(&dir, group))
     }
 
-    fn damaged(mut self, reason: &'static str, file: String, position: u64, expected: u64) -> TopicFindings {
+    fn damaged(mut self, reason: &'static str, file: String, position: u64, expected: u64) -> LogInspection {
         self.damage = Some(Damage { reason, file, position, expected, valid_record_at: None, group: None });
         self.conclusion = Conclusion::Corrupt;
         self
@@ -487,9 +487,9 @@ impl TopicFindings {
 
 /// A whole data directory as it was found.
 #[derive(Debug, Default)]
-pub struct DirectoryFindings {
+pub struct DirectoryInspection {
     /// Its topics, by name. The commit log is among them, as [`layout::COMMIT_LOG`].
-    pub topics: Vec<TopicFindings>,
+    pub topics: Vec<LogInspection>,
     /// Topics that were not finished. They are removed.
     pub leftovers: Vec<String>,
     /// Entries of the topics directory that Plimsoll did not create. An [`Inspector`](super::Inspector) adds those of
@@ -503,18 +503,18 @@ pub struct DirectoryFindings {
     /// The folders that topics of an earlier version lack. Its DELETE could leave that, so the start is not refused.
     pub missing_partitions: Vec<String>,
     /// The topics with several partitions.
-    pub(crate) descriptions: Vec<Description>,
+    pub(crate) descriptions: Vec<TopicDescription>,
     /// The partitions that the start removes. They are not in `topics`.
-    pub(crate) abandoned: Vec<TopicFindings>,
+    pub(crate) abandoned: Vec<LogInspection>,
     /// What the commit log has for logs that were not found.
     pub(crate) redo: Redo,
     /// A history that records deletions of which only leftovers tell so far.
     pub(crate) unsaved_history: Option<String>,
 }
 
-impl DirectoryFindings {
+impl DirectoryInspection {
     /// `None`: the directory has none.
-    pub fn commit_log(&self) -> Option<&TopicFindings> {
+    pub fn commit_log(&self) -> Option<&LogInspection> {
         self.topics.iter().find(|topic| topic.name == layout::COMMIT_LOG && !topic.is_unfinished())
     }
 
@@ -524,8 +524,8 @@ impl DirectoryFindings {
     }
 
     /// The topics and journals in which something durable is damaged.
-    pub fn corrupt(&self) -> impl Iterator<Item = &TopicFindings> {
-        let all = self.topics.iter().flat_map(TopicFindings::with_queues);
+    pub fn corrupt(&self) -> impl Iterator<Item = &LogInspection> {
+        let all = self.topics.iter().flat_map(LogInspection::with_queues);
         all.filter(|topic| topic.conclusion == Conclusion::Corrupt)
     }
 
@@ -535,9 +535,9 @@ impl DirectoryFindings {
         let at = self.topics.partition_point(|topic| *topic.name < *name);
         let topic = match self.topics.get(at).is_some_and(|topic| topic.name == name) {
             true => self.topics.remove(at),
-            false => TopicFindings::new(name, None, 1),
+            false => LogInspection::new(name, None, 1),
         };
-        self.topics.insert(at, TopicFindings { tail: None, ..topic.damaged(reason, dir.into(), 0, expected) });
+        self.topics.insert(at, LogInspection { tail: None, ..topic.damaged(reason, dir.into(), 0, expected) });
     }
 
     /// Why the start must be refused, if it must (P7). If the only problem are topics of a newer format, nothing is
@@ -545,7 +545,7 @@ impl DirectoryFindings {
     pub fn refusal(&self) -> Option<HaltKind> {
         let mut damages = self.corrupt().peekable();
         damages.peek()?;
-        let newer = |topic: &TopicFindings| topic.damage.as_ref().is_some_and(|damage| damage.reason == UNKNOWN_FORMAT);
+        let newer = |topic: &LogInspection| topic.damage.as_ref().is_some_and(|damage| damage.reason == UNKNOWN_FORMAT);
         Some(if damages.all(newer) { HaltKind::Directory } else { HaltKind::Corrupt })
     }
 }
@@ -555,8 +555,8 @@ const READ_AT_ONCE: u64 = 32;
 
 /// Reads every topic: first the small files of all topics, then their segments. How much of the closed segments is read
 /// depends on their sizes in all topics together.
-pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryFindings, IoError> {
-    let mut findings = DirectoryFindings::default();
+pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryInspection, IoError> {
+    let mut findings = DirectoryInspection::default();
     let mut names = Vec::new();
     for entry in io.found_topics(io.list(layout::TOPICS).await?) {
         let path = layout::topic(&entry.name);
@@ -578,7 +578,7 @@ pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryFinding
         commit_log = Some((at, read_segments(io, config, topics.remove(at), redo).await?));
         io.add_features(redo.borrow().features());
     }
-    let read = &RefCell::new(ReadTopics::new(config, |topic: &mut TopicFindings| {
+    let read = &RefCell::new(ReadTopics::new(config, |topic: &mut LogInspection| {
         forget::may_forget(&topic.name).then_some(&mut topic.dedup)
     }));
     let reading = side_by_side(io, at_once, topics.into_iter().enumerate(), |io, (index, topic)| async move {
@@ -595,8 +595,8 @@ pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryFinding
 }
 
 /// Reads one log again, without its work queues, because its last segment has changed.
-pub(super) async fn again(io: &Io, config: &Config, found: &mut TopicFindings) -> Result<(), IoError> {
-    let log = TopicFindings::new(&found.name, found.group.as_deref(), config.index_stride_bytes);
+pub(super) async fn again(io: &Io, config: &Config, found: &mut LogInspection) -> Result<(), IoError> {
+    let log = LogInspection::new(&found.name, found.group.as_deref(), config.index_stride_bytes);
     let mut unread = read_small_files_of(io, log).await?;
     choose_what_to_read(core::slice::from_mut(&mut unread), config.check_before_ready_bytes);
     let mut redo = Redo::default();
@@ -610,11 +610,11 @@ pub(super) async fn again(io: &Io, config: &Config, found: &mut TopicFindings) -
 }
 
 /// A log whose small files were read, and whose segments were not.
-struct Unread {
-    log: TopicFindings,
+struct UnreadLog {
+    log: LogInspection,
     /// `None`: its segments are not read, because it is damaged or unfinished.
     segments: Option<Segments>,
-    queues: Vec<Unread>,
+    queues: Vec<UnreadLog>,
 }
 
 /// The segments of a log, from the log start on.
@@ -640,7 +640,7 @@ struct ListedSegment {
 }
 
 /// Spares each partition to read the settings of its topic again. `topics` are sorted by name.
-fn note_windows(topics: &mut [Unread], config: &Config) {
+fn note_windows(topics: &mut [UnreadLog], config: &Config) {
     for index in 0..topics.len() {
         let toml_in = |folder: &str| {
             let at = topics.binary_search_by(|topic| topic.log.name.as_str().cmp(folder)).ok()?;
@@ -661,7 +661,7 @@ fn window_of(name: &str, settings: &Settings, config: &Config) -> Window {
 /// Chooses the closed segments that are not read before the broker is ready. They were forced before the next segment
 /// was begun, so a crash can't have damaged them. The newest ones are read, up to `bytes_max` in all topics together. A
 /// segment that the `producers` file does not describe is always read.
-fn choose_what_to_read(topics: &mut [Unread], bytes_max: u64) {
+fn choose_what_to_read(topics: &mut [UnreadLog], bytes_max: u64) {
     let mut left = if bytes_max == 0 { u64::MAX } else { bytes_max };
     let mut logs: Vec<&mut Segments> = topics.iter_mut().filter_map(|topic| topic.segments.as_mut()).collect();
     for log in &mut logs {
@@ -686,9 +686,9 @@ fn choose_what_to_read(topics: &mut [Unread], bytes_max: u64) {
     }
 }
 
-async fn read_small_files(io: &Io, config: &Config, name: &str) -> Result<Unread, IoError> {
+async fn read_small_files(io: &Io, config: &Config, name: &str) -> Result<UnreadLog, IoError> {
     let begun = io.now().monotonic_ns;
-    let mut unread = read_small_files_of(io, TopicFindings::new(name, None, config.index_stride_bytes)).await?;
+    let mut unread = read_small_files_of(io, LogInspection::new(name, None, config.index_stride_bytes)).await?;
     let dir = layout::queues(&unread.log.dir());
     let entries = if unread.log.has_queues_dir { list_or_nothing(io, &dir).await? } else { Vec::new() };
     for entry in entries {
@@ -696,7 +696,7 @@ async fn read_small_files(io: &Io, config: &Config, name: &str) -> Result<Unread
         if entry.name.ends_with(layout::TMP) {
             unread.log.leftovers.push(path);
         } else if entry.is_dir && layout::is_group_name(&entry.name) {
-            let queue = TopicFindings::new(name, Some(&entry.name), config.index_stride_bytes);
+            let queue = LogInspection::new(name, Some(&entry.name), config.index_stride_bytes);
             unread.queues.push(read_small_files_of(io, queue).await?);
         } else {
             unread.log.unknown.push(path);
@@ -707,8 +707,8 @@ async fn read_small_files(io: &Io, config: &Config, name: &str) -> Result<Unread
 }
 
 /// The same for one log.
-async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread, IoError> {
-    let ended = |log: TopicFindings| Ok(Unread { log, segments: None, queues: Vec::new() });
+async fn read_small_files_of(io: &Io, mut topic: LogInspection) -> Result<UnreadLog, IoError> {
+    let ended = |log: LogInspection| Ok(UnreadLog { log, segments: None, queues: Vec::new() });
     let dir = topic.dir();
     let entries = io.list(&dir).await?;
     if entries.is_empty() {
@@ -826,12 +826,12 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
         let described = bases.get(at + 1).and_then(|next| {
             let found = producers.closed.binary_search_by_key(base, |closed| closed.base).ok()?;
             // If a segment is missing or has another length, something has happened to the files. Then they are read.
-            let is_same = |closed: &Closed| closed.end == *next && closed.bytes == length;
+            let is_same = |closed: &ClosedSegment| closed.end == *next && closed.bytes == length;
             Some(producers.closed[found]).filter(is_same).map(|closed| closed.newest_ms)
         });
         listed.push(ListedSegment { base: *base, file, length, newest_ms: described });
     }
-    Ok(Unread {
+    Ok(UnreadLog {
         log: topic,
         segments: Some(Segments { listed, read_from: 0, producers, unconfirmed, window: None }),
         queues: Vec::new(),
@@ -843,10 +843,10 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
 async fn read_segments(
     io: &Io,
     config: &Config,
-    topic: Unread,
+    topic: UnreadLog,
     redo: &RefCell<Redo>,
-) -> Result<TopicFindings, IoError> {
-    let Unread { mut log, segments, queues } = topic;
+) -> Result<LogInspection, IoError> {
+    let UnreadLog { mut log, segments, queues } = topic;
     for queue in queues {
         log.queues.push(read_segments_of(io, config, queue.log, queue.segments, redo).await?);
     }
@@ -857,10 +857,10 @@ async fn read_segments(
 async fn read_segments_of(
     io: &Io,
     config: &Config,
-    mut topic: TopicFindings,
+    mut topic: LogInspection,
     segments: Option<Segments>,
     redo: &RefCell<Redo>,
-) -> Result<TopicFindings, IoError> {
+) -> Result<LogInspection, IoError> {
     topic.pending = redo.borrow_mut().take(&topic.toml.log_id);
     let is_commit_log = topic.name == layout::COMMIT_LOG;
     let Some(Segments { listed, read_from, producers, unconfirmed, window }) = segments else { return Ok(topic) };
@@ -965,7 +965,7 @@ pub(crate) fn slots_of(bytes: &[u8], log_id: &LogId) -> Watermark {
 }
 
 /// Uses the decision table for a log whose earlier segments are valid.
-fn judge(mut topic: TopicFindings, path: String, scanned: Scanned) -> TopicFindings {
+fn judge(mut topic: LogInspection, path: String, scanned: SegmentScan) -> LogInspection {
     let queues = topic.queues.iter().filter_map(|queue| Some((queue.group.clone()?, queue.state.reached())));
     let highest = topic.groups.iter().cloned().chain(queues).max_by_key(|(_, offset)| *offset);
     let groups = highest.as_ref().map_or(0, |(_, offset)| *offset);
@@ -996,14 +996,14 @@ fn judge(mut topic: TopicFindings, path: String, scanned: Scanned) -> TopicFindi
     topic
 }
 
-struct Scanned {
+struct SegmentScan {
     /// Where the valid frames end.
     end: u64,
     /// The offset that should come next.
     expected: u64,
     invalid: Option<Invalid>,
     /// What the search behind an invalid place has found.
-    found: Option<Found>,
+    found: Option<SearchOutcome>,
     index: Index,
     /// If the persisted watermark is in this segment: where the frame at it begins, and the index up to there.
     line: Option<(u64, Index)>,
@@ -1022,12 +1022,12 @@ async fn scan_segment(
     next_base: Option<u64>,
     line: u64,
     visit: &mut dyn FnMut(&Frame<'_>),
-) -> Result<Scanned, IoError> {
+) -> Result<SegmentScan, IoError> {
     let mut reader = ReadAhead::new(io, file, length);
     let mut scan = Scan::new(salt, 0, base);
     let mut index = Index::new(stride);
     let mut at_line = None;
-    let scanned = |scan: &Scan, invalid, found, index, line| Scanned {
+    let scanned = |scan: &Scan, invalid, found, index, line| SegmentScan {
         end: scan.position(),
         expected: scan.expected(),
         invalid,

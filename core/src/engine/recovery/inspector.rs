@@ -7,7 +7,7 @@ use crate::engine::io::Io;
 use crate::engine::log::history;
 use crate::engine::recovery::data_format::{UNFINISHED_HEAL, check_format};
 use crate::engine::recovery::inspect::{
-    Conclusion, DirectoryFindings, MISSING_GROUP, MISSING_LOG, TopicFindings, inspect,
+    Conclusion, DirectoryInspection, LogInspection, MISSING_GROUP, MISSING_LOG, inspect,
 };
 use crate::engine::recovery::partitions;
 use crate::engine::recovery::tool::Tool;
@@ -17,7 +17,7 @@ use alloc::vec::Vec;
 
 /// Runs the first half of recovery, for tools that look at a data directory and never change it. It emits only `List`,
 /// `Open`, `Read` and `CloseFile`.
-pub type Inspector = Tool<DirectoryFindings>;
+pub type Inspector = Tool<DirectoryInspection>;
 
 impl Default for Inspector {
     fn default() -> Inspector {
@@ -38,17 +38,17 @@ impl Inspector {
     }
 }
 
-async fn look(io: Io, config: Config) -> Result<DirectoryFindings, String> {
+async fn look(io: Io, config: Config) -> Result<DirectoryInspection, String> {
     io.set_threshold_divisor(config.threshold_divisor);
     let Some(directory) = check_format(&io).await.map_err(|refusal| refusal.to_string())? else {
-        return Ok(DirectoryFindings { never_started: true, ..DirectoryFindings::default() });
+        return Ok(DirectoryInspection { never_started: true, ..DirectoryInspection::default() });
     };
     if directory.has_staged_heal {
         return Err(UNFINISHED_HEAL.into());
     }
     let mut findings = inspect(&io, &config).await.map_err(|error| error.to_string())?;
     partitions::judge(&io, &mut findings).await;
-    findings.leftovers.extend(findings.abandoned.iter().map(TopicFindings::dir));
+    findings.leftovers.extend(findings.abandoned.iter().map(LogInspection::dir));
     if findings.commit_log().is_none() && directory.had_commit_log(&io).await {
         findings.miss_commit_log();
     }
@@ -68,9 +68,9 @@ async fn look(io: Io, config: Config) -> Result<DirectoryFindings, String> {
 }
 
 /// A directory with copies knows which logs and groups it had at its last start.
-fn note_missing(findings: &mut DirectoryFindings, history: &History) {
-    let all = findings.topics.iter().chain(&findings.abandoned).flat_map(TopicFindings::with_queues);
-    let found: BTreeMap<String, &TopicFindings> =
+fn note_missing(findings: &mut DirectoryInspection, history: &History) {
+    let all = findings.topics.iter().chain(&findings.abandoned).flat_map(LogInspection::with_queues);
+    let found: BTreeMap<String, &LogInspection> =
         all.filter(|log| !log.is_unfinished()).map(|log| (log.dir(), log)).collect();
     let mut missing = Vec::new();
     for (id, listed) in history.logs.iter().filter(|(id, _)| !history.is_removed(&Removal::of_log(**id))) {

@@ -9,7 +9,7 @@ use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::layout;
 use crate::engine::format::topic_file::{self, FileError};
 use crate::engine::io::reading::read_whole;
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use crate::engine::log::files;
 use alloc::string::String;
 use bytes::Bytes;
@@ -50,29 +50,29 @@ pub(crate) async fn or_spare(
 }
 
 /// Writes both files of a directory.
-pub(crate) async fn write(io: &Io, membership: Membership) -> Result<(), Trouble> {
+pub(crate) async fn write(io: &Io, membership: Membership) -> Result<(), StorageError> {
     write_to(io, false, membership).await
 }
 
 /// As [`write()`]. A store has no spare: its database has checksums of its own, and the one file is the fence.
-pub(crate) async fn write_to(io: &Io, is_store: bool, membership: Membership) -> Result<(), Trouble> {
+pub(crate) async fn write_to(io: &Io, is_store: bool, membership: Membership) -> Result<(), StorageError> {
     let _lock = io.lock(layout::COPIES).await;
     replace_files(io, is_store, membership).await
 }
 
 /// Adds [`Io::features`] to the files. Where they are missing or damaged, no version takes the directory for a copy.
-pub(crate) async fn list_features(io: &Io, is_store: bool) -> Result<(), Trouble> {
+pub(crate) async fn list_features(io: &Io, is_store: bool) -> Result<(), StorageError> {
     let _lock = io.lock(layout::COPIES).await;
     match read(io).await {
         Ok(Some(membership)) => replace_files(io, is_store, membership).await,
         // A failed read has changed nothing, so it is no reason to halt.
-        Err(MembershipError::Io(error)) => Err(Trouble::Full(error)),
+        Err(MembershipError::Io(error)) => Err(StorageError::Full(error)),
         _ => Ok(()),
     }
 }
 
 /// On a full disk the spare gives its space to the other file (P11).
-async fn replace_files(io: &Io, is_store: bool, membership: Membership) -> Result<(), Trouble> {
+async fn replace_files(io: &Io, is_store: bool, membership: Membership) -> Result<(), StorageError> {
     let text = Bytes::from(membership.render_with(io.features()));
     let replace = async |path| files::replace(io, layout::DATA, path, text.clone()).await;
     if is_store {
@@ -83,10 +83,10 @@ async fn replace_files(io: &Io, is_store: bool, membership: Membership) -> Resul
         replace(layout::COPIES).await
     };
     match both.await {
-        Err(Trouble::Full(_)) if matches!(read_file(io, layout::COPIES).await, Ok(Some(_))) => {}
+        Err(StorageError::Full(_)) if matches!(read_file(io, layout::COPIES).await, Ok(Some(_))) => {}
         written => return written,
     }
     files::remove(io, layout::DATA, layout::COPIES_SPARE).await?;
     replace(layout::COPIES).await?;
-    replace(layout::COPIES_SPARE).await.or_else(Trouble::unless_full)
+    replace(layout::COPIES_SPARE).await.or_else(StorageError::unless_full)
 }

@@ -2,7 +2,7 @@
 
 use crate::engine::format::frame::LogId;
 use crate::engine::format::history::Removal;
-pub(crate) use crate::engine::format::log_file::{SmallFile, Target};
+pub(crate) use crate::engine::format::log_file::{LogFile, MetadataFile};
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::watermark::{SEQUENCE_UNFINISHED, Slot, Watermark};
 use crate::engine::format::{layout, names, offset_file, producers};
@@ -13,69 +13,69 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-impl Target {
+impl LogFile {
     /// The file with this path, and the directory of its log.
-    pub(crate) fn at(path: &str) -> Option<(&str, Target)> {
+    pub(crate) fn at(path: &str) -> Option<(&str, LogFile)> {
         let (dir, name) = path.rsplit_once('/')?;
-        let group = layout::parse_group_offset(name).map(|group| Target::Small(SmallFile::Group(group.into())));
-        if let Some(target) = group.or(layout::parse_segment(name).map(Target::Segment)) {
+        let group = layout::parse_group_offset(name).map(|group| LogFile::Small(MetadataFile::Group(group.into())));
+        if let Some(target) = group.or(layout::parse_segment(name).map(LogFile::Segment)) {
             return Some((layout::parent(dir), target));
         }
-        SmallFile::SINGLE.into_iter().find(|file| file.path(dir) == path).map(|file| (dir, Target::Small(file)))
+        MetadataFile::SINGLE.into_iter().find(|file| file.path(dir) == path).map(|file| (dir, LogFile::Small(file)))
     }
 
     pub(crate) fn path(&self, dir: &str) -> String {
         match self {
-            Target::Small(file) => file.path(dir),
-            Target::Segment(base) => layout::segment(dir, *base),
+            LogFile::Small(file) => file.path(dir),
+            LogFile::Segment(base) => layout::segment(dir, *base),
         }
     }
 }
 
-impl SmallFile {
+impl MetadataFile {
     /// Those of which a log has at most one.
-    const SINGLE: [SmallFile; 3] = [SmallFile::Producers, SmallFile::Toml, SmallFile::Watermark];
+    const SINGLE: [MetadataFile; 3] = [MetadataFile::Producers, MetadataFile::Toml, MetadataFile::Watermark];
 
     /// The record that says that it was removed from this log, if it can be.
     pub(crate) fn removal(&self, log: LogId) -> Option<Removal> {
-        let SmallFile::Group(group) = self else { return None };
+        let MetadataFile::Group(group) = self else { return None };
         Some(Removal::of_group(log, group))
     }
 
     pub(crate) fn path(&self, dir: &str) -> String {
         match self {
-            SmallFile::Producers => layout::producers(dir),
-            SmallFile::Group(group) => layout::group_offset(dir, group),
-            SmallFile::Toml => layout::log_toml(dir),
-            SmallFile::Watermark => layout::watermark(dir),
+            MetadataFile::Producers => layout::producers(dir),
+            MetadataFile::Group(group) => layout::group_offset(dir, group),
+            MetadataFile::Toml => layout::log_toml(dir),
+            MetadataFile::Watermark => layout::watermark(dir),
         }
     }
 
     /// Its content. `None`: it is missing or damaged, or belongs to another log.
     pub(crate) async fn read(&self, io: &Io, dir: &str, id: &LogId) -> IoResult<Option<Vec<u8>>> {
         Ok(read_whole(io, &self.path(dir)).await?.filter(|file| match self {
-            SmallFile::Producers => producers::parse(file, id).is_some(),
-            SmallFile::Group(_) => offset_file::parse_offset(file).is_some(),
-            SmallFile::Toml => TopicToml::parse(file).is_ok_and(|toml| toml.log_id == *id),
-            SmallFile::Watermark => slots_of(file, id).current().is_some(),
+            MetadataFile::Producers => producers::parse(file, id).is_some(),
+            MetadataFile::Group(_) => offset_file::parse_offset(file).is_some(),
+            MetadataFile::Toml => TopicToml::parse(file).is_ok_and(|toml| toml.log_id == *id),
+            MetadataFile::Watermark => slots_of(file, id).current().is_some(),
         }))
     }
 
-    /// As [`SmallFile::read`]. What the device can't read counts as damaged.
+    /// As [`MetadataFile::read`]. What the device can't read counts as damaged.
     pub(crate) async fn whole(&self, io: &Io, dir: &str, id: &LogId) -> Option<Vec<u8>> {
         self.read(io, dir, id).await.unwrap_or_default()
     }
 
     /// Those that exist in the directory of a log.
-    pub(crate) async fn list(io: &Io, dir: &str) -> IoResult<Vec<SmallFile>> {
+    pub(crate) async fn list(io: &Io, dir: &str) -> IoResult<Vec<MetadataFile>> {
         let entries = list_with_retry(io, dir).await?;
         let has = |path: String| entries.iter().any(|entry| path[dir.len() + 1..] == entry.name);
-        let mut files = Vec::from(SmallFile::SINGLE);
+        let mut files = Vec::from(MetadataFile::SINGLE);
         files.retain(|file| has(file.path(dir)));
         if has(layout::groups(dir)) {
             let groups = list_with_retry(io, &layout::groups(dir)).await?;
             let names = groups.iter().filter_map(|entry| layout::parse_group_offset(&entry.name));
-            files.extend(names.map(|name| SmallFile::Group(name.into())));
+            files.extend(names.map(|name| MetadataFile::Group(name.into())));
         }
         Ok(files)
     }
@@ -84,8 +84,8 @@ impl SmallFile {
 /// The highest offset in the whole files of a log's groups.
 pub(crate) async fn committed_max(io: &Io, dir: &str, id: &LogId) -> u64 {
     let mut highest = 0;
-    for file in SmallFile::list(io, dir).await.unwrap_or_default() {
-        if let SmallFile::Group(_) = file
+    for file in MetadataFile::list(io, dir).await.unwrap_or_default() {
+        if let MetadataFile::Group(_) = file
             && let Some(content) = file.whole(io, dir, id).await
         {
             highest = highest.max(offset_file::parse_offset(&content).unwrap_or(0));
@@ -130,7 +130,7 @@ pub(crate) async fn is_of_lost_growth(primary: &Io, copy: &Io, dir: &str) -> boo
 
 /// The start and the persisted line of a log.
 pub(crate) async fn slot(io: &Io, dir: &str, id: &LogId) -> Option<Slot> {
-    slots_of(&SmallFile::Watermark.whole(io, dir, id).await?, id).current()
+    slots_of(&MetadataFile::Watermark.whole(io, dir, id).await?, id).current()
 }
 
 /// The same as two offsets, which are 0 if the watermark file is missing or damaged.
@@ -140,7 +140,7 @@ pub(crate) async fn marks(io: &Io, dir: &str, id: &LogId) -> (u64, u64) {
 
 /// Whether the creation of a log was interrupted. No client knows of it, so it can vanish without a record.
 pub(crate) async fn is_unfinished(io: &Io, dir: &str, id: &LogId) -> bool {
-    let file = SmallFile::Watermark.whole(io, dir, id).await.unwrap_or_default();
+    let file = MetadataFile::Watermark.whole(io, dir, id).await.unwrap_or_default();
     slots_of(&file, id).anchored.is_some_and(|slot| slot.sequence == SEQUENCE_UNFINISHED)
 }
 

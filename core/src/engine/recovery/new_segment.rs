@@ -2,29 +2,29 @@
 
 use crate::engine::effect::FileId;
 use crate::engine::format::layout;
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 
 /// `fill` writes and forces the file under a temporary name. It stays open. On `Full` nothing of it is left.
 pub(super) async fn write_segment<T>(
     io: &Io,
     path: &str,
-    fill: impl AsyncFnOnce(FileId) -> Result<T, Trouble>,
-) -> Result<(FileId, T), Trouble> {
+    fill: impl AsyncFnOnce(FileId) -> Result<T, StorageError>,
+) -> Result<(FileId, T), StorageError> {
     let tmp = layout::tmp(path);
-    io.remove(&tmp).await.map_err(Trouble::Halt)?;
-    let file = io.create(tmp.clone()).await.map_err(Trouble::full_or_halt)?;
+    io.remove(&tmp).await.map_err(StorageError::Halt)?;
+    let file = io.create(tmp.clone()).await.map_err(StorageError::full_or_halt)?;
     let filled = match fill(file).await {
         Ok(filled) => filled,
-        Err(trouble) => {
+        Err(error) => {
             // A file that is open keeps its space.
             io.close(file);
-            if let Trouble::Full(_) = trouble {
-                io.remove(&tmp).await.map_err(Trouble::Halt)?;
+            if let StorageError::Full(_) = error {
+                io.remove(&tmp).await.map_err(StorageError::Halt)?;
             }
-            return Err(trouble);
+            return Err(error);
         }
     };
-    io.rename(&tmp, path).await.map_err(Trouble::Halt)?;
-    io.force_dir(layout::parent(path)).await.map_err(Trouble::Halt)?;
+    io.rename(&tmp, path).await.map_err(StorageError::Halt)?;
+    io.force_dir(layout::parent(path)).await.map_err(StorageError::Halt)?;
     Ok((file, filled))
 }

@@ -7,15 +7,15 @@ use crate::engine::format::history::Removal;
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::{layout, names};
 use crate::engine::io::reading::list_with_retry;
-use crate::engine::io::{Io, IoResult, Trouble};
+use crate::engine::io::{Io, IoResult, StorageError};
 use crate::engine::log::{create, files, history};
-use crate::engine::recovery::inspect::{Conclusion, DirectoryFindings, MISSING_LOG, TopicFindings};
+use crate::engine::recovery::inspect::{Conclusion, DirectoryInspection, LogInspection, MISSING_LOG};
 use crate::engine::recovery::metadata_files;
-use crate::engine::recovery::room::Room;
+use crate::engine::recovery::room::RecoverySpace;
 use crate::engine::recovery::tomls::{read_toml, read_tomls};
 use crate::engine::recovery::tool::Tool;
 use crate::engine::settings::Settings;
-use crate::engine::topic::Description;
+use crate::engine::topic::TopicDescription;
 use crate::engine::topic::assembly::{self, Assembly, Folder, Folders, FoundTopic};
 use alloc::collections::BTreeSet;
 use alloc::string::String;
@@ -26,7 +26,7 @@ pub(crate) const FOREIGN_PARTITION: &str = "foreign-partition";
 
 /// Notes missing partitions as damage, takes the abandoned ones out, and says which `topic.toml` the start has to write
 /// again. Changes no file.
-pub(crate) async fn judge(io: &Io, findings: &mut DirectoryFindings) {
+pub(crate) async fn judge(io: &Io, findings: &mut DirectoryInspection) {
     let mut folders = Folders::new();
     for log in findings.topics.iter().filter(|log| !log.is_unfinished()) {
         let is_used = log.end > 0 || log.line > 0 || log.pending.end > 0;
@@ -59,7 +59,7 @@ pub(crate) async fn judge(io: &Io, findings: &mut DirectoryFindings) {
 }
 
 /// Gives all dead-letter logs of a topic the settings that an interrupted ALTER has committed.
-fn finish_dead_letter_change(findings: &mut DirectoryFindings, topic: &Description) {
+fn finish_dead_letter_change(findings: &mut DirectoryInspection, topic: &TopicDescription) {
     let folder = String::from(names::folder(&layout::dead_letters(&topic.name)));
     let Ok(at) = findings.topics.binary_search_by(|log| log.name.cmp(&folder)) else { return };
     let change = findings.topics[at].toml.pending_change();
@@ -74,7 +74,7 @@ fn finish_dead_letter_change(findings: &mut DirectoryFindings, topic: &Descripti
     }
 }
 
-fn update(findings: &mut DirectoryFindings, folder: &str, change: impl FnOnce(TopicToml) -> TopicToml) {
+fn update(findings: &mut DirectoryInspection, folder: &str, change: impl FnOnce(TopicToml) -> TopicToml) {
     let at = findings.topics.partition_point(|log| *log.name < *folder);
     if let Some(log) = findings.topics.get_mut(at).filter(|log| log.name == folder && log.has_toml) {
         let wanted = change(log.toml.clone());
@@ -147,7 +147,7 @@ pub fn missing_partitions() -> Tool<Vec<String>> {
     })
 }
 
-pub(super) fn report(io: &Io, findings: &DirectoryFindings) {
+pub(super) fn report(io: &Io, findings: &DirectoryInspection) {
     let report = |name, folder: &String| {
         io.report(Report { name, fields: Vec::from([("topic", FieldValue::Text(folder.clone()))]) });
     };
@@ -158,10 +158,10 @@ pub(super) fn report(io: &Io, findings: &DirectoryFindings) {
 /// Removes the abandoned partitions. This comes before the `leftovers` go, because one of them is the evidence.
 pub(super) async fn remove_abandoned(
     io: &Io,
-    room: &Room,
+    room: &RecoverySpace,
     leftovers: &[String],
-    abandoned: Vec<TopicFindings>,
-) -> Result<(), Trouble> {
+    abandoned: Vec<LogInspection>,
+) -> Result<(), StorageError> {
     let notes = note_deletions(io, room, leftovers, &abandoned).await?;
     // Crash story: *the name that came back*. A partition must not come back when the others, or the evidence, are
     // gone.
@@ -187,18 +187,18 @@ pub(super) async fn remove_abandoned(
         emptied.push(nameless);
     }
     for note in notes {
-        io.remove(&note).await.map_err(Trouble::Halt)?;
+        io.remove(&note).await.map_err(StorageError::Halt)?;
     }
     // Until the history has the removals, only these names tell a start that the logs were not lost (P8).
     if let Some(history) = history
-        && let Err(trouble) = history::write(io, history.render()).await
+        && let Err(error) = history::write(io, history.render()).await
     {
-        return trouble.unless_full();
+        return error.unless_full();
     }
     for nameless in emptied {
-        files::remove_tree(io, &nameless).await.map_err(Trouble::Halt)?;
+        files::remove_tree(io, &nameless).await.map_err(StorageError::Halt)?;
     }
-    io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)
+    io.force_dir(layout::TOPICS).await.map_err(StorageError::Halt)
 }
 
 /// Durably notes each deleted topic that has abandoned partitions, and returns the paths of the notes.
@@ -208,10 +208,10 @@ pub(super) async fn remove_abandoned(
 /// so the other partitions made the next start refuse the topic (P8).
 async fn note_deletions(
     io: &Io,
-    room: &Room,
+    room: &RecoverySpace,
     leftovers: &[String],
-    abandoned: &[TopicFindings],
-) -> Result<Vec<String>, Trouble> {
+    abandoned: &[LogInspection],
+) -> Result<Vec<String>, StorageError> {
     let topic_ids = BTreeSet::from_iter(abandoned.iter().map(|partition| partition.toml.topic_id()));
     let mut notes = Vec::new();
     for leftover in leftovers.iter().filter(|path| !topic_ids.is_empty() && layout::left_behind(path).is_some()) {
@@ -220,12 +220,12 @@ async fn note_deletions(
             // The note of an earlier start may have met a failed force, so each start makes its own.
             let mut paths = (0..).map(|number| layout::deletion_note(&toml.topic_id(), number));
             let note = paths.find(|path| !leftovers.contains(path)).expect("there are only so many leftovers");
-            io.close(room.retry(io, async || io.create(note.clone()).await.map_err(Trouble::full_or_halt)).await?);
+            io.close(room.retry(io, async || io.create(note.clone()).await.map_err(StorageError::full_or_halt)).await?);
             notes.push(note);
         }
     }
     if !notes.is_empty() {
-        io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)?;
+        io.force_dir(layout::TOPICS).await.map_err(StorageError::Halt)?;
     }
     Ok(notes)
 }

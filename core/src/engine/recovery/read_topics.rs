@@ -1,7 +1,7 @@
 //! Collects the topics that a start has read, and keeps their remembered publishes within the memory (P13). The logs
 //! still have the publishes of every producer that the last process has forgotten.
 
-use crate::engine::budget::memory::{Memory, Use};
+use crate::engine::budget::memory::{Memory, MemoryCategory};
 use crate::engine::config::Config;
 use crate::engine::io::Io;
 use crate::engine::log::dedup::Dedup;
@@ -29,7 +29,7 @@ impl<T> ReadTopics<T> {
             by_index: BTreeMap::new(),
             forgettable,
             bytes: 0,
-            bytes_max: memory.limit(Use::State),
+            bytes_max: memory.limit(MemoryCategory::State),
             forgotten: 0,
         }
     }

@@ -20,11 +20,11 @@ const RECORD_BYTES: usize = 1 << 20;
 
 /// The records from the start of the commit log on, by the log that they are for.
 #[derive(Debug, Default)]
-pub(crate) struct Redo(BTreeMap<LogId, Pending>);
+pub(crate) struct Redo(BTreeMap<LogId, PendingRedo>);
 
 /// What the commit log has for one log.
 #[derive(Debug, Default)]
-pub(crate) struct Pending {
+pub(crate) struct PendingRedo {
     /// In the order of their offsets. There is a gap where the log has forced its own file.
     frames: Vec<u8>,
     /// The offset behind the last frame. Everything below was durable.
@@ -64,22 +64,22 @@ impl Redo {
 
     /// What a directory with its frames must list.
     pub(crate) fn features(&self) -> FrameFeatures {
-        let frames = self.0.values().flat_map(Pending::frames);
+        let frames = self.0.values().flat_map(PendingRedo::frames);
         frames.fold(FrameFeatures::NONE, |features, frame| features.union(FrameFeatures::of(&frame)))
     }
 
     /// What is there for this log.
-    pub(crate) fn get(&self, log: &LogId) -> Option<&Pending> {
+    pub(crate) fn get(&self, log: &LogId) -> Option<&PendingRedo> {
         self.0.get(log)
     }
 
     /// Takes out what is there for this log.
-    pub(crate) fn take(&mut self, log: &LogId) -> Pending {
+    pub(crate) fn take(&mut self, log: &LogId) -> PendingRedo {
         self.0.remove(log).unwrap_or_default()
     }
 
     /// Puts back what belongs to a log that is not served.
-    pub(crate) fn keep(&mut self, log: LogId, pending: Pending) {
+    pub(crate) fn keep(&mut self, log: LogId, pending: PendingRedo) {
         if pending.end > 0 || !pending.groups.is_empty() {
             self.0.insert(log, pending);
         }
@@ -110,7 +110,7 @@ impl Redo {
     }
 }
 
-impl Pending {
+impl PendingRedo {
     fn add(&mut self, bytes: &[u8]) {
         let mut position = 0;
         for frame in commit_record::frames(bytes) {

@@ -22,19 +22,19 @@
 use crate::engine::effect::IoError;
 use crate::engine::format::layout;
 use crate::engine::io::reading::read_whole;
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use crate::engine::log::files;
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 
-/// The directory of a log that was taken from a stale copy is listed in [`Marker::created`] with this ending. No file
+/// The directory of a log that was taken from a stale copy is listed in [`RepairMarker::created`] with this ending. No file
 /// has that name, so earlier releases ignore it.
 const OUTDATED: &str = ":outdated";
 
 /// The content of the file.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Marker {
+pub struct RepairMarker {
     /// What a person has to do.
     pub advice: String,
     /// The folder in which the repair keeps the damaged files. Empty: the directory is a copy that is not complete,
@@ -48,20 +48,20 @@ pub struct Marker {
     pub is_finished: bool,
 }
 
-impl Marker {
+impl RepairMarker {
     /// The text of the file.
     pub fn render(&self) -> String {
-        let Marker { advice, folder, topic, created, is_finished } = self;
+        let RepairMarker { advice, folder, topic, created, is_finished } = self;
         let mut text = format!("advice={advice}\nfolder={folder}\ntopic={topic}\n");
         created.iter().for_each(|path| text.push_str(&format!("created={path}\n")));
         text + if *is_finished { "finished\n" } else { "end\n" }
     }
 
     /// Reads the text. `None` if it is damaged.
-    pub fn parse(text: &[u8]) -> Option<Marker> {
+    pub fn parse(text: &[u8]) -> Option<RepairMarker> {
         let text = core::str::from_utf8(text).ok()?;
         let finished = text.strip_suffix("\nfinished\n");
-        let mut marker = Marker { is_finished: finished.is_some(), ..Marker::default() };
+        let mut marker = RepairMarker { is_finished: finished.is_some(), ..RepairMarker::default() };
         for line in finished.or_else(|| text.strip_suffix("\nend\n"))?.lines() {
             let (name, value) = line.split_once('=')?;
             let value = String::from(value);
@@ -77,20 +77,24 @@ impl Marker {
     }
 
     /// Reads the file of a data directory. `None` if there is none. If it is damaged, the advice says what to do.
-    pub(crate) async fn read(io: &Io) -> Result<Option<Marker>, IoError> {
+    pub(crate) async fn read(io: &Io) -> Result<Option<RepairMarker>, IoError> {
         let text = read_whole(io, layout::REPAIRING).await?;
-        Ok(text.map(|text| Marker::parse(&text).unwrap_or_else(Marker::damaged)))
+        Ok(text.map(|text| RepairMarker::parse(&text).unwrap_or_else(RepairMarker::damaged)))
     }
 
     /// Keeps brokers away until a repair has decided the transactions of these logs, which come from stale copies. They
     /// look whole, so a start would abort committed records whose markers the copy has missed (P24).
-    pub(crate) async fn write_outdated(io: &Io, dirs: &BTreeSet<String>) -> Result<(), Trouble> {
+    pub(crate) async fn write_outdated(io: &Io, dirs: &BTreeSet<String>) -> Result<(), StorageError> {
         let created = dirs.iter().map(|dir| format!("{dir}{OUTDATED}")).collect();
-        let marker = Marker { advice: "repeat plimsoll repair with --in-place".into(), created, ..Marker::default() };
+        let marker = RepairMarker {
+            advice: "repeat plimsoll repair with --in-place".into(),
+            created,
+            ..RepairMarker::default()
+        };
         files::replace(io, layout::DATA, layout::REPAIRING, marker.render().into()).await
     }
 
-    /// The directories that [`Marker::write_outdated`] has listed.
+    /// The directories that [`RepairMarker::write_outdated`] has listed.
     pub(crate) fn outdated(&self) -> BTreeSet<String> {
         self.created.iter().filter_map(|path| path.strip_suffix(OUTDATED)).map(String::from).collect()
     }
@@ -100,11 +104,11 @@ impl Marker {
         self.folder.is_empty() && !self.outdated().is_empty()
     }
 
-    fn damaged() -> Marker {
+    fn damaged() -> RepairMarker {
         let (marker, kept) = (layout::REPAIRING, layout::DAMAGED);
         let advice =
             format!("the file {marker} is damaged; move the files below {kept} back, remove {marker}, and repair");
-        Marker { advice, ..Marker::default() }
+        RepairMarker { advice, ..RepairMarker::default() }
     }
 }
 
@@ -117,11 +121,11 @@ mod tests {
         let created = BTreeSet::from(["topics/a=b/log/1.log".into(), "c".into()]);
         for is_finished in [false, true] {
             let (advice, folder, topic) = ("run x".into(), "damaged/1".into(), "a".into());
-            let marker = Marker { advice, folder, topic, created: created.clone(), is_finished };
+            let marker = RepairMarker { advice, folder, topic, created: created.clone(), is_finished };
             let text = marker.render();
-            assert_eq!(Marker::parse(text.as_bytes()), Some(marker));
+            assert_eq!(RepairMarker::parse(text.as_bytes()), Some(marker));
             for cut in 0..text.len() {
-                assert_eq!(Marker::parse(&text.as_bytes()[..cut]), None, "{cut}");
+                assert_eq!(RepairMarker::parse(&text.as_bytes()[..cut]), None, "{cut}");
             }
         }
     }

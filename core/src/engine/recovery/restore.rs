@@ -26,15 +26,15 @@ use crate::engine::format::scan::{Scan, Step};
 use crate::engine::format::watermark::Slot;
 use crate::engine::format::{layout, offset_file, packed, producers};
 use crate::engine::io::reading::read_whole;
-use crate::engine::io::{Io, Owner, Trouble};
+use crate::engine::io::{EffectOwner, Io, StorageError};
 use crate::engine::log::anchor::{self, renew_watermark};
 use crate::engine::log::files::{remove_tree, replace};
 use crate::engine::log::pack::{merge, name};
-use crate::engine::log::recovered::Recovered;
-use crate::engine::log::{Checked, LogHandle, LogStorage, Parts, Segment, SlotRole, clean, create};
+use crate::engine::log::recovered::RecoveredLog;
+use crate::engine::log::{LogHandle, LogParts, LogStorage, Segment, SegmentHealth, SlotRole, clean, create};
 use crate::engine::recovery::cut::cut_segments;
 use crate::engine::recovery::in_place;
-use crate::engine::recovery::inspect::{FoundSegment, TopicFindings};
+use crate::engine::recovery::inspect::{FoundSegment, LogInspection};
 use crate::engine::recovery::new_segment::write_segment;
 use crate::engine::units::Instant;
 use crate::engine::units::Offset;
@@ -52,12 +52,12 @@ pub(crate) async fn restore(
     io: &Io,
     config: &Rc<Config>,
     storage: &Rc<LogStorage>,
-    found: &mut TopicFindings,
+    found: &mut LogInspection,
     is_tight: bool,
-) -> Result<LogHandle, Trouble> {
+) -> Result<LogHandle, StorageError> {
     let dir = found.dir();
     let watermark =
-        |found: &TopicFindings| found.watermark.expect("a topic that is not corrupt has its watermark file");
+        |found: &LogInspection| found.watermark.expect("a topic that is not corrupt has its watermark file");
     let mut sequence = found.slots.current().map_or(0, |slot| slot.sequence);
     let is_clean = is_clean(config, found);
     if !is_clean {
@@ -67,7 +67,7 @@ pub(crate) async fn restore(
             sequence += 1;
             let slot = Slot { sequence, clean: false, ..marked };
             anchor::write_slot(io, watermark(found), first_to_write(found), &slot).await?;
-            io.force(watermark(found)).await.map_err(Trouble::Halt)?;
+            io.force(watermark(found)).await.map_err(StorageError::Halt)?;
         }
         if found.is_last_segment_described {
             reopen_log(io, storage, found, &dir).await?;
@@ -85,7 +85,7 @@ pub(crate) async fn restore(
         }
         let producers = layout::producers(&dir);
         if found.dedup.is_stored
-            && let Some(file) = read_whole(io, &producers).await.map_err(Trouble::Halt)?
+            && let Some(file) = read_whole(io, &producers).await.map_err(StorageError::Halt)?
         {
             let file = corrected_if_ahead(found, &file).unwrap_or(file);
             replace(io, &dir, &producers, Bytes::from(file)).await?;
@@ -95,10 +95,10 @@ pub(crate) async fn restore(
     }
     force_everything(io, found, &dir).await?;
 
-    let io_of_log = io.owned_by(Owner::Nobody);
+    let io_of_log = io.owned_by(EffectOwner::Nobody);
     let parts = match &found.group {
-        None => Parts::of_topic(io_of_log, config, storage, &found.name, &found.toml),
-        Some(group) => Parts::of_journal(io_of_log, config, storage, &found.name, group, found.toml.log_id),
+        None => LogParts::of_topic(io_of_log, config, storage, &found.name, &found.toml),
+        Some(group) => LogParts::of_journal(io_of_log, config, storage, &found.name, group, found.toml.log_id),
     };
     let (mut segments, mut ready_bytes) = (VecDeque::new(), 0);
     let last = found.segments.len() - 1;
@@ -118,11 +118,11 @@ pub(crate) async fn restore(
             removed: segment.removed,
             kept: None,
             heals: 0,
-            checked: if segment.is_checked { Checked::Whole } else { Checked::NotYet },
+            checked: if segment.is_checked { SegmentHealth::Whole } else { SegmentHealth::NotYet },
             begun: Instant(io.now().monotonic_ns),
         });
     }
-    let recovered = Recovered {
+    let recovered = RecoveredLog {
         watermark: watermark(found),
         sequence,
         is_clean,
@@ -139,7 +139,7 @@ pub(crate) async fn restore(
 
 /// Replaces a `producers` file that is ahead of the watermark: a later start would believe it once the log has grown.
 /// The new one has only confirmed transactions, and with it a start reads all segments. `None`: the file can stay.
-fn corrected_if_ahead(found: &TopicFindings, file: &[u8]) -> Option<Vec<u8>> {
+fn corrected_if_ahead(found: &LogInspection, file: &[u8]) -> Option<Vec<u8>> {
     if !found.is_producers_ahead {
         return None;
     }
@@ -155,14 +155,19 @@ fn corrected_if_ahead(found: &TopicFindings, file: &[u8]) -> Option<Vec<u8>> {
 /// If that segment was compacted or packed, only the file has its publishes (P16), so the empty one is made again.
 /// Otherwise it is taken out of the file, before [`copy_tail`] or a roll can close it (crash story: *the segment that
 /// was closed twice*).
-async fn reopen_log(io: &Io, storage: &Rc<LogStorage>, found: &mut TopicFindings, dir: &str) -> Result<(), Trouble> {
+async fn reopen_log(
+    io: &Io,
+    storage: &Rc<LogStorage>,
+    found: &mut LogInspection,
+    dir: &str,
+) -> Result<(), StorageError> {
     let (path, id) = (layout::producers(dir), &found.toml.log_id);
-    let file = read_whole(io, &path).await.map_err(Trouble::Halt)?.unwrap_or_default();
+    let file = read_whole(io, &path).await.map_err(StorageError::Halt)?.unwrap_or_default();
     let Some((mut known, transactions)) = producers::parse_with_transactions(&file, id) else { return Ok(()) };
     let last = found.segments.last().expect("a log has a segment");
     if last.removed > 0 && known.below == found.own_end {
         let (base, index) = (found.own_end, storage.new_index());
-        let force = async |file| io.force(file).await.map_err(Trouble::Halt);
+        let force = async |file| io.force(file).await.map_err(StorageError::Halt);
         let (file, ()) = write_segment(io, &layout::segment(dir, base), force).await?;
         found.segments.push(FoundSegment { base, file, length: 0, end: 0, index, removed: 0, is_checked: true });
         (found.line_position, found.is_last_segment_described) = (0, false);
@@ -175,43 +180,43 @@ async fn reopen_log(io: &Io, storage: &Rc<LogStorage>, found: &mut TopicFindings
 }
 
 /// The directories that a log has, or must get.
-fn inner_dirs(found: &TopicFindings) -> Vec<String> {
+fn inner_dirs(found: &LogInspection) -> Vec<String> {
     layout::inner_dirs_with(&found.dir(), found.has_queues_dir || needs_queues_dir(found))
 }
 
-fn lacks_directory(found: &TopicFindings) -> bool {
+fn lacks_directory(found: &LogInspection) -> bool {
     found.lacks_directory || (needs_queues_dir(found) && !found.has_queues_dir)
 }
 
 /// The other partitions get it with their first work queue.
-fn needs_queues_dir(found: &TopicFindings) -> bool {
+fn needs_queues_dir(found: &LogInspection) -> bool {
     found.group.is_none() && found.toml.index() == 0
 }
 
 /// Step 3.
-async fn force_everything(io: &Io, found: &TopicFindings, dir: &str) -> Result<(), Trouble> {
+async fn force_everything(io: &Io, found: &LogInspection, dir: &str) -> Result<(), StorageError> {
     let mut dirs = inner_dirs(found);
     if lacks_directory(found) {
         for path in &dirs {
-            io.make_dir(path).await.map_err(Trouble::full_or_halt)?;
+            io.make_dir(path).await.map_err(StorageError::full_or_halt)?;
         }
     }
     dirs.push(dir.into());
     let small = [Some(layout::log_toml(dir)), found.dedup.is_stored.then(|| layout::producers(dir))];
     let mut opened = Vec::new();
     for path in small.into_iter().flatten() {
-        opened.push(io.open(path).await.map_err(Trouble::full_or_halt)?.0);
+        opened.push(io.open(path).await.map_err(StorageError::full_or_halt)?.0);
     }
     // A segment that was not read yet is forced when it is checked.
     let segments = found.segments.iter().filter(|segment| segment.is_checked).map(|segment| segment.file);
     let files: Vec<_> = segments.chain(opened.iter().copied()).collect();
-    let forced = io.force_all(&files, &dirs).await.map_err(Trouble::Halt);
+    let forced = io.force_all(&files, &dirs).await.map_err(StorageError::Halt);
     opened.into_iter().for_each(|file| io.close(file));
     forced
 }
 
 /// Step 4. Every directory up to the data directory must have been forced before.
-pub(crate) async fn settle(io: &Io, log: &LogHandle, found: &TopicFindings) -> Result<(), Trouble> {
+pub(crate) async fn settle(io: &Io, log: &LogHandle, found: &LogInspection) -> Result<(), StorageError> {
     if log.is_clean() {
         return Ok(());
     }
@@ -227,10 +232,10 @@ pub(crate) async fn settle(io: &Io, log: &LogHandle, found: &TopicFindings) -> R
     let dir = found.dir();
     for path in &found.leftovers {
         if *path == packed::merged(&dir) {
-            merge::finish_removal(io, log).await.map_err(Trouble::Halt)?;
+            merge::finish_removal(io, log).await.map_err(StorageError::Halt)?;
         }
         match name::finish(io, log, path, &found.leftovers).await {
-            Err(Trouble::Full(_)) => continue,
+            Err(StorageError::Full(_)) => continue,
             finished => finished?,
         }
         create::forget_name(io, path).await?;
@@ -238,7 +243,7 @@ pub(crate) async fn settle(io: &Io, log: &LogHandle, found: &TopicFindings) -> R
     }
     if !found.below_start.is_empty() || !found.leftovers.is_empty() {
         for path in inner_dirs(found).into_iter().chain([dir]) {
-            io.force_dir(&path).await.map_err(Trouble::Halt)?;
+            io.force_dir(&path).await.map_err(StorageError::Halt)?;
         }
     }
     if log.is_removable() {
@@ -249,16 +254,16 @@ pub(crate) async fn settle(io: &Io, log: &LogHandle, found: &TopicFindings) -> R
 }
 
 /// Removes the segments below the log start, the oldest first.
-async fn remove_below_start(io: &Io, found: &TopicFindings) -> Result<(), Trouble> {
+async fn remove_below_start(io: &Io, found: &LogInspection) -> Result<(), StorageError> {
     let dir = found.dir();
     for base in &found.below_start {
-        io.remove(&layout::segment(&dir, *base)).await.map_err(Trouble::Halt)?;
+        io.remove(&layout::segment(&dir, *base)).await.map_err(StorageError::Halt)?;
     }
     Ok(())
 }
 
 /// Removes a leftover and reports it: something that was not finished, or a sidecar without a closed segment.
-pub(crate) async fn remove_leftover(io: &Io, path: &str) -> Result<(), Trouble> {
+pub(crate) async fn remove_leftover(io: &Io, path: &str) -> Result<(), StorageError> {
     // It is a file or a directory. It may also be gone, because a new file has used the same temporary name.
     let removed = io.remove(path).await;
     if removed.is_err() && path.ends_with(layout::INDEX_SUFFIX) {
@@ -266,7 +271,7 @@ pub(crate) async fn remove_leftover(io: &Io, path: &str) -> Result<(), Trouble> 
         return Ok(());
     }
     if removed.is_err() {
-        remove_tree(io, path).await.map_err(Trouble::Halt)?;
+        remove_tree(io, path).await.map_err(StorageError::Halt)?;
     }
     let (name, key) = match path {
         path if path.ends_with(layout::INDEX_SUFFIX) => ("INDEX_REMOVED", "path"),
@@ -282,7 +287,7 @@ pub(crate) async fn remove_leftover(io: &Io, path: &str) -> Result<(), Trouble> 
 ///
 /// A watermark at the end of the log is not enough. It is there also after a roll whose directory force failed (crash
 /// story: *the soft directory force*).
-pub(crate) fn is_clean(config: &Config, found: &TopicFindings) -> bool {
+pub(crate) fn is_clean(config: &Config, found: &LogInspection) -> bool {
     let padded = found.segments.last().is_some_and(|segment| frame::padding_bytes(segment.end, config.pad_forces) == 0);
     let has_leftovers = found.tail.is_some() || !found.leftovers.is_empty() || !found.below_start.is_empty();
     let ends_there = found.slots.current().is_some_and(|slot| slot.durable == found.end);
@@ -298,7 +303,7 @@ pub(crate) fn is_clean(config: &Config, found: &TopicFindings) -> bool {
 }
 
 /// The slot that a power loss may have torn or made old: the invalid one, otherwise the newer one.
-fn first_to_write(found: &TopicFindings) -> SlotRole {
+fn first_to_write(found: &LogInspection) -> SlotRole {
     match (found.slots.running, found.slots.anchored) {
         (Some(running), Some(anchored)) if anchored.sequence > running.sequence => SlotRole::Anchored,
         (Some(_), None) => SlotRole::Anchored,
@@ -311,10 +316,10 @@ async fn copy_tail(
     io: &Io,
     config: &Config,
     storage: &Rc<LogStorage>,
-    found: &mut TopicFindings,
+    found: &mut LogInspection,
     dir: &str,
     is_tight: bool,
-) -> Result<(), Trouble> {
+) -> Result<(), StorageError> {
     let last = found.segments.last().expect("a log has a segment");
     let end = last.end + found.bytes_in_commit_log();
     let is_small = end <= config.copy_whole_bytes_max && in_place::may_copy(io, config, end);
@@ -343,7 +348,7 @@ async fn copy_tail(
 ///
 /// Crash story: *the segment that was divided*. After the division, the first part is below the log start. If the process ends then, the next start removes
 /// it without reading it.
-async fn store_publishes(io: &Io, found: &mut TopicFindings, dir: &str) -> Result<(), Trouble> {
+async fn store_publishes(io: &Io, found: &mut LogInspection, dir: &str) -> Result<(), StorageError> {
     // All closed segments are below the start too, so the file describes none of them.
     let (transactions, now_ms) = (found.transactions.emptied_at(found.line), io.now().wall_ms);
     if let Some(file) =
@@ -361,11 +366,11 @@ async fn copy_frames(
     io: &Io,
     config: &Config,
     storage: &Rc<LogStorage>,
-    found: &TopicFindings,
+    found: &LogInspection,
     base: u64,
     from: u64,
     file: FileId,
-) -> Result<FoundSegment, Trouble> {
+) -> Result<FoundSegment, StorageError> {
     let last = found.segments.last().expect("a log has a segment");
     let mut scan = Scan::new(Salt::new(&found.toml.log_id, last.base), from, base);
     let salt = Salt::new(&found.toml.log_id, base);
@@ -383,16 +388,16 @@ async fn copy_frames(
             }
             let bytes = Bytes::from(core::mem::take(&mut out));
             written += bytes.len() as u64;
-            io.write(file, end - bytes.len() as u64, bytes).await.map_err(Trouble::full_or_halt)?;
+            io.write(file, end - bytes.len() as u64, bytes).await.map_err(StorageError::full_or_halt)?;
             continue;
         }
         let length = (last.end - read_to).min(piece) as u32;
-        let bytes = io.read(last.file, read_to, length).await.map_err(Trouble::Halt)?;
+        let bytes = io.read(last.file, read_to, length).await.map_err(StorageError::Halt)?;
         read_to += bytes.len() as u64;
         if bytes.is_empty() {
             // These bytes could be read a moment ago. The device can't be trusted.
             let detail = alloc::format!("{} changed while it was being copied", layout::segment("", last.base));
-            return Err(Trouble::Halt(crate::engine::effect::IoError {
+            return Err(StorageError::Halt(crate::engine::effect::IoError {
                 kind: crate::engine::effect::IoErrorKind::Other,
                 detail,
             }));
@@ -406,8 +411,8 @@ async fn copy_frames(
         end += padding;
     }
     if !out.is_empty() {
-        io.write(file, written, Bytes::from(out)).await.map_err(Trouble::full_or_halt)?;
+        io.write(file, written, Bytes::from(out)).await.map_err(StorageError::full_or_halt)?;
     }
-    io.force(file).await.map_err(Trouble::Halt)?;
+    io.force(file).await.map_err(StorageError::Halt)?;
     Ok(FoundSegment { base, file, length: end, end, index, removed: 0, is_checked: true })
 }

@@ -6,10 +6,10 @@
 
 use crate::engine::config::Config;
 use crate::engine::format::layout;
-use crate::engine::io::{Io, Trouble, side_by_side};
-use crate::engine::log::ballast::{self, Sizes};
+use crate::engine::io::{Io, StorageError, side_by_side};
+use crate::engine::log::ballast::{self, BallastSizes};
 use crate::engine::log::pack;
-use crate::engine::recovery::inspect::{DirectoryFindings, TopicFindings};
+use crate::engine::recovery::inspect::{DirectoryInspection, LogInspection};
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::cell::Cell;
@@ -22,19 +22,19 @@ const RESTORED_AT_ONCE: u64 = 2048;
 const RETRIES: usize = 2;
 
 /// The space that a start has.
-pub(super) struct Room {
-    sizes: Sizes,
+pub(super) struct RecoverySpace {
+    sizes: BallastSizes,
     /// Files that a crash has left unfinished. One of them can have the space of the reserve.
     unfinished: Vec<String>,
     is_tight: Cell<bool>,
 }
 
-impl Room {
-    pub(super) fn new(io: &Io, config: &Config, findings: &DirectoryFindings) -> Room {
-        let logs = || findings.topics.iter().flat_map(TopicFindings::with_queues);
+impl RecoverySpace {
+    pub(super) fn new(io: &Io, config: &Config, findings: &DirectoryInspection) -> RecoverySpace {
+        let logs = || findings.topics.iter().flat_map(LogInspection::with_queues);
         let files = logs().map(|log| log.dedup.needs_room.bytes()).sum();
-        let sizes = |bytes: fn(&TopicFindings) -> u64| {
-            Sizes::new(io, config, logs().count().max(1), ballast::for_producers(logs().map(bytes).sum(), files))
+        let sizes = |bytes: fn(&LogInspection) -> u64| {
+            BallastSizes::new(io, config, logs().count().max(1), ballast::for_producers(logs().map(bytes).sum(), files))
         };
         let ballast = sizes(producers_room).ballast;
         // A `producers` file can have more publishes than are remembered now.
@@ -42,7 +42,7 @@ impl Room {
         let leftovers = logs().filter(|log| !log.slots.is_marked_clean()).flat_map(|log| &log.leftovers);
         let is_unfinished = |path: &&String| layout::left_behind(path).is_none() && !pack::tells_of_unsafe_name(path);
         let unfinished = leftovers.filter(is_unfinished).cloned().collect();
-        Room { sizes: Sizes { ballast, reserve }, unfinished, is_tight: Cell::new(false) }
+        RecoverySpace { sizes: BallastSizes { ballast, reserve }, unfinished, is_tight: Cell::new(false) }
     }
 
     pub(super) fn is_tight(&self) -> bool {
@@ -50,7 +50,7 @@ impl Room {
     }
 
     /// Call this before the first step. If an interrupted start has removed the reserve, its space must not count as free.
-    pub(super) async fn begin(&self, io: &Io) -> Result<(), Trouble> {
+    pub(super) async fn begin(&self, io: &Io) -> Result<(), StorageError> {
         if self.sizes.reserve > 0 {
             self.is_tight.set(if_room(ballast::make_reserve(io, self.sizes.reserve).await)?.is_none());
         }
@@ -65,8 +65,8 @@ impl Room {
     pub(super) async fn retry<T>(
         &self,
         io: &Io,
-        mut step: impl AsyncFnMut() -> Result<T, Trouble>,
-    ) -> Result<T, Trouble> {
+        mut step: impl AsyncFnMut() -> Result<T, StorageError>,
+    ) -> Result<T, StorageError> {
         for _ in 0..RETRIES {
             if let Some(done) = if_room(step().await)? {
                 return Ok(done);
@@ -81,12 +81,12 @@ impl Room {
         &self,
         io: &Io,
         items: &mut [T],
-        step: impl AsyncFn(&Io, &mut T) -> Result<(), Trouble>,
-    ) -> Result<(), Trouble> {
+        step: impl AsyncFn(&Io, &mut T) -> Result<(), StorageError>,
+    ) -> Result<(), StorageError> {
         let step = &step;
         let left = side_by_side(io, io.scaled(RESTORED_AT_ONCE) as usize, items, |io, item| async move {
             let is_done = !self.is_tight() && if_room(step(&io, item).await)?.is_some();
-            Ok::<_, Trouble>((!is_done).then_some(item))
+            Ok::<_, StorageError>((!is_done).then_some(item))
         });
         for item in left.await?.into_iter().flatten() {
             if !self.is_tight() {
@@ -98,8 +98,8 @@ impl Room {
     }
 
     /// Makes the reserve, and then the ballast. Returns the size of the reserve that is wanted, and whether both fit.
-    pub(super) async fn end(self, io: &Io) -> Result<(u64, bool), Trouble> {
-        let Sizes { ballast, reserve } = self.sizes;
+    pub(super) async fn end(self, io: &Io) -> Result<(u64, bool), StorageError> {
+        let BallastSizes { ballast, reserve } = self.sizes;
         let mut made = if_room(ballast::make_reserve(io, reserve).await)?;
         if made.is_none() {
             io.wait_for_closes().await;
@@ -109,7 +109,7 @@ impl Room {
         Ok((reserve, made.is_some() && if_room(ballast::make(io, ballast).await)?.is_some()))
     }
 
-    async fn release(&self, io: &Io) -> Result<(), Trouble> {
+    async fn release(&self, io: &Io) -> Result<(), StorageError> {
         self.is_tight.set(true);
         io.wait_for_closes().await;
         ballast::release(io).await
@@ -117,14 +117,14 @@ impl Room {
 }
 
 /// What the next `producers` file of a log can take.
-fn producers_room(log: &TopicFindings) -> u64 {
+fn producers_room(log: &LogInspection) -> u64 {
     log.dedup.room.bytes() + if log.transactions.is_stored() { log.transactions.encoded_bytes() } else { 0 }
 }
 
 /// `None`: the disk is full.
-fn if_room<T>(result: Result<T, Trouble>) -> Result<Option<T>, Trouble> {
+fn if_room<T>(result: Result<T, StorageError>) -> Result<Option<T>, StorageError> {
     match result {
-        Err(Trouble::Full(_)) => Ok(None),
+        Err(StorageError::Full(_)) => Ok(None),
         result => result.map(Some),
     }
 }
@@ -135,7 +135,7 @@ mod tests {
 
     #[test]
     fn p11_an_empty_index_of_transactions_needs_room_if_it_is_stored() {
-        let mut log = TopicFindings::new("t", None, 4096);
+        let mut log = LogInspection::new("t", None, 4096);
         let without = producers_room(&log);
         log.transactions.store_even_if_empty();
         assert_eq!(producers_room(&log), without + log.transactions.encoded_bytes());

@@ -6,12 +6,12 @@ use crate::engine::effect::IoErrorKind;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::{layout, staged_list, topic_file};
 use crate::engine::io::reading::read_whole;
-use crate::engine::io::{Io, IoResult, Trouble};
+use crate::engine::io::{Io, IoResult, StorageError};
 use crate::engine::log::{ballast, files};
 use alloc::string::String;
 
 /// Finishes a heal that was interrupted after its commit point, if there is one.
-pub(crate) async fn finish(io: &Io) -> Result<(), Trouble> {
+pub(crate) async fn finish(io: &Io) -> Result<(), StorageError> {
     let format = read_whole(io, layout::FORMAT).await.unwrap_or_default().unwrap_or_default();
     if !topic_file::has_staged_heal(&format) {
         return Ok(());
@@ -20,12 +20,12 @@ pub(crate) async fn finish(io: &Io) -> Result<(), Trouble> {
     // The commit point may be only in the page cache (crash story: *the soft directory force*).
     write_format_using_reserve(io, topic_file::render_format_with_staged_heal()).await?;
     // A damaged list counts as empty. Then the logs are healed from the copies again, and judged as they are.
-    let list = read_whole(io, layout::STAGED_LIST).await.map_err(Trouble::Halt)?.unwrap_or_default();
+    let list = read_whole(io, layout::STAGED_LIST).await.map_err(StorageError::Halt)?.unwrap_or_default();
     apply(io, &staged_list::parse(&list).unwrap_or_default()).await
 }
 
 /// Steps 3 and 4.
-pub(crate) async fn apply(io: &Io, paths: &[String]) -> Result<(), Trouble> {
+pub(crate) async fn apply(io: &Io, paths: &[String]) -> Result<(), StorageError> {
     for path in paths {
         unless_missing(name_anew(io, path).await)?;
         // A directory that has vanished since is damage, which recovery finds.
@@ -47,17 +47,17 @@ async fn name_anew(io: &Io, path: &str) -> IoResult<()> {
     }
 }
 
-fn unless_missing(result: IoResult<()>) -> Result<(), Trouble> {
+fn unless_missing(result: IoResult<()>) -> Result<(), StorageError> {
     match result {
-        Err(error) if error.kind != IoErrorKind::NotFound => Err(Trouble::Halt(error)),
+        Err(error) if error.kind != IoErrorKind::NotFound => Err(StorageError::Halt(error)),
         _ => Ok(()),
     }
 }
 
 /// A full disk must not prevent the start (P11). Recovery sets the space aside again.
-async fn write_format_using_reserve(io: &Io, text: String) -> Result<(), Trouble> {
+async fn write_format_using_reserve(io: &Io, text: String) -> Result<(), StorageError> {
     match write_format(io, text.clone()).await {
-        Err(Trouble::Full(_)) => {
+        Err(StorageError::Full(_)) => {
             ballast::release(io).await?;
             write_format(io, text).await
         }

@@ -12,16 +12,16 @@ use crate::engine::format::journal::letters_producer;
 use crate::engine::format::queue_state::QueueState;
 use crate::engine::format::topic_file::{self, TopicToml};
 use crate::engine::format::{layout, names};
-use crate::engine::io::{Io, IoResult, Owner, Trouble};
+use crate::engine::io::{EffectOwner, Io, IoResult, StorageError};
 use crate::engine::log::create::{self, new_log_id};
-use crate::engine::log::{LogHandle, LogStorage, Parts, abort_room, files, history};
-use crate::engine::recovery::data_format::{Refusal, adopt_features, check_format, write_format};
-use crate::engine::recovery::inspect::{Conclusion, Damage, DirectoryFindings, TopicFindings};
+use crate::engine::log::{LogHandle, LogParts, LogStorage, abort_room, files, history};
+use crate::engine::recovery::data_format::{FormatError, adopt_features, check_format, write_format};
+use crate::engine::recovery::inspect::{Conclusion, Damage, DirectoryInspection, LogInspection};
 use crate::engine::recovery::partitions;
 use crate::engine::recovery::restore::{self, remove_leftover};
-use crate::engine::recovery::room::Room;
+use crate::engine::recovery::room::RecoverySpace;
 use crate::engine::settings::Settings;
-use crate::engine::topic::Description;
+use crate::engine::topic::TopicDescription;
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -30,13 +30,13 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 /// What the broker serves after a start.
-pub(crate) struct Started {
+pub(crate) struct RecoveredDirectory {
     /// In the order in which the broker must add them.
     pub(crate) logs: Vec<StartedLog>,
     /// The topics with several partitions.
-    pub(crate) topics: Vec<Description>,
+    pub(crate) topics: Vec<TopicDescription>,
     /// The topics that are not served, because they are damaged. Nothing in them was changed.
-    pub(crate) quarantined: Vec<Quarantined>,
+    pub(crate) quarantined: Vec<QuarantinedTopic>,
     /// The records of the commit log for these topics. They are kept for the start after their repair.
     pub(crate) kept: Vec<Vec<u8>>,
     /// Whether there was room for the ballast and the reserve.
@@ -59,7 +59,7 @@ pub(crate) struct Started {
 
 /// A topic that is not served (`--serve-healthy`).
 #[derive(Clone, Debug)]
-pub(crate) struct Quarantined {
+pub(crate) struct QuarantinedTopic {
     pub(crate) topic: String,
     /// `None`: its `topic.toml` can't be read.
     pub(crate) log_number: Option<u64>,
@@ -70,13 +70,13 @@ pub(crate) struct Quarantined {
 pub(crate) struct StartedLog {
     pub(crate) log: LogHandle,
     pub(crate) topic: String,
-    pub(crate) role: Role,
+    pub(crate) role: LogRole,
     /// The ordered groups for whose offsets the disk had no room.
     pub(crate) placeholders: Vec<String>,
 }
 
 /// What a log is used for.
-pub(crate) enum Role {
+pub(crate) enum LogRole {
     /// It holds the messages of a topic.
     Topic {
         toml: Box<TopicToml>,
@@ -92,22 +92,22 @@ pub(crate) async fn start(
     io: Io,
     config: Rc<Config>,
     storage: Rc<LogStorage>,
-    inspecting: impl Future<Output = IoResult<DirectoryFindings>>,
-) -> Result<Started, Halt> {
-    let directory = |refusal: Refusal| Halt { kind: HaltKind::Directory, reason: refusal.0 };
+    inspecting: impl Future<Output = IoResult<DirectoryInspection>>,
+) -> Result<RecoveredDirectory, Halt> {
+    let directory = |refusal: FormatError| Halt { kind: HaltKind::Directory, reason: refusal.0 };
     let found = check_format(&io).await.map_err(directory)?;
     let has_history = found.is_some_and(|found| found.has_history);
     if found.is_none() {
-        first_start(&io).await.map_err(|trouble| halt(trouble, "the first start"))?;
+        first_start(&io).await.map_err(|error| halt(error, "the first start"))?;
     }
     if found.is_some_and(|found| found.has_staged_heal) {
-        staged_heal::finish(&io).await.map_err(|trouble| halt(trouble, "healing"))?;
+        staged_heal::finish(&io).await.map_err(|error| halt(error, "healing"))?;
     }
     if let Some(found) = found {
-        adopt_features(&io, found.features).await.map_err(|trouble| halt(trouble, "healing"))?;
+        adopt_features(&io, found.features).await.map_err(|error| halt(error, "healing"))?;
     }
     let findings = inspecting.await;
-    let mut findings = findings.map_err(|error| halt(Trouble::Halt(error), "recovery"))?;
+    let mut findings = findings.map_err(|error| halt(StorageError::Halt(error), "recovery"))?;
     if let Some(found) = found.filter(|_| findings.commit_log().is_none())
         && found.had_commit_log(&io).await
     {
@@ -127,34 +127,33 @@ pub(crate) async fn start(
     let kept = if quarantined.is_empty() { Vec::new() } else { core::mem::take(&mut findings.redo).records() };
     let has_commit_log = findings.commit_log().is_some();
     let names_commit_log = has_commit_log && found.is_some_and(|found| found.names_commit_log);
-    let format = Format {
+    let format = RequiredFormat {
         text: topic_file::render_format(has_history, names_commit_log),
         // Enabling a feature changes no log. So its force may have failed although all logs are marked as clean.
         is_outdated: !io.features().is_empty() || has_commit_log != names_commit_log,
         with_commit_log: (has_commit_log && !names_commit_log).then(|| topic_file::render_format(has_history, true)),
     };
-    let logs = findings.topics.iter().flat_map(TopicFindings::with_queues);
+    let logs = findings.topics.iter().flat_map(LogInspection::with_queues);
     let torn_tails = logs.filter(|log| log.conclusion == Conclusion::TruncatedTail).count() as u64;
     // Nothing was changed before this line.
     if found.is_some_and(|found| found.has_snapshot) {
         // The steps below may need its space.
-        remove_leftover(&io, layout::SNAPSHOT).await.map_err(|trouble| halt(trouble, "recovery"))?;
+        remove_leftover(&io, layout::SNAPSHOT).await.map_err(|error| halt(error, "recovery"))?;
     }
     let topics = core::mem::take(&mut findings.descriptions);
-    let room = Room::new(&io, &config, &findings);
-    let mut logs = restore_all(&io, &config, &storage, &room, findings, format)
-        .await
-        .map_err(|trouble| halt(trouble, "recovery"))?;
+    let room = RecoverySpace::new(&io, &config, &findings);
+    let mut logs =
+        restore_all(&io, &config, &storage, &room, findings, format).await.map_err(|error| halt(error, "recovery"))?;
     skip_used_sequences(&mut logs);
     let is_new = logs.is_empty() && quarantined.is_empty();
     let is_default = |topic: &str| topic == layout::DEFAULT_TOPIC;
     if !logs.iter().any(|log| is_default(&log.topic)) && !quarantined.iter().any(|other| is_default(&other.topic)) {
         let made = room.retry(&io, async || default_topic(&io, &config, &storage).await).await;
-        logs.push(made.map_err(|trouble| halt(trouble, "making topic default"))?);
+        logs.push(made.map_err(|error| halt(error, "making topic default"))?);
     }
-    let (reserve_bytes, ballast) = room.end(&io).await.map_err(|trouble| halt(trouble, "making the ballast"))?;
+    let (reserve_bytes, ballast) = room.end(&io).await.map_err(|error| halt(error, "making the ballast"))?;
     let has_damaged = found.is_some_and(|found| found.has_damaged);
-    Ok(Started {
+    Ok(RecoveredDirectory {
         logs,
         topics,
         quarantined,
@@ -178,8 +177,8 @@ fn skip_used_sequences(logs: &mut [StartedLog]) {
     let (mut topics, mut next_sequences) = (Vec::new(), BTreeMap::new());
     for StartedLog { log, role, .. } in logs {
         match role {
-            Role::Topic { .. } => topics.push(log.clone()),
-            Role::Journal { toml, state, .. } => {
+            LogRole::Topic { .. } => topics.push(log.clone()),
+            LogRole::Journal { toml, state, .. } => {
                 next_sequences.insert(letters_producer(&toml.log_id), &mut state.replayed.sequence);
             }
         }
@@ -195,11 +194,11 @@ fn skip_used_sequences(logs: &mut [StartedLog]) {
 
 /// Takes the damaged topics out. A topic whose work queue is damaged goes as a whole: only the journal knows which of its
 /// messages are confirmed.
-fn quarantine(io: &Io, findings: &mut DirectoryFindings) -> Vec<Quarantined> {
-    let is_whole = |topic: &TopicFindings| topic.with_queues().all(|log| log.conclusion != Conclusion::Corrupt);
+fn quarantine(io: &Io, findings: &mut DirectoryInspection) -> Vec<QuarantinedTopic> {
+    let is_whole = |topic: &LogInspection| topic.with_queues().all(|log| log.conclusion != Conclusion::Corrupt);
     let (whole, damaged): (Vec<_>, Vec<_>) = core::mem::take(&mut findings.topics).into_iter().partition(is_whole);
     findings.topics = whole;
-    let take_out = |mut topic: TopicFindings| {
+    let take_out = |mut topic: LogInspection| {
         topic.give_back(&mut findings.redo);
         let damage =
             topic.with_queues().filter(|log| log.conclusion == Conclusion::Corrupt).find_map(|log| log.damage.clone());
@@ -207,13 +206,13 @@ fn quarantine(io: &Io, findings: &mut DirectoryFindings) -> Vec<Quarantined> {
         let name = topic.name.clone();
         let log_number = topic.has_toml.then(|| log_number(&topic.toml.log_id));
         topic.close(io);
-        Quarantined { topic: name, log_number, damage }
+        QuarantinedTopic { topic: name, log_number, damage }
     };
     damaged.into_iter().map(take_out).collect()
 }
 
 /// What `plimsoll.toml` has to say.
-struct Format {
+struct RequiredFormat {
     text: String,
     /// It may say something else on the device.
     is_outdated: bool,
@@ -226,16 +225,16 @@ async fn restore_all(
     io: &Io,
     config: &Rc<Config>,
     storage: &Rc<LogStorage>,
-    room: &Room,
-    findings: DirectoryFindings,
-    format: Format,
-) -> Result<Vec<StartedLog>, Trouble> {
+    room: &RecoverySpace,
+    findings: DirectoryInspection,
+    format: RequiredFormat,
+) -> Result<Vec<StartedLog>, StorageError> {
     let outcome_bytes = room_for_outcomes(config, &findings);
     let all = findings.topics.into_iter().flat_map(|mut topic| {
         let queues = core::mem::take(&mut topic.queues);
         [topic].into_iter().chain(queues)
     });
-    let (unfinished, found): (Vec<_>, Vec<_>) = all.partition(TopicFindings::is_unfinished);
+    let (unfinished, found): (Vec<_>, Vec<_>) = all.partition(LogInspection::is_unfinished);
     if format.is_outdated || found.is_empty() || found.iter().any(|topic| !restore::is_clean(config, topic)) {
         room.begin(io).await?;
         // After an unclean stop its name may be only in the page cache (crash story: *the soft directory force*).
@@ -244,12 +243,12 @@ async fn restore_all(
     if let Some(text) = findings.unsaved_history {
         // Before any leftover goes, or a start after another crash would miss the deleted log (P8).
         match room.retry(io, async || history::write(io, text.clone()).await).await {
-            Err(Trouble::Full(_)) => history::write_without_spare(io, text).await?,
+            Err(StorageError::Full(_)) => history::write_without_spare(io, text).await?,
             written => written?,
         }
     }
     // A topic comes before its queues, because it forces the directory that contains them.
-    let mut topics: Vec<(Vec<TopicFindings>, Vec<LogHandle>)> = Vec::new();
+    let mut topics: Vec<(Vec<LogInspection>, Vec<LogHandle>)> = Vec::new();
     for log in found {
         match topics.last_mut() {
             Some((topic, _)) if log.group.is_some() => topic.push(log),
@@ -271,8 +270,8 @@ async fn restore_all(
     }
     let mut found: Vec<_> = topics.into_iter().flat_map(|(logs, restored)| logs.into_iter().zip(restored)).collect();
     files::force(io, layout::FORMAT.into()).await?;
-    io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)?;
-    io.force_dir(layout::DATA).await.map_err(Trouble::Halt)?;
+    io.force_dir(layout::TOPICS).await.map_err(StorageError::Halt)?;
+    io.force_dir(layout::DATA).await.map_err(StorageError::Halt)?;
     room.retry_each(io, &mut found, async |io, (found, log)| restore::settle(io, log, found).await).await?;
     if let Some(text) = format.with_commit_log {
         // Only now is its watermark durable. Without that a power loss would undo the creation, and the next start
@@ -288,13 +287,17 @@ async fn restore_all(
         });
         reserved.await?;
     }
-    let started = |(found, log): (TopicFindings, LogHandle)| {
+    let started = |(found, log): (LogInspection, LogHandle)| {
         let role = match found.group {
             Some(group) => {
                 let name = found.toml.name.clone().filter(|name| names::folder(name) == group);
-                Role::Journal { group: name.unwrap_or(group), toml: Box::new(found.toml), state: Box::new(found.state) }
+                LogRole::Journal {
+                    group: name.unwrap_or(group),
+                    toml: Box::new(found.toml),
+                    state: Box::new(found.state),
+                }
             }
-            None => Role::Topic { toml: Box::new(found.toml), groups: found.groups },
+            None => LogRole::Topic { toml: Box::new(found.toml), groups: found.groups },
         };
         StartedLog { log, topic: found.name, role, placeholders: found.placeholders }
     };
@@ -303,7 +306,7 @@ async fn restore_all(
 
 /// The coordinator learns only later which transactions are open. So its log gets back all the space that it had
 /// reserved.
-fn room_for_outcomes(config: &Config, findings: &DirectoryFindings) -> u64 {
+fn room_for_outcomes(config: &Config, findings: &DirectoryInspection) -> u64 {
     let found = findings.topics.iter().find(|topic| topic.name == layout::KAFKA_COMMITS);
     let Some(found) = found.filter(|_| config.space_ahead > 0) else { return 0 };
     found.segments.last().map_or(0, |last| last.length.saturating_sub(last.end + found.bytes_in_commit_log()))
@@ -312,10 +315,10 @@ fn room_for_outcomes(config: &Config, findings: &DirectoryFindings) -> u64 {
 /// Removes what was never finished: `leftovers` with a temporary name, and `unfinished` logs.
 async fn remove_leftovers(
     io: &Io,
-    room: &Room,
+    room: &RecoverySpace,
     leftovers: &[String],
-    unfinished: Vec<TopicFindings>,
-) -> Result<(), Trouble> {
+    unfinished: Vec<LogInspection>,
+) -> Result<(), StorageError> {
     if leftovers.is_empty() && unfinished.is_empty() {
         return Ok(());
     }
@@ -329,35 +332,35 @@ async fn remove_leftovers(
         topic.close(io);
         remove_leftover(io, &nameless).await?;
     }
-    io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)
+    io.force_dir(layout::TOPICS).await.map_err(StorageError::Halt)
 }
 
-async fn default_topic(io: &Io, config: &Rc<Config>, storage: &Rc<LogStorage>) -> Result<StartedLog, Trouble> {
+async fn default_topic(io: &Io, config: &Rc<Config>, storage: &Rc<LogStorage>) -> Result<StartedLog, StorageError> {
     let name = String::from(layout::DEFAULT_TOPIC);
     let toml = TopicToml::new(new_log_id(io, config, &name), io.now().wall_ms, Settings::NONE);
-    let parts = Parts::of_topic(io.owned_by(Owner::Nobody), config, storage, &name, &toml);
+    let parts = LogParts::of_topic(io.owned_by(EffectOwner::Nobody), config, storage, &name, &toml);
     let log = create::create(io.clone(), parts, toml.render()).await?;
-    let role = Role::Topic { toml: Box::new(toml), groups: Vec::new() };
+    let role = LogRole::Topic { toml: Box::new(toml), groups: Vec::new() };
     Ok(StartedLog { log, topic: name, role, placeholders: Vec::new() })
 }
 
 /// Creates the first files. Each step is forced before the next one. So if there is a format, there is a topics
 /// directory, and if there is a topic, there is a format.
-async fn first_start(io: &Io) -> Result<(), Trouble> {
+async fn first_start(io: &Io) -> Result<(), StorageError> {
     // If the directory exists, it is empty, otherwise the start would have been refused. A force of its name may have
     // failed before, and then no later force can make the name durable (crash story: the soft directory force). So
     // create it again.
-    files::remove_tree(io, layout::TOPICS).await.map_err(Trouble::Halt)?;
-    io.make_dir(layout::TOPICS).await.map_err(Trouble::full_or_halt)?;
-    io.force_dir(layout::DATA).await.map_err(Trouble::Halt)?;
+    files::remove_tree(io, layout::TOPICS).await.map_err(StorageError::Halt)?;
+    io.make_dir(layout::TOPICS).await.map_err(StorageError::full_or_halt)?;
+    io.force_dir(layout::DATA).await.map_err(StorageError::Halt)?;
     // Do this before there is a format: if there is one, the next start does not come here.
-    io.force_dir(layout::DATA_PARENT).await.map_err(Trouble::Halt)?;
+    io.force_dir(layout::DATA_PARENT).await.map_err(StorageError::Halt)?;
     write_format(io, topic_file::render_data_format()).await
 }
 
-fn report(io: &Io, findings: &DirectoryFindings, serve_healthy: bool) {
+fn report(io: &Io, findings: &DirectoryInspection, serve_healthy: bool) {
     let text = |value: &str| FieldValue::Text(value.into());
-    for topic in findings.topics.iter().flat_map(TopicFindings::with_queues) {
+    for topic in findings.topics.iter().flat_map(LogInspection::with_queues) {
         io.report(topic.report());
         for path in &topic.unknown {
             io.report(Report { name: "UNKNOWN_FILE", fields: Vec::from([("path", text(path))]) });
@@ -374,10 +377,10 @@ fn report(io: &Io, findings: &DirectoryFindings, serve_healthy: bool) {
     }
 }
 
-pub(crate) fn halt(trouble: Trouble, during: &str) -> Halt {
-    let reason = match trouble {
-        Trouble::Full(error) => format!("no room during {during}: {error}; make room and start again"),
-        Trouble::Halt(error) => format!("I/O failure during {during}: {error}"),
+pub(crate) fn halt(error: StorageError, during: &str) -> Halt {
+    let reason = match error {
+        StorageError::Full(error) => format!("no room during {during}: {error}; make room and start again"),
+        StorageError::Halt(error) => format!("I/O failure during {during}: {error}"),
     };
     Halt { kind: HaltKind::IoFailure, reason }
 }

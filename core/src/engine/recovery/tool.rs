@@ -2,7 +2,7 @@
 
 use crate::engine::effect::{Effects, Outcome};
 use crate::engine::event::{Event, Now};
-use crate::engine::io::{Io, Owner, Task, TaskId, poll};
+use crate::engine::io::{EffectOwner, Io, Task, TaskId, poll};
 use alloc::boxed::Box;
 use alloc::string::String;
 
@@ -15,7 +15,7 @@ pub struct Tool<T> {
 
 impl<T> Tool<T> {
     pub(crate) fn running<F: Future<Output = Result<T, String>> + 'static>(task: impl FnOnce(Io) -> F) -> Tool<T> {
-        let io = Io::new().owned_by(Owner::Task(TaskId::ONLY));
+        let io = Io::new().owned_by(EffectOwner::Task(TaskId::ONLY));
         Tool { task: Box::pin(task(io.clone())), io, started: false }
     }
 

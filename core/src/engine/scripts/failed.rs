@@ -9,11 +9,11 @@
 //! Letters outlive their topic. Those of an earlier topic of the same name belong to no queue, like those of a deleted
 //! queue.
 
-use super::redrive::{self, CheckLimits, Redriven};
-use super::script::{Client, Order, Script};
+use super::redrive::{self, CheckLimits, RedriveResult};
+use super::script::{Client, Script, ScriptOrder};
 use crate::engine::api::{
-    Attributes, Body, Content, Contents, Item, Level, Messages, PartitionList, PartitionName, PendingStatus, Publish,
-    ReadFrom, Reply, Request, SeekTo, TopicRef, WaitingKind, command, name_of,
+    Attributes, Body, Content, Item, Level, LogContents, Messages, PartitionList, PartitionName, PendingStatus,
+    Publish, ReadFrom, Reply, Request, SeekTo, TopicRef, WaitingKind, command, name_of,
 };
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::message::Message;
@@ -34,7 +34,7 @@ const LIST_BYTES: u64 = 4 << 20;
 
 /// One of the four requests.
 #[derive(Clone)]
-pub(crate) struct Failed {
+pub(crate) struct FailedJobsRequest {
     pub(crate) action: Action,
     pub(crate) readers: Readers,
     pub(crate) topic: TopicRef,
@@ -49,14 +49,14 @@ pub(crate) struct Failed {
     pub(crate) text: Option<Vec<u8>>,
     /// Only those that are younger than the topic, and so not of an earlier topic of the same name.
     pub(crate) since_creation: bool,
-    pub(crate) scope: Scope,
+    pub(crate) scope: DeadLetterScope,
     /// Only the jobs that had these partitions and offsets in the topic. Empty: all.
     pub(crate) jobs: BTreeSet<(u32, u64)>,
 }
 
 /// The dead-letter logs that a request covers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Scope {
+pub(crate) enum DeadLetterScope {
     /// The client knows no partitions, so a topic with several is refused.
     Unpartitioned,
     AllLogs,
@@ -84,15 +84,15 @@ pub(crate) enum Readers {
 /// The result of a request.
 pub(crate) enum Response {
     Reply(Reply),
-    Redriven(Vec<Redriven>),
+    Redriven(Vec<RedriveResult>),
 }
 
 /// What a request has done so far.
 #[derive(Default)]
-struct Progress {
+struct RequestProgress {
     /// The letters that it has marked as dealt with.
     count: u64,
-    redriven: Vec<Redriven>,
+    redriven: Vec<RedriveResult>,
 }
 
 /// The work queues of the topic. A retry for one that is gone would reach nobody.
@@ -141,10 +141,10 @@ pub(crate) fn noted<'a>(letter: &Message<'a>, what: &str) -> Option<&'a [u8]> {
     letter.headers().find(|(name, _)| is_it(name)).map(|(_, value)| value)
 }
 
-impl Failed {
+impl FailedJobsRequest {
     /// `encode` appends the reply in the form of the protocol.
     pub(crate) fn script(self, encode: impl FnOnce(&mut Vec<u8>, Result<Response, RequestError>) + 'static) -> Script {
-        Script::new(Order::Alone, async move |client| {
+        Script::new(ScriptOrder::Alone, async move |client| {
             let mut out = Vec::new();
             let is_change = !self.is_list();
             let result = self.run(&client).await;
@@ -157,8 +157,8 @@ impl Failed {
     }
 
     async fn run(self, client: &Client) -> Result<Response, RequestError> {
-        let (action, is_redrive, mut progress) = (self.action, self.is_redrive(), Progress::default());
-        let messages = if self.scope == Scope::Unpartitioned {
+        let (action, is_redrive, mut progress) = (self.action, self.is_redrive(), RequestProgress::default());
+        let messages = if self.scope == DeadLetterScope::Unpartitioned {
             let dead = layout::dead_letters(name_of(&self.topic));
             self.run_in_log(client, &dead, &mut progress).await?
         } else {
@@ -181,7 +181,11 @@ impl Failed {
     }
 
     /// An error in one partition does not stop the others. The result is then the first error.
-    async fn run_in_partitions(mut self, client: &Client, progress: &mut Progress) -> Result<Messages, RequestError> {
+    async fn run_in_partitions(
+        mut self,
+        client: &Client,
+        progress: &mut RequestProgress,
+    ) -> Result<Messages, RequestError> {
         let PartitionList { logs: partitions, is_plain } =
             client.call(command::Partitions { topic: self.topic.clone() }).await?;
         let jobs = core::mem::take(&mut self.jobs);
@@ -192,7 +196,7 @@ impl Failed {
         }
         let (mut list, mut failure, mut no_group, mut has_group) = (Messages::default(), None, None, false);
         for (partition, dead) in self.logs(&partitions) {
-            let mut request = Failed { topic: Some(partition.name.as_str().into()), ..self.clone() };
+            let mut request = FailedJobsRequest { topic: Some(partition.name.as_str().into()), ..self.clone() };
             request.jobs.extend(jobs.range((partition.index, 0)..=(partition.index, u64::MAX)));
             if request.jobs.is_empty() && !jobs.is_empty() {
                 continue;
@@ -224,7 +228,7 @@ impl Failed {
         // In a topic that has grown, this one has the earlier letters of partition 0.
         let own = partitions.first().map(|first| (first, layout::dead_letters(name_of(&self.topic))));
         let mut logs = Vec::from_iter(own);
-        if self.scope == Scope::AllLogs && partitions.len() > 1 {
+        if self.scope == DeadLetterScope::AllLogs && partitions.len() > 1 {
             logs.extend(partitions.iter().map(|partition| (partition, layout::dead_letters(&partition.name))));
         }
         logs
@@ -235,7 +239,7 @@ impl Failed {
         mut self,
         client: &Client,
         dead: &str,
-        progress: &mut Progress,
+        progress: &mut RequestProgress,
     ) -> Result<Messages, RequestError> {
         let queues = self.queues(client).await?;
         // A redrive names letters that are stored already.
@@ -298,7 +302,7 @@ impl Failed {
     }
 
     /// Adds to an error what the request has done nevertheless.
-    fn with_count(&self, error: RequestError, progress: &Progress) -> RequestError {
+    fn with_count(&self, error: RequestError, progress: &RequestProgress) -> RequestError {
         match progress.count {
             0 if self.is_redrive() => error,
             count => RequestError::new(error.kind, format!("after {count} letters: {}", error.sentence)),
@@ -306,7 +310,7 @@ impl Failed {
     }
 
     async fn queues(&self, client: &Client) -> Result<Queues, RequestError> {
-        let Contents { queues: all, created_ms, .. } =
+        let LogContents { queues: all, created_ms, .. } =
             client.call(command::CountContents { topic: self.topic.clone(), with_queues: true }).await?;
         if let Some(group) = self.group.as_ref().filter(|group| all.iter().all(|queue| queue.name != **group)) {
             let topic = name_of(&self.topic);
@@ -446,11 +450,11 @@ async fn publish(client: &Client, attempts: Vec<Result<Request, RequestError>>) 
 /// marked meanwhile.
 async fn settle(
     client: &Client,
-    request: &Failed,
+    request: &FailedJobsRequest,
     dead: &TopicRef,
     mut offsets: Vec<u64>,
     mut retries: Vec<Retry>,
-    progress: &mut Progress,
+    progress: &mut RequestProgress,
 ) -> Result<(), RequestError> {
     let (topic, group) = (dead.clone(), String::from(REDRIVE_QUEUE));
     let open = command::Open {
@@ -476,7 +480,7 @@ async fn settle(
             offsets.push(letter);
         }
         if request.is_redrive() {
-            progress.redriven.push(Redriven { letter, stored });
+            progress.redriven.push(RedriveResult { letter, stored });
         } else if let Err(error) = stored {
             result = Err(RequestError::new(error.kind, format!("letter {letter}: {}", error.sentence)));
             break;

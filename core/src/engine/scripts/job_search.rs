@@ -2,7 +2,7 @@
 //! [script](super::script).
 
 use super::script::Client;
-use crate::engine::api::{Item, ReadFrom, Searched, TopicRef, command};
+use crate::engine::api::{Item, ReadFrom, SearchResult, TopicRef, command};
 use crate::engine::error::RequestError;
 use crate::engine::format::message::Message;
 use crate::engine::format::producers::Id;
@@ -17,18 +17,18 @@ const FOUND_MAX: usize = 1000;
 
 /// A message is wanted if it has this key, or one of these ids.
 #[derive(Default)]
-pub(crate) struct Wanted {
+pub(crate) struct JobFilter {
     pub(crate) key: Option<Vec<u8>>,
     pub(crate) ids: Vec<Id>,
 }
 
-impl Wanted {
+impl JobFilter {
     fn matches(&self, message: &Message<'_>) -> bool {
         self.key.as_deref().is_some_and(|key| message.key == Some(key))
             || message.producer.is_some_and(|id| self.ids.contains(&id))
     }
 
-    pub(crate) async fn search(&self, client: &Client, log: TopicRef, from: u64) -> Result<Searched, RequestError> {
+    pub(crate) async fn search(&self, client: &Client, log: TopicRef, from: u64) -> Result<SearchResult, RequestError> {
         let extent = client.call(command::CountContents { topic: log.clone(), with_queues: false }).await?.extent;
         let (mut next, mut bytes) = (from.max(extent.start), 0);
         let (mut found, mut retries) = (Vec::new(), Vec::new());
@@ -50,9 +50,9 @@ impl Wanted {
             });
             // The rest waits for a transaction or for copies.
             if next <= before {
-                return Ok(Searched { next, left: 0, found, retries });
+                return Ok(SearchResult { next, left: 0, found, retries });
             }
         }
-        Ok(Searched { next, left: extent.end.saturating_sub(next), found, retries })
+        Ok(SearchResult { next, left: extent.end.saturating_sub(next), found, retries })
     }
 }

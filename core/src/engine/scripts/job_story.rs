@@ -8,11 +8,11 @@
 //! durable.
 
 use super::failed::{REDRIVE_QUEUE, job_offset, noted};
-use super::job_search::Wanted;
-use super::script::{Client, Order, Script};
+use super::job_search::JobFilter;
+use super::script::{Client, Script, ScriptOrder};
 use crate::engine::api::{
-    Failure, Item, JobInQueue, JobState, JobStep, Letters, PartitionList, PartitionName, ReadFrom, Reply, Stage,
-    TopicRef, command, name_of,
+    DeadLetterIds, Item, JobFailure, JobInQueue, JobStage, JobState, JobStep, PartitionList, PartitionName, ReadFrom,
+    Reply, TopicRef, command, name_of,
 };
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::message::Message;
@@ -42,14 +42,14 @@ pub(crate) enum JobName {
         partition: Option<u32>,
         offset: u64,
         /// Instead of telling of that job, it looks for these from there on.
-        search: Option<Wanted>,
+        search: Option<JobFilter>,
     },
     /// Any of them.
     Ids(Vec<Id>),
 }
 
 /// What the log has at the offset of a job.
-enum Stored {
+enum StoredJob {
     Message {
         time_ms: i64,
         due_ms: Option<i64>,
@@ -62,7 +62,7 @@ enum Stored {
 }
 
 /// A partition, with the logs that can have its dead letters, the oldest first.
-struct Place<'a> {
+struct JobPartition<'a> {
     partition: &'a PartitionName,
     dead_logs: Vec<String>,
 }
@@ -70,7 +70,7 @@ struct Place<'a> {
 impl JobQuery {
     /// `encode` appends the reply in the form of the protocol.
     pub(crate) fn script(self, encode: impl FnOnce(&mut Vec<u8>, Result<Reply, RequestError>) + 'static) -> Script {
-        Script::new(Order::Alone, async move |client| {
+        Script::new(ScriptOrder::Alone, async move |client| {
             let mut out = Vec::new();
             encode(&mut out, self.run(&client).await);
             out
@@ -80,7 +80,7 @@ impl JobQuery {
     async fn run(self, client: &Client) -> Result<Reply, RequestError> {
         let PartitionList { logs, .. } = client.call(command::Partitions { topic: self.topic.clone() }).await?;
         let (name, mut steps) = (name_of(&self.topic), Vec::new());
-        let place = |partition| Place::of(name, partition);
+        let place = |partition| JobPartition::of(name, partition);
         match self.job {
             JobName::Position { partition: None, offset, .. } if logs.len() > 1 => {
                 let message = format!("topic {name} has several partitions; name the job as in 0:{offset}");
@@ -111,8 +111,8 @@ impl JobQuery {
     }
 }
 
-impl<'a> Place<'a> {
-    fn of(topic: &str, partition: &'a PartitionName) -> Place<'a> {
+impl<'a> JobPartition<'a> {
+    fn of(topic: &str, partition: &'a PartitionName) -> JobPartition<'a> {
         let mut dead_logs = Vec::new();
         // In a topic that has grown, this one has the earlier letters of partition 0.
         if partition.index == 0 {
@@ -120,7 +120,7 @@ impl<'a> Place<'a> {
         }
         dead_logs.push(layout::dead_letters(&partition.name));
         dead_logs.dedup();
-        Place { partition, dead_logs }
+        JobPartition { partition, dead_logs }
     }
 
     fn topic(&self) -> TopicRef {
@@ -136,7 +136,7 @@ impl<'a> Place<'a> {
         }
         let stored = self.stored(client, first).await?;
         for in_queue in queues {
-            if let Stored::Message { only_queue: Some(only), .. } = &stored
+            if let StoredJob::Message { only_queue: Some(only), .. } = &stored
                 && only != names::unescape(&in_queue.queue).as_bytes()
             {
                 continue;
@@ -144,7 +144,7 @@ impl<'a> Place<'a> {
             let mut next = Some(self.step(client, first, in_queue, &stored).await?);
             for _ in 0..STEPS_MAX {
                 let Some(step) = next.take() else { break };
-                if let JobState::Failed(Failure { retry: Some(offset), .. }) = step.state {
+                if let JobState::Failed(JobFailure { retry: Some(offset), .. }) = step.state {
                     next = self.step_of_retry(client, offset, &step.queue).await?;
                 }
                 client.keep(size_of::<JobStep>() + step.queue.len() + step.state.error_bytes());
@@ -162,17 +162,17 @@ impl<'a> Place<'a> {
         self.step(client, offset, in_queue, &stored).await.map(Some)
     }
 
-    async fn stored(&self, client: &Client, offset: u64) -> Result<Stored, RequestError> {
+    async fn stored(&self, client: &Client, offset: u64) -> Result<StoredJob, RequestError> {
         let from = Vec::from([(self.topic(), ReadFrom::Offset(offset))]);
         let messages = match client.call(command::Read { from, max: 1, wait_ms: 0, meta: true }).await {
-            Err(error) if error.is(Code::OutOfRange) => return Ok(Stored::Invisible),
+            Err(error) if error.is(Code::OutOfRange) => return Ok(StoredJob::Invisible),
             messages => messages?,
         };
-        let mut stored = if messages.is_empty() { Stored::Invisible } else { Stored::Removed };
+        let mut stored = if messages.is_empty() { StoredJob::Invisible } else { StoredJob::Removed };
         messages.for_each(|item| match item {
             Item::Message { offset: at, message, .. } if at == offset => {
                 let (time_ms, only_queue) = (message.timestamp_ms, message.only_queue().map(Vec::from));
-                stored = Stored::Message { time_ms, due_ms: message.due_ms(), only_queue };
+                stored = StoredJob::Message { time_ms, due_ms: message.due_ms(), only_queue };
             }
             _ => {}
         });
@@ -184,33 +184,33 @@ impl<'a> Place<'a> {
         client: &Client,
         offset: u64,
         JobInQueue { queue, stage, is_paused }: JobInQueue,
-        stored: &Stored,
+        stored: &StoredJob,
     ) -> Result<JobStep, RequestError> {
-        let time_ms = if let Stored::Message { time_ms, .. } = stored { Some(*time_ms) } else { None };
+        let time_ms = if let StoredJob::Message { time_ms, .. } = stored { Some(*time_ms) } else { None };
         let state = match (stage, stored) {
-            (Stage::Skipped, _) => JobState::Skipped,
-            (Stage::Pending(pending), _) if pending.run.is_some() => JobState::Pending(pending),
-            (Stage::Finished { is_cancelled, letters }, _) => {
+            (JobStage::Skipped, _) => JobState::Skipped,
+            (JobStage::Pending(pending), _) if pending.run.is_some() => JobState::Pending(pending),
+            (JobStage::Finished { is_cancelled, letters }, _) => {
                 match self.find_letter(client, (offset, time_ms), &queue, letters).await? {
-                    Search::Found(failure) => JobState::Failed(failure),
-                    Search::Incomplete => JobState::Unknown,
-                    Search::Absent => match (is_cancelled, stored) {
+                    DeadLetterSearch::Found(failure) => JobState::Failed(failure),
+                    DeadLetterSearch::Incomplete => JobState::Unknown,
+                    DeadLetterSearch::Absent => match (is_cancelled, stored) {
                         (Some(true), _) => JobState::Cancelled,
-                        (Some(false), Stored::Message { .. }) => JobState::Done,
+                        (Some(false), StoredJob::Message { .. }) => JobState::Done,
                         // Retention may have removed it before it ran.
                         _ => JobState::Unknown,
                     },
                 }
             }
-            (_, Stored::Removed) => JobState::Unknown,
-            (Stage::Pending(pending), _) => JobState::Pending(pending),
-            (Stage::Scheduled { at_ms }, _) => JobState::Scheduled { at_ms },
-            (Stage::Blocked { behind }, _) => JobState::Blocked { behind },
-            (Stage::Unseen, Stored::Invisible) => JobState::Blocked { behind: None },
-            (Stage::Unseen, &Stored::Message { due_ms: Some(at_ms), .. }) if at_ms > client.wall_ms() as i64 => {
+            (_, StoredJob::Removed) => JobState::Unknown,
+            (JobStage::Pending(pending), _) => JobState::Pending(pending),
+            (JobStage::Scheduled { at_ms }, _) => JobState::Scheduled { at_ms },
+            (JobStage::Blocked { behind }, _) => JobState::Blocked { behind },
+            (JobStage::Unseen, StoredJob::Invisible) => JobState::Blocked { behind: None },
+            (JobStage::Unseen, &StoredJob::Message { due_ms: Some(at_ms), .. }) if at_ms > client.wall_ms() as i64 => {
                 JobState::Scheduled { at_ms }
             }
-            (Stage::Unseen | Stage::Ready, _) => JobState::Ready,
+            (JobStage::Unseen | JobStage::Ready, _) => JobState::Ready,
         };
         Ok(JobStep { partition: self.partition.index, offset, queue, is_paused, time_ms, state })
     }
@@ -221,9 +221,9 @@ impl<'a> Place<'a> {
         client: &Client,
         (offset, time_ms): (u64, Option<i64>),
         queue: &str,
-        letters: Option<Letters>,
-    ) -> Result<Search, RequestError> {
-        let Some(letters) = letters else { return Ok(Search::Absent) };
+        letters: Option<DeadLetterIds>,
+    ) -> Result<DeadLetterSearch, RequestError> {
+        let Some(letters) = letters else { return Ok(DeadLetterSearch::Absent) };
         let (name, mut found) = (names::unescape(queue), None);
         let (mut count, mut is_in_doubt, mut reaches_back) = (0, false, false);
         for dead in &self.dead_logs {
@@ -243,18 +243,18 @@ impl<'a> Place<'a> {
         }
         let Some((dead, letter, id, failure)) = found else {
             let is_certain = !is_in_doubt && (reaches_back || count >= letters.stored);
-            return Ok(if is_certain { Search::Absent } else { Search::Incomplete });
+            return Ok(if is_certain { DeadLetterSearch::Absent } else { DeadLetterSearch::Incomplete });
         };
         let in_queues = client.call(command::LocateJob { topic: Some(dead.as_str().into()), offset: letter }).await?;
-        let is_closed = |it: &JobInQueue| it.queue == REDRIVE_QUEUE && matches!(it.stage, Stage::Finished { .. });
+        let is_closed = |it: &JobInQueue| it.queue == REDRIVE_QUEUE && matches!(it.stage, JobStage::Finished { .. });
         let retry = client.call(command::FindId { topic: self.topic(), id }).await?.next();
-        Ok(Search::Found(Failure { is_open: !in_queues.iter().any(is_closed), retry, ..failure }))
+        Ok(DeadLetterSearch::Found(JobFailure { is_open: !in_queues.iter().any(is_closed), retry, ..failure }))
     }
 }
 
 /// The result of the search for a job's dead letter.
-enum Search {
-    Found(Failure),
+enum DeadLetterSearch {
+    Found(JobFailure),
     Absent,
     /// Letters were removed, or can't be read.
     Incomplete,
@@ -293,9 +293,9 @@ async fn each_letter(
     Ok(!has_gap)
 }
 
-fn failure_of(letter: &Message<'_>) -> Failure {
+fn failure_of(letter: &Message<'_>) -> JobFailure {
     let text = |what| noted(letter, what).map(|bytes| String::from_utf8_lossy(bytes).into_owned());
-    Failure {
+    JobFailure {
         at_ms: letter.timestamp_ms,
         deliveries: text("deliveries").unwrap_or_default(),
         reason: text("reason").unwrap_or_default(),

@@ -1,7 +1,7 @@
 //! Lists, resets and deletes Kafka's groups for the clients of other protocols. Each command is a
 //! [script](super::script).
 
-use super::script::{Client, Order, Script};
+use super::script::{Client, Script, ScriptOrder};
 use crate::engine::api::Isolation;
 use crate::engine::api::{
     Assignment, Command, Commit, ExpectedLeader, FoundOffset, GroupOffset, GroupReport, GroupState, GroupView,
@@ -27,12 +27,12 @@ const DELETE_BATCHES_MAX: usize = 16;
 pub(crate) enum GroupRequest {
     List { topic: Option<String>, group: Option<Arc<str>> },
     DescribeShare { group: Arc<str> },
-    Reset { topic: String, group: Arc<str>, to: Target },
+    Reset { topic: String, group: Arc<str>, to: ResetTarget },
     Delete { group: Arc<str> },
 }
 
 /// Where a group is to continue.
-pub(crate) enum Target {
+pub(crate) enum ResetTarget {
     All(SeekTo),
     /// Offsets by the indexes of their partitions.
     Positions(BTreeMap<u32, u64>),
@@ -40,7 +40,7 @@ pub(crate) enum Target {
 
 /// A reply, or a part of one.
 pub(crate) enum Response {
-    Group(Report),
+    Group(GroupSummary),
     /// Ends a list of so many groups.
     End(u64),
     /// The new offsets by the indexes of their partitions.
@@ -50,7 +50,7 @@ pub(crate) enum Response {
 }
 
 /// A group, with the partitions that were asked for and that the client may see.
-pub(crate) struct Report {
+pub(crate) struct GroupSummary {
     pub(crate) view: GroupView,
     /// The partitions of each member of `view`.
     pub(crate) assigned: Vec<Vec<TopicPartition>>,
@@ -60,7 +60,7 @@ pub(crate) struct Report {
     owners: BTreeMap<TopicPartition, usize>,
 }
 
-impl Report {
+impl GroupSummary {
     pub(crate) fn lag(&self) -> u64 {
         self.offsets.iter().map(|offset| offset.lag).sum()
     }
@@ -74,7 +74,7 @@ impl Report {
 impl GroupRequest {
     /// `encode` appends a response in the form of the protocol.
     pub(crate) fn script(self, encode: impl Fn(&mut Vec<u8>, &Response) + 'static) -> Script {
-        Script::new(Order::Alone, async move |client| {
+        Script::new(ScriptOrder::Alone, async move |client| {
             let mut out = Vec::new();
             let is_change = matches!(self, GroupRequest::Reset { .. } | GroupRequest::Delete { .. });
             let result = match self {
@@ -103,7 +103,7 @@ async fn list(
     encode: &dyn Fn(&mut Vec<u8>, &Response),
 ) -> Result<Response, RequestError> {
     let scope = match topic {
-        Some(name) => Some(Scope::of(client, &name).await?),
+        Some(name) => Some(PartitionScope::of(client, &name).await?),
         None => None,
     };
     let groups: Vec<Arc<str>> = match &only {
@@ -146,11 +146,15 @@ async fn describe_share(
         return Err(refusal(Code::NoGroup, format!("there is no share group {}", names::escape(group))));
     }
     let assigned = alloc::vec![Vec::new(); view.members.len()];
-    encode(out, &Response::Group(Report { view, assigned, offsets: Vec::new(), owners: BTreeMap::new() }));
+    encode(out, &Response::Group(GroupSummary { view, assigned, offsets: Vec::new(), owners: BTreeMap::new() }));
     Ok(Response::End(1))
 }
 
-async fn report(client: &Client, group: &Arc<str>, scope: Option<&Scope>) -> Result<Report, RequestError> {
+async fn report(
+    client: &Client,
+    group: &Arc<str>,
+    scope: Option<&PartitionScope>,
+) -> Result<GroupSummary, RequestError> {
     let report = command::Report { group: group.clone(), topic: scope.map(|scope| scope.topic.clone()) };
     let GroupReport { view, mut offsets } = ask_group(client, group, report).await?;
     offsets.retain(|offset| scope.is_none_or(|scope| scope.indexes.contains(&offset.place.index)));
@@ -177,24 +181,24 @@ async fn report(client: &Client, group: &Arc<str>, scope: Option<&Scope>) -> Res
     for (place, number) in &owners {
         assigned[*number].push(place.clone());
     }
-    Ok(Report { view, assigned, offsets, owners })
+    Ok(GroupSummary { view, assigned, offsets, owners })
 }
 
 /// All offsets are one commit, so a crash or a refusal leaves either all of them or none.
-async fn reset(client: &Client, name: &str, group: &Arc<str>, to: Target) -> Result<Response, RequestError> {
+async fn reset(client: &Client, name: &str, group: &Arc<str>, to: ResetTarget) -> Result<Response, RequestError> {
     // A search can read whole logs, so fail before it if the group can't be reset.
     ask_group(client, group, command::ResetCommits { group: group.clone(), commits: Vec::new() }).await?;
-    let Scope { topic, indexes } = Scope::of(client, name).await?;
+    let PartitionScope { topic, indexes } = PartitionScope::of(client, name).await?;
     let targets: Vec<(u32, SeekTo)> = match to {
-        Target::All(SeekTo::Offset(offset)) if indexes.len() > 1 => {
+        ResetTarget::All(SeekTo::Offset(offset)) if indexes.len() > 1 => {
             let message = format!(
                 "topic {name} has {} partitions, each with its own offsets; give a position, such as 0:{offset}",
                 indexes.len()
             );
             return Err(refusal(Code::BadName, message));
         }
-        Target::All(to) => indexes.clone().map(|index| (index, to)).collect(),
-        Target::Positions(all) => all.into_iter().map(|(index, offset)| (index, SeekTo::Offset(offset))).collect(),
+        ResetTarget::All(to) => indexes.clone().map(|index| (index, to)).collect(),
+        ResetTarget::Positions(all) => all.into_iter().map(|(index, offset)| (index, SeekTo::Offset(offset))).collect(),
     };
     let (mut commits, mut offsets) = (Vec::new(), BTreeMap::new());
     for (index, to) in targets {
@@ -259,21 +263,21 @@ async fn delete(client: &Client, group: &Arc<str>) -> Result<Response, RequestEr
 }
 
 /// The partitions that a name stands for.
-struct Scope {
+struct PartitionScope {
     topic: Arc<str>,
     indexes: Range<u32>,
 }
 
-impl Scope {
-    async fn of(client: &Client, name: &str) -> Result<Scope, RequestError> {
+impl PartitionScope {
+    async fn of(client: &Client, name: &str) -> Result<PartitionScope, RequestError> {
         let error = match partition_count(client, name).await {
-            Ok(count) => return Ok(Scope { topic: name.into(), indexes: 0..count }),
+            Ok(count) => return Ok(PartitionScope { topic: name.into(), indexes: 0..count }),
             Err(error) => error,
         };
         if let Some((topic, index)) = names::split_partition(name)
             && partition_count(client, topic).await.is_ok_and(|count| count > 1 && index < count)
         {
-            return Ok(Scope { topic: topic.into(), indexes: index..index + 1 });
+            return Ok(PartitionScope { topic: topic.into(), indexes: index..index + 1 });
         }
         Err(error)
     }

@@ -2,7 +2,7 @@
 //! [script](super::script).
 
 use super::kafka_groups::{LIST_BYTES_MAX, run_command};
-use super::script::{Client, Order, Script};
+use super::script::{Client, Script, ScriptOrder};
 use crate::engine::api::{TransactionPage, TransactionState, TransactionView, command};
 use crate::engine::budget::meter;
 use crate::engine::error::{Code, KafkaError, RequestError};
@@ -31,7 +31,7 @@ type Encode = dyn Fn(&mut Vec<u8>, &Response);
 
 impl TransactionRequest {
     pub(crate) fn script(self, encode: impl Fn(&mut Vec<u8>, &Response) + 'static) -> Script {
-        Script::new(Order::Alone, async move |client| {
+        Script::new(ScriptOrder::Alone, async move |client| {
             let mut out = Vec::new();
             let result = match self {
                 TransactionRequest::List { id: None } => list(&client, &mut out, &encode).await,

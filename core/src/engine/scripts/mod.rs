@@ -13,4 +13,4 @@ pub(crate) mod script;
 
 pub use failed::REDRIVE_QUEUE;
 pub use script::Script;
-pub(crate) use script::{Finished, Need, Order, Step};
+pub(crate) use script::{MemoryNeed, ScriptOrder, ScriptResult, ScriptStep};

@@ -15,7 +15,7 @@ use bytes::Bytes;
 pub(crate) type CheckLimits = Rc<dyn Fn(&Attributes, usize) -> Result<(), RequestError>>;
 
 /// What a redrive has done with one letter.
-pub(crate) struct Redriven {
+pub(crate) struct RedriveResult {
     /// The letter's offset in the dead-letter log.
     pub(crate) letter: u64,
     /// The offset of the new message, or why the letter stays.

@@ -3,9 +3,9 @@
 //! A script is a client inside its connection: it can do nothing that the connection could not do with single requests, and each of
 //! them is checked on its own. A crash between two of them is the same as a crash between two requests of any client.
 
-use crate::engine::acl::Needs;
-use crate::engine::api::change::{self, Fallback};
-use crate::engine::api::{Command, Label, Reply, Request};
+use crate::engine::acl::RequiredAcls;
+use crate::engine::api::change::{self, UnreplicatedReply};
+use crate::engine::api::{Command, PartitionLabel, Reply, Request};
 use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::event::Now;
 use alloc::boxed::Box;
@@ -22,13 +22,13 @@ use core::task::{Context, Poll, Waker};
 pub struct Script {
     future: Pin<Box<dyn Future<Output = Vec<u8>>>>,
     client: Client,
-    order: Order,
-    needs: Needs,
+    order: ScriptOrder,
+    needs: RequiredAcls,
 }
 
 /// How a script is ordered among the other requests of its connection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Order {
+pub(crate) enum ScriptOrder {
     /// It begins when all earlier requests have their replies, so it sees what they have done. Later ones wait for it.
     Alone,
     /// As a publish: it begins at once, and later requests begin as soon as it waits.
@@ -36,28 +36,28 @@ pub(crate) enum Order {
 }
 
 /// What a script wants next.
-pub(crate) enum Step {
+pub(crate) enum ScriptStep {
     /// With the index 0 it waits for the reply. With any other it goes on, and so has several requests under way.
     Run(u32, Request),
     /// It has done so much work, and goes on when its session has a turn.
     Pause(u64),
     /// As `Pause`, and it may have to wait for memory.
-    Need(Need, u64),
+    Need(MemoryNeed, u64),
     /// It waits for a reply.
     Wait,
-    Done(Finished),
+    Done(ScriptResult),
 }
 
 /// How a script has ended.
-pub(crate) struct Finished {
+pub(crate) struct ScriptResult {
     pub(crate) reply: Vec<u8>,
     /// `None`: the reply tells of no [change].
-    pub(crate) fallback: Option<Fallback>,
+    pub(crate) fallback: Option<UnreplicatedReply>,
 }
 
 /// Why a script is about to take much more memory than its request has (P13).
 #[derive(Clone, Copy)]
-pub(crate) enum Need {
+pub(crate) enum MemoryNeed {
     /// It begins to unpack a batch.
     NewBatch,
     /// It goes on unpacking.
@@ -74,14 +74,14 @@ pub(crate) struct Client(Rc<Exchange>);
 
 #[derive(Default)]
 struct Exchange {
-    step: Cell<Option<Step>>,
+    step: Cell<Option<ScriptStep>>,
     replies: RefCell<VecDeque<(u32, Result<Reply, RequestError>)>>,
     now: Cell<Now>,
-    label: Cell<Option<Label>>,
+    label: Cell<Option<PartitionLabel>>,
     bytes: Cell<u64>,
     delays_stop: Cell<bool>,
     is_in_pair: Cell<bool>,
-    fallback: Cell<Option<Fallback>>,
+    fallback: Cell<Option<UnreplicatedReply>>,
 }
 
 impl Client {
@@ -102,7 +102,7 @@ impl Client {
     /// is no memory yet, so the request may run twice.
     async fn query(&self, request: Request) -> Result<Reply, RequestError> {
         loop {
-            self.need(Need::Query, 0).await;
+            self.need(MemoryNeed::Query, 0).await;
             match self.run_once(request.clone()).await {
                 Err(error) if error.kind == ErrorKind::ResultDropped => {}
                 result => return result,
@@ -111,7 +111,7 @@ impl Client {
     }
 
     async fn run_once(&self, request: Request) -> Result<Reply, RequestError> {
-        self.step(Step::Run(0, request)).await;
+        self.step(ScriptStep::Run(0, request)).await;
         // The replies to requests that it has begun stay.
         let take = || {
             let mut replies = self.0.replies.borrow_mut();
@@ -125,7 +125,7 @@ impl Client {
     /// has to wait, so does the script. The next request of the connection begins when the script waits for a reply. It
     /// has to take all before it ends.
     pub(crate) async fn begin(&self, index: u32, request: Request) {
-        self.step(Step::Run(index, request)).await;
+        self.step(ScriptStep::Run(index, request)).await;
     }
 
     /// The next reply to a request that it has begun.
@@ -139,21 +139,21 @@ impl Client {
     }
 
     /// The label of the last reply that had one.
-    pub(crate) fn take_label(&self) -> Option<Label> {
+    pub(crate) fn take_label(&self) -> Option<PartitionLabel> {
         self.0.label.take()
     }
 
     /// Counts [work](crate::engine::budget::meter) of its own, and lets other clients have their turns (P13).
     pub(crate) async fn pause(&self, work: u64) {
-        self.step(Step::Pause(work)).await;
+        self.step(ScriptStep::Pause(work)).await;
     }
 
     /// As [`Client::pause`], and waits for its turn if many requests need memory.
-    pub(crate) async fn need(&self, need: Need, work: u64) {
-        self.step(Step::Need(need, work)).await;
+    pub(crate) async fn need(&self, need: MemoryNeed, work: u64) {
+        self.step(ScriptStep::Need(need, work)).await;
     }
 
-    async fn step(&self, step: Step) {
+    async fn step(&self, step: ScriptStep) {
         let mut step = Some(step);
         poll_fn(|_| match step.take() {
             None => Poll::Ready(()),
@@ -178,12 +178,12 @@ impl Client {
     /// The script is a [change], and replies with this result.
     pub(crate) fn tells_of_change<T>(&self, result: &Result<T, RequestError>) {
         if result.as_ref().err().is_none_or(change::may_mean_done) {
-            self.set_fallback(Fallback::Error);
+            self.set_fallback(UnreplicatedReply::Error);
         }
     }
 
     /// In a pair, the client gets this in place of the script's reply unless all that it has done is replicated.
-    pub(crate) fn set_fallback(&self, fallback: Fallback) {
+    pub(crate) fn set_fallback(&self, fallback: UnreplicatedReply) {
         self.0.fallback.set(Some(fallback));
     }
 
@@ -211,18 +211,18 @@ impl Client {
 
 impl Script {
     /// `run` may wait for nothing but its [`Client`].
-    pub(crate) fn new(order: Order, run: impl AsyncFnOnce(Client) -> Vec<u8> + 'static) -> Script {
+    pub(crate) fn new(order: ScriptOrder, run: impl AsyncFnOnce(Client) -> Vec<u8> + 'static) -> Script {
         let client = Client::default();
         let its = client.clone();
-        Script { future: Box::pin(async move { run(its).await }), client, order, needs: Needs::default() }
+        Script { future: Box::pin(async move { run(its).await }), client, order, needs: RequiredAcls::default() }
     }
 
-    pub(crate) fn order(&self) -> Order {
+    pub(crate) fn order(&self) -> ScriptOrder {
         self.order
     }
 
     /// Says what ACLs must allow for each of its operations.
-    pub(crate) fn needing(self, needs: Needs) -> Script {
+    pub(crate) fn needing(self, needs: RequiredAcls) -> Script {
         Script { needs, ..self }
     }
 
@@ -232,7 +232,7 @@ impl Script {
         self
     }
 
-    pub(crate) fn needs(&self) -> Needs {
+    pub(crate) fn needs(&self) -> RequiredAcls {
         self.needs
     }
 
@@ -256,16 +256,16 @@ impl Script {
         self.client.0.replies.borrow_mut().push_back((index, reply));
     }
 
-    pub(crate) fn give_label(&self, label: Label) {
+    pub(crate) fn give_label(&self, label: PartitionLabel) {
         self.client.0.label.set(Some(label));
     }
 
     /// Begins, or goes on.
-    pub(crate) fn advance(&mut self, now: Now) -> Step {
+    pub(crate) fn advance(&mut self, now: Now) -> ScriptStep {
         self.client.0.now.set(now);
         match self.future.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
-            Poll::Ready(reply) => Step::Done(Finished { reply, fallback: self.client.0.fallback.take() }),
-            Poll::Pending => self.client.0.step.take().unwrap_or(Step::Wait),
+            Poll::Ready(reply) => ScriptStep::Done(ScriptResult { reply, fallback: self.client.0.fallback.take() }),
+            Poll::Pending => self.client.0.step.take().unwrap_or(ScriptStep::Wait),
         }
     }
 }

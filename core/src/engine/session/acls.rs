@@ -2,7 +2,7 @@
 
 use super::Sessions;
 use super::connection::{Session, SignOut};
-use crate::engine::acl::{ProvisionedUser, Standing};
+use crate::engine::acl::{ProvisionedUser, RegistryState};
 use crate::engine::context::Context;
 use crate::engine::operation::Principal;
 use alloc::sync::Arc;
@@ -26,7 +26,7 @@ impl Session {
 impl Sessions {
     /// Open connections get the new ACLs at once. Those whose credential is gone are closed.
     pub(crate) fn update_provisioned(&mut self, cx: &mut Context) {
-        if cx.provisioned.standing() == Standing::Unknown {
+        if cx.provisioned.standing() == RegistryState::Unknown {
             return;
         }
         for session in self.by_id.values_mut() {

@@ -2,9 +2,9 @@
 //!
 //! A refusal is the same whether the topic exists or not (P14), because it comes before the topic is looked for.
 
-use super::rights::{self, Grants, Missing};
+use super::rights::{self, Grants, MissingRight};
 use crate::engine::access::{Right, Users, host};
-use crate::engine::acl::{Change, show_host};
+use crate::engine::acl::{AccessChange, show_host};
 use crate::engine::api::{
     GroupCommand, KafkaGroupCommand, LogCommand, QueueCommand, RecordChange, Request, SeekTo, TopicCommand, name_of,
 };
@@ -31,7 +31,7 @@ const NAME_CHARS_MAX: usize = 250;
 
 /// A kind of refusal.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Kind {
+struct RefusalKind {
     user: String,
     host: String,
     verb: &'static str,
@@ -42,9 +42,9 @@ struct Kind {
 /// How many refusals of each kind were not reported. So a client that repeats a refused request can't fill the operator's
 /// log.
 #[derive(Default)]
-pub(super) struct Refusals(BTreeMap<Kind, u64>);
+pub(super) struct UnreportedRefusals(BTreeMap<RefusalKind, u64>);
 
-impl Refusals {
+impl UnreportedRefusals {
     /// Fails if the caller may not send this request to a broker with users.
     pub(super) fn authorize(
         &mut self,
@@ -64,24 +64,27 @@ impl Refusals {
         let Err(missing) = checked else { return Ok(()) };
         let verb = request.verb();
         let needs = match missing {
-            Missing::Acl { operation: Some(operation), resource, name } => {
+            MissingRight::Acl { operation: Some(operation), resource, name } => {
                 let name = String::from_iter(name.chars().take(NAME_CHARS_MAX));
                 Some(format!("{}:{}:{name}", operation.name(), resource.name()))
             }
             _ => None,
         };
-        self.count_kind(cx, Kind { user: principal.name().into(), host: host(caller.peer()).into(), verb, needs });
+        self.count_kind(
+            cx,
+            RefusalKind { user: principal.name().into(), host: host(caller.peer()).into(), verb, needs },
+        );
         Err(denial(principal.name(), verb, missing))
     }
 
     /// Reports a refusal, or counts it if the same was reported lately. `user` is who the client is or wants to be.
     pub(super) fn count(&mut self, cx: &mut Context, caller: &Caller, user: &str, verb: &'static str) {
-        self.count_kind(cx, Kind { user: user.into(), host: host(caller.peer()).into(), verb, needs: None });
+        self.count_kind(cx, RefusalKind { user: user.into(), host: host(caller.peer()).into(), verb, needs: None });
     }
 
-    fn count_kind(&mut self, cx: &mut Context, mut kind: Kind) {
+    fn count_kind(&mut self, cx: &mut Context, mut kind: RefusalKind) {
         if self.0.len() >= REFUSALS_MAX && !self.0.contains_key(&kind) {
-            kind = Kind { user: "(others)".into(), host: "(others)".into(), verb: "(others)", needs: None };
+            kind = RefusalKind { user: "(others)".into(), host: "(others)".into(), verb: "(others)", needs: None };
         }
         if self.0.is_empty() {
             cx.timers.set(cx.now().after_ms(REFUSALS_MS), Timer::Refusals);
@@ -107,22 +110,22 @@ impl Refusals {
 }
 
 /// It names the right, because the verb may be one that the broker runs for a command of Redis or Kafka.
-fn denial(user: &str, verb: &str, missing: Missing<'_>) -> RequestError {
+fn denial(user: &str, verb: &str, missing: MissingRight<'_>) -> RequestError {
     let word = |right: Right| Right::ALL[right as usize].1;
     let (right, object, scope) = match missing {
-        Missing::SignIn => return RequestError::new(Code::Denied, "sign in first, with AUTH <user> <password>"),
-        Missing::Acl { operation, resource, name } => {
+        MissingRight::SignIn => return RequestError::new(Code::Denied, "sign in first, with AUTH <user> <password>"),
+        MissingRight::Acl { operation, resource, name } => {
             let (operation, name) = (operation.map_or("this", |operation| operation.name()), name.escape_debug());
             let message = format!("no ACL allows {user} {operation} for the {} {name}", resource.name());
             return RequestError::new(Code::Denied, message);
         }
-        Missing::AllTopics(Right::Provision) => ("provision", String::new(), String::new()),
-        Missing::Topic(right, topic) => (word(right), format!(" for the topic {topic}"), String::new()),
-        Missing::AllTopics(right) => (word(right), String::new(), " for all topics".into()),
-        Missing::KafkaGroup(right, group) => {
+        MissingRight::AllTopics(Right::Provision) => ("provision", String::new(), String::new()),
+        MissingRight::Topic(right, topic) => (word(right), format!(" for the topic {topic}"), String::new()),
+        MissingRight::AllTopics(right) => (word(right), String::new(), " for all topics".into()),
+        MissingRight::KafkaGroup(right, group) => {
             (word(right), String::new(), format!(" for {}", group_commit::shown_name(group)))
         }
-        Missing::TransactionalId(id, other) => {
+        MissingRight::TransactionalId(id, other) => {
             let other = other.map(|right| format!(", or {} for all topics", word(right)));
             ("transact", format!(" for the transactional id {}", names::escape(id)), other.unwrap_or_default())
         }
@@ -136,7 +139,7 @@ fn text(text: &str) -> FieldValue {
     FieldValue::Text(text.into())
 }
 
-fn report_refusal(cx: &Context, Kind { user, host, verb, needs }: &Kind, times: u64) {
+fn report_refusal(cx: &Context, RefusalKind { user, host, verb, needs }: &RefusalKind, times: u64) {
     let mut fields = Vec::from([
         ("action", text("REFUSED")),
         ("verb", text(verb)),
@@ -247,16 +250,16 @@ pub(crate) fn audit_transaction_abort(cx: &Context, caller: &Caller, id: &str) {
 }
 
 /// Tells the operator who has changed an ACL or a credential.
-pub(crate) fn audit_provisioning(cx: &Context, caller: &Caller, change: &Change) {
+pub(crate) fn audit_provisioning(cx: &Context, caller: &Caller, change: &AccessChange) {
     let action = match change {
-        Change::AddAcl(_) => "ACL_ADDED",
-        Change::RemoveAcl(_) => "ACL_REMOVED",
-        Change::SetCredential { .. } => "SCRAM_SET",
-        Change::RemoveCredential { .. } => "SCRAM_REMOVED",
+        AccessChange::AddAcl(_) => "ACL_ADDED",
+        AccessChange::RemoveAcl(_) => "ACL_REMOVED",
+        AccessChange::SetCredential { .. } => "SCRAM_SET",
+        AccessChange::RemoveCredential { .. } => "SCRAM_REMOVED",
     };
     let mut fields = Vec::from([("action", text(action)), ("principal", text(change.user()))]);
     match change {
-        Change::AddAcl(acl) | Change::RemoveAcl(acl) => fields.extend([
+        AccessChange::AddAcl(acl) | AccessChange::RemoveAcl(acl) => fields.extend([
             ("permission", text(acl.rule.permission.name())),
             ("operation", text(acl.rule.operation.name())),
             ("resource", text(acl.resource.name())),
@@ -264,8 +267,10 @@ pub(crate) fn audit_provisioning(cx: &Context, caller: &Caller, change: &Change)
             ("name", text(&acl.name)),
             ("host", text(&show_host(acl.rule.host))),
         ]),
-        Change::SetCredential { credential, .. } => fields.push(("mechanism", text(credential.algorithm.mechanism()))),
-        Change::RemoveCredential { algorithm, .. } => fields.push(("mechanism", text(algorithm.mechanism()))),
+        AccessChange::SetCredential { credential, .. } => {
+            fields.push(("mechanism", text(credential.algorithm.mechanism())))
+        }
+        AccessChange::RemoveCredential { algorithm, .. } => fields.push(("mechanism", text(algorithm.mechanism()))),
     }
     fields.extend([("user", text(caller.principal().name())), ("peer", text(caller.peer()))]);
     cx.report("AUDIT", fields);

@@ -3,10 +3,10 @@
 use super::replies::Replies;
 use super::scripts::{self, Scripts};
 use crate::engine::access::Identity;
-use crate::engine::acl::Needs;
-use crate::engine::api::{FanOut, Input, Request, SuspectedProducer, Ticket};
-use crate::engine::budget::account::Part;
-use crate::engine::budget::memory::Use;
+use crate::engine::acl::RequiredAcls;
+use crate::engine::api::{FanOut, Input, OperationId, Request, SuspectedProducer};
+use crate::engine::budget::account::Reservation;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::config::Config;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
@@ -15,7 +15,7 @@ use crate::engine::effect::{Effect, FileId};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::operation::{CallerControl, Operation, Output, Principal};
 use crate::engine::scram::Credential;
-use crate::engine::scripts::{Script, Step};
+use crate::engine::scripts::{Script, ScriptStep};
 use crate::engine::units::Instant;
 use crate::engine::wire::{Codec, Form, Limits, Next, Traits, UnservedRequest, codec_for, is_for_standby};
 use alloc::boxed::Box;
@@ -39,7 +39,7 @@ pub(super) const SESSION_BYTES: u64 = 4 << 10;
 
 /// Why a client is disconnected.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Overdue {
+enum DisconnectReason {
     /// It has not taken a byte of its replies (`--send-stall`).
     TakesNothing,
     /// It has not sent the rest of a request (`--request-time`).
@@ -57,7 +57,7 @@ pub(super) enum SignOut {
 
 /// How far a connection is closed.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Stage {
+enum CloseStage {
     Open,
     /// No more requests run. The connection is closed after the last reply.
     Closing,
@@ -81,7 +81,7 @@ pub(super) struct Session {
     codec: Option<Box<dyn Codec>>,
     replies: Replies,
     scripts: Scripts,
-    stage: Stage,
+    stage: CloseStage,
     /// It is closed because it has taken too much memory.
     is_evicted: bool,
     /// See [`Session::sign_out`].
@@ -96,7 +96,7 @@ pub(super) struct Session {
     /// The time of its timer, which checks the limits of [`Session::deadline`].
     timer: Option<Instant>,
     /// What it takes of the memory (P13).
-    memory: Part,
+    memory: Reservation,
 }
 
 /// What a client has shown that can make it a provisioned user.
@@ -123,7 +123,7 @@ impl Session {
             codec: None,
             replies: Replies::default(),
             scripts: Scripts::default(),
-            stage: Stage::Open,
+            stage: CloseStage::Open,
             is_evicted: false,
             drops_refusals: false,
             is_reading: true,
@@ -131,7 +131,7 @@ impl Session {
             stuck_since: cx.now(),
             unfinished_since: None,
             timer: None,
-            memory: cx.memory.part(Use::Clients),
+            memory: cx.memory.part(MemoryCategory::Clients),
         };
         session.count_memory();
         session
@@ -189,7 +189,10 @@ impl Session {
 
     /// Whether nothing ties it to this broker: each request that has begun has its whole reply.
     pub(super) fn is_between_requests(&self) -> bool {
-        self.stage == Stage::Open && !self.has_scripts() && !self.is_waiting_for_replies() && self.replies.unsent() == 0
+        self.stage == CloseStage::Open
+            && !self.has_scripts()
+            && !self.is_waiting_for_replies()
+            && self.replies.unsent() == 0
     }
 
     /// Goes on in the next broker of the process. The time in which none has read from it does not count.
@@ -197,7 +200,7 @@ impl Session {
         (self.has_turn, self.timer, self.scripts) = (false, None, Scripts::default());
         (self.last_request, self.unfinished_since) = (cx.now(), None);
         self.codec.iter_mut().for_each(|codec| codec.set_traits(traits(cx)));
-        self.memory = cx.memory.part(Use::Clients);
+        self.memory = cx.memory.part(MemoryCategory::Clients);
         self.count_memory();
     }
 
@@ -220,7 +223,7 @@ impl Session {
     pub(super) fn may_take(&self, config: &Config) -> bool {
         !self.caller.is_blocked()
             && !self.scripts.block()
-            && self.stage == Stage::Open
+            && self.stage == CloseStage::Open
             && self.replies.unanswered() < config.unanswered_max as usize
             && self.replies.bytes() < config.unsent_bytes_max
     }
@@ -269,12 +272,12 @@ impl Session {
 
     /// Gives an id and a place among the replies to the request that was just decoded.
     #[inline]
-    pub(super) fn open(&mut self, form: Option<Form>) -> Ticket {
-        Ticket { connection: self.caller.connection(), request: self.replies.open(form) }
+    pub(super) fn open(&mut self, form: Option<Form>) -> OperationId {
+        OperationId { connection: self.caller.connection(), request: self.replies.open(form) }
     }
 
     #[inline]
-    pub(super) fn operation(&self, id: Ticket, is_for_streams: bool) -> Operation {
+    pub(super) fn operation(&self, id: OperationId, is_for_streams: bool) -> Operation {
         Operation {
             id,
             caller: self.caller.clone(),
@@ -284,13 +287,13 @@ impl Session {
             knows_partitions: self.knows_partitions,
             is_in_rotation: false,
             is_held_change: false,
-            needs: Needs::default(),
+            needs: RequiredAcls::default(),
             delayed_since: None,
         }
     }
 
     /// The same for a change in a pair.
-    pub(super) fn change(&mut self, id: Ticket, is_for_streams: bool) -> Operation {
+    pub(super) fn change(&mut self, id: OperationId, is_for_streams: bool) -> Operation {
         if !self.is_of_script(id.request) {
             self.replies.begin_change(id.request);
         }
@@ -306,7 +309,7 @@ impl Session {
     }
 
     /// Those of the script that has made the last operation.
-    pub(super) fn needs_of_script(&self) -> Needs {
+    pub(super) fn needs_of_script(&self) -> RequiredAcls {
         self.scripts.needs
     }
 
@@ -329,22 +332,22 @@ impl Session {
     }
 
     /// The next request of any script that can go on, or the work that one has done instead.
-    pub(super) fn next_of_script(&mut self, cx: &Context) -> Option<Result<(Ticket, Request), u64>> {
+    pub(super) fn next_of_script(&mut self, cx: &Context) -> Option<Result<(OperationId, Request), u64>> {
         loop {
             let is_first = |number| self.replies.are_due_before(number);
             match self.scripts.advance(cx.io.now(), self.caller.blocks_scripts(), is_first)? {
-                (number, Step::Run(index, next)) => {
+                (number, ScriptStep::Run(index, next)) => {
                     self.drop_reply_if_signed_out(number);
                     let request = scripts::operation(number, index);
-                    return Some(Ok((Ticket { connection: self.caller.connection(), request }, next)));
+                    return Some(Ok((OperationId { connection: self.caller.connection(), request }, next)));
                 }
-                (_, Step::Pause(work)) => return Some(Err(work)),
-                (_, Step::Need(need, work)) => {
+                (_, ScriptStep::Pause(work)) => return Some(Err(work)),
+                (_, ScriptStep::Need(need, work)) => {
                     self.scripts.note_need(&cx.memory, self.caller.connection(), need);
                     return Some(Err(work));
                 }
-                (_, Step::Wait) => {}
-                (number, Step::Done(reply)) => {
+                (_, ScriptStep::Wait) => {}
+                (number, ScriptStep::Done(reply)) => {
                     self.last_request = cx.now();
                     self.replies.end_script(cx, number, reply);
                 }
@@ -475,13 +478,13 @@ impl Session {
         let connection = self.caller.connection();
         // A client that has to wait for its turn, or for a reply, may send a little ahead.
         let is_drained = takes_requests && self.may_take(&cx.config) && !self.has_turn;
-        let has_finished = self.stage == Stage::Closing || (self.caller.has_ended() && is_drained);
+        let has_finished = self.stage == CloseStage::Closing || (self.caller.has_ended() && is_drained);
         if has_finished && !self.is_waiting_for_replies() {
-            self.stage = Stage::Closed;
+            self.stage = CloseStage::Closed;
             cx.io.tell(Effect::Disconnect { connection, now: false });
         }
-        let on = self.stage == Stage::Open && (is_drained || self.input.len() < INPUT_BYTES_MAX);
-        if on != self.is_reading && self.stage != Stage::Closed {
+        let on = self.stage == CloseStage::Open && (is_drained || self.input.len() < INPUT_BYTES_MAX);
+        if on != self.is_reading && self.stage != CloseStage::Closed {
             self.is_reading = on;
             cx.io.tell(Effect::SetReading { connection, on });
         }
@@ -494,7 +497,7 @@ impl Session {
 
     /// Runs no more requests, and closes the connection after the last reply.
     pub(super) fn close(&mut self) {
-        self.stage = self.stage.max(Stage::Closing);
+        self.stage = self.stage.max(CloseStage::Closing);
         self.codec.iter_mut().for_each(|codec| codec.drop_unfinished());
     }
 
@@ -507,7 +510,7 @@ impl Session {
     /// Closes the connection at once and drops the unsent replies.
     pub(super) fn cut_off(&mut self, cx: &Context) {
         self.close();
-        self.stage = Stage::Closed;
+        self.stage = CloseStage::Closed;
         self.caller.cut_off();
         // The backend is about to free what was emitted.
         self.input = Input::default();
@@ -536,14 +539,14 @@ impl Session {
     pub(super) fn evict(&mut self, cx: &mut Context) {
         self.choose_codec(cx);
         if self.codec.is_none()
-            || self.stage != Stage::Open
+            || self.stage != CloseStage::Open
             || self.is_waiting_for_replies()
             || self.replies.unsent() > 0
         {
             return self.cut_off(cx);
         }
         self.input = Input::default();
-        self.close_with(cx, cx.memory.refusal(Use::Clients));
+        self.close_with(cx, cx.memory.refusal(MemoryCategory::Clients));
     }
 
     /// Whether it is a Kafka producer whose batches are not all answered, and that has taken all other responses.
@@ -585,7 +588,7 @@ impl Session {
     /// The request because of which it is being closed.
     #[inline]
     pub(super) fn take_unserved(&mut self) -> Option<UnservedRequest> {
-        self.codec.as_mut().filter(|_| self.stage != Stage::Open)?.take_unserved()
+        self.codec.as_mut().filter(|_| self.stage != CloseStage::Open)?.take_unserved()
     }
 
     pub(super) fn disarm(&mut self, cx: &mut Context) {
@@ -606,12 +609,12 @@ impl Session {
         }
         match self.deadline(&cx.config).filter(|(at, _)| *at <= now) {
             None => {}
-            Some((_, Overdue::TakesNothing)) => self.cut_off(cx),
-            Some((_, Overdue::Idle)) => {
+            Some((_, DisconnectReason::TakesNothing)) => self.cut_off(cx),
+            Some((_, DisconnectReason::Idle)) => {
                 self.close();
                 self.flow(cx, takes_requests);
             }
-            Some((_, Overdue::Request)) => {
+            Some((_, DisconnectReason::Request)) => {
                 let message = format!(
                     "the request was not complete after {} ms, the most that --request-time allows; nothing of it was done and the connection is closed",
                     cx.config.request_ms_max
@@ -623,17 +626,17 @@ impl Session {
     }
 
     /// When the client has to be disconnected if it does nothing more, and why.
-    fn deadline(&self, config: &Config) -> Option<(Instant, Overdue)> {
+    fn deadline(&self, config: &Config) -> Option<(Instant, DisconnectReason)> {
         let is_stuck = self.replies.unsent() > 0 && !self.caller.is_cut_off();
         let limit = |since: Option<Instant>, ms| {
-            since.filter(|_| ms > 0 && self.stage == Stage::Open).map(|at| at.after_ms(ms))
+            since.filter(|_| ms > 0 && self.stage == CloseStage::Open).map(|at| at.after_ms(ms))
         };
         // The time in which it has waited for its last reply, or has read it, does not count.
         let idle_since = self.last_request.max(self.stuck_since);
         let deadlines = [
-            (is_stuck.then(|| self.stuck_since.after_ms(config.send_stall_ms_max)), Overdue::TakesNothing),
-            (limit(self.unfinished_since, config.request_ms_max), Overdue::Request),
-            (limit(Some(idle_since), config.idle_ms_max), Overdue::Idle),
+            (is_stuck.then(|| self.stuck_since.after_ms(config.send_stall_ms_max)), DisconnectReason::TakesNothing),
+            (limit(self.unfinished_since, config.request_ms_max), DisconnectReason::Request),
+            (limit(Some(idle_since), config.idle_ms_max), DisconnectReason::Idle),
         ];
         deadlines.into_iter().filter_map(|(at, overdue)| Some((at?, overdue))).min_by_key(|(at, _)| *at)
     }

@@ -32,14 +32,16 @@ pub(crate) use audit::{audit_configs, audit_kafka_group, audit_provisioning, aud
 pub use inheritance::InheritedClients;
 
 use crate::engine::access::{self, Identity, Users};
-use crate::engine::api::{Reply, Request, SessionCommand, SuspectedProducer, Ticket};
-use crate::engine::budget::memory::Use;
+use crate::engine::api::{OperationId, Reply, Request, SessionCommand, SuspectedProducer};
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::context::limits::Limit;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{ConnectionId, Effect, FileId, ReplyPart};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::io::TaskId;
-use crate::engine::operation::{Block, Caller, CallerControl, HandlerResult, Operation, Outcome, Output, Principal};
+use crate::engine::operation::{
+    BlockReason, Caller, CallerControl, HandlerResult, Operation, Outcome, Output, Principal,
+};
 use crate::engine::sorted_map::{Key, SortedMap};
 use crate::engine::topic::Topics;
 use crate::engine::units::Instant;
@@ -48,13 +50,13 @@ use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
-use audit::Refusals;
+use audit::UnreportedRefusals;
 use bytes::Bytes;
 use connection::{SESSION_BYTES, Session, SignOut};
 use newcomers::{Newcomer, Newcomers};
-use sign_in::{Credential, SignIn, SignIns, Verdict};
-use turns::{Step, Turn, Turns};
-use unserved::Unserved;
+use sign_in::{Credential, SignIn, SignInResult, SignIns};
+use turns::{NextInput, Turn, Turns};
+use unserved::UnservedRequests;
 
 /// How many operators can connect when all places are taken.
 const OPERATORS: usize = 8;
@@ -82,8 +84,8 @@ pub(crate) struct Sessions {
     /// Replies can wait for an object store, so a busy producer always has batches that are stored and not answered.
     pub(crate) has_store: bool,
     sign_ins: SignIns,
-    refusals: Refusals,
-    unserved: Unserved,
+    refusals: UnreportedRefusals,
+    unserved: UnservedRequests,
     /// How many clients have connected.
     connections: u64,
     /// How many operations were refused, in the order of [`Code::ALL`].
@@ -99,8 +101,8 @@ impl Sessions {
             takes_requests: false,
             has_store: false,
             sign_ins: SignIns::new(),
-            refusals: Refusals::default(),
-            unserved: Unserved::default(),
+            refusals: UnreportedRefusals::default(),
+            unserved: UnservedRequests::default(),
             connections: 0,
             refused: [0; Code::ALL.len()],
         }
@@ -200,7 +202,7 @@ impl Sessions {
                 "{max} clients are connected from your address, the most that --max-per-address allows; close some of them"
             ));
         }
-        if is_operator { Ok(()) } else { cx.memory.check(Use::Clients) }
+        if is_operator { Ok(()) } else { cx.memory.check(MemoryCategory::Clients) }
     }
 
     pub(crate) fn reached(&mut self, id: ConnectionId, address: String) {
@@ -324,9 +326,9 @@ impl Sessions {
     pub(crate) fn next_operation(&mut self, cx: &mut Context, turn: &mut Turn) -> Option<Operation> {
         while let Some(session) = self.by_id.get_mut(&turn.connection()) {
             match turn.step(cx, session) {
-                Step::Run(op) => return Some(op),
-                Step::Answered => self.deliver(cx),
-                Step::End { is_cut_short } => {
+                NextInput::Run(op) => return Some(op),
+                NextInput::Answered => self.deliver(cx),
+                NextInput::End { is_cut_short } => {
                     if let Some(request) = session.take_unserved() {
                         self.unserved.report(cx, &session.caller, request);
                     }
@@ -366,7 +368,7 @@ impl Sessions {
         {
             return Err(RequestError::new(Code::Denied, "the user was removed or has another password"));
         }
-        if cx.memory.is_tight(Use::State) {
+        if cx.memory.is_tight(MemoryCategory::State) {
             let principal = caller.principal();
             cx.memory.set_user(principal.is_among_others(cx.config.users.as_ref()).then(|| principal.name()));
         }
@@ -438,14 +440,14 @@ impl Sessions {
     }
 
     /// The session runs no further request before this operation has its result. Meanwhile it takes this much memory.
-    pub(crate) fn block(&self, operation: Ticket, block: Block, bytes: u64) {
+    pub(crate) fn block(&self, operation: OperationId, block: BlockReason, bytes: u64) {
         if let Some(session) = self.by_id.get(&operation.connection) {
             session.caller.block(operation.request, block, bytes);
         }
     }
 
     /// The operation waits no more.
-    pub(crate) fn unblock(&mut self, operation: Ticket) {
+    pub(crate) fn unblock(&mut self, operation: OperationId) {
         if let Some(session) = self.by_id.get_mut(&operation.connection) {
             session.caller.unblock(operation.request);
             self.turns.add(session);
@@ -482,7 +484,7 @@ impl Sessions {
         let Some((SignIn { op, name }, verdict)) = self.sign_ins.resume(cx, task) else { return };
         let Some(session) = self.by_id.get_mut(&op.id.connection) else { return };
         match verdict {
-            Verdict::Accepted { principal, credential, signature } => {
+            SignInResult::Accepted { principal, credential, signature } => {
                 session.caller.set_principal(principal);
                 session.proofs.credential = credential;
                 // A name belongs to the user who has given it.
@@ -494,7 +496,7 @@ impl Sessions {
                 cx.outbox.answer(op.id, reply);
             }
             // The password may be right. A client would give up if it were told otherwise.
-            Verdict::Refused(_) if session.proofs.has_early_challenge || cx.may_lack_users => {
+            SignInResult::Refused(_) if session.proofs.has_early_challenge || cx.may_lack_users => {
                 session.close();
                 if sign_in::user(cx, &name).is_some() {
                     self.refusals.count(cx, &op.caller, &name, "AUTH");
@@ -505,7 +507,7 @@ impl Sessions {
                 };
                 cx.outbox.refuse(op.id, RequestError::new(Code::Starting, sentence));
             }
-            Verdict::Refused(reason) => {
+            SignInResult::Refused(reason) => {
                 let refusal = self.refuse_sign_in(cx, &op, &name, reason);
                 cx.outbox.refuse(op.id, refusal);
             }

@@ -2,12 +2,12 @@
 //! their queries (P13).
 
 use crate::engine::api::ResultSize;
-use crate::engine::budget::account::Part;
-use crate::engine::budget::memory::{Memory, Use};
-use crate::engine::budget::permits::{Lane, Permit, Waiter};
+use crate::engine::budget::account::Reservation;
+use crate::engine::budget::memory::{Memory, MemoryCategory};
+use crate::engine::budget::permits::{Permit, PermitLane, PermitWaiter};
 use crate::engine::effect::ConnectionId;
 use crate::engine::operation::Output;
-use crate::engine::scripts::Need;
+use crate::engine::scripts::MemoryNeed;
 use core::mem;
 
 /// A reply of this size never needs a permit.
@@ -15,7 +15,7 @@ const SMALL_REPLY_BYTES: u64 = 8 << 10;
 /// A larger one always does.
 const LARGE_REPLY_BYTES: u64 = 128 << 10;
 
-/// A session has this from the first [`Need`] of a script until none of its scripts can go on. So a permit is never
+/// A session has this from the first [`MemoryNeed`] of a script until none of its scripts can go on. So a permit is never
 /// held across a wait.
 pub(super) struct Pacing {
     memory: Memory,
@@ -26,7 +26,7 @@ pub(super) struct Pacing {
     /// The memory of the last such result, if it is small.
     small_result_bytes: u64,
     /// Only the holder of the permit has a large one, and the caches make room for it.
-    large_result: Part,
+    large_result: Reservation,
 }
 
 impl Pacing {
@@ -37,7 +37,7 @@ impl Pacing {
             permit: None,
             is_querying: false,
             small_result_bytes: 0,
-            large_result: memory.part(Use::Caches),
+            large_result: memory.part(MemoryCategory::Caches),
         }
     }
 
@@ -51,16 +51,16 @@ impl Pacing {
         self.small_result_bytes
     }
 
-    pub(super) fn note(&mut self, need: Need) {
+    pub(super) fn note(&mut self, need: MemoryNeed) {
         match need {
-            Need::NewBatch => {
+            MemoryNeed::NewBatch => {
                 // Others have their turns between the batches of a request.
                 self.permit = None;
                 self.pace_unpacking();
             }
-            Need::Unpacking => self.pace_unpacking(),
-            Need::Query => self.is_querying = true,
-            Need::Response(bytes) => self.pace_reply(bytes),
+            MemoryNeed::Unpacking => self.pace_unpacking(),
+            MemoryNeed::Query => self.is_querying = true,
+            MemoryNeed::Response(bytes) => self.pace_reply(bytes),
         }
     }
 
@@ -85,23 +85,26 @@ impl Pacing {
 
     /// Those who wait keep what they have unpacked. So turns begin early, and leave most memory to the holder.
     fn pace_unpacking(&mut self) {
-        if self.memory.account(Use::Clients).bytes() > self.memory.limit(Use::Clients) / 8 {
-            self.acquire(Lane::Unpacking, 0);
+        if self.memory.account(MemoryCategory::Clients).bytes() > self.memory.limit(MemoryCategory::Clients) / 8 {
+            self.acquire(PermitLane::Unpacking, 0);
         }
     }
 
     fn pace_reply(&mut self, bytes: u64) {
-        if bytes > if self.memory.is_crowded(Use::Clients) { SMALL_REPLY_BYTES } else { LARGE_REPLY_BYTES } {
+        if bytes > if self.memory.is_crowded(MemoryCategory::Clients) { SMALL_REPLY_BYTES } else { LARGE_REPLY_BYTES } {
             // A response can have many results, so it may become much larger than this one.
-            self.acquire(Lane::Replies, self.memory.room_for_reply(bytes).max(self.memory.limit(Use::Clients) / 2));
+            self.acquire(
+                PermitLane::Replies,
+                self.memory.room_for_reply(bytes).max(self.memory.limit(MemoryCategory::Clients) / 2),
+            );
         }
     }
 
-    fn acquire(&mut self, lane: Lane, room_bytes: u64) {
+    fn acquire(&mut self, lane: PermitLane, room_bytes: u64) {
         let permits = self.memory.permits();
-        if self.permit.is_none() && self.memory.left(Use::Clients) >= room_bytes {
+        if self.permit.is_none() && self.memory.left(MemoryCategory::Clients) >= room_bytes {
             self.permit = permits.try_take(lane);
         }
-        self.permit.get_or_insert_with(|| permits.request(lane, Waiter::Session(self.connection), room_bytes));
+        self.permit.get_or_insert_with(|| permits.request(lane, PermitWaiter::Session(self.connection), room_bytes));
     }
 }

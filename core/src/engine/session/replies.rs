@@ -3,7 +3,7 @@
 
 mod changes;
 
-use crate::engine::api::{Label, Level, Reply};
+use crate::engine::api::{Level, PartitionLabel, Reply};
 use crate::engine::effect::{FileId, FileRange, ReplyPart};
 use crate::engine::error::RequestError;
 use crate::engine::wire::{Codec, Form};
@@ -87,8 +87,8 @@ pub(super) struct Replies {
     slots: VecDeque<ReplySlot>,
     /// For operations without a result, by their numbers. They are not in the slots, so plain topics don't pay for
     /// them.
-    labels: BTreeMap<u64, Label>,
-    changes: changes::Changes,
+    labels: BTreeMap<u64, PartitionLabel>,
+    changes: changes::HeldChanges,
     /// The number of the operation in the first slot.
     first: u64,
     /// Requests from this number on get no reply.
@@ -165,7 +165,7 @@ impl Replies {
     }
 
     /// Notes what the reply has to tell of its partition, unless it has a special form.
-    pub(super) fn label(&mut self, number: u64, label: &Label) {
+    pub(super) fn label(&mut self, number: u64, label: &PartitionLabel) {
         if let Some(ReplySlot::Waiting(None)) = self.slot_mut(number) {
             self.labels.insert(number, label.clone());
         }

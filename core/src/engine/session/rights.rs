@@ -1,7 +1,7 @@
 //! Checks the right that the tables in `api/request/` name for a command, and those for its other topics.
 
 use crate::engine::access::{Right, Rights};
-use crate::engine::acl::{AclOperation, CLUSTER, Need, Needs, ProvisionedUser, Resource};
+use crate::engine::acl::{AclOperation, CLUSTER, ProvisionedUser, RequiredAcls, RequiredOperations, Resource};
 use crate::engine::api::{
     BrokerCommand, ConfigCommand, KafkaGroupCommand, KafkaTopicCommand, PartitionCommand, RecordChange, Request,
     SessionCommand, TopicCommand, TopicRef, TransactionCommand, name_of,
@@ -12,7 +12,7 @@ use crate::engine::topic::Topics;
 
 /// What a client lacks for a request. A topic has the name that the request gives it: to show that it is a partition
 /// would tell that the topic exists (P14).
-pub(super) enum Missing<'a> {
+pub(super) enum MissingRight<'a> {
     SignIn,
     Topic(Right, &'a str),
     AllTopics(Right),
@@ -35,18 +35,21 @@ pub(super) enum Grants<'a> {
 
 pub(super) struct Acls<'a> {
     user: &'a ProvisionedUser,
-    needs: Needs,
+    needs: RequiredAcls,
     peer: &'a str,
 }
 
 impl Grants<'_> {
     /// `named`: the name that the request gives the topic. Both are escaped.
-    fn for_topic<'a>(&self, right: Right, topic: &str, named: &'a str) -> Result<(), Missing<'a>> {
+    fn for_topic<'a>(&self, right: Right, topic: &str, named: &'a str) -> Result<(), MissingRight<'a>> {
         match self {
-            Grants::Rights(rights) => need(rights.permit(right, topic), Missing::Topic(right, named)),
+            Grants::Rights(rights) => need(rights.permit(right, topic), MissingRight::Topic(right, named)),
             Grants::Acls(acls) => {
-                let missing =
-                    Missing::Acl { operation: acls.needs.topic.on_resource, resource: Resource::Topic, name: named };
+                let missing = MissingRight::Acl {
+                    operation: acls.needs.topic.on_resource,
+                    resource: Resource::Topic,
+                    name: named,
+                };
                 need(acls.user.has(acls.needs.topic, Resource::Topic, &names::unescape(topic), acls.peer), missing)
             }
         }
@@ -54,9 +57,9 @@ impl Grants<'_> {
 }
 
 impl Acls<'_> {
-    fn check<'a>(&self, resource: Resource, name: &'a str) -> Result<(), Missing<'a>> {
+    fn check<'a>(&self, resource: Resource, name: &'a str) -> Result<(), MissingRight<'a>> {
         let needed = self.needs.of(resource);
-        let missing = Missing::Acl { operation: needed.on_resource, resource, name };
+        let missing = MissingRight::Acl { operation: needed.on_resource, resource, name };
         need(self.user.has(needed, resource, name, self.peer), missing)
     }
 }
@@ -67,10 +70,13 @@ pub(super) fn check_acls<'a>(
     request: &'a Request,
     user: &ProvisionedUser,
     op: &Operation,
-) -> Result<(), Missing<'a>> {
+) -> Result<(), MissingRight<'a>> {
     let (mut needs, peer) = (op.needs, op.caller.peer());
     let check_one = |operation, resource, name: &'a str| {
-        need(user.may(operation, resource, name, peer), Missing::Acl { operation: Some(operation), resource, name })
+        need(
+            user.may(operation, resource, name, peer),
+            MissingRight::Acl { operation: Some(operation), resource, name },
+        )
     };
     match request {
         Request::Broker { command: BrokerCommand::CheckAcl { operation, resource, name } } => {
@@ -84,9 +90,9 @@ pub(super) fn check_acls<'a>(
         }
         // Metadata can create a topic, and CreateTopics describes its configs.
         Request::KafkaTopic { command: KafkaTopicCommand::EnsureTopic, .. }
-        | Request::Topic { command: TopicCommand::Create { .. }, .. } => needs.topic = Need::CREATION,
+        | Request::Topic { command: TopicCommand::Create { .. }, .. } => needs.topic = RequiredOperations::CREATION,
         Request::Config { command, .. } if **command == ConfigCommand::DescribeConfigs => {
-            needs.topic = Need::of(AclOperation::DescribeConfigs);
+            needs.topic = RequiredOperations::of(AclOperation::DescribeConfigs);
         }
         _ => {}
     }
@@ -99,16 +105,16 @@ pub(super) fn check_acls<'a>(
 }
 
 /// Fails if a client that has not signed in may not send this request.
-pub(super) fn check_unknown(request: &Request) -> Result<(), Missing<'_>> {
+pub(super) fn check_unknown(request: &Request) -> Result<(), MissingRight<'_>> {
     match request {
-        Request::Session { command: SessionCommand::Consumer { .. } } => Err(Missing::SignIn),
+        Request::Session { command: SessionCommand::Consumer { .. } } => Err(MissingRight::SignIn),
         Request::Session { .. } => Ok(()),
-        _ => Err(Missing::SignIn),
+        _ => Err(MissingRight::SignIn),
     }
 }
 
 /// Fails if a user with these rights may not send this request.
-pub(super) fn check<'a>(topics: &Topics, request: &'a Request, grants: &Grants<'_>) -> Result<(), Missing<'a>> {
+pub(super) fn check<'a>(topics: &Topics, request: &'a Request, grants: &Grants<'_>) -> Result<(), MissingRight<'a>> {
     // A partition has the rights of its topic.
     let for_log = |right: Option<Right>, log: &'a TopicRef| {
         let Some(right) = right else { return Ok(()) };
@@ -116,7 +122,10 @@ pub(super) fn check<'a>(topics: &Topics, request: &'a Request, grants: &Grants<'
     };
     let for_all_topics = |right: Option<Right>| {
         let Some(right) = right else { return Ok(()) };
-        need(matches!(grants, Grants::Rights(rights) if rights.permit_everywhere(right)), Missing::AllTopics(right))
+        need(
+            matches!(grants, Grants::Rights(rights) if rights.permit_everywhere(right)),
+            MissingRight::AllTopics(right),
+        )
     };
     match request {
         Request::Publish(publish) => for_log(Some(Right::Publish), &publish.topic),
@@ -163,7 +172,11 @@ pub(super) fn check<'a>(topics: &Topics, request: &'a Request, grants: &Grants<'
     }
 }
 
-fn check_group<'a>(group: &'a str, command: &'a KafkaGroupCommand, grants: &Grants<'_>) -> Result<(), Missing<'a>> {
+fn check_group<'a>(
+    group: &'a str,
+    command: &'a KafkaGroupCommand,
+    grants: &Grants<'_>,
+) -> Result<(), MissingRight<'a>> {
     let right = command.right();
     for_group(grants, right, group)?;
     match command {
@@ -179,7 +192,11 @@ fn check_group<'a>(group: &'a str, command: &'a KafkaGroupCommand, grants: &Gran
     }
 }
 
-fn check_transaction<'a>(id: &'a str, command: &'a TransactionCommand, grants: &Grants<'_>) -> Result<(), Missing<'a>> {
+fn check_transaction<'a>(
+    id: &'a str,
+    command: &'a TransactionCommand,
+    grants: &Grants<'_>,
+) -> Result<(), MissingRight<'a>> {
     may_transact(grants, id, command.right())?;
     match command {
         TransactionCommand::AddPartitions { places, .. } => {
@@ -194,33 +211,33 @@ fn check_transaction<'a>(id: &'a str, command: &'a TransactionCommand, grants: &
     }
 }
 
-fn for_topic<'a>(grants: &Grants<'_>, right: Option<Right>, topic: &'a str) -> Result<(), Missing<'a>> {
+fn for_topic<'a>(grants: &Grants<'_>, right: Option<Right>, topic: &'a str) -> Result<(), MissingRight<'a>> {
     let Some(right) = right else { return Ok(()) };
     grants.for_topic(right, topic, topic)
 }
 
 /// A group of Kafka's has no topic. Its rights are those for the name `kafka:<group>`.
-fn for_group<'a>(grants: &Grants<'_>, right: Option<Right>, group: &'a str) -> Result<(), Missing<'a>> {
+fn for_group<'a>(grants: &Grants<'_>, right: Option<Right>, group: &'a str) -> Result<(), MissingRight<'a>> {
     let Some(right) = right else { return Ok(()) };
     match grants {
         Grants::Rights(rights) => {
-            need(rights.permit(right, &group_commit::shown_name(group)), Missing::KafkaGroup(right, group))
+            need(rights.permit(right, &group_commit::shown_name(group)), MissingRight::KafkaGroup(right, group))
         }
         Grants::Acls(acls) => acls.check(Resource::Group, group),
     }
 }
 
 /// `or_everywhere`: this right for all topics is enough too.
-fn may_transact<'a>(grants: &Grants<'_>, id: &'a str, or_everywhere: Option<Right>) -> Result<(), Missing<'a>> {
+fn may_transact<'a>(grants: &Grants<'_>, id: &'a str, or_everywhere: Option<Right>) -> Result<(), MissingRight<'a>> {
     let rights = match grants {
         Grants::Rights(rights) => rights,
         Grants::Acls(acls) => return acls.check(Resource::TransactionalId, id),
     };
     let has_right = rights.permit(Right::Transact, &names::escape(id))
         || or_everywhere.is_some_and(|right| rights.permit_everywhere(right));
-    need(has_right, Missing::TransactionalId(id, or_everywhere))
+    need(has_right, MissingRight::TransactionalId(id, or_everywhere))
 }
 
-fn need(has_right: bool, otherwise: Missing<'_>) -> Result<(), Missing<'_>> {
+fn need(has_right: bool, otherwise: MissingRight<'_>) -> Result<(), MissingRight<'_>> {
     if has_right { Ok(()) } else { Err(otherwise) }
 }

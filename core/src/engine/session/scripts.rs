@@ -1,14 +1,14 @@
 //! The [`Script`]s of one session. A script has one reply. Its operations have the number of that, with their index in the high bits.
 
 use super::pacing::Pacing;
-use crate::engine::acl::Needs;
-use crate::engine::api::{Appended, Reply};
+use crate::engine::acl::RequiredAcls;
+use crate::engine::api::{AppendResult, Reply};
 use crate::engine::budget::memory::Memory;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::event::Now;
 use crate::engine::operation::Output;
-use crate::engine::scripts::{Need, Order, Script, Step};
+use crate::engine::scripts::{MemoryNeed, Script, ScriptOrder, ScriptStep};
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
 use core::mem;
@@ -33,10 +33,10 @@ pub(super) fn split(operation: u64) -> (u64, u32) {
 /// See the module.
 #[derive(Default)]
 pub(super) struct Scripts {
-    running: BTreeMap<u64, Running>,
+    running: BTreeMap<u64, RunningScript>,
     /// Those that can go on.
     ready: VecDeque<u64>,
-    /// The one with [`Order::Alone`], if it has not begun.
+    /// The one with [`ScriptOrder::Alone`], if it has not begun.
     waiting: Option<u64>,
     /// The one that has just begun an operation beside others. It goes on only when its session could run another
     /// request: otherwise one request could make thousands of operations wait, and each cause that happens would run
@@ -48,10 +48,10 @@ pub(super) struct Scripts {
     bytes: u64,
     pacing: Option<Box<Pacing>>,
     /// Those of the script that has gone on last.
-    pub(super) needs: Needs,
+    pub(super) needs: RequiredAcls,
 }
 
-struct Running {
+struct RunningScript {
     script: Script,
     /// The results that are held or incomplete, by the indexes of their operations.
     held: BTreeMap<u32, Reply>,
@@ -60,7 +60,7 @@ struct Running {
     is_ready: bool,
 }
 
-impl Running {
+impl RunningScript {
     /// Takes a step towards a result.
     fn prepare(&mut self, index: u32, output: &Output) {
         match (output, self.held.get_mut(&index)) {
@@ -86,9 +86,9 @@ impl Scripts {
         self.running.contains_key(&split(operation).0)
     }
 
-    /// Whether the oldest has [`Order::Pipelined`].
+    /// Whether the oldest has [`ScriptOrder::Pipelined`].
     pub(super) fn begin_with_pipelined(&self) -> bool {
-        self.running.values().next().is_some_and(|first| first.script.order() == Order::Pipelined)
+        self.running.values().next().is_some_and(|first| first.script.order() == ScriptOrder::Pipelined)
     }
 
     pub(super) fn delay_stop(&self) -> bool {
@@ -96,21 +96,23 @@ impl Scripts {
     }
 
     pub(super) fn add(&mut self, number: u64, script: Script) {
-        let is_ready = script.order() == Order::Pipelined;
+        let is_ready = script.order() == ScriptOrder::Pipelined;
         if is_ready {
             self.ready.push_back(number);
         } else {
             self.waiting = Some(number);
         }
         self.bytes += script.bytes();
-        self.running
-            .insert(number, Running { script, held: BTreeMap::new(), append_times_ms: BTreeMap::new(), is_ready });
+        self.running.insert(
+            number,
+            RunningScript { script, held: BTreeMap::new(), append_times_ms: BTreeMap::new(), is_ready },
+        );
     }
 
     /// Whether the next request has to wait. Nothing follows a script that runs alone, so only the last one can be such.
     #[inline]
     pub(super) fn block(&self) -> bool {
-        let is_alone = |last: &Running| last.script.order() == Order::Alone;
+        let is_alone = |last: &RunningScript| last.script.order() == ScriptOrder::Alone;
         !self.is_empty()
             && (self.beginning.is_some()
                 || self.waits_for_memory()
@@ -121,8 +123,8 @@ impl Scripts {
         self.pacing.as_deref().is_some_and(Pacing::is_waiting)
     }
 
-    /// Call this after a [`Step::Need`].
-    pub(super) fn note_need(&mut self, memory: &Memory, connection: ConnectionId, need: Need) {
+    /// Call this after a [`ScriptStep::Need`].
+    pub(super) fn note_need(&mut self, memory: &Memory, connection: ConnectionId, need: MemoryNeed) {
         self.pacing.get_or_insert_with(|| Box::new(Pacing::new(memory, connection))).note(need);
     }
 
@@ -141,7 +143,7 @@ impl Scripts {
             Output::Refused(error) => Err(error.clone()),
             &Output::Published { offset, level, batch } => Ok(match running.append_times_ms.remove(&index) {
                 None => Reply::Published { offset: offset.0, level, batch },
-                append_time_ms => Reply::Appended(Appended { offset: offset.0, level, append_time_ms }),
+                append_time_ms => Reply::Appended(AppendResult { offset: offset.0, level, append_time_ms }),
             }),
             Output::Release => Ok(running.held.remove(&index).expect("an operation has a result")),
             _ => {
@@ -166,7 +168,7 @@ impl Scripts {
         now: Now,
         is_blocked: bool,
         is_first: impl FnOnce(u64) -> bool,
-    ) -> Option<(u64, Step)> {
+    ) -> Option<(u64, ScriptStep)> {
         if self.waits_for_memory() {
             return None;
         }
@@ -176,13 +178,13 @@ impl Scripts {
             self.pacing = None;
             return None;
         };
-        let Running { script, is_ready, .. } = self.running.get_mut(&number).expect("it has not ended");
+        let RunningScript { script, is_ready, .. } = self.running.get_mut(&number).expect("it has not ended");
         self.bytes -= script.bytes();
         let step = script.advance(now);
         self.needs = script.needs();
-        *is_ready = matches!(step, Step::Run(1.., _) | Step::Pause(_) | Step::Need(..));
-        self.operations += usize::from(matches!(step, Step::Run(..)));
-        if let Step::Done(_) = step {
+        *is_ready = matches!(step, ScriptStep::Run(1.., _) | ScriptStep::Pause(_) | ScriptStep::Need(..));
+        self.operations += usize::from(matches!(step, ScriptStep::Run(..)));
+        if let ScriptStep::Done(_) = step {
             self.running.remove(&number);
             if self.running.is_empty() {
                 self.pacing = None;
@@ -191,8 +193,8 @@ impl Scripts {
         }
         self.bytes += script.bytes();
         match step {
-            Step::Run(1.., _) => assert!(self.beginning.replace(number).is_none(), "the next request has waited"),
-            Step::Pause(_) | Step::Need(..) => self.ready.push_back(number),
+            ScriptStep::Run(1.., _) => assert!(self.beginning.replace(number).is_none(), "the next request has waited"),
+            ScriptStep::Pause(_) | ScriptStep::Need(..) => self.ready.push_back(number),
             _ => {}
         }
         Some((number, step))

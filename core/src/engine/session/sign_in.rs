@@ -6,13 +6,13 @@
 
 use super::acls::provisioned;
 use crate::engine::access::{Identity, User, host};
-use crate::engine::acl::Standing;
+use crate::engine::acl::RegistryState;
 use crate::engine::budget::meter;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{Effect, FieldValue, Outcome};
-use crate::engine::io::{Home, TaskId};
+use crate::engine::io::{TaskId, TaskOwner};
 use crate::engine::operation::{Operation, Principal};
 use crate::engine::scram::{self, Algorithm, Challenge, Proof};
 use crate::engine::secret::Secret;
@@ -47,7 +47,7 @@ pub(super) struct SignIns {
     waiting: VecDeque<(SignIn, Credential)>,
     /// The address whose password was checked last.
     last_host: String,
-    tasks: Tasks<(SignIn, Evidence)>,
+    tasks: Tasks<(SignIn, SignInEvidence)>,
     /// The users whose lack of a verifier was reported since the last reload.
     warned: BTreeSet<String>,
 }
@@ -65,13 +65,13 @@ pub(super) enum Credential {
 }
 
 /// What is compared with the users at the end of a check, because they may change during it.
-enum Evidence {
+enum SignInEvidence {
     /// The hash that the password has matched.
     Hash(Option<Secret>),
     Scram(Proof),
 }
 
-pub(super) enum Verdict {
+pub(super) enum SignInResult {
     /// Only SCRAM has a signature.
     Accepted {
         principal: Principal,
@@ -88,7 +88,7 @@ impl SignIns {
             is_busy: false,
             waiting: VecDeque::new(),
             last_host: String::new(),
-            tasks: Tasks::new(Home::Sessions),
+            tasks: Tasks::new(TaskOwner::Sessions),
             warned: BTreeSet::new(),
         }
     }
@@ -121,7 +121,7 @@ impl SignIns {
                 let check = Effect::CheckPassword { password, hash: hash.clone() };
                 self.tasks.spawn(cx, None, |io| async move {
                     let is_right = io.call(check).await == Ok(Outcome::Checked(true));
-                    (sign_in, Evidence::Hash(is_right.then_some(hash)))
+                    (sign_in, SignInEvidence::Hash(is_right.then_some(hash)))
                 });
             }
             Credential::Scram(proof) => {
@@ -129,7 +129,7 @@ impl SignIns {
                     // After a pause, the whole queue must not be checked in one event (P13).
                     io.spend(SCRAM_WORK);
                     io.give_way().await;
-                    (sign_in, Evidence::Scram(proof))
+                    (sign_in, SignInEvidence::Scram(proof))
                 });
             }
         }
@@ -144,21 +144,21 @@ impl SignIns {
     }
 
     /// Continues a check. If it has ended, returns the AUTH with its result.
-    pub(super) fn resume(&mut self, cx: &mut Context, task: TaskId) -> Option<(SignIn, Verdict)> {
+    pub(super) fn resume(&mut self, cx: &mut Context, task: TaskId) -> Option<(SignIn, SignInResult)> {
         let (sign_in, evidence) = self.tasks.resume(task)?;
         let verdict = match evidence {
-            Evidence::Hash(matched) => match user(cx, &sign_in.name) {
+            SignInEvidence::Hash(matched) => match user(cx, &sign_in.name) {
                 Some(user) if matched.as_ref() == Some(&user.hash) => {
-                    Verdict::Accepted { principal: Principal::User(user), credential: None, signature: None }
+                    SignInResult::Accepted { principal: Principal::User(user), credential: None, signature: None }
                 }
                 _ => {
                     self.warn_of_mechanism(cx, &sign_in.name, None);
-                    Verdict::Refused(WRONG)
+                    SignInResult::Refused(WRONG)
                 }
             },
-            Evidence::Scram(proof) => self.verify(cx, &sign_in.name, &proof),
+            SignInEvidence::Scram(proof) => self.verify(cx, &sign_in.name, &proof),
         };
-        if matches!(verdict, Verdict::Accepted { .. }) || cx.phase() > Phase::Serving {
+        if matches!(verdict, SignInResult::Accepted { .. }) || cx.phase() > Phase::Serving {
             self.check_next(cx);
         } else {
             cx.timers.set(cx.now().after_ms(PAUSE_MS), Timer::SignIn);
@@ -166,20 +166,24 @@ impl SignIns {
         Some((sign_in, verdict))
     }
 
-    fn verify(&mut self, cx: &Context, name: &str, proof: &Proof) -> Verdict {
-        let Some(users) = &cx.config.users else { return Verdict::Refused(WRONG) };
+    fn verify(&mut self, cx: &Context, name: &str, proof: &Proof) -> SignInResult {
+        let Some(users) = &cx.config.users else { return SignInResult::Refused(WRONG) };
         if let Some(user) = provisioned(cx, name)
             && let Some(credential) = user.credential(proof.algorithm)
             && let signature @ Some(_) = credential.verify(proof)
         {
             let principal = Principal::Provisioned(user.clone());
-            return Verdict::Accepted { principal, credential: Some(credential.clone()), signature };
+            return SignInResult::Accepted { principal, credential: Some(credential.clone()), signature };
         }
         self.warn_of_mechanism(cx, name, Some(proof.algorithm));
         let signature = users.verifier_or_decoy(name).verify(proof);
         if let Some(user) = users.get(name) {
             if signature.is_some() {
-                return Verdict::Accepted { principal: Principal::User(user.clone()), credential: None, signature };
+                return SignInResult::Accepted {
+                    principal: Principal::User(user.clone()),
+                    credential: None,
+                    signature,
+                };
             }
             if !users.has_scram(name) && self.warned.insert(name.into()) {
                 let message = format!(
@@ -189,8 +193,8 @@ impl SignIns {
                 cx.report("WARN", [("message", FieldValue::Text(message))]);
             }
         }
-        Verdict::Refused(match cx.provisioned.standing() {
-            Standing::Unreadable | Standing::Incomplete => WRONG_OR_DAMAGED,
+        SignInResult::Refused(match cx.provisioned.standing() {
+            RegistryState::Unreadable | RegistryState::Incomplete => WRONG_OR_DAMAGED,
             _ if users.all_have_scram() => WRONG,
             _ => WRONG_OR_NO_VERIFIER,
         })

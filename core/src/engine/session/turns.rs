@@ -1,7 +1,7 @@
 //! Turns: the order in which sessions are served and how much each may do, so that none waits long because of another one (P13).
 
 use super::connection::Session;
-use crate::engine::api::{BrokerCommand, KafkaTopicCommand, Request, SessionCommand, Ticket};
+use crate::engine::api::{BrokerCommand, KafkaTopicCommand, OperationId, Request, SessionCommand};
 use crate::engine::budget::meter;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::ConnectionId;
@@ -69,7 +69,7 @@ pub(crate) struct Turn {
 }
 
 /// What a session has found in its input.
-pub(super) enum Step {
+pub(super) enum NextInput {
     Run(Operation),
     /// A request that has its reply already, perhaps in the outbox, or a script that has paused.
     Answered,
@@ -94,9 +94,9 @@ impl Turn {
     }
 
     #[inline]
-    pub(super) fn step(&mut self, cx: &mut Context, session: &mut Session) -> Step {
+    pub(super) fn step(&mut self, cx: &mut Context, session: &mut Session) -> NextInput {
         if self.work > 0 && cx.io.spend(mem::take(&mut self.work)) {
-            return Step::End { is_cut_short: true };
+            return NextInput::End { is_cut_short: true };
         }
         if session.has_scripts()
             && let Some(next) = session.next_of_script(cx)
@@ -105,52 +105,52 @@ impl Turn {
                 Ok(operation) => operation,
                 Err(work) => {
                     self.work = work.max(1);
-                    return Step::Answered;
+                    return NextInput::Answered;
                 }
             };
             (self.next, self.work) = (Next::Request(request), meter::REQUEST);
             return match self.admit(cx, session, id, !session.knows_partitions) {
                 // A script names single logs, also if the name of one stands for more.
-                Step::Run(op) => {
-                    Step::Run(Operation { knows_partitions: false, needs: session.needs_of_script(), ..op })
+                NextInput::Run(op) => {
+                    NextInput::Run(Operation { knows_partitions: false, needs: session.needs_of_script(), ..op })
                 }
                 refused => refused,
             };
         }
         if cx.draining_until.is_some() {
-            return Step::End { is_cut_short: false };
+            return NextInput::End { is_cut_short: false };
         }
         if !session.may_take(&cx.config) {
             // That can make room for more replies.
             session.send_due(cx);
             if !session.may_take(&cx.config) {
-                return Step::End { is_cut_short: false };
+                return NextInput::End { is_cut_short: false };
             }
         }
         let before = session.input_bytes();
         session.decode(cx, &mut self.next);
         self.work = meter::REQUEST + meter::bytes(before - session.input_bytes());
         let id = match &mut self.next {
-            Next::NeedMore => return Step::End { is_cut_short: false },
+            Next::NeedMore => return NextInput::End { is_cut_short: false },
             Next::Request(_) => session.open(None),
             Next::InForm(_, form) => session.open(Some(form.clone())),
             Next::Script(_) => {
                 if let Next::Script(script) = mem::replace(&mut self.next, Next::NeedMore) {
                     session.open_script(script.in_pair(cx.holds_changes));
                 }
-                return Step::Answered;
+                return NextInput::Answered;
             }
             Next::Answered(reply) => {
                 session.answer_next(mem::take(reply));
-                return Step::Answered;
+                return NextInput::Answered;
             }
             Next::Refused(error) => {
                 cx.outbox.refuse(session.open(None), error.clone());
-                return Step::Answered;
+                return NextInput::Answered;
             }
             Next::Broken(error) => {
                 session.close_with(cx, error.clone());
-                return Step::Answered;
+                return NextInput::Answered;
             }
         };
         self.admit(cx, session, id, matches!(self.next, Next::InForm(_, Form::Id | Form::Stream(_))))
@@ -158,7 +158,7 @@ impl Turn {
 
     /// Refuses an operation that can't run now. Clients can sign in while the broker starts.
     #[inline]
-    fn admit(&self, cx: &mut Context, session: &mut Session, id: Ticket, is_for_streams: bool) -> Step {
+    fn admit(&self, cx: &mut Context, session: &mut Session, id: OperationId, is_for_streams: bool) -> NextInput {
         let may_run = cx.is_serving()
             || match self.request() {
                 Request::Session { command: SessionCommand::Quit } => session.has_scripts(),
@@ -167,22 +167,28 @@ impl Turn {
                 _ => false,
             };
         if cx.holds_changes && may_run && self.request().is_change() {
-            return Step::Run(session.change(id, is_for_streams));
+            return NextInput::Run(session.change(id, is_for_streams));
         }
         if may_run {
-            return Step::Run(session.operation(id, is_for_streams));
+            return NextInput::Run(session.operation(id, is_for_streams));
         }
         if cx.phase() == Phase::StandingBy {
             return self.admit_at_standby(cx, session, id, is_for_streams);
         }
         cx.outbox.refuse(id, cx.refusal());
-        Step::Answered
+        NextInput::Answered
     }
 
     /// A standby answers what Kafka's clients ask of any broker, and its own metrics. For anything else Kafka's clients
     /// get an error, and ask on the same connection who serves. Others are disconnected, and try their next address.
     #[cold]
-    fn admit_at_standby(&self, cx: &mut Context, session: &mut Session, id: Ticket, is_for_streams: bool) -> Step {
+    fn admit_at_standby(
+        &self,
+        cx: &mut Context,
+        session: &mut Session,
+        id: OperationId,
+        is_for_streams: bool,
+    ) -> NextInput {
         let may_run = match self.request() {
             Request::Session { command } => !matches!(command, SessionCommand::Ping | SessionCommand::Consumer { .. }),
             Request::Broker { command: BrokerCommand::Metrics } => true,
@@ -206,13 +212,13 @@ impl Turn {
             _ => false,
         };
         if may_run {
-            return Step::Run(session.operation(id, is_for_streams));
+            return NextInput::Run(session.operation(id, is_for_streams));
         }
         if session.finds_primary() {
             cx.outbox.refuse(id, cx.refusal());
-            return Step::Answered;
+            return NextInput::Answered;
         }
         session.cut_off(cx);
-        Step::End { is_cut_short: false }
+        NextInput::End { is_cut_short: false }
     }
 }

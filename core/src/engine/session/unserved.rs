@@ -13,9 +13,9 @@ const CLIENTS_MAX: usize = 8;
 
 /// Those that were reported.
 #[derive(Default)]
-pub(super) struct Unserved(BTreeSet<UnservedRequest>);
+pub(super) struct UnservedRequests(BTreeSet<UnservedRequest>);
 
-impl Unserved {
+impl UnservedRequests {
     #[cold]
     pub(super) fn report(&mut self, cx: &Context, caller: &Caller, request: UnservedRequest) {
         let alike = self.0.iter().filter(|known| known.name == request.name && known.version == request.version);

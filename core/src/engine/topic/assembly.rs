@@ -21,7 +21,7 @@
 //! number covers and that names no topic belongs to it. Afterwards only one that was made as a partition does: it comes
 //! from an interrupted migration, or from an older backup. Any other folder in a partition's place is *foreign*.
 
-use super::Description;
+use super::TopicDescription;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::names;
 use crate::engine::format::topic_file::TopicToml;
@@ -54,7 +54,7 @@ pub(crate) type Folders<'a> = BTreeMap<&'a str, Folder<'a>>;
 /// A topic with several partitions, as it was found.
 #[derive(Debug)]
 pub(crate) struct FoundTopic {
-    pub(crate) description: Description,
+    pub(crate) description: TopicDescription,
     /// Partition 0 is from before the feature `partitions`. An interrupted DELETE could leave such a topic incomplete.
     pub(crate) is_legacy: bool,
     /// The indexes that have no folder.
@@ -182,7 +182,12 @@ fn is_legacy_first(toml: &TopicToml) -> bool {
 }
 
 /// `first`: what partition 0 says. `None`: no topic has this name.
-fn describe(name: &str, first: Option<&TopicToml>, claims: &[Claim<'_>], all: &Folders<'_>) -> Option<Description> {
+fn describe(
+    name: &str,
+    first: Option<&TopicToml>,
+    claims: &[Claim<'_>],
+    all: &Folders<'_>,
+) -> Option<TopicDescription> {
     // An unreadable file may have committed the pending partitions.
     let is_unreadable = first.is_none() && all.contains_key(&*names::folder(name));
     let is_witness = |claim: &&Claim<'_>| {
@@ -194,7 +199,7 @@ fn describe(name: &str, first: Option<&TopicToml>, claims: &[Claim<'_>], all: &F
     let source = match first {
         Some(first) if first.index() > 0 => return None,
         Some(first) if witnesses.clone().all(|claim| claim.index < first.settings.partitions()) => {
-            return Some(Description::of(name, first));
+            return Some(TopicDescription::of(name, first));
         }
         _ => newest?.toml,
     };
@@ -208,10 +213,10 @@ fn describe(name: &str, first: Option<&TopicToml>, claims: &[Claim<'_>], all: &F
         count += 1;
     }
     let settings = source.settings.with(Setting::Partitions, count.into());
-    Some(Description { settings, ..Description::of(name, source) })
+    Some(TopicDescription { settings, ..TopicDescription::of(name, source) })
 }
 
-fn check(description: Description, first: Option<&TopicToml>, folders: &Folders<'_>) -> FoundTopic {
+fn check(description: TopicDescription, first: Option<&TopicToml>, folders: &Folders<'_>) -> FoundTopic {
     let is_legacy = first.is_some_and(is_legacy_first);
     let is_migrated = first.is_some_and(|toml| toml.partition.is_some());
     let (mut missing, mut foreign, mut recognized) = (Vec::new(), Vec::new(), 0);

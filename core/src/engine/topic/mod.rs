@@ -32,7 +32,7 @@ pub(crate) type TopicGroups = Rc<RefCell<BTreeSet<Arc<str>>>>;
 
 /// What the files say about a topic.
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) struct Description {
+pub(crate) struct TopicDescription {
     /// The log id with which partition 0 was created.
     pub(crate) id: LogId,
     /// Escaped.
@@ -42,10 +42,10 @@ pub(crate) struct Description {
     pub(crate) kafka_configs: KafkaConfigs,
 }
 
-impl Description {
+impl TopicDescription {
     /// What the file of a partition says about the topic with this escaped name.
-    pub(crate) fn of(name: &str, toml: &TopicToml) -> Description {
-        Description {
+    pub(crate) fn of(name: &str, toml: &TopicToml) -> TopicDescription {
+        TopicDescription {
             id: toml.topic_id(),
             name: name.into(),
             settings: toml.settings,
@@ -82,7 +82,7 @@ impl Description {
 
 /// A topic with several partitions.
 pub(crate) struct Topic {
-    description: Description,
+    description: TopicDescription,
     /// By index. `None`: it is damaged or missing.
     partitions: Vec<Option<PartitionId>>,
     kafka_groups: TopicGroups,
@@ -91,12 +91,16 @@ pub(crate) struct Topic {
 }
 
 impl Topic {
-    pub(crate) fn new(description: Description, partitions: Vec<Option<PartitionId>>, groups: TopicGroups) -> Topic {
+    pub(crate) fn new(
+        description: TopicDescription,
+        partitions: Vec<Option<PartitionId>>,
+        groups: TopicGroups,
+    ) -> Topic {
         assert!(partitions.len() > 1 && partitions.len() == description.count() as usize);
         Topic { dead_letters: layout::dead_letters(&description.name), description, partitions, kafka_groups: groups }
     }
 
-    pub(crate) fn description(&self) -> &Description {
+    pub(crate) fn description(&self) -> &TopicDescription {
         &self.description
     }
 

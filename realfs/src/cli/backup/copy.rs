@@ -43,24 +43,24 @@ impl Pace {
 
 /// What a data directory has.
 #[derive(Clone, Copy, Default, Debug)]
-pub(crate) struct Held {
+pub(crate) struct DirectoryContents {
     pub(crate) topics: u64,
     /// The durable messages of all topics.
     pub(crate) messages: u64,
 }
 
-impl fmt::Display for Held {
+impl fmt::Display for DirectoryContents {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let many = |count: u64| if count == 1 { "" } else { "s" };
-        let Held { topics, messages } = *self;
+        let DirectoryContents { topics, messages } = *self;
         write!(f, "{topics} topic{}, {messages} durable message{}", many(topics), many(messages))
     }
 }
 
 /// Counts what a data directory has, by the watermarks of its topics and by its commit log.
-pub(crate) fn held_in(data: &Path) -> Result<Held, Failure> {
+pub(crate) fn held_in(data: &Path) -> Result<DirectoryContents, Failure> {
     let topics = data.join(layout::TOPICS);
-    let mut held = Held::default();
+    let mut held = DirectoryContents::default();
     let mut partition_counts = BTreeMap::new();
     // A directory that a broker uses is counted without it.
     let records = records_in(data).unwrap_or_default();

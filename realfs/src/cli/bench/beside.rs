@@ -25,7 +25,7 @@ use std::time::{Duration, Instant};
 const LOAD: Load = Load { producers: 4, in_flight: 16, size: 128, level: Level::Durable, protocol: Protocol::Line };
 
 /// A background task.
-pub(super) struct Beside {
+pub(super) struct BackgroundTask {
     name: &'static str,
     without: Variant,
     with: Variant,
@@ -40,7 +40,7 @@ pub(super) struct Beside {
 }
 
 /// `/metrics` is read once a second.
-pub(super) const SCRAPE: Beside = Beside {
+pub(super) const SCRAPE: BackgroundTask = BackgroundTask {
     name: "monitoring",
     without: Variant::Default,
     with: Variant::Scraped,
@@ -53,7 +53,7 @@ pub(super) const SCRAPE: Beside = Beside {
 };
 
 /// One backup after the other is made.
-pub(super) const BACKUP: Beside = Beside {
+pub(super) const BACKUP: BackgroundTask = BackgroundTask {
     name: "backups",
     without: Variant::Reading,
     with: Variant::BackedUp,
@@ -66,7 +66,7 @@ pub(super) const BACKUP: Beside = Beside {
 };
 
 /// The broker rolls and removes several segments a second.
-pub(super) const RETENTION: Beside = Beside {
+pub(super) const RETENTION: BackgroundTask = BackgroundTask {
     name: "rolls and retention",
     without: Variant::Default,
     with: Variant::Retained,
@@ -78,7 +78,7 @@ pub(super) const RETENTION: Beside = Beside {
 };
 
 /// The broker packs several segments a second.
-pub(super) const PACKING: Beside = Beside {
+pub(super) const PACKING: BackgroundTask = BackgroundTask {
     name: "packing",
     without: Variant::Unpacked,
     with: Variant::Packed,
@@ -101,7 +101,7 @@ struct Case {
 }
 
 /// Measures and prints.
-pub(super) fn run(beside: &Beside, args: &Args, interrupt: &Interrupt) -> Result<(), Failure> {
+pub(super) fn run(beside: &BackgroundTask, args: &Args, interrupt: &Interrupt) -> Result<(), Failure> {
     let dir = args.directory()?;
     let mut cases = Vec::new();
     for (name, variant) in [("without", beside.without), ("with", beside.with)] {
@@ -164,7 +164,13 @@ pub(super) fn run(beside: &Beside, args: &Args, interrupt: &Interrupt) -> Result
 }
 
 impl Case {
-    fn round(&mut self, beside: &Beside, args: &Args, dir: &Path, interrupt: &Interrupt) -> Result<(), Failure> {
+    fn round(
+        &mut self,
+        beside: &BackgroundTask,
+        args: &Args,
+        dir: &Path,
+        interrupt: &Interrupt,
+    ) -> Result<(), Failure> {
         let topic = self.broker.topic();
         let mut client = self.broker.client()?;
         let before = client.status(Some(topic))?;

@@ -104,7 +104,7 @@ pub(super) fn spread(
         producer.socket.register(&poll, id)?;
         producers.push(producer);
     }
-    let mut run = Run {
+    let mut run = LoadRun {
         load: *load,
         targets,
         turn: 0,
@@ -155,7 +155,7 @@ pub(super) fn spread(
     Ok(run.slice)
 }
 
-struct Run<'a> {
+struct LoadRun<'a> {
     load: Load,
     targets: &'a [Target],
     /// The target of the next message.
@@ -165,7 +165,7 @@ struct Run<'a> {
     slice: Slice,
 }
 
-impl Run<'_> {
+impl LoadRun<'_> {
     fn publish(&mut self, producer: &mut Producer, now: Instant) {
         if self.to_send > 0 {
             self.to_send -= 1;

@@ -44,7 +44,7 @@ pub(super) fn consume(
     }
     let (base, left) = (offsets.start, (offsets.end - offsets.start) as usize);
     let (received, latency, begun) = (vec![None; left], histogram(), Instant::now());
-    let mut run = Run { topic, in_flight, base, received, left, latency, last_confirmed: begun };
+    let mut run = WorkerRun { topic, in_flight, base, received, left, latency, last_confirmed: begun };
     for consumer in &mut consumers {
         consumer.reserve(&run);
         consumer.socket.write()?;
@@ -74,7 +74,7 @@ pub(super) fn consume(
     Ok(Consumed { elapsed: run.last_confirmed - begun, received, latency: run.latency })
 }
 
-struct Run<'a> {
+struct WorkerRun<'a> {
     topic: &'a str,
     in_flight: usize,
     /// The first offset.
@@ -87,7 +87,7 @@ struct Run<'a> {
 }
 
 /// A request whose reply has not come.
-enum Asked {
+enum PendingRequest {
     Reserve,
     /// Sent at this time.
     Confirm(Instant),
@@ -95,23 +95,23 @@ enum Asked {
 
 struct Consumer {
     socket: Socket,
-    asked: VecDeque<Asked>,
+    asked: VecDeque<PendingRequest>,
     parser: BatchParser,
 }
 
 impl Consumer {
-    fn reserve(&mut self, run: &Run<'_>) {
+    fn reserve(&mut self, run: &WorkerRun<'_>) {
         let [max, wait, lease] = [run.in_flight as u64, WAIT_MS, LEASE_MS].map(Word::Number);
         let words = [Word::Text(QUEUE), max, wait, lease];
         encode_request(&mut self.socket.outbox, "RESERVE", Some(run.topic), &words).expect("the names are valid");
-        self.asked.push_back(Asked::Reserve);
+        self.asked.push_back(PendingRequest::Reserve);
     }
 
-    fn take_replies(&mut self, run: &mut Run<'_>, now: Instant) -> Result<(), Failure> {
+    fn take_replies(&mut self, run: &mut WorkerRun<'_>, now: Instant) -> Result<(), Failure> {
         loop {
             match self.asked.front() {
                 None => return Ok(()),
-                Some(Asked::Confirm(sent)) => {
+                Some(PendingRequest::Confirm(sent)) => {
                     let Some(end) = self.socket.inbox.line() else { return Ok(()) };
                     let text = &self.socket.inbox.unused()[..end];
                     expect_reply(text, "CONFIRMED 1", |rest| rest.is_empty().then_some(()))?;
@@ -120,7 +120,7 @@ impl Consumer {
                     self.socket.inbox.consume(end + 1);
                     self.asked.pop_front();
                 }
-                Some(Asked::Reserve) => {
+                Some(PendingRequest::Reserve) => {
                     let unused = self.socket.inbox.unused();
                     let size = match self.parser.advance(unused)? {
                         Progress::NeedMore => return Ok(()),
@@ -142,7 +142,7 @@ impl Consumer {
                         run.left -= 1;
                         let words = [Word::Text(QUEUE), Word::Number(message.offset)];
                         encode_request(out, "CONFIRM", Some(run.topic), &words).expect("the names are valid");
-                        self.asked.push_back(Asked::Confirm(now));
+                        self.asked.push_back(PendingRequest::Confirm(now));
                     }
                     self.socket.inbox.consume(size);
                     self.parser.clear();

@@ -31,7 +31,7 @@ use std::path::Path;
 const BLOCK: usize = 4096;
 
 /// What is found in the log, in the order of the offsets.
-pub(super) enum Found<'a> {
+pub(super) enum LogItem<'a> {
     /// A message of the log.
     Message { offset: u64, message: Message<'a> },
     /// A whole message behind a torn tail. The next start removes it, and gives its offset to another message.
@@ -169,12 +169,12 @@ impl<'a> Topic<'a> {
     /// Calls `found` for everything in the range. `progress` is told how many bytes were read.
     ///
     /// # Errors
-    /// Only those of `found`. What can't be read is [`Found::Damage`].
+    /// Only those of `found`. What can't be read is [`LogItem::Damage`].
     pub(super) fn read(
         &self,
         range: Range,
         progress: &dyn Fn(u64),
-        found: &mut dyn FnMut(Found<'_>) -> Result<(), Failure>,
+        found: &mut dyn FnMut(LogItem<'_>) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
         self.walk(range, Purpose::Messages(None), progress, found)
     }
@@ -194,7 +194,7 @@ impl<'a> Topic<'a> {
         range: Range,
         purpose: Purpose<'_>,
         progress: &dyn Fn(u64),
-        found: &mut dyn FnMut(Found<'_>) -> Result<(), Failure>,
+        found: &mut dyn FnMut(LogItem<'_>) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
         let recorded = self.records.iter().zip(&self.log_id).flat_map(|(records, id)| records.frames_of(id)).collect();
         let mut walk = Walk { topic: self, range, purpose, found, next: self.start, recorded };
@@ -208,7 +208,10 @@ impl<'a> Topic<'a> {
             }
             if *base > walk.next {
                 let file = layout::segment(&self.dir, walk.next);
-                walk.lost_up_to(*base, Place { file: &file, position: 0, bytes: 0, reason: "missing-segment" })?;
+                walk.lost_up_to(
+                    *base,
+                    DamageLocation { file: &file, position: 0, bytes: 0, reason: "missing-segment" },
+                )?;
             }
             if walk.segment(*base, next_base, progress)?.is_break() {
                 return Ok(());
@@ -216,7 +219,10 @@ impl<'a> Topic<'a> {
         }
         if self.bases.is_empty() {
             let file = layout::segment(&self.dir, self.start);
-            walk.lost_up_to(self.line, Place { file: &file, position: 0, bytes: 0, reason: "missing-segment" })?;
+            walk.lost_up_to(
+                self.line,
+                DamageLocation { file: &file, position: 0, bytes: 0, reason: "missing-segment" },
+            )?;
         }
         walk.end()
     }
@@ -224,7 +230,7 @@ impl<'a> Topic<'a> {
 
 /// Where something can't be read, and why.
 #[derive(Clone, Copy)]
-struct Place<'a> {
+struct DamageLocation<'a> {
     file: &'a str,
     position: u64,
     bytes: u64,
@@ -242,7 +248,7 @@ struct Walk<'a> {
     topic: &'a Topic<'a>,
     purpose: Purpose<'a>,
     range: Range,
-    found: &'a mut dyn FnMut(Found<'_>) -> Result<(), Failure>,
+    found: &'a mut dyn FnMut(LogItem<'_>) -> Result<(), Failure>,
     /// Everything below this offset was found or is lost.
     next: u64,
     /// The frames of the commit log that it has not come to.
@@ -253,13 +259,13 @@ impl Walk<'_> {
     /// Continues behind the last segment.
     fn end(&mut self) -> Result<(), Failure> {
         let file = layout::segment(&self.topic.dir, self.topic.bases.last().copied().unwrap_or(self.topic.start));
-        let place = Place { file: &file, position: 0, bytes: 0, reason: BELOW_COMMIT_LOG };
+        let place = DamageLocation { file: &file, position: 0, bytes: 0, reason: BELOW_COMMIT_LOG };
         self.take_recorded(u64::MAX, place)?;
         let Some((first, next)) = self.range.clip(self.next, u64::MAX).map(|_| (self.next, self.next)) else {
             return Ok(());
         };
         let damage = |file: &str, position, bytes, reason: &str| {
-            Found::Damage(Damage { first, next, file: file.into(), position, bytes, reason: reason.into() })
+            LogItem::Damage(Damage { first, next, file: file.into(), position, bytes, reason: reason.into() })
         };
         match self.topic.records {
             Ok(records) => {
@@ -276,7 +282,7 @@ impl Walk<'_> {
     }
 
     /// Takes the frames below `end` from the commit log. What is missing before them is lost. Returns whether something is.
-    fn take_recorded(&mut self, end: u64, place: Place<'_>) -> Result<bool, Failure> {
+    fn take_recorded(&mut self, end: u64, place: DamageLocation<'_>) -> Result<bool, Failure> {
         let mut has_gap = false;
         while let Some(frame) = self.recorded.pop_front_if(|frame| frame.offset < end) {
             if frame.offset > self.next {
@@ -307,7 +313,7 @@ impl Walk<'_> {
         let file = match Segment::open(self.topic, &name, base, next_base, progress) {
             Ok(file) => file,
             Err(reason) => {
-                self.lost_up_to(end, Place { file: &name, position: 0, bytes: 0, reason: &reason })?;
+                self.lost_up_to(end, DamageLocation { file: &name, position: 0, bytes: 0, reason: &reason })?;
                 return Ok(Continue(()));
             }
         };
@@ -319,7 +325,7 @@ impl Walk<'_> {
             match piece {
                 // A crash during a start can leave frames here that are in the next segment too, and the torn tail behind them.
                 Piece::Frame { frame: Frame { offset, .. }, .. }
-                | Piece::Unreadable(Unreadable { begin: search::Place { offset, .. }, .. })
+                | Piece::Unreadable(Unreadable { begin: search::FramePosition { offset, .. }, .. })
                     if next_base.is_some_and(|next_base| offset >= next_base) =>
                 {
                     return Ok(Break(()));
@@ -328,7 +334,7 @@ impl Walk<'_> {
                     flow = self.frame(
                         &frame,
                         is_behind_tail,
-                        Place { file: &name, position, bytes: frame.size() as u64, reason: "unknown-kind" },
+                        DamageLocation { file: &name, position, bytes: frame.size() as u64, reason: "unknown-kind" },
                     )?;
                 }
                 Piece::Unreadable(_) if is_behind_tail => {}
@@ -342,15 +348,19 @@ impl Walk<'_> {
                         };
                         if begin.offset >= line && self.is_continued(begin.offset) {
                             is_behind_tail = true;
-                            let place =
-                                Place { file: &name, position: begin.position, bytes: 0, reason: BELOW_COMMIT_LOG };
+                            let place = DamageLocation {
+                                file: &name,
+                                position: begin.position,
+                                bytes: 0,
+                                reason: BELOW_COMMIT_LOG,
+                            };
                             self.take_recorded(u64::MAX, place)?;
                             return Ok(Continue(()));
                         }
                     }
                     self.lost_up_to(
                         next.map_or(end, |next| next.offset),
-                        Place {
+                        DamageLocation {
                             file: &name,
                             position: begin.position,
                             bytes: behind - begin.position,
@@ -359,7 +369,10 @@ impl Walk<'_> {
                     )?;
                 }
                 Piece::End(at) if at.offset < end && self.next < end => {
-                    self.lost_up_to(end, Place { file: &name, position: at.position, bytes: 0, reason: missing })?;
+                    self.lost_up_to(
+                        end,
+                        DamageLocation { file: &name, position: at.position, bytes: 0, reason: missing },
+                    )?;
                 }
                 Piece::End(_) | Piece::NeedBytes { .. } => {}
             }
@@ -368,7 +381,12 @@ impl Walk<'_> {
         Ok(flow)
     }
 
-    fn frame(&mut self, frame: &Frame<'_>, is_behind_tail: bool, place: Place<'_>) -> Result<ControlFlow<()>, Failure> {
+    fn frame(
+        &mut self,
+        frame: &Frame<'_>,
+        is_behind_tail: bool,
+        place: DamageLocation<'_>,
+    ) -> Result<ControlFlow<()>, Failure> {
         let end = frame.offset + frame.count;
         if self.skips(frame, is_behind_tail)? {
             self.next = self.next.max(end);
@@ -384,8 +402,8 @@ impl Walk<'_> {
                     match self.range.wants(offset, message.timestamp_ms) {
                         Break(()) => return Ok(Break(())),
                         Continue(false) => {}
-                        Continue(true) if is_behind_tail => (self.found)(Found::BehindTail { offset, message })?,
-                        Continue(true) => (self.found)(Found::Message { offset, message })?,
+                        Continue(true) if is_behind_tail => (self.found)(LogItem::BehindTail { offset, message })?,
+                        Continue(true) => (self.found)(LogItem::Message { offset, message })?,
                     }
                 }
                 self.gap(next, end)?;
@@ -401,7 +419,7 @@ impl Walk<'_> {
     /// Tells of the removed messages from `first` up to `next`, if any of them are wanted.
     fn gap(&mut self, first: u64, next: u64) -> Result<(), Failure> {
         match self.range.clip(first.max(self.next), next.max(self.next)) {
-            Some((first, next)) if first < next => (self.found)(Found::Gap { first, next }),
+            Some((first, next)) if first < next => (self.found)(LogItem::Gap { first, next }),
             _ => Ok(()),
         }
     }
@@ -423,25 +441,25 @@ impl Walk<'_> {
         if fate == Fate::Open
             && let Some((first, next)) = self.range.clip(frame.offset.max(self.next), frame.offset + frame.count)
         {
-            (self.found)(Found::Undecided(next - first))?;
+            (self.found)(LogItem::Undecided(next - first))?;
         }
         Ok(fate != Fate::Committed)
     }
 
     /// The files are damaged up to this offset. That is told even if the commit log has all of it.
-    fn lost_up_to(&mut self, next: u64, place: Place<'_>) -> Result<(), Failure> {
+    fn lost_up_to(&mut self, next: u64, place: DamageLocation<'_>) -> Result<(), Failure> {
         if self.take_recorded(next, place)? && self.next >= next {
             return Ok(());
         }
         self.tell_lost(next, place)
     }
 
-    fn tell_lost(&mut self, next: u64, place: Place<'_>) -> Result<(), Failure> {
+    fn tell_lost(&mut self, next: u64, place: DamageLocation<'_>) -> Result<(), Failure> {
         let first = self.next;
         self.next = first.max(next);
         let Some((first, next)) = self.range.clip(first, self.next) else { return Ok(()) };
-        let Place { file, position, bytes, reason } = place;
-        (self.found)(Found::Damage(Damage { first, next, file: file.into(), position, bytes, reason: reason.into() }))
+        let DamageLocation { file, position, bytes, reason } = place;
+        (self.found)(LogItem::Damage(Damage { first, next, file: file.into(), position, bytes, reason: reason.into() }))
     }
 }
 

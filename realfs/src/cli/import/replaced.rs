@@ -13,7 +13,7 @@ use std::hash::{BuildHasher, RandomState};
 
 /// What a compacted topic had of each key before the import.
 #[derive(Default)]
-pub(super) struct Compacted {
+pub(super) struct CompactedKeys {
     tombstone_ms: i64,
     hasher: RandomState,
     is_scanned: bool,
@@ -22,7 +22,7 @@ pub(super) struct Compacted {
     /// When it has got its newest message.
     newest_ms: Option<i64>,
     /// The last message of each key, by a hash of the key.
-    keys: HashMap<[u64; 2], Last>,
+    keys: HashMap<[u64; 2], LastMessage>,
     /// The highest sequence of each producer.
     sequences: HashMap<u64, u32>,
     /// For each log that lines have come from: its highest offset of which the topic has an import.
@@ -35,14 +35,14 @@ pub(super) struct Compacted {
 }
 
 #[derive(Clone, Copy)]
-struct Last {
+struct LastMessage {
     position: Position,
     time_ms: Option<i64>,
     sent_ms: Option<i64>,
     id: Option<Id>,
 }
 
-impl Last {
+impl LastMessage {
     fn is_newer_than(&self, line: &Line) -> bool {
         line.sent_ms.is_some_and(|line_ms| self.sent_ms.or(self.time_ms) > Some(line_ms))
     }
@@ -56,16 +56,16 @@ impl Last {
     }
 }
 
-impl Compacted {
+impl CompactedKeys {
     /// `None`: the topic is not compacted.
-    pub(super) fn of(client: &mut Client, topic: &str) -> Result<Option<Compacted>, Error> {
+    pub(super) fn of(client: &mut Client, topic: &str) -> Result<Option<CompactedKeys>, Error> {
         let settings = client.settings(Some(topic))?;
         let value = |wanted: &str| settings.iter().find(|(name, ..)| name == wanted).map(|(_, value, _)| &value[..]);
         if value("compact").is_none_or(|compact| compact == "no") {
             return Ok(None);
         }
         let tombstone_ms = value("tombstone-ms").and_then(|ms| ms.parse().ok()).unwrap_or(0);
-        Ok(Some(Compacted { tombstone_ms, ..Compacted::default() }))
+        Ok(Some(CompactedKeys { tombstone_ms, ..CompactedKeys::default() }))
     }
 
     /// Whether the topic has a later message of the line's key, or may have deleted that key since. `origin` is where
@@ -127,7 +127,7 @@ impl Compacted {
     }
 
     /// Whether the line is newer than its key's last message or, without one, than all messages. Call
-    /// [`Compacted::has_replaced`] first.
+    /// [`CompactedKeys::has_replaced`] first.
     pub(super) fn is_news(&self, line: &Line) -> bool {
         let last = compaction_key(&line.content).and_then(|key| self.keys.get(&self.hash(key)));
         line.sent_ms > last.map_or(self.newest_ms, |last| last.sent_ms.or(last.time_ms))
@@ -205,7 +205,7 @@ impl Compacted {
             *highest = sequence.max(*highest);
         }
         let Some(key) = message.key().filter(|_| !is_job(message)) else { return };
-        let found = Last {
+        let found = LastMessage {
             position: Position::new(partition, message.offset),
             time_ms: message.time_ms(),
             sent_ms: message.sent_ms(),

@@ -16,7 +16,7 @@ use super::ids::{Index, Origin, after};
 use super::ledger::Ledger;
 use super::line::Line;
 use super::reader::Reader;
-use super::replaced::{Compacted, compaction_key};
+use super::replaced::{CompactedKeys, compaction_key};
 use indicatif::ProgressBar;
 use plimsoll_client::wire::encode_publish_with_nulls;
 use plimsoll_client::{Error, Level, Position, Publication, Publisher, TopicStatus};
@@ -57,7 +57,7 @@ pub(super) struct Topic {
     level: Level,
     /// The partitions, as they were before the import.
     logs: Vec<TopicStatus>,
-    compacted: Option<Compacted>,
+    compacted: Option<CompactedKeys>,
     /// Only a compacted topic has one, from the first line with a key that comes from another topic.
     ledger: Option<Ledger>,
     /// Lines are published although the topic has replaced them.
@@ -91,7 +91,7 @@ impl Topic {
         publisher: Publisher,
         level: Level,
         logs: Vec<TopicStatus>,
-        compacted: Option<Compacted>,
+        compacted: Option<CompactedKeys>,
         bar: ProgressBar,
     ) -> Topic {
         Topic {

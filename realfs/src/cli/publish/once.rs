@@ -17,7 +17,7 @@ use std::io::{self, BufRead, BufReader, Seek};
 
 /// The lines that earlier runs have stored.
 #[derive(Default)]
-pub(super) struct Once {
+pub(super) struct StoredLines {
     producer: u64,
     /// A bit for each line, in words of 64.
     stored: BTreeMap<u32, u64>,
@@ -52,10 +52,14 @@ pub(super) fn producer(file: &mut BufReader<File>, template: &Publication<'_>, i
     Ok(u64::from_be_bytes(*hash.finish().as_ref().first_chunk().expect("SHA-256 has 32 bytes")))
 }
 
-impl Once {
+impl StoredLines {
     /// Searches on the publisher's connection, so that both talk to the same broker.
-    pub(super) fn search(mut publisher: Publisher, topic: &str, producer: u64) -> Result<(Publisher, Once), Failure> {
-        let mut once = Once { producer, ..Once::default() };
+    pub(super) fn search(
+        mut publisher: Publisher,
+        topic: &str,
+        producer: u64,
+    ) -> Result<(Publisher, StoredLines), Failure> {
+        let mut once = StoredLines { producer, ..StoredLines::default() };
         let client = publisher.settled_client()?;
         let logs = match partitions::logs(client, topic) {
             // The first publish may create it.

@@ -3,7 +3,7 @@
 use super::super::failure::{Failure, complain, say};
 use super::super::hints;
 use super::super::partitions::Log;
-use super::super::place::Place;
+use super::super::place::TopicAddress;
 use super::super::positions::MessageName;
 use super::super::table::{Column, When};
 use super::paging::{Entry, Paging, job_column};
@@ -77,7 +77,7 @@ pub(super) struct SettleArgs {
     #[arg(long)]
     json: bool,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 /// How many characters of a value a table shows.

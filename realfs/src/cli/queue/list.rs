@@ -4,7 +4,7 @@ use super::super::connection::Connection;
 use super::super::escape;
 use super::super::failure::{Failure, complain};
 use super::super::held_back::HeldBack;
-use super::super::partitions::{Owners, Served, merge_rows};
+use super::super::partitions::{Owners, ServedLogs, merge_rows};
 use super::super::place::Listing;
 use super::super::table::{Column, Table, When};
 use super::super::{hints, time};
@@ -68,7 +68,7 @@ const QUEUES: [Column<Row>; 14] = [
 pub(super) fn list(args: &Args) -> Result<(), Failure> {
     let Listing { all, shown, at } = &args.listing;
     shown.print("queue list", &at.connection, |client, out| {
-        let served = Served::ask(client, (!all).then_some(&at.topic))?;
+        let served = ServedLogs::ask(client, (!all).then_some(&at.topic))?;
         let logs = served.logs.as_slice();
         let owners = match args.partitions || shown.json || logs == [at.topic.as_str()] {
             true => Owners::default(),

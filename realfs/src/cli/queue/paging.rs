@@ -3,7 +3,7 @@
 use super::super::escape;
 use super::super::failure::Failure;
 use super::super::partitions::Log;
-use super::super::place::Place;
+use super::super::place::TopicAddress;
 use super::super::positions::MessageName;
 use super::super::shown::Shown;
 use super::super::table::{Column, Table, When};
@@ -24,7 +24,7 @@ pub(super) struct Paging {
     #[command(flatten)]
     pub(super) shown: Shown,
     #[command(flatten)]
-    pub(super) at: Place,
+    pub(super) at: TopicAddress,
 }
 
 /// An entry of such a list.

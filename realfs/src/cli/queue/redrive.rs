@@ -1,10 +1,10 @@
 //! `plimsoll queue redrive`: publishes dead letters again, to the topic that they come from.
 
 use super::super::failure::{Failure, complain, exit_code, output};
-use super::super::place::Place;
+use super::super::place::TopicAddress;
 use super::super::{escape, stdout};
 use crate::exit;
-use crate::letters::{self, Letter, Tally, Wanted};
+use crate::letters::{self, Letter, LetterFilter, Tally};
 use plimsoll_client::{BrokerError, Client};
 use std::io::Write;
 
@@ -43,7 +43,7 @@ pub(super) struct Args {
     #[arg(long)]
     json: bool,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 /// How many bytes of a value are shown.
@@ -113,8 +113,8 @@ fn summary(args: &Args, tally: &Tally, has_failed: bool) -> Result<(), Failure> 
 }
 
 impl Args {
-    fn wanted(&self) -> Wanted {
-        Wanted { group: self.group.clone(), key: self.key.clone(), text: None, max: self.max }
+    fn wanted(&self) -> LetterFilter {
+        LetterFilter { group: self.group.clone(), key: self.key.clone(), text: None, max: self.max }
     }
 }
 

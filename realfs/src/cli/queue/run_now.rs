@@ -1,7 +1,7 @@
 //! `plimsoll queue run`: lets jobs run that wait for a time.
 
 use super::super::failure::{Failure, Unreplicated, complain, say};
-use super::super::place::Place;
+use super::super::place::TopicAddress;
 use super::super::positions::MessageRange;
 use super::super::{hints, partitions};
 use plimsoll_client::{Code, JobState, Position};
@@ -23,7 +23,7 @@ pub(super) struct Args {
     #[arg(required = true)]
     jobs: Vec<MessageRange>,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 /// Returns how many of the jobs did not wait for a time.

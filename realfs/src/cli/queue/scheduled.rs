@@ -2,7 +2,7 @@
 
 use super::super::failure::{Failure, Unreplicated, complain, say};
 use super::super::partitions::{self, needs_positions};
-use super::super::place::Place;
+use super::super::place::TopicAddress;
 use super::super::positions::MessageRange;
 use super::super::table::{Column, When};
 use super::super::time;
@@ -45,7 +45,7 @@ pub(super) struct CancelArgs {
     #[arg(long, value_name = "JOBS", num_args = 1.., conflicts_with_all = ["group", "jobs"])]
     all_queues: Vec<MessageRange>,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 const COLUMNS: [Column<Waiting>; 2] = [

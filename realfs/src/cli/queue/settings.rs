@@ -1,7 +1,7 @@
 //! `plimsoll queue create`, `alter`, `extend` and `settings`. The flags are made from the core's table.
 
 use super::super::failure::{Failure, complain, output, say};
-use super::super::place::{Place, each_partition};
+use super::super::place::{TopicAddress, each_partition};
 use super::super::positions::Bound;
 use super::super::seek::seek_to;
 use super::super::table::Table;
@@ -31,7 +31,7 @@ pub(super) struct CreateArgs {
     #[command(flatten)]
     flags: Flags,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 /// Change settings of a work queue. The value `default` removes a setting
@@ -42,7 +42,7 @@ pub(super) struct AlterArgs {
     #[command(flatten)]
     flags: Flags,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 /// Add a work queue, with its settings, to the partitions that lack it
@@ -61,7 +61,7 @@ pub(super) struct ExtendArgs {
     #[arg(long, value_name = "FROM", value_parser = seek_to, default_value = "start")]
     from: SeekTo,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 /// Show the settings of a work queue
@@ -73,7 +73,7 @@ pub(super) struct ShowArgs {
     #[arg(long)]
     json: bool,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 /// The settings that were named, with their values as a request has them.

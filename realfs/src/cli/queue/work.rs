@@ -8,8 +8,8 @@ use super::super::failure::{Failure, complain, exit_code, messages, output};
 use super::super::first_use;
 use super::super::held_back::HeldBack;
 use super::super::hints;
-use super::super::partitions::Served;
-use super::super::place::Place;
+use super::super::partitions::ServedLogs;
+use super::super::place::TopicAddress;
 use super::super::seek::seek_to;
 use super::super::stdout;
 use super::super::values;
@@ -95,7 +95,7 @@ pub(super) struct Args {
     #[arg(long)]
     json: bool,
     #[command(flatten)]
-    at: Place,
+    at: TopicAddress,
 }
 
 /// While a worker waits for a message, it checks this often whether it should stop.
@@ -259,7 +259,7 @@ fn summary(args: &Args, shared: &Shared, has_failed: bool) -> Result<(), Failure
 }
 
 /// A command that has ended, and whose job is not settled yet.
-struct Run {
+struct FinishedCommand {
     task: Task,
     begun: Instant,
     /// An error: the command would fail for the next message too, so the worker stops.
@@ -270,7 +270,7 @@ struct Run {
 struct CommandPolicy<'a> {
     args: &'a Args,
     shared: &'a Shared,
-    run: Option<Run>,
+    run: Option<FinishedCommand>,
     idle_since: Instant,
     /// The broker had no room, and that was reported already.
     was_full: bool,
@@ -358,12 +358,12 @@ impl Policy for CommandPolicy<'_> {
             Err(Failure::Usage(message)) => Err(message.clone()),
             Err(_) => Err("the output was closed".to_owned()),
         };
-        self.run = Some(Run { task, begun, status: ended.map(|(status, _)| status) });
+        self.run = Some(FinishedCommand { task, begun, status: ended.map(|(status, _)| status) });
         handled
     }
 
     fn give_back(&mut self, client: &mut Client, deliveries: u64) -> Result<GiveBack, Error> {
-        let Run { task, status, .. } = self.run.as_ref().expect("the command has run");
+        let FinishedCommand { task, status, .. } = self.run.as_ref().expect("the command has run");
         match status {
             Ok(status) => {
                 complain("queue work", format_args!("{}, delivery {deliveries}: {status}", task.name.describe()))
@@ -382,7 +382,7 @@ impl Policy for CommandPolicy<'_> {
 
     /// A confirmation waits for room on the broker's disk. If the lease ended, another worker would do the work again.
     fn repeats(&mut self, error: &Error, _failures: u32) -> bool {
-        let is_done = matches!(&self.run, Some(Run { status: Ok(status), .. }) if status.success());
+        let is_done = matches!(&self.run, Some(FinishedCommand { status: Ok(status), .. }) if status.success());
         let repeats = is_done && error.is(Code::DiskFull) && !self.shared.is_hurried();
         if repeats {
             self.tell_full(error);
@@ -478,7 +478,7 @@ impl<'a> CommandPolicy<'a> {
 
     /// Such a partition comes back only after a repair, so a worker with `--wait` would never end.
     fn fail_if_set_aside(&self, client: &mut Client) -> Result<(), Error> {
-        match Served::ask(client, Some(&self.args.at.topic)).and_then(Served::finish) {
+        match ServedLogs::ask(client, Some(&self.args.at.topic)).and_then(ServedLogs::finish) {
             Err(error) if error.is(Code::Corrupt) => Err(error),
             _ => Ok(()),
         }
@@ -576,8 +576,8 @@ impl<'a> CommandPolicy<'a> {
     }
 
     /// Counts a job for the summary, and prints its line of `--json`.
-    fn record(&self, client: &mut Client, run: &Run, settled: &Settled) -> io::Result<()> {
-        let Run { task, begun, status } = run;
+    fn record(&self, client: &mut Client, run: &FinishedCommand, settled: &Settled) -> io::Result<()> {
+        let FinishedCommand { task, begun, status } = run;
         let status = status.as_ref().ok().filter(|_| !matches!(settled, Settled::LeaseLost(_)));
         let (outcome, count) = match settled {
             Settled::Confirmed => ("confirmed", &self.shared.confirmed),

@@ -2,7 +2,7 @@
 
 use crate::calls;
 use crate::owner::Owner;
-use plimsoll_core::engine::damage::repair::Marker;
+use plimsoll_core::engine::damage::repair::RepairMarker;
 use plimsoll_core::engine::format::layout;
 use rustix::io::Errno;
 use std::fs::{self, DirBuilder, File};
@@ -41,7 +41,7 @@ pub(super) fn copy(from: &Path, to: &Path, progress: &mut dyn FnMut(&Path, u64))
     }
     let advice = format!("this copy is not complete; remove {}, and repeat the copy", to.display());
     let marker = to.join(layout::REPAIRING);
-    fs::write(&marker, Marker { advice, ..Marker::default() }.render()).map_err(failed)?;
+    fs::write(&marker, RepairMarker { advice, ..RepairMarker::default() }.render()).map_err(failed)?;
     let root = File::open(to).map_err(failed)?;
     // The marker must be on the device before anything else, and everything else before the marker goes.
     root.sync_all().map_err(failed)?;

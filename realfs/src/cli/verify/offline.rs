@@ -3,7 +3,7 @@
 //! The core decides what the bytes mean, and what is changed. This file carries out the effects of its
 //! [`Tool`](plimsoll_core::engine::recovery::Tool)s, one after the other.
 
-use crate::calls::{self, Reading, failure};
+use crate::calls::{self, PartialRead, failure};
 use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::effect::{CopyId, Effect, FileId, IoError, IoErrorKind, Outcome};
 use plimsoll_core::engine::event::{Event, Now};
@@ -105,7 +105,7 @@ impl Offline {
                     .map(|length| Outcome::Opened { length })
             }
             Effect::Read { file, position, length } => {
-                let reading = Reading::new(*position, *length);
+                let reading = PartialRead::new(*position, *length);
                 let path = self.files.get(file).cloned().unwrap_or_default();
                 self.descriptor(*file)
                     .and_then(|fd| reading.wait_for_all(fd.as_fd()).map_err(|errno| failure("read", path, errno)))

@@ -2,7 +2,7 @@
 //!
 //! Nothing here knows JSON. A route reads its own form of the arguments, and words the result and the errors.
 
-use super::pool::{Lent, Pool};
+use super::pool::{Pool, PooledConnection};
 use super::position::Targets;
 use super::scope::Scope;
 use crate::http::access::Access;
@@ -42,11 +42,11 @@ pub(in crate::http) enum Settlement {
 
 impl Actions<'_> {
     /// A connection to the broker. It returns to the pool when it is dropped.
-    pub(crate) async fn client(self, scope: Scope) -> Result<Lent, Refusal> {
+    pub(crate) async fn client(self, scope: Scope) -> Result<PooledConnection, Refusal> {
         self.pool.lend(self.access, self.caller, scope == Scope::Topic).await
     }
 
-    pub(super) async fn consumer(self, scope: Scope, name: &str) -> Result<Lent, Refusal> {
+    pub(super) async fn consumer(self, scope: Scope, name: &str) -> Result<PooledConnection, Refusal> {
         let mut client = self.client(scope).await?;
         client.consume_as(name).await.map_err(|error| Refusal::of(&error).in_field("consumer"))?;
         Ok(client)

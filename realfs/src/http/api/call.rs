@@ -2,9 +2,9 @@
 
 use super::actions::Actions;
 use super::fields::Consumer;
-use super::pool::Lent;
+use super::pool::PooledConnection;
 use super::scope::{Scope, ScopeQuery};
-use crate::http::answer::{Asked, Refusal};
+use crate::http::answer::{CompleteRequest, Refusal};
 use crate::http::{Gateway, body};
 use axum::extract::{FromRequestParts, Query};
 use hyper::header::HeaderValue;
@@ -19,7 +19,7 @@ use std::sync::Arc;
 /// A request to the API that has arrived completely.
 pub(super) struct Call {
     pub(super) gateway: Arc<Gateway>,
-    pub(super) asked: Asked,
+    pub(super) asked: CompleteRequest,
     uri: Uri,
     /// The parameters behind the `?`, with duplicates.
     parameters: Vec<(String, String)>,
@@ -35,7 +35,7 @@ impl FromRequestParts<Arc<Gateway>> for Call {
     type Rejection = Refusal;
 
     async fn from_request_parts(head: &mut Parts, gateway: &Arc<Gateway>) -> Result<Call, Refusal> {
-        let asked: Asked = head.extensions.remove().expect("the server adds it to every request");
+        let asked: CompleteRequest = head.extensions.remove().expect("the server adds it to every request");
         let names = names(&asked.path)?;
         asked.check_kind()?;
         let Query(parameters) = Query::try_from_uri(&head.uri)
@@ -140,17 +140,17 @@ impl Call {
     }
 
     /// A connection to the broker on behalf of the caller.
-    pub(super) async fn client(&self) -> Result<Lent, Refusal> {
+    pub(super) async fn client(&self) -> Result<PooledConnection, Refusal> {
         self.client_in(Scope::Topic).await
     }
 
     /// The same, with a choice of what the topic's name stands for.
-    pub(super) async fn client_in(&self, scope: Scope) -> Result<Lent, Refusal> {
+    pub(super) async fn client_in(&self, scope: Scope) -> Result<PooledConnection, Refusal> {
         self.actions().client(scope).await
     }
 
     /// A connection that reads one log from an offset. If the caller has asked, its messages tell their partition.
-    pub(super) async fn log_reader(&self) -> Result<Lent, Refusal> {
+    pub(super) async fn log_reader(&self) -> Result<PooledConnection, Refusal> {
         let needs_index = self.scope()? == Scope::Topic && self.names_later_partition().await?;
         self.client_in(if needs_index { Scope::Topic } else { Scope::OneLog }).await
     }
@@ -193,11 +193,11 @@ impl Call {
     }
 
     /// A connection for a consumer of this name.
-    pub(super) async fn consumer(&self, name: &Consumer) -> Result<Lent, Refusal> {
+    pub(super) async fn consumer(&self, name: &Consumer) -> Result<PooledConnection, Refusal> {
         self.consumer_in(Scope::Topic, name).await
     }
 
-    pub(super) async fn consumer_in(&self, scope: Scope, name: &Consumer) -> Result<Lent, Refusal> {
+    pub(super) async fn consumer_in(&self, scope: Scope, name: &Consumer) -> Result<PooledConnection, Refusal> {
         self.actions().consumer(scope, &name.0).await
     }
 }

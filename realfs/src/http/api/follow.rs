@@ -10,7 +10,7 @@ use super::deliver::Wanted;
 use super::fields::{Offset, integer};
 use super::form::{Gap, JsonMessage};
 use super::openapi::{Events, reference, schema};
-use super::pool::Lent;
+use super::pool::PooledConnection;
 use super::read::{end_of, find_in_all, ready_logs};
 use super::scope::{Scope, ScopeQuery};
 use crate::http::answer::Refusal;
@@ -162,7 +162,7 @@ fn start_event(next: &Next) -> Vec<u8> {
 }
 
 struct Follower {
-    client: Lent,
+    client: PooledConnection,
     scope: Scope,
     next: Next,
     /// How many messages to read next time.

@@ -40,7 +40,7 @@ pub(super) use position::Targets;
 pub(super) use scope::Scope;
 
 use super::Gateway;
-use super::answer::{Asked, Problem, Refusal};
+use super::answer::{CompleteRequest, Problem, Refusal};
 use axum::body::Bytes;
 use axum::response::IntoResponse;
 use axum::routing::{MethodRouter, any};
@@ -147,7 +147,7 @@ fn other_methods(item: &PathItem) -> MethodRouter<Arc<Gateway>> {
     ];
     let allowed: Vec<&str> = methods.iter().filter_map(|(name, operation)| operation.as_ref().map(|_| *name)).collect();
     let allowed = allowed.join(", ");
-    let refuse = |Extension(asked): Extension<Asked>| async move {
+    let refuse = |Extension(asked): Extension<CompleteRequest>| async move {
         call::names(&asked.path)?;
         let sentence = format!("{} does not take {}; it takes {allowed}", asked.path, asked.method);
         let refusal = Refusal::new(StatusCode::METHOD_NOT_ALLOWED, &sentence);

@@ -14,11 +14,11 @@ const KEPT_FOR: Duration = Duration::from_secs(30);
 /// Connections that nobody uses now.
 #[derive(Clone)]
 pub(crate) struct Pool {
-    kept: Arc<Mutex<Vec<Kept>>>,
+    kept: Arc<Mutex<Vec<IdleConnection>>>,
     kept_max: usize,
 }
 
-struct Kept {
+struct IdleConnection {
     caller: Caller,
     client: AsyncClient,
     /// Whether it has sent `ENABLE partitions`, which can't be undone.
@@ -27,8 +27,8 @@ struct Kept {
 }
 
 /// A connection from the pool. It goes back there, unless its last request was given up or has lost it.
-pub(crate) struct Lent {
-    kept: Option<Kept>,
+pub(crate) struct PooledConnection {
+    kept: Option<IdleConnection>,
     pool: Pool,
 }
 
@@ -43,20 +43,25 @@ impl Pool {
         Pool { kept: Arc::default(), kept_max: 1 }
     }
 
-    pub(super) async fn lend(&self, access: &Access, caller: &Caller, has_partitions: bool) -> Result<Lent, Refusal> {
+    pub(super) async fn lend(
+        &self,
+        access: &Access,
+        caller: &Caller,
+        has_partitions: bool,
+    ) -> Result<PooledConnection, Refusal> {
         let kept = self.take(caller, has_partitions);
         let kept = match kept {
             Some(kept) => kept,
             None => {
                 let client = access.connect_async(caller).await?;
                 let client = if has_partitions { client.with_partitions() } else { client };
-                Kept { caller: caller.clone(), client, has_partitions, made: Instant::now() }
+                IdleConnection { caller: caller.clone(), client, has_partitions, made: Instant::now() }
             }
         };
-        Ok(Lent { kept: Some(kept), pool: self.clone() })
+        Ok(PooledConnection { kept: Some(kept), pool: self.clone() })
     }
 
-    fn take(&self, caller: &Caller, has_partitions: bool) -> Option<Kept> {
+    fn take(&self, caller: &Caller, has_partitions: bool) -> Option<IdleConnection> {
         let mut all = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|kept| kept.made.elapsed() < KEPT_FOR);
         while let Some(at) =
@@ -71,7 +76,7 @@ impl Pool {
     }
 }
 
-impl Drop for Lent {
+impl Drop for PooledConnection {
     fn drop(&mut self) {
         if let Some(mut kept) = self.kept.take().filter(|kept| kept.made.elapsed() < KEPT_FOR) {
             let mut all = self.pool.kept.lock().unwrap_or_else(PoisonError::into_inner);
@@ -82,7 +87,7 @@ impl Drop for Lent {
     }
 }
 
-impl Deref for Lent {
+impl Deref for PooledConnection {
     type Target = AsyncClient;
 
     fn deref(&self) -> &AsyncClient {
@@ -90,7 +95,7 @@ impl Deref for Lent {
     }
 }
 
-impl DerefMut for Lent {
+impl DerefMut for PooledConnection {
     fn deref_mut(&mut self) -> &mut AsyncClient {
         &mut self.kept.as_mut().expect("it is there until the end").client
     }

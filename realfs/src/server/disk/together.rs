@@ -8,7 +8,7 @@
 //!   are created or anchored. syncfs also waits for the unforced data of other programs, so it is used only while there
 //!   is little of that. The commit log never waits here.
 
-use super::{Class, Disk, Finished, NameWork, Shown};
+use super::{Class, Disk, DisplayPath, JobResult, NameWork};
 use crate::calls::{self, failure};
 use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::effect::{FileId, IoError, Outcome};
@@ -27,13 +27,13 @@ const DIRTY_BYTES_PER_FORCE: u64 = 1 << 20;
 const COLLECT_MAX: Duration = Duration::from_millis(20);
 
 /// The forces that wait for a thread, or for each other.
-pub(super) struct Together {
+pub(super) struct ForceGroup {
     pub(super) is_starting: bool,
     /// Whether syncfs forces everything here, and reports every error. Otherwise each file is forced alone.
     trusts_syncfs: bool,
     /// With this many jobs, the threads can't keep up. Reads don't count, because they never occupy all threads.
     jobs_max: usize,
-    waiting: VecDeque<Force>,
+    waiting: VecDeque<WaitingForce>,
     /// Since when they are being collected.
     since: Instant,
     state: State,
@@ -49,14 +49,14 @@ enum State {
 }
 
 /// A force that waits.
-pub(super) enum Force {
+pub(super) enum WaitingForce {
     /// The next one in the queue of this file.
     File(FileId),
     Dir(String, EffectId),
 }
 
 /// A force that runs.
-pub(super) enum Forced {
+pub(super) enum RunningForce {
     /// It covers this many `changes` of the file.
     File {
         id: FileId,
@@ -67,11 +67,11 @@ pub(super) enum Forced {
     Dir(String, EffectId),
 }
 
-impl Together {
-    pub(super) fn new(root: BorrowedFd<'_>, threads: usize) -> Together {
+impl ForceGroup {
+    pub(super) fn new(root: BorrowedFd<'_>, threads: usize) -> ForceGroup {
         let trusts_syncfs = calls::syncfs_replaces_forces(root);
         let jobs_max = if trusts_syncfs { 2 * threads.max(1) } else { usize::MAX };
-        Together {
+        ForceGroup {
             is_starting: false,
             trusts_syncfs,
             jobs_max,
@@ -90,7 +90,7 @@ impl Together {
         self.waiting.is_empty()
     }
 
-    pub(super) fn add(&mut self, force: Force) {
+    pub(super) fn add(&mut self, force: WaitingForce) {
         if self.state == State::Idle {
             (self.state, self.since) = (State::Collecting, Instant::now());
         }
@@ -130,7 +130,7 @@ impl Disk {
 
     /// Begins the forces that wait, unless more are about to join them.
     pub(super) fn force_together(&mut self) {
-        let Together { is_starting, trusts_syncfs, since, .. } = self.together;
+        let ForceGroup { is_starting, trusts_syncfs, since, .. } = self.together;
         let count = self.together.waiting.len();
         if self.expects_forces() && (is_starting || since.elapsed() < COLLECT_MAX) {
             return;
@@ -143,8 +143,8 @@ impl Disk {
         self.together.state = State::Idle;
         while let Some(force) = self.together.waiting.pop_front() {
             match force {
-                Force::File(id) => self.send_force(id),
-                Force::Dir(dir, effect) => self.run_name(dir, effect, NameWork::Force),
+                WaitingForce::File(id) => self.send_force(id),
+                WaitingForce::Dir(dir, effect) => self.run_name(dir, effect, NameWork::Force),
             }
         }
     }
@@ -154,12 +154,12 @@ impl Disk {
         let mut forces = Vec::new();
         for force in std::mem::take(&mut self.together.waiting) {
             match force {
-                Force::File(id) => {
+                WaitingForce::File(id) => {
                     let Some(file) = self.files.get_mut(&id) else { continue };
                     let (Some(effect), Some(fd)) = (file.forces.pop_front(), file.fd.clone()) else { continue };
-                    forces.push(Forced::File { id, effect, changes: file.changes, fd });
+                    forces.push(RunningForce::File { id, effect, changes: file.changes, fd });
                 }
-                Force::Dir(dir, effect) => forces.push(Forced::Dir(dir, effect)),
+                WaitingForce::Dir(dir, effect) => forces.push(RunningForce::Dir(dir, effect)),
             }
         }
         let root = self.root.clone();
@@ -170,17 +170,17 @@ impl Disk {
                 let result = device.and_then(|device| forced.finish(root.as_fd(), device));
                 results.push((forced, result));
             }
-            Finished::Together(results)
+            JobResult::Together(results)
         });
     }
 
-    pub(super) fn end_together(&mut self, results: Vec<(Forced, Result<(), Errno>)>) {
+    pub(super) fn end_together(&mut self, results: Vec<(RunningForce, Result<(), Errno>)>) {
         // The tasks that continue now will ask for their next forces at about the same time.
         (self.together.state, self.together.since) = (State::Collecting, Instant::now());
-        let error = |path: Shown, errno| -> IoError { failure("syncfs", path, errno) };
+        let error = |path: DisplayPath, errno| -> IoError { failure("syncfs", path, errno) };
         for (forced, result) in results {
             match forced {
-                Forced::File { id, effect, changes, fd } => {
+                RunningForce::File { id, effect, changes, fd } => {
                     drop(fd);
                     // This says nothing about the time of a single force.
                     let slow = self.forces.slow;
@@ -188,8 +188,8 @@ impl Disk {
                     self.end_force(id, effect, changes, Duration::ZERO, result);
                     self.forces.slow = slow;
                 }
-                Forced::Dir(dir, effect) => {
-                    let shown = || Shown { root: self.shown.clone(), path: dir.clone() };
+                RunningForce::Dir(dir, effect) => {
+                    let shown = || DisplayPath { root: self.shown.clone(), path: dir.clone() };
                     let result = result.map(|()| (Outcome::Done, None)).map_err(|errno| error(shown(), errno));
                     self.end_name(dir, effect, NameWork::Force, result);
                 }
@@ -198,13 +198,13 @@ impl Disk {
     }
 }
 
-impl Forced {
+impl RunningForce {
     /// The file system on `device` was forced. What lies on another one, or has lost its name, gets its own force, and
     /// that force's error.
     fn finish(&self, root: BorrowedFd<'_>, device: u64) -> Result<(), Errno> {
         match self {
-            Forced::File { fd, .. } if !calls::is_on(device, fd.as_fd(), "") => calls::force(fd.as_fd()),
-            Forced::Dir(dir, _) if !calls::is_on(device, root, dir) => calls::force_dir(root, dir),
+            RunningForce::File { fd, .. } if !calls::is_on(device, fd.as_fd(), "") => calls::force(fd.as_fd()),
+            RunningForce::Dir(dir, _) if !calls::is_on(device, root, dir) => calls::force_dir(root, dir),
             _ => Ok(()),
         }
     }

@@ -4,7 +4,7 @@
 //! clean mark, is never forced. So such a file is forced first, one at a time and behind all other work. A disk may
 //! write anything down early, so a power loss leaves no state that it could not leave otherwise.
 
-use super::{Class, Disk, Finished};
+use super::{Class, Disk, JobResult};
 use crate::calls::{self, failure};
 use plimsoll_core::engine::effect::{FileId, IoError, IoErrorKind};
 use rustix::fd::{AsFd, BorrowedFd};
@@ -25,7 +25,7 @@ pub(crate) struct FailedForce {
 }
 
 /// What is known of the files that are not used.
-pub(super) struct Unused {
+pub(super) struct IdleFiles {
     period_ns: u64,
     pub(super) force: Force,
     failed: VecDeque<FailedForce>,
@@ -39,9 +39,9 @@ pub(super) struct Unused {
     is_forcing: bool,
 }
 
-impl Default for Unused {
-    fn default() -> Unused {
-        Unused {
+impl Default for IdleFiles {
+    fn default() -> IdleFiles {
+        IdleFiles {
             period_ns: PERIOD_NS,
             force: Arc::new(|fd, _| calls::force(fd)),
             failed: VecDeque::new(),
@@ -123,7 +123,7 @@ impl Disk {
         let (changes, shown, force) = (file.changes, self.shown(id), self.unused.force.clone());
         self.run(Class::Read, move || {
             let result = force(fd.as_fd(), &shown.path).map_err(|errno| failure("fdatasync", shown, errno));
-            Finished::Unused { file: id, changes, result }
+            JobResult::Unused { file: id, changes, result }
         });
     }
 

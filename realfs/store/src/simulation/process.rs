@@ -7,7 +7,7 @@ use crate::errors::fenced;
 use crate::files::Files;
 use crate::keys::PIECE;
 use crate::objects::Objects;
-use crate::place::Place;
+use crate::place::StoreLocation;
 use bytes::Bytes;
 use chrono::TimeDelta;
 use plimsoll_core::effect::EffectId;
@@ -33,9 +33,9 @@ pub(super) struct Process {
     files: BTreeMap<String, Vec<u8>>,
 }
 
-pub(super) fn place_behind(link: &Link, skew: TimeDelta) -> Place {
+pub(super) fn place_behind(link: &Link, skew: TimeDelta) -> StoreLocation {
     let world = link.world.clone();
-    Place {
+    StoreLocation {
         address: "the bucket".into(),
         objects: Arc::new(Objects::of_bucket(Arc::new(link.clone()), Arc::new(link.for_repeats()), "no credentials")),
         prefix: PREFIX.into(),

@@ -3,14 +3,14 @@
 use super::link::Link;
 use super::process::place_behind;
 use super::world::World;
-use crate::place::Place;
+use crate::place::StoreLocation;
 use crate::probe;
 use chrono::TimeDelta;
 use futures::StreamExt;
 use object_store::{ObjectStore, ObjectStoreExt};
 
 /// So many of 1,000 first attempts are lost.
-fn place_that_loses(loss_rate: u64) -> (Link, Place) {
+fn place_that_loses(loss_rate: u64) -> (Link, StoreLocation) {
     let link = Link::new(World::new(0, None), 1);
     link.world.state().loss_rate = Some(loss_rate);
     let place = place_behind(&link, TimeDelta::zero());

@@ -16,7 +16,7 @@ mod vandal;
 pub(super) use census::is_kept_aside;
 pub(super) use extent::Extent;
 
-use super::state::{End, Flow, World, fail};
+use super::state::{EarlyEnd, Flow, World, fail};
 use crate::check::survival::{self, Survival};
 use crate::clients::LINE;
 use crate::disk::Vandal;
@@ -51,7 +51,7 @@ impl World {
         self.damage_several_times()?;
         if self.dice.percent("the operator repairs at once", 5) {
             self.the_operator_repairs()?;
-            return Err(End::GivenUp(Excuse::BeyondHealing));
+            return Err(EarlyEnd::GivenUp(Excuse::BeyondHealing));
         }
         let healed = self.heals_by_itself();
         self.nothing_was_destroyed()?;
@@ -59,7 +59,7 @@ impl World {
         if self.extent().is_beyond_healing(primary, places) {
             self.history.count("rounds beyond healing");
             self.the_operator_saves_the_rest()?;
-            return Err(End::GivenUp(Excuse::BeyondHealing));
+            return Err(EarlyEnd::GivenUp(Excuse::BeyondHealing));
         }
         healed?;
         self.history.count("rounds healed");

@@ -6,7 +6,7 @@ mod lost_store;
 mod redirection;
 mod settings;
 
-use super::{Machine, Paired, Reach, Store, Wire};
+use super::{Machine, PairState, Reach, SimLink, Store};
 use crate::disk::{Options, POSIX, Replay, Seeded};
 use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::config::Config;
@@ -23,7 +23,7 @@ fn retaining(ms: u64) -> Config {
 
 struct Site {
     machines: [Machine; 2],
-    wire: Wire,
+    wire: SimLink,
 }
 
 impl Site {
@@ -34,11 +34,11 @@ impl Site {
         let machines = configs.map(|config| {
             let mut machine = Machine::with_config(config, Needed::Majority, 1, &options);
             random += 1;
-            (machine.random, machine.pair) = (random, Some(Paired::new()));
+            (machine.random, machine.pair) = (random, Some(PairState::new()));
             machine.store = Some(Reach::new(&store, Seeded::new(0, random.into())));
             machine
         });
-        let mut site = Site { machines, wire: Wire::default() };
+        let mut site = Site { machines, wire: SimLink::default() };
         site.machines[0].start();
         site.until_serves(0);
         site.machines[1].start();

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 
 /// The id of an operation. It puts the result in the right place.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Ticket {
+pub struct OperationId {
     /// The connection that has sent the request.
     pub connection: ConnectionId,
     /// The number of the operation in this connection.

@@ -37,12 +37,12 @@ pub(crate) struct RunTime {
 pub(crate) struct JobInQueue {
     /// Escaped.
     pub(crate) queue: String,
-    pub(crate) stage: Stage,
+    pub(crate) stage: JobStage,
     pub(crate) is_paused: bool,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Stage {
+pub(crate) enum JobStage {
     /// The queue begins after it.
     Skipped,
     /// The queue has not looked at it.
@@ -62,13 +62,13 @@ pub(crate) enum Stage {
         /// past the job.
         is_cancelled: Option<bool>,
         /// `None`: it has certainly not become a dead letter.
-        letters: Option<Letters>,
+        letters: Option<DeadLetterIds>,
     },
 }
 
 /// The dead letters that a queue has stored. Their ids are this producer and the numbers from 0.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Letters {
+pub(crate) struct DeadLetterIds {
     pub(crate) producer: u64,
     /// All below this number were stored.
     pub(crate) stored: u32,
@@ -96,13 +96,13 @@ pub(crate) enum JobState {
     Pending(PendingJob),
     Done,
     Cancelled,
-    Failed(Failure),
+    Failed(JobFailure),
     Unknown,
 }
 
 /// The result of one request of a search in a partition.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Searched {
+pub(crate) struct SearchResult {
     /// The first offset that was not read.
     pub(crate) next: u64,
     /// How many offsets remain to be read.
@@ -114,7 +114,7 @@ pub(crate) struct Searched {
 
 /// What the dead letter of a job says.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Failure {
+pub(crate) struct JobFailure {
     pub(crate) at_ms: i64,
     pub(crate) deliveries: String,
     pub(crate) reason: String,

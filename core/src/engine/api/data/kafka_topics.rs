@@ -93,7 +93,7 @@ pub(crate) struct AppendOptions {
 
 /// A batch that is stored.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Appended {
+pub(crate) struct AppendResult {
     pub(crate) offset: u64,
     pub(crate) level: Level,
     /// The broker's time of the batch, if the script has asked for it.

@@ -25,7 +25,7 @@ pub(crate) struct MemberHeartbeat {
     pub(crate) pattern: Option<String>,
     pub(crate) assignor: Option<Assignor>,
     pub(crate) owned: Option<BTreeSet<TopicIdPartition>>,
-    pub(crate) resolution: Option<Resolution>,
+    pub(crate) resolution: Option<ResolvedTopics>,
 }
 
 impl MemberHeartbeat {
@@ -38,7 +38,7 @@ impl MemberHeartbeat {
 /// The topics that a subscription stands for. To find them can take long, so the coordinator asks the heartbeat's
 /// script for them, which takes turns with other clients (P13).
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Resolution {
+pub(crate) struct ResolvedTopics {
     pub(crate) subscription: Arc<Subscription>,
     /// The coordinator's count of changes to topics and rights. `None`: ask again at the next heartbeat.
     pub(crate) version: Option<u64>,
@@ -49,14 +49,14 @@ pub(crate) struct Resolution {
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum HeartbeatResult {
-    Accepted(Membership),
+    Accepted(MemberAssignment),
     /// Nothing was done. Fill in the topics, and send the heartbeat again with this.
-    Resolve(Resolution),
+    Resolve(ResolvedTopics),
 }
 
 /// What a member is told after a heartbeat.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Membership {
+pub(crate) struct MemberAssignment {
     pub(crate) member: String,
     pub(crate) epoch: i32,
     pub(crate) interval_ms: u64,
@@ -131,11 +131,11 @@ pub(crate) struct SessionView {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Acknowledgement {
     pub(crate) offsets: Range<u64>,
-    pub(crate) verdict: Verdict,
+    pub(crate) verdict: AcknowledgeType,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Verdict {
+pub(crate) enum AcknowledgeType {
     Accept,
     Release,
     Reject,
@@ -151,7 +151,7 @@ pub(crate) struct AcquireLimits {
 
 /// Where the jobs of a reply are from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Acquired {
+pub(crate) struct AcquiredJobs {
     pub(crate) partition: TopicIdPartition,
     pub(crate) leader_epoch: u32,
     pub(crate) uses_append_time: bool,

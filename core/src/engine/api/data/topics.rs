@@ -1,6 +1,6 @@
 //! The arguments and results for topics and their logs.
 
-use crate::engine::api::{Acquired, Messages, TopicStatus};
+use crate::engine::api::{AcquiredJobs, Messages, TopicStatus};
 use crate::engine::format::offset_tally::OffsetTally;
 use crate::engine::queue_settings::QueueSettings;
 use crate::engine::settings::Origin;
@@ -43,7 +43,7 @@ pub(crate) struct PartitionName {
 
 /// What a reply adds about the partitions in which its request has run.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Label {
+pub(crate) enum PartitionLabel {
     /// For a publish or a list.
     Index(u32),
     /// For messages.
@@ -51,7 +51,7 @@ pub(crate) enum Label {
     /// For a transaction: the index for each part.
     Parts(Vec<u32>),
     /// For the messages of a share consumer.
-    Acquired(Box<Acquired>),
+    Acquired(Box<AcquiredJobs>),
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -71,24 +71,24 @@ pub(crate) struct SettingValue {
 
 /// The state of a log, and its first and its last message, if there is any.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Description {
+pub(crate) struct LogDescription {
     pub(crate) status: TopicStatus,
     pub(crate) first: Messages,
     pub(crate) last: Messages,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Contents {
+pub(crate) struct LogContents {
     /// The durable messages that were not removed.
     pub(crate) messages: u64,
     pub(crate) created_ms: i64,
     pub(crate) queues: Vec<QueueContents>,
-    pub(crate) extent: Extent,
+    pub(crate) extent: LogOffsets,
 }
 
 /// The offsets of a log.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Extent {
+pub(crate) struct LogOffsets {
     pub(crate) start: u64,
     /// The durable watermark.
     pub(crate) end: u64,

@@ -4,7 +4,7 @@
 
 use super::table::commands;
 use crate::engine::access::Right::{self, Manage, Observe};
-use crate::engine::acl::{AclOperation, Change, Registry, Resource};
+use crate::engine::acl::{AccessChange, AclOperation, Resource, UserRegistry};
 use crate::engine::api::{
     Awaited, BrokerConfig, Cluster, GroupView, Level, Messages, ReadFrom, Reply, TopicRef, TopicStatus,
     TransactionPage, Watcher,
@@ -87,13 +87,13 @@ commands! {
     ListProvisioned {
         /// Without it the list can have changes that a crash undoes, so it is only a basis for the next change.
         is_durable: bool,
-    } verb "KAFKAUSERS", needs Observe, returns Registry { Reply::Provisioned(registry) => *registry };
+    } verb "KAFKAUSERS", needs Observe, returns UserRegistry { Reply::Provisioned(registry) => *registry };
 
     /// Fails if the client can't change ACLs and credentials now, or those of this user.
     CheckProvision { user: Option<Arc<str>> } verb "PROVISION", needs Right::Provision;
 
     /// All changes take effect, or none.
-    Provision { changes: Rc<[Change]> } verb "PROVISION", needs Right::Provision;
+    Provision { changes: Rc<[AccessChange]> } verb "PROVISION", needs Right::Provision;
 
     /// Lists Kafka's groups, without their members.
     ListKafkaGroups verb "GROUP", needs None, returns Vec<GroupView> { Reply::KafkaGroups(groups) => groups };

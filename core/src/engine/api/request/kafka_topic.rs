@@ -5,8 +5,9 @@ use super::table::commands;
 use crate::engine::access::Right;
 use crate::engine::access::Right::{Consume, Manage, Observe};
 use crate::engine::api::{
-    AppendOptions, Appended, DryRun, ExpectedLeader, FoundOffset, Isolation, OffsetQuery, ProduceRules, ProducerEpoch,
-    ProducerView, Publish, Reply, Slice, SliceLimits, TopicConfigs, TopicPartition, TransactionView, Watch,
+    AppendOptions, AppendResult, DryRun, ExpectedLeader, FoundOffset, Isolation, OffsetQuery, ProduceRules,
+    ProducerEpoch, ProducerView, Publish, Reply, Slice, SliceLimits, TopicConfigs, TopicPartition, TransactionView,
+    Watch,
 };
 use crate::engine::error::RequestError;
 use crate::engine::kafka_configs::ConfigChange;
@@ -63,8 +64,8 @@ commands! {
     /// A publish that waits for room, and that has to be the next one of its producer.
     Append { publish: Publish, options: AppendOptions }
         verb "PUB", needs Right::Publish,
-        returns Appended {
-            Reply::Published { offset, level, .. } => Appended { offset, level, append_time_ms: None },
+        returns AppendResult {
+            Reply::Published { offset, level, .. } => AppendResult { offset, level, append_time_ms: None },
             Reply::Appended(appended) => appended,
         };
 

@@ -4,8 +4,8 @@
 use super::table::commands;
 use crate::engine::access::Right::{Consume, Manage, Observe};
 use crate::engine::api::{
-    Contents, Description, GroupStatus, NewQueue, PartitionList, QueueScope, QueueStatus, Reply, SeekTo, SettingValue,
-    TopicRef, TopicStatus,
+    GroupStatus, LogContents, LogDescription, NewQueue, PartitionList, QueueScope, QueueStatus, Reply, SeekTo,
+    SettingValue, TopicRef, TopicStatus,
 };
 use crate::engine::settings::{Change, Settings};
 use alloc::boxed::Box;
@@ -49,11 +49,11 @@ commands! {
     Status verb "STATUS", needs Observe, returns Box<TopicStatus> { Reply::Status(status) => status };
 
     /// `XINFO STREAM` of Redis.
-    Describe verb "STATUS", needs Consume, returns Description { Reply::Description(description) => *description };
+    Describe verb "STATUS", needs Consume, returns LogDescription { Reply::Description(description) => *description };
 
     /// Tells what `STATUS` and `QUEUES` don't.
     CountContents { with_queues: bool }
-        verb "STATUS", needs Observe, returns Contents { Reply::Contents(contents) => *contents };
+        verb "STATUS", needs Observe, returns LogContents { Reply::Contents(contents) => *contents };
 
     Groups verb "GROUPS", needs Observe, returns Vec<GroupStatus> { Reply::Groups(groups) => groups };
 

@@ -10,14 +10,14 @@
 //! A crash or a full disk leaves the note. The next change to any of these logs then takes steps 2 and 3 for it.
 
 use super::{Catalogue, new_toml};
-use crate::engine::api::{Reply, Ticket};
+use crate::engine::api::{OperationId, Reply};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::{layout, names};
 use crate::engine::kafka_configs::KafkaConfigs;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
+use crate::engine::operation::{HandlerResult, Operation, Outcome, WakeCondition};
 use crate::engine::partition::Partitions;
 use crate::engine::settings::{Change, Settings};
 use crate::engine::topic::Topic;
@@ -32,7 +32,7 @@ pub(super) struct DeadLetterChange {
     /// Only `orders.dead` itself stores these, in step 1.
     kafka_configs: Option<KafkaConfigs>,
     /// `None`: it finishes an interrupted change.
-    answer: Option<(Ticket, Reply)>,
+    answer: Option<(OperationId, Reply)>,
     maker: String,
     is_committed: bool,
     /// The folder of the log that is being changed or created.
@@ -53,7 +53,7 @@ impl Catalogue {
         check_undamaged(partitions, name)?;
         let maker = String::from(op.caller.address());
         if partitions.named(name).is_none() && !self.make_room(cx, partitions, 1, &maker)? {
-            return Ok(Outcome::wait([Cause::Capacity]));
+            return Ok(Outcome::wait([WakeCondition::Capacity]));
         }
         self.dead_letter_changes.push(DeadLetterChange {
             name: name.into(),
@@ -88,7 +88,7 @@ impl Catalogue {
                 running: None,
             });
         }
-        Ok(Some(Outcome::wait([Cause::Topic(names::folder(name).into())])))
+        Ok(Some(Outcome::wait([WakeCondition::Topic(names::folder(name).into())])))
     }
 
     /// Takes the next step of one change. Returns false if all have to wait.
@@ -155,7 +155,7 @@ impl DeadLetterChange {
         if let Some((operation, reply)) = self.answer {
             cx.outbox.answer(operation, reply);
         }
-        cx.notify(Notice::Wake(Cause::Topic(names::folder(&self.name).into())));
+        cx.notify(Notice::Wake(WakeCondition::Topic(names::folder(&self.name).into())));
     }
 
     /// The disk is full. Those who wait are refused too: each would try the same step again, without end.
@@ -170,7 +170,7 @@ impl DeadLetterChange {
         if let Some((operation, _)) = self.answer {
             cx.outbox.refuse(operation, error.clone());
         }
-        cx.notify(Notice::RefuseWaiters(Cause::Topic(names::folder(&self.name).into()), error));
+        cx.notify(Notice::RefuseWaiters(WakeCondition::Topic(names::folder(&self.name).into()), error));
     }
 }
 

@@ -1,15 +1,15 @@
 //! Deletes a topic with all its partitions. The steps are in `partition/removal.rs`.
 
-use super::{Catalogue, Ended};
-use crate::engine::api::Ticket;
+use super::{Catalogue, CatalogueResult};
+use crate::engine::api::OperationId;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::{Context, Phase};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout::{self, LogName};
 use crate::engine::format::names;
 use crate::engine::io::PartitionId;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
-use crate::engine::partition::{Closed, Partition, Partitions, Removed, no_topic};
+use crate::engine::operation::{HandlerResult, Operation, Outcome, WakeCondition};
+use crate::engine::partition::{ClosedLogs, Partition, Partitions, RemovalResult, no_topic};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -22,7 +22,7 @@ pub(super) struct Deletion {
     /// The partitions whose dead letters they have.
     origins: Vec<PartitionId>,
     /// Those that have asked for it.
-    operations: Vec<Ticket>,
+    operations: Vec<OperationId>,
 }
 
 impl Deletion {
@@ -55,7 +55,7 @@ impl Catalogue {
         if self.growths.contains_key(key) {
             return partitions
                 .named(name)
-                .map(|_| Outcome::wait([Cause::Topic(key.into())]))
+                .map(|_| Outcome::wait([WakeCondition::Topic(key.into())]))
                 .ok_or_else(|| no_topic(key));
         }
         // A client that has not asked for partitions sees only the log of this name, so it deletes no other.
@@ -83,7 +83,7 @@ impl Catalogue {
         &mut self,
         cx: &mut Context,
         partitions: &mut Partitions,
-        operation: Ticket,
+        operation: OperationId,
         key: &str,
         logs: &[String],
     ) -> HandlerResult {
@@ -121,7 +121,7 @@ impl Catalogue {
         partitions: &mut Partitions,
         key: &str,
         ids: Vec<PartitionId>,
-        operation: Option<Ticket>,
+        operation: Option<OperationId>,
     ) {
         let origins = ids.iter().filter_map(|id| origin_of_letters(partitions, *id)).collect();
         let mut log_numbers = Vec::new();
@@ -158,18 +158,18 @@ impl Catalogue {
         let Some((key, deletion)) = self.deleting.iter_mut().find(|(_, it)| it.is_ready(partitions)) else {
             return is_forcing;
         };
-        let mut closed = Closed::default();
+        let mut closed = ClosedLogs::default();
         for id in deletion.partitions.drain(..) {
             partitions.remove(id).expect("just found").close(cx, &mut closed);
         }
         let remove = closed.remove(partitions.storage(), LogName::topic(key));
-        self.tasks.spawn_later(cx, None, |io| async move { Ended::Removal(remove(io).await) });
+        self.tasks.spawn_later(cx, None, |io| async move { CatalogueResult::Removal(remove(io).await) });
         cx.notify(Notice::TopicsChanged);
         cx.notify(Notice::SpaceFreed);
         true
     }
 
-    pub(super) fn removed(&mut self, cx: &mut Context, partitions: &mut Partitions, removed: Removed) {
+    pub(super) fn removed(&mut self, cx: &mut Context, partitions: &mut Partitions, removed: RemovalResult) {
         let key: &String = &removed.name.topic;
         let deletion = self.deleting.remove(key).expect("it was being deleted");
         partitions.note_deleted(&deletion.log_numbers);
@@ -177,7 +177,7 @@ impl Catalogue {
         // A growth that is being undone still has to refuse those who wait.
         if !self.growths.contains_key(key) {
             self.reserved.retain(|_, topic| topic != key);
-            cx.notify(Notice::Wake(Cause::Topic(removed.name.topic)));
+            cx.notify(Notice::Wake(WakeCondition::Topic(removed.name.topic)));
         }
     }
 }

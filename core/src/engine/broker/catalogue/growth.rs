@@ -7,9 +7,9 @@
 //!
 //! If a step fails, the pending partitions are removed before the client is refused.
 
-use super::{Catalogue, Ended, logs_at_once, new_toml};
-use crate::engine::api::{Reply, Ticket};
-use crate::engine::budget::memory::{Room, Use};
+use super::{Catalogue, CatalogueResult, logs_at_once, new_toml};
+use crate::engine::api::{OperationId, Reply};
+use crate::engine::budget::memory::{MemoryCategory, MemorySource};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
@@ -19,13 +19,13 @@ use crate::engine::format::names;
 use crate::engine::format::offset_file::encode_offset;
 use crate::engine::format::queue_state::QueueState;
 use crate::engine::format::topic_file::TopicToml;
-use crate::engine::io::{Io, PartitionId, Trouble};
+use crate::engine::io::{Io, PartitionId, StorageError};
 use crate::engine::log::create::{self, new_log_id};
-use crate::engine::log::{LogHandle, Parts, files};
-use crate::engine::operation::Cause;
+use crate::engine::log::{LogHandle, LogParts, files};
+use crate::engine::operation::WakeCondition;
 use crate::engine::partition::{Partition, Partitions, not_created};
 use crate::engine::settings::{Change, Setting, Settings};
-use crate::engine::topic::{Description, Template};
+use crate::engine::topic::{Template, TopicDescription};
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
 use alloc::format;
@@ -36,28 +36,28 @@ use core::mem;
 /// A creation or growth that is under way.
 pub(super) struct Growth {
     /// What the topic will be.
-    topic: Description,
+    topic: TopicDescription,
     /// `None`: the topic is new.
-    alter: Option<Alter>,
+    alter: Option<GrowingAlter>,
     /// The folders that it has reserved.
     folders: Vec<String>,
     to_create: VecDeque<u32>,
     running: usize,
     created: Vec<PartitionId>,
     template: Template,
-    room: Room,
-    step: Step,
+    room: MemorySource,
+    step: GrowthStep,
 }
 
 /// The ALTER that lets a topic grow.
-pub(super) struct Alter {
-    pub(super) operation: Ticket,
+pub(super) struct GrowingAlter {
+    pub(super) operation: OperationId,
     pub(super) change: Change,
     pub(super) first: PartitionId,
     pub(super) count_before: u32,
 }
 
-enum Step {
+enum GrowthStep {
     /// Earlier changes to its queues and settings end. Later ones wait.
     Draining,
     Creating,
@@ -79,10 +79,10 @@ impl Catalogue {
         &mut self,
         cx: &mut Context,
         partitions: &Partitions,
-        topic: Description,
+        topic: TopicDescription,
         maker: &str,
-        alter: Option<Alter>,
-    ) -> Result<Option<Cause>, RequestError> {
+        alter: Option<GrowingAlter>,
+    ) -> Result<Option<WakeCondition>, RequestError> {
         cx.io.spend(u64::from(topic.count()) * meter::TOPIC);
         let count_before = alter.as_ref().map_or(0, |alter| alter.count_before);
         let (mut folders, mut to_create) = (Vec::new(), VecDeque::new());
@@ -98,7 +98,7 @@ impl Catalogue {
         }
         let new = to_create.len() + usize::from(alter.is_none());
         if !self.make_room(cx, partitions, new, maker)? {
-            return Ok(Some(Cause::Capacity));
+            return Ok(Some(WakeCondition::Capacity));
         }
         let room = self.admit_logs(cx, partitions, new)?;
         let key = topic.folder(0);
@@ -108,7 +108,7 @@ impl Catalogue {
             self.creating.insert(topic.folder(index));
             self.makers.insert(topic.folder(index), maker.into());
         }
-        let (created, template, step) = (Vec::new(), Template::default(), Step::Draining);
+        let (created, template, step) = (Vec::new(), Template::default(), GrowthStep::Draining);
         self.growths
             .insert(key, Growth { topic, alter, folders, to_create, running: 0, created, template, room, step });
         Ok(None)
@@ -118,33 +118,33 @@ impl Catalogue {
     pub(super) fn advance_growths(&mut self, cx: &mut Context, partitions: &mut Partitions) -> bool {
         let has_room = self.tasks.len() < logs_at_once(cx);
         let can_advance = |(key, growth): &(&String, &Growth)| match growth.step {
-            Step::Draining => partitions.of_topic(key).all(Partition::has_stable_template),
-            Step::Creating => growth.running == 0 || (has_room && !growth.to_create.is_empty()),
-            Step::Committing => false,
-            Step::Undoing(_) => growth.running == 0 && !self.deleting.contains_key(*key),
+            GrowthStep::Draining => partitions.of_topic(key).all(Partition::has_stable_template),
+            GrowthStep::Creating => growth.running == 0 || (has_room && !growth.to_create.is_empty()),
+            GrowthStep::Committing => false,
+            GrowthStep::Undoing(_) => growth.running == 0 && !self.deleting.contains_key(*key),
         };
         let Some(key) = self.growths.iter().find(can_advance).map(|(key, _)| key.clone()) else { return false };
         let mut growth = self.growths.remove(&key).expect("just found");
         match &growth.step {
-            Step::Undoing(error) if growth.created.is_empty() => {
+            GrowthStep::Undoing(error) if growth.created.is_empty() => {
                 match &growth.alter {
                     Some(alter) => cx.outbox.refuse(alter.operation, error.clone()),
-                    None => cx.notify(Notice::RefuseWaiters(Cause::Topic(key), error.clone())),
+                    None => cx.notify(Notice::RefuseWaiters(WakeCondition::Topic(key), error.clone())),
                 }
                 self.release(cx, partitions, &growth);
                 return true;
             }
-            Step::Undoing(_) => self.begin_deletion(cx, partitions, &key, mem::take(&mut growth.created), None),
-            _ if !cx.is_serving() => growth.step = Step::Undoing(cx.refusal()),
-            Step::Draining => {
+            GrowthStep::Undoing(_) => self.begin_deletion(cx, partitions, &key, mem::take(&mut growth.created), None),
+            _ if !cx.is_serving() => growth.step = GrowthStep::Undoing(cx.refusal()),
+            GrowthStep::Draining => {
                 if let (Some(alter), Some(first)) = (&growth.alter, partitions.named(&key)) {
                     growth.topic.settings = alter.change.apply(first.toml().settings);
                     growth.topic.kafka_configs = first.toml().kafka_configs.after(&alter.change);
                 }
-                (growth.template, growth.step) = (partitions.template(cx, &key), Step::Creating);
+                (growth.template, growth.step) = (partitions.template(cx, &key), GrowthStep::Creating);
             }
-            Step::Creating => self.create_next(cx, partitions, &mut growth),
-            Step::Committing => unreachable!("it waits for partition 0"),
+            GrowthStep::Creating => self.create_next(cx, partitions, &mut growth),
+            GrowthStep::Committing => unreachable!("it waits for partition 0"),
         }
         self.growths.insert(key, growth);
         true
@@ -153,14 +153,14 @@ impl Catalogue {
     fn create_next(&mut self, cx: &mut Context, partitions: &mut Partitions, growth: &mut Growth) {
         let index = growth.to_create.pop_front().unwrap_or(0);
         if index == 0 {
-            growth.step = Step::Committing;
+            growth.step = GrowthStep::Committing;
             if let Some(alter) = &growth.alter {
                 return partitions.get_mut(alter.first).expect("a DELETE waits").store_settings(cx, alter.change);
             }
-        } else if growth.room == Room::Share
-            && let Err(error) = cx.memory.check(Use::State)
+        } else if growth.room == MemorySource::Share
+            && let Err(error) = cx.memory.check(MemoryCategory::State)
         {
-            growth.step = Step::Undoing(error);
+            growth.step = GrowthStep::Undoing(error);
             return;
         }
         let (key, folder) = (growth.topic.folder(0), growth.topic.folder(index));
@@ -172,13 +172,13 @@ impl Catalogue {
             let count_before = growth.alter.as_ref().map_or(1, |alter| alter.count_before);
             toml.settings.set(Setting::Partitions, Some(count_before.into()));
         }
-        let parts = Parts::of_topic(cx.io.clone(), &cx.config, partitions.storage(), &folder, &toml);
+        let parts = LogParts::of_topic(cx.io.clone(), &cx.config, partitions.storage(), &folder, &toml);
         let template = growth.template.clone();
         growth.running += 1;
         self.tasks.spawn(cx, None, |io| async move {
             let mut partition = Box::<NewPartition>::default();
             let result = partition.create(io, parts, toml, template).await;
-            Ended::Partition { topic: key, partition, result }
+            CatalogueResult::Partition { topic: key, partition, result }
         });
     }
 
@@ -189,7 +189,7 @@ impl Catalogue {
         partitions: &mut Partitions,
         key: &str,
         new: NewPartition,
-        result: Result<(), Trouble>,
+        result: Result<(), StorageError>,
     ) {
         let growth = self.growths.get_mut(key).expect("it waits for its tasks");
         growth.running -= 1;
@@ -198,11 +198,11 @@ impl Catalogue {
             growth.created.push(partition.id());
             partitions.add_unnamed(partition);
         }
-        if let Err(trouble) = result {
-            let Some(error) = not_created(cx, &LogName::topic(key), trouble) else { return };
+        if let Err(error) = result {
+            let Some(error) = not_created(cx, &LogName::topic(key), error) else { return };
             let message = format!("the partitions of topic {key} could not be made: {error}; nothing was changed");
-            growth.step = Step::Undoing(RequestError::new(Code::DiskFull, message));
-        } else if matches!(growth.step, Step::Committing) {
+            growth.step = GrowthStep::Undoing(RequestError::new(Code::DiskFull, message));
+        } else if matches!(growth.step, GrowthStep::Committing) {
             self.growth_committed(cx, partitions, key, Ok(()));
         }
     }
@@ -217,7 +217,7 @@ impl Catalogue {
     ) {
         let mut growth = self.growths.remove(key).expect("it waits for partition 0");
         if let Err(error) = result {
-            growth.step = Step::Undoing(error);
+            growth.step = GrowthStep::Undoing(error);
             self.growths.insert(key.into(), growth);
             return;
         }
@@ -240,17 +240,24 @@ impl Catalogue {
                 self.makers.remove(folder);
             }
         }
-        cx.notify(Notice::Wake(Cause::Topic(growth.topic.folder(0))));
+        cx.notify(Notice::Wake(WakeCondition::Topic(growth.topic.folder(0))));
     }
 }
 
 impl NewPartition {
-    async fn create(&mut self, io: Io, parts: Parts, toml: TopicToml, template: Template) -> Result<(), Trouble> {
+    async fn create(
+        &mut self,
+        io: Io,
+        parts: LogParts,
+        toml: TopicToml,
+        template: Template,
+    ) -> Result<(), StorageError> {
         let mut journals = Vec::new();
         for queue in template.queues {
             let folder = names::folder(&queue.name);
             let id = new_log_id(&io, &parts.config, &format!("{}", LogName::queue(&parts.name, &folder)));
-            let journal = Parts::of_journal(parts.io.clone(), &parts.config, &parts.storage, &parts.name, &folder, id);
+            let journal =
+                LogParts::of_journal(parts.io.clone(), &parts.config, &parts.storage, &parts.name, &folder, id);
             let toml = TopicToml { queue: queue.settings, ..TopicToml::new(id, io.now().wall_ms, Settings::NONE) };
             journals.push((toml.named(&queue.name), journal, queue.name));
         }

@@ -4,7 +4,7 @@ use super::growth::lacks_partition;
 use super::{CREATION_BYTES, Catalogue, settings_of_new};
 use crate::engine::api::{ConfigCommand, Reply, TopicConfigs};
 use crate::engine::broker::{capacity, consumer_offsets};
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::RequestError;
@@ -52,7 +52,7 @@ impl Catalogue {
                 let logs =
                     self.creating.len() as u64 + u64::from(count.unwrap_or(cx.config.topic_defaults.partitions()));
                 // What a name of dead letters means depends on the topics before it, so it waits for its turn.
-                if cx.memory.left(Use::State) >= logs * CREATION_BYTES
+                if cx.memory.left(MemoryCategory::State) >= logs * CREATION_BYTES
                     && !layout::is_of_dead_letters(name)
                     && partitions.named(name).is_none()
                     && let Ok(config) = config_of_new(cx, name, *count, change)

@@ -10,9 +10,9 @@ mod settings;
 
 use super::capacity;
 use crate::engine::api::Reply;
-use crate::engine::budget::memory::{Room, Use};
+use crate::engine::budget::memory::{MemoryCategory, MemorySource};
 use crate::engine::budget::meter;
-use crate::engine::budget::reserve::Addition;
+use crate::engine::budget::reserve::StateGrowth;
 use crate::engine::context::limits::Limit;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
@@ -22,16 +22,16 @@ use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::layout::{self, LogName};
 use crate::engine::format::names;
 use crate::engine::format::topic_file::TopicToml;
-use crate::engine::io::{Home, PartitionId, TaskId, Trouble};
+use crate::engine::io::{PartitionId, StorageError, TaskId, TaskOwner};
 use crate::engine::kafka_configs::TopicConfig;
 use crate::engine::log::admit::only_for_commits;
 use crate::engine::log::create::{self, new_log_id};
 use crate::engine::log::memory::NEW_LOG_BYTES;
-use crate::engine::log::{LogHandle, Parts};
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
-use crate::engine::partition::{Partition, Partitions, Removed, check_settings, not_created};
+use crate::engine::log::{LogHandle, LogParts};
+use crate::engine::operation::{HandlerResult, Operation, Outcome, WakeCondition};
+use crate::engine::partition::{Partition, Partitions, RemovalResult, check_settings, not_created};
 use crate::engine::settings::{Change, Setting, Settings};
-use crate::engine::topic::Description;
+use crate::engine::topic::TopicDescription;
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -40,7 +40,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use dead_letters::DeadLetterChange;
 use deletion::Deletion;
-use growth::{Alter, Growth, NewPartition};
+use growth::{GrowingAlter, Growth, NewPartition};
 
 /// The memory of a log counts only when it is complete. So many are created at the same time only if this much is free
 /// for each (P13).
@@ -49,7 +49,7 @@ const CREATION_BYTES: u64 = 64 << 10;
 /// How many partitions are created, or store their settings, at the same time. The backend carries out their forces
 /// together, so more are faster.
 fn logs_at_once(cx: &Context) -> usize {
-    (cx.memory.left(Use::State) / CREATION_BYTES).clamp(32, 256) as usize
+    (cx.memory.left(MemoryCategory::State) / CREATION_BYTES).clamp(32, 256) as usize
 }
 
 /// The changes to the table of partitions that are under way.
@@ -70,25 +70,25 @@ pub(super) struct Catalogue {
     deleting: BTreeMap<String, Deletion>,
     /// The partitions in which a work queue is being deleted.
     deleting_queues: BTreeSet<PartitionId>,
-    tasks: Tasks<Ended>,
+    tasks: Tasks<CatalogueResult>,
     /// When the age of messages and segments is checked next.
     age_timer: Option<Instant>,
 }
 
 /// The result of a task.
-enum Ended {
+enum CatalogueResult {
     /// `releases`: how often the broker had given space back when this began.
     Creation {
         name: String,
         releases: u64,
-        result: Result<Box<(LogHandle, TopicToml)>, Trouble>,
+        result: Result<Box<(LogHandle, TopicToml)>, StorageError>,
     },
     Partition {
         topic: String,
         partition: Box<NewPartition>,
-        result: Result<(), Trouble>,
+        result: Result<(), StorageError>,
     },
-    Removal(Removed),
+    Removal(RemovalResult),
 }
 
 impl Catalogue {
@@ -104,7 +104,7 @@ impl Catalogue {
             to_copy_with_room: BTreeSet::new(),
             deleting: BTreeMap::new(),
             deleting_queues: BTreeSet::new(),
-            tasks: Tasks::new(Home::Catalogue),
+            tasks: Tasks::new(TaskOwner::Catalogue),
             age_timer: None,
         }
     }
@@ -133,32 +133,32 @@ impl Catalogue {
     pub(super) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) {
         match self.tasks.resume(task) {
             None => {}
-            Some(Ended::Creation { name, result: Ok(created), .. }) => {
+            Some(CatalogueResult::Creation { name, result: Ok(created), .. }) => {
                 let (log, toml) = *created;
                 self.creating.remove(&name);
                 partitions.add(Partition::new(cx, log, toml, Vec::new()));
                 self.dead_letter_step_ended(cx, &name, Ok(()));
                 cx.notify(Notice::TopicCreated(name.clone()));
-                cx.notify(Notice::Wake(Cause::Topic(name)));
+                cx.notify(Notice::Wake(WakeCondition::Topic(name)));
                 cx.notify(Notice::Room);
             }
-            Some(Ended::Creation { name, releases, result: Err(trouble) }) => {
+            Some(CatalogueResult::Creation { name, releases, result: Err(error) }) => {
                 self.creating.remove(&name);
                 self.makers.remove(&name);
-                if let Some(error) = not_created(cx, &LogName::topic(&name), trouble) {
+                if let Some(error) = not_created(cx, &LogName::topic(&name), error) {
                     // The first commit of a Kafka group may use the space of the ballast (P11).
                     if name == layout::KAFKA_COMMITS && partitions.storage().disk.helps_retry(&error, releases) {
-                        return cx.notify(Notice::Wake(Cause::Topic(name)));
+                        return cx.notify(Notice::Wake(WakeCondition::Topic(name)));
                     }
                     let refusal = RequestError::new(Code::DiskFull, format!("topic {name} could not be made: {error}"));
                     self.dead_letter_step_ended(cx, &name, Err(refusal.clone()));
-                    cx.notify(Notice::RefuseWaiters(Cause::Topic(name), refusal));
+                    cx.notify(Notice::RefuseWaiters(WakeCondition::Topic(name), refusal));
                 }
             }
-            Some(Ended::Partition { topic, partition, result }) => {
+            Some(CatalogueResult::Partition { topic, partition, result }) => {
                 self.partition_created(cx, partitions, &topic, *partition, result)
             }
-            Some(Ended::Removal(removed)) => self.removed(cx, partitions, removed),
+            Some(CatalogueResult::Removal(removed)) => self.removed(cx, partitions, removed),
         }
     }
 
@@ -227,9 +227,9 @@ impl Catalogue {
             return Ok(Outcome::wait([cause]));
         }
         let id = new_log_id(&cx.io, &cx.config, folder);
-        let topic = Description { id, name: name.into(), settings, kafka_configs: kafka };
+        let topic = TopicDescription { id, name: name.into(), settings, kafka_configs: kafka };
         let obstacle = self.begin_growth(cx, partitions, topic, maker, None)?;
-        Ok(Outcome::wait([obstacle.unwrap_or_else(|| Cause::Topic(folder.into()))]))
+        Ok(Outcome::wait([obstacle.unwrap_or_else(|| WakeCondition::Topic(folder.into()))]))
     }
 
     /// ALTER. `None`: it changes only the file of the log with this name, so that partition runs it.
@@ -255,7 +255,7 @@ impl Catalogue {
         if let Some(cause) = self.busy_with(folder) {
             return Ok(Some(Outcome::wait([cause])));
         }
-        let topic = Description { settings: change.apply(first.toml().settings), ..first.description() };
+        let topic = TopicDescription { settings: change.apply(first.toml().settings), ..first.description() };
         let count_before = first.count();
         if topic.count() < count_before {
             let message = format!(
@@ -266,7 +266,7 @@ impl Catalogue {
         if told.get(Setting::Partitions).is_none() || partitions.of_topic(name).count() == topic.count() as usize {
             return Ok(None);
         }
-        let alter = Alter { operation: op.id, change: *change, first: first.id(), count_before };
+        let alter = GrowingAlter { operation: op.id, change: *change, first: first.id(), count_before };
         if let Some(obstacle) = self.begin_growth(cx, partitions, topic, op.caller.address(), Some(alter))? {
             return Ok(Some(Outcome::wait([obstacle])));
         }
@@ -275,8 +275,8 @@ impl Catalogue {
     }
 
     /// What to wait for, if a change that is under way concerns this folder.
-    fn busy_with(&self, folder: &str) -> Option<Cause> {
-        self.reserved.get(folder).or(self.creating.get(folder)).cloned().map(Cause::Topic)
+    fn busy_with(&self, folder: &str) -> Option<WakeCondition> {
+        self.reserved.get(folder).or(self.creating.get(folder)).cloned().map(WakeCondition::Topic)
     }
 
     /// Starts to create a log, unless one of this name is being created or deleted. `maker` is the address of the client
@@ -302,23 +302,23 @@ impl Catalogue {
         if !is_limited {
             self.admit_logs(cx, partitions, 1)?;
         } else if !self.make_room(cx, partitions, 1, maker)? {
-            return Ok(Outcome::wait([Cause::Capacity]));
+            return Ok(Outcome::wait([WakeCondition::Capacity]));
         }
         let TopicConfig { settings, kafka } = config.into();
         let toml = TopicToml { settings, kafka_configs: kafka, ..new_toml(cx, partitions, full_name) };
         self.create_log(cx, partitions, name, toml, maker);
-        Ok(Outcome::wait([Cause::Topic(name.into())]))
+        Ok(Outcome::wait([WakeCondition::Topic(name.into())]))
     }
 
     fn create_log(&mut self, cx: &mut Context, partitions: &Partitions, name: &str, toml: TopicToml, maker: &str) {
         self.creating.insert(name.into());
         self.makers.insert(name.into(), maker.into());
         let (parts, name) =
-            (Parts::of_topic(cx.io.clone(), &cx.config, partitions.storage(), name, &toml), name.into());
+            (LogParts::of_topic(cx.io.clone(), &cx.config, partitions.storage(), name, &toml), name.into());
         let releases = partitions.storage().disk.releases();
         self.tasks.spawn(cx, None, |io| async move {
             let result = create::create(io, parts, toml.render()).await.map(|log| Box::new((log, toml)));
-            Ended::Creation { name, releases, result }
+            CatalogueResult::Creation { name, releases, result }
         });
     }
 
@@ -337,11 +337,11 @@ impl Catalogue {
     }
 
     /// Fails if there is no memory to begin so many `new` logs. Outside the reserve, each is checked again in its turn.
-    fn admit_logs(&self, cx: &Context, partitions: &Partitions, new: usize) -> Result<Room, RequestError> {
+    fn admit_logs(&self, cx: &Context, partitions: &Partitions, new: usize) -> Result<MemorySource, RequestError> {
         let (bytes, added_bytes) =
             (partitions.len() as u64 * NEW_LOG_BYTES, (self.creating.len() + new) as u64 * NEW_LOG_BYTES);
-        let admitted = cx.memory.admit(Addition { object: format_args!("topics"), bytes, added_bytes });
-        admitted.or_else(|_| cx.memory.check(Use::State).map(|()| Room::Share))
+        let admitted = cx.memory.admit(StateGrowth { object: format_args!("topics"), bytes, added_bytes });
+        admitted.or_else(|_| cx.memory.check(MemoryCategory::State).map(|()| MemorySource::Share))
     }
 
     /// Fails if there may be no `new` topics beside these, or none of clients at this address.

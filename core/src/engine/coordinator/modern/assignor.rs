@@ -93,7 +93,8 @@ fn uniform(
         let mut partitions = Vec::from_iter(topic_ids.into_iter().flat_map(|id| partitions_of(topics, id)));
         // So a member that gives up its last partitions gives up some of each topic.
         partitions.sort_by_key(|partition| partition.index);
-        let mut pool = Pool { free: Vec::new(), held: subscribers.into_iter().map(|it| (it, Vec::new())).collect() };
+        let mut pool =
+            PartitionPool { free: Vec::new(), held: subscribers.into_iter().map(|it| (it, Vec::new())).collect() };
         for partition in partitions {
             match owners.get(&partition).filter(|owner| pool.held.contains_key(owner)) {
                 Some(owner) => pool.give(*owner, partition, &mut loads),
@@ -127,12 +128,12 @@ fn partitions_of(topics: &SubscribedTopics, topic_id: u128) -> impl ExactSizeIte
 }
 
 /// The partitions of the topics that have the same subscribers. A member's *load* counts its partitions in all pools.
-struct Pool {
+struct PartitionPool {
     free: Vec<TopicIdPartition>,
     held: BTreeMap<usize, Vec<TopicIdPartition>>,
 }
 
-impl Pool {
+impl PartitionPool {
     fn give(&mut self, member: usize, partition: TopicIdPartition, loads: &mut [usize]) {
         self.held.entry(member).or_default().push(partition);
         loads[member] += 1;

@@ -2,9 +2,9 @@
 
 use super::ModernGroup;
 use super::member::Member;
-use crate::engine::api::{HeartbeatResult, MemberHeartbeat, Membership, Resolution};
+use crate::engine::api::{HeartbeatResult, MemberAssignment, MemberHeartbeat, ResolvedTopics};
 use crate::engine::budget::meter;
-use crate::engine::budget::reserve::Addition;
+use crate::engine::budget::reserve::StateGrowth;
 use crate::engine::context::Context;
 use crate::engine::coordinator::group::new_id;
 use crate::engine::error::KafkaError;
@@ -26,10 +26,10 @@ const SHORT_CLIENT_BYTES: usize = 255;
 
 /// What a heartbeat depends on outside its group.
 #[derive(Clone, Copy)]
-pub(in crate::engine::coordinator) struct Conditions {
+pub(in crate::engine::coordinator) struct HeartbeatSettings {
     pub(in crate::engine::coordinator) session_ms: u64,
     pub(in crate::engine::coordinator) interval_ms: u64,
-    /// See [`Resolution::version`].
+    /// See [`ResolvedTopics::version`].
     pub(in crate::engine::coordinator) version: u64,
 }
 
@@ -47,7 +47,7 @@ impl ModernGroup {
         cx: &Context,
         op: &Operation,
         heartbeat: &MemberHeartbeat,
-        conditions: Conditions,
+        conditions: HeartbeatSettings,
     ) -> Result<HeartbeatResult, KafkaError> {
         let (found, member) = self.find(heartbeat)?.map(|(id, member)| (id.clone(), member)).unzip();
         // A delayed heartbeat lists the partitions of an earlier time, and would release those that came since (P25).
@@ -74,7 +74,7 @@ impl ModernGroup {
                 member.expires = expires;
             }
             let version = Some(conditions.version);
-            return Ok(HeartbeatResult::Resolve(Resolution {
+            return Ok(HeartbeatResult::Resolve(ResolvedTopics {
                 subscription,
                 version,
                 since_ms,
@@ -85,7 +85,7 @@ impl ModernGroup {
         // Topics and partitions that are created while the memory is full have to wait.
         let resolution = resolution.filter(|_| {
             let object = format_args!("topics of {}", heartbeat.member);
-            let addition = Addition { object, bytes: self.memory(), added_bytes: self.bytes_to_resolve(heartbeat) };
+            let addition = StateGrowth { object, bytes: self.memory(), added_bytes: self.bytes_to_resolve(heartbeat) };
             !self.stays_as_large(heartbeat) || cx.memory.admit_ongoing(addition).is_ok()
         });
         let assignor = self.assignor();
@@ -167,7 +167,7 @@ impl ModernGroup {
         id
     }
 
-    fn leave(&mut self, cx: &Context, heartbeat: &MemberHeartbeat) -> Membership {
+    fn leave(&mut self, cx: &Context, heartbeat: &MemberHeartbeat) -> MemberAssignment {
         if heartbeat.epoch == MemberHeartbeat::PAUSE {
             let member = self.members.get_mut(&heartbeat.member).expect("it was found");
             member.state.epoch = MemberHeartbeat::PAUSE;
@@ -179,12 +179,17 @@ impl ModernGroup {
             self.rebalance(cx);
         }
         let awaits_store = self.group_type == GroupType::Consumer;
-        Membership { member: heartbeat.member.clone(), epoch: heartbeat.epoch, awaits_store, ..Membership::default() }
+        MemberAssignment {
+            member: heartbeat.member.clone(),
+            epoch: heartbeat.epoch,
+            awaits_store,
+            ..MemberAssignment::default()
+        }
     }
 
     /// Returns whether the topics of a member have changed. All members with the same user and subscription get them.
     /// Otherwise the first to notice a new topic would get all its partitions, only to revoke them again.
-    fn take_resolution(&mut self, id: &str, resolution: &Resolution) -> bool {
+    fn take_resolution(&mut self, id: &str, resolution: &ResolvedTopics) -> bool {
         let mut has_changed = false;
         for (topic_id, topic) in &resolution.topics {
             // Another member may have seen a growth that this one has missed.
@@ -212,7 +217,13 @@ impl ModernGroup {
     }
 
     /// Moves a member towards its target, and says what it has to know.
-    fn advance(&mut self, cx: &Context, id: String, heartbeat: &MemberHeartbeat, conditions: Conditions) -> Membership {
+    fn advance(
+        &mut self,
+        cx: &Context,
+        id: String,
+        heartbeat: &MemberHeartbeat,
+        conditions: HeartbeatSettings,
+    ) -> MemberAssignment {
         let member = self.members.get_mut(&id).expect("it has sent the heartbeat");
         cx.io.spend(member.target.len() as u64 * meter::PENDING);
         let next_epoch = self.epoch.max(member.state.epoch.saturating_add(1));
@@ -235,7 +246,7 @@ impl ModernGroup {
             interval_ms = interval_ms.min(WAITING_INTERVAL_MS);
         }
         let member = &self.members[&id];
-        Membership {
+        MemberAssignment {
             epoch: member.state.epoch,
             interval_ms,
             assignment: needs_assignment.then(|| self.assignment_of(member)),

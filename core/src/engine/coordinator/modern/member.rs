@@ -30,7 +30,7 @@ pub(super) struct Member {
     /// That of its last heartbeat. `None`: only the disk tells of it.
     pub(super) connection: Option<ConnectionId>,
     pub(super) user: String,
-    /// See [`Resolution::version`](crate::engine::api::Resolution::version).
+    /// See [`Resolution::version`](crate::engine::api::ResolvedTopics::version).
     pub(super) resolved: Option<u64>,
     /// When it got its subscription, by the wall clock.
     pub(super) subscribed_ms: i64,
@@ -42,7 +42,7 @@ pub(super) struct Member {
 
 /// What a heartbeat has done to a member's partitions.
 #[derive(Default)]
-pub(super) struct Reconciled {
+pub(super) struct Reconciliation {
     pub(super) has_new_assignment: bool,
     pub(super) needs_new_epoch: bool,
 }
@@ -124,11 +124,11 @@ impl Member {
         taken: &mut BTreeSet<TopicIdPartition>,
         next_epoch: i32,
         is_shared: bool,
-    ) -> Reconciled {
+    ) -> Reconciliation {
         // A client that never took them up sees no change, and so may never report one.
         let last_report = self.report_counts_from.take_if(|at| owned.is_some() || *at <= now).map(|_| BTreeSet::new());
         let has_released = self.release_if_revoked(owned.or(last_report.as_ref()), taken);
-        let mut done = Reconciled { needs_new_epoch: has_released, ..Reconciled::default() };
+        let mut done = Reconciliation { needs_new_epoch: has_released, ..Reconciliation::default() };
         if !self.state.revoking.is_empty() {
             return done;
         }
@@ -148,7 +148,7 @@ impl Member {
         for partition in &self.target {
             if taken.insert(*partition) {
                 self.state.assigned.insert(*partition, next_epoch);
-                done = Reconciled { has_new_assignment: true, needs_new_epoch: true };
+                done = Reconciliation { has_new_assignment: true, needs_new_epoch: true };
             }
         }
         done

@@ -12,9 +12,9 @@ mod member;
 mod stored;
 mod views;
 
-pub(super) use heartbeat::Conditions;
+pub(super) use heartbeat::HeartbeatSettings;
 
-use super::changes::Changes;
+use super::changes::MemberChanges;
 use crate::engine::api::{AssignedPartitions, Commit, MemberIdentity};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
@@ -51,7 +51,7 @@ pub(super) struct ModernGroup {
     pub(super) session_ms: u64,
     /// What is stored is outdated.
     has_changed: bool,
-    changes: Changes,
+    changes: MemberChanges,
     /// The topics that are new or have grown since the group was stored.
     changed_topics: BTreeSet<u128>,
     /// See [`ModernGroup::take_subscribed_partitions`].

@@ -9,25 +9,25 @@
 //! With copies each reply waits for `REPLICATED`. So a takeover has all that a producer was told, and it can go on.
 
 use super::delays::DelayGuard;
-use super::ids::Change;
+use super::ids::PendingChange;
 use super::markers::PendingMarker;
-use super::{InFlight, NotDone, Storage, partitions_of};
-use crate::engine::api::{Content, Level, Publish, Reply, Ticket};
+use super::{InFlight, NotDone, TransactionStorage, partitions_of};
+use crate::engine::api::{Content, Level, OperationId, Publish, Reply};
 use crate::engine::budget::meter;
-use crate::engine::commit_log::{Decision, NoRecord};
+use crate::engine::commit_log::{NoRecord, TransactionOutcome};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::coordinator::Coordinator;
-use crate::engine::coordinator::generations::Sink;
+use crate::engine::coordinator::generations::MessageSink;
 use crate::engine::coordinator::store::{CommitBatch, own_partition, place_of};
 use crate::engine::effect::FieldValue;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout::is_of_dead_letters;
-use crate::engine::format::transactional_id::{IdState, Parts, Stage, push_id};
+use crate::engine::format::transactional_id::{IdState, TransactionParts, TransactionStage, push_id};
 use crate::engine::io::LogKey;
 use crate::engine::log::LogHandle;
 use crate::engine::log::admit::Admission;
-use crate::engine::operation::{Cause, Operation, ReplyAt};
+use crate::engine::operation::{Operation, ReplyAt, WakeCondition};
 use crate::engine::partition::Partitions;
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -64,7 +64,7 @@ impl Coordinator {
     pub(super) fn fence(
         &mut self,
         cx: &mut Context,
-        storage: &mut Storage<'_>,
+        storage: &mut TransactionStorage<'_>,
         id: &Arc<str>,
         reason: AbortReason,
         requester: Option<Requester<'_>>,
@@ -72,14 +72,15 @@ impl Coordinator {
         let entry = &self.transactions.ids.entries[id];
         let (state, is_open) = (&entry.state, entry.state.is_open());
         let age_ms = ms_since(cx, state.began_ms);
-        let mut next = IdState { previous: None, parts: Parts::default(), commits: state.commits.clone(), ..*state };
+        let mut next =
+            IdState { previous: None, parts: TransactionParts::default(), commits: state.commits.clone(), ..*state };
         next.producer.epoch = if entry.is_revoked { REVOKED_EPOCH } else { state.producer.epoch.saturating_add(1) };
         // No other producer has taken the id, so this one may ask for the new epoch and start over, as in Kafka.
         if reason == AbortReason::Timeout && next.producer.epoch != REVOKED_EPOCH {
             next.previous = Some(state.producer);
         }
         if is_open {
-            next.stage = Stage::Aborted;
+            next.stage = TransactionStage::Aborted;
         }
         self.store_state(cx, storage, id, next, requester)?;
         if is_open {
@@ -93,7 +94,7 @@ impl Coordinator {
     pub(super) fn store_state(
         &mut self,
         cx: &mut Context,
-        storage: &mut Storage<'_>,
+        storage: &mut TransactionStorage<'_>,
         id: &Arc<str>,
         mut next: IdState,
         requester: Option<Requester<'_>>,
@@ -130,7 +131,7 @@ impl Coordinator {
         entry.changed_ms = cx.io.now().wall_ms;
         let reply = requester.map(|requester| (requester.op.id, requester.result));
         let before = mem::replace(&mut entry.state, next);
-        entry.change = Some(Box::new(Change { before, reply, unmarked, markers: 0 }));
+        entry.change = Some(Box::new(PendingChange { before, reply, unmarked, markers: 0 }));
         self.transactions.ids.put(id, entry);
         self.transactions.in_flight.push_back(InFlight { id: id.clone(), end: log.next(), log });
         Ok(())
@@ -140,7 +141,7 @@ impl Coordinator {
     fn append_end(
         &mut self,
         cx: &mut Context,
-        storage: &mut Storage<'_>,
+        storage: &mut TransactionStorage<'_>,
         id: &Arc<str>,
         next: &mut IdState,
         op: Option<&Operation>,
@@ -158,7 +159,7 @@ impl Coordinator {
             for group in entry.state.parts.groups.keys() {
                 // Crash story: *the member that came back*.
                 let members = self.groups.get_mut(group).map(|(members, ..)| members);
-                let mut sink = Sink { cx, partitions: storage.partitions, store: &mut self.store };
+                let mut sink = MessageSink { cx, partitions: storage.partitions, store: &mut self.store };
                 if let Some(cause) = self.generations.supersede(&mut sink, group, members)? {
                     return Err(NotDone::Wait(cause));
                 }
@@ -198,7 +199,7 @@ impl Coordinator {
                 Ok(())
             }
             Admission::Refused(error) => Err(error.into()),
-            _ => Err(NotDone::Wait(Cause::Room(own.key()))),
+            _ => Err(NotDone::Wait(WakeCondition::Room(own.key()))),
         }
     }
 
@@ -251,12 +252,12 @@ impl Coordinator {
     /// The change is durable in all its logs.
     pub(super) fn finish_change(&mut self, cx: &mut Context, id: &Arc<str>) {
         let mut entry = self.transactions.ids.take(id).expect("an id that is changing does not expire");
-        let Change { before, reply, unmarked, markers } = *entry.change.take().expect("it was changing");
+        let PendingChange { before, reply, unmarked, markers } = *entry.change.take().expect("it was changing");
         assert!(unmarked.is_empty() && markers == 0, "a change ends only after all its markers (P24)");
         self.store.release_offsets(&before.parts);
         match entry.state.stage {
-            Stage::Committed if before.is_open() => self.transactions.committed += 1,
-            Stage::Aborted | Stage::Empty if before.is_open() => {
+            TransactionStage::Committed if before.is_open() => self.transactions.committed += 1,
+            TransactionStage::Aborted | TransactionStage::Empty if before.is_open() => {
                 self.transactions.aborted += 1;
                 cx.notify(Notice::Aborted);
             }
@@ -266,13 +267,13 @@ impl Coordinator {
         if let Some((operation, result)) = reply {
             answer(cx, operation, result);
         }
-        cx.notify(Notice::Wake(Cause::Transaction(id.clone())));
+        cx.notify(Notice::Wake(WakeCondition::Transaction(id.clone())));
         self.transactions.arm(cx);
     }
 }
 
 /// Sends a result whose state is durable. A repeated request waits for the copies too, which may still lack that state.
-pub(super) fn answer(cx: &mut Context, operation: Ticket, result: Result<Reply, RequestError>) {
+pub(super) fn answer(cx: &mut Context, operation: OperationId, result: Result<Reply, RequestError>) {
     if cx.has_copies {
         cx.notify(Notice::Replicate(ReplyAt::if_replicated(operation, result)));
     } else {
@@ -281,7 +282,7 @@ pub(super) fn answer(cx: &mut Context, operation: Ticket, result: Result<Reply, 
 }
 
 pub(super) fn wait_for_room(partitions: &mut Partitions) -> NotDone {
-    NotDone::Wait(Cause::Room(own_partition(partitions).log().key()))
+    NotDone::Wait(WakeCondition::Room(own_partition(partitions).log().key()))
 }
 
 /// 0 if the wall clock was set back before that time.
@@ -294,27 +295,32 @@ fn assert_transition(before: &IdState, next: &IdState) {
     let begins = next.is_open() && !before.is_open();
     assert_eq!(next.serial, before.serial + u64::from(begins), "each transaction gets the next serial");
     if before.is_open() && !next.is_open() {
-        assert!(next.parts == Parts::default(), "a transaction that has ended holds no partition and no offset");
+        assert!(
+            next.parts == TransactionParts::default(),
+            "a transaction that has ended holds no partition and no offset"
+        );
     }
     match (before.stage, next.stage) {
         // A producer can initialize the id at any time.
-        (_, Stage::Empty) => {}
-        (_, Stage::Open) => assert_eq!(next.producer, before.producer, "a transaction has one producer"),
-        (Stage::Open, Stage::Committed) => {
+        (_, TransactionStage::Empty) => {}
+        (_, TransactionStage::Open) => assert_eq!(next.producer, before.producer, "a transaction has one producer"),
+        (TransactionStage::Open, TransactionStage::Committed) => {
             assert_eq!(next.producer, before.producer, "a producer that is fenced commits nothing");
             assert_eq!(next.commits.last(), Some(&before.transaction()), "a start finds the last commit");
         }
-        (Stage::Open, Stage::Aborted) => {
+        (TransactionStage::Open, TransactionStage::Aborted) => {
             assert!(next.producer.epoch >= before.producer.epoch, "an epoch never goes back")
         }
-        (_, Stage::Committed | Stage::Aborted) => assert_eq!(next.stage, before.stage, "an outcome is final"),
+        (_, TransactionStage::Committed | TransactionStage::Aborted) => {
+            assert_eq!(next.stage, before.stage, "an outcome is final")
+        }
     }
 }
 
-fn decision_of(open: &IdState, next: &IdState) -> Decision {
+fn decision_of(open: &IdState, next: &IdState) -> TransactionOutcome {
     assert!(open.is_open() && !next.is_open(), "only the end of a transaction has markers (P24)");
-    let commits = next.stage == Stage::Committed;
-    Decision { transaction: open.transaction(), producer_epoch: open.producer.epoch, commits }
+    let commits = next.stage == TransactionStage::Committed;
+    TransactionOutcome { transaction: open.transaction(), producer_epoch: open.producer.epoch, commits }
 }
 
 /// The served logs in which an open transaction has records, and whether all its partitions are served.
@@ -333,7 +339,7 @@ fn logs_with_records(cx: &Context, partitions: &mut Partitions, open: &IdState) 
     (logs, are_all_served)
 }
 
-fn push_offsets(batch: &mut CommitBatch, partitions: &mut Partitions, parts: &Parts) {
+fn push_offsets(batch: &mut CommitBatch, partitions: &mut Partitions, parts: &TransactionParts) {
     let all_logs = OnceCell::new();
     for (key, value) in parts.offsets() {
         // The offset of a deleted log must not replace a commit in a later topic of the same name (P5).
@@ -352,8 +358,8 @@ fn push_offsets(batch: &mut CommitBatch, partitions: &mut Partitions, parts: &Pa
 /// Appends the batch and the markers as one record. `false`: that is not possible, and not worth a wait.
 fn append_record(
     cx: &mut Context,
-    storage: &mut Storage<'_>,
-    decision: Decision,
+    storage: &mut TransactionStorage<'_>,
+    decision: TransactionOutcome,
     logs: &[LogHandle],
     batch: &CommitBatch,
     op: Option<&Operation>,

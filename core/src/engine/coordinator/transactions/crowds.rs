@@ -9,18 +9,18 @@ use alloc::sync::Arc;
 
 /// The memory of all ids, by user.
 #[derive(Default)]
-pub(super) struct Crowds {
-    by_user: BTreeMap<Arc<str>, Families>,
+pub(super) struct IdMemoryByUser {
+    by_user: BTreeMap<Arc<str>, IdFamilies>,
     bytes: u64,
 }
 
 #[derive(Default)]
-struct Families {
+struct IdFamilies {
     by_hash: BTreeMap<u64, u64>,
     bytes: u64,
 }
 
-impl Crowds {
+impl IdMemoryByUser {
     pub(super) fn add(&mut self, user: &Arc<str>, id: &str, bytes: u64) {
         let families = self.by_user.entry(user.clone()).or_default();
         *families.by_hash.entry(family_of(id)).or_default() += bytes;

@@ -1,7 +1,7 @@
 //! Lets idle transactional ids expire (P22), and some of them early while there are many (P13).
 
 use super::changes::ms_since;
-use super::ids::Ids;
+use super::ids::TransactionalIds;
 use crate::engine::context::Context;
 use crate::engine::effect::FieldValue;
 use crate::engine::units::Instant;
@@ -18,7 +18,7 @@ const REPORT_EVERY_MS: u64 = 60_000;
 /// See the module.
 #[derive(Default)]
 pub(super) struct Expiry {
-    /// A search continues after this entry of [`Ids::idle`].
+    /// A search continues after this entry of [`TransactionalIds::idle`].
     cursor: Option<(i64, Arc<str>)>,
     next_search: Instant,
     /// How many have expired early since the last report, and the first of them.
@@ -28,7 +28,7 @@ pub(super) struct Expiry {
 
 impl Expiry {
     /// The time until there may be something to do.
-    pub(super) fn ms_left(&self, cx: &Context, ids: &Ids) -> Option<u64> {
+    pub(super) fn ms_left(&self, cx: &Context, ids: &TransactionalIds) -> Option<u64> {
         let idle_ms = ids.idle.first().map(|(since_ms, _)| ms_since(cx, *since_ms));
         let usual = idle_ms.map(|idle_ms| cx.config.transactional_id_expiry_ms.saturating_sub(idle_ms));
         let early = idle_ms.filter(|_| ids.are_many(cx)).map(|idle_ms| {
@@ -39,7 +39,7 @@ impl Expiry {
     }
 
     /// The next ids to remove.
-    pub(super) fn next_due(&mut self, cx: &Context, ids: &Ids) -> Vec<Arc<str>> {
+    pub(super) fn next_due(&mut self, cx: &Context, ids: &TransactionalIds) -> Vec<Arc<str>> {
         let expired = ids.idle.iter().take(STEP_IDS).take_while(|(since_ms, _)| !is_early(cx, *since_ms));
         let mut due = Vec::from_iter(expired.map(|(_, id)| id.clone()));
         if !due.is_empty() || !ids.are_many(cx) || cx.now() < self.next_search {

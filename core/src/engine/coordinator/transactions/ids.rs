@@ -1,15 +1,15 @@
 //! The table of transactional ids.
 
-use super::crowds::Crowds;
+use super::crowds::IdMemoryByUser;
 use super::delays::DelayGuard;
-use crate::engine::api::{Reply, Ticket};
-use crate::engine::budget::account::Part;
-use crate::engine::budget::memory::Use;
+use crate::engine::api::{OperationId, Reply};
+use crate::engine::budget::account::Reservation;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::context::Context;
 use crate::engine::error::RequestError;
-use crate::engine::format::transactional_id::{IdState, Parts};
+use crate::engine::format::transactional_id::{IdState, TransactionParts};
 use crate::engine::io::LogKey;
-use crate::engine::log::abort_room::Outcomes;
+use crate::engine::log::abort_room::AbortFrames;
 use crate::engine::log::storage::Sharing;
 use crate::engine::operation::{LastBatchId, Operation};
 use crate::engine::units::Instant;
@@ -25,23 +25,23 @@ const GROUP_BYTES: usize = 1536;
 const PARTITION_BYTES: usize = 32;
 const OFFSET_BYTES: usize = 320;
 
-/// See the module. To change an entry's state or times, [take](Ids::take) it and [put](Ids::put) it back.
-pub(super) struct Ids {
-    pub(super) entries: BTreeMap<Arc<str>, Box<Entry>>,
+/// See the module. To change an entry's state or times, [take](TransactionalIds::take) it and [put](TransactionalIds::put) it back.
+pub(super) struct TransactionalIds {
+    pub(super) entries: BTreeMap<Arc<str>, Box<IdEntry>>,
     /// Those whose transaction is open, or is ending.
     pub(super) unfinished: BTreeSet<Arc<str>>,
     /// Each id that is not changing is in one of these: by its deadline, or else by the time of its last change.
     pub(super) deadlines: BTreeSet<(Instant, Arc<str>)>,
     pub(super) idle: BTreeSet<(i64, Arc<str>)>,
     /// For all open transactions.
-    pub(super) outcomes: Outcomes,
-    pub(super) crowds: Crowds,
-    memory: Part,
+    pub(super) outcomes: AbortFrames,
+    pub(super) crowds: IdMemoryByUser,
+    memory: Reservation,
 }
 
 /// A transactional id.
 #[derive(Default)]
-pub(super) struct Entry {
+pub(super) struct IdEntry {
     /// What its last message says, which may not be durable yet.
     pub(super) state: IdState,
     /// The time of that message, by the wall clock.
@@ -59,21 +59,21 @@ pub(super) struct Entry {
     pub(super) round: Option<LastBatchId>,
     /// So many of `state.commits` may lack their marker in a log that is not served.
     pub(super) kept_commits: usize,
-    pub(super) change: Option<Box<Change>>,
+    pub(super) change: Option<Box<PendingChange>>,
 }
 
 /// A change that is not durable in all its logs yet.
 #[derive(Default)]
-pub(super) struct Change {
+pub(super) struct PendingChange {
     pub(super) before: IdState,
-    pub(super) reply: Option<(Ticket, Result<Reply, RequestError>)>,
+    pub(super) reply: Option<(OperationId, Result<Reply, RequestError>)>,
     /// The logs that get their markers when the new state is durable.
     pub(super) unmarked: Vec<LogKey>,
     /// How many of its markers are queued or not durable.
     pub(super) markers: usize,
 }
 
-impl Entry {
+impl IdEntry {
     /// Counts its producer for the next round of the commit log. If each of its connections counted, a round would wait
     /// for a request that the producer sends only after that round.
     pub(super) fn join_round(&mut self, sharing: &Sharing, op: &Operation) {
@@ -96,12 +96,13 @@ impl Entry {
     }
 
     fn memory(&self, id: &str) -> u64 {
-        let of_change = self.change.as_ref().map_or(0, |change| size_of::<Change>() + memory_of(&change.before.parts));
+        let of_change =
+            self.change.as_ref().map_or(0, |change| size_of::<PendingChange>() + memory_of(&change.before.parts));
         (ID_BYTES + id.len() + size_of_val(&self.state.commits[..]) + memory_of(&self.state.parts) + of_change) as u64
     }
 }
 
-pub(super) fn memory_of(parts: &Parts) -> usize {
+pub(super) fn memory_of(parts: &TransactionParts) -> usize {
     let mut bytes: usize = parts.groups.keys().map(|group| GROUP_BYTES + group.len()).sum();
     for (topic, indexes) in &parts.partitions {
         bytes += TOPIC_BYTES + topic.len() + indexes.len() * PARTITION_BYTES;
@@ -112,33 +113,33 @@ pub(super) fn memory_of(parts: &Parts) -> usize {
     bytes
 }
 
-fn outcome_of(id: &str, state: &IdState) -> Outcomes {
-    if state.is_open() { Outcomes { count: 1, bytes: state.end_bytes_max(id) } } else { Outcomes::default() }
+fn outcome_of(id: &str, state: &IdState) -> AbortFrames {
+    if state.is_open() { AbortFrames { count: 1, bytes: state.end_bytes_max(id) } } else { AbortFrames::default() }
 }
 
-impl Ids {
-    pub(super) fn new(cx: &Context) -> Ids {
-        Ids {
+impl TransactionalIds {
+    pub(super) fn new(cx: &Context) -> TransactionalIds {
+        TransactionalIds {
             entries: BTreeMap::new(),
             unfinished: BTreeSet::new(),
             deadlines: BTreeSet::new(),
             idle: BTreeSet::new(),
-            outcomes: Outcomes::default(),
-            crowds: Crowds::default(),
-            memory: cx.memory.part(Use::State),
+            outcomes: AbortFrames::default(),
+            crowds: IdMemoryByUser::default(),
+            memory: cx.memory.part(MemoryCategory::State),
         }
     }
 
-    pub(super) fn get(&self, id: &str) -> Option<&Entry> {
+    pub(super) fn get(&self, id: &str) -> Option<&IdEntry> {
         self.entries.get(id).map(Box::as_ref)
     }
 
     /// For what neither the indexes nor the memory depend on.
-    pub(super) fn known_mut(&mut self, id: &str) -> &mut Entry {
+    pub(super) fn known_mut(&mut self, id: &str) -> &mut IdEntry {
         self.entries.get_mut(id).expect("the id is known")
     }
 
-    pub(super) fn take(&mut self, id: &Arc<str>) -> Option<Box<Entry>> {
+    pub(super) fn take(&mut self, id: &Arc<str>) -> Option<Box<IdEntry>> {
         let entry = self.entries.remove(id)?;
         self.unfinished.remove(id);
         match entry.due() {
@@ -152,7 +153,7 @@ impl Ids {
         Some(entry)
     }
 
-    pub(super) fn put(&mut self, id: &Arc<str>, entry: Box<Entry>) {
+    pub(super) fn put(&mut self, id: &Arc<str>, entry: Box<IdEntry>) {
         if entry.unfinished().is_some() {
             self.unfinished.insert(id.clone());
         }
@@ -176,18 +177,18 @@ impl Ids {
     }
 
     /// What `outcomes` will be when this id has the state `next`.
-    pub(super) fn outcomes_with(&self, id: &str, next: &IdState) -> Outcomes {
+    pub(super) fn outcomes_with(&self, id: &str, next: &IdState) -> AbortFrames {
         let before = self.get(id).map(|entry| outcome_of(id, &entry.state)).unwrap_or_default();
         self.outcomes - before + outcome_of(id, next)
     }
 
     /// Whether idle ids have to expire early. Flink can use a new one for each checkpoint.
     pub(super) fn are_many(&self, cx: &Context) -> bool {
-        self.memory.bytes() > cx.memory.limit(Use::State) / 4
+        self.memory.bytes() > cx.memory.limit(MemoryCategory::State) / 4
     }
 
     /// Whether new ids are refused, so that topics and groups keep some memory.
     pub(super) fn are_too_many(&self, cx: &Context) -> bool {
-        self.memory.bytes() > cx.memory.limit(Use::State) / 2
+        self.memory.bytes() > cx.memory.limit(MemoryCategory::State) / 2
     }
 }

@@ -1,7 +1,7 @@
 //! Writes the markers of transactions whose outcome is durable, each as soon as its own log has room.
 
 use crate::engine::budget::meter;
-use crate::engine::commit_log::Decision;
+use crate::engine::commit_log::TransactionOutcome;
 use crate::engine::context::Context;
 use crate::engine::coordinator::Coordinator;
 use crate::engine::io::LogKey;
@@ -16,7 +16,7 @@ const RETRIES_MAX: usize = 64;
 
 /// See the module. The logs count the memory, as that of open transactions.
 #[derive(Default)]
-pub(super) struct Markers {
+pub(super) struct MarkerQueue {
     /// Those that wait for room.
     queued: VecDeque<PendingMarker>,
     /// The owners of those that are not durable yet, by log and offset.
@@ -26,12 +26,12 @@ pub(super) struct Markers {
 /// A marker that is not appended yet.
 pub(super) struct PendingMarker {
     pub(super) log: LogKey,
-    pub(super) decision: Decision,
+    pub(super) decision: TransactionOutcome,
     /// The id whose change waits for it.
     pub(super) owner: Option<Arc<str>>,
 }
 
-impl Markers {
+impl MarkerQueue {
     #[inline]
     pub(super) fn is_empty(&self) -> bool {
         self.queued.is_empty() && self.in_flight.is_empty()
@@ -62,7 +62,7 @@ impl Coordinator {
         if log.make_room_for_marker().is_some() {
             self.transactions.markers.queued.push_back(marker);
         } else {
-            let Decision { transaction, producer_epoch, commits } = marker.decision;
+            let TransactionOutcome { transaction, producer_epoch, commits } = marker.decision;
             let offset = Offset(log.put_marker(transaction, producer_epoch, commits));
             log.want_durable(cx, offset);
             if let Some(id) = marker.owner {

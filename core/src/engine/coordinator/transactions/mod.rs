@@ -32,24 +32,24 @@ use crate::engine::api::TopicPartition;
 use crate::engine::commit_log::CommitLog;
 use crate::engine::context::Context;
 use crate::engine::error::{KafkaError, RequestError};
-use crate::engine::format::transactional_id::Parts;
+use crate::engine::format::transactional_id::TransactionParts;
 use crate::engine::log::LogHandle;
-use crate::engine::operation::{Cause, HandlerResult, LastBatchId, Outcome};
+use crate::engine::operation::{HandlerResult, LastBatchId, Outcome, WakeCondition};
 use crate::engine::partition::Partitions;
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 use expiry::Expiry;
-use ids::Ids;
-use markers::Markers;
+use ids::TransactionalIds;
+use markers::MarkerQueue;
 
 /// See the module.
 pub(super) struct Transactions {
-    ids: Ids,
+    ids: TransactionalIds,
     expiry: Expiry,
     /// The ids whose last message is not durable yet, in the order of these messages.
     in_flight: VecDeque<InFlight>,
-    markers: Markers,
+    markers: MarkerQueue,
     /// For a force of the coordinator's own file all ids count as one sender. A producer writes to other logs in
     /// between, so each time it would look like a new one, and the force would wait for its former self.
     sender: Option<LastBatchId>,
@@ -73,10 +73,10 @@ struct InFlight {
 impl Transactions {
     pub(super) fn new(cx: &Context) -> Transactions {
         Transactions {
-            ids: Ids::new(cx),
+            ids: TransactionalIds::new(cx),
             expiry: Expiry::default(),
             in_flight: VecDeque::new(),
-            markers: Markers::default(),
+            markers: MarkerQueue::default(),
             sender: None,
             last_break: 0,
             timer: None,
@@ -89,14 +89,14 @@ impl Transactions {
 }
 
 /// Where transactions are stored.
-pub(crate) struct Storage<'a> {
+pub(crate) struct TransactionStorage<'a> {
     pub(crate) partitions: &'a mut Partitions,
     pub(crate) commit_log: &'a mut CommitLog,
     /// The deletion of some topic is not durable yet.
     pub(crate) is_deleting: bool,
 }
 
-impl Storage<'_> {
+impl TransactionStorage<'_> {
     /// Whether a later start may serve a log that is not served now.
     fn has_absent_logs(&self) -> bool {
         self.is_deleting || !self.partitions.quarantined().is_empty()
@@ -106,7 +106,7 @@ impl Storage<'_> {
 /// Why a request has changed nothing.
 pub(crate) enum NotDone {
     Failed(RequestError),
-    Wait(Cause),
+    Wait(WakeCondition),
 }
 
 impl NotDone {
@@ -130,7 +130,7 @@ impl From<RequestError> for NotDone {
     }
 }
 
-fn partitions_of(parts: &Parts) -> impl Iterator<Item = TopicPartition> {
+fn partitions_of(parts: &TransactionParts) -> impl Iterator<Item = TopicPartition> {
     let topics = parts.partitions.iter();
     topics
         .flat_map(|(topic, indexes)| indexes.keys().map(|index| TopicPartition { topic: topic.clone(), index: *index }))

@@ -11,11 +11,11 @@
 //! (crash story: *the transaction that began twice*). Each step can be repeated after a crash.
 
 use super::changes::{REVOKED_EPOCH, ms_since};
-use super::ids::{Change, Entry};
+use super::ids::{IdEntry, PendingChange};
 use super::markers::PendingMarker;
 use crate::engine::api::TopicPartition;
 use crate::engine::budget::meter;
-use crate::engine::commit_log::Decision;
+use crate::engine::commit_log::TransactionOutcome;
 use crate::engine::context::Context;
 use crate::engine::coordinator::Coordinator;
 use crate::engine::coordinator::load::LoadedId;
@@ -28,7 +28,7 @@ use alloc::collections::{BTreeMap, btree_map};
 use alloc::vec::Vec;
 
 /// The logs in which each transaction has records and no marker, each with the producer's epoch.
-type Unmarked = BTreeMap<TransactionKey, Vec<(LogKey, i16)>>;
+type LogsWithoutMarker = BTreeMap<TransactionKey, Vec<(LogKey, i16)>>;
 
 impl Coordinator {
     /// The topic of the commits was read to its end, or there is none.
@@ -68,19 +68,22 @@ impl Coordinator {
             let markers_before = markers.len();
             for &transaction in &entry.state.commits {
                 for (log, producer_epoch) in unmarked.remove(&transaction).unwrap_or_default() {
-                    let decision = Decision { transaction, producer_epoch, commits: true };
+                    let decision = TransactionOutcome { transaction, producer_epoch, commits: true };
                     markers.push(PendingMarker { log, decision, owner: Some(id.clone()) });
                 }
             }
             // Its next commit forgets these, so the id waits until their markers are durable.
             if markers.len() > markers_before {
-                entry.change = Some(Box::new(Change { markers: markers.len() - markers_before, ..Change::default() }));
+                entry.change = Some(Box::new(PendingChange {
+                    markers: markers.len() - markers_before,
+                    ..PendingChange::default()
+                }));
             }
             self.transactions.ids.put(&id, Box::new(entry));
         }
         for (transaction, logs) in unmarked {
             for (log, producer_epoch) in logs {
-                let decision = Decision { transaction, producer_epoch, commits: false };
+                let decision = TransactionOutcome { transaction, producer_epoch, commits: false };
                 markers.push(PendingMarker { log, decision, owner: None });
             }
         }
@@ -96,8 +99,8 @@ impl Coordinator {
     }
 }
 
-fn find_unmarked(partitions: &Partitions) -> Unmarked {
-    let mut unmarked = Unmarked::new();
+fn find_unmarked(partitions: &Partitions) -> LogsWithoutMarker {
+    let mut unmarked = LogsWithoutMarker::new();
     for partition in partitions.iter() {
         let log = partition.log();
         for open in log.open_transactions() {
@@ -107,12 +110,12 @@ fn find_unmarked(partitions: &Partitions) -> Unmarked {
     unmarked
 }
 
-fn restore(cx: &Context, loaded: LoadedId, last_break: u64, unmarked: &Unmarked) -> Entry {
+fn restore(cx: &Context, loaded: LoadedId, last_break: u64, unmarked: &LogsWithoutMarker) -> IdEntry {
     let LoadedId { state, changed_ms, may_be_outdated } = loaded;
     let of_producer = state.transaction()..=TransactionKey { serial: u64::MAX, ..state.transaction() };
     let has_lost_begin = unmarked.range(of_producer).any(|(transaction, _)| transaction.serial > state.serial);
     let has_break = last_break != 0 && state.last_break != last_break;
     let is_revoked = (has_break || may_be_outdated || has_lost_begin) && state.producer.epoch != REVOKED_EPOCH;
     let deadline = cx.now().after_ms(state.timeout_ms.saturating_sub(ms_since(cx, state.began_ms)));
-    Entry { state, changed_ms, deadline, is_revoked, ..Entry::default() }
+    IdEntry { state, changed_ms, deadline, is_revoked, ..IdEntry::default() }
 }

@@ -1,21 +1,21 @@
 //! The rules of the protocol (KIP-98, KIP-360, KIP-447): which request leads to which state.
 
 use super::changes::{AbortReason, REVOKED_EPOCH, Requester, answer, ms_since, report_abort, wait_for_room};
-use super::ids::{Entry, ID_BYTES, memory_of};
-use super::{NotDone, Storage, partitions_of};
+use super::ids::{ID_BYTES, IdEntry, memory_of};
+use super::{NotDone, TransactionStorage, partitions_of};
 use crate::engine::api::{Commit, Content, MemberIdentity, Publish, Reply, TopicPartition, TransactionCommand};
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
-use crate::engine::budget::reserve::Addition;
+use crate::engine::budget::reserve::StateGrowth;
 use crate::engine::context::Context;
 use crate::engine::context::timers::Timer;
 use crate::engine::coordinator::{Coordinator, load_cause};
 use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::format::record_batch::PRODUCER_BITS;
-use crate::engine::format::transactional_id::{IdState, Parts, ProducerEpoch, Stage};
+use crate::engine::format::transactional_id::{IdState, ProducerEpoch, TransactionParts, TransactionStage};
 use crate::engine::group_type::GroupType;
 use crate::engine::log::create::new_log_id;
-use crate::engine::operation::{Cause, Operation, Outcome};
+use crate::engine::operation::{Operation, Outcome, WakeCondition};
 use crate::engine::partition::Partitions;
 use alloc::boxed::Box;
 use alloc::format;
@@ -26,9 +26,9 @@ use alloc::sync::Arc;
 const PARTS_BYTES_MAX: usize = 4 << 20;
 
 /// A request for one id.
-struct Call<'a, 's> {
+struct IdRequest<'a, 's> {
     cx: &'a mut Context,
-    storage: &'a mut Storage<'s>,
+    storage: &'a mut TransactionStorage<'s>,
     op: &'a Operation,
     id: &'a Arc<str>,
 }
@@ -38,7 +38,7 @@ impl Coordinator {
     pub(crate) fn run_transaction(
         &mut self,
         cx: &mut Context,
-        storage: &mut Storage<'_>,
+        storage: &mut TransactionStorage<'_>,
         op: &Operation,
         id: &Arc<str>,
         command: &TransactionCommand,
@@ -47,7 +47,7 @@ impl Coordinator {
             self.check_loaded(cx, storage.partitions)?;
         }
         let is_changing = self.transactions.ids.get(id).is_some_and(|entry| entry.change.is_some());
-        let call = &mut Call { cx, storage, op, id };
+        let call = &mut IdRequest { cx, storage, op, id };
         match command {
             TransactionCommand::AuthorizeId => return Ok(Outcome::Done(Reply::Done)),
             TransactionCommand::DescribeTransaction => {
@@ -55,7 +55,7 @@ impl Coordinator {
                 return Ok(Outcome::Done(Reply::Transaction(Box::new(view.ok_or(KafkaError::NoTransactionalId)?))));
             }
             // Kafka answers CONCURRENT_TRANSACTIONS here, which costs the client a backoff.
-            _ if is_changing => return Err(NotDone::Wait(Cause::Transaction(id.clone()))),
+            _ if is_changing => return Err(NotDone::Wait(WakeCondition::Transaction(id.clone()))),
             TransactionCommand::Init { timeout_ms, current } => self.init(call, *timeout_ms, *current)?,
             TransactionCommand::AddPartitions { producer, places } => {
                 let mut next = self.opened(call, *producer)?;
@@ -112,7 +112,7 @@ impl Coordinator {
         }
         // Crash story: *the transaction that began twice*.
         if entry.change.as_ref().is_some_and(|change| !change.before.parts.has(&place.topic, place.index)) {
-            return Err(NotDone::Wait(Cause::Transaction(id.clone())));
+            return Err(NotDone::Wait(WakeCondition::Transaction(id.clone())));
         }
         let entry = self.transactions.ids.known_mut(id);
         entry.delays.admit_batch(op)?;
@@ -133,7 +133,7 @@ impl Coordinator {
         Err(NotDone::Wait(load_cause()))
     }
 
-    fn owned_by(&self, id: &str, producer: ProducerEpoch) -> Result<&Entry, KafkaError> {
+    fn owned_by(&self, id: &str, producer: ProducerEpoch) -> Result<&IdEntry, KafkaError> {
         let entry = self.transactions.ids.get(id).filter(|entry| entry.state.producer.id == producer.id);
         let entry = entry.ok_or(KafkaError::OtherProducer)?;
         let is_fenced = producer.epoch != entry.state.producer.epoch || entry.is_revoked;
@@ -142,7 +142,7 @@ impl Coordinator {
 
     fn init(
         &mut self,
-        call: &mut Call<'_, '_>,
+        call: &mut IdRequest<'_, '_>,
         timeout_ms: i32,
         current: Option<ProducerEpoch>,
     ) -> Result<(), NotDone> {
@@ -152,7 +152,7 @@ impl Coordinator {
         }
         let mut next = IdState { previous: current, timeout_ms, ..IdState::default() };
         let (mut raised, mut aborted_age_ms) = (None, None);
-        if let Some(Entry { state, is_revoked, .. }) = self.transactions.ids.get(call.id) {
+        if let Some(IdEntry { state, is_revoked, .. }) = self.transactions.ids.get(call.id) {
             if let Some(current) = current {
                 if state.previous == Some(current) && !is_revoked {
                     let (next, producer) = (IdState { timeout_ms, ..state.clone() }, state.producer);
@@ -179,13 +179,14 @@ impl Coordinator {
         Ok(())
     }
 
-    fn check_room_for_id(&self, Call { cx, op, id, .. }: &Call<'_, '_>) -> Result<(), RequestError> {
+    fn check_room_for_id(&self, IdRequest { cx, op, id, .. }: &IdRequest<'_, '_>) -> Result<(), RequestError> {
         let (ids, principal) = (&self.transactions.ids, op.caller.principal());
         let bytes = ids.crowds.bytes_of(principal.name());
-        let has_few = principal.is_among_others(cx.config.users.as_ref()) && bytes < cx.memory.limit(Use::State) / 32;
+        let has_few =
+            principal.is_among_others(cx.config.users.as_ref()) && bytes < cx.memory.limit(MemoryCategory::State) / 32;
         if has_few || !ids.are_too_many(cx) {
             let (object, added_bytes) = (format_args!("transactional id {id}"), (ID_BYTES + id.len()) as u64);
-            return cx.memory.admit(Addition { object, bytes: 0, added_bytes }).map(drop);
+            return cx.memory.admit(StateGrowth { object, bytes: 0, added_bytes }).map(drop);
         }
         let message = format!(
             "{} transactional ids take a quarter of --memory, so there is no room for another; reuse them, lower \
@@ -196,19 +197,19 @@ impl Coordinator {
     }
 
     /// The state with its open transaction, which may be a new one.
-    fn opened(&self, call: &Call<'_, '_>, producer: ProducerEpoch) -> Result<IdState, KafkaError> {
+    fn opened(&self, call: &IdRequest<'_, '_>, producer: ProducerEpoch) -> Result<IdState, KafkaError> {
         let entry = self.owned_by(call.id, producer)?;
         entry.delays.check_step(call.op)?;
         let mut next = entry.state.clone();
         if !next.is_open() {
-            next.stage = Stage::Open;
+            next.stage = TransactionStage::Open;
             next.serial += 1;
             next.began_ms = call.cx.io.now().wall_ms;
         }
         Ok(next)
     }
 
-    fn add(&mut self, call: &mut Call<'_, '_>, next: IdState) -> Result<(), NotDone> {
+    fn add(&mut self, call: &mut IdRequest<'_, '_>, next: IdState) -> Result<(), NotDone> {
         self.store_if_changed(call, next, Reply::Done)?;
         self.transactions.ids.known_mut(call.id).delays.note_add(call.op);
         Ok(())
@@ -216,7 +217,7 @@ impl Coordinator {
 
     fn stage_offsets(
         &mut self,
-        call: &mut Call<'_, '_>,
+        call: &mut IdRequest<'_, '_>,
         producer: ProducerEpoch,
         group: &Arc<str>,
         who: &MemberIdentity,
@@ -243,9 +244,9 @@ impl Coordinator {
         self.store_if_changed(call, next, Reply::Done)
     }
 
-    fn end(&mut self, call: &mut Call<'_, '_>, producer: ProducerEpoch, commits: bool) -> Result<(), NotDone> {
+    fn end(&mut self, call: &mut IdRequest<'_, '_>, producer: ProducerEpoch, commits: bool) -> Result<(), NotDone> {
         let entry = self.owned_by(call.id, producer)?;
-        let stage = if commits { Stage::Committed } else { Stage::Aborted };
+        let stage = if commits { TransactionStage::Committed } else { TransactionStage::Aborted };
         if entry.state.stage == stage {
             answer(call.cx, call.op.id, Ok(Reply::Done));
             return Ok(());
@@ -258,7 +259,8 @@ impl Coordinator {
             let requester = Requester { op: call.op, result: Err(KafkaError::FencedProducer.into()) };
             return self.fence(call.cx, call.storage, call.id, AbortReason::LostRecords, Some(requester));
         }
-        let next = IdState { stage, parts: Parts::default(), commits: entry.state.commits.clone(), ..entry.state };
+        let next =
+            IdState { stage, parts: TransactionParts::default(), commits: entry.state.commits.clone(), ..entry.state };
         self.store_if_changed(call, next, Reply::Done)?;
         if !commits {
             self.transactions.ids.known_mut(call.id).delays.note_abort(call.op, call.cx.now());
@@ -266,7 +268,7 @@ impl Coordinator {
         Ok(())
     }
 
-    fn store_if_changed(&mut self, call: &mut Call<'_, '_>, next: IdState, result: Reply) -> Result<(), NotDone> {
+    fn store_if_changed(&mut self, call: &mut IdRequest<'_, '_>, next: IdState, result: Reply) -> Result<(), NotDone> {
         let (before, bytes) = (&self.transactions.ids.entries[call.id].state, memory_of(&next.parts));
         call.cx.io.spend(meter::bytes(4 * bytes));
         if next == *before {
@@ -279,7 +281,7 @@ impl Coordinator {
         }
         let (object, bytes_before) = (format_args!("transaction {}", call.id), memory_of(&before.parts));
         let added_bytes = bytes.saturating_sub(bytes_before) as u64;
-        call.cx.memory.admit(Addition { object, bytes: bytes_before as u64, added_bytes })?;
+        call.cx.memory.admit(StateGrowth { object, bytes: bytes_before as u64, added_bytes })?;
         let requester = Requester { op: call.op, result: Ok(result) };
         self.store_state(call.cx, call.storage, call.id, next, Some(requester))
     }

@@ -1,8 +1,8 @@
 //! Aborts the transactions whose time is over, stores the fence of revoked ids, and lets idle ids expire (P22).
 
 use super::changes::AbortReason;
-use super::ids::Entry;
-use super::{Storage, Transactions};
+use super::ids::IdEntry;
+use super::{TransactionStorage, Transactions};
 use crate::engine::api::SuspectedProducer;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
@@ -63,7 +63,7 @@ impl Coordinator {
         is_connected: impl Fn(ConnectionId) -> bool,
     ) -> bool {
         let ids = &self.transactions.ids;
-        let lacks_offsets = |entry: &Entry| {
+        let lacks_offsets = |entry: &IdEntry| {
             entry.state.is_open() && entry.state.parts.groups.values().any(|offsets| offsets.is_empty())
         };
         match suspect {
@@ -76,7 +76,7 @@ impl Coordinator {
         }
     }
 
-    pub(crate) fn transactions_timer(&mut self, cx: &mut Context, storage: &mut Storage<'_>) {
+    pub(crate) fn transactions_timer(&mut self, cx: &mut Context, storage: &mut TransactionStorage<'_>) {
         if !cx.is_serving() {
             return;
         }

@@ -9,7 +9,7 @@ use crate::engine::context::Context;
 use crate::engine::coordinator::Coordinator;
 use crate::engine::error::KafkaError;
 use crate::engine::format::features::FrameFeatures;
-use crate::engine::format::transactional_id::{ProducerEpoch, Stage};
+use crate::engine::format::transactional_id::{ProducerEpoch, TransactionStage};
 use crate::engine::operation::{Operation, Outcome};
 use crate::engine::partition::Partitions;
 use alloc::boxed::Box;
@@ -135,12 +135,12 @@ impl Transactions {
         let entry = self.ids.get(id)?;
         let shown = entry.unfinished().unwrap_or(&entry.state);
         let state = match entry.state.stage {
-            Stage::Open => TransactionState::Open,
-            Stage::Committed if shown.is_open() => TransactionState::Committing,
+            TransactionStage::Open => TransactionState::Open,
+            TransactionStage::Committed if shown.is_open() => TransactionState::Committing,
             _ if shown.is_open() => TransactionState::Aborting,
-            Stage::Committed => TransactionState::Committed,
-            Stage::Aborted => TransactionState::Aborted,
-            Stage::Empty => TransactionState::Empty,
+            TransactionStage::Committed => TransactionState::Committed,
+            TransactionStage::Aborted => TransactionState::Aborted,
+            TransactionStage::Empty => TransactionState::Empty,
         };
         let mut places = Vec::new();
         for place in partitions_of(&shown.parts) {
@@ -152,7 +152,7 @@ impl Transactions {
             }
         }
         let groups = shown.parts.groups.keys().filter(|group| cx.may_see_group(op, group));
-        let began_ms = (shown.stage != Stage::Empty).then_some(shown.began_ms);
+        let began_ms = (shown.stage != TransactionStage::Empty).then_some(shown.began_ms);
         Some(TransactionView {
             id: id.clone(),
             producer: shown.producer,

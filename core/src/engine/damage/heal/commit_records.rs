@@ -1,6 +1,6 @@
 //! Reads the frames that the commit log of a copy has for other logs.
 
-use crate::engine::damage::records::Records;
+use crate::engine::damage::records::RecordCursor;
 use crate::engine::format::frame::{self, LogId};
 use crate::engine::format::layout;
 use crate::engine::io::Io;
@@ -12,7 +12,7 @@ use core::ops::Range;
 #[derive(Default)]
 pub(crate) struct CommitRecords {
     pub(crate) redo: Redo,
-    /// As [`Records::has_failed`].
+    /// As [`RecordCursor::has_failed`].
     pub(crate) has_failed: bool,
 }
 
@@ -22,7 +22,7 @@ impl CommitRecords {
     /// A copy that was left behind has missed that checkpoint, so its segments need not have these frames. If the
     /// primary loses them, they are nowhere else. Records that are not freed are healed as those of any log.
     ///
-    /// `shared_end`: as [`Source::shared_end`](super::source::Source::shared_end).
+    /// `shared_end`: as [`Source::shared_end`](super::source::HealSource::shared_end).
     pub(crate) async fn read_freed(primary: &Io, copy: &Io, shared_end: impl FnOnce(&LogId) -> u64) -> CommitRecords {
         let dir = layout::topic(layout::COMMIT_LOG);
         let Some(id) = metadata_files::log_id(primary, &dir).await else { return CommitRecords::default() };
@@ -37,7 +37,7 @@ impl CommitRecords {
         if offset >= end {
             return found;
         }
-        let mut records = Records::open(copy, &dir, id).await;
+        let mut records = RecordCursor::open(copy, &dir, id).await;
         while let Some(record) = records.seek(offset).await.filter(|record| record.offsets.start < end) {
             // One that can't be read is passed over like a damaged one.
             frame::interpret(record.offsets.start, &record.payload).and_then(|frame| found.redo.add(&frame));

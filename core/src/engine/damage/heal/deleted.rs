@@ -18,9 +18,9 @@
 //!
 //! `merge.rs` has the opposite case, in which the run is fetched and the primary has the value.
 
-use super::outcomes::{Ending, Markers};
+use super::outcomes::{MarkerReader, TransactionEnd};
 use super::source::LogPair;
-use crate::engine::damage::records::{Record, Records};
+use crate::engine::damage::records::{IntactRecord, RecordCursor};
 use crate::engine::format::frame::{Kind, LogId};
 use crate::engine::format::{layout, packed, producers};
 use crate::engine::io::Io;
@@ -37,7 +37,7 @@ const TOMBSTONES_MAX: usize = 1 << 16;
 
 /// What is known about messages of a copy.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Verdict {
+pub(crate) enum DeletionVerdict {
     /// No tombstone that the primary has removed concerns them.
     Safe,
     Deleted,
@@ -46,7 +46,7 @@ pub(crate) enum Verdict {
 }
 
 /// The removals of tombstones that a copy has missed.
-pub(crate) struct Missed {
+pub(crate) struct MissedTombstones {
     io: Io,
     id: LogId,
     /// For each key: the last tombstone that the copy has and the primary has removed.
@@ -55,25 +55,25 @@ pub(crate) struct Missed {
     unknown_end: u64,
     /// Otherwise packing may have removed the tombstones, and they have deleted nothing.
     is_compacted: bool,
-    markers: Markers,
+    markers: MarkerReader,
     /// The damaged offsets whose values would be unknown if the topic were compacted.
     unless_compacted: Range<u64>,
 }
 
-impl Missed {
+impl MissedTombstones {
     /// Looks at these offsets of the primary. It reads the copy only where the primary has such a run, or damage.
-    pub(crate) async fn find(pair: &LogPair<'_>, offsets: Range<u64>) -> Missed {
+    pub(crate) async fn find(pair: &LogPair<'_>, offsets: Range<u64>) -> MissedTombstones {
         let LogPair { dir, id, shared_end, .. } = *pair;
-        let mut own = Records::open(pair.primary, dir, id).await;
-        let mut copy = Records::open(pair.copy, dir, id).await;
+        let mut own = RecordCursor::open(pair.primary, dir, id).await;
+        let mut copy = RecordCursor::open(pair.copy, dir, id).await;
         let closed_end = if pair.is_current { 0 } else { end_of_closed(pair, &own).await };
-        let mut missed = Missed {
+        let mut missed = MissedTombstones {
             io: pair.primary.clone(),
             id,
             tombstones: BTreeMap::new(),
             unknown_end: 0,
             is_compacted: false,
-            markers: Markers::default(),
+            markers: MarkerReader::default(),
             unless_compacted: 0..0,
         };
         let (mut offset, mut has_such_run, mut unreached_damage_end) = (offsets.start, false, 0);
@@ -110,7 +110,7 @@ impl Missed {
         missed
     }
 
-    async fn compare_run(&mut self, pair: &LogPair<'_>, copy: &mut Records, run: Range<u64>) {
+    async fn compare_run(&mut self, pair: &LogPair<'_>, copy: &mut RecordCursor, run: Range<u64>) {
         let (mut offset, shared_end) = (run.start, pair.shared_end);
         while offset < run.end {
             let record = copy.seek(offset).await.filter(|it| it.offsets.start <= offset && it.kind != Kind::LostRun);
@@ -126,9 +126,9 @@ impl Missed {
             }
             if let Some(transaction) = record.frame().transaction() {
                 match self.markers.find(pair, transaction, offset).await {
-                    Ending::Marker { commits: true, .. } => {}
-                    Ending::Marker { commits: false, .. } => continue,
-                    Ending::Missing | Ending::Unknown => {
+                    TransactionEnd::Marker { commits: true, .. } => {}
+                    TransactionEnd::Marker { commits: false, .. } => continue,
+                    TransactionEnd::Missing | TransactionEnd::Unknown => {
                         self.unknown_end = run.end;
                         return;
                     }
@@ -147,28 +147,28 @@ impl Missed {
     }
 
     /// Judges the messages of a frame of the copy from `first` on. Also returns the offset up to which that holds.
-    pub(crate) async fn judge(&self, record: &Record, first: u64) -> (Verdict, u64) {
+    pub(crate) async fn judge(&self, record: &IntactRecord, first: u64) -> (DeletionVerdict, u64) {
         if self.tombstones.is_empty() && self.unknown_end <= first {
-            return (Verdict::Safe, record.offsets.end);
+            return (DeletionVerdict::Safe, record.offsets.end);
         }
         let Some(messages) = record.unpacked(&self.io).await.and_then(|plain| plain.messages()) else {
-            return (Verdict::Unknown, record.offsets.end);
+            return (DeletionVerdict::Unknown, record.offsets.end);
         };
         let mut found = None;
         for (offset, message) in messages.filter(|(offset, _)| *offset >= first) {
             let verdict = match key_hash(&self.id, &message).filter(|_| !message.is_null()) {
                 Some(key) if self.tombstones.get(&key).is_some_and(|tombstone| *tombstone > offset) => {
-                    if self.is_compacted { Verdict::Deleted } else { Verdict::Unknown }
+                    if self.is_compacted { DeletionVerdict::Deleted } else { DeletionVerdict::Unknown }
                 }
-                Some(_) if offset < self.unknown_end => Verdict::Unknown,
-                _ => Verdict::Safe,
+                Some(_) if offset < self.unknown_end => DeletionVerdict::Unknown,
+                _ => DeletionVerdict::Safe,
             };
             match found {
                 Some(before) if before != verdict => return (before, offset),
                 _ => found = Some(verdict),
             }
         }
-        (found.unwrap_or(Verdict::Safe), record.offsets.end)
+        (found.unwrap_or(DeletionVerdict::Safe), record.offsets.end)
     }
 }
 
@@ -179,8 +179,8 @@ pub(super) async fn depends_on_default(pair: &LogPair<'_>, start: u64) -> bool {
     if pair.is_current || is_compacted(pair).await || !is_compacted(&LogPair { config: &compacting, ..*pair }).await {
         return false;
     }
-    let Range { start: mut offset, end } = Missed::find(pair, start..u64::MAX).await.unless_compacted;
-    let (mut copy, end) = (Records::open(pair.copy, pair.dir, pair.id).await, end.min(pair.shared_end));
+    let Range { start: mut offset, end } = MissedTombstones::find(pair, start..u64::MAX).await.unless_compacted;
+    let (mut copy, end) = (RecordCursor::open(pair.copy, pair.dir, pair.id).await, end.min(pair.shared_end));
     while offset < end
         && let Some(record) = copy.seek(offset).await.filter(|record| record.offsets.start < end)
     {
@@ -194,7 +194,7 @@ pub(super) async fn depends_on_default(pair: &LogPair<'_>, start: u64) -> bool {
 
 /// Where the closed segments of the primary end. The file `producers` is written before each compaction, so it also
 /// knows of segments that are missing.
-async fn end_of_closed(pair: &LogPair<'_>, own: &Records) -> u64 {
+async fn end_of_closed(pair: &LogPair<'_>, own: &RecordCursor) -> u64 {
     let file = read_whole(pair.primary, &layout::producers(pair.dir)).await.unwrap_or_default().unwrap_or_default();
     let stored_below = producers::parse(&file, &pair.id).map_or(0, |producers| producers.below);
     stored_below.max(own.bases.last().copied().unwrap_or(0))

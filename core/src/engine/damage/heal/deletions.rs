@@ -9,12 +9,12 @@
 //!    by then, it serves the logs and drops the records.
 //! 2. The logs lose their names, partition 0 first. Its leftover tells a start to remove the other partitions.
 
-use super::source::Source;
+use super::source::HealSource;
 use crate::engine::effect::{FieldValue, Report};
 use crate::engine::format::frame::LogId;
 use crate::engine::format::history::{History, Removal};
 use crate::engine::io::reading::list_or_nothing;
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use crate::engine::log::create;
 use crate::engine::recovery::metadata_files;
 use crate::engine::recovery::tomls::read_toml;
@@ -31,7 +31,7 @@ pub(super) struct DeletedLog {
 }
 
 /// Looks through the other copies too, or a log would be fetched from one that lags.
-pub(super) async fn find(primary: &Io, own: &History, sources: &[Source]) -> BTreeSet<DeletedLog> {
+pub(super) async fn find(primary: &Io, own: &History, sources: &[HealSource]) -> BTreeSet<DeletedLog> {
     let mut deleted = BTreeSet::new();
     for source in sources.iter().filter(|source| source.ancestor(own) == Some(own.epoch())) {
         let Some(history) = &source.history else { continue };
@@ -76,7 +76,7 @@ async fn lacks_log(copy: &Io, dir: &str, id: LogId) -> bool {
 }
 
 /// Step 2. Recovery removes the leftovers.
-pub(super) async fn unname(primary: &Io, deleted: BTreeSet<DeletedLog>) -> Result<(), Trouble> {
+pub(super) async fn unname(primary: &Io, deleted: BTreeSet<DeletedLog>) -> Result<(), StorageError> {
     for DeletedLog { dir, id, .. } in deleted {
         if metadata_files::log_id(primary, &dir).await == Some(id) {
             create::unname(primary, &dir).await?;

@@ -4,11 +4,11 @@
 //! look like a torn tail. So every log is compared with the copies: their names, and what follows the end of the log.
 
 use super::deletions;
-use super::log::Suspect;
-use super::source::Source;
-use super::stage::Stage;
+use super::log::SuspectLog;
+use super::source::HealSource;
+use super::stage::Staging;
 use crate::engine::config::Config;
-use crate::engine::damage::aside::{Aside, HealedFile, report};
+use crate::engine::damage::aside::{DamagedFolder, HealedFile, report};
 use crate::engine::damage::records;
 use crate::engine::effect::IoError;
 use crate::engine::format::copies_file::Membership;
@@ -18,18 +18,18 @@ use crate::engine::format::history::{Epoch, History, Removal};
 use crate::engine::format::topic_file::{self, FileError, TopicToml};
 use crate::engine::format::watermark::{self, Slot, Watermark};
 use crate::engine::format::{layout, names};
-use crate::engine::io::opened::Opened;
+use crate::engine::io::opened::OpenFile;
 use crate::engine::io::reading::read_whole;
-use crate::engine::io::{Io, IoResult, Trouble, side_by_side};
+use crate::engine::io::{Io, IoResult, StorageError, side_by_side};
 use crate::engine::log::create::new_log_id;
 use crate::engine::log::files;
-use crate::engine::log::history::{self, Stored};
+use crate::engine::log::history::{self, StoredHistory};
 use crate::engine::recovery::inspect::{
-    Conclusion, DirectoryFindings, MISSING_GROUP, MISSING_LOG, PRODUCERS_UNREADABLE, TopicFindings, inspect,
+    Conclusion, DirectoryInspection, LogInspection, MISSING_GROUP, MISSING_LOG, PRODUCERS_UNREADABLE, inspect,
 };
-use crate::engine::recovery::metadata_files::{self, SmallFile};
+use crate::engine::recovery::metadata_files::{self, MetadataFile};
 use crate::engine::recovery::partitions::was_deleted;
-use crate::engine::recovery::repair_marker::Marker;
+use crate::engine::recovery::repair_marker::RepairMarker;
 use crate::engine::recovery::tomls::read_toml;
 use crate::engine::settings::Setting;
 use crate::engine::topic::assembly::address;
@@ -48,7 +48,7 @@ const BELOW_COPY: &str = "below-copy";
 
 /// What to do with a log that the copies can't make whole.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Mode {
+pub(crate) enum HealMode {
     /// Leave it as it is (P7).
     Start,
     /// Fetch what there is, for the repair that follows.
@@ -58,10 +58,10 @@ pub(crate) enum Mode {
 }
 
 /// The healing of one directory.
-pub(crate) struct Healing {
+pub(crate) struct DirectoryHealer {
     io: Io,
-    mode: Mode,
-    sources: Vec<Source>,
+    mode: HealMode,
+    sources: Vec<HealSource>,
     /// Its last epoch has ended.
     pub(crate) history: History,
     /// It was served, and has no history that says which topics it had. So at least the default topic must be there.
@@ -74,20 +74,20 @@ pub(crate) struct Healing {
     was_primary: bool,
     /// The offsets after the end of a log that a copy has, and that there was no room for, by the log's directory.
     pub(crate) unfetched: BTreeMap<String, Range<u64>>,
-    aside: Aside,
+    aside: DamagedFolder,
     pub(crate) healed: Vec<HealedFile>,
     /// A watermark may have been replaced, though nothing counts as healed. The findings still have the old file open.
-    has_stale_findings: bool,
-    /// See [`DirectoryFindings::unsaved_history`].
+    is_inspection_stale: bool,
+    /// See [`DirectoryInspection::unsaved_history`].
     is_history_unsaved: bool,
     /// The directories of the logs that were taken whole from a copy, and so may lack the markers of transactions.
     pub(super) outdated: BTreeSet<String>,
     /// The logs that the last round has left damaged or missing, by their directories.
-    pub(crate) unhealed: BTreeMap<String, Unhealed>,
+    pub(crate) unhealed: BTreeMap<String, HealError>,
 }
 
 /// Why a log is not whole.
-pub(crate) enum Unhealed {
+pub(crate) enum HealError {
     /// Recovery says why.
     Corrupt,
     Missing,
@@ -101,39 +101,40 @@ pub(crate) enum Unhealed {
 }
 
 /// What one round knows before it heals.
-struct Round<'a> {
+struct HealRound<'a> {
     /// The directories of the logs that may lack something, topic by topic.
     suspects: Vec<Vec<String>>,
     /// What recovery has found, by directory.
-    found: BTreeMap<String, &'a TopicFindings>,
+    found: BTreeMap<String, &'a LogInspection>,
     leftovers: BTreeSet<&'a String>,
     /// Recovery could read everything, so a log that it has not found is missing.
     is_inspected: bool,
 }
 
-impl Healing {
+impl DirectoryHealer {
     /// Reads the history, and heals it if need be. `new_id`: random, for a directory without any.
     pub(crate) async fn begin(
         io: &Io,
-        mode: Mode,
+        mode: HealMode,
         own: Membership,
-        sources: Vec<Source>,
+        sources: Vec<HealSource>,
         new_id: LogId,
-    ) -> Result<Healing, Trouble> {
+    ) -> Result<DirectoryHealer, StorageError> {
         let last_run = (own.set, own.served_run());
         // Only after a clean stop it is certain that a copy has recorded every removal.
-        let has_all = |source: &Source| source.membership.clean && source.is_of(last_run) && source.history.is_some();
+        let has_all =
+            |source: &HealSource| source.membership.clean && source.is_of(last_run) && source.history.is_some();
         let (found, fetched) = match history::find(io).await {
-            Ok(Stored::InFile(history)) => (Some(history), None),
-            Ok(Stored::OnlyInSpare(spare)) => (None, fetch_history(Some(spare), &sources, last_run)),
-            Err(error) if mode == Mode::Start && !sources.iter().any(has_all) => {
+            Ok(StoredHistory::InFile(history)) => (Some(history), None),
+            Ok(StoredHistory::OnlyInSpare(spare)) => (None, fetch_history(Some(spare), &sources, last_run)),
+            Err(error) if mode == HealMode::Start && !sources.iter().any(has_all) => {
                 return Err(history::unreadable(error));
             }
-            Ok(Stored::Nowhere) | Err(_) => (None, fetch_history(None, &sources, last_run)),
+            Ok(StoredHistory::Nowhere) | Err(_) => (None, fetch_history(None, &sources, last_run)),
         };
         let (fetched, from) = fetched.unzip();
         let had_copies = own.run > 0 && (!own.alone || own.stored > 0);
-        let mut healing = Healing {
+        let mut healing = DirectoryHealer {
             needs_default: had_copies && found.is_none() && fetched.is_none(),
             only: None,
             is_takeover: false,
@@ -143,16 +144,19 @@ impl Healing {
             mode,
             sources,
             history: found.or(fetched).unwrap_or_else(|| History::unknown(new_id)),
-            aside: Aside::new(io),
+            aside: DamagedFolder::new(io),
             healed: Vec::new(),
-            has_stale_findings: false,
+            is_inspection_stale: false,
             is_history_unsaved: false,
             outdated: BTreeSet::new(),
             unhealed: BTreeMap::new(),
         };
         if let Some(from) = from {
             // A start writes the file again when its epoch begins, and has the reserve then.
-            healing.replace(layout::HISTORY, healing.history.render(), from).await.or_else(Trouble::unless_full)?;
+            healing
+                .replace(layout::HISTORY, healing.history.render(), from)
+                .await
+                .or_else(StorageError::unless_full)?;
         }
         healing.history.epoch_mut().last_run = last_run;
         if had_copies {
@@ -167,8 +171,8 @@ impl Healing {
     }
 
     /// Without these two a start would take the directory for a new one. `copies.toml` has said which format it has.
-    async fn heal_root(&mut self) -> Result<(), Trouble> {
-        if self.mode != Mode::Preview {
+    async fn heal_root(&mut self) -> Result<(), StorageError> {
+        if self.mode != HealMode::Preview {
             files::make_dirs(&self.io, layout::TOPICS).await?;
         }
         let file = read_whole(&self.io, layout::FORMAT).await.unwrap_or_default().unwrap_or_default();
@@ -179,9 +183,9 @@ impl Healing {
         Ok(())
     }
 
-    async fn replace(&mut self, path: &str, text: String, from: String) -> Result<(), Trouble> {
+    async fn replace(&mut self, path: &str, text: String, from: String) -> Result<(), StorageError> {
         let mut healed = HealedFile { file: path.into(), from, kept: None };
-        if self.mode != Mode::Preview {
+        if self.mode != HealMode::Preview {
             healed.kept = self.aside.keep(path).await?;
             files::make_dirs(&self.io, layout::parent(path)).await?;
             files::replace(&self.io, layout::parent(path), path, Bytes::from(text)).await?;
@@ -193,15 +197,15 @@ impl Healing {
 
     /// Heals what can be healed, and returns what recovery finds then, with the damage that only the copies show. The
     /// inner error is that of a file that still can't be read.
-    pub(crate) async fn inspect(&mut self, config: &Config) -> Result<IoResult<DirectoryFindings>, Trouble> {
+    pub(crate) async fn inspect(&mut self, config: &Config) -> Result<IoResult<DirectoryInspection>, StorageError> {
         if self.is_takeover {
             self.fetch_deletions().await?;
         }
         let mut findings = inspect(&self.io, config).await;
-        let logs = findings.iter().flat_map(|found| &found.topics).flat_map(TopicFindings::with_queues);
+        let logs = findings.iter().flat_map(|found| &found.topics).flat_map(LogInspection::with_queues);
         let whole: Vec<_> = logs.filter(|log| log.conclusion != Conclusion::Corrupt && !log.is_unfinished()).collect();
         for source in &mut self.sources {
-            source.has_only_followed = self.mode == Mode::Start
+            source.has_only_followed = self.mode == HealMode::Start
                 && !self.is_takeover
                 && source.ancestor(&self.history) == Some(self.history.epoch());
             if self.was_primary {
@@ -217,12 +221,12 @@ impl Healing {
         }
         for _ in 0..ROUNDS_MAX {
             let before = self.healed.len();
-            self.round(config, findings.as_ref().ok()).await.map_err(Trouble::Halt)?;
-            if let Some(found) = findings.as_ref().ok().filter(|_| self.mode == Mode::Start) {
-                self.heal_growth(found).await.or_else(Trouble::unless_full)?;
+            self.round(config, findings.as_ref().ok()).await.map_err(StorageError::Halt)?;
+            if let Some(found) = findings.as_ref().ok().filter(|_| self.mode == HealMode::Start) {
+                self.heal_growth(found).await.or_else(StorageError::unless_full)?;
             }
-            let has_healed = self.healed.len() > before && self.mode != Mode::Preview;
-            if core::mem::take(&mut self.has_stale_findings) || has_healed {
+            let has_healed = self.healed.len() > before && self.mode != HealMode::Preview;
+            if core::mem::take(&mut self.is_inspection_stale) || has_healed {
                 findings.into_iter().flat_map(|found| found.topics).for_each(|topic| topic.close(&self.io));
                 findings = inspect(&self.io, config).await;
             }
@@ -231,23 +235,23 @@ impl Healing {
             }
         }
         let Ok(mut findings) = findings else { return Ok(findings) };
-        if self.mode == Mode::Start {
+        if self.mode == HealMode::Start {
             self.record_unlisted_deletions(&findings).await;
         }
         findings.unsaved_history = self.is_history_unsaved.then(|| self.history.render());
         for (dir, unhealed) in &self.unhealed {
             match unhealed {
-                Unhealed::Corrupt => {}
-                Unhealed::Missing => findings.condemn(dir, MISSING_LOG, 0),
-                Unhealed::Short(offset) => findings.condemn(dir, BELOW_COPY, *offset),
-                Unhealed::File { path, reason } => findings.condemn(path, reason, 0),
+                HealError::Corrupt => {}
+                HealError::Missing => findings.condemn(dir, MISSING_LOG, 0),
+                HealError::Short(offset) => findings.condemn(dir, BELOW_COPY, *offset),
+                HealError::File { path, reason } => findings.condemn(path, reason, 0),
             }
         }
         Ok(Ok(findings))
     }
 
     /// See [`deletions`].
-    async fn fetch_deletions(&mut self) -> Result<(), Trouble> {
+    async fn fetch_deletions(&mut self) -> Result<(), StorageError> {
         let deleted = deletions::find(&self.io, &self.history, &self.sources).await;
         if deleted.is_empty() {
             return Ok(());
@@ -257,7 +261,7 @@ impl Healing {
             self.history.add_removal(Removal::of_log(log.id));
         }
         match history::write(&self.io, self.history.render()).await {
-            Err(Trouble::Full(_)) => self.is_history_unsaved = true,
+            Err(StorageError::Full(_)) => self.is_history_unsaved = true,
             written => written?,
         }
         deletions::unname(&self.io, deleted).await
@@ -265,8 +269,8 @@ impl Healing {
 
     /// A log that was created after the last start is not in the history. If a full disk had no room to record its
     /// deletion, only its leftover shows that, and a copy that is away can still have it (P8, P20).
-    async fn record_unlisted_deletions(&mut self, findings: &DirectoryFindings) {
-        let logs = || findings.topics.iter().flat_map(TopicFindings::with_queues);
+    async fn record_unlisted_deletions(&mut self, findings: &DirectoryInspection) {
+        let logs = || findings.topics.iter().flat_map(LogInspection::with_queues);
         for path in logs().flat_map(|log| &log.leftovers).chain(&findings.leftovers) {
             if layout::left_behind(path).is_none() || path.ends_with(&layout::healing("")) {
                 continue;
@@ -284,9 +288,9 @@ impl Healing {
     }
 
     /// `findings`: `None` if the device could not read something. Then every log is read completely.
-    async fn round(&mut self, config: &Config, findings: Option<&DirectoryFindings>) -> IoResult<()> {
-        let all = findings.iter().flat_map(|found| &found.topics).flat_map(TopicFindings::with_queues);
-        let found: BTreeMap<String, &TopicFindings> = all.map(|log| (log.dir(), log)).collect();
+    async fn round(&mut self, config: &Config, findings: Option<&DirectoryInspection>) -> IoResult<()> {
+        let all = findings.iter().flat_map(|found| &found.topics).flat_map(LogInspection::with_queues);
+        let found: BTreeMap<String, &LogInspection> = all.map(|log| (log.dir(), log)).collect();
         let mut leftovers: BTreeSet<&String> = found.values().flat_map(|log| &log.leftovers).collect();
         leftovers.extend(findings.iter().flat_map(|found| &found.leftovers));
 
@@ -303,26 +307,26 @@ impl Healing {
         // A journal must not say that a message is a dead letter before that is there.
         suspects.sort_by_key(|dirs| dirs.first().map(|topic| !layout::is_of_dead_letters(topic)));
 
-        let round = Round { suspects, found, leftovers, is_inspected: findings.is_some() };
+        let round = HealRound { suspects, found, leftovers, is_inspected: findings.is_some() };
         // If the force of a fetched name fails, only the stage tells the next start to renew that name.
         let needs_stage = round.suspects.iter().any(|dirs| !dirs.is_empty());
-        if self.mode == Mode::Start && needs_stage {
+        if self.mode == HealMode::Start && needs_stage {
             match self.heal_staged(config, &round).await {
                 // One file after the other needs less room, because each frees the one that it replaces (P11).
-                Err(Trouble::Full(_)) => {}
-                result => return result.map_err(Trouble::into_error),
+                Err(StorageError::Full(_)) => {}
+                result => return result.map_err(StorageError::into_error),
             }
         }
-        self.heal_suspects(config, &round, &mut Stage::Immediate).await.map_err(Trouble::into_error)
+        self.heal_suspects(config, &round, &mut Staging::Immediate).await.map_err(StorageError::into_error)
     }
 
     /// Heals all suspects in one step. On `Full` no log has changed.
-    async fn heal_staged(&mut self, config: &Config, round: &Round<'_>) -> Result<(), Trouble> {
+    async fn heal_staged(&mut self, config: &Config, round: &HealRound<'_>) -> Result<(), StorageError> {
         let before = self.healed.len();
         let mut readable: Vec<Io> = self.sources.iter().map(|source| source.io.clone()).collect();
         remove_unreadable(&mut readable).await;
         loop {
-            let mut stage = Stage::Deferred(Vec::new());
+            let mut stage = Staging::Deferred(Vec::new());
             let mut result = self.heal_suspects(config, round, &mut stage).await;
             // A copy that has failed meanwhile has given only some of its logs. Then the staging begins again.
             if result.is_ok() && !remove_unreadable(&mut readable).await {
@@ -332,17 +336,22 @@ impl Healing {
                     return Ok(());
                 }
             }
-            if let Err(Trouble::Halt(_)) = result {
+            if let Err(StorageError::Halt(_)) = result {
                 // The stage may be committed, so its files must stay.
                 return result;
             }
             self.healed.truncate(before);
-            stage.discard(&self.io).await.map_err(Trouble::Halt)?;
+            stage.discard(&self.io).await.map_err(StorageError::Halt)?;
             result?;
         }
     }
 
-    async fn heal_suspects(&mut self, config: &Config, round: &Round<'_>, stage: &mut Stage) -> Result<(), Trouble> {
+    async fn heal_suspects(
+        &mut self,
+        config: &Config,
+        round: &HealRound<'_>,
+        stage: &mut Staging,
+    ) -> Result<(), StorageError> {
         self.unhealed.clear();
         self.unfetched.clear();
         for dirs in &round.suspects {
@@ -354,7 +363,8 @@ impl Healing {
                 let is_leaving = round.leftovers.contains(&layout::tmp(dir));
                 if !layout::is_queue(dir) {
                     has_all = self.heal(config, stage, dir, log, is_there, is_leaving).await?;
-                    is_whole = has_all || (is_there && (self.mode != Mode::Start || !self.unhealed.contains_key(dir)));
+                    is_whole =
+                        has_all || (is_there && (self.mode != HealMode::Start || !self.unhealed.contains_key(dir)));
                 // A journal that is whole must not get ahead of its topic.
                 } else if has_all || (is_whole && log.is_none_or(|log| log.conclusion == Conclusion::Corrupt)) {
                     self.heal(config, stage, dir, log, is_there, is_leaving).await?;
@@ -366,7 +376,7 @@ impl Healing {
 
     /// Crash story: a topic had got another partition, and its disk was lost. The start fetched the messages of that partition from a
     /// copy that was ahead, but not their new number. The partition became a topic of its own, and its name kept the topic from growing.
-    async fn heal_growth(&mut self, findings: &DirectoryFindings) -> Result<(), Trouble> {
+    async fn heal_growth(&mut self, findings: &DirectoryInspection) -> Result<(), StorageError> {
         let folders: BTreeSet<&str> =
             findings.topics.iter().filter(|topic| !topic.is_unfinished()).map(|topic| &topic.name[..]).collect();
         for topic in findings.topics.iter().filter(|it| it.conclusion != Conclusion::Corrupt && it.toml.index() == 0) {
@@ -378,7 +388,7 @@ impl Healing {
             // The number only grows, so within an epoch the file with the highest one is the newest.
             let (mut most, mut newest) = (count, None);
             for source in self.sources.iter().filter(|it| it.ancestor(&self.history) == Some(self.history.epoch())) {
-                let file = SmallFile::Toml.whole(&source.io, &dir, &topic.toml.log_id).await.unwrap_or_default();
+                let file = MetadataFile::Toml.whole(&source.io, &dir, &topic.toml.log_id).await.unwrap_or_default();
                 if let Some(mut toml) = TopicToml::parse(&file).ok().filter(|toml| toml.settings.partitions() > most) {
                     most = toml.settings.partitions();
                     toml.settings.set(Setting::Partitions, Some(most.min(last + 1).into()));
@@ -394,13 +404,14 @@ impl Healing {
     }
 
     /// A start leaves a log with the mark alone, so it would trust a name that this one has made and failed to force.
-    async fn clear_clean_mark(&mut self, dir: &str) -> Result<(), Trouble> {
+    async fn clear_clean_mark(&mut self, dir: &str) -> Result<(), StorageError> {
         // The findings may be older than a heal of this file.
         let path = layout::watermark(dir);
-        let slots = Watermark::read(&read_whole(&self.io, &path).await.map_err(Trouble::Halt)?.unwrap_or_default());
+        let slots =
+            Watermark::read(&read_whole(&self.io, &path).await.map_err(StorageError::Halt)?.unwrap_or_default());
         let Some(marked) = slots.current().filter(|_| slots.is_marked_clean()) else { return Ok(()) };
         let slot = Slot { sequence: marked.sequence + 1, clean: false, ..marked };
-        self.has_stale_findings = true;
+        self.is_inspection_stale = true;
         files::replace(&self.io, dir, &path, watermark::new_file(&slot).into()).await
     }
 
@@ -410,7 +421,7 @@ impl Healing {
         lane: Io,
         topic: String,
         listed: &BTreeSet<&String>,
-        found: &BTreeMap<String, &TopicFindings>,
+        found: &BTreeMap<String, &LogInspection>,
     ) -> IoResult<Vec<String>> {
         let mut queues: BTreeSet<String> = metadata_files::queue_dirs(&lane, &topic).await?.into_iter().collect();
         let parent = layout::queues(&topic);
@@ -431,7 +442,7 @@ impl Healing {
         Ok(suspects)
     }
 
-    async fn is_suspect(&self, lane: &Io, log: Option<&TopicFindings>) -> bool {
+    async fn is_suspect(&self, lane: &Io, log: Option<&LogInspection>) -> bool {
         let Some(log) = log.filter(|log| log.conclusion == Conclusion::Ok && !log.is_unfinished()) else { return true };
         let groups: BTreeSet<&String> = log.groups.iter().map(|(group, _)| group).collect();
         let mut is_suspect = self.given_up_from(log).is_some()
@@ -446,9 +457,9 @@ impl Healing {
     }
 
     /// The first segment in which a repair may have given up messages since the last start.
-    fn given_up_from(&self, log: &TopicFindings) -> Option<u64> {
+    fn given_up_from(&self, log: &LogInspection) -> Option<u64> {
         let epoch = self.history.epoch();
-        let may_be_repaired = epoch.is_repair || epoch.number == 0 || self.mode != Mode::Start;
+        let may_be_repaired = epoch.is_repair || epoch.number == 0 || self.mode != HealMode::Start;
         log.segments.iter().find(|segment| may_be_repaired && segment.removed > 0).map(|segment| segment.base)
     }
 
@@ -456,17 +467,17 @@ impl Healing {
     async fn heal(
         &mut self,
         config: &Config,
-        stage: &mut Stage,
+        stage: &mut Staging,
         dir: &str,
-        log: Option<&TopicFindings>,
+        log: Option<&LogInspection>,
         is_there: bool,
         is_leaving: bool,
-    ) -> Result<bool, Trouble> {
+    ) -> Result<bool, StorageError> {
         let own_id = if is_there { metadata_files::log_id(&self.io, dir).await } else { None };
         let id = if own_id.is_some() { own_id } else { self.expected_id(stage, dir).await };
         let Some(id) = id else {
             if is_there || (self.needs_default && dir == layout::topic(layout::DEFAULT_TOPIC)) {
-                self.unhealed.insert(dir.into(), if is_there { Unhealed::Corrupt } else { Unhealed::Missing });
+                self.unhealed.insert(dir.into(), if is_there { HealError::Corrupt } else { HealError::Missing });
             }
             return Ok(false);
         };
@@ -484,7 +495,7 @@ impl Healing {
         let end = log.filter(|log| log.conclusion != Conclusion::Corrupt).map(|log| log.end);
         let check_from = log.map_or(0, |log| {
             let damage = log.damage.as_ref().filter(|damage| damage.file.ends_with(layout::LOG_SUFFIX));
-            let rest = if self.mode == Mode::Start || end.is_some() { u64::MAX } else { 0 };
+            let rest = if self.mode == HealMode::Start || end.is_some() { u64::MAX } else { 0 };
             damage.map(|damage| damage.expected).into_iter().chain(self.given_up_from(log)).fold(rest, u64::min)
         });
         // Without a watermark and a segment nothing says where the log starts, so it is as good as missing.
@@ -495,12 +506,12 @@ impl Healing {
         let is_takeover = self.is_takeover;
         let takes_stale = match self.mode {
             // A copy that has a log which has not arrived here was ahead, even if it did not count yet.
-            Mode::Start => {
+            HealMode::Start => {
                 !is_there
                     && !self.history.logs.contains_key(&id)
                     && (is_takeover || self.is_from_before_takeover(dir, id).await)
             }
-            Mode::Repair | Mode::Preview => !is_there || is_gone().await,
+            HealMode::Repair | HealMode::Preview => !is_there || is_gone().await,
         };
         let forced_end = log.map_or(0, |log| log.pending.forced_end());
         let mut consumed_end = log.and_then(|log| log.damage.as_ref()?.group.as_ref()).map_or(0, |(_, offset)| *offset);
@@ -509,7 +520,7 @@ impl Healing {
             consumed_end = consumed_end.max(metadata_files::committed_max(&self.io, dir, &id).await);
         }
         let (io, history) = (&self.io, &self.history);
-        let suspect = Suspect {
+        let suspect = SuspectLog {
             io,
             config,
             history,
@@ -521,19 +532,19 @@ impl Healing {
             consumed_end,
             check_from,
             takes_stale,
-            is_new: takes_stale && self.mode == Mode::Start,
+            is_new: takes_stale && self.mode == HealMode::Start,
             is_takeover,
         };
         let plan = suspect.plan(&self.sources).await?;
         let (files, before) = (plan.files(dir), self.healed.len());
         let is_wanted = match self.mode {
-            Mode::Start => plan.is_complete() && !files.is_empty(),
-            Mode::Repair => {
+            HealMode::Start => plan.is_complete() && !files.is_empty(),
+            HealMode::Repair => {
                 !files.is_empty()
                     || (is_there && !plan.missing_groups.is_empty())
                     || (end.is_some() && plan.hole.is_some() && !plan.has_failed)
             }
-            Mode::Preview => {
+            HealMode::Preview => {
                 self.healed.extend(files);
                 false
             }
@@ -545,41 +556,41 @@ impl Healing {
             repaired.begin_repair(new_log_id(io, config, dir), io.now().wall_ms, Vec::new());
             history::write(io, repaired.render()).await?;
             self.outdated.insert(dir.into());
-            Marker::write_outdated(io, &self.outdated).await?;
+            RepairMarker::write_outdated(io, &self.outdated).await?;
         }
         let done =
             if is_wanted { suspect.carry_out(&plan, stage, &mut self.aside, &mut self.healed).await } else { Ok(true) };
         if !stage.is_deferred() {
             self.healed[before..].iter().for_each(|healed| healed.report(&self.io));
         }
-        let is_full = matches!(done, Err(Trouble::Full(_)));
+        let is_full = matches!(done, Err(StorageError::Full(_)));
         let is_done = match done {
             Ok(is_done) => is_done,
-            Err(Trouble::Full(IoError { detail, .. })) if self.mode == Mode::Start && !stage.is_deferred() => {
+            Err(StorageError::Full(IoError { detail, .. })) if self.mode == HealMode::Start && !stage.is_deferred() => {
                 report(&self.io, "HEAL_FAILED", dir, None, ("reason", &detail));
                 false
             }
-            Err(trouble) => return Err(trouble),
+            Err(error) => return Err(error),
         };
         // Crash story: the disk had room for the watermark, and not for the segment. The log was served, and its new
         // start went into the unlinked watermark. Then the segments that retention had removed counted as missing.
-        self.has_stale_findings |= !is_done && end.is_some();
+        self.is_inspection_stale |= !is_done && end.is_some();
         let is_whole = is_done && plan.is_complete();
-        let group = |path: &str| Unhealed::File { path: path.into(), reason: MISSING_GROUP };
+        let group = |path: &str| HealError::File { path: path.into(), reason: MISSING_GROUP };
         let unhealed = match end {
             _ if is_whole => None,
-            _ if !is_there => Some(Unhealed::Missing),
-            None => Some(Unhealed::Corrupt),
+            _ if !is_there => Some(HealError::Missing),
+            None => Some(HealError::Corrupt),
             _ if !plan.missing_groups.is_empty() => Some(group(&plan.missing_groups[0])),
             // The disk was too full to fetch it, and the group would begin anew.
             _ if !is_done && !plan.vanished_groups.is_empty() => Some(group(&plan.vanished_groups[0])),
-            _ if !is_done && plan.fetches_producers() && log.is_some_and(TopicFindings::may_lack_publishes) => {
-                Some(Unhealed::File { path: layout::producers(dir), reason: PRODUCERS_UNREADABLE })
+            _ if !is_done && plan.fetches_producers() && log.is_some_and(LogInspection::may_lack_publishes) => {
+                Some(HealError::File { path: layout::producers(dir), reason: PRODUCERS_UNREADABLE })
             }
             // The disk was too full to fetch durable messages, and their offsets would go to others.
-            Some(end) if is_full && end < plan.evidence => Some(Unhealed::Short(end)),
+            Some(end) if is_full && end < plan.evidence => Some(HealError::Short(end)),
             // A copy that has failed counts as one that is not there.
-            Some(end) => plan.hole.filter(|hole| *hole >= end && !plan.has_failed).map(Unhealed::Short),
+            Some(end) => plan.hole.filter(|hole| *hole >= end && !plan.has_failed).map(HealError::Short),
         };
         if let Some(end) = end.filter(|end| is_full && unhealed.is_none() && *end < plan.fetched_end()) {
             self.unfetched.insert(dir.into(), end..plan.fetched_end());
@@ -604,7 +615,7 @@ impl Healing {
 
     /// The log that should be in this directory. `None`: there was none, or its removal was recorded (crash story: *the
     /// topic that was healed after its deletion*).
-    async fn expected_id(&self, stage: &Stage, dir: &str) -> Option<LogId> {
+    async fn expected_id(&self, stage: &Staging, dir: &str) -> Option<LogId> {
         let history = &self.history;
         let is_live = |id: &LogId| !history.is_removed(&Removal::of_log(*id));
         if let Some((id, _)) = history.logs.iter().find(|(id, log)| log.dir == dir && is_live(id)) {
@@ -626,7 +637,7 @@ impl Healing {
                 && !is_of_lost_growth
                 && !metadata_files::is_unfinished(&source.io, dir, &id).await
                 && !self.is_being_deleted(source, dir).await
-                && (self.mode != Mode::Start || !source.may_tear_transactions(history, dir).await)
+                && (self.mode != HealMode::Start || !source.may_tear_transactions(history, dir).await)
                 // A work queue may belong to another topic of the same name.
                 && metadata_files::topic_of_queue(&self.io, &own_dir).await.zip(topic).is_none_or(|(own, other)| own == other)
             {
@@ -637,7 +648,7 @@ impl Healing {
     }
 
     /// Whether a copy has this partition only because it has missed or not finished the deletion of its topic.
-    async fn is_being_deleted(&self, source: &Source, dir: &str) -> bool {
+    async fn is_being_deleted(&self, source: &HealSource, dir: &str) -> bool {
         if layout::is_queue(dir) || !layout::may_be_of_partition(&layout::tmp(dir)) {
             return false;
         }
@@ -659,8 +670,8 @@ impl Healing {
 ///
 /// Crash story: a copy hung, a topic was deleted, and the broker was killed. The next start took the history of that
 /// copy, and so fetched the topic. So the spare comes first, unless a version that ignores it has started since.
-fn fetch_history(spare: Option<History>, sources: &[Source], last_run: (LogId, u64)) -> Option<(History, String)> {
-    let of_source = |source: &Source| Some((source.history.clone()?, source.name.clone()));
+fn fetch_history(spare: Option<History>, sources: &[HealSource], last_run: (LogId, u64)) -> Option<(History, String)> {
+    let of_source = |source: &HealSource| Some((source.history.clone()?, source.name.clone()));
     let of_copy = sources.iter().filter(|source| source.is_of(last_run)).find_map(of_source);
     let Some(spare) = spare else { return of_copy };
     let has_ended_earlier = |epoch: &Epoch| epoch.is(spare.epoch()) && (1..last_run.1).contains(&epoch.last_run.1);
@@ -681,21 +692,21 @@ async fn remove_unreadable(copies: &mut Vec<Io>) -> bool {
 
 /// Whether a copy of the same epoch has a file that a whole log lacks, or something behind its end. After a clean stop
 /// the watermark says exactly where the log ends, so nothing is read then.
-async fn has_more(io: &Io, is_clean: bool, log: &TopicFindings) -> IoResult<bool> {
+async fn has_more(io: &Io, is_clean: bool, log: &LogInspection) -> IoResult<bool> {
     let (dir, last) = (log.dir(), log.segments.last().expect("a whole log has a segment"));
-    let is_missing = |file: &SmallFile| match file {
-        SmallFile::Producers => !log.dedup.is_stored || log.may_lack_publishes(),
-        SmallFile::Group(name) => !log.groups.iter().any(|(group, _)| group == name),
-        SmallFile::Toml | SmallFile::Watermark => false,
+    let is_missing = |file: &MetadataFile| match file {
+        MetadataFile::Producers => !log.dedup.is_stored || log.may_lack_publishes(),
+        MetadataFile::Group(name) => !log.groups.iter().any(|(group, _)| group == name),
+        MetadataFile::Toml | MetadataFile::Watermark => false,
     };
-    if SmallFile::list(io, &dir).await?.iter().any(is_missing) {
+    if MetadataFile::list(io, &dir).await?.iter().any(is_missing) {
         return Ok(true);
     }
     let Some(base) = records::bases(io, &dir).await?.pop() else { return Ok(false) };
     if base != last.base || (is_clean && log.slots.is_marked_clean()) {
         return Ok(base != last.base);
     }
-    match Opened::open(io, &layout::segment(&dir, base)).await? {
+    match OpenFile::open(io, &layout::segment(&dir, base)).await? {
         Some((file, length)) if length > last.end => {
             Ok(io.read(file.file, last.end, HEADER_BYTES as u32).await?.iter().any(|byte| *byte != 0))
         }

@@ -4,7 +4,7 @@
 //! A log has a random id, so two logs with one id have had the same beginning. They have gone different ways only if
 //! somebody has served a second instance, or an old one. Their records show that, because each has the broker's time.
 
-use crate::engine::damage::records::Records;
+use crate::engine::damage::records::RecordCursor;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::{layout, topic_file};
 use crate::engine::io::Io;
@@ -34,7 +34,8 @@ pub(super) async fn shared_ends(primary: &Io, backup: &Io) -> BTreeMap<LogId, u6
 }
 
 async fn shared_end(primary: &Io, backup: &Io, dir: &str, id: LogId) -> u64 {
-    let (mut own_records, mut records) = (Records::open(primary, dir, id).await, Records::open(backup, dir, id).await);
+    let (mut own_records, mut records) =
+        (RecordCursor::open(primary, dir, id).await, RecordCursor::open(backup, dir, id).await);
     let (mut offset, mut equal_end) = (0, 0);
     while let Some(record) = records.seek(offset).await
         && let Some(own) = own_records.seek(offset).await

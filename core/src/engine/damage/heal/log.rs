@@ -9,25 +9,25 @@
 //!    is left older than compacted segments, the next start sees that.
 //!
 //! A log that is missing altogether is built under a temporary name, and then renamed. No copy is changed, so the next
-//! start can do the rest. A deferred [`Stage`] makes the same renames in the same order, but later.
+//! start can do the rest. A deferred [`Staging`] makes the same renames in the same order, but later.
 
-use super::merge::{Leaders, MERGES_WITH_LEADERS, Merger, Writer};
-use super::source::Source;
-use super::stage::Stage;
+use super::merge::{Leaders, MERGES_WITH_LEADERS, RecordMerger, SegmentWriter};
+use super::source::HealSource;
+use super::stage::Staging;
 use crate::engine::config::Config;
-use crate::engine::damage::aside::{Aside, HealedFile, joined};
-use crate::engine::damage::records::Records;
+use crate::engine::damage::aside::{DamagedFolder, HealedFile, joined};
+use crate::engine::damage::records::RecordCursor;
 use crate::engine::format::frame::{LogId, Salt};
 use crate::engine::format::history::History;
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
 use crate::engine::format::{layout, offset_file, producers};
 use crate::engine::io::reading::list_or_nothing;
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use crate::engine::log::files;
 use crate::engine::log::index::Index;
-use crate::engine::recovery::inspect::TopicFindings;
-use crate::engine::recovery::metadata_files::{self, SmallFile};
+use crate::engine::recovery::inspect::LogInspection;
+use crate::engine::recovery::metadata_files::{self, MetadataFile};
 use crate::engine::settings::Settings;
 use alloc::collections::BTreeSet;
 use alloc::string::String;
@@ -36,14 +36,14 @@ use bytes::Bytes;
 use core::ops::Range;
 
 /// A log that may need healing.
-pub(super) struct Suspect<'a> {
+pub(super) struct SuspectLog<'a> {
     pub(super) io: &'a Io,
     pub(super) config: &'a Config,
     pub(super) history: &'a History,
     pub(super) dir: &'a str,
     pub(super) id: LogId,
     /// What recovery has just read of it.
-    pub(super) found: Option<&'a TopicFindings>,
+    pub(super) found: Option<&'a LogInspection>,
     /// Where recovery has found its end. `None`: it is corrupt or missing.
     pub(super) end: Option<u64>,
     /// The commit log shows that everything below this offset was forced in its files.
@@ -61,21 +61,21 @@ pub(super) struct Suspect<'a> {
 }
 
 /// What can be healed.
-pub(super) struct Plan<'a> {
-    sources: Vec<&'a Source>,
+pub(super) struct HealPlan<'a> {
+    sources: Vec<&'a HealSource>,
     /// The indexes of the other sources, which are too far ahead.
     pub(super) unconnected: Vec<usize>,
     slot: Option<Slot>,
     segments: Vec<NewSegment>,
     /// The base offset of the last segment, if no directory has that file.
     missing_base: Option<u64>,
-    /// As [`Merger::leaders`].
+    /// As [`RecordMerger::leaders`].
     leaders: Option<Leaders>,
-    /// As [`Merger::has_dropped_own`].
+    /// As [`RecordMerger::has_dropped_own`].
     drops_own: bool,
-    small: Vec<(SmallFile, Vec<u8>, &'a Source)>,
+    small: Vec<(MetadataFile, Vec<u8>, &'a HealSource)>,
     /// Where the watermark comes from, if the primary's is damaged.
-    slot_from: Option<&'a Source>,
+    slot_from: Option<&'a HealSource>,
     /// The highest log start that a copy of this history has recorded.
     start_in_copies: u64,
     /// Everything below this offset is known to have been durable.
@@ -98,11 +98,11 @@ struct NewSegment {
     from: String,
     /// It lacks more than a crash can take.
     is_damaged: bool,
-    /// As [`Merger::removed_below`].
+    /// As [`RecordMerger::removed_below`].
     removed_below: u64,
 }
 
-impl Plan<'_> {
+impl HealPlan<'_> {
     /// Whether the log is whole afterwards.
     pub(super) fn is_complete(&self) -> bool {
         self.hole.is_none() && !self.lacks_small && self.missing_groups.is_empty()
@@ -114,7 +114,7 @@ impl Plan<'_> {
     }
 
     pub(super) fn fetches_producers(&self) -> bool {
-        self.small.iter().any(|(file, ..)| *file == SmallFile::Producers)
+        self.small.iter().any(|(file, ..)| *file == MetadataFile::Producers)
     }
 
     /// The files that it heals.
@@ -127,13 +127,13 @@ impl Plan<'_> {
     }
 }
 
-impl<'a> Suspect<'a> {
-    pub(super) async fn plan(&self, sources: &'a [Source]) -> Result<Plan<'a>, Trouble> {
-        let Suspect { io, history, dir, id, .. } = *self;
+impl<'a> SuspectLog<'a> {
+    pub(super) async fn plan(&self, sources: &'a [HealSource]) -> Result<HealPlan<'a>, StorageError> {
+        let SuspectLog { io, history, dir, id, .. } = *self;
         // Crash story: a purge was durable, and had not reached the store. At the next start recovery read the
         // watermark, and healing could not. The store's older file replaced it, and the messages came back (P12).
         let slot = metadata_files::slot(io, dir, &id).await.or_else(|| self.found?.slots.current());
-        let mut plan = Plan {
+        let mut plan = HealPlan {
             sources: Vec::new(),
             unconnected: Vec::new(),
             slot,
@@ -199,8 +199,8 @@ impl<'a> Suspect<'a> {
         Ok(plan)
     }
 
-    async fn merger(&self, sources: &[&'a Source]) -> Merger<'a> {
-        let mut merger = Merger::open(self.io, self.config, self.history, sources, self.dir, self.id).await;
+    async fn merger(&self, sources: &[&'a HealSource]) -> RecordMerger<'a> {
+        let mut merger = RecordMerger::open(self.io, self.config, self.history, sources, self.dir, self.id).await;
         for source in sources {
             merger.add_unfinished(source).await;
         }
@@ -208,17 +208,17 @@ impl<'a> Suspect<'a> {
     }
 
     /// Whether recovery has read this file whole. Then a read that fails now shows no damage.
-    fn was_just_read(&self, file: &SmallFile) -> bool {
+    fn was_just_read(&self, file: &MetadataFile) -> bool {
         self.found.is_some_and(|log| match file {
-            SmallFile::Toml => log.has_toml,
-            SmallFile::Watermark => unreachable!("the watermark is planned before the segments"),
-            SmallFile::Group(name) => log.groups.iter().any(|(group, _)| group == name),
-            SmallFile::Producers => log.dedup.is_stored && self.end.is_some(),
+            MetadataFile::Toml => log.has_toml,
+            MetadataFile::Watermark => unreachable!("the watermark is planned before the segments"),
+            MetadataFile::Group(name) => log.groups.iter().any(|(group, _)| group == name),
+            MetadataFile::Producers => log.dedup.is_stored && self.end.is_some(),
         })
     }
 
     /// The runs of a copy are used only in a closed segment, so an empty last one must be made anew.
-    async fn missing_base(&self, plan: &Plan<'a>) -> Option<u64> {
+    async fn missing_base(&self, plan: &HealPlan<'a>) -> Option<u64> {
         for source in plan.sources.iter().filter(|source| source.is_current(self.history, &self.id)) {
             if source.base_of_missing_segment(self.dir, self.id).await == Some(plan.evidence) {
                 return Some(plan.evidence);
@@ -228,7 +228,7 @@ impl<'a> Suspect<'a> {
     }
 
     /// Whether what a copy could add to this log depends on other logs that the primary can't fetch from it (P21).
-    async fn lacks_context_of(&self, source: &Source) -> bool {
+    async fn lacks_context_of(&self, source: &HealSource) -> bool {
         if self.is_new && source.may_tear_transactions(self.history, self.dir).await {
             return true;
         }
@@ -240,7 +240,7 @@ impl<'a> Suspect<'a> {
         self.end.is_some_and(|end| end < offset)
     }
 
-    async fn plan_with_leaders(&self, plan: &mut Plan<'a>, mut leaders: Leaders) -> Result<(), Trouble> {
+    async fn plan_with_leaders(&self, plan: &mut HealPlan<'a>, mut leaders: Leaders) -> Result<(), StorageError> {
         for _ in 0..MERGES_WITH_LEADERS {
             (plan.leaders, plan.segments, plan.hole) = (Some(leaders.clone()), Vec::new(), None);
             let needed = self.plan_segments(plan, 0).await?;
@@ -253,7 +253,7 @@ impl<'a> Suspect<'a> {
     }
 
     /// Returns the leaders that the plan needs.
-    async fn plan_segments(&self, plan: &mut Plan<'a>, check_from: u64) -> Result<Leaders, Trouble> {
+    async fn plan_segments(&self, plan: &mut HealPlan<'a>, check_from: u64) -> Result<Leaders, StorageError> {
         let mut merger = self.merger(&plan.sources).await;
         let own = merger.own_bases().to_vec();
         // Without its watermark the primary can't tell a segment that was removed from one that has vanished.
@@ -322,7 +322,7 @@ impl<'a> Suspect<'a> {
     /// Crash story: the first part of a merged segment was written as the copy had it, and the power failed. The rest
     /// was gone.
     async fn undivided(&self, bases: Vec<u64>, own: &[u64]) -> Vec<u64> {
-        let (mut records, mut kept) = (Records::open(self.io, self.dir, self.id).await, Vec::new());
+        let (mut records, mut kept) = (RecordCursor::open(self.io, self.dir, self.id).await, Vec::new());
         for base in bases {
             let next = own.binary_search(&base).err().filter(|at| 0 < *at && *at < own.len());
             match next {
@@ -335,11 +335,11 @@ impl<'a> Suspect<'a> {
         kept
     }
 
-    async fn plan_small(&self, plan: &mut Plan<'a>, current: Vec<&'a Source>) -> Result<(), Trouble> {
-        let Suspect { io, history, dir, id, .. } = *self;
-        let own = SmallFile::list(io, dir).await.map_err(Trouble::Halt)?;
-        let mut all: BTreeSet<SmallFile> = own.iter().cloned().chain([SmallFile::Toml]).collect();
-        all.extend(history.groups_of(&id).cloned().map(SmallFile::Group));
+    async fn plan_small(&self, plan: &mut HealPlan<'a>, current: Vec<&'a HealSource>) -> Result<(), StorageError> {
+        let SuspectLog { io, history, dir, id, .. } = *self;
+        let own = MetadataFile::list(io, dir).await.map_err(StorageError::Halt)?;
+        let mut all: BTreeSet<MetadataFile> = own.iter().cloned().chain([MetadataFile::Toml]).collect();
+        all.extend(history.groups_of(&id).cloned().map(MetadataFile::Group));
         // A copy that was lost since the last start can't say what a file has, but that there was one.
         let mut witnesses = current.clone();
         for source in plan.sources.iter().filter(|source| source.ancestor(history) == Some(history.epoch())) {
@@ -354,13 +354,13 @@ impl<'a> Suspect<'a> {
         for source in witnesses {
             let may_be_removed = source.may_lack_forgotten_removals(history);
             let is_wanted =
-                |file: &SmallFile| file.removal(id).is_none_or(|it| !may_be_removed && !history.is_removed(&it));
-            all.extend(SmallFile::list(&source.io, dir).await.unwrap_or_default().into_iter().filter(is_wanted));
+                |file: &MetadataFile| file.removal(id).is_none_or(|it| !may_be_removed && !history.is_removed(&it));
+            all.extend(MetadataFile::list(&source.io, dir).await.unwrap_or_default().into_iter().filter(is_wanted));
         }
-        all.remove(&SmallFile::Watermark);
+        all.remove(&MetadataFile::Watermark);
         'files: for file in all {
             if let Some(own) = file.whole(io, dir, &id).await {
-                if file == SmallFile::Producers {
+                if file == MetadataFile::Producers {
                     self.plan_newer_producers(plan, &current, &own).await;
                 }
                 continue;
@@ -372,7 +372,7 @@ impl<'a> Suspect<'a> {
                 let read = file.read(&source.io, dir, &id).await;
                 plan.has_failed |= read.is_err();
                 if let Ok(Some(content)) = read {
-                    if matches!(file, SmallFile::Group(_)) && !own.contains(&file) {
+                    if matches!(file, MetadataFile::Group(_)) && !own.contains(&file) {
                         plan.vanished_groups.push(file.path(dir));
                     }
                     plan.small.push((file, content, source));
@@ -381,13 +381,13 @@ impl<'a> Suspect<'a> {
             }
             // That of the commit log has no settings, and the watermark has its id.
             let is_derived =
-                file == SmallFile::Toml && dir == layout::topic(layout::COMMIT_LOG) && !own.contains(&file);
+                file == MetadataFile::Toml && dir == layout::topic(layout::COMMIT_LOG) && !own.contains(&file);
             if let Some(source) = current.first().filter(|_| is_derived && plan.slot.is_some()) {
                 plan.small.push((file, TopicToml::new(id, io.now().wall_ms, Settings::NONE).render().into(), source));
                 continue;
             }
-            plan.lacks_small |= file == SmallFile::Toml || own.contains(&file);
-            if matches!(file, SmallFile::Group(_)) && !own.contains(&file) {
+            plan.lacks_small |= file == MetadataFile::Toml || own.contains(&file);
+            if matches!(file, MetadataFile::Group(_)) && !own.contains(&file) {
                 plan.missing_groups.push(file.path(dir));
             }
         }
@@ -396,18 +396,18 @@ impl<'a> Suspect<'a> {
 
     /// An acknowledgement in the commit log counts only if its group has a file. So a copy that gives such records
     /// gives its new groups too, also if it is not current (P21).
-    async fn plan_new_groups(&self, plan: &mut Plan<'a>) -> Result<(), Trouble> {
-        let Suspect { io, history, dir, id, .. } = *self;
+    async fn plan_new_groups(&self, plan: &mut HealPlan<'a>) -> Result<(), StorageError> {
+        let SuspectLog { io, history, dir, id, .. } = *self;
         let end = plan.fetched_end().max(self.end.unwrap_or(0));
         for source in plan.sources.iter().filter(|it| it.is_commit_log_ahead && !it.is_current(history, &id)) {
             if metadata_files::log_id(&source.io, dir).await != Some(id) {
                 continue;
             }
-            let mut known = BTreeSet::from_iter(SmallFile::list(io, dir).await.map_err(Trouble::Halt)?);
-            known.extend(history.groups_of(&id).cloned().map(SmallFile::Group));
+            let mut known = BTreeSet::from_iter(MetadataFile::list(io, dir).await.map_err(StorageError::Halt)?);
+            known.extend(history.groups_of(&id).cloned().map(MetadataFile::Group));
             known.extend(plan.small.iter().map(|(file, ..)| file.clone()));
             let usable_end = end.min(source.shared_end(history, &id));
-            for file in SmallFile::list(&source.io, dir).await.unwrap_or_default() {
+            for file in MetadataFile::list(&source.io, dir).await.unwrap_or_default() {
                 if !known.contains(&file)
                     && file.removal(id).is_some_and(|removal| !history.is_removed(&removal))
                     && let Some(content) = file.whole(&source.io, dir, &id).await
@@ -422,13 +422,13 @@ impl<'a> Suspect<'a> {
 
     /// Crash story: segments came from a copy that was ahead, and had compacted them. Only its file `producers` knew the batches that
     /// were gone from them. The primary kept its older file, and stored a repeat of such a batch again (P16).
-    async fn plan_newer_producers(&self, plan: &mut Plan<'a>, current: &[&'a Source], own: &[u8]) {
+    async fn plan_newer_producers(&self, plan: &mut HealPlan<'a>, current: &[&'a HealSource], own: &[u8]) {
         let below = |file: &[u8]| producers::parse(file, &self.id).map_or(0, |it| it.below);
         let (end, mut most, mut newest) = (plan.fetched_end().max(self.end.unwrap_or(0)), below(own), None);
         for source in current {
-            let file = SmallFile::Producers.whole(&source.io, self.dir, &self.id).await.unwrap_or_default();
+            let file = MetadataFile::Producers.whole(&source.io, self.dir, &self.id).await.unwrap_or_default();
             if (most + 1..=end).contains(&below(&file)) {
-                (most, newest) = (below(&file), Some((SmallFile::Producers, file, *source)));
+                (most, newest) = (below(&file), Some((MetadataFile::Producers, file, *source)));
             }
         }
         plan.small.extend(newest);
@@ -437,31 +437,31 @@ impl<'a> Suspect<'a> {
     /// Changes the files, and adds them to `healed`. Returns false if a copy no longer has what it had for the plan.
     pub(super) async fn carry_out(
         &self,
-        plan: &Plan<'_>,
-        stage: &mut Stage,
-        aside: &mut Aside,
+        plan: &HealPlan<'_>,
+        stage: &mut Staging,
+        aside: &mut DamagedFolder,
         healed: &mut Vec<HealedFile>,
-    ) -> Result<bool, Trouble> {
-        let Suspect { io, dir, .. } = *self;
-        if !list_or_nothing(io, dir).await.map_err(Trouble::Halt)?.is_empty() {
+    ) -> Result<bool, StorageError> {
+        let SuspectLog { io, dir, .. } = *self;
+        if !list_or_nothing(io, dir).await.map_err(StorageError::Halt)?.is_empty() {
             return self.write(plan, dir, stage, aside, healed).await;
         }
         let (target, stage) = match stage.in_staged_topic(dir) {
-            Some(target) => (target, &mut Stage::Immediate),
+            Some(target) => (target, &mut Staging::Immediate),
             None => (dir.into(), stage),
         };
         let (tmp, mut new) = (layout::healing(&target), Vec::new());
-        files::remove_tree(io, &tmp).await.map_err(Trouble::Halt)?;
-        let written = self.write(plan, &tmp, &mut Stage::Immediate, aside, &mut new).await;
-        if matches!(written, Ok(false) | Err(Trouble::Full(_))) {
+        files::remove_tree(io, &tmp).await.map_err(StorageError::Halt)?;
+        let written = self.write(plan, &tmp, &mut Staging::Immediate, aside, &mut new).await;
+        if matches!(written, Ok(false) | Err(StorageError::Full(_))) {
             // Other logs may need the space.
-            files::remove_tree(io, &tmp).await.map_err(Trouble::Halt)?;
+            files::remove_tree(io, &tmp).await.map_err(StorageError::Halt)?;
         }
         if !written? {
             return Ok(false);
         }
-        files::remove_tree(io, &target).await.map_err(Trouble::Halt)?;
-        stage.add(io, &target).await.map_err(Trouble::Halt)?;
+        files::remove_tree(io, &target).await.map_err(StorageError::Halt)?;
+        stage.add(io, &target).await.map_err(StorageError::Halt)?;
         healed.append(&mut new);
         Ok(true)
     }
@@ -469,13 +469,13 @@ impl<'a> Suspect<'a> {
     /// `into`: the directory of the log, or its temporary name.
     async fn write(
         &self,
-        plan: &Plan<'_>,
+        plan: &HealPlan<'_>,
         into: &str,
-        stage: &mut Stage,
-        aside: &mut Aside,
+        stage: &mut Staging,
+        aside: &mut DamagedFolder,
         healed: &mut Vec<HealedFile>,
-    ) -> Result<bool, Trouble> {
-        let Suspect { io, dir, id, .. } = *self;
+    ) -> Result<bool, StorageError> {
+        let SuspectLog { io, dir, id, .. } = *self;
         for inner in layout::inner_dirs(into) {
             // One that exists must stay while the log has the clean mark.
             if io.list(&inner).await.is_err() {
@@ -499,18 +499,19 @@ impl<'a> Suspect<'a> {
             let (file, path) = (layout::segment(dir, offsets.start), layout::segment(into, offsets.start));
             let tmp = layout::healing(&path);
             let written = async {
-                let mut out = Writer::create(io, &tmp, Salt::new(&id, offsets.start), Index::new(1 << 30)).await?;
+                let mut out =
+                    SegmentWriter::create(io, &tmp, Salt::new(&id, offsets.start), Index::new(1 << 30)).await?;
                 let merged = merger.merge(offsets.clone(), Some(&mut out)).await?;
                 out.finish().await?;
                 Ok(merged.hole == *hole)
             };
             let written = written.await;
             if written != Ok(true) {
-                io.remove(&tmp).await.map_err(Trouble::Halt)?;
+                io.remove(&tmp).await.map_err(StorageError::Halt)?;
                 return written;
             }
             let kept = if *is_damaged { aside.keep(&file).await? } else { None };
-            stage.add(io, &path).await.map_err(Trouble::Halt)?;
+            stage.add(io, &path).await.map_err(StorageError::Halt)?;
             healed.push(HealedFile { file, from: from.clone(), kept });
         }
         for (small, content, source) in &plan.small {
@@ -518,7 +519,7 @@ impl<'a> Suspect<'a> {
             let kept = aside.keep(&file).await?;
             // The copy may have settled other transactions than these segments have, so the start reads the outcomes
             // from the frames (P24). But a repair needs them where markers are lost, and then does the same.
-            let is_rebuilt = *small == SmallFile::Producers && plan.hole.is_none();
+            let is_rebuilt = *small == MetadataFile::Producers && plan.hole.is_none();
             let rebuilt = if is_rebuilt { producers::without_transactions(content, &id) } else { None };
             stage.replace(io, &path, Bytes::from(rebuilt.unwrap_or_else(|| content.clone()))).await?;
             healed.push(HealedFile { file, from: source.name.clone(), kept });

@@ -13,21 +13,21 @@
 //! depend on it. They are settled as the leader has them. `outcomes.rs` judges such records when they are fetched.
 
 use super::commit_records::CommitRecords;
-use super::deleted::{Missed, Verdict};
-use super::outcomes::{self, Fetch, Outcomes};
-use super::source::{LogPair, Source};
+use super::deleted::{DeletionVerdict, MissedTombstones};
+use super::outcomes::{self, FrameAction, OutcomeFinder};
+use super::source::{HealSource, LogPair};
 use crate::engine::config::Config;
-use crate::engine::damage::records::{Record, Records};
+use crate::engine::damage::records::{IntactRecord, RecordCursor};
 use crate::engine::effect::{IoError, IoErrorKind};
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::{self, Kind, LogId, Salt};
 use crate::engine::format::history::History;
 use crate::engine::format::layout;
 use crate::engine::format::packed::{self, RemovedRun};
-use crate::engine::format::piece::Piece;
+use crate::engine::format::piece::BatchPiece;
 use crate::engine::format::transaction_index::TransactionIndex;
-use crate::engine::io::opened::Opened;
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::opened::OpenFile;
+use crate::engine::io::{Io, StorageError};
 use crate::engine::log::index::Index;
 use crate::engine::recovery::metadata_files;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -55,14 +55,14 @@ pub(crate) struct Lead {
 }
 
 /// The records of one log in the primary and in its copies. Segments are merged in ascending order.
-pub(crate) struct Merger<'a> {
+pub(crate) struct RecordMerger<'a> {
     io: &'a Io,
     config: &'a Config,
     history: &'a History,
     dir: String,
     id: LogId,
     /// The copies whose commit logs are no donors yet. Such a log is large, so it is read only if a record is missed.
-    unread: Vec<&'a Source>,
+    unread: Vec<&'a HealSource>,
     /// A record below this offset is missed even if nothing follows it.
     pub(super) durable_end: u64,
     /// The primary first. A copy is read only where those before it have nothing.
@@ -86,7 +86,7 @@ pub(crate) struct Merger<'a> {
 
 /// What takes the place of an offset. The numbers are those of donors.
 #[derive(Clone, Copy)]
-enum Found {
+enum MergeChoice {
     /// The record that the donor has found last.
     Record(usize),
     /// A new run, because the donor shows that the messages were removed.
@@ -97,28 +97,28 @@ enum Found {
 struct Donor<'a> {
     name: String,
     /// `None`: it is the primary.
-    copy: Option<&'a Source>,
+    copy: Option<&'a HealSource>,
     /// It is found out when the first value is wanted.
-    missed: Option<Missed>,
-    outcomes: Outcomes,
-    records: Records,
+    missed: Option<MissedTombstones>,
+    outcomes: OutcomeFinder,
+    records: RecordCursor,
     /// Only its records below this offset are the right ones.
     shared_end: u64,
     /// It has not gone its own way, so what it has packed or given up is gone for the primary too.
     is_ancestor: bool,
     /// As [`LogPair::may_predate_runs`].
     may_predate_runs: bool,
-    /// It is from [`Source::unfinished`].
+    /// It is from [`HealSource::unfinished`].
     is_unfinished: bool,
 }
 
 impl<'a> Donor<'a> {
-    fn own(name: &str, records: Records) -> Self {
+    fn own(name: &str, records: RecordCursor) -> Self {
         Donor {
             name: name.into(),
             copy: None,
             missed: None,
-            outcomes: Outcomes::default(),
+            outcomes: OutcomeFinder::default(),
             records,
             shared_end: u64::MAX,
             is_ancestor: true,
@@ -127,14 +127,14 @@ impl<'a> Donor<'a> {
         }
     }
 
-    fn of_copy(source: &'a Source, records: Records, shared_end: u64, is_ancestor: bool) -> Self {
+    fn of_copy(source: &'a HealSource, records: RecordCursor, shared_end: u64, is_ancestor: bool) -> Self {
         Donor { copy: Some(source), shared_end, is_ancestor, ..Donor::own(&source.name, records) }
     }
 }
 
 /// What a merge has found.
 #[derive(Default)]
-pub(crate) struct Merged {
+pub(crate) struct MergeResult {
     /// Where the last record ends.
     pub(crate) end: u64,
     /// The first offset that nobody has. Without an end of the range, there is one.
@@ -148,21 +148,21 @@ pub(crate) struct Merged {
     pub(crate) evidence: u64,
 }
 
-impl<'a> Merger<'a> {
+impl<'a> RecordMerger<'a> {
     pub(crate) async fn open(
         io: &'a Io,
         config: &'a Config,
         history: &'a History,
-        sources: &[&'a Source],
+        sources: &[&'a HealSource],
         dir: &str,
         id: LogId,
     ) -> Self {
-        let records = Records::open(io, dir, id).await;
+        let records = RecordCursor::open(io, dir, id).await;
         let mut donors = Vec::from([Donor::own("", records)]);
         for source in sources {
             let (shared_end, is_ancestor) = (source.shared_end(history, &id), source.ancestor(history).is_some());
             if shared_end > 0 && has_log(&source.io, dir, id).await {
-                let records = Records::open(&source.io, dir, id).await;
+                let records = RecordCursor::open(&source.io, dir, id).await;
                 donors.push(Donor::of_copy(source, records, shared_end, is_ancestor));
             }
         }
@@ -170,7 +170,7 @@ impl<'a> Merger<'a> {
         donors.sort_by_key(|donor| core::cmp::Reverse(donor.shared_end));
         let unread = if dir == layout::topic(layout::COMMIT_LOG) { Vec::new() } else { sources.to_vec() };
         let removed_below = metadata_files::marks(io, dir, &id).await.0;
-        Merger {
+        RecordMerger {
             io,
             config,
             history,
@@ -190,16 +190,16 @@ impl<'a> Merger<'a> {
     }
 
     /// Adds records that the primary has outside of its directory. They are used where no copy has any.
-    pub(crate) fn add_own(&mut self, name: &str, records: Records) {
+    pub(crate) fn add_own(&mut self, name: &str, records: RecordCursor) {
         self.donors.push(Donor::own(name, records));
     }
 
-    /// Adds the records of [`Source::unfinished`], without its runs. They are used where no whole copy has any.
-    pub(super) async fn add_unfinished(&mut self, source: &'a Source) {
+    /// Adds the records of [`HealSource::unfinished`], without its runs. They are used where no whole copy has any.
+    pub(super) async fn add_unfinished(&mut self, source: &'a HealSource) {
         if let Some(unfinished) = &source.unfinished
             && has_log(&unfinished.io, &self.dir, self.id).await
         {
-            let records = Records::open(&unfinished.io, &self.dir, self.id).await;
+            let records = RecordCursor::open(&unfinished.io, &self.dir, self.id).await;
             let donor = Donor::of_copy(unfinished, records, unfinished.shared_end(self.history, &self.id), false);
             self.donors.push(Donor { may_predate_runs: true, is_unfinished: true, ..donor });
         }
@@ -209,7 +209,7 @@ impl<'a> Merger<'a> {
         for source in core::mem::take(&mut self.unread) {
             let shared_end = |log: &LogId| source.shared_end(self.history, log);
             let CommitRecords { redo, has_failed } = CommitRecords::read_freed(self.io, &source.io, shared_end).await;
-            let records = Records::of_freed(&source.io, self.id, &redo, has_failed);
+            let records = RecordCursor::of_freed(&source.io, self.id, &redo, has_failed);
             let donor = Donor::of_copy(source, records, shared_end(&self.id), false);
             self.donors.push(Donor { may_predate_runs: true, ..donor });
         }
@@ -245,25 +245,29 @@ impl<'a> Merger<'a> {
 
     /// Goes through the offsets of one segment, and gives their records to `out`. For the last segment the range ends at
     /// `u64::MAX`.
-    pub(crate) async fn merge(&mut self, offsets: Range<u64>, mut out: Option<&mut Writer>) -> Result<Merged, Trouble> {
-        let mut merged = Merged { end: offsets.start, ..Merged::default() };
+    pub(crate) async fn merge(
+        &mut self,
+        offsets: Range<u64>,
+        mut out: Option<&mut SegmentWriter>,
+    ) -> Result<MergeResult, StorageError> {
+        let mut merged = MergeResult { end: offsets.start, ..MergeResult::default() };
         let mut offset = offsets.start;
         self.donors[0].records.has_failed = false;
         while offset < offsets.end {
             let (found, end) = match self.find(offset..offsets.end).await {
-                (Found::Record(donor), end) => self.follow_leaders(donor, offset..end).await,
+                (MergeChoice::Record(donor), end) => self.follow_leaders(donor, offset..end).await,
                 other => other,
             };
             let donor = match found {
-                Found::Record(donor) => Some(donor),
-                Found::Nothing => None,
-                Found::Removed(donor) => {
+                MergeChoice::Record(donor) => Some(donor),
+                MergeChoice::Nothing => None,
+                MergeChoice::Removed(donor) => {
                     merged.first_fetched.get_or_insert(offset);
                     merged.sources.insert(self.donors[donor].name.clone());
                     if let Some(out) = &mut out {
                         out.mark_hole(offset - merged.end);
                         let replaced = self.donors[donor].records.current().filter(|record| record.has_gaps());
-                        out.push_removed(offset..end, replaced.is_some_and(Record::may_hide_tombstone)).await?;
+                        out.push_removed(offset..end, replaced.is_some_and(IntactRecord::may_hide_tombstone)).await?;
                     }
                     (offset, merged.end) = (end, end);
                     continue;
@@ -309,7 +313,7 @@ impl<'a> Merger<'a> {
     }
 
     /// Who has the first of these offsets, and up to where that record is used. If nobody has it: where to look next.
-    async fn find(&mut self, offsets: Range<u64>) -> (Found, u64) {
+    async fn find(&mut self, offsets: Range<u64>) -> (MergeChoice, u64) {
         let (mut lost, mut split, mut end) = (None, None, offsets.end);
         for at in 0..self.donors.len() {
             let Donor { records, shared_end, is_ancestor, .. } = &mut self.donors[at];
@@ -338,19 +342,19 @@ impl<'a> Merger<'a> {
                     (usable_end, end) = (row.end, end.min(row.end));
                 }
                 match self.judge(at, offsets.start).await {
-                    (Verdict::Safe, to) if is_whole => return (Found::Record(at), to.min(usable_end)),
-                    (Verdict::Safe, to) => (split, end) = (split.or(Some(at)), end.min(to)),
-                    (Verdict::Deleted, to) => return (Found::Removed(at), end.min(to)),
-                    (Verdict::Unknown, to) => (self.has_refused, end) = (true, end.min(to)),
+                    (DeletionVerdict::Safe, to) if is_whole => return (MergeChoice::Record(at), to.min(usable_end)),
+                    (DeletionVerdict::Safe, to) => (split, end) = (split.or(Some(at)), end.min(to)),
+                    (DeletionVerdict::Deleted, to) => return (MergeChoice::Removed(at), end.min(to)),
+                    (DeletionVerdict::Unknown, to) => (self.has_refused, end) = (true, end.min(to)),
                 }
             } else if may_be_run && kind == Kind::LostRun {
                 // A repair has given these messages up, but another copy may have them.
                 lost = lost.or(Some(at));
             } else if may_be_run && kind == Kind::RemovedRun && self.may_remove(at, offsets.start..end).await {
-                return (Found::Record(at), end);
+                return (MergeChoice::Record(at), end);
             }
         }
-        (split.or(lost).map_or(Found::Nothing, Found::Record), end)
+        (split.or(lost).map_or(MergeChoice::Nothing, MergeChoice::Record), end)
     }
 
     /// Whether the run or the gaps that a donor has just found hold for these offsets. That may make it a leader.
@@ -382,40 +386,43 @@ impl<'a> Merger<'a> {
     }
 
     /// Judges the record that a donor has just found, from this offset on.
-    async fn judge(&mut self, at: usize, offset: u64) -> (Verdict, u64) {
+    async fn judge(&mut self, at: usize, offset: u64) -> (DeletionVerdict, u64) {
         let Donor { records, copy, shared_end, missed, outcomes, may_predate_runs, .. } = &mut self.donors[at];
         let record = records.current().expect("it was just found");
         let end = record.offsets.end;
         let Some(copy) = copy.filter(|_| has_key(record) || outcomes::concerns(&record.frame())) else {
-            return (Verdict::Safe, end);
+            return (DeletionVerdict::Safe, end);
         };
         let pair = copy.pair(self.history, self.io, self.config, &self.dir, self.id);
         let pair = LogPair { shared_end: *shared_end, may_predate_runs: *may_predate_runs, ..pair };
         let fetch = outcomes.judge(&pair, self.transactions.as_ref(), &record.frame()).await;
         match fetch {
-            Fetch::Unchanged => {}
-            Fetch::As(payload) => records.replace_current(&payload),
-            Fetch::Refused => return (Verdict::Unknown, end),
+            FrameAction::Unchanged => {}
+            FrameAction::As(payload) => records.replace_current(&payload),
+            FrameAction::Refused => return (DeletionVerdict::Unknown, end),
         }
-        let Some(record) = records.current().filter(|record| has_key(record)) else { return (Verdict::Safe, end) };
+        let Some(record) = records.current().filter(|record| has_key(record)) else {
+            return (DeletionVerdict::Safe, end);
+        };
         if missed.is_none() {
-            *missed = Some(Missed::find(&pair, offset..self.runs_end).await);
+            *missed = Some(MissedTombstones::find(&pair, offset..self.runs_end).await);
         }
         missed.as_ref().expect("it was just set").judge(record, offset).await
     }
 
-    /// Asks the leaders about the record that [`Merger::find`] has chosen for these offsets.
-    async fn follow_leaders(&mut self, chosen: usize, mut offsets: Range<u64>) -> (Found, u64) {
+    /// Asks the leaders about the record that [`RecordMerger::find`] has chosen for these offsets.
+    async fn follow_leaders(&mut self, chosen: usize, mut offsets: Range<u64>) -> (MergeChoice, u64) {
         let record = self.donors[chosen].records.current().expect("it was just found");
         let needs_marker = packed::needs_marker(&record.frame());
         let is_concerned = |leaders: &&mut Leaders| {
             leaders.values().any(|lead| offsets.start < lead.markers_end) && (needs_marker || has_key(record))
         };
         let Some(leaders) = self.leaders.as_mut().filter(is_concerned) else {
-            return (Found::Record(chosen), offsets.end);
+            return (MergeChoice::Record(chosen), offsets.end);
         };
-        let is_newer =
-            |record: &Record| record.kind == Kind::RemovedRun || (needs_marker && packed::is_settled(&record.frame()));
+        let is_newer = |record: &IntactRecord| {
+            record.kind == Kind::RemovedRun || (needs_marker && packed::is_settled(&record.frame()))
+        };
         for (at, donor) in self.donors.iter_mut().enumerate().filter(|(at, it)| *at != chosen && it.is_ancestor) {
             let Some(lead) = leaders.get_mut(&donor.name) else { continue };
             if offsets.start >= lead.end {
@@ -427,12 +434,12 @@ impl<'a> Merger<'a> {
                 if let Some(newer) = donor.records.seek(offsets.start).await.filter(|it| is_newer(it))
                     && newer.offsets.start <= offsets.start
                 {
-                    return (Found::Record(at), offsets.end.min(newer.offsets.end));
+                    return (MergeChoice::Record(at), offsets.end.min(newer.offsets.end));
                 }
                 continue;
             };
             let removed = match donor.records.seek(offsets.start).await.filter(|it| it.offsets.start <= offsets.start) {
-                Some(newer) if is_newer(newer) => (Found::Record(at), newer.offsets.end),
+                Some(newer) if is_newer(newer) => (MergeChoice::Record(at), newer.offsets.end),
                 Some(record) if !record.is_run() => {
                     offsets.end = offsets.end.min(record.offsets.end);
                     continue;
@@ -441,7 +448,7 @@ impl<'a> Merger<'a> {
                     .await
                     .filter(|slot| offsets.start < slot.start)
                 {
-                    Some(purged) => (Found::Removed(at), purged.start),
+                    Some(purged) => (MergeChoice::Removed(at), purged.start),
                     None if chosen == 0 && copy.has_only_followed => continue,
                     None => {
                         lead.end_at(offsets.start, needs_marker);
@@ -457,7 +464,7 @@ impl<'a> Merger<'a> {
 
     /// Prefers the batch of a leader that has gaps where the chosen one has messages. Each may have removed what the
     /// other still has, so the result holds only up to there.
-    async fn follow_gaps(&mut self, mut chosen: usize, mut offsets: Range<u64>) -> (Found, u64) {
+    async fn follow_gaps(&mut self, mut chosen: usize, mut offsets: Range<u64>) -> (MergeChoice, u64) {
         for (at, donor) in self.donors.iter().enumerate().filter(|(_, donor)| donor.is_ancestor) {
             let lead = self.leaders.as_mut().and_then(|leaders| leaders.get_mut(&donor.name));
             let Some(lead) = lead.filter(|lead| at != chosen && offsets.start < lead.end) else { continue };
@@ -477,7 +484,7 @@ impl<'a> Merger<'a> {
             }
             offsets.end = chosen_end.max(newer_end);
         }
-        (Found::Record(chosen), offsets.end)
+        (MergeChoice::Record(chosen), offsets.end)
     }
 }
 
@@ -495,22 +502,22 @@ impl Lead {
 async fn has_log(copy: &Io, dir: &str, id: LogId) -> bool {
     match metadata_files::log_id(copy, dir).await {
         Some(other) => other == id,
-        None => Records::open(copy, dir, id).await.seek(0).await.is_some(),
+        None => RecordCursor::open(copy, dir, id).await.seek(0).await.is_some(),
     }
 }
 
-fn has_key(record: &Record) -> bool {
+fn has_key(record: &IntactRecord) -> bool {
     packed::has_key(&record.frame())
 }
 
 /// The payload of a frame for these offsets of a batch.
-async fn piece_of(io: &Io, record: &Record, offsets: Range<u64>) -> Result<Vec<u8>, Trouble> {
+async fn piece_of(io: &Io, record: &IntactRecord, offsets: Range<u64>) -> Result<Vec<u8>, StorageError> {
     let Some(messages) = record.unpacked(io).await.and_then(|plain| plain.messages()) else {
         // As on a full disk, this heal fails and the broker continues.
         let detail = format!("the batch at offset {} can't be unpacked", record.offsets.start);
-        return Err(Trouble::Full(IoError { kind: IoErrorKind::Other, detail }));
+        return Err(StorageError::Full(IoError { kind: IoErrorKind::Other, detail }));
     };
-    let mut piece = Piece::new(offsets.start, record.may_hide_tombstone());
+    let mut piece = BatchPiece::new(offsets.start, record.may_hide_tombstone());
     for (offset, message) in messages.take_while(|(offset, _)| *offset < offsets.end) {
         if offset >= offsets.start {
             piece.push(offset, &message);
@@ -523,8 +530,8 @@ async fn piece_of(io: &Io, record: &Record, offsets: Range<u64>) -> Result<Vec<u
 }
 
 /// Writes a new segment under a temporary name.
-pub(crate) struct Writer {
-    pub(crate) file: Opened,
+pub(crate) struct SegmentWriter {
+    pub(crate) file: OpenFile,
     salt: Salt,
     pending: Vec<u8>,
     pub(crate) length: u64,
@@ -533,11 +540,11 @@ pub(crate) struct Writer {
     pub(crate) removed: u64,
 }
 
-impl Writer {
-    pub(crate) async fn create(io: &Io, tmp: &str, salt: Salt, index: Index) -> Result<Writer, Trouble> {
-        io.remove(tmp).await.map_err(Trouble::Halt)?;
-        let file = Opened::create(io, tmp.into()).await.map_err(Trouble::full_or_halt)?;
-        Ok(Writer { file, salt, pending: Vec::new(), length: 0, index, removed: 0 })
+impl SegmentWriter {
+    pub(crate) async fn create(io: &Io, tmp: &str, salt: Salt, index: Index) -> Result<SegmentWriter, StorageError> {
+        io.remove(tmp).await.map_err(StorageError::Halt)?;
+        let file = OpenFile::create(io, tmp.into()).await.map_err(StorageError::full_or_halt)?;
+        Ok(SegmentWriter { file, salt, pending: Vec::new(), length: 0, index, removed: 0 })
     }
 
     /// Leaves zeros for missing messages. The search behind damage believes an offset only if there is room for those
@@ -548,7 +555,7 @@ impl Writer {
     }
 
     /// Appends a record. Of a run or a batch only `offsets` are used.
-    async fn push(&mut self, record: &Record, offsets: Range<u64>) -> Result<(), Trouble> {
+    async fn push(&mut self, record: &IntactRecord, offsets: Range<u64>) -> Result<(), StorageError> {
         let at = self.pending.len();
         if record.is_run() {
             let count = offsets.end - offsets.start;
@@ -566,24 +573,24 @@ impl Writer {
         if (self.pending.len() as u64) < self.file.io.scaled(WRITE_BYTES) { Ok(()) } else { self.flush().await }
     }
 
-    async fn push_removed(&mut self, offsets: Range<u64>, may_hide_tombstone: bool) -> Result<(), Trouble> {
+    async fn push_removed(&mut self, offsets: Range<u64>, may_hide_tombstone: bool) -> Result<(), StorageError> {
         let run = RemovedRun::of_messages(offsets.clone(), may_hide_tombstone);
         let payload = run.payload(self.file.io.now().wall_ms);
         let frame = frame::outline(offsets.start, &payload).expect("the run is not empty");
-        self.push(&Record::new(&frame, Vec::new()), offsets).await
+        self.push(&IntactRecord::new(&frame, Vec::new()), offsets).await
     }
 
-    async fn flush(&mut self) -> Result<(), Trouble> {
+    async fn flush(&mut self) -> Result<(), StorageError> {
         let (bytes, position) = (Bytes::from(core::mem::take(&mut self.pending)), self.length);
         self.length += bytes.len() as u64;
-        self.file.io.write(self.file.file, position, bytes).await.map_err(Trouble::full_or_halt)
+        self.file.io.write(self.file.file, position, bytes).await.map_err(StorageError::full_or_halt)
     }
 
     /// Writes the rest and forces the file. Only then may it get its name (crash story: *the heal that was not there yet*).
-    pub(crate) async fn finish(&mut self) -> Result<(), Trouble> {
+    pub(crate) async fn finish(&mut self) -> Result<(), StorageError> {
         if !self.pending.is_empty() {
             self.flush().await?;
         }
-        self.file.io.force(self.file.file).await.map_err(Trouble::Halt)
+        self.file.io.force(self.file.file).await.map_err(StorageError::Halt)
     }
 }

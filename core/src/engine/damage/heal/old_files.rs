@@ -16,18 +16,18 @@
 
 use crate::engine::config::Config;
 use crate::engine::damage::heal::commit_records::CommitRecords;
-use crate::engine::damage::heal::deleted::{Missed, Verdict};
-use crate::engine::damage::heal::outcomes::{Fetch, Outcomes};
-use crate::engine::damage::heal::source::{LogPair, Source};
-use crate::engine::damage::records::{self, Record, Records};
+use crate::engine::damage::heal::deleted::{DeletionVerdict, MissedTombstones};
+use crate::engine::damage::heal::outcomes::{FrameAction, OutcomeFinder};
+use crate::engine::damage::heal::source::{HealSource, LogPair};
+use crate::engine::damage::records::{self, IntactRecord, RecordCursor};
 use crate::engine::format::frame::{Frame, Kind, LogId};
 use crate::engine::format::history::Removal;
 use crate::engine::format::{layout, packed};
 use crate::engine::io::reading::list_or_nothing;
 use crate::engine::io::{Io, IoResult, side_by_side};
-use crate::engine::log::history::Recorder;
-use crate::engine::recovery::metadata_files::{self, SmallFile, Target, marks};
-use crate::engine::recovery::redo::Pending;
+use crate::engine::log::history::HistoryRecorder;
+use crate::engine::recovery::metadata_files::{self, LogFile, MetadataFile, marks};
+use crate::engine::recovery::redo::PendingRedo;
 use crate::engine::recovery::tomls::read_toml;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
@@ -38,9 +38,9 @@ const TOPICS_AT_ONCE: usize = 8;
 
 /// Why an old file can't simply go.
 #[derive(PartialEq)]
-pub(crate) enum Objection {
+pub(crate) enum KeepReason {
     /// The primary lacks something of the log in this directory. `None`: all of it.
-    Lacks(String, Option<Target>),
+    Lacks(String, Option<LogFile>),
     /// It has something that the primary never had, or has given up.
     Differs(String),
     /// It is damaged.
@@ -48,7 +48,7 @@ pub(crate) enum Objection {
 }
 
 /// What the primary has of the frames that the commit log of a copy has for one log.
-enum Frames {
+enum FrameCoverage {
     Superseded,
     /// The log in this directory has lost this offset.
     Lacking(String, u64),
@@ -57,12 +57,12 @@ enum Frames {
 
 /// The comparison of one copy with the primary.
 #[derive(Clone)]
-pub(crate) struct Comparison<'a> {
+pub(crate) struct CopyComparison<'a> {
     pub(crate) primary: Io,
     pub(crate) copy: Io,
-    pub(crate) source: &'a Source,
+    pub(crate) source: &'a HealSource,
     pub(crate) is_store: bool,
-    pub(crate) recorder: &'a Recorder,
+    pub(crate) recorder: &'a HistoryRecorder,
     /// The old files that are among the new ones.
     pub(crate) linked: &'a BTreeSet<String>,
     /// The directories of logs, and the small files, that the broker knows to exist.
@@ -70,13 +70,13 @@ pub(crate) struct Comparison<'a> {
     pub(crate) config: &'a Config,
 }
 
-impl Comparison<'_> {
-    pub(crate) async fn objections(&self) -> IoResult<Vec<Objection>> {
+impl CopyComparison<'_> {
+    pub(crate) async fn objections(&self) -> IoResult<Vec<KeepReason>> {
         let topics = metadata_files::topic_dirs(&self.copy).await?;
         let all = side_by_side(&self.primary, TOPICS_AT_ONCE, topics, |lane, topic| async move {
-            Comparison { copy: self.copy.beside(&lane), primary: lane, ..self.clone() }.topic(&topic).await
+            CopyComparison { copy: self.copy.beside(&lane), primary: lane, ..self.clone() }.topic(&topic).await
         });
-        let mut objections: Vec<Objection> = all.await?.into_iter().flatten().collect();
+        let mut objections: Vec<KeepReason> = all.await?.into_iter().flatten().collect();
         // Last, because the primary frees more records meanwhile.
         for objection in self.freed_records().await? {
             objections.extend((!objections.contains(&objection)).then_some(objection));
@@ -85,7 +85,7 @@ impl Comparison<'_> {
     }
 
     /// Compares the records that the primary has freed with the logs that they were for.
-    async fn freed_records(&self) -> IoResult<Vec<Objection>> {
+    async fn freed_records(&self) -> IoResult<Vec<KeepReason>> {
         let shared_end = |log: &LogId| self.source.shared_end(&self.recorder.get(), log);
         let CommitRecords { redo, has_failed } =
             &CommitRecords::read_freed(&self.primary, &self.copy, shared_end).await;
@@ -105,28 +105,28 @@ impl Comparison<'_> {
             }
             Ok(compared)
         });
-        let mut compared: BTreeMap<LogId, Frames> = all.await?.into_iter().flatten().collect();
+        let mut compared: BTreeMap<LogId, FrameCoverage> = all.await?.into_iter().flatten().collect();
         // What could not be read may be whole.
         let (mut objections, mut differs) = (Vec::new(), *has_failed);
         let is_removed = |id: &LogId| self.recorder.get().is_removed(&Removal::of_log(*id));
         for id in redo.logs_with_frames().filter(|id| !is_removed(id)) {
             match compared.remove(&id) {
-                Some(Frames::Superseded) => {}
-                Some(Frames::Lacking(dir, offset)) => {
-                    objections.push(Objection::Lacks(dir, Some(Target::Segment(offset))))
+                Some(FrameCoverage::Superseded) => {}
+                Some(FrameCoverage::Lacking(dir, offset)) => {
+                    objections.push(KeepReason::Lacks(dir, Some(LogFile::Segment(offset))))
                 }
-                Some(Frames::Different) | None => differs = true,
+                Some(FrameCoverage::Different) | None => differs = true,
             }
         }
         if differs {
             let dir = layout::topic(layout::COMMIT_LOG);
             let bases = records::bases(&self.copy, &dir).await?;
-            objections.extend(bases.into_iter().map(|base| Objection::Differs(layout::segment(&dir, base))));
+            objections.extend(bases.into_iter().map(|base| KeepReason::Differs(layout::segment(&dir, base))));
         }
         Ok(objections)
     }
 
-    async fn topic(&self, topic: &str) -> IoResult<Vec<Objection>> {
+    async fn topic(&self, topic: &str) -> IoResult<Vec<KeepReason>> {
         let (mut objections, mut is_same_topic) = (Vec::new(), true);
         for dir in [topic.into()].into_iter().chain(metadata_files::queue_dirs(&self.copy, topic).await?) {
             let own = metadata_files::log_id(&self.primary, &dir).await;
@@ -150,7 +150,7 @@ impl Comparison<'_> {
             let found = match id {
                 Some(id) if is_same => self.log(&dir, id).await?,
                 Some(id) if metadata_files::is_unfinished(&self.copy, &dir, &id).await => Vec::new(),
-                _ if !is_there && is_missed() => Vec::from([Objection::Lacks(dir.clone(), None)]),
+                _ if !is_there && is_missed() => Vec::from([KeepReason::Lacks(dir.clone(), None)]),
                 _ => self.everything(&dir).await?,
             };
             // Asked last, because the log can be deleted while it is read.
@@ -175,7 +175,7 @@ impl Comparison<'_> {
         }
         let (mut source, history) = (self.source.clone(), self.recorder.get().clone());
         source.io = self.copy.clone();
-        // For dead letters see `Source::limit_dead_letters`.
+        // For dead letters see `HealSource::limit_dead_letters`.
         if layout::is_of_dead_letters(topic)
             || source.has_missed_deletion(&history, &[])
             || source.may_tear_transactions(&history, topic).await
@@ -185,15 +185,15 @@ impl Comparison<'_> {
         read_toml(&self.copy, topic).await.is_some_and(|toml| history.is_removed(&Removal::of_log(toml.topic_id())))
     }
 
-    async fn everything(&self, dir: &str) -> IoResult<Vec<Objection>> {
-        let small = SmallFile::list(&self.copy, dir).await?.into_iter().map(|file| file.path(dir));
+    async fn everything(&self, dir: &str) -> IoResult<Vec<KeepReason>> {
+        let small = MetadataFile::list(&self.copy, dir).await?.into_iter().map(|file| file.path(dir));
         let segments = records::bases(&self.copy, dir).await?.into_iter().map(|base| layout::segment(dir, base));
-        Ok(small.chain(segments).filter(|path| !self.linked.contains(path)).map(Objection::Differs).collect())
+        Ok(small.chain(segments).filter(|path| !self.linked.contains(path)).map(KeepReason::Differs).collect())
     }
 
-    async fn log(&self, dir: &str, id: LogId) -> IoResult<Vec<Objection>> {
+    async fn log(&self, dir: &str, id: LogId) -> IoResult<Vec<KeepReason>> {
         let mut objections = Vec::new();
-        for file in SmallFile::list(&self.copy, dir).await? {
+        for file in MetadataFile::list(&self.copy, dir).await? {
             objections.extend(self.small(dir, id, file).await?);
         }
         let bases = records::bases(&self.copy, dir).await?;
@@ -205,7 +205,7 @@ impl Comparison<'_> {
         Ok(objections)
     }
 
-    async fn small(&self, dir: &str, id: LogId, file: SmallFile) -> IoResult<Option<Objection>> {
+    async fn small(&self, dir: &str, id: LogId, file: MetadataFile) -> IoResult<Option<KeepReason>> {
         let path = file.path(dir);
         if self.linked.contains(&path) {
             return Ok(None);
@@ -217,20 +217,20 @@ impl Comparison<'_> {
         }
         Ok(match file.read(&self.copy, dir, &id).await {
             Ok(Some(_)) if is_superseded => None,
-            _ if is_superseded => Some(Objection::Damaged(path)),
-            Ok(None) => Some(Objection::Differs(path)),
+            _ if is_superseded => Some(KeepReason::Damaged(path)),
+            Ok(None) => Some(KeepReason::Differs(path)),
             _ => {
-                let is_optional = matches!(file, SmallFile::Group(_) | SmallFile::Producers);
-                let is_there = SmallFile::list(&self.primary, dir).await?.contains(&file);
+                let is_optional = matches!(file, MetadataFile::Group(_) | MetadataFile::Producers);
+                let is_there = MetadataFile::list(&self.primary, dir).await?.contains(&file);
                 Some(match is_optional && !is_there && !self.expected.contains(&path) {
-                    true => Objection::Differs(path),
-                    false => Objection::Lacks(dir.into(), Some(Target::Small(file))),
+                    true => KeepReason::Differs(path),
+                    false => KeepReason::Lacks(dir.into(), Some(LogFile::Small(file))),
                 })
             }
         })
     }
 
-    async fn segment(&self, dir: &str, id: LogId, base: u64, next: Option<u64>) -> Option<Objection> {
+    async fn segment(&self, dir: &str, id: LogId, base: u64, next: Option<u64>) -> Option<KeepReason> {
         let (path, marks) = (layout::segment(dir, base), async |io| marks(io, dir, &id).await);
         let (mut start, line) = marks(&self.primary).await;
         let shared_end = self.source.shared_end(&self.recorder.get(), &id);
@@ -240,18 +240,18 @@ impl Comparison<'_> {
         };
         let pair = self.source.pair(&self.recorder.get(), &self.primary, self.config, dir, id);
         let pair = LogPair { copy: &self.copy, ..pair };
-        let (mut own, mut checks) = (Records::open(&self.primary, dir, id).await, HealChecks::default());
-        let mut old = Records::of_segment(&self.copy, dir, id, base, next);
+        let (mut own, mut checks) = (RecordCursor::open(&self.primary, dir, id).await, HealChecks::default());
+        let mut old = RecordCursor::of_segment(&self.copy, dir, id, base, next);
         let (mut offset, mut is_damaged, mut differs, mut is_torn) = (base.max(start), false, false, false);
         if !layout::is_queue(dir) && shared_end < start {
             // The primary has removed other records at these offsets. The old ones may be nowhere else (P18).
-            let mut unshared = Records::of_segment(&self.copy, dir, id, base, next);
+            let mut unshared = RecordCursor::of_segment(&self.copy, dir, id, base, next);
             differs = unshared.seek(shared_end.max(base).max(marks(&self.copy).await.0)).await.is_some();
         }
         if base < start && layout::is_of_topic(&path) && self.source.has_missed_repair(&self.recorder.get()) {
             // A repair that finds no watermark lets the log start at its oldest segment. That is no record of a removal.
             let first = base.max(marks(&self.copy).await.0);
-            let mut below = Records::of_segment(&self.copy, dir, id, base, next);
+            let mut below = RecordCursor::of_segment(&self.copy, dir, id, base, next);
             differs |= first < start && below.seek(first).await.is_some_and(|record| record.offsets.start < start);
         }
         while next.is_none_or(|next| offset < next) {
@@ -285,7 +285,7 @@ impl Comparison<'_> {
                 // Retention may have removed it meanwhile.
                 start = marks(&self.primary).await.0;
                 if start <= offset {
-                    return Some(Objection::Lacks(dir.into(), Some(Target::Segment(offset))));
+                    return Some(KeepReason::Lacks(dir.into(), Some(LogFile::Segment(offset))));
                 }
             } else if let Some(record) = record.filter(|record| !record.is_run() && !was_never_durable) {
                 differs |= ours.is_none_or(|ours| !supersedes(ours, &record.frame()));
@@ -295,12 +295,12 @@ impl Comparison<'_> {
             let compared_end = ours.filter(|_| has_messages).map_or(passed_end, |ours| ours.offsets.end);
             offset = first_lost(&mut own, compared_end..passed_end).await.max(start);
         }
-        if differs { Some(Objection::Differs(path)) } else { is_damaged.then_some(Objection::Damaged(path)) }
+        if differs { Some(KeepReason::Differs(path)) } else { is_damaged.then_some(KeepReason::Damaged(path)) }
     }
 }
 
 /// Whether the primary's record is this frame of the copy, or what a rewrite has made of it.
-fn supersedes(ours: &Record, frame: &Frame<'_>) -> bool {
+fn supersedes(ours: &IntactRecord, frame: &Frame<'_>) -> bool {
     ours.kind == Kind::RemovedRun
         || (ours.has_gaps() && ours.frame().time_ms() == frame.time_ms())
         || ours.payload == frame.payload
@@ -311,7 +311,7 @@ fn supersedes(ours: &Record, frame: &Frame<'_>) -> bool {
 /// The first of these offsets that the primary lacks or has given up. If there is none, their end.
 ///
 /// A heal or a compaction can divide a batch, so one frame of a copy can span several records of the primary.
-async fn first_lost(own: &mut Records, offsets: Range<u64>) -> u64 {
+async fn first_lost(own: &mut RecordCursor, offsets: Range<u64>) -> u64 {
     let mut offset = offsets.start;
     while offset < offsets.end {
         match own.seek(offset).await {
@@ -325,18 +325,18 @@ async fn first_lost(own: &mut Records, offsets: Range<u64>) -> u64 {
 /// What [`can_heal`] has found out about one log so far.
 #[derive(Default)]
 struct HealChecks {
-    missed: Option<Missed>,
-    outcomes: Outcomes,
+    missed: Option<MissedTombstones>,
+    outcomes: OutcomeFinder,
 }
 
 /// Whether healing gets anything from a frame of the copy for these offsets, which a repair has given up. Calls with
 /// the same `checks` must ascend.
 async fn can_heal(pair: &LogPair<'_>, checks: &mut HealChecks, frame: &Frame<'_>, lost: Range<u64>) -> bool {
     let HealChecks { missed, outcomes } = checks;
-    if let Fetch::Refused = outcomes.judge(pair, None, frame).await {
+    if let FrameAction::Refused = outcomes.judge(pair, None, frame).await {
         return false;
     }
-    let record = Record::new(frame, Vec::new());
+    let record = IntactRecord::new(frame, Vec::new());
     // Healing may have taken the messages of a batch, and refused its gaps.
     if record.has_gaps() && record.rows(pair.primary, lost.clone()).await.is_none_or(|mut rows| rows.next().is_none()) {
         return false;
@@ -345,17 +345,17 @@ async fn can_heal(pair: &LogPair<'_>, checks: &mut HealChecks, frame: &Frame<'_>
         return true;
     }
     if missed.is_none() {
-        *missed = Some(Missed::find(pair, lost.start..u64::MAX).await);
+        *missed = Some(MissedTombstones::find(pair, lost.start..u64::MAX).await);
     }
     let (verdict, end) = missed.as_ref().expect("it was just set").judge(&record, lost.start).await;
-    verdict != Verdict::Unknown || end < lost.end.min(frame.offset + frame.count)
+    verdict != DeletionVerdict::Unknown || end < lost.end.min(frame.offset + frame.count)
 }
 
-async fn compare_frames(pair: &LogPair<'_>, pending: &Pending) -> Frames {
+async fn compare_frames(pair: &LogPair<'_>, pending: &PendingRedo) -> FrameCoverage {
     let LogPair { primary, dir, id, shared_end, .. } = *pair;
     let (mut start, line) = marks(primary, dir, &id).await;
-    let mut own = Records::open(primary, dir, id).await;
-    let (mut checks, mut found) = (HealChecks::default(), Frames::Superseded);
+    let mut own = RecordCursor::open(primary, dir, id).await;
+    let (mut checks, mut found) = (HealChecks::default(), FrameCoverage::Superseded);
     for frame in pending.frames() {
         let (mut offset, end) = (frame.offset.max(start), frame.offset + frame.count);
         if offset >= end {
@@ -381,9 +381,9 @@ async fn compare_frames(pair: &LogPair<'_>, pending: &Pending) -> Frames {
             None => offset < line,
         };
         if is_lacking {
-            return Frames::Lacking(dir.into(), offset);
+            return FrameCoverage::Lacking(dir.into(), offset);
         }
-        found = Frames::Different;
+        found = FrameCoverage::Different;
     }
     found
 }

@@ -17,7 +17,7 @@
 //! have aborted them. `merge.rs` has the opposite case, in which the run of a marker is fetched.
 
 use super::source::LogPair;
-use crate::engine::damage::records::Records;
+use crate::engine::damage::records::RecordCursor;
 use crate::engine::format::frame::{Frame, Kind, LogId};
 use crate::engine::format::packed::{self, RemovedRun};
 use crate::engine::format::transaction::{Fate, TransactionKey};
@@ -33,7 +33,7 @@ use alloc::vec::Vec;
 const ENDINGS_MAX: u64 = 1 << 14;
 
 /// What healing does with a frame of a copy.
-pub(crate) enum Fetch {
+pub(crate) enum FrameAction {
     Unchanged,
     /// A frame with this payload takes its place.
     As(Vec<u8>),
@@ -42,33 +42,33 @@ pub(crate) enum Fetch {
 
 /// Judges the frames that one copy has of one log, in ascending order. It reads nothing until one is of a transaction.
 #[derive(Default)]
-pub(crate) struct Outcomes {
-    markers: Markers,
+pub(crate) struct OutcomeFinder {
+    markers: MarkerReader,
     /// The index in the primary's `producers` file.
     stored: Option<TransactionIndex>,
     /// See [`first_committed_alone`].
     doubtful_from: Option<u64>,
 }
 
-/// Whether [`Outcomes::judge`] can object to this frame.
+/// Whether [`OutcomeFinder::judge`] can object to this frame.
 pub(crate) fn concerns(frame: &Frame<'_>) -> bool {
     packed::needs_marker(frame) || packed::is_settled(frame)
 }
 
-impl Outcomes {
+impl OutcomeFinder {
     /// `served`: the index of the log, if that is being served. Unlike a start, it learns nothing from healed frames.
     pub(crate) async fn judge(
         &mut self,
         pair: &LogPair<'_>,
         served: Option<&TransactionIndex>,
         frame: &Frame<'_>,
-    ) -> Fetch {
+    ) -> FrameAction {
         if !concerns(frame) {
-            return Fetch::Unchanged;
+            return FrameAction::Unchanged;
         }
         let Some(transaction) = frame.transaction() else {
             let doubtful_from = self.doubtful_from(pair.copy, pair.dir, pair.id, pair.shared_end).await;
-            return if frame.offset < doubtful_from { Fetch::Unchanged } else { Fetch::Refused };
+            return if frame.offset < doubtful_from { FrameAction::Unchanged } else { FrameAction::Refused };
         };
         if served.is_none() && self.stored.is_none() {
             self.stored = Some(stored_index(pair).await);
@@ -79,18 +79,20 @@ impl Outcomes {
         let is_decided_later = index.fate_of(frame) == Fate::Open && (is_open || served.is_none());
         let offsets = frame.offset..frame.offset + frame.count;
         let commits = match (self.markers.find(pair, transaction, offsets.end).await, index.known_outcome(frame)) {
-            (Ending::Marker { commits, is_removed: false }, _) if is_decided_later || agrees(index, frame, commits) => {
-                return Fetch::Unchanged;
+            (TransactionEnd::Marker { commits, is_removed: false }, _)
+                if is_decided_later || agrees(index, frame, commits) =>
+            {
+                return FrameAction::Unchanged;
             }
-            (Ending::Marker { commits, .. }, _) | (Ending::Unknown, Some(commits)) => commits,
-            (Ending::Missing, known) if known.is_some() || is_decided_later => return Fetch::Unchanged,
-            (Ending::Unknown, None) if is_open && is_decided_later => return Fetch::Unchanged,
-            (Ending::Missing | Ending::Unknown, _) => return Fetch::Refused,
+            (TransactionEnd::Marker { commits, .. }, _) | (TransactionEnd::Unknown, Some(commits)) => commits,
+            (TransactionEnd::Missing, known) if known.is_some() || is_decided_later => return FrameAction::Unchanged,
+            (TransactionEnd::Unknown, None) if is_open && is_decided_later => return FrameAction::Unchanged,
+            (TransactionEnd::Missing | TransactionEnd::Unknown, _) => return FrameAction::Refused,
         };
         if commits {
-            packed::settled_payload(frame).map_or(Fetch::Refused, Fetch::As)
+            packed::settled_payload(frame).map_or(FrameAction::Refused, FrameAction::As)
         } else {
-            Fetch::As(RemovedRun::without_messages(offsets).payload(pair.primary.now().wall_ms))
+            FrameAction::As(RemovedRun::without_messages(offsets).payload(pair.primary.now().wall_ms))
         }
     }
 
@@ -121,7 +123,7 @@ async fn first_committed_alone(copy: &Io, dir: &str, id: LogId, shared_end: u64)
     if offset == u64::MAX {
         return first;
     }
-    let mut records = Records::open(copy, dir, id).await;
+    let mut records = RecordCursor::open(copy, dir, id).await;
     while let Some(record) = records.seek(offset).await {
         if record.may_hide_marker() || record.offsets.start > offset {
             return 0;
@@ -136,7 +138,7 @@ async fn first_committed_alone(copy: &Io, dir: &str, id: LogId, shared_end: u64)
 
 /// How a transaction has ended in one log.
 #[derive(Clone, Copy)]
-pub(super) enum Ending {
+pub(super) enum TransactionEnd {
     /// `is_removed`: only the copy has the marker, and the primary has a run in its place.
     Marker { commits: bool, is_removed: bool },
     /// Neither has a marker, and the primary has removed none that could be it.
@@ -147,34 +149,34 @@ pub(super) enum Ending {
 
 /// Reads ahead for markers: in the primary, and in the copy where the primary has a run or damage.
 #[derive(Default)]
-pub(super) struct Markers {
-    search: Option<Box<Search>>,
+pub(super) struct MarkerReader {
+    search: Option<Box<MarkerSearch>>,
     /// The last transaction of each producer that was asked for. Its other frames need no new search.
-    answered: BTreeMap<i64, (TransactionKey, Ending)>,
+    answered: BTreeMap<i64, (TransactionKey, TransactionEnd)>,
 }
 
-struct Search {
-    own: Records,
-    copy: Records,
+struct MarkerSearch {
+    own: RecordCursor,
+    copy: RecordCursor,
     next: u64,
     /// The markers that it has passed, and that nobody has asked for yet.
-    passed: BTreeMap<TransactionKey, Ending>,
+    passed: BTreeMap<TransactionKey, TransactionEnd>,
     /// It has passed more than these.
     has_overflowed: bool,
     /// Below this offset the primary may have removed a marker that the copy lacks.
     unknown_end: u64,
 }
 
-impl Markers {
+impl MarkerReader {
     /// `from`: the end of any of the transaction's frames. It must not go back between calls.
-    pub(super) async fn find(&mut self, pair: &LogPair<'_>, transaction: TransactionKey, from: u64) -> Ending {
+    pub(super) async fn find(&mut self, pair: &LogPair<'_>, transaction: TransactionKey, from: u64) -> TransactionEnd {
         if let Some((_, ending)) = self.answered.get(&transaction.producer_id).filter(|(last, _)| *last == transaction)
         {
             return *ending;
         }
         let mut search = match self.search.take() {
             Some(search) if !search.has_overflowed || search.passed.contains_key(&transaction) => search,
-            _ => Box::new(Search::begin(pair).await),
+            _ => Box::new(MarkerSearch::begin(pair).await),
         };
         let ending = search.find(pair, transaction, from).await;
         if self.answered.len() as u64 >= ENDINGS_MAX {
@@ -187,14 +189,14 @@ impl Markers {
     }
 }
 
-impl Search {
-    async fn begin(pair: &LogPair<'_>) -> Search {
-        let own = Records::open(pair.primary, pair.dir, pair.id).await;
-        let copy = Records::open(pair.copy, pair.dir, pair.id).await;
-        Search { own, copy, next: 0, passed: BTreeMap::new(), has_overflowed: false, unknown_end: 0 }
+impl MarkerSearch {
+    async fn begin(pair: &LogPair<'_>) -> MarkerSearch {
+        let own = RecordCursor::open(pair.primary, pair.dir, pair.id).await;
+        let copy = RecordCursor::open(pair.copy, pair.dir, pair.id).await;
+        MarkerSearch { own, copy, next: 0, passed: BTreeMap::new(), has_overflowed: false, unknown_end: 0 }
     }
 
-    async fn find(&mut self, pair: &LogPair<'_>, wanted: TransactionKey, from: u64) -> Ending {
+    async fn find(&mut self, pair: &LogPair<'_>, wanted: TransactionKey, from: u64) -> TransactionEnd {
         if let Some(ending) = self.passed.remove(&wanted) {
             return ending;
         }
@@ -211,14 +213,16 @@ impl Search {
                 self.has_overflowed = true;
             }
         }
-        if from < self.unknown_end { Ending::Unknown } else { Ending::Missing }
+        if from < self.unknown_end { TransactionEnd::Unknown } else { TransactionEnd::Missing }
     }
 
     /// Passes one frame, or offsets that neither has. Returns what that says, if it is a marker.
-    async fn step(&mut self, pair: &LogPair<'_>) -> Option<(TransactionKey, Ending)> {
+    async fn step(&mut self, pair: &LogPair<'_>) -> Option<(TransactionKey, TransactionEnd)> {
         let offset = self.next;
         let ending = |frame: Frame<'_>, is_removed: bool| {
-            frame.marker().map(|marker| (marker.transaction, Ending::Marker { commits: marker.commits, is_removed }))
+            frame
+                .marker()
+                .map(|marker| (marker.transaction, TransactionEnd::Marker { commits: marker.commits, is_removed }))
         };
         let (end, is_removed) = match self.own.seek(offset).await {
             None => (u64::MAX, false),

@@ -5,20 +5,20 @@
 //! crash each directory has the old one or the new one.
 
 use crate::engine::config::Config;
-use crate::engine::damage::aside::{Aside, HealedFile, joined, report};
-use crate::engine::damage::heal::merge::{Leaders, MERGES_WITH_LEADERS, Merger, Writer};
-use crate::engine::damage::heal::source::Source;
-use crate::engine::damage::records::Records;
+use crate::engine::damage::aside::{DamagedFolder, HealedFile, joined, report};
+use crate::engine::damage::heal::merge::{Leaders, MERGES_WITH_LEADERS, RecordMerger, SegmentWriter};
+use crate::engine::damage::heal::source::HealSource;
+use crate::engine::damage::records::RecordCursor;
 use crate::engine::damage::running_copies::{RunningCopies, reader};
 use crate::engine::damage::scrub::RootDamage;
 use crate::engine::effect::CopyId;
 use crate::engine::format::frame::Salt;
 use crate::engine::format::{layout, topic_file};
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use crate::engine::log::healing::NewSegment;
 use crate::engine::log::{LogHandle, clean, files};
 use crate::engine::recovery::data_format::write_format;
-use crate::engine::recovery::metadata_files::SmallFile;
+use crate::engine::recovery::metadata_files::MetadataFile;
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::rc::Rc;
@@ -31,7 +31,7 @@ const COMPACTED_FURTHER: &str =
     "the copy has compacted more, so earlier segments must change too; stop the broker and run plimsoll repair";
 
 /// The healing of one file.
-pub(crate) struct Mend<C> {
+pub(crate) struct FileHealer<C> {
     pub(crate) io: Io,
     pub(crate) copies: C,
     pub(crate) log: LogHandle,
@@ -40,7 +40,7 @@ pub(crate) struct Mend<C> {
 }
 
 /// How it has ended.
-pub(crate) enum Mended {
+pub(crate) enum HealResult {
     /// The file is whole, or is not needed any more.
     Done,
     /// The log has to use this file from now on.
@@ -50,25 +50,25 @@ pub(crate) enum Mended {
 }
 
 /// The damaged files that were kept: the name of each copy, and where.
-type Kept = Vec<(Option<String>, Option<String>)>;
+type KeptFiles = Vec<(Option<String>, Option<String>)>;
 
-impl<C: RunningCopies> Mend<C> {
+impl<C: RunningCopies> FileHealer<C> {
     /// Heals the closed segment with these offsets. It must not be packed or removed meanwhile.
-    pub(crate) async fn segment(&self, offsets: Range<u64>) -> Result<Mended, Trouble> {
-        let Mend { io, copies, log, .. } = self;
+    pub(crate) async fn segment(&self, offsets: Range<u64>) -> Result<HealResult, StorageError> {
+        let FileHealer { io, copies, log, .. } = self;
         let (dir, id, config) = (String::from(log.dir()), log.id(), log.config());
         let path = layout::segment(&dir, offsets.start);
         copies.caught_up().await;
         let sources = copies.open_sources(io, &config).await;
-        let (sources, history): (Vec<&Source>, _) = (sources.iter().collect(), copies.recorder().get().clone());
+        let (sources, history): (Vec<&HealSource>, _) = (sources.iter().collect(), copies.recorder().get().clone());
         let open_merger = async |leaders: Option<Leaders>| {
-            let mut merger = Merger::open(io, &config, &history, &sources, &dir, id).await;
+            let mut merger = RecordMerger::open(io, &config, &history, &sources, &dir, id).await;
             (merger.leaders, merger.runs_end) = (leaders, log.end_of_runs().max(offsets.end));
             merger.transactions = Some(log.transaction_index());
             // A checkpoint also writes into a file that was unlinked, and then frees the only other record of these frames.
             let open = log.segment_of(offsets.start).map(|segment| (segment.file, segment.end));
             if let Some((file, length)) = open {
-                merger.add_own("memory", Records::of_open_file(io, id, offsets.clone(), file, length));
+                merger.add_own("memory", RecordCursor::of_open_file(io, id, offsets.clone(), file, length));
             }
             merger
         };
@@ -82,7 +82,7 @@ impl<C: RunningCopies> Mend<C> {
             let first = log.first_base().0;
             trial.merge(first..offsets.start, None).await?;
             if trial.has_dropped_own {
-                return Ok(Mended::Failed(COMPACTED_FURTHER.into()));
+                return Ok(HealResult::Failed(COMPACTED_FURTHER.into()));
             }
             hole = trial.merge(offsets.clone(), None).await?.hole;
             if hole.is_none() || trial.needed_leaders == leaders {
@@ -99,7 +99,7 @@ impl<C: RunningCopies> Mend<C> {
         let salt = Salt::new(&id, offsets.start);
         let index = log.storage().new_index();
         let replaced = async {
-            let mut out = Writer::create(io, &tmp, salt, index).await?;
+            let mut out = SegmentWriter::create(io, &tmp, salt, index).await?;
             let mut merger = open_merger(Some(leaders)).await;
             let merged = merger.merge(offsets.clone(), Some(&mut out)).await?;
             if let Some(hole) = merged.hole {
@@ -108,29 +108,35 @@ impl<C: RunningCopies> Mend<C> {
             drop(merger);
             for source in sources.iter().filter(|source| merged.sources.contains(&source.name)) {
                 if !source.is_unchanged().await {
-                    return Ok(Mended::Failed(format!("{} has changed meanwhile", source.name)));
+                    return Ok(HealResult::Failed(format!("{} has changed meanwhile", source.name)));
                 }
             }
             out.finish().await?;
             let kept = self.keep(&path, merged.first_fetched.is_some()).await?;
             self.put_in_place(&tmp, &path).await?;
             tell(io, &path, kept, &joined(merged.sources));
-            let Writer { file, length, index, removed, .. } = out;
-            Ok(Mended::Segment(NewSegment { base: offsets.start, file: file.keep_open(), end: length, index, removed }))
+            let SegmentWriter { file, length, index, removed, .. } = out;
+            Ok(HealResult::Segment(NewSegment {
+                base: offsets.start,
+                file: file.keep_open(),
+                end: length,
+                index,
+                removed,
+            }))
         };
         self.clean_up(&tmp, replaced.await).await
     }
 
     /// Heals a small file from the primary, from what is `known` of it, or else from a copy that has carried out everything.
-    pub(crate) async fn small(&self, file: &SmallFile, known: Option<String>) -> Result<Mended, Trouble> {
-        let Mend { io, copies, log, .. } = self;
+    pub(crate) async fn small(&self, file: &MetadataFile, known: Option<String>) -> Result<HealResult, StorageError> {
+        let FileHealer { io, copies, log, .. } = self;
         let (dir, id, config) = (String::from(log.dir()), log.id(), log.config());
         let path = file.path(&dir);
-        if *file == SmallFile::Watermark {
+        if *file == MetadataFile::Watermark {
             let kept = self.keep(&path, false).await?;
             log.renew_watermark();
             tell(io, &path, kept, "memory");
-            return Ok(Mended::Done);
+            return Ok(HealResult::Done);
         }
         copies.watch(&path);
         let mut found = file.whole(io, &dir, &id).await.map(|content| (content, joined([])));
@@ -143,65 +149,69 @@ impl<C: RunningCopies> Mend<C> {
         }
         let is_removed = file.removal(id).is_some_and(|it| copies.recorder().get().is_removed(&it));
         if is_removed || copies.has_watched_changed() {
-            return Ok(Mended::Done);
+            return Ok(HealResult::Done);
         }
-        let Some((content, from)) = found else { return Ok(Mended::Failed("no current copy has it whole".into())) };
+        let Some((content, from)) = found else { return Ok(HealResult::Failed("no current copy has it whole".into())) };
         clean::clear(io, log).await?;
         let tmp = layout::healing(&path);
         let replaced = async {
             let kept = self.keep(&path, false).await?;
-            io.remove(&tmp).await.map_err(Trouble::Halt)?;
+            io.remove(&tmp).await.map_err(StorageError::Halt)?;
             files::make(io, tmp.clone(), Bytes::from(content)).await?;
             // An ACK or an ALTER has written a newer file, which must stay. One that comes later is renamed later.
             if !copies.has_watched_changed() {
                 self.put_in_place(&tmp, &path).await?;
                 tell(io, &path, kept, &from);
             }
-            Ok(Mended::Done)
+            Ok(HealResult::Done)
         };
         self.clean_up(&tmp, replaced.await).await
     }
 
     /// Keeps the damaged files aside. Nobody could look at one in a store, or remove it, so there it is not kept.
-    async fn keep(&self, path: &str, is_primary_damaged: bool) -> Result<Kept, Trouble> {
+    async fn keep(&self, path: &str, is_primary_damaged: bool) -> Result<KeptFiles, StorageError> {
         let mut kept = Vec::new();
         if is_primary_damaged || self.damaged_in.contains(&None) {
-            kept.push((None, Aside::new(&self.io).keep(path).await?));
+            kept.push((None, DamagedFolder::new(&self.io).keep(path).await?));
         }
         for copy in self.damaged_in.iter().flatten() {
             let (name, is_store) = (self.copies.name(*copy), self.copies.is_store(*copy));
             let io = reader(&self.io, *copy, &self.log.config());
             // A copy that fails here fails to follow too.
-            kept.push((Some(name), if is_store { None } else { Aside::new(&io).keep(path).await.unwrap_or_default() }));
+            kept.push((
+                Some(name),
+                if is_store { None } else { DamagedFolder::new(&io).keep(path).await.unwrap_or_default() },
+            ));
         }
         Ok(kept)
     }
 
-    async fn put_in_place(&self, tmp: &str, path: &str) -> Result<(), Trouble> {
-        self.io.rename(tmp, path).await.map_err(Trouble::Halt)?;
-        self.io.force_dir(layout::parent(path)).await.map_err(Trouble::Halt)
+    async fn put_in_place(&self, tmp: &str, path: &str) -> Result<(), StorageError> {
+        self.io.rename(tmp, path).await.map_err(StorageError::Halt)?;
+        self.io.force_dir(layout::parent(path)).await.map_err(StorageError::Halt)
     }
 
-    async fn clean_up(&self, tmp: &str, result: Result<Mended, Trouble>) -> Result<Mended, Trouble> {
-        if !matches!(result, Ok(Mended::Segment(_)) | Err(Trouble::Halt(_))) {
-            self.io.remove(tmp).await.map_err(Trouble::Halt)?;
+    async fn clean_up(&self, tmp: &str, result: Result<HealResult, StorageError>) -> Result<HealResult, StorageError> {
+        if !matches!(result, Ok(HealResult::Segment(_)) | Err(StorageError::Halt(_))) {
+            self.io.remove(tmp).await.map_err(StorageError::Halt)?;
         }
         result
     }
 }
 
 /// Heals the files that belong to no log. The broker knows what they say.
-pub(crate) async fn mend_root(
+pub(crate) async fn heal_root_files(
     io: Io,
     copies: impl RunningCopies,
     config: Rc<Config>,
     damaged: Vec<RootDamage>,
-) -> Result<(), Trouble> {
+) -> Result<(), StorageError> {
     let recorder = copies.recorder();
     for (path, place) in damaged {
         let on = place.map_or_else(|| io.clone(), |copy| reader(&io, copy, &config));
         let (name, is_store) = place.map(|copy| (copies.name(copy), copies.is_store(copy))).unzip();
-        let kept = if is_store == Some(true) { None } else { Aside::new(&on).keep(path).await.unwrap_or_default() };
+        let kept =
+            if is_store == Some(true) { None } else { DamagedFolder::new(&on).keep(path).await.unwrap_or_default() };
         match path {
             layout::HISTORY | layout::HISTORY_SPARE => {
                 recorder.change(|_| {});
@@ -218,16 +228,16 @@ pub(crate) async fn mend_root(
     Ok(())
 }
 
-fn no_copy(hole: u64, merger: &Merger<'_>) -> Mended {
+fn no_copy(hole: u64, merger: &RecordMerger<'_>) -> HealResult {
     let except = match &merger.transactions {
         _ if !merger.has_refused => "",
         Some(index) if index.end() > 0 => ", except where a deleted value or an aborted record could come back",
         _ => ", except where a deleted value could come back",
     };
-    Mended::Failed(format!("no copy that can be read has offset {hole} whole{except}"))
+    HealResult::Failed(format!("no copy that can be read has offset {hole} whole{except}"))
 }
 
-fn tell(io: &Io, path: &str, kept: Kept, from: &str) {
+fn tell(io: &Io, path: &str, kept: KeptFiles, from: &str) {
     for (copy, kept) in kept {
         match copy {
             None => HealedFile { file: path.into(), from: from.into(), kept }.report(io),

@@ -3,14 +3,14 @@
 use super::commit_records::CommitRecords;
 use super::early_backup;
 use crate::engine::config::Config;
-use crate::engine::damage::records::Records;
+use crate::engine::damage::records::RecordCursor;
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::history::{Epoch, History, Removal};
 use crate::engine::format::{layout, names};
 use crate::engine::io::Io;
 use crate::engine::log::history;
-use crate::engine::recovery::inspect::TopicFindings;
+use crate::engine::recovery::inspect::LogInspection;
 use crate::engine::recovery::metadata_files;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -20,7 +20,7 @@ use core::ops::Range;
 
 /// A copy that can be read.
 #[derive(Clone)]
-pub(crate) struct Source {
+pub(crate) struct HealSource {
     pub(crate) name: String,
     pub(crate) io: Io,
     pub(crate) membership: Membership,
@@ -28,23 +28,23 @@ pub(crate) struct Source {
     pub(crate) history: Option<History>,
     /// Its records from these offsets on are not used, although they are of shared history.
     limits: BTreeMap<LogId, u64>,
-    /// See [`Source::relate_if_early_backup`].
+    /// See [`HealSource::relate_if_early_backup`].
     is_early_backup: bool,
     /// It has only repeated what this directory did, so it has not compacted or packed more.
     pub(super) has_only_followed: bool,
-    /// See [`Source::has_missed_deletion`].
+    /// See [`HealSource::has_missed_deletion`].
     pub(super) may_undo_deletion: bool,
-    /// See [`Source::limit_if_far_ahead`].
+    /// See [`HealSource::limit_if_far_ahead`].
     is_far_ahead: bool,
     pub(super) is_commit_log_ahead: bool,
     /// The directories of the logs that start there after their end here.
     pub(super) unconnected: BTreeSet<String>,
-    /// See [`Source::limit_dead_letters`].
+    /// See [`HealSource::limit_dead_letters`].
     letters_without_journal: BTreeSet<String>,
     /// The directories of the logs whose dead letters start there after their end here.
     topics_without_letters: BTreeSet<String>,
-    /// See [`Source::open_unfinished`].
-    pub(super) unfinished: Option<Box<Source>>,
+    /// See [`HealSource::open_unfinished`].
+    pub(super) unfinished: Option<Box<HealSource>>,
 }
 
 /// One log in the primary and in a copy.
@@ -54,19 +54,19 @@ pub(crate) struct LogPair<'a> {
     pub(crate) config: &'a Config,
     pub(crate) dir: &'a str,
     pub(crate) id: LogId,
-    /// As [`Source::shared_end`].
+    /// As [`HealSource::shared_end`].
     pub(crate) shared_end: u64,
-    /// As [`Source::is_current`].
+    /// As [`HealSource::is_current`].
     pub(crate) is_current: bool,
     /// The frames to judge can be a value or an aborted record whose tombstone or marker the copy's own segments have
-    /// removed. They come from its commit log, which nothing compacts, or from [`Source::unfinished`].
+    /// removed. They come from its commit log, which nothing compacts, or from [`HealSource::unfinished`].
     pub(crate) may_predate_runs: bool,
 }
 
-impl Source {
-    pub(crate) async fn open(name: String, io: Io, membership: Membership) -> Source {
+impl HealSource {
+    pub(crate) async fn open(name: String, io: Io, membership: Membership) -> HealSource {
         let history = history::read(&io).await.unwrap_or_default();
-        Source {
+        HealSource {
             name,
             io,
             membership,
@@ -94,7 +94,7 @@ impl Source {
             return;
         }
         let name = format!("{}/{}", self.name, layout::TOPICS_NEW);
-        let opened = Source::open(name, self.io.reading_new_topics(), Membership::default()).await;
+        let opened = HealSource::open(name, self.io.reading_new_topics(), Membership::default()).await;
         if opened.history.as_ref().is_some_and(|history| history.epoch().is(own.epoch())) {
             self.unfinished = Some(Box::new(opened));
         }
@@ -158,7 +158,7 @@ impl Source {
     /// Its runs can't be taken: the messages that have replaced them may be of the later epoch, which is not fetched.
     /// Nor can the other logs be extended alone, because commits and transactions tie them together (P21). None of this
     /// was answered `REPLICATED`, and the copy's files are kept aside when it is made again.
-    pub(super) async fn limit_if_compacted(&mut self, own: &History, logs: &[&TopicFindings]) {
+    pub(super) async fn limit_if_compacted(&mut self, own: &History, logs: &[&LogInspection]) {
         let Some(common) = self.common(own).filter(|_| self.ancestor(own).is_none()) else { return };
         let (mut limits, mut has_gap) = (BTreeMap::new(), false);
         for log in logs {
@@ -178,7 +178,7 @@ impl Source {
     ///
     /// Crash story: the primary was lost, and a copy took over that was a checkpoint behind another one. It could not
     /// fetch that one's commit log, but fetched a journal which spoke of messages in it. The start was refused.
-    pub(super) async fn limit_if_far_ahead(&mut self, own: &History, logs: &[&TopicFindings]) {
+    pub(super) async fn limit_if_far_ahead(&mut self, own: &History, logs: &[&LogInspection]) {
         let dir = layout::topic(layout::COMMIT_LOG);
         let Some(id) = metadata_files::log_id(&self.io, &dir).await else { return };
         let own_end = logs.iter().find(|log| log.toml.log_id == id).map(|log| log.end);
@@ -202,7 +202,7 @@ impl Source {
     }
 
     /// Whether it has got the deletion of a log that the primary still has after [`super::deletions`].
-    async fn has_deleted(&self, log: &TopicFindings) -> bool {
+    async fn has_deleted(&self, log: &LogInspection) -> bool {
         let (dir, id) = (log.dir(), log.toml.log_id);
         if self.history.as_ref().is_some_and(|history| history.is_removed(&Removal::of_log(id))) {
             return metadata_files::log_id(&self.io, &dir).await != Some(id);
@@ -224,7 +224,7 @@ impl Source {
     ///
     /// Crash story: a start fetched a dead letter, but not the journal that had given up its job. The job ran again,
     /// and got a second letter (P16).
-    pub(super) async fn limit_dead_letters(&mut self, own: &History, logs: &[&TopicFindings]) {
+    pub(super) async fn limit_dead_letters(&mut self, own: &History, logs: &[&LogInspection]) {
         let dirs = BTreeSet::from_iter(metadata_files::topic_dirs(&self.io).await.unwrap_or_default());
         let served_dirs = BTreeSet::from_iter(own.logs.values().map(|log| &log.dir));
         let whole = BTreeMap::from_iter(logs.iter().map(|log| (log.dir(), *log)));
@@ -264,9 +264,9 @@ impl Source {
     }
 
     /// Whether it may have records after the end of a log. `None`: the primary lacks that.
-    async fn may_extend(&self, log: Option<&TopicFindings>) -> bool {
+    async fn may_extend(&self, log: Option<&LogInspection>) -> bool {
         let Some(log) = log.filter(|_| !self.is_commit_log_ahead) else { return true };
-        Records::open(&self.io, &log.dir(), log.toml.log_id).await.seek(log.end).await.is_some()
+        RecordCursor::open(&self.io, &log.dir(), log.toml.log_id).await.seek(log.end).await.is_some()
     }
 
     /// Whether its log in this directory can speak of messages that the primary can't fetch, as a journal does of those
@@ -282,7 +282,7 @@ impl Source {
 
     /// Where its last segment ends, if that has a run. Only a closed segment can, so the next one is missing.
     pub(super) async fn base_of_missing_segment(&self, dir: &str, id: LogId) -> Option<u64> {
-        let mut records = Records::open(&self.io, dir, id).await;
+        let mut records = RecordCursor::open(&self.io, dir, id).await;
         let (mut end, mut is_closed) = (*records.bases.last()?, false);
         while let Some(record) = records.seek(end).await {
             is_closed |= record.is_run() || record.has_gaps();
@@ -296,7 +296,7 @@ impl Source {
         if offsets.is_empty() {
             return false;
         }
-        let mut records = Records::open(&self.io, dir, id).await;
+        let mut records = RecordCursor::open(&self.io, dir, id).await;
         while !offsets.is_empty()
             && let Some(record) = records.seek(offsets.start).await
         {
@@ -333,7 +333,7 @@ impl Source {
     }
 
     /// Whether a topic that the primary lacks can hold parts of transactions whose other parts it will never get,
-    /// because it can't fetch them from this copy's commit log (P21). Other logs: [`Source::names_reused_offsets`].
+    /// because it can't fetch them from this copy's commit log (P21). Other logs: [`HealSource::names_reused_offsets`].
     pub(crate) async fn may_tear_transactions(&self, own: &History, topic: &str) -> bool {
         if layout::is_queue(topic) || is_internal(topic) {
             return false;
@@ -346,7 +346,7 @@ impl Source {
         let shared_end = if own.logs.contains_key(&id) { self.shared_end(own, &id) } else { 0 };
         // The watermark can lag behind the records, and a checkpoint can have freed them.
         metadata_files::marks(&self.io, &dir, &id).await.1 > shared_end
-            || Records::open(&self.io, &dir, id).await.seek(shared_end).await.is_some()
+            || RecordCursor::open(&self.io, &dir, id).await.seek(shared_end).await.is_some()
     }
 
     /// Whether the primary was served in a later epoch than this copy's.
@@ -361,7 +361,7 @@ impl Source {
 
     /// Whether the primary has deleted a log since such a takeover. The history does not keep its name, so any topic
     /// that only this copy has could bring that name back. `left`: a crash can leave a log whose removal is recorded.
-    pub(crate) fn has_missed_deletion(&self, own: &History, left: &[&TopicFindings]) -> bool {
+    pub(crate) fn has_missed_deletion(&self, own: &History, left: &[&LogInspection]) -> bool {
         let Some(takeover) = self.first_missed_start(own).filter(|start| start.is_takeover()) else { return false };
         own.logs_removed_since(takeover.number).any(|id| left.iter().all(|log| log.toml.log_id != id))
     }

@@ -15,7 +15,7 @@
 //! 4. The list is removed, and then the feature. Without a list there is nothing left to rename.
 
 use crate::engine::format::{layout, staged_list, topic_file};
-use crate::engine::io::{Io, IoResult, Trouble};
+use crate::engine::io::{Io, IoResult, StorageError};
 use crate::engine::log::files;
 use crate::engine::recovery::data_format::write_format;
 use crate::engine::recovery::staged_heal::apply;
@@ -24,16 +24,16 @@ use alloc::vec::Vec;
 use bytes::Bytes;
 
 /// When healed files get their names.
-pub(super) enum Stage {
+pub(super) enum Staging {
     /// Each as soon as it is complete.
     Immediate,
-    /// All at [`Stage::commit`]. These files and directories are complete under their [`layout::healing`] names.
+    /// All at [`Staging::commit`]. These files and directories are complete under their [`layout::healing`] names.
     Deferred(Vec<String>),
 }
 
-impl Stage {
+impl Staging {
     pub(super) fn is_deferred(&self) -> bool {
-        matches!(self, Stage::Deferred(_))
+        matches!(self, Staging::Deferred(_))
     }
 
     /// Where the directory of a work queue is until the commit, if its whole topic is staged.
@@ -43,37 +43,37 @@ impl Stage {
     }
 
     /// Replaces a small file.
-    pub(super) async fn replace(&mut self, io: &Io, path: &str, content: Bytes) -> Result<(), Trouble> {
+    pub(super) async fn replace(&mut self, io: &Io, path: &str, content: Bytes) -> Result<(), StorageError> {
         if !self.is_deferred() {
             return files::replace(io, layout::parent(path), path, content).await;
         }
         let tmp = layout::healing(path);
-        io.remove(&tmp).await.map_err(Trouble::Halt)?;
+        io.remove(&tmp).await.map_err(StorageError::Halt)?;
         let made = files::make(io, tmp.clone(), content).await;
-        if let Err(Trouble::Full(_)) = made {
-            io.remove(&tmp).await.map_err(Trouble::Halt)?;
+        if let Err(StorageError::Full(_)) = made {
+            io.remove(&tmp).await.map_err(StorageError::Halt)?;
         }
         made?;
-        self.add(io, path).await.map_err(Trouble::Halt)
+        self.add(io, path).await.map_err(StorageError::Halt)
     }
 
     /// Takes a file or directory that is complete and forced under its [`layout::healing`] name.
     pub(super) async fn add(&mut self, io: &Io, path: &str) -> IoResult<()> {
         match self {
-            Stage::Immediate => io.rename(&layout::healing(path), path).await?,
-            Stage::Deferred(paths) => paths.push(path.into()),
+            Staging::Immediate => io.rename(&layout::healing(path), path).await?,
+            Staging::Deferred(paths) => paths.push(path.into()),
         }
         io.force_dir(layout::parent(path)).await
     }
 
     /// Gives everything its name. On `Full` no log has changed.
-    pub(super) async fn commit(&self, io: &Io) -> Result<(), Trouble> {
+    pub(super) async fn commit(&self, io: &Io) -> Result<(), StorageError> {
         if self.paths().is_empty() {
             return Ok(());
         }
         files::replace(io, layout::TOPICS, layout::STAGED_LIST, staged_list::render(self.paths()).into()).await?;
         write_format(io, topic_file::render_format_with_staged_heal()).await?;
-        apply(io, self.paths()).await.map_err(|trouble| Trouble::Halt(trouble.into_error()))
+        apply(io, self.paths()).await.map_err(|error| StorageError::Halt(error.into_error()))
     }
 
     /// Removes everything instead.
@@ -90,8 +90,8 @@ impl Stage {
 
     fn paths(&self) -> &[String] {
         match self {
-            Stage::Immediate => &[],
-            Stage::Deferred(paths) => paths,
+            Staging::Immediate => &[],
+            Staging::Deferred(paths) => paths,
         }
     }
 }

@@ -1,19 +1,19 @@
 //! The first half of `plimsoll repair`: fetches from the copies what they have, so that less is given up.
 
 use super::deleted;
-use super::directory::{Healing, Mode, Unhealed};
-use super::source::Source;
+use super::directory::{DirectoryHealer, HealError, HealMode};
+use super::source::HealSource;
 use crate::engine::config::Config;
 use crate::engine::damage::aside::HealedFile;
 use crate::engine::effect::CopyId;
 use crate::engine::format::history::History;
 use crate::engine::format::layout;
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use crate::engine::log::create::new_log_id;
-use crate::engine::log::history::Recorder;
+use crate::engine::log::history::HistoryRecorder;
 use crate::engine::recovery::data_format::{adopt_features, may_heal};
 use crate::engine::recovery::partitions::folders_of;
-use crate::engine::recovery::repair_marker::Marker;
+use crate::engine::recovery::repair_marker::RepairMarker;
 use crate::engine::recovery::{Tool, membership, metadata_files, staged_heal};
 use crate::engine::settings::Setting;
 use alloc::format;
@@ -52,9 +52,9 @@ impl Healer {
         entropy: [u8; 16],
         compacts: Option<bool>,
     ) -> Healer {
-        let mode = if in_place { Mode::Repair } else { Mode::Preview };
+        let mode = if in_place { HealMode::Repair } else { HealMode::Preview };
         Tool::running(move |io| async move {
-            heal(&io, copies, topic, mode, entropy, compacts).await.map_err(|trouble| trouble.into_error().detail)
+            heal(&io, copies, topic, mode, entropy, compacts).await.map_err(|error| error.into_error().detail)
         })
     }
 
@@ -68,20 +68,20 @@ async fn heal(
     io: &Io,
     copies: Vec<String>,
     topic: Option<String>,
-    mode: Mode,
+    mode: HealMode,
     entropy: [u8; 16],
     compacts: Option<bool>,
-) -> Result<Healed, Trouble> {
+) -> Result<Healed, StorageError> {
     let mut healed = Healed::default();
-    let mut interrupted = Marker::default();
+    let mut interrupted = RepairMarker::default();
     if !may_heal(io).await {
-        match Marker::read(io).await {
+        match RepairMarker::read(io).await {
             Ok(Some(marker)) if marker.is_healing() => interrupted = marker,
             _ => return Ok(healed),
         }
     }
     let listed = io.features();
-    if mode == Mode::Repair {
+    if mode == HealMode::Repair {
         staged_heal::finish(io).await?;
     }
     let mut sources = Vec::new();
@@ -90,7 +90,7 @@ async fn heal(
         match io.list(layout::TOPICS).await {
             Ok(_) if may_heal(&io).await => {
                 let membership = membership::read(&io).await.unwrap_or_default().unwrap_or_default();
-                sources.push(Source::open(name, io, membership).await);
+                sources.push(HealSource::open(name, io, membership).await);
             }
             Ok(_) => healed.unreached.push(format!("{name}: it is being repaired, or has a newer format")),
             Err(error) => healed.unreached.push(format!("{name}: {error}")),
@@ -100,14 +100,14 @@ async fn heal(
         source.relate_if_early_backup(io).await;
     }
     let own = membership::read(io).await.unwrap_or_default().unwrap_or_default();
-    let mut healing = Healing::begin(io, mode, own, sources.clone(), entropy).await?;
+    let mut healing = DirectoryHealer::begin(io, mode, own, sources.clone(), entropy).await?;
     healing.outdated = interrupted.outdated();
-    if mode == Mode::Repair {
+    if mode == HealMode::Repair {
         adopt_features(io, listed).await?;
     }
     healed.unrelated.extend(healing.strangers().cloned());
     if let Some(topic) = topic {
-        let folders = folders_of(io, &topic).await.map_err(Trouble::Halt)?;
+        let folders = folders_of(io, &topic).await.map_err(StorageError::Halt)?;
         healing.only = Some(folders.iter().chain([&topic]).map(|it| layout::topic(it)).collect());
     }
     let mut config = Config { entropy, check_before_ready_bytes: 0, ..Config::default() };
@@ -122,17 +122,19 @@ async fn heal(
     findings.into_iter().flat_map(|found| found.topics).for_each(|topic| topic.close(io));
     for (dir, unhealed) in core::mem::take(&mut healing.unhealed) {
         match unhealed {
-            Unhealed::Missing => {
+            HealError::Missing => {
                 healing.history.forget(&dir);
                 healed.missing.push(dir);
             }
-            Unhealed::File { path, .. } if mode == Mode::Preview => healed.missing.push(path),
-            Unhealed::Short(offset) if mode == Mode::Preview => healed.missing.push(format!("{dir}, offset {offset}")),
+            HealError::File { path, .. } if mode == HealMode::Preview => healed.missing.push(path),
+            HealError::Short(offset) if mode == HealMode::Preview => {
+                healed.missing.push(format!("{dir}, offset {offset}"))
+            }
             _ => healed.damaged.push(dir),
         }
     }
     healed.files = healing.healed;
-    if mode == Mode::Preview {
+    if mode == HealMode::Preview {
         return Ok(healed);
     }
     let mut history = healing.history;
@@ -140,16 +142,21 @@ async fn heal(
         // The other directories still expect these logs, and only the epoch of a repair makes a start prefer this one (P20).
         // It is in the same write: if the power failed between two, the next repair would find nothing missing, and begin none.
         history.begin_repair(new_log_id(io, &config, dir), io.now().wall_ms, Vec::new());
-        Recorder::new(history).save(io).await?;
+        HistoryRecorder::new(history).save(io).await?;
     } else if history.epoch().is_repair {
         // A repair that was killed may have renamed the history, and not forced its name.
-        io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)?;
+        io.force_dir(layout::TOPICS).await.map_err(StorageError::Halt)?;
     }
     Ok(healed)
 }
 
 /// A wrong guess would either bring deleted values back, or give up whole ones (P20).
-async fn ask_about_compaction(primary: &Io, config: &Config, healing: &Healing, sources: &[Source]) -> Option<String> {
+async fn ask_about_compaction(
+    primary: &Io,
+    config: &Config,
+    healing: &DirectoryHealer,
+    sources: &[HealSource],
+) -> Option<String> {
     let (dirs, history) = (metadata_files::topic_dirs(primary).await.ok()?, &healing.history);
     for dir in dirs.iter().filter(|dir| healing.only.as_ref().is_none_or(|only| only.contains(*dir))) {
         let Some(id) = metadata_files::log_id(primary, dir).await else { continue };

@@ -9,17 +9,17 @@
 //! that read its own work*).
 
 use super::epoch;
-use super::originals::{Originals, READ_BYTES};
-use super::plan::{Content, Hurt, NewSegment, Plan};
+use super::originals::{PreRepairView, READ_BYTES};
+use super::plan::{DamagedRange, FileContent, NewSegment, RepairPlan};
 use crate::engine::damage::salvage::{Piece, Salvage};
 use crate::engine::effect::{FileId, IoError};
 use crate::engine::format::frame::{self, Frame, Kind, LogId, Salt};
 use crate::engine::format::{commit_record, layout, packed};
-use crate::engine::io::opened::Opened;
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::opened::OpenFile;
+use crate::engine::io::{Io, StorageError};
 use crate::engine::log::files;
 use crate::engine::log::files::make_dirs;
-use crate::engine::recovery::repair_marker::Marker;
+use crate::engine::recovery::repair_marker::RepairMarker;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -27,36 +27,36 @@ use bytes::Bytes;
 
 /// Changes the data directory. `marker` says in which folder the old files are kept. `is_healed`: all copies were asked.
 pub(super) async fn carry_out(
-    originals: &Originals,
-    plan: &Plan,
-    mut marker: Marker,
+    originals: &PreRepairView,
+    plan: &RepairPlan,
+    mut marker: RepairMarker,
     entropy: LogId,
     is_healed: bool,
-) -> Result<(), Trouble> {
+) -> Result<(), StorageError> {
     change(originals, plan, &mut marker).await?;
     epoch::begin(&originals.io, plan, entropy, is_healed).await?;
     finish(&originals.io, marker).await
 }
 
 /// Removes the marker, so that brokers start again.
-pub(super) async fn finish(io: &Io, marker: Marker) -> Result<(), Trouble> {
-    let finished = Marker { is_finished: true, ..marker };
+pub(super) async fn finish(io: &Io, marker: RepairMarker) -> Result<(), StorageError> {
+    let finished = RepairMarker { is_finished: true, ..marker };
     files::replace(io, layout::DATA, layout::REPAIRING, Bytes::from(finished.render())).await?;
     files::remove(io, layout::DATA, layout::REPAIRING).await
 }
 
-async fn change(originals: &Originals, plan: &Plan, marker: &mut Marker) -> Result<(), Trouble> {
+async fn change(originals: &PreRepairView, plan: &RepairPlan, marker: &mut RepairMarker) -> Result<(), StorageError> {
     let io = &originals.io;
     for path in plan.relied_on.iter().filter(|path| plan.changes.iter().all(|change| change.path != **path)) {
         files::force(io, path.clone()).await?;
     }
     for path in &plan.watermarks {
-        if let Some((watermark, _)) = Opened::open(io, path).await.map_err(Trouble::Halt)? {
-            io.force(watermark.file).await.map_err(Trouble::Halt)?;
+        if let Some((watermark, _)) = OpenFile::open(io, path).await.map_err(StorageError::Halt)? {
+            io.force(watermark.file).await.map_err(StorageError::Halt)?;
         }
     }
     for change in &plan.changes {
-        if originals.open(&change.path).await.map_err(Trouble::Halt)?.is_none() {
+        if originals.open(&change.path).await.map_err(StorageError::Halt)?.is_none() {
             marker.created.insert(change.path.clone());
         }
     }
@@ -69,22 +69,22 @@ async fn change(originals: &Originals, plan: &Plan, marker: &mut Marker) -> Resu
     let index = layout::damage_index(&marker.folder);
     files::replace(io, &marker.folder, &index, Bytes::from(list(&plan.repair.hurts))).await?;
 
-    let kept = Originals { io: io.clone(), kept_in: Some(marker.folder.clone()), created: marker.created.clone() };
+    let kept = PreRepairView { io: io.clone(), kept_in: Some(marker.folder.clone()), created: marker.created.clone() };
     for change in &plan.changes {
         let dir = layout::parent(&change.path);
         make_dirs(io, dir).await?;
         match &change.content {
-            Content::Small(bytes) => files::replace(io, dir, &change.path, Bytes::copy_from_slice(bytes)).await?,
-            Content::Nothing => files::remove(io, dir, &change.path).await?,
-            Content::Segment(segment) => {
+            FileContent::Small(bytes) => files::replace(io, dir, &change.path, Bytes::copy_from_slice(bytes)).await?,
+            FileContent::Nothing => files::remove(io, dir, &change.path).await?,
+            FileContent::Segment(segment) => {
                 let tmp = layout::tmp(&change.path);
-                io.remove(&tmp).await.map_err(Trouble::Halt)?;
-                let file = io.create(tmp.clone()).await.map_err(Trouble::full_or_halt)?;
+                io.remove(&tmp).await.map_err(StorageError::Halt)?;
+                let file = io.create(tmp.clone()).await.map_err(StorageError::full_or_halt)?;
                 let written = write_segment(&kept, segment, file).await;
                 io.close(file);
                 written?;
-                io.rename(&tmp, &change.path).await.map_err(Trouble::Halt)?;
-                io.force_dir(dir).await.map_err(Trouble::Halt)?;
+                io.rename(&tmp, &change.path).await.map_err(StorageError::Halt)?;
+                io.force_dir(dir).await.map_err(StorageError::Halt)?;
             }
         }
     }
@@ -93,15 +93,15 @@ async fn change(originals: &Originals, plan: &Plan, marker: &mut Marker) -> Resu
 
 /// Copies a file into the folder. If an earlier run has done that, its copy is copied: its name may be only in the page
 /// cache (crash story: *the soft directory force*).
-async fn keep(originals: &Originals, folder: &str, path: &str) -> Result<(), Trouble> {
+async fn keep(originals: &PreRepairView, folder: &str, path: &str) -> Result<(), StorageError> {
     let io = &originals.io;
     let target = format!("{folder}/{path}");
-    let Some(mut original) = originals.open(path).await.map_err(Trouble::Halt)? else { return Ok(()) };
+    let Some(mut original) = originals.open(path).await.map_err(StorageError::Halt)? else { return Ok(()) };
     let dir = layout::parent(&target);
     make_dirs(io, dir).await?;
     let tmp = layout::tmp(&target);
-    io.remove(&tmp).await.map_err(Trouble::Halt)?;
-    let mut out = Writer::new(io, io.create(tmp.clone()).await.map_err(Trouble::full_or_halt)?);
+    io.remove(&tmp).await.map_err(StorageError::Halt)?;
+    let mut out = FileWriter::new(io, io.create(tmp.clone()).await.map_err(StorageError::full_or_halt)?);
     let mut position = 0;
     while position < original.length {
         let bytes = original.read(position, READ_BYTES).await;
@@ -112,18 +112,18 @@ async fn keep(originals: &Originals, folder: &str, path: &str) -> Result<(), Tro
         out.bytes.extend_from_slice(&bytes);
         out.flush().await?;
     }
-    let forced = io.force(out.file).await.map_err(Trouble::Halt);
+    let forced = io.force(out.file).await.map_err(StorageError::Halt);
     io.close(out.file);
     forced?;
-    io.rename(&tmp, &target).await.map_err(Trouble::Halt)?;
-    io.force_dir(dir).await.map_err(Trouble::Halt)
+    io.rename(&tmp, &target).await.map_err(StorageError::Halt)?;
+    io.force_dir(dir).await.map_err(StorageError::Halt)
 }
 
-async fn write_segment(kept: &Originals, segment: &NewSegment, file: FileId) -> Result<(), Trouble> {
-    let mut out = Writer::new(&kept.io, file);
+async fn write_segment(kept: &PreRepairView, segment: &NewSegment, file: FileId) -> Result<(), StorageError> {
+    let mut out = FileWriter::new(&kept.io, file);
     let mut expected = segment.offsets.start;
     let mut spare = commit_record::frames(&segment.spare).peekable();
-    let mut fill = |out: &mut Writer<'_>, mut from: u64, end: u64| {
+    let mut fill = |out: &mut FileWriter<'_>, mut from: u64, end: u64| {
         while let Some(frame) = spare.next_if(|frame| frame.offset < end) {
             let fits = from <= frame.offset && frame.offset + frame.count <= end;
             if let Some(payload) = segment.payload_of(&frame).filter(|_| fits) {
@@ -135,7 +135,7 @@ async fn write_segment(kept: &Originals, segment: &NewSegment, file: FileId) -> 
         out.lost_run(segment.salt, from, end);
     };
     let source = match &segment.source {
-        Some(source) => kept.open(&source.path).await.map_err(Trouble::Halt)?.map(|file| (file, source.salt)),
+        Some(source) => kept.open(&source.path).await.map_err(StorageError::Halt)?.map(|file| (file, source.salt)),
         None => None,
     };
     if let Some((mut original, salt)) = source {
@@ -164,7 +164,7 @@ async fn write_segment(kept: &Originals, segment: &NewSegment, file: FileId) -> 
     }
     fill(&mut out, expected, segment.offsets.end);
     out.flush().await?;
-    kept.io.force(file).await.map_err(Trouble::Halt)
+    kept.io.force(file).await.map_err(StorageError::Halt)
 }
 
 /// Appends a frame with this payload, or settled if its transaction has lost the marker of its commit.
@@ -175,16 +175,16 @@ fn append(out: &mut Vec<u8>, segment: &NewSegment, frame: &Frame<'_>, payload: &
 }
 
 /// Writes a file from its beginning.
-struct Writer<'a> {
+struct FileWriter<'a> {
     io: &'a Io,
     file: FileId,
     bytes: Vec<u8>,
     written: u64,
 }
 
-impl Writer<'_> {
-    fn new(io: &Io, file: FileId) -> Writer<'_> {
-        Writer { io, file, bytes: Vec::new(), written: 0 }
+impl FileWriter<'_> {
+    fn new(io: &Io, file: FileId) -> FileWriter<'_> {
+        FileWriter { io, file, bytes: Vec::new(), written: 0 }
     }
 
     /// Appends a frame that stands for the offsets from `from` to `end`, if there are any.
@@ -197,30 +197,30 @@ impl Writer<'_> {
         }
     }
 
-    async fn flush(&mut self) -> Result<(), Trouble> {
+    async fn flush(&mut self) -> Result<(), StorageError> {
         if !self.bytes.is_empty() {
             let bytes = Bytes::from(core::mem::take(&mut self.bytes));
             let position = self.written;
             self.written += bytes.len() as u64;
-            self.io.write(self.file, position, bytes).await.map_err(Trouble::full_or_halt)?;
+            self.io.write(self.file, position, bytes).await.map_err(StorageError::full_or_halt)?;
         }
         Ok(())
     }
 }
 
 /// The list of everything that was damaged, for a person or a script: a line for each place, with tabs.
-fn list(hurts: &[Hurt]) -> String {
+fn list(hurts: &[DamagedRange]) -> String {
     let mut text = String::from("file\tposition\tbytes\tfirst lost offset\tend of the lost offsets\treason\n");
-    for Hurt { file, reason, position, bytes, lost, .. } in hurts {
+    for DamagedRange { file, reason, position, bytes, lost, .. } in hurts {
         text.push_str(&format!("{file}\t{position}\t{bytes}\t{}\t{}\t{reason}\n", lost.start, lost.end));
     }
     text
 }
 
 /// A sentence for a person.
-pub(super) fn explain(trouble: Trouble) -> String {
-    match trouble {
-        Trouble::Full(IoError { detail, .. }) => format!("{detail}; make room, and repeat the command"),
-        Trouble::Halt(IoError { detail, .. }) => format!("{detail}; remove the cause, and repeat the command"),
+pub(super) fn explain(error: StorageError) -> String {
+    match error {
+        StorageError::Full(IoError { detail, .. }) => format!("{detail}; make room, and repeat the command"),
+        StorageError::Halt(IoError { detail, .. }) => format!("{detail}; remove the cause, and repeat the command"),
     }
 }

@@ -4,10 +4,10 @@
 //! topic gets its frames into its own segments, so the records say nothing new about it afterwards.
 
 use super::format_file;
-use super::identify::{FoundLog, Obstacle, identify};
-use super::originals::Originals;
-use super::plan::{Content, Hurt, Plan};
-use super::segments::{self, Found};
+use super::identify::{FoundLog, RepairError, identify};
+use super::originals::PreRepairView;
+use super::plan::{DamagedRange, FileContent, RepairPlan};
+use super::segments::{self, SegmentContent};
 use crate::engine::format::commit_record::{self, Entry};
 use crate::engine::format::frame::{self, Frame, Kind, LogId, PREFIX_BYTES, Salt};
 use crate::engine::format::layout::{self, LogName};
@@ -24,7 +24,7 @@ use alloc::vec::Vec;
 pub struct Records {
     redo: Redo,
     /// The damaged places that have cost records, or may have.
-    pub lost: Vec<Hurt>,
+    pub lost: Vec<DamagedRange>,
 }
 
 /// Reads the commit log for a tool that reads the files of topics itself. It changes nothing.
@@ -34,10 +34,10 @@ impl RecordReader {
     /// Creates a reader. It begins with the event `Start`.
     pub fn of_commit_log() -> RecordReader {
         Tool::running(|io| async move {
-            let originals = Originals { io, kept_in: None, created: BTreeSet::new() };
+            let originals = PreRepairView { io, kept_in: None, created: BTreeSet::new() };
             let is_expected = format_file::read(&originals).await.map_err(|error| error.to_string())?.had_commit_log;
             let found = CommitLog::read(&originals, is_expected, LogId::default()).await;
-            let Some((log, redo)) = found.map_err(Obstacle::into_sentence)? else { return Ok(Records::default()) };
+            let Some((log, redo)) = found.map_err(RepairError::into_sentence)? else { return Ok(Records::default()) };
             let mut lost = log.plan().repair.hurts;
             lost.retain(|hurt| log.has_cost_records(hurt));
             Ok(Records { redo, lost })
@@ -61,7 +61,7 @@ impl Records {
 /// The commit log as it was found.
 pub(super) struct CommitLog {
     log: FoundLog,
-    found: Vec<Found>,
+    found: Vec<SegmentContent>,
     /// The frames from its start on that a start reads after the repair.
     records: Vec<u8>,
     /// The groups whose acknowledgements are taken out of the records.
@@ -71,10 +71,10 @@ pub(super) struct CommitLog {
 impl CommitLog {
     /// `None`: there is none, and none `is_expected`. `new_id` is the id that it gets if its own is lost.
     pub(super) async fn read(
-        originals: &Originals,
+        originals: &PreRepairView,
         is_expected: bool,
         new_id: LogId,
-    ) -> Result<Option<(CommitLog, Redo)>, Obstacle> {
+    ) -> Result<Option<(CommitLog, Redo)>, RepairError> {
         let name = LogName::topic(layout::COMMIT_LOG);
         if !is_expected && originals.list(&name.dir()).await?.is_empty() {
             return Ok(None);
@@ -126,8 +126,8 @@ impl CommitLog {
     }
 
     /// What it needs.
-    pub(super) fn plan(&self) -> Plan {
-        let (log, mut found, mut plan) = (&self.log, self.found.clone(), Plan::default());
+    pub(super) fn plan(&self) -> RepairPlan {
+        let (log, mut found, mut plan) = (&self.log, self.found.clone(), RepairPlan::default());
         let mut replaced = BTreeMap::new();
         for record in commit_record::frames(&self.records) {
             let at = found.partition_point(|segment| segment.base <= record.offset) - 1;
@@ -140,7 +140,7 @@ impl CommitLog {
                     let (file, lost) =
                         (log.segments[&found[at].base].path.clone(), record.offset..record.offset + record.count);
                     let (reason, durable) = ("operation-unreadable", record.count);
-                    plan.repair.hurts.push(Hurt { file, reason, lost, durable, ..Hurt::default() });
+                    plan.repair.hurts.push(DamagedRange { file, reason, lost, durable, ..DamagedRange::default() });
                     None
                 }
             };
@@ -150,7 +150,7 @@ impl CommitLog {
         let known = segments::evidence(log, &found);
         let end = segments::plan(&mut plan, log, &found, known);
         for change in &mut plan.changes {
-            if let Content::Segment(segment) = &mut change.content {
+            if let FileContent::Segment(segment) = &mut change.content {
                 let inside = replaced.range(segment.offsets.clone());
                 segment.replaced = inside.map(|(offset, payload)| (*offset, payload.clone())).collect();
             }
@@ -172,7 +172,7 @@ impl CommitLog {
         plan
     }
 
-    fn plan_small_files(&self, plan: &mut Plan, end: u64) {
+    fn plan_small_files(&self, plan: &mut RepairPlan, end: u64) {
         let log = &self.log;
         if log.watermark_is_hurt {
             let path = layout::watermark(&log.dir);
@@ -194,7 +194,7 @@ impl CommitLog {
         }
     }
 
-    fn has_cost_records(&self, hurt: &Hurt) -> bool {
+    fn has_cost_records(&self, hurt: &DamagedRange) -> bool {
         let is_end_unknown = self.has_lost_its_start() && matches!(hurt.reason, MISSING_LOG | "watermark-unreadable");
         !hurt.lost.is_empty() || is_end_unknown
     }

@@ -3,7 +3,7 @@
 //! A directory with Kafka's transactions gets a history even without copies. That is how its next start learns that
 //! open transactions may have lost records (P24), also if somebody removes the damaged files.
 
-use super::plan::Plan;
+use super::plan::RepairPlan;
 use crate::engine::config::Config;
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::features::FrameFeatures;
@@ -11,17 +11,17 @@ use crate::engine::format::frame::LogId;
 use crate::engine::format::history::History;
 use crate::engine::format::layout;
 use crate::engine::format::topic_file::render_format_with_history;
-use crate::engine::io::{Io, Trouble};
+use crate::engine::io::{Io, StorageError};
 use crate::engine::log::create::new_log_id;
-use crate::engine::log::history::{self, Recorder};
+use crate::engine::log::history::{self, HistoryRecorder};
 use crate::engine::recovery::data_format::write_format;
-use crate::engine::recovery::inspect::{TopicFindings, inspect};
+use crate::engine::recovery::inspect::{LogInspection, inspect};
 use crate::engine::recovery::membership;
 
 /// Begins an epoch for the logs that were changed. The marker of the repair is still there, so a crash repeats this.
 ///
 /// Unless `is_healed`, another directory may have whole what this one has given up. So that goes first at the next start.
-pub(super) async fn begin(io: &Io, plan: &Plan, entropy: LogId, is_healed: bool) -> Result<(), Trouble> {
+pub(super) async fn begin(io: &Io, plan: &RepairPlan, entropy: LogId, is_healed: bool) -> Result<(), StorageError> {
     // In format 2, so that no version starts that would ignore the history.
     let own = if let Ok(Some(own)) = membership::read(io).await {
         // A takeover would fetch again from stale copies what this repair has given up.
@@ -36,9 +36,9 @@ pub(super) async fn begin(io: &Io, plan: &Plan, entropy: LogId, is_healed: bool)
     let config = Config { entropy, check_before_ready_bytes: 1, ..Config::default() };
     let new_id = || new_log_id(io, &config, layout::HISTORY);
     let mut history = history::read(io).await.unwrap_or_default().unwrap_or_else(|| History::unknown(new_id()));
-    let findings = inspect(io, &config).await.map_err(Trouble::Halt)?;
-    let is_changed = |log: &&TopicFindings| plan.changes.iter().any(|it| layout::is_in(&it.path, &log.dir()));
-    let changed = findings.topics.iter().flat_map(TopicFindings::with_queues).filter(is_changed);
+    let findings = inspect(io, &config).await.map_err(StorageError::Halt)?;
+    let is_changed = |log: &&LogInspection| plan.changes.iter().any(|it| layout::is_in(&it.path, &log.dir()));
+    let changed = findings.topics.iter().flat_map(LogInspection::with_queues).filter(is_changed);
     let logs = changed.map(|log| {
         // A repaired journal begins with a checkpoint that no copy has.
         let shared_end = if log.group.is_some() { log.start } else { log.end };
@@ -47,7 +47,7 @@ pub(super) async fn begin(io: &Io, plan: &Plan, entropy: LogId, is_healed: bool)
     history.epoch_mut().last_run = (own.set, own.served_run());
     history.begin_repair(new_id(), io.now().wall_ms, logs.collect());
     findings.topics.into_iter().for_each(|topic| topic.close(io));
-    Recorder::new(history).save(io).await?;
+    HistoryRecorder::new(history).save(io).await?;
     if is_healed || own.directories < 2 {
         return Ok(());
     }

@@ -1,9 +1,9 @@
 //! Reads `plimsoll.toml`, which may be damaged, and plans its repair.
 
 use super::correction;
-use super::originals::Originals;
-use super::plan::{Content, Hurt, Plan};
-use crate::engine::damage::records::Records;
+use super::originals::PreRepairView;
+use super::plan::{DamagedRange, FileContent, RepairPlan};
+use crate::engine::damage::records::RecordCursor;
 use crate::engine::effect::IoError;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::layout;
@@ -16,7 +16,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 /// The file as it was found.
-pub(super) struct Format {
+pub(super) struct FoundFormat {
     text: Vec<u8>,
     is_hurt: bool,
     has_history: bool,
@@ -24,7 +24,7 @@ pub(super) struct Format {
     pub(super) had_commit_log: bool,
 }
 
-pub(super) async fn read(originals: &Originals) -> Result<Format, IoError> {
+pub(super) async fn read(originals: &PreRepairView) -> Result<FoundFormat, IoError> {
     let (text, is_hurt) = originals.read(layout::FORMAT).await?.unwrap_or_default();
     // Not every feature shows in the frames.
     let corrected = correction::toml(&text).unwrap_or_else(|| text.clone());
@@ -46,10 +46,10 @@ pub(super) async fn read(originals: &Originals) -> Result<Format, IoError> {
         has_staged_heal: false,
         features,
     };
-    Ok(Format { text, is_hurt, has_history, had_commit_log: directory.had_commit_log(&originals.io).await })
+    Ok(FoundFormat { text, is_hurt, has_history, had_commit_log: directory.had_commit_log(&originals.io).await })
 }
 
-impl Format {
+impl FoundFormat {
     /// The error is a sentence: a newer version may have written the file, or a heal is not finished.
     pub(super) fn check(&self) -> Result<(), String> {
         match topic_file::check_data_format(&self.text) {
@@ -75,15 +75,15 @@ impl Format {
     }
 
     /// Has the file written again if it is damaged.
-    pub(super) fn plan(&self, plan: &mut Plan, has_commit_log: bool) {
+    pub(super) fn plan(&self, plan: &mut RepairPlan, has_commit_log: bool) {
         let damage = topic_file::check_data_format(&self.text).err();
         if damage.is_some() || self.is_hurt {
             let note = damage.map(|error| error.to_string()).unwrap_or_default();
-            plan.repair.hurts.push(Hurt {
+            plan.repair.hurts.push(DamagedRange {
                 file: layout::FORMAT.into(),
                 reason: "format-unreadable",
                 note: format!("{note}; it is written again, nothing is lost"),
-                ..Hurt::default()
+                ..DamagedRange::default()
             });
             plan.write(layout::FORMAT.into(), topic_file::render_format(self.has_history, has_commit_log).into());
         }
@@ -92,12 +92,12 @@ impl Format {
 
 /// If the plan writes the file again, lists the features of the frames that the repair has seen, and of those in the
 /// topics that it has left out, which are in the folders `unread`.
-pub(super) async fn add_features(io: &Io, plan: &mut Plan, unread: impl Iterator<Item = &String>) {
+pub(super) async fn add_features(io: &Io, plan: &mut RepairPlan, unread: impl Iterator<Item = &String>) {
     let change = plan.changes.iter_mut().find(|change| change.path == layout::FORMAT);
-    let Some(Content::Small(text)) = change.map(|change| &mut change.content) else { return };
+    let Some(FileContent::Small(text)) = change.map(|change| &mut change.content) else { return };
     for dir in unread.map(|folder| layout::topic(folder)) {
         let Some(id) = metadata_files::log_id(io, &dir).await else { continue };
-        let (mut records, mut offset) = (Records::open(io, &dir, id).await, 0);
+        let (mut records, mut offset) = (RecordCursor::open(io, &dir, id).await, 0);
         while let Some(record) = records.seek(offset).await {
             io.add_features(FrameFeatures::of(&record.frame()));
             offset = record.offsets.end;

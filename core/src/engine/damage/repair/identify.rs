@@ -4,7 +4,7 @@
 //! If all are lost, the salt of each segment is computed from its frames. If it fits a log of which the commit log has
 //! records, that is the id. Otherwise the segments are written again for a new log id.
 
-use super::originals::{Originals, READ_BYTES};
+use super::originals::{PreRepairView, READ_BYTES};
 use super::settings;
 use crate::engine::damage::salvage::{Piece, Salvage};
 use crate::engine::effect::IoError;
@@ -16,7 +16,7 @@ use crate::engine::format::search::derive_salt;
 use crate::engine::format::topic_file::{FileError, TopicToml};
 use crate::engine::format::watermark::{Slot, Watermark};
 use crate::engine::log::history;
-use crate::engine::recovery::redo::{Pending, Redo};
+use crate::engine::recovery::redo::{PendingRedo, Redo};
 use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::{String, ToString};
@@ -41,18 +41,18 @@ pub(super) struct FoundLog {
     /// Whether the watermark file must be written again.
     pub(super) watermark_is_hurt: bool,
     /// Its segments, by base offset.
-    pub(super) segments: BTreeMap<u64, Source>,
+    pub(super) segments: BTreeMap<u64, SegmentSource>,
     /// Segment files that have the name of another segment.
     pub(super) misplaced: Vec<String>,
     /// Its log id is lost, and it gets a new one.
     pub(super) is_new_id: bool,
     /// What the commit log has for it.
-    pub(super) pending: Pending,
+    pub(super) pending: PendingRedo,
 }
 
 /// Where the frames of a segment are.
 #[derive(Clone)]
-pub(super) struct Source {
+pub(super) struct SegmentSource {
     pub(super) path: String,
     pub(super) salt: Salt,
 }
@@ -71,34 +71,34 @@ impl FoundLog {
 }
 
 /// Why a directory can't be repaired: a sentence for a person, or an error of the disk.
-pub(super) enum Obstacle {
+pub(super) enum RepairError {
     Newer(String),
     Io(IoError),
 }
 
-impl Obstacle {
+impl RepairError {
     pub(super) fn into_sentence(self) -> String {
         match self {
-            Obstacle::Newer(sentence) => sentence,
-            Obstacle::Io(error) => error.to_string(),
+            RepairError::Newer(sentence) => sentence,
+            RepairError::Io(error) => error.to_string(),
         }
     }
 }
 
-impl From<IoError> for Obstacle {
-    fn from(error: IoError) -> Obstacle {
-        Obstacle::Io(error)
+impl From<IoError> for RepairError {
+    fn from(error: IoError) -> RepairError {
+        RepairError::Io(error)
     }
 }
 
 /// Looks at the directory of a topic or of a work queue. `new_id` is the id that the log gets if its own is lost. The log
 /// takes its part of `redo`.
 pub(super) async fn identify(
-    originals: &Originals,
+    originals: &PreRepairView,
     name: LogName,
     new_id: LogId,
     redo: &mut Redo,
-) -> Result<FoundLog, Obstacle> {
+) -> Result<FoundLog, RepairError> {
     let dir = name.dir();
     let path = layout::log_toml(&dir);
     let text = originals.read(&path).await?;
@@ -108,7 +108,7 @@ pub(super) async fn identify(
         Ok(toml) => (Some(toml), is_hurt.then(|| String::from("a part of it can't be read"))),
         // Only a file with features has its format under the checksum.
         Err(error @ FileError::UnknownFormat(_)) if settings::corrected_with_features(&text).is_none() => {
-            return Err(Obstacle::Newer(format!(
+            return Err(RepairError::Newer(format!(
                 "{path}: {error}; if no newer version has written here, the number is damaged: write \"format = 1\" in that line"
             )));
         }
@@ -144,7 +144,7 @@ pub(super) async fn identify(
         let needed = if ids.is_empty() { 1 } else { 2 };
         for (base, path) in &files {
             if let Some(salt) = salt_of(originals, path, needed).await? {
-                segments.insert(*base, Source { path: path.clone(), salt });
+                segments.insert(*base, SegmentSource { path: path.clone(), salt });
             }
         }
     }
@@ -158,13 +158,13 @@ pub(super) async fn identify(
     for (named, path) in files {
         let base = if is_new_id { named } else { true_base(originals, &path, &id).await?.unwrap_or(named) };
         if base == named {
-            segments.entry(base).or_insert(Source { path, salt: Salt::new(&id, base) });
+            segments.entry(base).or_insert(SegmentSource { path, salt: Salt::new(&id, base) });
         } else {
             strays.push((base, path));
         }
     }
     for (base, path) in strays {
-        segments.entry(base).or_insert(Source { path: path.clone(), salt: Salt::new(&id, base) });
+        segments.entry(base).or_insert(SegmentSource { path: path.clone(), salt: Salt::new(&id, base) });
         misplaced.push(path);
     }
 
@@ -202,7 +202,7 @@ pub(super) async fn identify(
 /// The id under which the commit log has records for a log that has lost its own. It is never guessed: the commit log also has
 /// records of deleted topics.
 async fn id_in_commit_log(
-    originals: &Originals,
+    originals: &PreRepairView,
     dir: &str,
     files: &[(u64, String)],
     redo: &Redo,
@@ -221,7 +221,7 @@ async fn id_in_commit_log(
 }
 
 /// Whether a segment has a valid frame of the log with this id, or all segments are empty.
-async fn has_frames_of(originals: &Originals, files: &[(u64, String)], id: &LogId) -> Result<bool, IoError> {
+async fn has_frames_of(originals: &PreRepairView, files: &[(u64, String)], id: &LogId) -> Result<bool, IoError> {
     for (_, path) in files {
         if true_base(originals, path, id).await?.is_some() {
             return Ok(true);
@@ -245,7 +245,7 @@ async fn has_frames_of(originals: &Originals, files: &[(u64, String)], id: &LogI
 
 /// The base offset of the segment that a file really holds, whatever its name is. `None` if its first frame is not
 /// valid.
-async fn true_base(originals: &Originals, path: &str, id: &LogId) -> Result<Option<u64>, IoError> {
+async fn true_base(originals: &PreRepairView, path: &str, id: &LogId) -> Result<Option<u64>, IoError> {
     let Some(mut file) = originals.open(path).await? else { return Ok(None) };
     let header = file.read(0, HEADER_BYTES as u64).await;
     let Some(header) = header.first_chunk::<HEADER_BYTES>() else { return Ok(None) };
@@ -258,7 +258,7 @@ async fn true_base(originals: &Originals, path: &str, id: &LogId) -> Result<Opti
 }
 
 /// The salt that most of the first frames of a segment have. `None` if fewer than `needed` frames have it.
-async fn salt_of(originals: &Originals, path: &str, needed: usize) -> Result<Option<Salt>, IoError> {
+async fn salt_of(originals: &PreRepairView, path: &str, needed: usize) -> Result<Option<Salt>, IoError> {
     let Some(mut file) = originals.open(path).await? else { return Ok(None) };
     let mut votes: BTreeMap<u32, usize> = BTreeMap::new();
     let mut position = 0;

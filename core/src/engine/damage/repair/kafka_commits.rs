@@ -5,8 +5,8 @@
 //! the group would produce its output again (P24).
 
 use super::identify::FoundLog;
-use super::originals::Originals;
-use super::plan::Plan;
+use super::originals::PreRepairView;
+use super::plan::RepairPlan;
 use super::segments;
 use crate::engine::effect::IoError;
 use crate::engine::format::frame::{self, Frame, Salt};
@@ -14,7 +14,7 @@ use crate::engine::format::group_commit::{CommitKey, CommitValue, GroupCommit};
 use crate::engine::format::layout;
 use crate::engine::format::message::{Batch, Message};
 use crate::engine::format::transaction::TransactionKey;
-use crate::engine::format::transactional_id::{IdState, Parts, Stage, id_of, push_id};
+use crate::engine::format::transactional_id::{IdState, TransactionParts, TransactionStage, id_of, push_id};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::sync::Arc;
@@ -34,20 +34,20 @@ pub(super) struct KafkaCommits {
 
 /// What its messages add up to.
 #[derive(Default)]
-pub(super) struct Replay {
+pub(super) struct CoordinatorState {
     wanted: BTreeSet<TransactionKey>,
     new_partitions: NewPartitions,
     /// Whether each of the wanted and interrupted transactions was committed, as far as it is known.
     pub(super) outcomes: BTreeMap<TransactionKey, bool>,
     /// The ids whose last state is open, with nothing lost after it.
     open: BTreeMap<Arc<str>, IdState>,
-    pub(super) interrupted: BTreeMap<TransactionKey, Interrupted>,
+    pub(super) interrupted: BTreeMap<TransactionKey, InterruptedTransaction>,
     /// The commits in the partitions that begin anew, each with its new log number.
     stale_commits: BTreeMap<CommitKey, u64>,
 }
 
 /// A transaction that was open before lost messages, and so may have ended in them.
-pub(super) struct Interrupted {
+pub(super) struct InterruptedTransaction {
     pub(super) id: Arc<str>,
     /// Without the offsets that later commits have replaced.
     pub(super) state: IdState,
@@ -57,8 +57,8 @@ pub(super) struct Interrupted {
 
 impl KafkaCommits {
     /// For a log that is not among those that are repaired.
-    pub(super) async fn unrepaired(originals: &Originals, log: FoundLog) -> Result<KafkaCommits, IoError> {
-        let (found, mut plan) = (segments::read(originals, &log, &mut |_| {}).await?, Plan::default());
+    pub(super) async fn unrepaired(originals: &PreRepairView, log: FoundLog) -> Result<KafkaCommits, IoError> {
+        let (found, mut plan) = (segments::read(originals, &log, &mut |_| {}).await?, RepairPlan::default());
         let end = segments::plan(&mut plan, &log, &found, segments::needed(&log, &found, 0));
         let is_writable = !log.watermark_is_hurt && plan.repair.hurts.iter().all(|hurt| hurt.lost.is_empty());
         Ok(KafkaCommits { log, end, is_writable })
@@ -67,12 +67,13 @@ impl KafkaCommits {
     /// Reads the messages that the next start will find. `may_be_short`: later ones may be lost without a trace.
     pub(super) async fn replay(
         &self,
-        originals: &Originals,
+        originals: &PreRepairView,
         wanted: BTreeSet<TransactionKey>,
         new_partitions: NewPartitions,
         may_be_short: bool,
-    ) -> Result<Replay, IoError> {
-        let (mut replay, mut next) = (Replay { wanted, new_partitions, ..Replay::default() }, self.log.start());
+    ) -> Result<CoordinatorState, IoError> {
+        let (mut replay, mut next) =
+            (CoordinatorState { wanted, new_partitions, ..CoordinatorState::default() }, self.log.start());
         let mut buffer = Vec::new();
         let mut visit = |frame: &Frame<'_>| {
             if frame.offset > next {
@@ -94,7 +95,13 @@ impl KafkaCommits {
 
     /// Plans a new last segment with the lost ends of transactions, and with commits for the new partitions. The
     /// transactions in `left_open` are left to the next start.
-    pub(super) fn plan(&self, plan: &mut Plan, replay: Replay, left_open: &BTreeSet<TransactionKey>, now_ms: i64) {
+    pub(super) fn plan(
+        &self,
+        plan: &mut RepairPlan,
+        replay: CoordinatorState,
+        left_open: &BTreeSet<TransactionKey>,
+        now_ms: i64,
+    ) {
         if !self.is_writable {
             return;
         }
@@ -121,7 +128,7 @@ impl KafkaCommits {
         }
     }
 
-    fn append(&self, plan: &mut Plan, batches: &[Batch], now_ms: i64) {
+    fn append(&self, plan: &mut RepairPlan, batches: &[Batch], now_ms: i64) {
         let KafkaCommits { log, end, .. } = self;
         let (salt, mut bytes, mut next) = (Salt::new(&log.toml.log_id, *end), Vec::new(), *end);
         for frame in log.pending.behind(*end) {
@@ -137,7 +144,7 @@ impl KafkaCommits {
     }
 }
 
-impl Replay {
+impl CoordinatorState {
     /// The transactions that have certainly not ended.
     pub(super) fn open(&self) -> impl Iterator<Item = TransactionKey> {
         self.open.values().map(IdState::transaction)
@@ -146,7 +153,7 @@ impl Replay {
     fn note_loss(&mut self) {
         for (id, state) in core::mem::take(&mut self.open) {
             self.wanted.insert(state.transaction());
-            self.interrupted.insert(state.transaction(), Interrupted { id, state, is_last: true });
+            self.interrupted.insert(state.transaction(), InterruptedTransaction { id, state, is_last: true });
         }
     }
 
@@ -195,10 +202,10 @@ impl Replay {
     }
 }
 
-impl Interrupted {
+impl InterruptedTransaction {
     /// What is still needed of the batch that has ended it.
     fn end(self, commits: bool) -> Batch {
-        let Interrupted { id, mut state, is_last } = self;
+        let InterruptedTransaction { id, mut state, is_last } = self;
         let mut batch = Batch::default();
         if commits {
             for (key, value) in state.parts.offsets() {
@@ -207,8 +214,8 @@ impl Interrupted {
             state.commits.push(state.transaction());
         }
         if is_last {
-            let stage = if commits { Stage::Committed } else { Stage::Empty };
-            push_id(&mut batch, &id, Some(&IdState { stage, parts: Parts::default(), ..state }));
+            let stage = if commits { TransactionStage::Committed } else { TransactionStage::Empty };
+            push_id(&mut batch, &id, Some(&IdState { stage, parts: TransactionParts::default(), ..state }));
         }
         batch
     }

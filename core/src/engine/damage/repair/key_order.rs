@@ -4,7 +4,7 @@
 //! its key. The topic still has the keys.
 
 use super::identify::FoundLog;
-use super::originals::Originals;
+use super::originals::PreRepairView;
 use super::segments;
 use crate::engine::effect::IoError;
 use crate::engine::format::backlog::Entry;
@@ -14,7 +14,11 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 /// Afterwards only the first job of each key is pending. The others wait behind it in the backlog.
-pub(super) async fn restore(originals: &Originals, topic: &FoundLog, state: &mut QueueState) -> Result<(), IoError> {
+pub(super) async fn restore(
+    originals: &PreRepairView,
+    topic: &FoundLog,
+    state: &mut QueueState,
+) -> Result<(), IoError> {
     let jobs = pending_with_keys(originals, topic, state).await?;
     let mut first_of_key = BTreeMap::new();
     for waiting in state.backlog.from(0).filter(|entry| !entry.is_scheduled()) {
@@ -36,7 +40,11 @@ pub(super) async fn restore(originals: &Originals, topic: &FoundLog, state: &mut
     Ok(())
 }
 
-async fn pending_with_keys(originals: &Originals, topic: &FoundLog, state: &QueueState) -> Result<Vec<Entry>, IoError> {
+async fn pending_with_keys(
+    originals: &PreRepairView,
+    topic: &FoundLog,
+    state: &QueueState,
+) -> Result<Vec<Entry>, IoError> {
     let (pending, mut jobs) = (&state.replayed.pending, Vec::new());
     let mut visit = |frame: &Frame<'_>| {
         if pending.range(frame.offset..frame.offset + frame.count).next().is_none() {

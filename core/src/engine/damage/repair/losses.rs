@@ -34,7 +34,7 @@ pub(super) struct DamagedBatch {
 }
 
 /// What is known about the lost offsets of one log.
-pub(super) struct Evidence {
+pub(super) struct LossEvidence {
     pub(super) folder: String,
     pub(super) start: u64,
     /// In order, each with how many of its offsets were durable.
@@ -64,7 +64,7 @@ impl Losses {
     /// `outcomes`: whether the transactions that have ended were committed. `is_open`: whether one has not ended.
     pub(super) fn add(
         &mut self,
-        log: Evidence,
+        log: LossEvidence,
         has_transactions: bool,
         outcomes: &BTreeMap<TransactionKey, bool>,
         is_open: impl Fn(&TransactionKey) -> bool,

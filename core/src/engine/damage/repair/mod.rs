@@ -38,11 +38,11 @@ mod transactions;
 
 pub use crate::engine::damage::aside::HealedFile;
 pub use crate::engine::damage::heal::tool::{Healed, Healer};
-pub use crate::engine::recovery::repair_marker::Marker;
+pub use crate::engine::recovery::repair_marker::RepairMarker;
 pub use commit_log::{RecordReader, Records};
 pub use losses::Losses;
 pub use outcomes::Decisions;
-pub use plan::{Hurt, Repair};
+pub use plan::{DamagedRange, Repair};
 pub use survey::GroupOffset;
 
 use crate::engine::damage::aside::next_folder;
@@ -55,9 +55,9 @@ use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use commit_log::CommitLog;
-use identify::Obstacle;
-use originals::Originals;
-use plan::Plan;
+use identify::RepairError;
+use originals::PreRepairView;
+use plan::RepairPlan;
 use survey::Survey;
 
 /// What to repair, and how.
@@ -101,10 +101,10 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
             && !preview.damaged.iter().any(|dir| layout::is_in(dir, path))
     };
     if options.in_place {
-        staged_heal::finish(&io).await.map_err(|trouble| told(trouble.into_error()))?;
+        staged_heal::finish(&io).await.map_err(|error| told(error.into_error()))?;
     }
-    let mut marker = Marker::read(&io).await.map_err(told)?;
-    let outdated = marker.as_ref().filter(|marker| !marker.is_finished).map(Marker::outdated).unwrap_or_default();
+    let mut marker = RepairMarker::read(&io).await.map_err(told)?;
+    let outdated = marker.as_ref().filter(|marker| !marker.is_finished).map(RepairMarker::outdated).unwrap_or_default();
     let healing = marker.take_if(|marker| marker.is_healing());
     if let Some(marker) = &marker
         && !marker.is_finished
@@ -116,7 +116,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
         Some(marker) if marker.is_finished => (Some(marker), None),
         marker => (None, marker),
     };
-    let originals = Originals {
+    let originals = PreRepairView {
         io: io.clone(),
         kept_in: unfinished.as_ref().map(|marker| marker.folder.clone()),
         created: unfinished.as_ref().map(|marker| marker.created.clone()).unwrap_or_default(),
@@ -153,7 +153,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
     let commit_dir = layout::topic(layout::COMMIT_LOG);
     let is_expected = format.had_commit_log || missing.contains(&commit_dir);
     let new_id = survey::new_id(&io, &options, layout::COMMIT_LOG);
-    let found = CommitLog::read(&originals, is_expected, new_id).await.map_err(Obstacle::into_sentence)?;
+    let found = CommitLog::read(&originals, is_expected, new_id).await.map_err(RepairError::into_sentence)?;
     let (commit_log, redo) = found.unzip();
     // What an interrupted run has kept looks damaged, and that run has passed this check.
     if options.topic.is_some()
@@ -164,13 +164,13 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
             "the commit log is damaged, which concerns every topic; repair the directory without --topic".into()
         );
     }
-    let mut plan = Plan::default();
+    let mut plan = RepairPlan::default();
     if !would_be_whole(layout::FORMAT) {
         format.plan(&mut plan, commit_log.is_some());
     }
     let redo = redo.unwrap_or_default();
     io.add_features(redo.features());
-    let transactions = transactions::Transactions::new(commit_log.as_ref(), &redo, outdated);
+    let transactions = transactions::TransactionSurvey::new(commit_log.as_ref(), &redo, outdated);
     let mut survey = Survey {
         originals: &originals,
         options: &options,
@@ -188,16 +188,16 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
     for entry in names.clone().filter(|entry| is_in_scope(&entry.name)) {
         match survey.topic(&entry.name).await {
             Ok(()) => {}
-            Err(Obstacle::Newer(question)) => {
+            Err(RepairError::Newer(question)) => {
                 knows_all_formats = false;
                 survey.plan.repair.questions.push(question);
             }
-            Err(Obstacle::Io(error)) => return Err(error.to_string()),
+            Err(RepairError::Io(error)) => return Err(error.to_string()),
         }
     }
     if knows_all_formats {
         let is_partial = options.topic.is_some() || !preview.files.is_empty();
-        survey.partitions(is_in_scope, is_partial).await.map_err(Obstacle::into_sentence)?;
+        survey.partitions(is_in_scope, is_partial).await.map_err(RepairError::into_sentence)?;
     }
     if !would_be_whole(&commit_dir) {
         survey.commit_log();
@@ -214,7 +214,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
     if unfinished.is_some() || healing.is_some() || !plan.changes.is_empty() {
         let marker = match unfinished {
             Some(marker) => marker,
-            None => Marker {
+            None => RepairMarker {
                 advice: options.advice,
                 folder: next_folder(&io).await.map_err(told)?,
                 topic: options.topic.unwrap_or_default(),

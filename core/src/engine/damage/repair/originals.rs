@@ -13,7 +13,7 @@ use super::correction;
 use crate::engine::effect::{DirEntry, IoError};
 use crate::engine::format::layout;
 use crate::engine::io::Io;
-use crate::engine::io::opened::Opened;
+use crate::engine::io::opened::OpenFile;
 use crate::engine::io::reading::list_or_nothing;
 use alloc::collections::BTreeSet;
 use alloc::format;
@@ -25,7 +25,7 @@ use bytes::Bytes;
 pub(super) const READ_BYTES: u64 = 1 << 20;
 
 /// A data directory as it was before the repair began.
-pub(super) struct Originals {
+pub(super) struct PreRepairView {
     pub(super) io: Io,
     /// The folder with the files that an earlier run has kept.
     pub(super) kept_in: Option<String>,
@@ -33,7 +33,7 @@ pub(super) struct Originals {
     pub(super) created: BTreeSet<String>,
 }
 
-impl Originals {
+impl PreRepairView {
     /// The entries of a directory. Nothing if there is none.
     pub(super) async fn list(&self, dir: &str) -> Result<Vec<DirEntry>, IoError> {
         let mut ancestors = dir.match_indices('/').map(|(at, _)| &dir[..at]).chain([dir]);
@@ -52,7 +52,7 @@ impl Originals {
     }
 
     /// Opens a file. `None` if there is none.
-    pub(super) async fn open(&self, path: &str) -> Result<Option<Original>, IoError> {
+    pub(super) async fn open(&self, path: &str) -> Result<Option<PreRepairFile>, IoError> {
         if let Some(folder) = &self.kept_in
             && let Some(mut kept) = self.open_now(format!("{folder}/{path}")).await?
         {
@@ -63,8 +63,8 @@ impl Originals {
         if self.created.contains(path) { Ok(None) } else { self.open_now(path.into()).await }
     }
 
-    async fn open_now(&self, path: String) -> Result<Option<Original>, IoError> {
-        Ok(Opened::open(&self.io, &path).await?.map(|(file, length)| Original { file, length, is_hurt: false }))
+    async fn open_now(&self, path: String) -> Result<Option<PreRepairFile>, IoError> {
+        Ok(OpenFile::open(&self.io, &path).await?.map(|(file, length)| PreRepairFile { file, length, is_hurt: false }))
     }
 
     /// Reads a whole file, and says whether it has to be written again because a part of it can't be read. `None` if
@@ -82,7 +82,7 @@ impl Originals {
         Ok(Some((all, file.is_hurt)))
     }
 
-    /// As [`Originals::read`] for the `producers` file of the log in `dir`, which is corrected if possible.
+    /// As [`PreRepairView::read`] for the `producers` file of the log in `dir`, which is corrected if possible.
     pub(super) async fn producers(&self, dir: &str) -> Result<Option<(Vec<u8>, bool)>, IoError> {
         let Some((file, is_hurt)) = self.read(&layout::producers(dir)).await? else { return Ok(None) };
         Ok(Some(correction::producers(&file).map_or((file, is_hurt), |corrected| (corrected, true))))
@@ -90,14 +90,14 @@ impl Originals {
 }
 
 /// An open file.
-pub(super) struct Original {
-    file: Opened,
+pub(super) struct PreRepairFile {
+    file: OpenFile,
     pub(super) length: u64,
     /// A part of it could not be read, or an earlier run has kept it.
     pub(super) is_hurt: bool,
 }
 
-impl Original {
+impl PreRepairFile {
     /// Reads up to `length` bytes. What the device can't read comes as zeros.
     pub(super) async fn read(&mut self, position: u64, length: u64) -> Bytes {
         let end = self.length.min(position.saturating_add(length));

@@ -5,8 +5,8 @@
 //! 3. A log or a state that shows it open, with nothing lost afterwards.
 //! 4. The operator.
 
-use super::identify::{Obstacle, identify};
-use super::originals::Originals;
+use super::identify::{RepairError, identify};
+use super::originals::PreRepairView;
 use super::segments;
 use crate::engine::effect::IoError;
 use crate::engine::format::frame::{Frame, LogId};
@@ -42,7 +42,7 @@ impl Decisions {
 
 /// What is known so far.
 #[derive(Default)]
-pub(super) struct Outcomes {
+pub(super) struct KnownOutcomes {
     /// Whether each of these was committed.
     pub(super) ended: BTreeMap<TransactionKey, bool>,
     /// These are open, unless they are in `ended`.
@@ -51,9 +51,9 @@ pub(super) struct Outcomes {
     pub(super) with_records: BTreeSet<TransactionKey>,
 }
 
-impl Outcomes {
-    pub(super) fn of_commit_log(redo: &Redo) -> Outcomes {
-        let mut outcomes = Outcomes::default();
+impl KnownOutcomes {
+    pub(super) fn of_commit_log(redo: &Redo) -> KnownOutcomes {
+        let mut outcomes = KnownOutcomes::default();
         for frame in redo.logs().filter_map(|log| redo.get(&log)).flat_map(|pending| pending.frames()) {
             outcomes.note(&frame);
         }
@@ -72,7 +72,7 @@ impl Outcomes {
     /// remember all markers the first time would take memory that grows with the topics.
     pub(super) async fn search(
         &mut self,
-        originals: &Originals,
+        originals: &PreRepairView,
         mut wanted: BTreeSet<TransactionKey>,
     ) -> Result<(), IoError> {
         if wanted.is_empty() {
@@ -86,8 +86,8 @@ impl Outcomes {
             let name = LogName::topic(&entry.name);
             let log = match identify(originals, name, LogId::default(), &mut Redo::default()).await {
                 Ok(log) => log,
-                Err(Obstacle::Newer(_)) => continue,
-                Err(Obstacle::Io(error)) => return Err(error),
+                Err(RepairError::Newer(_)) => continue,
+                Err(RepairError::Io(error)) => return Err(error),
             };
             let mut visit = |frame: &Frame<'_>| {
                 if frame.transaction().is_some_and(|transaction| wanted.contains(&transaction)) {

@@ -1,10 +1,10 @@
 //! Plans what makes a topic with several partitions whole: a lost `topic.toml` gets what the other partitions say, and
 //! a missing partition begins anew, with the topic's work queues and groups.
 
-use super::identify::Obstacle;
+use super::identify::RepairError;
 use super::settings;
 use super::siblings::Siblings;
-use super::survey::{Survey, Surveyed, new_id};
+use super::survey::{Survey, SurveyedLog, new_id};
 use crate::engine::format::frame::log_number;
 use crate::engine::format::layout::{self, LogName};
 use crate::engine::format::names;
@@ -15,7 +15,7 @@ use crate::engine::recovery::inspect::MISSING_LOG;
 use crate::engine::recovery::partitions::{FOREIGN_PARTITION, assemble};
 use crate::engine::recovery::tomls::read_tomls;
 use crate::engine::settings::Setting;
-use crate::engine::topic::Description;
+use crate::engine::topic::TopicDescription;
 use crate::engine::topic::assembly::{self, Folder, Folders, FoundTopic};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
@@ -28,12 +28,12 @@ impl Survey<'_> {
         &mut self,
         is_in_scope: impl Fn(&str) -> bool,
         is_partial: bool,
-    ) -> Result<(), Obstacle> {
+    ) -> Result<(), RepairError> {
         let io = &self.originals.io;
         let others = if is_partial { read_tomls(io, |folder| !is_in_scope(folder)).await? } else { BTreeMap::new() };
         let mut folders: Folders<'_> =
             others.iter().map(|(name, toml)| (&name[..], Folder::unread(toml.as_ref()))).collect();
-        for (name, Surveyed { toml, is_toml_whole, is_used, .. }) in &self.surveyed {
+        for (name, SurveyedLog { toml, is_toml_whole, is_used, .. }) in &self.surveyed {
             folders.insert(name, Folder { toml: is_toml_whole.then_some(toml), is_used: *is_used, is_damaged: false });
         }
         let assembly = assemble(io, &folders).await;
@@ -64,7 +64,7 @@ impl Survey<'_> {
     }
 
     /// Gives each partition what it has lost and the others know.
-    async fn complete(&mut self, found: &FoundTopic, is_in_scope: impl Fn(&str) -> bool) -> Result<(), Obstacle> {
+    async fn complete(&mut self, found: &FoundTopic, is_in_scope: impl Fn(&str) -> bool) -> Result<(), RepairError> {
         let FoundTopic { description: topic, missing, foreign, .. } = found;
         let (mut own, mut damaged) = (Vec::new(), Vec::new());
         for index in 0..topic.count() {
@@ -110,7 +110,7 @@ impl Survey<'_> {
     }
 
     /// The topics from before the feature `partitions` whose partition 0 has lost the only file with their number.
-    fn legacy_topics(&self, folders: &Folders<'_>, strays: &BTreeSet<String>) -> Vec<Description> {
+    fn legacy_topics(&self, folders: &Folders<'_>, strays: &BTreeSet<String>) -> Vec<TopicDescription> {
         let mut topics = Vec::new();
         for stray in strays {
             let toml = folders[&stray[..]].toml.filter(|toml| assembly::is_legacy_partition(stray, toml));
@@ -121,12 +121,21 @@ impl Survey<'_> {
             let is_stray = |index: &u32| strays.contains(&*names::folder(&names::partition(name, *index)));
             let count = 1 + (1..).take_while(is_stray).count() as u64;
             let settings = first.toml.settings.with(Setting::Partitions, count);
-            topics.push(Description { id: first.toml.log_id, settings, ..Description::of(name, &first.toml) });
+            topics.push(TopicDescription {
+                id: first.toml.log_id,
+                settings,
+                ..TopicDescription::of(name, &first.toml)
+            });
         }
         topics
     }
 
-    async fn begin_anew(&mut self, topic: &Description, index: u32, siblings: &Siblings) -> Result<(), Obstacle> {
+    async fn begin_anew(
+        &mut self,
+        topic: &TopicDescription,
+        index: u32,
+        siblings: &Siblings,
+    ) -> Result<(), RepairError> {
         let name = LogName::topic(&topic.folder(index));
         self.plan.new_dirs.push(name.dir());
         let told = self.plan.repair.hurts.len();
@@ -147,7 +156,7 @@ impl Survey<'_> {
     }
 
     /// Creates the topic's work queues and groups in a partition that lacks them. Returns that as the end of a note.
-    async fn add_consumers(&mut self, partition: &LogName, siblings: &Siblings) -> Result<String, Obstacle> {
+    async fn add_consumers(&mut self, partition: &LogName, siblings: &Siblings) -> Result<String, RepairError> {
         let own = Siblings::read(self.originals, Vec::from([partition.topic.clone()])).await?;
         let mut added = Vec::new();
         for (folder, model) in siblings.queues().filter(|(folder, _)| !own.has(folder)) {
@@ -197,12 +206,12 @@ impl Survey<'_> {
     }
 
     /// Corrects the plan for an unreadable `topic.toml`, which was made for a topic with one partition.
-    fn rejoin(&mut self, topic: &Description, index: u32, settings: &str) {
+    fn rejoin(&mut self, topic: &TopicDescription, index: u32, settings: &str) {
         let path = self.write_toml(topic, index);
         self.plan.set_note(&path, format!("it stays partition {index} of {}; {settings}", topic.count()));
     }
 
-    fn write_toml(&mut self, topic: &Description, index: u32) -> String {
+    fn write_toml(&mut self, topic: &TopicDescription, index: u32) -> String {
         let folder = topic.folder(index);
         let path = layout::log_toml(&layout::topic(&folder));
         self.plan.write_instead(path.clone(), topic.toml(index, self.surveyed[&folder].toml.clone()).render().into());

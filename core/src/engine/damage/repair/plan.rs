@@ -1,6 +1,6 @@
 //! What a repair has found, and what it changes.
 
-use super::identify::{FoundLog, Source};
+use super::identify::{FoundLog, SegmentSource};
 use super::losses::Losses;
 use crate::engine::format::frame::{Frame, Salt};
 use crate::engine::format::layout::{self, LogName};
@@ -12,7 +12,7 @@ use core::ops::Range;
 
 /// One damaged place.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Hurt {
+pub struct DamagedRange {
     /// The topic. `None`: the file belongs to no topic, like those of the commit log.
     pub topic: Option<String>,
     /// The work queue whose journal is damaged.
@@ -37,7 +37,7 @@ pub struct Hurt {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Repair {
     /// Everything that is damaged.
-    pub hurts: Vec<Hurt>,
+    pub hurts: Vec<DamagedRange>,
     /// What a person has to decide before anything can be repaired.
     pub questions: Vec<String>,
     /// The folder with the files as they were before. `None`: nothing was changed.
@@ -53,9 +53,9 @@ pub struct Repair {
 
 /// Everything that has to be changed, in this order.
 #[derive(Default)]
-pub(super) struct Plan {
+pub(super) struct RepairPlan {
     pub(super) repair: Repair,
-    pub(super) changes: Vec<Change>,
+    pub(super) changes: Vec<FileChange>,
     /// The directories of the logs that it creates.
     pub(super) new_dirs: Vec<String>,
     /// Where the messages begin that it appends to a log, by the directory.
@@ -66,19 +66,19 @@ pub(super) struct Plan {
     pub(super) watermarks: Vec<String>,
 }
 
-impl Plan {
-    pub(super) fn hurt(&mut self, name: &LogName, hurt: Hurt) {
+impl RepairPlan {
+    pub(super) fn hurt(&mut self, name: &LogName, hurt: DamagedRange) {
         let LogName { topic, queue } = name.clone();
-        self.repair.hurts.push(Hurt { topic: Some(topic), queue, ..hurt });
+        self.repair.hurts.push(DamagedRange { topic: Some(topic), queue, ..hurt });
     }
 
     /// Notes a small file that is damaged as a whole.
     pub(super) fn hurt_file(&mut self, name: &LogName, file: &str, reason: &'static str, note: String) {
-        self.hurt(name, Hurt { file: file.into(), reason, note, ..Hurt::default() });
+        self.hurt(name, DamagedRange { file: file.into(), reason, note, ..DamagedRange::default() });
     }
 
     pub(super) fn write(&mut self, path: String, bytes: Vec<u8>) {
-        self.changes.push(Change { path, content: Content::Small(bytes) });
+        self.changes.push(FileChange { path, content: FileContent::Small(bytes) });
     }
 
     /// Writes a file in the place of what was planned for it.
@@ -95,7 +95,7 @@ impl Plan {
     }
 
     pub(super) fn remove(&mut self, path: String) {
-        self.changes.push(Change { path, content: Content::Nothing });
+        self.changes.push(FileChange { path, content: FileContent::Nothing });
     }
 
     /// Has the last segment and the watermark of a log forced before anything is changed.
@@ -117,13 +117,13 @@ impl Plan {
 }
 
 /// A file that is created, replaced or removed.
-pub(super) struct Change {
+pub(super) struct FileChange {
     pub(super) path: String,
-    pub(super) content: Content,
+    pub(super) content: FileContent,
 }
 
 /// The new content of a file.
-pub(super) enum Content {
+pub(super) enum FileContent {
     Small(Vec<u8>),
     Segment(NewSegment),
     /// The file is removed.
@@ -135,7 +135,7 @@ pub(super) enum Content {
 pub(super) struct NewSegment {
     pub(super) salt: Salt,
     pub(super) offsets: Range<u64>,
-    pub(super) source: Option<Source>,
+    pub(super) source: Option<SegmentSource>,
     /// The base offset of the next segment that was found.
     pub(super) next_base: Option<u64>,
     /// The frames that the commit log has for these offsets, and the corrected ones.

@@ -16,9 +16,9 @@
 use super::correction::{self, BIT_ERROR_BYTES_MAX, CORRECTED, CORRECTED_NOTE};
 use super::identify::FoundLog;
 use super::losses::DamagedBatch;
-use super::originals::{Original, Originals, READ_BYTES};
-use super::plan::{Change, Content, Hurt, NewSegment, Plan};
-use super::spare::Spare;
+use super::originals::{PreRepairFile, PreRepairView, READ_BYTES};
+use super::plan::{DamagedRange, FileChange, FileContent, NewSegment, RepairPlan};
+use super::spare::CommitLogFrames;
 use crate::engine::damage::salvage::{Piece, Salvage};
 use crate::engine::effect::IoError;
 use crate::engine::format::commit_record::{self, Entry};
@@ -41,17 +41,17 @@ const LOST_COMMITS: &str = "commits of Kafka's groups are lost, so they can proc
 
 /// What a segment holds.
 #[derive(Clone, Default)]
-pub(super) struct Found {
+pub(super) struct SegmentContent {
     pub(super) base: u64,
     pub(super) next_base: Option<u64>,
     /// The offset behind its last valid frame.
     pub(super) end: u64,
     /// The offset at its first damaged place, or its end.
     pub(super) whole_to: u64,
-    gaps: Vec<Gap>,
+    gaps: Vec<DamagedBytes>,
     /// The frames that were corrected. They are no gaps.
     corrected: Vec<u8>,
-    /// See [`Spare::split_batches`].
+    /// See [`CommitLogFrames::split_batches`].
     pieces: Vec<u8>,
     pub(super) damaged_batches: Vec<DamagedBatch>,
     /// Everything below this offset is known to have been durable.
@@ -65,7 +65,7 @@ pub(super) struct Found {
     pub(super) is_rewritten: bool,
 }
 
-impl Found {
+impl SegmentContent {
     /// Forgets everything from its first damaged place on.
     pub(super) fn cut_tail(&mut self) {
         self.end = self.whole_to;
@@ -88,7 +88,13 @@ impl Found {
     }
 
     /// Corrects the frames at the beginning of a gap, and adds what is left of it.
-    async fn add_gap(&mut self, log: &FoundLog, file: &mut Original, mut gap: Gap, visit: &mut dyn FnMut(&Frame<'_>)) {
+    async fn add_gap(
+        &mut self,
+        log: &FoundLog,
+        file: &mut PreRepairFile,
+        mut gap: DamagedBytes,
+        visit: &mut dyn FnMut(&Frame<'_>),
+    ) {
         let salt = log.segments[&self.base].salt;
         let bytes = file.read(gap.position, gap.bytes.min(BIT_ERROR_BYTES_MAX as u64)).await;
         let (mut rest, limit) = (&bytes[..], gap.next.or(self.next_base).unwrap_or(u64::MAX));
@@ -108,7 +114,7 @@ impl Found {
             self.corrected.extend_from_slice(&corrected);
             rest = &rest[corrected.len()..];
             let size = corrected.len() as u64;
-            gap = Gap { position: gap.position + size, bytes: gap.bytes - size, from: offsets.end, ..gap };
+            gap = DamagedBytes { position: gap.position + size, bytes: gap.bytes - size, from: offsets.end, ..gap };
             let is_unused_space = gap.next.is_none() && rest.iter().take(HEADER_BYTES).all(|byte| *byte == 0);
             if gap.from == limit || is_unused_space {
                 return;
@@ -119,7 +125,7 @@ impl Found {
 }
 
 #[derive(Clone)]
-struct Gap {
+struct DamagedBytes {
     position: u64,
     bytes: u64,
     invalid: Invalid,
@@ -130,10 +136,10 @@ struct Gap {
 
 /// Reads all segments from the log start on, and shows every valid frame to `visit`.
 pub(super) async fn read(
-    originals: &Originals,
+    originals: &PreRepairView,
     log: &FoundLog,
     visit: &mut dyn FnMut(&Frame<'_>),
-) -> Result<Vec<Found>, IoError> {
+) -> Result<Vec<SegmentContent>, IoError> {
     let mut bases: Vec<u64> = log.segments.keys().copied().collect();
     // Segments below the log start are about to be removed.
     let below = bases.partition_point(|base| *base <= log.start()).saturating_sub(1);
@@ -151,18 +157,18 @@ pub(super) async fn read(
     Ok(all)
 }
 
-fn spare_of<'a>(log: &'a FoundLog, found: &[Found]) -> Spare<'a> {
+fn spare_of<'a>(log: &'a FoundLog, found: &[SegmentContent]) -> CommitLogFrames<'a> {
     let tombstones_end = found.iter().map(|segment| segment.tombstones_end).max().unwrap_or(0);
-    Spare { pending: &log.pending, tombstones_end }
+    CommitLogFrames { pending: &log.pending, tombstones_end }
 }
 
 /// As [`read`] for the frames below `end`. It also shows those that only the commit log has, each in its place.
 pub(super) async fn replay(
-    originals: &Originals,
+    originals: &PreRepairView,
     log: &FoundLog,
     end: u64,
     visit: &mut dyn FnMut(&Frame<'_>),
-) -> Result<Vec<Found>, IoError> {
+) -> Result<Vec<SegmentContent>, IoError> {
     let (mut spare, mut next) = (log.pending.frames().peekable(), log.start());
     let mut merge = |frame: &Frame<'_>| {
         if frame.offset >= end {
@@ -196,14 +202,14 @@ fn has_client_messages(log: &LogName, frame: &Frame<'_>) -> bool {
 }
 
 async fn read_one(
-    originals: &Originals,
+    originals: &PreRepairView,
     log: &FoundLog,
     base: u64,
     next_base: Option<u64>,
     visit: &mut dyn FnMut(&Frame<'_>),
-) -> Result<Found, IoError> {
+) -> Result<SegmentContent, IoError> {
     let source = &log.segments[&base];
-    let mut found = Found { base, next_base, end: base, whole_to: base, ..Found::default() };
+    let mut found = SegmentContent { base, next_base, end: base, whole_to: base, ..SegmentContent::default() };
     let Some(mut file) = originals.open(&source.path).await? else { return Ok(found) };
     found.length = file.length;
     let is_behind = |offset: u64| next_base.is_some_and(|next| offset >= next);
@@ -222,7 +228,7 @@ async fn read_one(
                 let position = part.begin.position;
                 let bytes = part.next.map_or(found.length, |next| next.position) - position;
                 let next = part.next.map(|next| next.offset);
-                let gap = Gap { position, bytes, invalid: part.invalid, from: part.begin.offset, next };
+                let gap = DamagedBytes { position, bytes, invalid: part.invalid, from: part.begin.offset, next };
                 found.add_gap(log, &mut file, gap, visit).await;
             }
             Piece::NeedBytes { position } => salvage.push(&file.read(position, READ_BYTES).await),
@@ -243,7 +249,7 @@ async fn read_one(
 }
 
 /// The log's own files are known to have had everything below this offset, forced.
-pub(super) fn evidence(log: &FoundLog, found: &[Found]) -> u64 {
+pub(super) fn evidence(log: &FoundLog, found: &[SegmentContent]) -> u64 {
     // Without a watermark nothing shows that a tail is torn, so whole frames behind damage count too.
     let untorn = found.last().filter(|last| log.slots.current().is_none() && last.whole_to < last.end);
     let line = untorn.map_or(log.line(), |last| last.end);
@@ -252,7 +258,7 @@ pub(super) fn evidence(log: &FoundLog, found: &[Found]) -> u64 {
 
 /// The offset below which the log's own files must have everything after the repair. `used`: consumers have had everything
 /// below it. That may be more, as long as a start finds the rest in the commit log.
-pub(super) fn needed(log: &FoundLog, found: &[Found], used: u64) -> u64 {
+pub(super) fn needed(log: &FoundLog, found: &[SegmentContent], used: u64) -> u64 {
     let (own, all) = (evidence(log, found), used.max(log.pending.end));
     let continued = |end: u64| log.pending.behind(end).last().map_or(end, |frame| frame.offset + frame.count);
     match found.last() {
@@ -262,7 +268,7 @@ pub(super) fn needed(log: &FoundLog, found: &[Found], used: u64) -> u64 {
 }
 
 /// Where a log's own files end if nothing is changed. `known`: everything below this offset is known to have been durable.
-pub(super) fn end_of(found: &[Found], start: u64, known: u64) -> u64 {
+pub(super) fn end_of(found: &[SegmentContent], start: u64, known: u64) -> u64 {
     match found.last() {
         Some(last) if known <= last.whole_to => last.whole_to,
         Some(last) => last.end.max(known),
@@ -272,12 +278,12 @@ pub(super) fn end_of(found: &[Found], start: u64, known: u64) -> u64 {
 
 /// Adds to the plan what the segments of a log need. `known`: everything below this offset is known to have been
 /// durable, so the log must not end below it. Returns where the log ends afterwards.
-pub(super) fn plan(plan: &mut Plan, log: &FoundLog, found: &[Found], known: u64) -> u64 {
+pub(super) fn plan(plan: &mut RepairPlan, log: &FoundLog, found: &[SegmentContent], known: u64) -> u64 {
     let start = log.start();
     // Closed segments were forced.
     let durable_end = known.max(found.last().map_or(start, |last| last.base));
     let pieces = Vec::from_iter(found.iter().flat_map(|segment| &segment.pieces).copied());
-    let mut segments = Segments { plan, log, durable_end, spare: spare_of(log, found), pieces: &pieces };
+    let mut segments = SegmentSurvey { plan, log, durable_end, spare: spare_of(log, found), pieces: &pieces };
     let mut expected = start;
     // A run can't stay in the last segment (crash story: the run in the last segment).
     let mut needs_new_last = found.is_empty();
@@ -314,16 +320,16 @@ pub(super) fn plan(plan: &mut Plan, log: &FoundLog, found: &[Found], known: u64)
     expected
 }
 
-struct Segments<'a> {
-    plan: &'a mut Plan,
+struct SegmentSurvey<'a> {
+    plan: &'a mut RepairPlan,
     log: &'a FoundLog,
     durable_end: u64,
-    spare: Spare<'a>,
+    spare: CommitLogFrames<'a>,
     pieces: &'a [u8],
 }
 
-impl Segments<'_> {
-    fn write_again(&mut self, segment: &Found, end: u64) {
+impl SegmentSurvey<'_> {
+    fn write_again(&mut self, segment: &SegmentContent, end: u64) {
         let path = &self.log.segments[&segment.base].path;
         let hurts_before = self.plan.repair.hurts.len();
         for gap in &segment.gaps {
@@ -375,12 +381,14 @@ impl Segments<'_> {
                 note += if note.is_empty() { "" } else { "; " };
                 note += if self.log.name.topic == layout::KAFKA_ACCESS { LOST_ACLS } else { LOST_COMMITS };
             }
-            self.plan
-                .hurt(&self.log.name, Hurt { file, reason, position, bytes, lost, durable, note, ..Hurt::default() });
+            self.plan.hurt(
+                &self.log.name,
+                DamagedRange { file, reason, position, bytes, lost, durable, note, ..DamagedRange::default() },
+            );
         }
     }
 
-    fn write(&mut self, offsets: Range<u64>, found: Option<&Found>) {
+    fn write(&mut self, offsets: Range<u64>, found: Option<&SegmentContent>) {
         let salt = Salt::new(&self.log.toml.log_id, offsets.start);
         let path = layout::segment(&self.log.dir, offsets.start);
         let source = found.map(|found| self.log.segments[&found.base].clone());
@@ -402,6 +410,6 @@ impl Segments<'_> {
             replaced: BTreeMap::new(),
             committed: BTreeSet::new(),
         };
-        self.plan.changes.push(Change { path, content: Content::Segment(segment) });
+        self.plan.changes.push(FileChange { path, content: FileContent::Segment(segment) });
     }
 }

@@ -1,6 +1,6 @@
 //! What the whole partitions of a topic say about its work queues and ordered groups.
 
-use super::originals::Originals;
+use super::originals::PreRepairView;
 use super::settings;
 use crate::engine::effect::IoError;
 use crate::engine::format::layout;
@@ -23,7 +23,7 @@ pub(super) struct Siblings {
 
 impl Siblings {
     /// Reads the partitions in these folders.
-    pub(super) async fn read(originals: &Originals, folders: Vec<String>) -> Result<Siblings, IoError> {
+    pub(super) async fn read(originals: &PreRepairView, folders: Vec<String>) -> Result<Siblings, IoError> {
         let mut siblings = Siblings { count: folders.len(), ..Siblings::default() };
         for dir in folders.iter().map(|folder| layout::topic(folder)) {
             if let Some(TopicToml { paused, .. }) = read_toml(originals, &dir).await? {
@@ -70,7 +70,7 @@ impl Siblings {
     }
 }
 
-async fn read_toml(originals: &Originals, dir: &str) -> Result<Option<TopicToml>, IoError> {
+async fn read_toml(originals: &PreRepairView, dir: &str) -> Result<Option<TopicToml>, IoError> {
     let (file, _) = originals.read(&layout::log_toml(dir)).await?.unwrap_or_default();
     Ok(TopicToml::parse(&file).ok().or_else(|| settings::corrected(&file)))
 }

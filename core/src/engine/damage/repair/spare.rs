@@ -3,21 +3,21 @@
 use crate::engine::format::commit_record;
 use crate::engine::format::frame::{self, Frame, Salt};
 use crate::engine::format::packed;
-use crate::engine::format::piece::Piece;
+use crate::engine::format::piece::BatchPiece;
 use crate::engine::io::Io;
-use crate::engine::recovery::redo::Pending;
+use crate::engine::recovery::redo::PendingRedo;
 use alloc::vec::Vec;
 use core::ops::Range;
 
 /// The frames of one log in the commit log.
-pub(super) struct Spare<'a> {
-    pub(super) pending: &'a Pending,
+pub(super) struct CommitLogFrames<'a> {
+    pub(super) pending: &'a PendingRedo,
     /// Below this offset a message with a key may have been deleted since, and must not come back (P20).
     pub(super) tombstones_end: u64,
 }
 
-impl<'a> Spare<'a> {
-    /// The usable frames within these offsets, in order. `pieces`: the results of [`Spare::split_batches`].
+impl<'a> CommitLogFrames<'a> {
+    /// The usable frames within these offsets, in order. `pieces`: the results of [`CommitLogFrames::split_batches`].
     pub(super) fn within(&self, offsets: &Range<u64>, pieces: &'a [u8]) -> Vec<Frame<'a>> {
         let all = self.pending.frames().chain(commit_record::frames(pieces));
         let mut frames = Vec::from_iter(all.filter(|frame| self.is_usable(frame, offsets)));
@@ -49,7 +49,7 @@ impl<'a> Spare<'a> {
                 .filter(|(offset, message)| *offset >= self.tombstones_end || message.key.is_none())
                 .peekable();
             while let Some(&(first, _)) = usable.peek() {
-                let (mut piece, mut end) = (Piece::new(first, false), first);
+                let (mut piece, mut end) = (BatchPiece::new(first, false), first);
                 while let Some((offset, message)) = usable.next_if(|(offset, _)| *offset == end) {
                     piece.push(offset, &message);
                     end += 1;

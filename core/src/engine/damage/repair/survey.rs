@@ -3,14 +3,14 @@
 use super::Options;
 use super::commit_log::CommitLog;
 use super::correction::{self, CORRECTED, CORRECTED_NOTE};
-use super::identify::{FoundLog, Obstacle, identify};
+use super::identify::{FoundLog, RepairError, identify};
 use super::kafka_commits::KafkaCommits;
 use super::key_order;
-use super::originals::Originals;
-use super::plan::{Hurt, Plan};
-use super::segments::{self, Found};
+use super::originals::PreRepairView;
+use super::plan::{DamagedRange, RepairPlan};
+use super::segments::{self, SegmentContent};
 use super::settings::{self, is_brokers_own};
-use super::transactions::{Tracker, Transactions};
+use super::transactions::{TransactionSurvey, TransactionTracker};
 use crate::engine::config::Config;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::{self, Frame, Kind, LogId, PREFIX_BYTES, Salt};
@@ -43,23 +43,23 @@ pub enum GroupOffset {
 
 /// What is needed to look at topics.
 pub(super) struct Survey<'a> {
-    pub(super) originals: &'a Originals,
+    pub(super) originals: &'a PreRepairView,
     pub(super) options: &'a Options,
-    pub(super) plan: Plan,
+    pub(super) plan: RepairPlan,
     pub(super) commit_log: Option<CommitLog>,
     /// What the commit log has for the logs that were not looked at yet.
     pub(super) redo: Redo,
     /// The logs that have neither an id nor a frame, so that nothing shows which records are theirs.
     pub(super) nameless: Vec<LogName>,
     /// By their folders.
-    pub(super) surveyed: BTreeMap<String, Surveyed>,
+    pub(super) surveyed: BTreeMap<String, SurveyedLog>,
     /// The new `queue.toml` of each work queue that has lost its settings, by the folders of its topic and its own.
     pub(super) salvaged_queues: BTreeMap<String, BTreeMap<String, TopicToml>>,
-    pub(super) transactions: Transactions,
+    pub(super) transactions: TransactionSurvey,
 }
 
 /// A topic or partition that the survey has looked at.
-pub(super) struct Surveyed {
+pub(super) struct SurveyedLog {
     /// What its file says after the repair of this folder alone.
     pub(super) toml: TopicToml,
     pub(super) is_toml_whole: bool,
@@ -69,7 +69,7 @@ pub(super) struct Surveyed {
 
 impl Survey<'_> {
     /// Plans the repair of a topic with its groups and work queues.
-    pub(super) async fn topic(&mut self, topic: &str) -> Result<(), Obstacle> {
+    pub(super) async fn topic(&mut self, topic: &str) -> Result<(), RepairError> {
         let name = LogName::topic(topic);
         if self.originals.list(&name.dir()).await?.is_empty() {
             // No client was ever told of this topic. The next start removes it.
@@ -79,7 +79,7 @@ impl Survey<'_> {
     }
 
     /// The same for a directory that may be empty or missing.
-    pub(super) async fn log_of_topic(&mut self, name: LogName) -> Result<(), Obstacle> {
+    pub(super) async fn log_of_topic(&mut self, name: LogName) -> Result<(), RepairError> {
         let log = self.identify(name).await?;
         let topic = &log.name.topic;
         let mut delivered = 0;
@@ -89,7 +89,7 @@ impl Survey<'_> {
                 delivered = delivered.max(self.queue(queue, &log).await?);
             }
         }
-        let mut tracker = Tracker::begin(self.originals, &self.plan, &log).await?;
+        let mut tracker = TransactionTracker::begin(self.originals, &self.plan, &log).await?;
         let found = segments::read(self.originals, &log, &mut |frame| tracker.note(frame)).await?;
         tracker.finish();
         let end = segments::end_of(&found, log.start(), segments::needed(&log, &found, delivered));
@@ -113,7 +113,8 @@ impl Survey<'_> {
         self.toml(&log);
         let is_used = end.max(log.pending.end) > 0;
         let FoundLog { is_toml_whole, shows_pauses, .. } = log;
-        self.surveyed.insert(topic.clone(), Surveyed { toml: log.toml.clone(), is_toml_whole, shows_pauses, is_used });
+        self.surveyed
+            .insert(topic.clone(), SurveyedLog { toml: log.toml.clone(), is_toml_whole, shows_pauses, is_used });
         self.producers(&log, &lost).await?;
         if log.name.topic == layout::KAFKA_COMMITS {
             self.transactions.kafka_commits = Some(KafkaCommits { log, end, is_writable: true });
@@ -147,7 +148,7 @@ impl Survey<'_> {
     /// A journal with a hole can't be replayed by a broker. So the repair replays what is left, and writes the result as
     /// a checkpoint into a new segment. A message whose confirmation is lost is delivered again. No message counts as
     /// confirmed that was not.
-    async fn queue(&mut self, name: LogName, topic: &FoundLog) -> Result<u64, Obstacle> {
+    async fn queue(&mut self, name: LogName, topic: &FoundLog) -> Result<u64, RepairError> {
         if self.originals.list(&name.dir()).await?.is_empty() {
             return Ok(0);
         }
@@ -174,7 +175,7 @@ impl Survey<'_> {
             }
         }
         let known = segments::needed(&log, &found, 0);
-        let mut of_segments = Plan::default();
+        let mut of_segments = RepairPlan::default();
         let end = segments::plan(&mut of_segments, &log, &found, known);
         if is_readable && of_segments.changes.is_empty() {
             self.watermark(&log, log.start(), forced(&found, known));
@@ -221,7 +222,7 @@ impl Survey<'_> {
         Ok(state.reached())
     }
 
-    async fn identify(&mut self, name: LogName) -> Result<FoundLog, Obstacle> {
+    async fn identify(&mut self, name: LogName) -> Result<FoundLog, RepairError> {
         let new_id = new_id(&self.originals.io, self.options, &format!("{name}"));
         let log = identify(self.originals, name, new_id, &mut self.redo).await?;
         if log.toml.log_id == new_id && !log.is_new_id {
@@ -245,7 +246,7 @@ impl Survey<'_> {
 
     /// Checks the committed offsets. Returns the highest of those that stay. `written`: where the valid frames end, also those
     /// behind what looks like a torn tail.
-    async fn groups(&mut self, log: &FoundLog, end: u64, written: u64) -> Result<u64, Obstacle> {
+    async fn groups(&mut self, log: &FoundLog, end: u64, written: u64) -> Result<u64, RepairError> {
         let mut highest = 0;
         for entry in self.originals.list(&layout::groups(&log.dir)).await? {
             let Some(group) = layout::parse_group_offset(&entry.name) else { continue };
@@ -369,7 +370,7 @@ impl Survey<'_> {
     }
 
     /// `lost`: the places at which the log loses messages.
-    async fn producers(&mut self, log: &FoundLog, lost: &[Hurt]) -> Result<(), Obstacle> {
+    async fn producers(&mut self, log: &FoundLog, lost: &[DamagedRange]) -> Result<(), RepairError> {
         let path = layout::producers(&log.dir);
         let Some((file, is_hurt)) = self.originals.producers(&log.dir).await? else { return Ok(()) };
         let id = producers::log_id(&file).filter(|id| *id == log.toml.log_id || log.is_new_id);
@@ -404,7 +405,7 @@ impl Survey<'_> {
 }
 
 /// Up to where a log that is not changed was forced. Closed segments were.
-fn forced(found: &[Found], known: u64) -> u64 {
+fn forced(found: &[SegmentContent], known: u64) -> u64 {
     found.last().map_or(known, |last| last.base.max(known))
 }
 

@@ -11,13 +11,13 @@
 //! | undecided | changes nothing, and asks the operator |
 
 use super::commit_log::CommitLog;
-use super::identify::{FoundLog, Obstacle, identify};
-use super::kafka_commits::{KafkaCommits, NewPartitions, Replay};
-use super::losses::Evidence;
-use super::originals::Originals;
-use super::outcomes::{Decisions, Outcomes};
-use super::plan::{Change, Content, Hurt, NewSegment, Plan};
-use super::segments::Found;
+use super::identify::{FoundLog, RepairError, identify};
+use super::kafka_commits::{CoordinatorState, KafkaCommits, NewPartitions};
+use super::losses::LossEvidence;
+use super::originals::PreRepairView;
+use super::outcomes::{Decisions, KnownOutcomes};
+use super::plan::{DamagedRange, FileChange, FileContent, NewSegment, RepairPlan};
+use super::segments::SegmentContent;
 use crate::engine::effect::IoError;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::{Frame, Kind, LogId, Salt};
@@ -39,11 +39,11 @@ const UNDECIDED: &str = "transaction-undecided";
 
 /// What the survey has found in all logs.
 #[derive(Default)]
-pub(super) struct Transactions {
+pub(super) struct TransactionSurvey {
     logs: Vec<SurveyedLog>,
-    outcomes: Outcomes,
+    outcomes: KnownOutcomes,
     /// For each of the clients' logs that loses offsets.
-    losses: Vec<Evidence>,
+    losses: Vec<LossEvidence>,
     /// `None`: it was not surveyed.
     pub(super) kafka_commits: Option<KafkaCommits>,
     pub(super) new_partitions: NewPartitions,
@@ -57,7 +57,7 @@ pub(super) struct Transactions {
 struct SurveyedLog {
     name: LogName,
     id: LogId,
-    unmarked: BTreeMap<TransactionKey, Unmarked>,
+    unmarked: BTreeMap<TransactionKey, UnmarkedRecords>,
     /// A marker below this offset may be lost.
     lost_end: u64,
     /// Where its own files end after the repair.
@@ -67,7 +67,7 @@ struct SurveyedLog {
 }
 
 /// The records of a transaction that has no marker in their log.
-struct Unmarked {
+struct UnmarkedRecords {
     /// From the first to the last. Other records can be between them.
     offsets: Range<u64>,
     /// How many there are from the log start on.
@@ -77,7 +77,7 @@ struct Unmarked {
 }
 
 /// Follows the frames that one log will have after the repair.
-pub(super) struct Tracker<'a> {
+pub(super) struct TransactionTracker<'a> {
     log: &'a FoundLog,
     stored: TransactionIndex,
     /// The frames of the commit log that it has not come to.
@@ -85,12 +85,16 @@ pub(super) struct Tracker<'a> {
     next: u64,
     has_runs: bool,
     /// These two are as in [`SurveyedLog`].
-    unmarked: BTreeMap<TransactionKey, Unmarked>,
+    unmarked: BTreeMap<TransactionKey, UnmarkedRecords>,
     lost_end: u64,
 }
 
-impl<'a> Tracker<'a> {
-    pub(super) async fn begin(originals: &Originals, plan: &Plan, log: &'a FoundLog) -> Result<Tracker<'a>, IoError> {
+impl<'a> TransactionTracker<'a> {
+    pub(super) async fn begin(
+        originals: &PreRepairView,
+        plan: &RepairPlan,
+        log: &'a FoundLog,
+    ) -> Result<TransactionTracker<'a>, IoError> {
         let is_format_lost = plan.changes.iter().any(|change| change.path == layout::FORMAT);
         let mut stored = None;
         if is_format_lost || originals.io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
@@ -103,7 +107,15 @@ impl<'a> Tracker<'a> {
         if stored.is_stored() {
             originals.io.add_features(FrameFeatures::KAFKA_TRANSACTIONS);
         }
-        Ok(Tracker { log, stored, spare, next: log.start(), has_runs: false, unmarked: BTreeMap::new(), lost_end: 0 })
+        Ok(TransactionTracker {
+            log,
+            stored,
+            spare,
+            next: log.start(),
+            has_runs: false,
+            unmarked: BTreeMap::new(),
+            lost_end: 0,
+        })
     }
 
     /// Takes the next valid frame of the segments.
@@ -127,7 +139,7 @@ impl<'a> Tracker<'a> {
         }
     }
 
-    /// `stored`: as in [`Unmarked`].
+    /// `stored`: as in [`UnmarkedRecords`].
     fn take(&mut self, frame: &Frame<'_>, stored: Option<bool>) {
         let end = frame.offset + frame.count;
         if frame.kind == Kind::LostRun || RemovedRun::of(frame).is_some_and(|run| run.may_hide_marker) {
@@ -141,17 +153,20 @@ impl<'a> Tracker<'a> {
         if frame.marker().is_some() {
             self.unmarked.remove(&transaction);
         } else {
-            let records =
-                self.unmarked.entry(transaction).or_insert(Unmarked { offsets: frame.offset..end, count: 0, stored });
+            let records = self.unmarked.entry(transaction).or_insert(UnmarkedRecords {
+                offsets: frame.offset..end,
+                count: 0,
+                stored,
+            });
             records.offsets.end = end;
             records.count += end - frame.offset.max(self.log.start());
         }
     }
 
-    fn evidence(&self, found: &[Found], lost: &[Hurt]) -> Evidence {
+    fn evidence(&self, found: &[SegmentContent], lost: &[DamagedRange]) -> LossEvidence {
         let unmarked = self.unmarked.iter().filter(|(_, records)| records.stored.is_none());
         let is_on = |setting: Setting| self.log.toml.settings.get(setting) > Some(0);
-        Evidence {
+        LossEvidence {
             folder: self.log.name.topic.clone(),
             start: self.log.start(),
             lost: lost.iter().map(|hurt| (hurt.lost.clone(), hurt.durable)).collect(),
@@ -163,16 +178,21 @@ impl<'a> Tracker<'a> {
     }
 }
 
-impl Transactions {
-    pub(super) fn new(commit_log: Option<&CommitLog>, redo: &Redo, outdated: BTreeSet<String>) -> Transactions {
+impl TransactionSurvey {
+    pub(super) fn new(commit_log: Option<&CommitLog>, redo: &Redo, outdated: BTreeSet<String>) -> TransactionSurvey {
         let has_lost_records = commit_log.is_some_and(|log| log.plan().repair.has_lost_records)
             || outdated.contains(&layout::topic(layout::COMMIT_LOG));
-        Transactions { outcomes: Outcomes::of_commit_log(redo), has_lost_records, outdated, ..Transactions::default() }
+        TransactionSurvey {
+            outcomes: KnownOutcomes::of_commit_log(redo),
+            has_lost_records,
+            outdated,
+            ..TransactionSurvey::default()
+        }
     }
 
     /// The offset up to which a log's own files must reach, because records can be settled only there. `end`: where
     /// they end otherwise.
-    pub(super) fn needed(&self, tracker: &Tracker<'_>, end: u64) -> u64 {
+    pub(super) fn needed(&self, tracker: &TransactionTracker<'_>, end: u64) -> u64 {
         let reaches_further = tracker.unmarked.values().any(|records| records.offsets.end > end);
         if reaches_further && self.may_be_short(tracker.log) { tracker.log.pending.end } else { 0 }
     }
@@ -183,11 +203,17 @@ impl Transactions {
     }
 
     /// Adds a log whose segments were read. `end`: where its own files end after the repair.
-    pub(super) fn add(&mut self, tracker: Tracker<'_>, found: &[Found], end: u64, lost: &[Hurt]) {
+    pub(super) fn add(
+        &mut self,
+        tracker: TransactionTracker<'_>,
+        found: &[SegmentContent],
+        end: u64,
+        lost: &[DamagedRange],
+    ) {
         if !lost.is_empty() && !layout::has_brokers_state(&tracker.log.name.topic) {
             self.losses.push(tracker.evidence(found, lost));
         }
-        let Tracker { log, stored, next, unmarked, mut lost_end, .. } = tracker;
+        let TransactionTracker { log, stored, next, unmarked, mut lost_end, .. } = tracker;
         if stored.end() == 0 && unmarked.is_empty() {
             return;
         }
@@ -215,8 +241,8 @@ impl Transactions {
     /// Completes a plan that has everything else, and counts its losses. `redo` is for the logs that were left out.
     pub(super) async fn plan(
         mut self,
-        originals: &Originals,
-        plan: &mut Plan,
+        originals: &PreRepairView,
+        plan: &mut RepairPlan,
         redo: &mut Redo,
         decisions: &Decisions,
     ) -> Result<(), IoError> {
@@ -258,7 +284,7 @@ impl Transactions {
     }
 
     /// Keeps only the records whose marker may be lost, and returns their transactions. The others are simply open.
-    fn keep_doubtful(&mut self, plan: &Plan) -> BTreeSet<TransactionKey> {
+    fn keep_doubtful(&mut self, plan: &RepairPlan) -> BTreeSet<TransactionKey> {
         let mut doubtful = BTreeSet::new();
         for log in &mut self.logs {
             let is_affected = log.is_changed(plan) || self.outdated.contains(&log.name.dir());
@@ -279,24 +305,24 @@ impl Transactions {
     /// Reads `__kafka_commits` if it may know something that is wanted, or may need something.
     async fn ask_coordinator(
         &mut self,
-        originals: &Originals,
-        plan: &mut Plan,
+        originals: &PreRepairView,
+        plan: &mut RepairPlan,
         redo: &mut Redo,
         wanted: &BTreeSet<TransactionKey>,
-    ) -> Result<Replay, IoError> {
+    ) -> Result<CoordinatorState, IoError> {
         let name = LogName::topic(layout::KAFKA_COMMITS);
         let (dir, is_needed) = (name.dir(), !wanted.is_empty() || !self.new_partitions.is_empty());
         if is_needed && self.kafka_commits.is_none() && !originals.list(&dir).await?.is_empty() {
             match identify(originals, name, LogId::default(), redo).await {
                 Ok(log) => self.kafka_commits = Some(KafkaCommits::unrepaired(originals, log).await?),
-                Err(Obstacle::Newer(_)) => {}
-                Err(Obstacle::Io(error)) => return Err(error),
+                Err(RepairError::Newer(_)) => {}
+                Err(RepairError::Io(error)) => return Err(error),
             }
         }
-        let Some(kafka_commits) = &self.kafka_commits else { return Ok(Replay::default()) };
+        let Some(kafka_commits) = &self.kafka_commits else { return Ok(CoordinatorState::default()) };
         let may_be_short = self.may_be_short(&kafka_commits.log);
         if !is_needed && !may_be_short && !plan.changes.iter().any(|change| layout::is_in(&change.path, &dir)) {
-            return Ok(Replay::default());
+            return Ok(CoordinatorState::default());
         }
         // Records are settled for a commit that may be only in the page cache.
         plan.rely_on(&kafka_commits.log);
@@ -306,9 +332,9 @@ impl Transactions {
     /// Applies the decisions to the transactions whose outcome matters and is unknown, and returns these.
     fn ask_operator(
         &mut self,
-        plan: &mut Plan,
+        plan: &mut RepairPlan,
         mut undecided: BTreeSet<TransactionKey>,
-        replay: &Replay,
+        replay: &CoordinatorState,
         decisions: &Decisions,
     ) -> BTreeSet<TransactionKey> {
         undecided.retain(|transaction| !self.outcomes.is_known(transaction));
@@ -344,16 +370,16 @@ impl Transactions {
 
 impl SurveyedLog {
     /// Whether the plan changes which frames it has, or what is known of them.
-    fn is_changed(&self, plan: &Plan) -> bool {
+    fn is_changed(&self, plan: &RepairPlan) -> bool {
         let dir = self.name.dir();
         let (segments, small) = (layout::log(&dir), [layout::watermark(&dir), layout::producers(&dir)]);
         plan.changes.iter().any(|change| layout::is_in(&change.path, &segments) || small.contains(&change.path))
     }
 
-    fn plan(&mut self, plan: &mut Plan, outcomes: &Outcomes, undecided: &BTreeSet<TransactionKey>) {
+    fn plan(&mut self, plan: &mut RepairPlan, outcomes: &KnownOutcomes, undecided: &BTreeSet<TransactionKey>) {
         let dir = self.name.dir();
         let mut committed = BTreeMap::new();
-        for (transaction, Unmarked { offsets, count, stored }) in &self.unmarked {
+        for (transaction, UnmarkedRecords { offsets, count, stored }) in &self.unmarked {
             let (reason, result) = match stored.or(outcomes.ended.get(transaction).copied()) {
                 // Only the log's own files are written again.
                 Some(true) if offsets.end <= self.end => {
@@ -382,12 +408,12 @@ impl SurveyedLog {
             let path = layout::segment(&dir, segment.offsets.start);
             let has_committed = committed.values().any(|offsets| overlap(offsets, &segment.offsets));
             if has_committed && plan.changes.iter().all(|change| change.path != path) {
-                plan.changes.push(Change { path, content: Content::Segment(segment) });
+                plan.changes.push(FileChange { path, content: FileContent::Segment(segment) });
             }
         }
         let segments = layout::log(&dir);
         for change in plan.changes.iter_mut().filter(|change| layout::is_in(&change.path, &segments)) {
-            if let Content::Segment(segment) = &mut change.content {
+            if let FileContent::Segment(segment) = &mut change.content {
                 segment.committed.extend(committed.keys());
             }
         }

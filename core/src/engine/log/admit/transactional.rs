@@ -7,7 +7,7 @@ use super::{Admission, BROKER, frame_bytes};
 use crate::engine::api::{Content, Publish};
 use crate::engine::effect::ConnectionId;
 use crate::engine::format::frame;
-use crate::engine::format::producers::First;
+use crate::engine::format::producers::StoredPublish;
 use crate::engine::format::record_batch::flag;
 use crate::engine::format::transaction::{MARKER_BYTES, Marker, TransactionKey};
 use crate::engine::log::{Log, LogHandle, Roll};
@@ -47,7 +47,7 @@ impl LogHandle {
         log.segments.active_mut().index.note_compressed();
         log.note_records(offset..log.next(), transaction, head.producer_epoch);
         if let Some(id) = publish.id {
-            log.dedup.note(id, First { offset, count, time_ms }, log.rules.dedup);
+            log.dedup.note(id, StoredPublish { offset, count, time_ms }, log.rules.dedup);
         }
         if batch.due().needs_look_ahead() {
             log.hints.note_scheduled(log.next());

@@ -14,14 +14,14 @@
 //! showed that. The merged segment was compacted, and a power loss brought the old one back into its middle. So step 2
 //! renames each segment to one temporary name, and a start that finds this file takes the name away once more.
 
-use super::{Keep, NewFile, Packed, rewrite};
+use super::{NewFile, PackFilter, PackResult, rewrite};
 use crate::engine::effect::FileId;
 use crate::engine::format::frame::HEADER_BYTES;
-use crate::engine::format::log_file::Target;
+use crate::engine::format::log_file::LogFile;
 use crate::engine::format::{layout, packed};
-use crate::engine::io::opened::Opened;
-use crate::engine::io::{Io, IoResult, Trouble};
-use crate::engine::log::{Checked, Log, LogHandle, Segment, files};
+use crate::engine::io::opened::OpenFile;
+use crate::engine::io::{Io, IoResult, StorageError};
+use crate::engine::log::{Log, LogHandle, Segment, SegmentHealth, files};
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
@@ -43,7 +43,7 @@ impl LogHandle {
     /// The offsets of the first row of closed segments within these offsets that is worth merging.
     pub(crate) fn worth_merging(&self, within: Range<u64>) -> Option<Range<u64>> {
         let log = self.borrow();
-        if log.mending.segment.is_some() {
+        if log.healing.segment.is_some() {
             return None;
         }
         let first = log.segments.partition_point(|segment| segment.base < within.start.max(log.start()));
@@ -83,7 +83,7 @@ impl Log {
     }
 
     fn is_damaged(&self, segment: &Segment) -> bool {
-        segment.checked == Checked::Damaged || self.healing_failed(&Target::Segment(segment.base)).is_some()
+        segment.checked == SegmentHealth::Damaged || self.healing_failed(&LogFile::Segment(segment.base)).is_some()
     }
 
     /// Uses a rewritten file for all segments with these offsets. Returns their base offsets and their files.
@@ -97,7 +97,7 @@ impl Log {
         self.commit.recent.forget_below(offsets.end);
         let segment = self.segments.at_mut(first);
         (segment.file, segment.end, segment.index, segment.removed) = (new.file, new.end, new.index, new.removed);
-        (segment.kept, segment.checked, segment.heals) = (None, Checked::Whole, segment.heals + 1);
+        (segment.kept, segment.checked, segment.heals) = (None, SegmentHealth::Whole, segment.heals + 1);
         self.resize(new.end, old_bytes);
         self.retention.due = true;
         old.iter().for_each(|(_, file)| self.storage.indexes.forget(*file));
@@ -106,10 +106,10 @@ impl Log {
 }
 
 /// Merges the segments with these offsets.
-pub(crate) async fn merge(io: Io, log: LogHandle, offsets: Range<u64>) -> Packed {
-    let keep = Keep::All { end: offsets.end };
+pub(crate) async fn merge(io: Io, log: LogHandle, offsets: Range<u64>) -> PackResult {
+    let keep = PackFilter::All { end: offsets.end };
     let new = match rewrite(&io, &log, offsets.clone(), &keep).await {
-        Packed::Done { new, .. } => new,
+        PackResult::Done { new, .. } => new,
         other => return other,
     };
     let (bytes, has_runs) = (new.end, new.removed > 0);
@@ -123,21 +123,21 @@ pub(crate) async fn merge(io: Io, log: LogHandle, offsets: Range<u64>) -> Packed
         // The sidecar is useless now. If it stays, the next start removes it.
         let _ = io.remove(&layout::index(&dir, *base)).await;
         if let Err(error) = take_name(&io, &dir, *base).await {
-            return Packed::Halt(error);
+            return PackResult::Halt(error);
         }
     }
     if let Err(error) = remove_merged(&io, &dir).await {
-        return Packed::Halt(error);
+        return PackResult::Halt(error);
     }
     if has_runs && bytes <= MOSTLY_RUNS_BYTES * old.len() as u64 {
         match rewrite(&io, &log, offsets.clone(), &keep).await {
-            Packed::Done { new, .. } => old.extend(log.borrow_mut().use_merged(&offsets, new)),
-            Packed::Halt(error) => return Packed::Halt(error),
+            PackResult::Done { new, .. } => old.extend(log.borrow_mut().use_merged(&offsets, new)),
+            PackResult::Halt(error) => return PackResult::Halt(error),
             // The next merge joins the runs.
             _ => {}
         }
     }
-    Packed::Merged(old.into_iter().map(|(_, file)| file).collect())
+    PackResult::Merged(old.into_iter().map(|(_, file)| file).collect())
 }
 
 /// A start has found the temporary name of step 2. The last force of the directory may have failed, and another one
@@ -145,7 +145,7 @@ pub(crate) async fn merge(io: Io, log: LogHandle, offsets: Range<u64>) -> Packed
 /// again.
 pub(crate) async fn finish_removal(io: &Io, log: &LogHandle) -> IoResult<()> {
     let dir = String::from(log.dir());
-    let header = match Opened::open(io, &packed::merged(&dir)).await {
+    let header = match OpenFile::open(io, &packed::merged(&dir)).await {
         Ok(Some((opened, _))) => io.read(opened.file, 0, HEADER_BYTES as u32).await.unwrap_or_default(),
         _ => Bytes::new(),
     };
@@ -172,7 +172,7 @@ async fn remove_merged(io: &Io, dir: &str) -> IoResult<()> {
     let (parent, path) = (layout::log(dir), packed::merged(dir));
     files::replace(io, &parent, &path, Bytes::new())
         .await
-        .or_else(Trouble::unless_full)
-        .map_err(Trouble::into_error)?;
-    files::remove(io, &parent, &path).await.map_err(Trouble::into_error)
+        .or_else(StorageError::unless_full)
+        .map_err(StorageError::into_error)?;
+    files::remove(io, &parent, &path).await.map_err(StorageError::into_error)
 }

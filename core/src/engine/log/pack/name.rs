@@ -6,10 +6,10 @@
 //!
 //! At every step the name stands for a whole file. The marker needs no force: after a power loss all names are durable.
 
-use super::{Packed, READ_BYTES};
+use super::{PackResult, READ_BYTES};
 use crate::engine::effect::FileId;
 use crate::engine::format::layout;
-use crate::engine::io::{Io, IoResult, Trouble};
+use crate::engine::io::{Io, IoResult, StorageError};
 use crate::engine::log::{LogHandle, clean, files};
 use alloc::format;
 use alloc::string::String;
@@ -24,7 +24,7 @@ pub(super) async fn create_marker(io: &Io, segment: &str) -> IoResult<()> {
 }
 
 pub(super) async fn remove_marker(io: &Io, segment: &str) -> IoResult<()> {
-    files::remove(io, layout::parent(segment), &format!("{segment}{MARKER}")).await.map_err(Trouble::into_error)
+    files::remove(io, layout::parent(segment), &format!("{segment}{MARKER}")).await.map_err(StorageError::into_error)
 }
 
 /// Gives the name of the segment to its temporary file, which is forced.
@@ -38,7 +38,7 @@ pub(super) async fn replace(io: &Io, segment: &str) -> IoResult<()> {
 ///
 /// The old file has made room for the copy. If something else has taken that room, the result is `Full`. Then the
 /// marker must stay, and no segment is rewritten before [`finish_later`].
-pub(crate) async fn finish(io: &Io, log: &LogHandle, leftover: &str, all: &[String]) -> Result<(), Trouble> {
+pub(crate) async fn finish(io: &Io, log: &LogHandle, leftover: &str, all: &[String]) -> Result<(), StorageError> {
     let Some(path) = leftover.strip_suffix(MARKER) else { return Ok(()) };
     let Some(base) = path.rsplit('/').next().and_then(layout::parse_segment) else { return Ok(()) };
     let Some(old) = file_of(log, base) else { return Ok(()) };
@@ -48,38 +48,38 @@ pub(crate) async fn finish(io: &Io, log: &LogHandle, leftover: &str, all: &[Stri
     }
     log.borrow_mut().packing.unsafe_names.push(base);
     let Some(new) = write_copy(io, log, path, old).await? else { return Ok(()) };
-    use_copy(io, log, base, new).await.map_err(Trouble::Halt)?;
+    use_copy(io, log, base, new).await.map_err(StorageError::Halt)?;
     io.close(old);
     Ok(())
 }
 
 /// Does what the start had no room for, while the broker serves. The segment must be the one that is being packed.
-pub(crate) async fn finish_later(io: Io, log: LogHandle, base: u64) -> Packed {
+pub(crate) async fn finish_later(io: Io, log: LogHandle, base: u64) -> PackResult {
     // The copy would take the name of a segment that is going, or lack what is healed meanwhile.
-    if log.borrow().retention.removing || log.borrow().mending.segment == Some(base) {
-        return Packed::GivenUp;
+    if log.borrow().retention.removing || log.borrow().healing.segment == Some(base) {
+        return PackResult::GivenUp;
     }
     match clean::clear(&io, &log).await {
         Ok(()) => {}
-        Err(Trouble::Full(error)) => return Packed::Failed(error),
-        Err(Trouble::Halt(error)) => return Packed::Halt(error),
+        Err(StorageError::Full(error)) => return PackResult::Failed(error),
+        Err(StorageError::Halt(error)) => return PackResult::Halt(error),
     }
     let path = layout::segment(log.dir(), base);
     let Some(old) = file_of(&log, base) else {
         log.borrow_mut().packing.unsafe_names.retain(|other| *other != base);
-        return remove_marker(&io, &path).await.map_or_else(Packed::Halt, |()| Packed::GivenUp);
+        return remove_marker(&io, &path).await.map_or_else(PackResult::Halt, |()| PackResult::GivenUp);
     };
     let new = match write_copy(&io, &log, &path, old).await {
         Ok(Some(new)) => new,
-        Ok(None) => return Packed::GivenUp,
+        Ok(None) => return PackResult::GivenUp,
         // Nothing relies on the copy yet, so no error of it is a reason to halt.
-        Err(trouble) => return Packed::Failed(trouble.into_error()),
+        Err(error) => return PackResult::Failed(error.into_error()),
     };
     let finished = async {
         use_copy(&io, &log, base, new).await?;
         remove_marker(&io, &path).await
     };
-    finished.await.map_or_else(Packed::Halt, |()| Packed::Copied(old))
+    finished.await.map_or_else(PackResult::Halt, |()| PackResult::Copied(old))
 }
 
 fn file_of(log: &LogHandle, base: u64) -> Option<FileId> {
@@ -87,30 +87,30 @@ fn file_of(log: &LogHandle, base: u64) -> Option<FileId> {
 }
 
 /// Writes and forces the copy of a segment. `None`: packing was cancelled.
-async fn write_copy(io: &Io, log: &LogHandle, segment: &str, old: FileId) -> Result<Option<FileId>, Trouble> {
+async fn write_copy(io: &Io, log: &LogHandle, segment: &str, old: FileId) -> Result<Option<FileId>, StorageError> {
     let path = format!("{segment}{COPY}");
-    io.remove(&path).await.map_err(Trouble::Halt)?;
-    let new = io.create(path.clone()).await.map_err(Trouble::full_or_halt)?;
+    io.remove(&path).await.map_err(StorageError::Halt)?;
+    let new = io.create(path.clone()).await.map_err(StorageError::full_or_halt)?;
     let copied = copy(io, log, old, new).await;
     if matches!(copied, Ok(true)) {
         return Ok(Some(new));
     }
     io.close(new);
-    io.remove(&path).await.map_err(Trouble::Halt)?;
+    io.remove(&path).await.map_err(StorageError::Halt)?;
     copied.map(|_| None)
 }
 
 /// Returns false if packing was cancelled.
-async fn copy(io: &Io, log: &LogHandle, from: FileId, to: FileId) -> Result<bool, Trouble> {
+async fn copy(io: &Io, log: &LogHandle, from: FileId, to: FileId) -> Result<bool, StorageError> {
     let mut position = 0;
     while !log.is_packing_cancelled() {
-        let bytes = io.read(from, position, READ_BYTES as u32).await.map_err(Trouble::Halt)?;
+        let bytes = io.read(from, position, READ_BYTES as u32).await.map_err(StorageError::Halt)?;
         let length = bytes.len() as u64;
         if length == 0 {
-            io.force(to).await.map_err(Trouble::Halt)?;
+            io.force(to).await.map_err(StorageError::Halt)?;
             return Ok(true);
         }
-        io.write(to, position, bytes).await.map_err(Trouble::full_or_halt)?;
+        io.write(to, position, bytes).await.map_err(StorageError::full_or_halt)?;
         position += length;
     }
     Ok(false)

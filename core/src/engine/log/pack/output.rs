@@ -1,15 +1,15 @@
 //! Builds the frames of a rewritten segment from those of the old one.
 
-use super::{Keep, within};
+use super::{PackFilter, within};
 use crate::engine::format::frame::{self, Frame, Kind, OVERHEAD_BYTES, Salt};
 use crate::engine::format::message::Batch;
 use crate::engine::format::packed::{
-    RUN_BYTES, RemovedRun, Stamp, has_key, has_tombstone, may_hide_tombstone, settled_payload,
+    RUN_BYTES, RemovedRun, TombstoneStamp, has_key, has_tombstone, may_hide_tombstone, settled_payload,
 };
-use crate::engine::format::piece::Piece;
+use crate::engine::format::piece::BatchPiece;
 use crate::engine::format::transaction;
 use crate::engine::io::Io;
-use crate::engine::log::compact::{Fate, Keys, MESSAGE_WORK};
+use crate::engine::log::compact::{CompactionAction, CompactionKeys, MESSAGE_WORK};
 use crate::engine::log::index::Index;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -20,7 +20,7 @@ const SPLIT_RUNS_MAX: u64 = 4;
 const GROWTH_BYTES_MAX: u64 = 256;
 
 /// The new file.
-pub(super) struct Output {
+pub(super) struct PackOutput {
     /// The part that is not written yet.
     pub(super) bytes: Vec<u8>,
     /// Where the next frame begins.
@@ -40,15 +40,15 @@ pub(super) struct Output {
     /// missed no message, and must get no gap (P24).
     hidden_run: Option<RemovedRun>,
     /// The last stamp of the old file, and of the new one.
-    stamp_read: Option<Stamp>,
-    stamp_written: Option<Stamp>,
+    stamp_read: Option<TombstoneStamp>,
+    stamp_written: Option<TombstoneStamp>,
     salt: Salt,
     wall_ms: i64,
 }
 
-impl Output {
-    pub(super) fn new(salt: Salt, index: Index, wall_ms: i64) -> Output {
-        Output {
+impl PackOutput {
+    pub(super) fn new(salt: Salt, index: Index, wall_ms: i64) -> PackOutput {
+        PackOutput {
             bytes: Vec::new(),
             position: 0,
             taken_bytes: 0,
@@ -77,7 +77,7 @@ impl Output {
         io: &Io,
         frame: &Frame<'_>,
         fate: transaction::Fate,
-        keep: &Keep,
+        keep: &PackFilter,
         segment: Range<u64>,
     ) -> Option<()> {
         self.taken_bytes += frame.size() as u64;
@@ -86,12 +86,12 @@ impl Output {
         }
         // A marker stays while an earlier segment may have records that depend on it.
         let may_settle = match keep {
-            Keep::Unconfirmed { .. } => frame.marker().is_none_or(|marker| marker.first_offset >= segment.start),
-            Keep::Latest(keys) => frame.offset < keys.end,
-            Keep::All { .. } => false,
+            PackFilter::Unconfirmed { .. } => frame.marker().is_none_or(|marker| marker.first_offset >= segment.start),
+            PackFilter::Latest(keys) => frame.offset < keys.end,
+            PackFilter::All { .. } => false,
         };
         // After a pass the log forgets these transactions.
-        self.is_required |= may_settle && matches!(keep, Keep::Latest(_));
+        self.is_required |= may_settle && matches!(keep, PackFilter::Latest(_));
         match fate {
             transaction::Fate::Committed if may_settle => {
                 let payload = settled_payload(frame)?;
@@ -105,18 +105,18 @@ impl Output {
         Some(())
     }
 
-    async fn take_committed(&mut self, io: &Io, frame: &Frame<'_>, keep: &Keep, segment_end: u64) -> Option<()> {
+    async fn take_committed(&mut self, io: &Io, frame: &Frame<'_>, keep: &PackFilter, segment_end: u64) -> Option<()> {
         let offsets = frame.offset..frame.offset + frame.count;
         match (frame.kind, keep) {
             // Other padding was needed only for an earlier force.
-            (Kind::Padding, _) => self.stamp_read = Stamp::of(frame).or(self.stamp_read),
+            (Kind::Padding, _) => self.stamp_read = TombstoneStamp::of(frame).or(self.stamp_read),
             (Kind::RemovedRun, _) => self.remove(RemovedRun::of(frame)?),
-            (kind, Keep::Latest(keys))
+            (kind, PackFilter::Latest(keys))
                 if kind.has_messages() && keys.compacts && frame.offset < keys.end && has_key(frame) =>
             {
                 self.compact(io, frame, keys, segment_end).await?;
             }
-            (kind, Keep::Unconfirmed { live, is_compacted })
+            (kind, PackFilter::Unconfirmed { live, is_compacted })
                 if kind.has_messages()
                     && within(live, offsets.clone()).is_empty()
                     && !(*is_compacted && has_key(frame)) =>
@@ -129,13 +129,13 @@ impl Output {
     }
 
     /// Removes the messages that may go. If all stay, the frame keeps its bytes.
-    async fn compact(&mut self, io: &Io, frame: &Frame<'_>, keys: &Keys, segment_end: u64) -> Option<()> {
+    async fn compact(&mut self, io: &Io, frame: &Frame<'_>, keys: &CompactionKeys, segment_end: u64) -> Option<()> {
         let mut buffer = Vec::new();
         let plain = keys.unpack(io, frame, &mut buffer).await?;
-        let changes = Changes::find(io, frame, &plain, keys, self.stamp_read).await?;
+        let changes = FrameChanges::find(io, frame, &plain, keys, self.stamp_read).await?;
         let (mut stamp, end) = (self.stamp_read, frame.offset + frame.count);
         if changes.needs_stamp {
-            let new = Stamp { since_ms: self.wall_ms, end: keys.end.min(segment_end) };
+            let new = TombstoneStamp { since_ms: self.wall_ms, end: keys.end.min(segment_end) };
             keys.note(new);
             stamp = Some(new);
         }
@@ -151,10 +151,11 @@ impl Output {
         if frame.kind == Kind::PlainBatch && changes.is_split_cheap() {
             return self.split(frame, keys, stamp);
         }
-        let mut piece = Piece::new(frame.offset, changes.may_hide_tombstone);
+        let mut piece = BatchPiece::new(frame.offset, changes.may_hide_tombstone);
         for (offset, message) in plain.messages()? {
             io.work(MESSAGE_WORK).await;
-            if let Fate::Stays | Fate::NeedsStamp = keys.fate(offset, &message, self.stamp_read) {
+            if let CompactionAction::Stays | CompactionAction::NeedsStamp = keys.fate(offset, &message, self.stamp_read)
+            {
                 piece.push(offset, &message);
             }
         }
@@ -174,19 +175,19 @@ impl Output {
     }
 
     /// Makes a frame of each row of messages that stay in a plain batch.
-    fn split(&mut self, frame: &Frame<'_>, keys: &Keys, stamp: Option<Stamp>) -> Option<()> {
-        let (mut piece, mut first) = (Piece::new(frame.offset, false), frame.offset);
+    fn split(&mut self, frame: &Frame<'_>, keys: &CompactionKeys, stamp: Option<TombstoneStamp>) -> Option<()> {
+        let (mut piece, mut first) = (BatchPiece::new(frame.offset, false), frame.offset);
         for (offset, message) in frame.messages()? {
             let fate = keys.fate(offset, &message, self.stamp_read);
-            if let Fate::Stays | Fate::NeedsStamp = fate {
+            if let CompactionAction::Stays | CompactionAction::NeedsStamp = fate {
                 piece.push(offset, &message);
                 continue;
             }
             if !piece.is_empty() {
                 self.copy(&frame::outline(first, &piece.plain_payload(frame, offset))?, stamp);
             }
-            self.remove(RemovedRun::of_messages(offset..offset + 1, fate == Fate::Expired));
-            (piece, first) = (Piece::new(offset + 1, false), offset + 1);
+            self.remove(RemovedRun::of_messages(offset..offset + 1, fate == CompactionAction::Expired));
+            (piece, first) = (BatchPiece::new(offset + 1, false), offset + 1);
         }
         if !piece.is_empty() {
             self.copy(&frame::outline(first, &piece.plain_payload(frame, frame.offset + frame.count))?, stamp);
@@ -195,7 +196,7 @@ impl Output {
     }
 
     /// `stamp`: for its tombstones, if it has any.
-    fn copy(&mut self, frame: &Frame<'_>, stamp: Option<Stamp>) {
+    fn copy(&mut self, frame: &Frame<'_>, stamp: Option<TombstoneStamp>) {
         self.begin_frame(frame.offset, stamp.filter(|_| has_tombstone(frame)));
         self.index.note_frame(self.position, frame);
         self.removed += frame.removed_offsets();
@@ -203,7 +204,7 @@ impl Output {
     }
 
     /// Appends what must come before a frame with this offset.
-    fn begin_frame(&mut self, offset: u64, stamp: Option<Stamp>) {
+    fn begin_frame(&mut self, offset: u64, stamp: Option<TombstoneStamp>) {
         self.end_run();
         if let Some(stamp) = stamp.filter(|stamp| offset < stamp.end && self.stamp_written != Some(*stamp)) {
             self.append(|bytes, salt| stamp.encode(bytes, salt, offset));
@@ -243,23 +244,29 @@ impl Output {
 
 /// What a pass would change in one frame.
 #[derive(Default)]
-struct Changes {
+struct FrameChanges {
     /// How many rows of messages go, and how many stay.
     runs: u64,
     pieces: u64,
     /// At least so many bytes go, if the frame is plain.
     removed_bytes: u64,
-    /// See [`Keys::must_remove`].
+    /// See [`CompactionKeys::must_remove`].
     is_required: bool,
     needs_stamp: bool,
     /// The last tombstone of a key goes, or may have gone from this frame before.
     may_hide_tombstone: bool,
 }
 
-impl Changes {
+impl FrameChanges {
     /// `plain`: the unpacked `frame`. `stamp`: the last one before it.
-    async fn find(io: &Io, frame: &Frame<'_>, plain: &Frame<'_>, keys: &Keys, stamp: Option<Stamp>) -> Option<Changes> {
-        let mut changes = Changes { may_hide_tombstone: may_hide_tombstone(frame), ..Changes::default() };
+    async fn find(
+        io: &Io,
+        frame: &Frame<'_>,
+        plain: &Frame<'_>,
+        keys: &CompactionKeys,
+        stamp: Option<TombstoneStamp>,
+    ) -> Option<FrameChanges> {
+        let mut changes = FrameChanges { may_hide_tombstone: may_hide_tombstone(frame), ..FrameChanges::default() };
         let mut last_goes = None;
         for (offset, message) in plain.messages()? {
             // The size of a read bounds the work on plain frames, but not that on compressed ones (P13).
@@ -267,16 +274,16 @@ impl Changes {
                 io.work(MESSAGE_WORK).await;
             }
             let fate = keys.fate(offset, &message, stamp);
-            let goes = matches!(fate, Fate::Replaced | Fate::Expired);
+            let goes = matches!(fate, CompactionAction::Replaced | CompactionAction::Expired);
             let begins_row = last_goes.replace(goes) != Some(goes);
             if goes {
                 changes.runs += u64::from(begins_row);
                 changes.removed_bytes += (Batch::MESSAGE_BYTES + message.bytes()) as u64;
                 changes.is_required = changes.is_required || keys.must_remove(&message);
-                changes.may_hide_tombstone |= fate == Fate::Expired;
+                changes.may_hide_tombstone |= fate == CompactionAction::Expired;
             } else {
                 changes.pieces += u64::from(begins_row);
-                changes.needs_stamp |= fate == Fate::NeedsStamp;
+                changes.needs_stamp |= fate == CompactionAction::NeedsStamp;
             }
         }
         Some(changes)

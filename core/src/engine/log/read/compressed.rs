@@ -1,17 +1,17 @@
 //! How a reader takes a compressed batch: as it is stored, from the [cache](crate::engine::log::unpacked), or by
 //! unpacking it. A plain batch goes through the cache too if it has gaps, or is large and taken bit by bit.
 
-use super::{Chunk, Hint, Sink, file_of};
+use super::{Chunk, FrameSink, Hint, file_of};
 use crate::engine::api::Isolation;
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
 use crate::engine::effect::FileId;
 use crate::engine::format::frame::{self, Frame, HEADER_BYTES, Kind, OVERHEAD_BYTES, Salt};
 use crate::engine::format::message;
 use crate::engine::format::record_batch::{RecordBatch, flag, wire};
 use crate::engine::io::Io;
-use crate::engine::log::unpacked::{BatchLocation, Piece};
-use crate::engine::log::walk::Walked;
+use crate::engine::log::unpacked::{BatchLocation, UnpackedPiece};
+use crate::engine::log::walk::WalkEnd;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use bytes::{BufMut, Bytes};
@@ -24,7 +24,7 @@ const UNCACHED_BYTES_MAX: u64 = 4 * PIECE_BYTES_MAX;
 /// A batch of up to this size is unpacked in one turn, and needs no permit.
 const SMALL_BATCH_BYTES: u64 = 64 << 10;
 
-impl Sink<'_> {
+impl FrameSink<'_> {
     /// Takes the batch with the next offset as it is stored, or stops the walk so that it can go through the cache.
     /// Returns whether to continue.
     #[inline(never)]
@@ -135,8 +135,8 @@ impl Sink<'_> {
     }
 
     /// Continues a walk over `chunk` that has stopped at a batch to unpack.
-    pub(super) async fn unpack_and_continue(&mut self, io: &Io, chunk: &Chunk<'_>) -> Walked {
-        let mut walked = Walked::Stopped;
+    pub(super) async fn unpack_and_continue(&mut self, io: &Io, chunk: &Chunk<'_>) -> WalkEnd {
+        let mut walked = WalkEnd::Stopped;
         while let Some(location) = self.to_unpack.take() {
             while self.wants_more_of(&location) && self.take_cached_from(io, location.file) {
                 io.give_way().await;
@@ -145,7 +145,7 @@ impl Sink<'_> {
                 self.take_unpacked(io, &chunk.frame_at(&location), location).await;
             }
             if self.is_full() || self.needs_permit {
-                return Walked::Stopped;
+                return WalkEnd::Stopped;
             }
             io.give_way().await;
             walked = self.take_frames(io, chunk, location.end_position);
@@ -173,7 +173,7 @@ impl Sink<'_> {
             None if is_large => Some(cache.permit(io).await),
             permit => permit,
         };
-        let memory = RefCell::new(self.log.borrow().memory.budget.part(Use::Caches));
+        let memory = RefCell::new(self.log.borrow().memory.budget.part(MemoryCategory::Caches));
         let pause = async |work: u64, bytes_in_use: usize| {
             if io.spend(work) && is_large {
                 memory.borrow_mut().set((bytes.len() + bytes_in_use) as u64);
@@ -201,7 +201,7 @@ impl Sink<'_> {
         cache.insert(location, pieces, self.delivered.next);
     }
 
-    fn take_piece(&mut self, io: &Io, piece: &Piece, location: &BatchLocation) {
+    fn take_piece(&mut self, io: &Io, piece: &UnpackedPiece, location: &BatchLocation) {
         let (bytes_before, mut position) = (self.delivered.bytes, 0);
         while position < piece.frame.len() && !self.is_full() {
             let frame = frame::decoded_before(&piece.frame[position..]).expect("this process has built it");
@@ -239,7 +239,7 @@ impl Chunk<'_> {
 }
 
 /// Cuts a plain batch into pieces that cover all its offsets.
-fn cut(plain: Frame<'_>, bytes_max: usize) -> impl Iterator<Item = Piece> {
+fn cut(plain: Frame<'_>, bytes_max: usize) -> impl Iterator<Item = UnpackedPiece> {
     let mut chunks = message::chunks(plain.plain_batch().expect("it is unpacked"), plain.offset, bytes_max).peekable();
     let mut next = plain.offset;
     core::iter::from_fn(move || {
@@ -255,6 +255,6 @@ fn cut(plain: Frame<'_>, bytes_max: usize) -> impl Iterator<Item = Piece> {
         bytes.shrink_to_fit();
         let offsets = next..chunks.peek().map_or(plain.offset + plain.count, |(offsets, _)| offsets.start);
         next = offsets.end;
-        Some(Piece { offsets, frame: bytes.into() })
+        Some(UnpackedPiece { offsets, frame: bytes.into() })
     })
 }

@@ -1,6 +1,6 @@
 //! How a reader takes the frames of Kafka's transactions (P24).
 
-use super::{Chunk, Hint, Sink, file_of};
+use super::{Chunk, FrameSink, Hint, file_of};
 use crate::engine::api::Isolation;
 use crate::engine::format::frame::Frame;
 use crate::engine::format::record_batch::{RecordBatch, wire};
@@ -9,7 +9,7 @@ use crate::engine::format::transaction::Fate;
 /// A reader jumps over so many hidden offsets. For fewer it walks on, because it has probably read their bytes.
 const JUMP_OFFSETS_MIN: u64 = 1024;
 
-impl Sink<'_> {
+impl FrameSink<'_> {
     /// Takes or skips a frame of a transaction, and returns whether to continue. `None`: the reader gets its records.
     pub(super) fn filter(
         &mut self,

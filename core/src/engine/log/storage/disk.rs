@@ -1,13 +1,13 @@
 //! How much of the disk the logs take, and whether it is full (P11). `maintenance/disk_full.rs` decides that.
 
-use crate::engine::budget::account::{Account, Part};
+use crate::engine::budget::account::{Account, Reservation};
 use crate::engine::effect::{IoError, IoErrorKind};
 use crate::engine::log::ballast;
 use core::cell::Cell;
 
 /// The disk that all logs share.
 #[derive(Default)]
-pub(crate) struct Disk {
+pub(crate) struct DiskState {
     /// What all topics take.
     pub(in crate::engine::log) used: Account,
     /// The room that the `producers` files of all topics can need.
@@ -23,14 +23,14 @@ pub(crate) struct Disk {
     is_removing_ballast: Cell<bool>,
 }
 
-impl Disk {
+impl DiskState {
     /// What all topics take.
     pub(crate) fn used_bytes(&self) -> u64 {
         self.used.bytes()
     }
 
     /// Counts files beside a log in what all topics take.
-    pub(crate) fn count(&self, files: &mut Part) {
+    pub(crate) fn count(&self, files: &mut Reservation) {
         files.join(&self.used);
     }
 
@@ -73,7 +73,7 @@ impl Disk {
         error.kind == IoErrorKind::NoSpace && (self.has_ballast() || self.is_removing_ballast.get())
     }
 
-    /// Whether a step that has failed can find room in another attempt. It began at this count of [`Disk::releases`].
+    /// Whether a step that has failed can find room in another attempt. It began at this count of [`DiskState::releases`].
     pub(crate) fn helps_retry(&self, error: &IoError, releases_before: u64) -> bool {
         let has_missed_space = self.is_probing() || self.releases() != releases_before;
         self.can_release(error) || (error.kind == IoErrorKind::NoSpace && has_missed_space)

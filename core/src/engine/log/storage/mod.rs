@@ -8,14 +8,14 @@
 mod disk;
 mod sharing;
 
-pub(crate) use disk::Disk;
+pub(crate) use disk::DiskState;
 pub(crate) use sharing::{Ack, Requester, Sharing};
 
-use super::history::Recorder;
+use super::history::HistoryRecorder;
 use super::index::Index;
-use super::sidecar::Indexes;
+use super::sidecar::IndexCache;
 use super::unpacked::UnpackedCache;
-use crate::engine::budget::memory::{Memory, Use};
+use crate::engine::budget::memory::{Memory, MemoryCategory};
 use crate::engine::config::Config;
 use crate::engine::io::Io;
 use alloc::rc::Rc;
@@ -27,11 +27,11 @@ pub(crate) struct LogStorage {
     pub(crate) has_store: core::cell::Cell<bool>,
     /// The start has found only what the store has, because it follows a takeover.
     pub(crate) starts_as_store: core::cell::Cell<bool>,
-    pub(crate) disk: Disk,
+    pub(crate) disk: DiskState,
     pub(crate) sharing: Sharing,
-    pub(super) indexes: Indexes,
+    pub(super) indexes: IndexCache,
     pub(super) unpacked: UnpackedCache,
-    recorder: OnceCell<Rc<Recorder>>,
+    recorder: OnceCell<Rc<HistoryRecorder>>,
 }
 
 impl LogStorage {
@@ -39,22 +39,26 @@ impl LogStorage {
         Rc::new(LogStorage {
             has_store: false.into(),
             starts_as_store: false.into(),
-            disk: Disk::default(),
+            disk: DiskState::default(),
             sharing: Sharing::default(),
-            indexes: Indexes::new(config.index_stride_bytes, config.index_bytes, memory.part(Use::Caches)),
-            unpacked: UnpackedCache::new(memory.part(Use::Caches)),
+            indexes: IndexCache::new(
+                config.index_stride_bytes,
+                config.index_bytes,
+                memory.part(MemoryCategory::Caches),
+            ),
+            unpacked: UnpackedCache::new(memory.part(MemoryCategory::Caches)),
             recorder: OnceCell::new(),
         })
     }
 
     /// The start has ended, and the directory keeps this history.
-    pub(crate) fn set_recorder(&self, recorder: Rc<Recorder>) {
+    pub(crate) fn set_recorder(&self, recorder: Rc<HistoryRecorder>) {
         let is_first = self.recorder.set(recorder).is_ok();
         assert!(is_first, "a broker starts once");
     }
 
     /// `None`: the directory keeps no history, or the start has not ended.
-    pub(crate) fn recorder(&self) -> Option<&Rc<Recorder>> {
+    pub(crate) fn recorder(&self) -> Option<&Rc<HistoryRecorder>> {
         self.recorder.get()
     }
 

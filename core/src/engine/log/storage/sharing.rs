@@ -1,6 +1,6 @@
 //! What logs and groups leave for the commit log, and what they need to know of it.
 
-use crate::engine::api::{Level, Ticket};
+use crate::engine::api::{Level, OperationId};
 use crate::engine::budget::account::InUse;
 use crate::engine::format::commit_record;
 use crate::engine::io::{LogKey, PartitionId};
@@ -60,7 +60,7 @@ pub(crate) struct Ack {
 /// An operation that waits until a commit is on the disk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Requester {
-    pub(crate) operation: Ticket,
+    pub(crate) operation: OperationId,
     /// The level at which an ACK wants its reply, if it has named one.
     pub(crate) level: Option<Level>,
 }

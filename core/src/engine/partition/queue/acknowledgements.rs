@@ -6,14 +6,14 @@
 //! | after that | is confirmed | is dying, and the start moves it to the dead letters |
 
 use super::Queue;
-use crate::engine::api::{Acknowledgement, Level, Reply, Verdict};
+use crate::engine::api::{AcknowledgeType, Acknowledgement, Level, Reply};
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::journal::{Reason, encode_dying};
 use crate::engine::format::layout;
 use crate::engine::format::queue_state::Extension;
-use crate::engine::log::commit::Answer;
+use crate::engine::log::commit::PendingReply;
 use crate::engine::operation::{Consumer, HandlerResult, Operation, Outcome, Output, ReplyAt};
 use crate::engine::partition::topic::PartitionState;
 use crate::engine::units::Offset;
@@ -39,18 +39,19 @@ impl Queue {
         acknowledgements: &[Acknowledgement],
     ) -> Result<Option<Outcome>, RequestError> {
         let consumer = op.caller.consumer();
-        for Acknowledgement { offsets, .. } in acknowledgements.iter().filter(|it| it.verdict != Verdict::Renew) {
+        for Acknowledgement { offsets, .. } in acknowledgements.iter().filter(|it| it.verdict != AcknowledgeType::Renew)
+        {
             self.share.overdue.note_answered(&consumer, offsets.end - offsets.start);
         }
         let [mut accepted, mut released, mut rejected, mut renewed] = [const { Vec::new() }; 4];
         for Acknowledgement { offsets, verdict } in acknowledgements {
             let list = match verdict {
-                Verdict::Accept => &mut accepted,
+                AcknowledgeType::Accept => &mut accepted,
                 // It is a dead letter already.
-                Verdict::Reject if layout::is_of_dead_letters(&topic.name) => &mut accepted,
-                Verdict::Reject => &mut rejected,
-                Verdict::Release => &mut released,
-                Verdict::Renew => &mut renewed,
+                AcknowledgeType::Reject if layout::is_of_dead_letters(&topic.name) => &mut accepted,
+                AcknowledgeType::Reject => &mut rejected,
+                AcknowledgeType::Release => &mut released,
+                AcknowledgeType::Renew => &mut renewed,
             };
             for offset in offsets.clone().map(Offset) {
                 if self.share.holder(offset) != Some(&consumer) {
@@ -131,10 +132,10 @@ impl Queue {
     /// The same for the journal up to and including the record `at`, which is not durable yet.
     pub(super) fn answer_when_safe(&self, cx: &mut Context, op: &Operation, at: Offset) {
         let answer = if cx.has_copies && !op.is_held_change {
-            Answer::Confirmed { count: 0 }
+            PendingReply::Confirmed { count: 0 }
         } else {
             cx.outbox.push(op.id, Output::Held(Reply::Confirmed { count: 0, level: None }));
-            Answer::Held
+            PendingReply::Held
         };
         self.log().wait(Level::Durable, at, op.id, answer);
         cx.pump_soon(self.key());

@@ -8,9 +8,9 @@
 //! | taken | pending in [`LeaseTable`](super::lease_table::LeaseTable). It is still here only if it holds back a key |
 
 use crate::engine::api::WaitingState;
-use crate::engine::budget::account::{Account, Part};
+use crate::engine::budget::account::{Account, Reservation};
 use crate::engine::budget::meter;
-use crate::engine::format::backlog::{Entry, Index};
+use crate::engine::format::backlog::{BacklogIndex, Entry};
 use crate::engine::io::Io;
 use crate::engine::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -23,13 +23,13 @@ const KEY_BYTES: u64 = 128;
 /// See the module.
 #[derive(Debug, Default)]
 pub(super) struct Backlog {
-    index: Index,
+    index: BacklogIndex,
     ready: BTreeSet<(i64, Offset)>,
-    keys: BTreeMap<u64, Line>,
+    keys: BTreeMap<u64, KeyQueue>,
     taken: u64,
     /// Keys whose first message is confirmed as soon as the journal is forced up to and including this offset.
     confirming: VecDeque<(Offset, Entry)>,
-    memory: Part,
+    memory: Reservation,
 }
 
 /// How many messages wait in each state.
@@ -41,7 +41,7 @@ pub(super) struct Counts {
 
 /// The messages of one key that are due.
 #[derive(Debug)]
-struct Line {
+struct KeyQueue {
     first: Offset,
     /// Some may have been cancelled.
     behind: VecDeque<Offset>,
@@ -53,10 +53,10 @@ fn rank(entry: &Entry) -> (i64, Offset) {
 }
 
 impl Backlog {
-    pub(super) fn recovered(index: Index) -> Backlog {
+    pub(super) fn recovered(index: BacklogIndex) -> Backlog {
         let mut backlog = Backlog::default();
         for entry in index.from(0).filter(Entry::is_taken) {
-            backlog.keys.entry(entry.key).or_insert(Line { first: Offset(entry.offset), behind: VecDeque::new() });
+            backlog.keys.entry(entry.key).or_insert(KeyQueue { first: Offset(entry.offset), behind: VecDeque::new() });
             backlog.taken += 1;
         }
         index.from(0).filter(|entry| !entry.is_taken() && !entry.is_scheduled()).for_each(|due| backlog.line_up(due));
@@ -68,7 +68,7 @@ impl Backlog {
         self.count_memory();
     }
 
-    pub(super) fn index(&self) -> &Index {
+    pub(super) fn index(&self) -> &BacklogIndex {
         &self.index
     }
 
@@ -175,7 +175,7 @@ impl Backlog {
             return line.behind.push_back(Offset(entry.offset));
         }
         if entry.key != 0 {
-            self.keys.insert(entry.key, Line { first: Offset(entry.offset), behind: VecDeque::new() });
+            self.keys.insert(entry.key, KeyQueue { first: Offset(entry.offset), behind: VecDeque::new() });
         }
         self.ready.insert(rank(&entry));
     }

@@ -22,9 +22,9 @@ use crate::engine::context::tasks::Tasks;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::journal::{encode_dying, letters_producer};
 use crate::engine::format::{job, layout, names};
-use crate::engine::io::{Home, TaskId};
-use crate::engine::log::admit::Appended;
-use crate::engine::log::read::{self, Stored};
+use crate::engine::io::{TaskId, TaskOwner};
+use crate::engine::log::admit::JournalAppend;
+use crate::engine::log::read::{self, StoredMessage};
 use crate::engine::partition::topic::{PartitionState, report_damage};
 use crate::engine::units::{Instant, Offset};
 use alloc::boxed::Box;
@@ -39,16 +39,16 @@ const RETRY_MS: u64 = 1_000;
 
 /// The messages of one queue that are on their way to the dead-letter topic.
 pub(super) struct DeadLetters {
-    moves: BTreeMap<Offset, Move>,
+    moves: BTreeMap<Offset, DeadLetterStep>,
     /// When to read the damaged ones again.
     retry: Option<Instant>,
     /// Where the journal ended when the last confirmation had to be forced. `None`: there is a newer one.
     confirmed_below: Option<Offset>,
-    tasks: Tasks<(Offset, Result<Option<Stored>, RequestError>)>,
+    tasks: Tasks<(Offset, Result<Option<StoredMessage>, RequestError>)>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Move {
+enum DeadLetterStep {
     /// The journal has the record at this offset. It must become durable.
     Recorded(Offset),
     Reading,
@@ -63,7 +63,7 @@ impl DeadLetters {
             moves: BTreeMap::new(),
             retry: None,
             confirmed_below: Some(Offset(0)),
-            tasks: Tasks::new(Home::Log(journal.log().key())),
+            tasks: Tasks::new(TaskOwner::Log(journal.log().key())),
         }
     }
 
@@ -86,17 +86,17 @@ impl DeadLetters {
             }
             if let Entry::Vacant(entry) = self.moves.entry(offset) {
                 // If the journal has no space now, this is tried again when it has.
-                let Appended::At(at) = journal.append(cx, &encode_dying(offset.0, dying)) else { break };
+                let JournalAppend::At(at) = journal.append(cx, &encode_dying(offset.0, dying)) else { break };
                 journal.log().want_durable(cx, Offset(at));
-                entry.insert(Move::Recorded(Offset(at)));
+                entry.insert(DeadLetterStep::Recorded(Offset(at)));
             }
         }
         let retries = self.retry.take_if(|at| *at <= cx.now()).is_some();
         for (&offset, state) in &mut self.moves {
-            if matches!(*state, Move::Recorded(at) if at < journal.log().durable())
-                || (retries && *state == Move::Damaged)
+            if matches!(*state, DeadLetterStep::Recorded(at) if at < journal.log().durable())
+                || (retries && *state == DeadLetterStep::Damaged)
             {
-                *state = Move::Reading;
+                *state = DeadLetterStep::Reading;
                 let log = topic.log.clone();
                 self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
                     (offset, read::message(io, log, offset.0).await)
@@ -116,14 +116,14 @@ impl DeadLetters {
         let Some((offset, read)) = self.tasks.resume(task) else { return false };
         match read {
             Ok(Some(stored)) => {
-                self.moves.insert(offset, Move::Publishing);
+                self.moves.insert(offset, DeadLetterStep::Publishing);
                 let publish = letter(topic.full_name(), group, share, journal, offset, stored);
                 cx.notify(Notice::DeadLetter(Box::new(DeadLetter { queue: journal.log().key(), offset, publish })));
             }
             // Retention has removed the message.
             Ok(None) => self.finish(cx, share, journal, offset),
             Err(error) => {
-                self.moves.insert(offset, Move::Damaged);
+                self.moves.insert(offset, DeadLetterStep::Damaged);
                 self.retry.get_or_insert(cx.now().after_ms(RETRY_MS));
                 if error.is(Code::Corrupt) && share.note_damaged(offset) {
                     report_damage(cx, &error);
@@ -166,9 +166,16 @@ pub(super) fn producer(journal: &Journal) -> u64 {
 
 /// Builds the dead letter: the message with headers that say where it comes from, how often it was delivered, and what
 /// happened after its last delivery.
-fn letter(topic: &str, group: &str, share: &LeaseTable, journal: &Journal, offset: Offset, stored: Stored) -> Publish {
+fn letter(
+    topic: &str,
+    group: &str,
+    share: &LeaseTable,
+    journal: &Journal,
+    offset: Offset,
+    stored: StoredMessage,
+) -> Publish {
     let (_, dying) = share.dying().find(|(dying, _)| *dying == offset).expect("it is dying until it is finished");
-    let Stored { timestamp_ms, mut attributes, mut nulls, value } = stored;
+    let StoredMessage { timestamp_ms, mut attributes, mut nulls, value } = stored;
     attributes.forget_fate(&mut nulls);
     let headers: [(&str, String); 6] = [
         ("topic", names::unescape(topic).into()),

@@ -3,19 +3,19 @@
 //! The reply is sent after the delivery is written to the journal, so that a killed broker forgets none.
 
 use super::Queue;
-use super::lease_table::{Bounds, Delivery, Reader, Taken};
-use crate::engine::api::{Claim, Messages, Reply, Ticket, command};
-use crate::engine::budget::memory::Use;
+use super::lease_table::{Delivery, QueueLimits, Reader, TakenMessage};
+use crate::engine::api::{Claim, Messages, OperationId, Reply, command};
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::error::{Code, RequestError};
-use crate::engine::format::journal::{self, Run};
+use crate::engine::format::journal::{self, OffsetRun};
 use crate::engine::format::queue_state::Extension;
 use crate::engine::io::Io;
 use crate::engine::log::LogHandle;
-use crate::engine::log::read::{self, Wanted};
-use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome, Output, Wait};
+use crate::engine::log::read::{self, ReadRequest};
+use crate::engine::operation::{Consumer, HandlerResult, Operation, Outcome, Output, Wait, WakeCondition};
 use crate::engine::partition::topic::{PartitionState, no_topic, report_damage};
 use crate::engine::queue_settings::QueueSetting;
 use crate::engine::units::{Instant, Offset};
@@ -32,7 +32,7 @@ const UNDECIDED_MS: u64 = 100;
 
 /// What a RESERVE asks for.
 #[derive(Clone, Copy)]
-pub(in crate::engine::partition) struct Reserve {
+pub(in crate::engine::partition) struct ReserveRequest {
     pub(in crate::engine::partition) max: u64,
     pub(in crate::engine::partition) wait_ms: u64,
     pub(in crate::engine::partition) lease_ms: u64,
@@ -44,7 +44,7 @@ pub(in crate::engine::partition) struct Reserve {
     pub(in crate::engine::partition) share_bytes_max: Option<u64>,
 }
 
-impl Reserve {
+impl ReserveRequest {
     /// Whether its client takes a reply without messages for an empty queue.
     fn is_poll(&self) -> bool {
         self.wait_ms == 0 && !self.shares_reply && self.share_bytes_max.is_none()
@@ -52,19 +52,19 @@ impl Reserve {
 }
 
 /// What messages are read for.
-enum Purpose {
+enum ReadPurpose {
     Reserve {
-        request: Reserve,
+        request: ReserveRequest,
         /// When its wait ends.
         deadline: Instant,
         /// Messages that were removed before they were ever delivered.
         gap: Option<Range<Offset>>,
     },
-    Claim(Claiming),
+    Claim(ClaimRequest),
 }
 
 /// What a CLAIM asks for.
-pub(in crate::engine::partition) struct Claiming {
+pub(in crate::engine::partition) struct ClaimRequest {
     pub(in crate::engine::partition) claim: Claim,
     /// When its leases end.
     pub(in crate::engine::partition) until: Instant,
@@ -74,15 +74,15 @@ pub(in crate::engine::partition) struct Claiming {
 }
 
 /// The result of reading messages.
-pub(super) struct Ended {
+pub(super) struct DeliveryResult {
     op: Operation,
-    purpose: Purpose,
-    taken: Vec<Taken>,
-    read: Read,
+    purpose: ReadPurpose,
+    taken: Vec<TakenMessage>,
+    read: ReadMessages,
 }
 
 #[derive(Debug, Default)]
-struct Read {
+struct ReadMessages {
     messages: Messages,
     /// The offsets of the messages, in ascending order.
     offsets: Vec<Offset>,
@@ -101,10 +101,10 @@ impl Queue {
         cx: &mut Context,
         topic: &PartitionState,
         op: &Operation,
-        request: Reserve,
+        request: ReserveRequest,
         reserved: u64,
     ) -> HandlerResult {
-        let (now, waits_for) = (cx.now(), [Cause::Message(self.key())]);
+        let (now, waits_for) = (cx.now(), [WakeCondition::Message(self.key())]);
         if topic.is_paused(&self.name) || self.unforced_reset.is_some() {
             return Ok(Outcome::no_messages(&cx.config, now, waits_for, request.wait_ms));
         }
@@ -147,9 +147,9 @@ impl Queue {
         let outcome = if !taken.is_empty() || (self.gap.is_some() && has_none) {
             let gap = self.gap.take();
             let deadline = now.after_ms(request.wait_ms.min(cx.config.fetch_wait_ms_max));
-            Ok(self.begin_reading(cx, topic, op, taken, Purpose::Reserve { request, deadline, gap }))
+            Ok(self.begin_reading(cx, topic, op, taken, ReadPurpose::Reserve { request, deadline, gap }))
         } else if has_none && request.wait_ms == 0 && self.look.is_busy() {
-            Ok(Outcome::wait([Cause::Reads(self.key())]))
+            Ok(Outcome::wait([WakeCondition::Reads(self.key())]))
         } else if let Err(damage) = self.check_no_damage_blocks(topic) {
             Err(damage)
         } else if request.is_poll()
@@ -166,7 +166,7 @@ impl Queue {
     }
 
     /// Why the messages that wait can't be delivered.
-    fn at_limit(&self, cx: &Context, bounds: Bounds) -> RequestError {
+    fn at_limit(&self, cx: &Context, bounds: QueueLimits) -> RequestError {
         let (name, held, pending) = (&self.name, self.share.held(), self.share.pending());
         let message = if held >= bounds.held_max {
             format!(
@@ -179,7 +179,7 @@ impl Queue {
                  queue can have; cancel some, or set max-deliveries"
             )
         } else {
-            return cx.memory.refusal(Use::State);
+            return cx.memory.refusal(MemoryCategory::State);
         };
         RequestError::new(Code::TooManyPending, message)
     }
@@ -191,10 +191,10 @@ impl Queue {
         topic: &PartitionState,
         max: u64,
         limit: Offset,
-        bounds: Bounds,
+        bounds: QueueLimits,
         reader: Reader<'_>,
         now: Instant,
-    ) -> Vec<Taken> {
+    ) -> Vec<TakenMessage> {
         let max = self.share.throttle(max, bounds.deliveries_max, now);
         if self.share.backlog.ready() > 0 {
             let offsets = self.share.take_from_backlog(max, bounds, now);
@@ -210,7 +210,7 @@ impl Queue {
 
     /// Moves the queue behind the messages that were removed before it reached them. The gap is reported with the
     /// next message. The caller has to flush the journal, or a stop would wait for that record.
-    pub(super) fn skip_removed(&mut self, cx: &mut Context, topic: &PartitionState, by: Ticket) {
+    pub(super) fn skip_removed(&mut self, cx: &mut Context, topic: &PartitionState, by: OperationId) {
         self.pass_hidden(cx, topic);
         let gap = self.share.next()..topic.log.start();
         if !gap.is_empty() && gap.end < topic.log.stable() {
@@ -228,7 +228,7 @@ impl Queue {
         cx: &mut Context,
         topic: &PartitionState,
         op: &Operation,
-        mut claiming: Claiming,
+        mut claiming: ClaimRequest,
         reserved: u64,
     ) -> HandlerResult {
         if topic.is_paused(&self.name) {
@@ -266,13 +266,14 @@ impl Queue {
         cx: &mut Context,
         topic: &PartitionState,
         op: &Operation,
-        claiming: Claiming,
+        claiming: ClaimRequest,
     ) -> Option<Outcome> {
         cx.io.spend(self.share.pending() * meter::PENDING);
         let reader = Reader { consumer: &op.caller.consumer(), by: op.id };
         let (deliveries_max, lease) = (self.deliveries_max(topic), cx.now()..claiming.until);
         let taken = self.share.claim(&claiming.claim, deliveries_max, claiming.shares_reply, reader, lease);
-        let outcome = (!taken.is_empty()).then(|| self.begin_reading(cx, topic, op, taken, Purpose::Claim(claiming)));
+        let outcome =
+            (!taken.is_empty()).then(|| self.begin_reading(cx, topic, op, taken, ReadPurpose::Claim(claiming)));
         self.changed(cx, topic);
         outcome
     }
@@ -282,8 +283,8 @@ impl Queue {
         cx: &mut Context,
         topic: &PartitionState,
         op: &Operation,
-        mut taken: Vec<Taken>,
-        purpose: Purpose,
+        mut taken: Vec<TakenMessage>,
+        purpose: ReadPurpose,
     ) -> Outcome {
         op.caller.usage().queues.insert(self.key());
         if op.is_for_streams && taken.iter().any(|taken| taken.offset >= topic.log.start()) {
@@ -291,7 +292,7 @@ impl Queue {
         }
         self.callers.insert(op.id.connection, op.caller.clone());
         let mut reply_bytes = cx.reply_bytes_max();
-        if let Purpose::Reserve { request: Reserve { share_bytes_max: Some(bytes), .. }, .. } = purpose {
+        if let ReadPurpose::Reserve { request: ReserveRequest { share_bytes_max: Some(bytes), .. }, .. } = purpose {
             taken.sort_unstable_by_key(|taken| taken.offset);
             reply_bytes = reply_bytes.min(bytes);
         }
@@ -300,7 +301,7 @@ impl Queue {
         self.deliveries.spawn(cx, topic.log.in_use(), |io| async move {
             let mut read = read_taken(io, log, &op, &taken, limit, reply_bytes).await;
             read.offsets.sort_unstable();
-            Ended { op, purpose, taken, read }
+            DeliveryResult { op, purpose, taken, read }
         });
         Outcome::Blocking { reply_bytes }
     }
@@ -309,7 +310,7 @@ impl Queue {
         &mut self,
         cx: &mut Context,
         topic: &mut PartitionState,
-        Ended { op, purpose, taken, mut read }: Ended,
+        DeliveryResult { op, purpose, taken, mut read }: DeliveryResult,
     ) {
         let mut is_screened = false;
         let cancellations = self.share.cancellations();
@@ -326,7 +327,7 @@ impl Queue {
             is_screened = cx.is_serving();
         }
         if !read.undecided.is_empty() {
-            let is_undecided = |it: &Taken| read.undecided.iter().any(|offsets| offsets.contains(&it.offset.0));
+            let is_undecided = |it: &TakenMessage| read.undecided.iter().any(|offsets| offsets.contains(&it.offset.0));
             let undecided = Vec::from_iter(taken.iter().copied().filter(is_undecided));
             self.put_back(cx, &op, &undecided, &[], cx.now().after_ms(UNDECIDED_MS));
         }
@@ -342,15 +343,15 @@ impl Queue {
                 self.put_back(cx, &op, &taken, &[], cx.now());
                 cx.outbox.refuse(op.id, no_topic(topic.full_name()));
             }
-            Purpose::Reserve { request, gap, .. } if request.share_bytes_max.is_some() => {
+            ReadPurpose::Reserve { request, gap, .. } if request.share_bytes_max.is_some() => {
                 if !self.reserved(cx, topic, &op, (request, gap), &taken, read) {
                     cx.outbox.answer(op.id, Reply::no_messages());
                 }
             }
-            Purpose::Reserve { request, deadline, gap } => {
+            ReadPurpose::Reserve { request, deadline, gap } => {
                 if !self.reserved(cx, topic, &op, (request, gap), &taken, read) {
                     // Nothing could be read. If there are other messages, they are delivered now.
-                    let Reserve { max, wait_ms, lease_ms, meta, shares_reply, .. } = request;
+                    let ReserveRequest { max, wait_ms, lease_ms, meta, shares_reply, .. } = request;
                     let (topic, group) = (Some(topic.full_name().into()), self.full_name.clone());
                     let runs_again = is_screened || (op.is_in_rotation && cx.is_serving());
                     let wait_ms = if runs_again { cx.now().ms_until(deadline) } else { wait_ms };
@@ -361,17 +362,18 @@ impl Queue {
                     if runs_again {
                         cx.notify(Notice::Continue(Box::new((op, request))));
                     } else {
-                        let (causes, request) = (Vec::from([Cause::Message(self.key())]), Some(Box::new(request)));
+                        let (causes, request) =
+                            (Vec::from([WakeCondition::Message(self.key())]), Some(Box::new(request)));
                         cx.notify(Notice::Park(Box::new((op, Wait { causes, deadline: Some(deadline), request }))));
                         cx.notify(Notice::Ready(self.key()));
                     }
                 }
             }
-            Purpose::Claim(claiming) => self.claimed(cx, topic, &op, claiming, &taken, read),
+            ReadPurpose::Claim(claiming) => self.claimed(cx, topic, &op, claiming, &taken, read),
         }
         self.journal.flush(cx, &self.share);
         // The queue is not moved while messages are read.
-        topic.wake(cx, &Cause::Reads(self.key()));
+        topic.wake(cx, &WakeCondition::Reads(self.key()));
         self.changed(cx, topic);
     }
 
@@ -381,15 +383,15 @@ impl Queue {
         cx: &mut Context,
         topic: &mut PartitionState,
         op: &Operation,
-        (request, gap): (Reserve, Option<Range<Offset>>),
-        taken: &[Taken],
-        mut read: Read,
+        (request, gap): (ReserveRequest, Option<Range<Offset>>),
+        taken: &[TakenMessage],
+        mut read: ReadMessages,
     ) -> bool {
         let delivery = Delivery { at: cx.now(), size: read.offsets.len() as u32 };
         read.offsets.iter().for_each(|offset| self.share.deliver(*offset, delivery, request.lease_ms));
         // The log says which offsets are gone. Some of them were confirmed, or another consumer still has them. Each of
         // the others is lost for this queue, and belongs to exactly one gap.
-        let mut gone: Vec<Run> = Vec::new();
+        let mut gone: Vec<OffsetRun> = Vec::new();
         read.messages.narrow_gaps(|gap| {
             let lost = self.share.gone(Offset(gap.start)..Offset(gap.end), op.id);
             gone.extend(&lost);
@@ -416,9 +418,9 @@ impl Queue {
         cx: &mut Context,
         topic: &mut PartitionState,
         op: &Operation,
-        mut claiming: Claiming,
-        taken: &[Taken],
-        mut read: Read,
+        mut claiming: ClaimRequest,
+        taken: &[TakenMessage],
+        mut read: ReadMessages,
     ) {
         let now = cx.now();
         // Somebody can have confirmed a message while they were read. Then the others are read again. If the new lease
@@ -453,13 +455,13 @@ impl Queue {
         &mut self,
         cx: &mut Context,
         op: &Operation,
-        taken: &[Taken],
+        taken: &[TakenMessage],
         damaged: &[(Range<Offset>, RequestError)],
         due: Instant,
     ) {
         let is_there =
             |consumer: &Consumer| !matches!(consumer, Consumer::Connection(id) if !self.callers.contains_key(id));
-        for &Taken { offset, .. } in taken {
+        for &TakenMessage { offset, .. } in taken {
             if self.share.is_read_by(offset, op.id) {
                 let damage = damaged.iter().find(|(offsets, _)| offsets.contains(&offset));
                 self.share.put_back(offset, damage.map_or(due, |_| cx.now().after_ms(DAMAGED_MS)), is_there);
@@ -496,11 +498,11 @@ async fn read_taken(
     io: Io,
     log: LogHandle,
     op: &Operation,
-    taken: &[Taken],
+    taken: &[TakenMessage],
     Offset(limit): Offset,
     mut bytes_max: u64,
-) -> Read {
-    let (mut read, mut hint) = (Read::default(), None);
+) -> ReadMessages {
+    let (mut read, mut hint) = (ReadMessages::default(), None);
     for run in taken.chunk_by(|one, next| one.offset + 1 == next.offset) {
         let Offset(begin) = run[0].offset;
         let end = begin + run.len() as u64;
@@ -511,8 +513,8 @@ async fn read_taken(
             if bytes_max == 0 {
                 return read;
             }
-            let wanted = Wanted { next: first, limit: end.min(limit), messages_max: end - first, bytes_max, hint };
-            let mut delivered = op.caller.read(&io, &log, wanted, read::Options::default()).await;
+            let wanted = ReadRequest { next: first, limit: end.min(limit), messages_max: end - first, bytes_max, hint };
+            let mut delivered = op.caller.read(&io, &log, wanted, read::ReadOptions::default()).await;
             hint = delivered.hint;
             let gaps = Vec::from_iter(delivered.messages.gaps());
             let is_gone = |offset: &u64| gaps.iter().any(|gap| gap.contains(offset));
@@ -541,7 +543,7 @@ async fn read_taken(
 }
 
 /// Joins runs that follow each other.
-fn joined(runs: &[Run]) -> Vec<Range<u64>> {
+fn joined(runs: &[OffsetRun]) -> Vec<Range<u64>> {
     let mut joined: Vec<Range<u64>> = Vec::new();
     for (first, count) in runs {
         let end = first + u64::from(*count);

@@ -4,10 +4,10 @@
 //! others. Such a confirmation needs no force: if a crash loses it, the queue finds these offsets hidden again.
 
 use super::Queue;
-use super::lease_table::{Bounds, Reader, Taken};
-use crate::engine::api::Ticket;
+use super::lease_table::{QueueLimits, Reader, TakenMessage};
+use crate::engine::api::OperationId;
 use crate::engine::context::Context;
-use crate::engine::format::journal::Run;
+use crate::engine::format::journal::OffsetRun;
 use crate::engine::partition::topic::PartitionState;
 use crate::engine::units::{Instant, Offset};
 use alloc::vec::Vec;
@@ -33,10 +33,10 @@ impl Queue {
         topic: &PartitionState,
         max: u64,
         limit: Offset,
-        bounds: Bounds,
+        bounds: QueueLimits,
         reader: Reader<'_>,
         now: Instant,
-    ) -> Vec<Taken> {
+    ) -> Vec<TakenMessage> {
         let (mut taken, mut runs) = (Vec::new(), Vec::new());
         loop {
             let hidden = topic.log.first_hidden(self.share.next()..limit);
@@ -52,7 +52,7 @@ impl Queue {
 
     /// This operation has found that offsets are hidden.
     #[inline(never)]
-    pub(super) fn drop_hidden(&mut self, hidden: &[Range<u64>], by: Ticket) {
+    pub(super) fn drop_hidden(&mut self, hidden: &[Range<u64>], by: OperationId) {
         let mut runs = Vec::new();
         for offsets in hidden {
             runs.extend(self.share.gone(Offset(offsets.start)..Offset(offsets.end), by));
@@ -60,7 +60,7 @@ impl Queue {
         self.confirm_hidden(&runs);
     }
 
-    fn confirm_hidden(&mut self, runs: &[Run]) {
+    fn confirm_hidden(&mut self, runs: &[OffsetRun]) {
         if !runs.is_empty() {
             self.journal.push_confirm(runs, self.share.floor());
         }

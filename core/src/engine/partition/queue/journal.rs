@@ -8,16 +8,16 @@
 //! last page is forced. (Crash story: *the page that was not there yet*.)
 
 use super::lease_table::LeaseTable;
-use crate::engine::api::{Level, Ticket};
+use crate::engine::api::{Level, OperationId};
 use crate::engine::context::Context;
 use crate::engine::format::frame;
-use crate::engine::format::journal::{Run, encode_confirm};
+use crate::engine::format::journal::{OffsetRun, encode_confirm};
 use crate::engine::format::queue_state::{PAGE_ENTRIES, encode_cancellations, encode_checkpoint, encode_page};
-use crate::engine::log::admit::Appended;
-use crate::engine::log::commit::Answer;
+use crate::engine::log::admit::JournalAppend;
+use crate::engine::log::commit::PendingReply;
 use crate::engine::log::rules::Rules;
 use crate::engine::log::{Driver, LogHandle};
-use crate::engine::operation::{Cause, Outcome, Output};
+use crate::engine::operation::{Outcome, Output, WakeCondition};
 use crate::engine::units::Offset;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -27,7 +27,7 @@ use core::mem;
 pub(super) struct Journal {
     pub(super) driver: Driver,
     /// Records that have taken effect and are not in the log yet.
-    records: VecDeque<Record>,
+    records: VecDeque<WaitingRecord>,
     checkpoint: Checkpoint,
     /// The size of the last checkpoint, with its pages.
     checkpoint_bytes: u64,
@@ -41,10 +41,10 @@ pub(super) struct Journal {
 }
 
 #[derive(Default)]
-struct Record {
+struct WaitingRecord {
     bytes: Vec<u8>,
     /// The held reply of this operation is sent when the record is written.
-    awaited_by: Option<Ticket>,
+    awaited_by: Option<OperationId>,
     /// With this record all messages below this offset are confirmed.
     floor: Option<Offset>,
     /// It is written even after a checkpoint. That stores errors only in later pages, for which no reply waits.
@@ -87,22 +87,26 @@ impl Journal {
     }
 
     /// Adds a record. The held reply of `awaited_by` is sent when it is written.
-    pub(super) fn push(&mut self, bytes: Vec<u8>, awaited_by: Option<Ticket>) {
-        self.records.push_back(Record { bytes, awaited_by, ..Record::default() });
+    pub(super) fn push(&mut self, bytes: Vec<u8>, awaited_by: Option<OperationId>) {
+        self.records.push_back(WaitingRecord { bytes, awaited_by, ..WaitingRecord::default() });
     }
 
     /// Adds a record with the errors of jobs.
     pub(super) fn push_errors(&mut self, bytes: Vec<u8>) {
-        self.records.push_back(Record { bytes, has_errors: true, ..Record::default() });
+        self.records.push_back(WaitingRecord { bytes, has_errors: true, ..WaitingRecord::default() });
     }
 
     /// Adds a confirmation for which nobody waits. With it all messages below `floor` are confirmed.
-    pub(super) fn push_confirm(&mut self, runs: &[Run], floor: Offset) {
-        self.records.push_back(Record { bytes: encode_confirm(runs), floor: Some(floor), ..Record::default() });
+    pub(super) fn push_confirm(&mut self, runs: &[OffsetRun], floor: Offset) {
+        self.records.push_back(WaitingRecord {
+            bytes: encode_confirm(runs),
+            floor: Some(floor),
+            ..WaitingRecord::default()
+        });
     }
 
     /// The operations whose held replies wait for a record that is not in the log yet.
-    pub(super) fn awaited_by(&self) -> impl Iterator<Item = Ticket> {
+    pub(super) fn awaited_by(&self) -> impl Iterator<Item = OperationId> {
         self.records.iter().filter_map(|record| record.awaited_by)
     }
 
@@ -144,23 +148,23 @@ impl Journal {
         if self.checkpoint == Checkpoint::Due {
             let bytes = encode_checkpoint(&share.checkpoint(cx.io.now()), share.backlog.index());
             match self.append_now(cx, &bytes) {
-                Appended::At(at) => {
+                JournalAppend::At(at) => {
                     // It stands for the confirmations that were waiting or left out. Retention has to learn of them.
                     self.confirmed_below(share.floor(), Offset(at));
                     self.checkpoint_written(cx, Offset(at), bytes.len() as u64, share.notes_bytes());
                 }
-                Appended::Later => return,
-                Appended::Full => return self.leave_out(cx),
+                JournalAppend::Later => return,
+                JournalAppend::Full => return self.leave_out(cx),
             }
         }
         while let Some(record) = self.records.front() {
             match self.append_now(cx, &record.bytes) {
-                Appended::At(at) => {
+                JournalAppend::At(at) => {
                     self.release_when_written(Offset(at), record.awaited_by);
                     self.confirmations.extend(record.floor.map(|floor| (Offset(at), floor)));
                 }
-                Appended::Later => return,
-                Appended::Full => return self.leave_out(cx),
+                JournalAppend::Later => return,
+                JournalAppend::Full => return self.leave_out(cx),
             }
             self.records.pop_front();
         }
@@ -178,7 +182,7 @@ impl Journal {
             None => (encode_cancellations(share.cancellations()), None),
         };
         let has_more = next.is_some() || (from.is_some() && share.cancellations().stored_bytes() > 0);
-        let Appended::At(at) = self.append_now(cx, &page) else { return };
+        let JournalAppend::At(at) = self.append_now(cx, &page) else { return };
         self.checkpoint = if has_more {
             Checkpoint::Paging { base, from: next }
         } else {
@@ -198,14 +202,14 @@ impl Journal {
 
     pub(super) fn wait_for_room(&self, cx: &mut Context) -> Outcome {
         cx.pump_soon(self.log().key());
-        Outcome::wait([Cause::Room(self.log().key())])
+        Outcome::wait([WakeCondition::Room(self.log().key())])
     }
 
     /// Writes a record that has not taken effect yet, unless others have to be written first.
-    pub(super) fn append(&self, cx: &mut Context, record: &[u8]) -> Appended {
+    pub(super) fn append(&self, cx: &mut Context, record: &[u8]) -> JournalAppend {
         match self.is_behind() {
-            true if self.log().has_space() => Appended::Later,
-            true => Appended::Full,
+            true if self.log().has_space() => JournalAppend::Later,
+            true => JournalAppend::Full,
             false => self.append_now(cx, record),
         }
     }
@@ -231,7 +235,7 @@ impl Journal {
         !self.records.is_empty() || self.checkpoint == Checkpoint::Due
     }
 
-    fn append_now(&self, cx: &mut Context, record: &[u8]) -> Appended {
+    fn append_now(&self, cx: &mut Context, record: &[u8]) -> JournalAppend {
         let appended = self.log().append(record);
         if !cx.is_serving() {
             self.log().flush();
@@ -257,9 +261,9 @@ impl Journal {
         }
     }
 
-    fn release_when_written(&self, offset: Offset, operation: Option<Ticket>) {
+    fn release_when_written(&self, offset: Offset, operation: Option<OperationId>) {
         if let Some(operation) = operation {
-            self.log().wait(Level::Written, offset, operation, Answer::Held);
+            self.log().wait(Level::Written, offset, operation, PendingReply::Held);
         }
     }
 

@@ -18,14 +18,14 @@ use super::backlog::Backlog;
 use super::overdue::Overdue;
 use super::run_times::RunTimes;
 use crate::engine::api::{
-    Claim, ConsumerStatus, PendingJob, PendingState, PendingStatus, QueueStatus, RunTime, Ticket,
+    Claim, ConsumerStatus, OperationId, PendingJob, PendingState, PendingStatus, QueueStatus, RunTime,
 };
-use crate::engine::budget::account::{Account, Part};
+use crate::engine::budget::account::{Account, Reservation};
 use crate::engine::effect::ConnectionId;
 use crate::engine::event::Now;
 use crate::engine::format::backlog::Entry;
 use crate::engine::format::cancellations::Cancellations;
-use crate::engine::format::journal::{self, Dying, Kept, Reason, Replayed, Run};
+use crate::engine::format::journal::{self, JournalState, OffsetRun, PendingDeadLetter, PendingMessage, Reason};
 use crate::engine::format::queue_state::{ENTRY_BYTES, Errors, QueueState};
 use crate::engine::operation::Consumer;
 use crate::engine::units::{Instant, Offset};
@@ -38,11 +38,11 @@ use core::ops::Range;
 
 /// The state of a pending message.
 #[derive(Clone, PartialEq, Eq, Debug)]
-enum State {
+enum LeaseState {
     /// It ends with [`LeaseTable::deliver`] or [`LeaseTable::put_back`]. The delivery is not counted before.
     Reading {
         consumer: Consumer,
-        by: Ticket,
+        by: OperationId,
         claim: Option<Box<Claimed>>,
     },
     Leased {
@@ -53,7 +53,7 @@ enum State {
     Ready {
         due: Instant,
     },
-    Dying(Dying),
+    Dying(PendingDeadLetter),
 }
 
 /// The reply with which a consumer has got a message.
@@ -64,7 +64,7 @@ pub(super) struct Delivery {
     pub(super) size: u32,
 }
 
-/// What a CLAIM adds to [`State::Reading`]. Its lease begins at once, because the message was delivered before: whoever
+/// What a CLAIM adds to [`LeaseState::Reading`]. Its lease begins at once, because the message was delivered before: whoever
 /// has processed it must be able to confirm it during the read.
 #[derive(Clone, PartialEq, Eq, Debug)]
 struct Claimed {
@@ -73,26 +73,26 @@ struct Claimed {
     before: Pending,
 }
 
-impl State {
+impl LeaseState {
     /// Who has the message, or is about to get it.
     fn consumer(&self) -> Option<&Consumer> {
         match self {
-            State::Reading { consumer, .. } | State::Leased { consumer, .. } => Some(consumer),
-            State::Ready { .. } | State::Dying(_) => None,
+            LeaseState::Reading { consumer, .. } | LeaseState::Leased { consumer, .. } => Some(consumer),
+            LeaseState::Ready { .. } | LeaseState::Dying(_) => None,
         }
     }
 
     /// When its lease ends, if it has one.
     fn lease(&self) -> Option<Instant> {
         match self {
-            State::Leased { until, .. } => Some(*until),
-            State::Reading { claim: Some(claim), .. } => Some(claim.until),
+            LeaseState::Leased { until, .. } => Some(*until),
+            LeaseState::Reading { claim: Some(claim), .. } => Some(claim.until),
             _ => None,
         }
     }
 
     fn delivery(&self) -> Option<Delivery> {
-        if let State::Leased { delivery, .. } = self { Some(*delivery) } else { None }
+        if let LeaseState::Leased { delivery, .. } = self { Some(*delivery) } else { None }
     }
 
     /// When the timeout of its queue takes it from its consumer.
@@ -121,7 +121,7 @@ struct Pending {
     has_timed_out: bool,
     /// It is due, whatever its headers say.
     is_promoted: bool,
-    state: State,
+    state: LeaseState,
 }
 
 /// A message that the timeout of its queue has taken from its consumer.
@@ -140,14 +140,14 @@ const ALONE_IF_UNANSWERED: u64 = 5;
 impl Pending {
     /// One that is not at any consumer, and has never been.
     #[inline]
-    fn new(since: Instant, state: State) -> Pending {
+    fn new(since: Instant, state: LeaseState) -> Pending {
         let (deliveries, reason) = (0, Reason::Restarted);
         Pending { deliveries, reason, since, batch_limit: None, has_timed_out: false, is_promoted: false, state }
     }
 
     /// A last delivery that a restart has ended is repeated. But a limit of 1 means that no message may run twice.
     fn is_exhausted(&self, deliveries_max: Option<u64>) -> bool {
-        let was_interrupted = || self.reason == Reason::Restarted && matches!(self.state, State::Ready { .. });
+        let was_interrupted = || self.reason == Reason::Restarted && matches!(self.state, LeaseState::Ready { .. });
         deliveries_max.is_some_and(|max| u64::from(self.deliveries) >= max && (max == 1 || !was_interrupted()))
     }
 
@@ -168,7 +168,7 @@ impl Pending {
 
 /// A message that is being read for a consumer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Taken {
+pub(super) struct TakenMessage {
     pub(super) offset: Offset,
     /// Includes this delivery.
     pub(super) deliveries: u32,
@@ -178,12 +178,12 @@ pub(super) struct Taken {
 #[derive(Clone, Copy)]
 pub(super) struct Reader<'a> {
     pub(super) consumer: &'a Consumer,
-    pub(super) by: Ticket,
+    pub(super) by: OperationId,
 }
 
 /// The limits of a work queue.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Bounds {
+pub(super) struct QueueLimits {
     /// How many messages consumers may have, with those that are dying. Others that wait for a retry must not block new
     /// ones.
     pub(super) held_max: u64,
@@ -230,9 +230,9 @@ pub(super) struct LeaseTable {
     errors: Errors,
     error_bytes: u64,
     cancellations: Cancellations,
-    cancellations_memory: Part,
+    cancellations_memory: Reservation,
     /// What the pending messages take of the memory.
-    memory: Part,
+    memory: Reservation,
 }
 
 /// The memory for a pending message (P13).
@@ -262,7 +262,7 @@ impl LeaseTable {
             let left_ms = u64::try_from(kept.due_ms.saturating_sub(now.wall_ms)).unwrap_or(0);
             let left_ms = left_ms.min(kept.delay_ms).min(delay_ms_max);
             let due = if left_ms == 0 { Instant::ZERO } else { since.after_ms(left_ms) };
-            let state = kept.dying.map_or(State::Ready { due }, State::Dying);
+            let state = kept.dying.map_or(LeaseState::Ready { due }, LeaseState::Dying);
             let (deliveries, is_promoted) = (kept.deliveries, kept.due_ms == Entry::PROMOTED_AT_MS);
             share.insert(Offset(*offset), Pending { deliveries, is_promoted, ..Pending::new(since, state) });
         }
@@ -277,22 +277,22 @@ impl LeaseTable {
     }
 
     /// The state that must survive a restart.
-    pub(super) fn checkpoint(&self, now: Now) -> Replayed {
+    pub(super) fn checkpoint(&self, now: Now) -> JournalState {
         debug_assert!(self.are_indexes_exact(), "each pending message is in the index of its state alone");
         let kept = |pending: &Pending| {
-            let mut kept = Kept { deliveries: pending.deliveries, ..Kept::default() };
+            let mut kept = PendingMessage { deliveries: pending.deliveries, ..PendingMessage::default() };
             match pending.state {
-                State::Dying(dying) => kept.dying = Some(dying),
+                LeaseState::Dying(dying) => kept.dying = Some(dying),
                 _ if pending.is_promoted && pending.deliveries == 0 => kept.due_ms = Entry::PROMOTED_AT_MS,
-                State::Ready { due } if due.0 > now.monotonic_ns => {
+                LeaseState::Ready { due } if due.0 > now.monotonic_ns => {
                     kept.due_ms = now.wall_ms.saturating_add_unsigned(Instant(now.monotonic_ns).ms_until(due));
                 }
-                State::Ready { .. } | State::Reading { .. } | State::Leased { .. } => {}
+                LeaseState::Ready { .. } | LeaseState::Reading { .. } | LeaseState::Leased { .. } => {}
             }
             kept
         };
         let pending = self.pending.iter().map(|(offset, pending)| (offset.0, kept(pending))).collect();
-        Replayed { next: self.next.0, pending, sequence: self.sequence }
+        JournalState { next: self.next.0, pending, sequence: self.sequence }
     }
 
     /// No message from this offset on was ever delivered.
@@ -317,7 +317,7 @@ impl LeaseTable {
     }
 
     /// Whether a message below `limit` could be delivered now.
-    pub(super) fn has_ready(&self, limit: Offset, bounds: Bounds, now: Instant) -> bool {
+    pub(super) fn has_ready(&self, limit: Offset, bounds: QueueLimits, now: Instant) -> bool {
         let has_new = self.next < limit || self.backlog.ready() > 0;
         self.next_again(bounds, now).is_some() || (has_new && self.room_for_new(bounds) > 0)
     }
@@ -333,12 +333,12 @@ impl LeaseTable {
     }
 
     /// How many messages can be delivered for the first time.
-    pub(super) fn room_for_new(&self, bounds: Bounds) -> u64 {
+    pub(super) fn room_for_new(&self, bounds: QueueLimits) -> u64 {
         bounds.held_max.saturating_sub(self.held()).min(bounds.pending_max.saturating_sub(self.pending()))
     }
 
     /// The message that is delivered again next. Dead letters that wait for their topic don't hold it back.
-    fn next_again(&self, bounds: Bounds, now: Instant) -> Option<Offset> {
+    fn next_again(&self, bounds: QueueLimits, now: Instant) -> Option<Offset> {
         let has_room = self.held() - (self.dying.len() as u64) < bounds.held_max;
         self.ready.first().filter(|(due, _)| *due <= now && has_room).map(|(_, offset)| *offset)
     }
@@ -400,14 +400,14 @@ impl LeaseTable {
     }
 
     /// Makes messages of the backlog pending, until [`LeaseTable::take`] finds `max`. Returns their offsets, in order.
-    pub(super) fn take_from_backlog(&mut self, max: u64, bounds: Bounds, now: Instant) -> Vec<u64> {
+    pub(super) fn take_from_backlog(&mut self, max: u64, bounds: QueueLimits, now: Instant) -> Vec<u64> {
         let due = self.ready.iter().take(max as usize).take_while(|(due, _)| *due <= now).count() as u64;
         let count = (max - due).min(self.room_for_new(bounds)).min(bounds.held_max.saturating_sub(self.held() + due));
         let mut offsets = Vec::new();
         // The times keep their order.
         for due in 0..count {
             let Some((offset, is_promoted)) = self.backlog.take() else { break };
-            let state = State::Ready { due: Instant(due).min(now) };
+            let state = LeaseState::Ready { due: Instant(due).min(now) };
             self.insert(offset, Pending { is_promoted, ..Pending::new(now, state) });
             offsets.push(offset.0);
         }
@@ -422,14 +422,14 @@ impl LeaseTable {
     /// Whether it is pending, but goes to the backlog if it turns out to be scheduled.
     pub(super) fn may_be_deferred(&self, offset: Offset) -> bool {
         self.pending.get(&offset).is_some_and(|pending| {
-            pending.deliveries == 0 && !pending.is_promoted && !matches!(pending.state, State::Dying(_))
+            pending.deliveries == 0 && !pending.is_promoted && !matches!(pending.state, LeaseState::Dying(_))
         })
     }
 
     /// Whether the message waits for a consumer, or for its time.
     pub(super) fn can_cancel(&self, offset: Offset) -> bool {
         match self.pending.get(&offset) {
-            Some(pending) => matches!(pending.state, State::Ready { .. }),
+            Some(pending) => matches!(pending.state, LeaseState::Ready { .. }),
             None => self.backlog.index().get(offset.0).is_some(),
         }
     }
@@ -458,17 +458,17 @@ impl LeaseTable {
         &mut self,
         max: u64,
         limit: Offset,
-        bounds: Bounds,
+        bounds: QueueLimits,
         reader: Reader<'_>,
         now: Instant,
-    ) -> Vec<Taken> {
+    ) -> Vec<TakenMessage> {
         let mut taken = Vec::new();
         while (taken.len() as u64) < max {
             let (offset, before) = match self.next_again(bounds, now) {
                 Some(offset) => (offset, self.remove(offset).expect("it was just seen")),
                 None if self.next < limit && self.room_for_new(bounds) > 0 => {
                     self.next = self.next + 1;
-                    (self.next - 1, Pending::new(now, State::Ready { due: Instant::ZERO }))
+                    (self.next - 1, Pending::new(now, LeaseState::Ready { due: Instant::ZERO }))
                 }
                 None => break,
             };
@@ -489,12 +489,12 @@ impl LeaseTable {
         shares_reply: bool,
         reader: Reader<'_>,
         Range { start: now, end: until }: Range<Instant>,
-    ) -> Vec<Taken> {
+    ) -> Vec<TakenMessage> {
         let is_wanted = |pending: &Pending| {
             let is_free = match &pending.state {
-                State::Leased { consumer, .. } => !claim.own || consumer == reader.consumer,
-                State::Ready { due } => !claim.own && *due <= now,
-                State::Reading { .. } | State::Dying(_) => false,
+                LeaseState::Leased { consumer, .. } => !claim.own || consumer == reader.consumer,
+                LeaseState::Ready { due } => !claim.own && *due <= now,
+                LeaseState::Reading { .. } | LeaseState::Dying(_) => false,
             };
             is_free && now.ms_since(pending.since) >= claim.idle_ms
         };
@@ -542,20 +542,20 @@ impl LeaseTable {
         reader: Reader<'_>,
         now: Instant,
         claim: Option<Box<Claimed>>,
-    ) -> Taken {
+    ) -> TakenMessage {
         debug_assert!(
-            matches!((&before.state, &claim), (State::Ready { .. }, _) | (State::Leased { .. }, Some(_))),
+            matches!((&before.state, &claim), (LeaseState::Ready { .. }, _) | (LeaseState::Leased { .. }, Some(_))),
             "only a CLAIM takes a message from a consumer, and nothing takes one that is being read or dying (P15)"
         );
-        let state = State::Reading { consumer: reader.consumer.clone(), by: reader.by, claim };
+        let state = LeaseState::Reading { consumer: reader.consumer.clone(), by: reader.by, claim };
         self.insert(offset, Pending { since: now, state, ..*before });
-        Taken { offset, deliveries: before.deliveries.saturating_add(1) }
+        TakenMessage { offset, deliveries: before.deliveries.saturating_add(1) }
     }
 
     /// Whether the message is still being read for this operation. One that is claimed can be confirmed meanwhile, or lose
     /// its lease.
-    pub(super) fn is_read_by(&self, offset: Offset, operation: Ticket) -> bool {
-        matches!(self.pending.get(&offset), Some(Pending { state: State::Reading { by, .. }, .. }) if *by == operation)
+    pub(super) fn is_read_by(&self, offset: Offset, operation: OperationId) -> bool {
+        matches!(self.pending.get(&offset), Some(Pending { state: LeaseState::Reading { by, .. }, .. }) if *by == operation)
     }
 
     /// The message was read, and goes to its consumer. If it has no lease yet, it gets one of `lease_ms`.
@@ -567,7 +567,8 @@ impl LeaseTable {
     /// The same for a claim that counts no delivery. Redis's consumers extend their leases in this way, so it neither
     /// restarts the timeout nor takes a message back after it. Returns whether the consumer has got it.
     pub(super) fn reassign(&mut self, offset: Offset, now: Instant, size: u32) -> bool {
-        let Pending { state: State::Reading { claim: Some(claim), .. }, has_timed_out, .. } = &self.pending[&offset]
+        let Pending { state: LeaseState::Reading { claim: Some(claim), .. }, has_timed_out, .. } =
+            &self.pending[&offset]
         else {
             panic!("offset {offset} is not being claimed")
         };
@@ -583,7 +584,7 @@ impl LeaseTable {
     fn lease_counting(&mut self, offset: Offset, delivery: Delivery, lease_ms: u64, deliveries: u32) {
         let pending = self.pending.get_mut(&offset).expect("it is being read");
         (pending.deliveries, pending.has_timed_out) = (pending.deliveries.saturating_add(deliveries), false);
-        let State::Reading { consumer, claim, .. } = &pending.state else {
+        let LeaseState::Reading { consumer, claim, .. } = &pending.state else {
             panic!("offset {offset} is not being read")
         };
         let until = claim.as_ref().map_or(delivery.at.after_ms(lease_ms), |claim| claim.until);
@@ -591,13 +592,13 @@ impl LeaseTable {
             Some(_) => _ = self.leases.remove(&(until, offset)),
             None => pending.since = delivery.at,
         }
-        pending.state = State::Leased { consumer: consumer.clone(), until, delivery };
+        pending.state = LeaseState::Leased { consumer: consumer.clone(), until, delivery };
         self.leases.insert((pending.state.end(self.timeout_ms).expect("it has a lease"), offset));
     }
 
     /// Whether a message from this offset on is being read.
     pub(super) fn is_reading_from(&self, from: Offset) -> bool {
-        self.pending.range(from..).any(|(_, pending)| matches!(pending.state, State::Reading { .. }))
+        self.pending.range(from..).any(|(_, pending)| matches!(pending.state, LeaseState::Reading { .. }))
     }
 
     /// No message from this offset on was delivered, and all before it were. Those below `kept_below` stay pending.
@@ -614,8 +615,8 @@ impl LeaseTable {
     /// still is. Every other can be delivered from `due` on.
     pub(super) fn put_back(&mut self, offset: Offset, due: Instant, is_there: impl Fn(&Consumer) -> bool) {
         let pending = self.remove(offset).expect("it is being read");
-        let State::Reading { claim, .. } = pending.state else { panic!("offset {offset} is not being read") };
-        let state = State::Ready { due };
+        let LeaseState::Reading { claim, .. } = pending.state else { panic!("offset {offset} is not being read") };
+        let state = LeaseState::Ready { due };
         let back = match claim {
             Some(claim) if claim.before.state.consumer().is_none_or(is_there) => claim.before,
             Some(_) => Pending { reason: Reason::Disconnected, state, ..pending },
@@ -626,11 +627,11 @@ impl LeaseTable {
 
     /// These messages are no longer in the log. Removes them from the queue too, and returns those that were removed,
     /// including messages that were never delivered. Those that a consumer has, or that another operation reads, stay.
-    pub(super) fn gone(&mut self, offsets: Range<Offset>, operation: Ticket) -> Vec<Run> {
+    pub(super) fn gone(&mut self, offsets: Range<Offset>, operation: OperationId) -> Vec<OffsetRun> {
         let is_lost = |pending: &Pending| match &pending.state {
-            State::Reading { by, .. } => *by == operation,
-            State::Ready { .. } => true,
-            State::Leased { .. } | State::Dying(_) => false,
+            LeaseState::Reading { by, .. } => *by == operation,
+            LeaseState::Ready { .. } => true,
+            LeaseState::Leased { .. } | LeaseState::Dying(_) => false,
         };
         let lost = self.pending.range(offsets.clone()).filter(|(_, pending)| is_lost(pending));
         let lost: Vec<u64> = lost.map(|(offset, _)| offset.0).collect();
@@ -643,7 +644,7 @@ impl LeaseTable {
     }
 
     /// The offsets from `next` up to `end` have no messages. Returns them.
-    pub(super) fn skip_to(&mut self, end: Offset) -> Vec<Run> {
+    pub(super) fn skip_to(&mut self, end: Offset) -> Vec<OffsetRun> {
         let mut runs = Vec::new();
         // There can be very many, so use as few runs as possible.
         while self.next < end {
@@ -666,7 +667,7 @@ impl LeaseTable {
     /// Whether the message was delivered and is not confirmed, whoever has it.
     pub(super) fn is_unconfirmed(&self, offset: Offset) -> bool {
         self.pending.get(&offset).is_some_and(|pending| match &pending.state {
-            State::Ready { .. } => pending.deliveries > 0,
+            LeaseState::Ready { .. } => pending.deliveries > 0,
             state => state.lease().is_some(),
         })
     }
@@ -684,13 +685,13 @@ impl LeaseTable {
 
     /// Whether the message was given back, or set aside because it is damaged, and can't be delivered yet.
     pub(super) fn is_delayed(&self, offset: Offset, now: Instant) -> bool {
-        matches!(self.pending.get(&offset), Some(Pending { state: State::Ready { due }, .. }) if *due > now)
+        matches!(self.pending.get(&offset), Some(Pending { state: LeaseState::Ready { due }, .. }) if *due > now)
     }
 
     /// A pending message can be delivered from `due` on.
     pub(super) fn postpone(&mut self, offset: Offset, due: Instant) {
         if let Some(pending) = self.remove(offset) {
-            self.insert(offset, Pending { state: State::Ready { due }, ..pending });
+            self.insert(offset, Pending { state: LeaseState::Ready { due }, ..pending });
         }
     }
 
@@ -726,7 +727,7 @@ impl LeaseTable {
         let pending = self.remove(offset).expect("it has a holder");
         // A claim may be reading it.
         let delivery = pending.state.delivery().unwrap_or(Delivery { at: pending.since, size: 1 });
-        self.insert(offset, Pending { since: now, state: State::Leased { consumer, until, delivery }, ..pending });
+        self.insert(offset, Pending { since: now, state: LeaseState::Leased { consumer, until, delivery }, ..pending });
     }
 
     /// It also holds for the messages that consumers have already.
@@ -753,7 +754,7 @@ impl LeaseTable {
         // An ABORT has chosen its delay, and a message that was stolen has not failed.
         let has_failed = matches!(reason, Reason::Expired | Reason::Disconnected);
         let due = if has_failed { due.after_ms(self.backoff.delay_ms(pending.deliveries)) } else { due };
-        let pending = Pending { reason, state: State::Ready { due }, ..pending };
+        let pending = Pending { reason, state: LeaseState::Ready { due }, ..pending };
         if pending.is_exhausted(deliveries_max) { self.die(offset, pending) } else { self.insert(offset, pending) }
     }
 
@@ -768,7 +769,7 @@ impl LeaseTable {
                 Some(until),
                 "only the current lease of a message expires (P15)"
             );
-            if let Pending { since, state: State::Leased { consumer, .. }, .. } = pending {
+            if let Pending { since, state: LeaseState::Leased { consumer, .. }, .. } = pending {
                 self.overdue.note_expired(consumer, until.ms_since(*since), now);
             }
             match pending.state.delivery().filter(|_| pending.state.deadline(self.timeout_ms) == Some(until)) {
@@ -790,7 +791,7 @@ impl LeaseTable {
             let limit = u64::from(batch_size).div_ceil(BATCH_FACTOR);
             (due, pending.batch_limit) = (now, NonZeroU8::new(limit.try_into().unwrap_or(u8::MAX)));
         }
-        let pending = Pending { reason: Reason::Expired, state: State::Ready { due }, ..pending };
+        let pending = Pending { reason: Reason::Expired, state: LeaseState::Ready { due }, ..pending };
         if pending.is_exhausted(deliveries_max) { self.die(offset, pending) } else { self.insert(offset, pending) }
     }
 
@@ -803,7 +804,7 @@ impl LeaseTable {
         now: Instant,
         deliveries_max: Option<u64>,
     ) {
-        let is_being_read = |offset: &Offset| matches!(self.pending[offset].state, State::Reading { by, claim: None, .. } if by.connection == connection);
+        let is_being_read = |offset: &Offset| matches!(self.pending[offset].state, LeaseState::Reading { by, claim: None, .. } if by.connection == connection);
         for offset in self.owned.get(consumer).into_iter().flatten().copied().filter(is_being_read).collect::<Vec<_>>()
         {
             self.put_back(offset, Instant::ZERO, |_| true);
@@ -835,9 +836,9 @@ impl LeaseTable {
     // ---- dead letters ----
 
     /// The messages on their way to the dead letters.
-    pub(super) fn dying(&self) -> impl Iterator<Item = (Offset, Dying)> + '_ {
+    pub(super) fn dying(&self) -> impl Iterator<Item = (Offset, PendingDeadLetter)> + '_ {
         let dying_of = |offset: &Offset| match self.pending[offset].state {
-            State::Dying(dying) => (*offset, dying),
+            LeaseState::Dying(dying) => (*offset, dying),
             _ => unreachable!("the set says what the map says"),
         };
         self.dying.iter().map(dying_of)
@@ -884,19 +885,19 @@ impl LeaseTable {
     }
 
     /// A pending message becomes a dead letter, however often it was delivered.
-    pub(super) fn give_up(&mut self, offset: Offset, reason: Reason) -> Dying {
+    pub(super) fn give_up(&mut self, offset: Offset, reason: Reason) -> PendingDeadLetter {
         let pending = self.remove(offset).expect("it is pending");
-        let dying = Dying { sequence: self.sequence, reason };
+        let dying = PendingDeadLetter { sequence: self.sequence, reason };
         self.die(offset, Pending { reason, ..pending });
         dying
     }
 
     fn die(&mut self, offset: Offset, pending: Pending) {
-        assert!(!matches!(pending.state, State::Dying(_)), "a message becomes one dead letter (P16)");
-        let dying = Dying { sequence: self.sequence, reason: pending.reason };
+        assert!(!matches!(pending.state, LeaseState::Dying(_)), "a message becomes one dead letter (P16)");
+        let dying = PendingDeadLetter { sequence: self.sequence, reason: pending.reason };
         self.sequence = self.sequence.wrapping_add(1);
         self.failed_below = self.failed_below.max(offset + 1);
-        self.insert(offset, Pending { state: State::Dying(dying), ..pending });
+        self.insert(offset, Pending { state: LeaseState::Dying(dying), ..pending });
     }
 
     // ---- lists ----
@@ -907,7 +908,7 @@ impl LeaseTable {
         let removed = self.pending.range(..start).map(|(_, pending)| pending);
         let damaged = self.damaged.range(start..).map(|offset| &self.pending[offset]);
         let due = removed.chain(damaged).filter_map(|pending| match pending.state {
-            State::Ready { due } => Some(due),
+            LeaseState::Ready { due } => Some(due),
             _ => None,
         });
         let (lost_delayed, lost_ready): (Vec<Instant>, Vec<Instant>) = due.partition(|due| *due > now);
@@ -940,17 +941,18 @@ impl LeaseTable {
         };
         self.pending.range(from..).filter(is_meant).map(move |(offset, pending)| {
             let state = match &pending.state {
-                State::Reading { consumer, .. } | State::Leased { consumer, .. } => {
+                LeaseState::Reading { consumer, .. } | LeaseState::Leased { consumer, .. } => {
                     let ((connection, peer), end) = (shown(consumer), pending.state.end(self.timeout_ms));
                     PendingState::Reserved { connection, peer, left_ms: now.ms_until(end.unwrap_or(Instant::NEVER)) }
                 }
-                State::Ready { due } => PendingState::Ready { due_ms: now.ms_until(*due) },
-                State::Dying(_) => PendingState::Dying,
+                LeaseState::Ready { due } => PendingState::Ready { due_ms: now.ms_until(*due) },
+                LeaseState::Dying(_) => PendingState::Dying,
             };
             let status = PendingStatus {
                 offset: offset.0,
                 // To others, a message that a RESERVE is reading looks delivered, with a lease that has no end yet.
-                deliveries: pending.deliveries + u32::from(matches!(pending.state, State::Reading { claim: None, .. })),
+                deliveries: pending.deliveries
+                    + u32::from(matches!(pending.state, LeaseState::Reading { claim: None, .. })),
                 idle_ms: now.ms_since(pending.since),
                 error: self.errors.get(&offset.0).cloned(),
                 state,
@@ -994,11 +996,11 @@ impl LeaseTable {
         let mut leased = 0;
         for (offset, Pending { state, .. }) in &self.pending {
             let is_indexed = match state {
-                State::Reading { consumer, .. } | State::Leased { consumer, .. } => {
+                LeaseState::Reading { consumer, .. } | LeaseState::Leased { consumer, .. } => {
                     self.owned.get(consumer).is_some_and(|owned| owned.contains(offset))
                 }
-                State::Ready { due } => self.ready.contains(&(*due, *offset)),
-                State::Dying(_) => self.dying.contains(offset),
+                LeaseState::Ready { due } => self.ready.contains(&(*due, *offset)),
+                LeaseState::Dying(_) => self.dying.contains(offset),
             };
             if !is_indexed || state.end(self.timeout_ms).is_some_and(|until| !self.leases.contains(&(until, *offset))) {
                 return false;
@@ -1011,12 +1013,14 @@ impl LeaseTable {
 
     fn insert(&mut self, offset: Offset, pending: Pending) {
         let is_new = match &pending.state {
-            State::Reading { consumer, .. } | State::Leased { consumer, .. } => match self.owned.get_mut(consumer) {
-                Some(owned) => owned.insert(offset),
-                None => self.owned.insert(consumer.clone(), BTreeSet::from([offset])).is_none(),
-            },
-            State::Ready { due } => self.ready.insert((*due, offset)),
-            State::Dying(_) => self.dying.insert(offset),
+            LeaseState::Reading { consumer, .. } | LeaseState::Leased { consumer, .. } => {
+                match self.owned.get_mut(consumer) {
+                    Some(owned) => owned.insert(offset),
+                    None => self.owned.insert(consumer.clone(), BTreeSet::from([offset])).is_none(),
+                }
+            }
+            LeaseState::Ready { due } => self.ready.insert((*due, offset)),
+            LeaseState::Dying(_) => self.dying.insert(offset),
         };
         debug_assert!(is_new, "a message that is not pending is in no index");
         if let Some(until) = pending.state.end(self.timeout_ms) {
@@ -1031,12 +1035,12 @@ impl LeaseTable {
         let pending = self.pending.remove(&offset)?;
         self.memory.set(self.pending() * PENDING_BYTES + self.error_bytes);
         match &pending.state {
-            State::Reading { consumer, .. } | State::Leased { consumer, .. } => {
+            LeaseState::Reading { consumer, .. } | LeaseState::Leased { consumer, .. } => {
                 let owned = self.owned.get_mut(consumer).expect("the sets say what the map says");
                 owned.remove(&offset) && owned.is_empty() && self.owned.remove(consumer).is_some()
             }
-            State::Ready { due } => self.ready.remove(&(*due, offset)),
-            State::Dying(_) => self.dying.remove(&offset),
+            LeaseState::Ready { due } => self.ready.remove(&(*due, offset)),
+            LeaseState::Dying(_) => self.dying.remove(&offset),
         };
         if let Some(until) = pending.state.end(self.timeout_ms) {
             let had_lease = self.leases.remove(&(until, offset));
@@ -1050,11 +1054,11 @@ impl LeaseTable {
 mod tests {
     use super::*;
 
-    const BOUNDS: Bounds = Bounds { held_max: 10, pending_max: 10, deliveries_max: None };
+    const BOUNDS: QueueLimits = QueueLimits { held_max: 10, pending_max: 10, deliveries_max: None };
     const NOW: Now = Now { monotonic_ns: 5, wall_ms: 0 };
 
-    fn ticket(connection: u64) -> Ticket {
-        Ticket { connection: ConnectionId(connection), request: 0 }
+    fn ticket(connection: u64) -> OperationId {
+        OperationId { connection: ConnectionId(connection), request: 0 }
     }
 
     fn consumer(connection: u64) -> Consumer {
@@ -1072,7 +1076,7 @@ mod tests {
         share
     }
 
-    fn claim(share: &mut LeaseTable, connection: u64, only: &[u64]) -> Vec<Taken> {
+    fn claim(share: &mut LeaseTable, connection: u64, only: &[u64]) -> Vec<TakenMessage> {
         let claim = Claim { own: false, idle_ms: 0, from: 0, max: 9, only: only.to_vec() };
         let reader = Reader { consumer: &consumer(connection), by: ticket(connection) };
         share.claim(&claim, None, false, reader, Instant(5)..Instant(99))
@@ -1101,7 +1105,7 @@ mod tests {
     fn p15_a_message_is_read_for_one_operation_at_a_time() {
         let mut share = reading(2);
         share.deliver(Offset(1), alone_at(0), 99);
-        assert_eq!(claim(&mut share, 2, &[0, 1, 1]), [Taken { offset: Offset(1), deliveries: 2 }]);
+        assert_eq!(claim(&mut share, 2, &[0, 1, 1]), [TakenMessage { offset: Offset(1), deliveries: 2 }]);
         assert_eq!(claim(&mut share, 3, &[]), []);
         assert!(share.is_read_by(Offset(0), ticket(1)) && share.is_read_by(Offset(1), ticket(2)));
     }
@@ -1123,7 +1127,8 @@ mod tests {
 
     #[test]
     fn p13_messages_that_wait_for_a_retry_count_only_towards_all_that_are_pending() {
-        let (mut share, bounds) = (LeaseTable::default(), Bounds { held_max: 2, pending_max: 5, deliveries_max: None });
+        let (mut share, bounds) =
+            (LeaseTable::default(), QueueLimits { held_max: 2, pending_max: 5, deliveries_max: None });
         let reader = Reader { consumer: &consumer(1), by: ticket(1) };
         for expected in [2, 2, 1, 0] {
             let taken = share.take(9, Offset(9), bounds, reader, Instant(0));

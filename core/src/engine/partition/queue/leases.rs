@@ -5,18 +5,18 @@
 use super::Queue;
 use super::lease_table::TimedOut;
 use crate::engine::api::{Level, Reply};
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::frame::Kind;
-use crate::engine::format::journal::{self, Dying, Reason, Run};
+use crate::engine::format::journal::{self, OffsetRun, PendingDeadLetter, Reason};
 use crate::engine::format::layout;
 use crate::engine::format::queue_state::Extension;
 use crate::engine::io::LogKey;
 use crate::engine::log::LogHandle;
-use crate::engine::log::admit::Appended;
-use crate::engine::log::commit::Answer;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output};
+use crate::engine::log::admit::JournalAppend;
+use crate::engine::log::commit::PendingReply;
+use crate::engine::operation::{HandlerResult, Operation, Outcome, Output, WakeCondition};
 use crate::engine::partition::topic::PartitionState;
 use crate::engine::units::Offset;
 use alloc::collections::BTreeSet;
@@ -56,10 +56,10 @@ impl Queue {
         let Some(at) = self.append_confirmation(cx, &offsets, None)? else { return Ok(self.journal.wait_for_room(cx)) };
         let count = offsets.len() as u64;
         let answer = if level.is_some_and(|level| level.definition().needs_copies) {
-            Answer::Confirmed { count }
+            PendingReply::Confirmed { count }
         } else {
             cx.outbox.push(op.id, Output::Held(confirmed(count)));
-            Answer::Held
+            PendingReply::Held
         };
         self.log().gather(&mut op.caller.usage().batch);
         self.log().wait(Level::Durable, at, op.id, answer);
@@ -73,7 +73,7 @@ impl Queue {
         &mut self,
         cx: &mut Context,
         offsets: &[Offset],
-        mark: Option<Run>,
+        mark: Option<OffsetRun>,
     ) -> Result<Option<Offset>, RequestError> {
         self.journal.flush(cx, &self.share);
         let mut runs = journal::runs(offsets.iter().map(|offset| offset.0));
@@ -82,9 +82,9 @@ impl Queue {
         }
         let record = journal::encode_confirm(&runs);
         match self.journal.append(cx, &record) {
-            Appended::At(at) => Ok(Some(Offset(at))),
-            Appended::Later => Ok(None),
-            Appended::Full => Err(self.no_room()),
+            JournalAppend::At(at) => Ok(Some(Offset(at))),
+            JournalAppend::Later => Ok(None),
+            JournalAppend::Full => Err(self.no_room()),
         }
     }
 
@@ -116,7 +116,7 @@ impl Queue {
         op: &Operation,
         (named, any): (&[u64], bool),
         confirmed: &mut BTreeSet<(LogKey, Offset)>,
-    ) -> Result<Result<Confirmation, Cause>, RequestError> {
+    ) -> Result<Result<Confirmation, WakeCondition>, RequestError> {
         let mut offsets: Vec<Offset> = named.iter().copied().map(Offset).collect();
         offsets.sort_unstable();
         if !any {
@@ -133,7 +133,7 @@ impl Queue {
             return Err(RequestError::new(Code::NotReserved, message));
         }
         if self.journal.flush_or_wait(cx, &self.share).is_some() {
-            return Ok(Err(Cause::Room(self.key())));
+            return Ok(Err(WakeCondition::Room(self.key())));
         }
         if self.journal.is_behind() {
             return Err(self.no_room());
@@ -174,10 +174,10 @@ impl Queue {
         let delay_ms = delay_ms.unwrap_or_else(|| self.share.backoff.delay_ms(deliveries));
         // The error of a dead letter is freed soon.
         let is_last = self.deliveries_max(topic).is_some_and(|max| u64::from(deliveries) >= max);
-        if let Some(error) = error.filter(|_| is_last || !cx.memory.is_tight(Use::State)) {
+        if let Some(error) = error.filter(|_| is_last || !cx.memory.is_tight(MemoryCategory::State)) {
             let record = Extension::Notes { page: 0..0, entries: Vec::new(), errors: Vec::from([(offset.0, error)]) };
             // If it waited, a checkpoint could take its place. That says that the message is dying, but not why.
-            if self.journal.append(cx, &record.encode()) == Appended::Later {
+            if self.journal.append(cx, &record.encode()) == JournalAppend::Later {
                 return Ok(self.journal.wait_for_room(cx));
             }
             self.share.note_error(offset, error);
@@ -208,22 +208,22 @@ impl Queue {
         if self.share.errors().get(&offset.0).is_none_or(|noted| **noted != *error) {
             let note = Extension::Notes { page: 0..0, entries: Vec::new(), errors: Vec::from([(offset.0, error)]) };
             match self.journal.append(cx, &note.encode()) {
-                Appended::At(_) => self.share.note_error(offset, error),
-                Appended::Later => return Ok(self.journal.wait_for_room(cx)),
-                Appended::Full => return Err(self.no_room_for("the failure", "nothing was rejected")),
+                JournalAppend::At(_) => self.share.note_error(offset, error),
+                JournalAppend::Later => return Ok(self.journal.wait_for_room(cx)),
+                JournalAppend::Full => return Err(self.no_room_for("the failure", "nothing was rejected")),
             }
         }
-        let dying = Dying { sequence: self.share.died() as u32, reason: Reason::Aborted };
+        let dying = PendingDeadLetter { sequence: self.share.died() as u32, reason: Reason::Aborted };
         match self.journal.append(cx, &journal::encode_dying(offset.0, dying)) {
-            Appended::At(at) => {
+            JournalAppend::At(at) => {
                 self.share.give_up(offset, Reason::Aborted);
                 cx.outbox.push(op.id, Output::Held(Reply::Rejected { offset: offset.0 }));
-                self.log().wait(Level::Durable, Offset(at), op.id, Answer::Held);
+                self.log().wait(Level::Durable, Offset(at), op.id, PendingReply::Held);
                 self.changed(cx, topic);
                 Ok(Outcome::Pending)
             }
-            Appended::Later => Ok(self.journal.wait_for_room(cx)),
-            Appended::Full => Err(self.no_room_for("the failure", "nothing was rejected")),
+            JournalAppend::Later => Ok(self.journal.wait_for_room(cx)),
+            JournalAppend::Full => Err(self.no_room_for("the failure", "nothing was rejected")),
         }
     }
 
@@ -231,7 +231,7 @@ impl Queue {
     pub(super) fn expire(&mut self, cx: &mut Context, topic: &PartitionState) {
         for TimedOut { offset, had_company } in self.share.expire(cx.now(), self.deliveries_max(topic)) {
             // The error of a dead letter is freed soon.
-            if !self.share.is_dying(offset) && (had_company || cx.memory.is_tight(Use::State)) {
+            if !self.share.is_dying(offset) && (had_company || cx.memory.is_tight(MemoryCategory::State)) {
                 continue;
             }
             let who = if had_company { "its batch " } else { "" };

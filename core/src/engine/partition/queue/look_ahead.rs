@@ -12,7 +12,7 @@
 use super::Queue;
 use super::delivery::DAMAGED_MS;
 use crate::engine::api::Item;
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::context::tasks::Tasks;
@@ -21,11 +21,11 @@ use crate::engine::error::RequestError;
 use crate::engine::format::backlog::Entry;
 use crate::engine::format::journal;
 use crate::engine::format::queue_state::Extension;
-use crate::engine::io::{Home, Io, LogKey, TaskId};
+use crate::engine::io::{Io, LogKey, TaskId, TaskOwner};
 use crate::engine::log::LogHandle;
-use crate::engine::log::admit::Appended;
-use crate::engine::log::read::{self, Wanted};
-use crate::engine::operation::Cause;
+use crate::engine::log::admit::JournalAppend;
+use crate::engine::log::read::{self, ReadRequest};
+use crate::engine::operation::WakeCondition;
 use crate::engine::partition::topic::{PartitionState, report_damage};
 use crate::engine::units::{Instant, Offset};
 use alloc::format;
@@ -52,17 +52,17 @@ pub(super) struct LookAhead {
     pub(super) suspected: Offset,
     /// A CANCEL needs the messages below this offset in the backlog.
     pub(super) needed: Offset,
-    tasks: Tasks<Found>,
+    tasks: Tasks<LookAheadResult>,
     /// What waits for room in the journal.
-    found: Found,
+    found: LookAheadResult,
     is_disk_full: bool,
     /// The loss of scheduled messages below this offset was reported.
     reported: Offset,
-    unreadable: Option<Unreadable>,
+    unreadable: Option<UnreadableMessages>,
 }
 
 /// The messages at which a queue with an order has stopped to look.
-struct Unreadable {
+struct UnreadableMessages {
     offsets: Range<Offset>,
     error: RequestError,
     pause_ms: u64,
@@ -70,7 +70,7 @@ struct Unreadable {
 }
 
 #[derive(Default)]
-struct Found {
+struct LookAheadResult {
     entries: Vec<Entry>,
     /// Those of them that are hidden, or for another queue.
     foreign: Vec<u64>,
@@ -78,7 +78,7 @@ struct Found {
     damaged: Option<(Range<Offset>, RequestError)>,
 }
 
-impl Found {
+impl LookAheadResult {
     fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
@@ -89,8 +89,8 @@ impl LookAhead {
         LookAhead {
             suspected: Offset(0),
             needed: Offset(0),
-            tasks: Tasks::new(Home::Log(journal)),
-            found: Found::default(),
+            tasks: Tasks::new(TaskOwner::Log(journal)),
+            found: LookAheadResult::default(),
             is_disk_full: false,
             reported: Offset(0),
             unreadable: None,
@@ -101,7 +101,7 @@ impl LookAhead {
         !self.tasks.is_empty()
     }
 
-    /// Whether more messages will be in the backlog soon. [`Cause::Reads`] says when.
+    /// Whether more messages will be in the backlog soon. [`WakeCondition::Reads`] says when.
     pub(super) fn is_busy(&self) -> bool {
         self.is_reading() || (!self.found.is_empty() && !self.is_disk_full)
     }
@@ -122,7 +122,7 @@ impl Queue {
     /// Whether the backlog can't grow.
     pub(super) fn is_cramped(&self, cx: &Context) -> bool {
         let is_large = self.share.backlog.index().len() >= cx.io.scaled(STEP_MESSAGES);
-        self.look.is_disk_full || (is_large && cx.memory.is_full(Use::State))
+        self.look.is_disk_full || (is_large && cx.memory.is_full(MemoryCategory::State))
     }
 
     /// The messages below this offset can be taken unseen.
@@ -158,7 +158,7 @@ impl Queue {
         }
     }
 
-    fn unreadable(&self, topic: &PartitionState) -> Option<&Unreadable> {
+    fn unreadable(&self, topic: &PartitionState) -> Option<&UnreadableMessages> {
         let next = self.share.next();
         self.look.unreadable.as_ref().filter(|it| it.offsets.contains(&next) && next >= topic.log.start())
     }
@@ -170,7 +170,7 @@ impl Queue {
 
     /// What a consumer is told of that.
     pub(super) fn check_no_damage_blocks(&self, topic: &PartitionState) -> Result<(), RequestError> {
-        let Some(Unreadable { offsets, error, .. }) = self.unreadable(topic) else { return Ok(()) };
+        let Some(UnreadableMessages { offsets, error, .. }) = self.unreadable(topic) else { return Ok(()) };
         let partition = topic.part.as_ref().map_or(String::new(), |part| format!("{}:", part.index));
         let (first, last) = (self.share.next().0, offsets.end.0 - 1);
         let jobs = if first == last {
@@ -210,7 +210,8 @@ impl Queue {
                 FIRST_PAUSE_MS
             }
         };
-        self.look.unreadable = Some(Unreadable { offsets, error, pause_ms, read_again: cx.now().after_ms(pause_ms) });
+        self.look.unreadable =
+            Some(UnreadableMessages { offsets, error, pause_ms, read_again: cx.now().after_ms(pause_ms) });
     }
 
     fn is_open(&self, cx: &Context) -> bool {
@@ -268,7 +269,7 @@ impl Queue {
         }
         if found.is_empty() {
             self.changed(cx, topic);
-            topic.wake(cx, &Cause::Reads(self.key()));
+            topic.wake(cx, &WakeCondition::Reads(self.key()));
         } else {
             self.look.found = found;
             self.record_found(cx, topic);
@@ -282,14 +283,14 @@ impl Queue {
             return;
         }
         // The queue may have moved meanwhile.
-        let Found { mut entries, mut foreign, .. } = core::mem::take(&mut self.look.found);
+        let LookAheadResult { mut entries, mut foreign, .. } = core::mem::take(&mut self.look.found);
         let next = self.share.next();
         entries.retain(|entry| entry.offset >= next.0);
         self.look.is_disk_full = false;
         if entries.first().is_some_and(|first| first.offset == next.0) && self.is_open(cx) {
             let appended = self.defer(cx, &entries);
-            self.look.is_disk_full = appended == Appended::Full;
-            if let Appended::At(_) = appended {
+            self.look.is_disk_full = appended == JournalAppend::Full;
+            if let JournalAppend::At(_) = appended {
                 foreign.retain(|offset| *offset >= next.0);
                 // After a reset the queue meets cancelled jobs again.
                 if next.0 < self.share.cancellations().end() {
@@ -300,12 +301,12 @@ impl Queue {
                 }
                 self.skip_foreign(cx, &foreign);
             } else {
-                self.look.found = Found { entries, foreign, damaged: None };
+                self.look.found = LookAheadResult { entries, foreign, damaged: None };
             }
         }
         self.changed(cx, topic);
         if self.look.found.is_empty() || self.look.is_disk_full {
-            topic.wake(cx, &Cause::Reads(self.key()));
+            topic.wake(cx, &WakeCondition::Reads(self.key()));
         }
     }
 
@@ -319,11 +320,11 @@ impl Queue {
     }
 
     /// Puts messages into the backlog: the next ones, or pending ones that were never delivered.
-    pub(super) fn defer(&mut self, cx: &mut Context, entries: &[Entry]) -> Appended {
+    pub(super) fn defer(&mut self, cx: &mut Context, entries: &[Entry]) -> JournalAppend {
         self.journal.flush(cx, &self.share);
         let record = Extension::Notes { page: 0..0, entries: entries.into(), errors: Vec::new() };
         let appended = self.journal.append(cx, &record.encode());
-        if let Appended::At(_) = appended {
+        if let JournalAppend::At(_) = appended {
             cx.io.spend(entries.len() as u64 * meter::PENDING);
             entries.iter().for_each(|entry| self.share.defer(*entry));
         }
@@ -333,9 +334,10 @@ impl Queue {
 
 /// An entry for each of the first of these offsets. A message that is gone is ready, and without an order so is a
 /// damaged one: its delivery finds that out.
-async fn look(io: Io, log: LogHandle, offsets: Range<u64>, queue: String, is_ordered: bool) -> Found {
+async fn look(io: Io, log: LogHandle, offsets: Range<u64>, queue: String, is_ordered: bool) -> LookAheadResult {
     let Range { start, end } = offsets;
-    let wanted = || Wanted { next: start, limit: end, messages_max: end - start, bytes_max: STEP_BYTES, hint: None };
+    let wanted =
+        || ReadRequest { next: start, limit: end, messages_max: end - start, bytes_max: STEP_BYTES, hint: None };
     let mut delivered = read::deliver(io.clone(), log.clone(), wanted()).await;
     // Consumers need not hear of a single failed read.
     if is_ordered && delivered.damage.is_some() {
@@ -368,5 +370,5 @@ async fn look(io: Io, log: LogHandle, offsets: Range<u64>, queue: String, is_ord
         foreign.extend((start..seen).filter(|offset| delivered.is_hidden(*offset)));
         foreign.sort_unstable();
     }
-    Found { entries, foreign, damaged }
+    LookAheadResult { entries, foreign, damaged }
 }

@@ -2,8 +2,8 @@
 //! message. These are kept only in memory.
 
 use crate::engine::api::ConsumerStatus;
-use crate::engine::budget::account::Part;
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::account::Reservation;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::context::Context;
 use crate::engine::units::Instant;
 use alloc::collections::BTreeMap;
@@ -17,12 +17,12 @@ const MEMBER_BYTES: u64 = 400;
 /// See the module.
 pub(super) struct Members {
     seen: BTreeMap<Rc<str>, Instant>,
-    memory: Part,
+    memory: Reservation,
 }
 
 impl Members {
     pub(super) fn new(cx: &Context) -> Members {
-        Members { seen: BTreeMap::new(), memory: cx.memory.part(Use::State) }
+        Members { seen: BTreeMap::new(), memory: cx.memory.part(MemoryCategory::State) }
     }
 
     pub(super) fn has(&self, name: &str) -> bool {
@@ -31,7 +31,7 @@ impl Members {
 
     /// Notes that a consumer is active now.
     pub(super) fn see(&mut self, cx: &Context, name: Rc<str>) {
-        if !self.has(&name) && (self.seen.len() >= MEMBERS_MAX || cx.memory.is_full(Use::State)) {
+        if !self.has(&name) && (self.seen.len() >= MEMBERS_MAX || cx.memory.is_full(MemoryCategory::State)) {
             let Some(oldest) = self.seen.iter().min_by_key(|(_, seen)| **seen).map(|(name, _)| name.clone()) else {
                 return;
             };

@@ -38,12 +38,12 @@ mod steering;
 mod throttle;
 mod waiting;
 
-pub(super) use delivery::{Claiming, Reserve};
+pub(super) use delivery::{ClaimRequest, ReserveRequest};
 pub(super) use settings::check_settings;
 
 use super::topic::PartitionState;
-use crate::engine::api::{ConsumerStatus, Level, PendingJob, QueueContents, QueueReport, QueueStatus, Ticket};
-use crate::engine::budget::memory::Use;
+use crate::engine::api::{ConsumerStatus, Level, OperationId, PendingJob, QueueContents, QueueReport, QueueStatus};
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
@@ -54,9 +54,9 @@ use crate::engine::format::journal::PENDING_CEILING;
 use crate::engine::format::names;
 use crate::engine::format::queue_state::QueueState;
 use crate::engine::format::topic_file::TopicToml;
-use crate::engine::io::{Home, LogKey, TaskId, Trouble};
-use crate::engine::log::{Driver, LogHandle, Progress};
-use crate::engine::operation::{Caller, Cause, Consumer, Operation};
+use crate::engine::io::{LogKey, StorageError, TaskId, TaskOwner};
+use crate::engine::log::{Driver, LogHandle, LogProgress};
+use crate::engine::operation::{Caller, Consumer, Operation, WakeCondition};
 use crate::engine::units::{Instant, Offset};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
@@ -64,12 +64,12 @@ use alloc::vec::Vec;
 use core::ops::Range;
 use dead_letters::DeadLetters;
 use journal::Journal;
-use lease_table::{Bounds, LeaseTable};
+use lease_table::{LeaseTable, QueueLimits};
 use look_ahead::LookAhead;
 use members::Members;
 
 pub(crate) use leases::Confirmation;
-pub(crate) use throttle::Holding;
+pub(crate) use throttle::WorkerLoad;
 
 /// The connections of a worker that has died end one by one. Its jobs wait so long, or they would go to the last ones.
 const WORKER_EXIT_MS: u64 = 100;
@@ -87,7 +87,7 @@ pub(super) struct Queue {
     /// The address of the client that has created it since the start. Empty: none.
     maker: String,
     toml: TopicToml,
-    alterations: Tasks<(Option<Ticket>, Result<TopicToml, Trouble>)>,
+    alterations: Tasks<(Option<OperationId>, Result<TopicToml, StorageError>)>,
     share: LeaseTable,
     look: LookAhead,
     /// Messages that were removed before they were ever delivered, until a consumer is told.
@@ -100,7 +100,7 @@ pub(super) struct Queue {
     members: Members,
     /// The open connections that have got messages.
     callers: BTreeMap<ConnectionId, Caller>,
-    deliveries: Tasks<delivery::Ended>,
+    deliveries: Tasks<delivery::DeliveryResult>,
     /// See `throttle.rs`. The next RESERVE removes those that no consumer has any more.
     lone_jobs: BTreeSet<Offset>,
     timer: Option<Instant>,
@@ -119,11 +119,12 @@ impl Queue {
         (toml, state): (TopicToml, QueueState),
     ) -> Queue {
         let mut share = LeaseTable::recovered(state, cx.io.now(), cx.config.delay_ms_max);
-        share.join(cx.memory.account(Use::State));
+        share.join(cx.memory.account(MemoryCategory::State));
         let journal = Journal::new(driver, share.floor());
-        let (dead_letters, deliveries) = (DeadLetters::new(&journal), Tasks::new(Home::Log(journal.log().key())));
+        let (dead_letters, deliveries) = (DeadLetters::new(&journal), Tasks::new(TaskOwner::Log(journal.log().key())));
         let (name, members, callers) = (names::folder(&full_name).into(), Members::new(cx), BTreeMap::new());
-        let (alterations, look) = (Tasks::new(Home::Log(journal.log().key())), LookAhead::new(journal.log().key()));
+        let (alterations, look) =
+            (Tasks::new(TaskOwner::Log(journal.log().key())), LookAhead::new(journal.log().key()));
         let mut queue = Queue {
             name,
             full_name,
@@ -202,7 +203,7 @@ impl Queue {
     }
 
     /// The operations that wait for space in the journal with their replies ready.
-    pub(super) fn unrecorded(&self) -> impl Iterator<Item = Ticket> {
+    pub(super) fn unrecorded(&self) -> impl Iterator<Item = OperationId> {
         self.journal.awaited_by()
     }
 
@@ -231,7 +232,7 @@ impl Queue {
     }
 
     /// The journal has made progress.
-    pub(super) fn progress(&mut self, cx: &mut Context, topic: &mut PartitionState, progress: Progress) {
+    pub(super) fn progress(&mut self, cx: &mut Context, topic: &mut PartitionState, progress: LogProgress) {
         if cx.has_ended() {
             return;
         }
@@ -241,7 +242,7 @@ impl Queue {
         }
         if progress.has_room {
             self.journal.flush(cx, &self.share);
-            topic.wake(cx, &Cause::Room(self.key()));
+            topic.wake(cx, &WakeCondition::Room(self.key()));
             self.record_found(cx, topic);
         }
         self.journal.write_page(cx, &self.share);
@@ -293,7 +294,7 @@ impl Queue {
     /// The message at this offset is durable in the dead-letter topic.
     pub(super) fn dead_lettered(&mut self, cx: &mut Context, topic: &mut PartitionState, offset: Offset) {
         self.dead_letters.finish(cx, &mut self.share, &mut self.journal, offset);
-        topic.wake(cx, &Cause::DeadLetter(topic.id()));
+        topic.wake(cx, &WakeCondition::DeadLetter(topic.id()));
         self.changed(cx, topic);
     }
 
@@ -336,14 +337,14 @@ impl Queue {
 
     /// Call this when messages may have become ready.
     fn wake(&self, cx: &mut Context, topic: &PartitionState) {
-        if topic.waiters.count(&Cause::Message(self.key())) > 0 {
+        if topic.waiters.count(&WakeCondition::Message(self.key())) > 0 {
             cx.notify(Notice::Ready(self.key()));
         }
     }
 
     /// Takes the operation that has waited longest, if there is a message for it.
-    pub(super) fn next_to_wake(&self, cx: &Context, topic: &mut PartitionState) -> Option<Ticket> {
-        self.can_deliver(cx, topic).then(|| topic.waiters.pop(&Cause::Message(self.key()))).flatten()
+    pub(super) fn next_to_wake(&self, cx: &Context, topic: &mut PartitionState) -> Option<OperationId> {
+        self.can_deliver(cx, topic).then(|| topic.waiters.pop(&WakeCondition::Message(self.key()))).flatten()
     }
 
     pub(super) fn can_deliver(&self, cx: &Context, topic: &PartitionState) -> bool {
@@ -354,15 +355,15 @@ impl Queue {
         (is_ready || has_gap) && cx.is_serving() && !topic.is_paused(&self.name) && self.unforced_reset.is_none()
     }
 
-    fn bounds(&self, cx: &Context, topic: &PartitionState) -> Bounds {
+    fn bounds(&self, cx: &Context, topic: &PartitionState) -> QueueLimits {
         // A checkpoint has all pending messages, and is one frame.
         let mut pending_max = PENDING_CEILING;
         // Without memory for more, consumers get the messages that are pending already. A few new ones are always allowed,
         // so that nobody can stop a queue by filling the memory.
-        if cx.memory.is_full(Use::State) {
+        if cx.memory.is_full(MemoryCategory::State) {
             pending_max = pending_max.min(self.share.pending().max(PENDING_ALWAYS));
         }
-        Bounds { held_max: cx.config.pending_max.into(), pending_max, deliveries_max: self.deliveries_max(topic) }
+        QueueLimits { held_max: cx.config.pending_max.into(), pending_max, deliveries_max: self.deliveries_max(topic) }
     }
 
     // ---- QUEUES, PENDING, CONSUMERS ----
@@ -379,7 +380,7 @@ impl Queue {
         }
         QueueStatus {
             group: self.full_name.clone(),
-            waiting: topic.waiters.count(&Cause::Message(self.key())) as u64,
+            waiting: topic.waiters.count(&WakeCondition::Message(self.key())) as u64,
             journal_bytes: journal.bytes,
             journal_forces: journal.forces,
             paused: topic.is_paused(&self.name),

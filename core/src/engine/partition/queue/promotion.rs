@@ -10,8 +10,8 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::format::backlog::Entry;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::journal;
-use crate::engine::log::admit::Appended;
-use crate::engine::log::commit::Answer;
+use crate::engine::log::admit::JournalAppend;
+use crate::engine::log::commit::PendingReply;
 use crate::engine::operation::{HandlerResult, Operation, Outcome, Output};
 use crate::engine::partition::topic::PartitionState;
 use crate::engine::units::Offset;
@@ -54,21 +54,21 @@ impl Queue {
             return unchanged;
         };
         match appended {
-            Appended::At(at) => {
+            JournalAppend::At(at) => {
                 cx.outbox.push(op.id, Output::Held(Reply::Promoted { count: 1 }));
-                self.log().wait(Level::Durable, Offset(at), op.id, Answer::Held);
+                self.log().wait(Level::Durable, Offset(at), op.id, PendingReply::Held);
                 self.changed(cx, topic);
                 Ok(Outcome::Pending)
             }
-            Appended::Later => Ok(self.journal.wait_for_room(cx)),
-            Appended::Full => Err(self.no_room_for("the new time", CONSEQUENCE)),
+            JournalAppend::Later => Ok(self.journal.wait_for_room(cx)),
+            JournalAppend::Full => Err(self.no_room_for("the new time", CONSEQUENCE)),
         }
     }
 
-    fn end_delay(&mut self, cx: &mut Context, offset: Offset) -> Appended {
+    fn end_delay(&mut self, cx: &mut Context, offset: Offset) -> JournalAppend {
         self.journal.flush(cx, &self.share);
         let appended = self.journal.append(cx, &journal::encode_abort(offset.0, cx.io.now().wall_ms));
-        if let Appended::At(_) = appended {
+        if let JournalAppend::At(_) = appended {
             self.share.postpone(offset, cx.now());
         }
         appended

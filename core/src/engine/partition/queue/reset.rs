@@ -5,14 +5,14 @@
 
 use super::Queue;
 use crate::engine::api::{Level, QueueProgress, Reply};
-use crate::engine::budget::memory::Use;
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::cancellations;
 use crate::engine::format::features::FrameFeatures;
-use crate::engine::log::commit::Answer;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output};
+use crate::engine::log::commit::PendingReply;
+use crate::engine::operation::{HandlerResult, Operation, Outcome, Output, WakeCondition};
 use crate::engine::partition::topic::PartitionState;
 use crate::engine::units::Offset;
 use alloc::collections::BTreeSet;
@@ -71,7 +71,7 @@ impl Queue {
             let message = format!("work queue {name} of {log} is moving dead letters; try again");
             return Err(RequestError::new(Code::GroupBusy, message));
         }
-        if self.share.held() > 0 || topic.waiters.count(&Cause::Message(self.key())) > 0 {
+        if self.share.held() > 0 || topic.waiters.count(&WakeCondition::Message(self.key())) > 0 {
             let message = format!("work queue {name} of {log} has consumers; stop them first");
             return Err(RequestError::new(Code::GroupBusy, message));
         }
@@ -105,7 +105,7 @@ impl Queue {
             return Ok(self.journal.wait_for_room(cx));
         };
         cx.outbox.push(op.id, Output::Held(Reply::Done));
-        self.log().wait(Level::Durable, at, op.id, Answer::Held);
+        self.log().wait(Level::Durable, at, op.id, PendingReply::Held);
         self.note_cancelled(cx, topic, &offsets);
         Ok(Outcome::Pending)
     }
@@ -136,5 +136,5 @@ impl Queue {
 }
 
 fn cancellations_max(cx: &Context) -> usize {
-    if cx.memory.is_tight(Use::State) { CANCELLATIONS_ALWAYS } else { CANCELLATIONS_MAX }
+    if cx.memory.is_tight(MemoryCategory::State) { CANCELLATIONS_ALWAYS } else { CANCELLATIONS_MAX }
 }

@@ -1,12 +1,12 @@
 //! The last check before a delivery. However a message was taken, it does not go out early, too late, or to the wrong queue (P15).
 
 use super::Queue;
-use crate::engine::api::{Item, Messages, Ticket};
+use crate::engine::api::{Item, Messages, OperationId};
 use crate::engine::context::Context;
 use crate::engine::format::backlog::Entry;
 use crate::engine::format::journal;
 use crate::engine::format::queue_state::Extension;
-use crate::engine::log::admit::Appended;
+use crate::engine::log::admit::JournalAppend;
 use crate::engine::partition::topic::PartitionState;
 use crate::engine::queue_settings::QueueSetting;
 use crate::engine::units::Offset;
@@ -24,7 +24,7 @@ impl Queue {
         &mut self,
         cx: &mut Context,
         topic: &PartitionState,
-        by: Ticket,
+        by: OperationId,
         messages: &mut Messages,
     ) -> Vec<u64> {
         let (name, now_ms) = (self.raw_name(), cx.io.now().wall_ms);
@@ -65,10 +65,10 @@ impl Queue {
             // There are probably more.
             self.look.suspected = topic.log.stable();
             early.sort_unstable_by_key(|entry| entry.offset);
-            let again_ms = match if self.is_cramped(cx) { Appended::Full } else { self.defer(cx, &early) } {
-                Appended::At(_) => None,
-                Appended::Later => Some(BUSY_MS),
-                Appended::Full => Some(NO_ROOM_MS),
+            let again_ms = match if self.is_cramped(cx) { JournalAppend::Full } else { self.defer(cx, &early) } {
+                JournalAppend::At(_) => None,
+                JournalAppend::Later => Some(BUSY_MS),
+                JournalAppend::Full => Some(NO_ROOM_MS),
             };
             if let Some(again) = again_ms.map(|ms| cx.now().after_ms(ms)) {
                 early.iter().for_each(|entry| self.share.postpone(Offset(entry.offset), again));

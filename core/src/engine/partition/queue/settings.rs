@@ -8,7 +8,7 @@ use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::{layout, names};
 use crate::engine::io::TaskId;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
+use crate::engine::operation::{HandlerResult, Operation, Outcome, WakeCondition};
 use crate::engine::partition::settings::{not_stored, refusal, store};
 use crate::engine::partition::topic::PartitionState;
 use crate::engine::queue_settings::{QUEUE_SETTINGS, QueueChange, QueueSetting, QueueSettings};
@@ -84,7 +84,7 @@ impl Queue {
         change: &QueueChange,
     ) -> HandlerResult {
         if !self.alterations.is_empty() {
-            return Ok(Outcome::wait([Cause::Reads(self.key())]));
+            return Ok(Outcome::wait([WakeCondition::Reads(self.key())]));
         }
         let toml = TopicToml { queue: change.apply(self.toml.queue), ..self.toml.clone() };
         if toml == self.toml {
@@ -97,12 +97,12 @@ impl Queue {
     }
 
     /// Begins to store that it is no longer to be created in the partitions that lack it. Returns what to wait for.
-    pub(in crate::engine::partition) fn clear_topic_begins(&mut self, cx: &mut Context) -> Option<Cause> {
+    pub(in crate::engine::partition) fn clear_topic_begins(&mut self, cx: &mut Context) -> Option<WakeCondition> {
         if !self.is_configuring() && self.toml.topic_begins.take().is_some() {
             let (log, toml) = (self.log().clone(), self.toml.clone());
             self.alterations.spawn(cx, None, |io| async move { (None, store(io, log, toml).await) });
         }
-        self.is_configuring().then(|| Cause::Reads(self.key()))
+        self.is_configuring().then(|| WakeCondition::Reads(self.key()))
     }
 
     /// Continues a task, if it is this one's. Returns whether it has ended.
@@ -114,13 +114,13 @@ impl Queue {
                 self.apply_settings(cx);
                 cx.outbox.answer(operation, self.configured(cx, topic));
             }
-            (Some(operation), Err(trouble)) => not_stored(cx, operation, &format!("work queue {}", self.name), trouble),
+            (Some(operation), Err(error)) => not_stored(cx, operation, &format!("work queue {}", self.name), error),
             (None, Ok(_)) => {}
             // A full disk must not stop a deletion (P11).
-            (None, Err(trouble)) => drop(refusal(cx, &format!("work queue {}", self.name), trouble)),
+            (None, Err(error)) => drop(refusal(cx, &format!("work queue {}", self.name), error)),
         }
         cx.pump_soon(self.key());
-        topic.wake(cx, &Cause::Reads(self.key()));
+        topic.wake(cx, &WakeCondition::Reads(self.key()));
         self.changed(cx, topic);
         true
     }

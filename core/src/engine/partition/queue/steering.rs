@@ -8,9 +8,9 @@ use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::journal::encode_checkpoint;
 use crate::engine::format::queue_state::encode_cancellations;
-use crate::engine::log::admit::Appended;
-use crate::engine::log::commit::Answer;
-use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome, Output};
+use crate::engine::log::admit::JournalAppend;
+use crate::engine::log::commit::PendingReply;
+use crate::engine::operation::{Consumer, HandlerResult, Operation, Outcome, Output, WakeCondition};
 use crate::engine::partition::topic::PartitionState;
 use crate::engine::units::Offset;
 use alloc::format;
@@ -35,7 +35,7 @@ impl Queue {
             return Err(RequestError::new(Code::GroupBusy, message));
         }
         if self.share.is_reading_from(to) {
-            return Ok(Outcome::wait([Cause::Reads(self.key())]));
+            return Ok(Outcome::wait([WakeCondition::Reads(self.key())]));
         }
         // Redis has no cancelled entries, so its clients get all again.
         if to.0 < self.share.cancellations().end() {
@@ -48,7 +48,7 @@ impl Queue {
         }
         let Some(at) = self.record_move(cx, topic, to, to)? else { return Ok(self.journal.wait_for_room(cx)) };
         cx.outbox.push(op.id, Output::Held(Reply::Sought { offset: to.0 }));
-        self.log().wait(Level::Durable, at, op.id, Answer::Held);
+        self.log().wait(Level::Durable, at, op.id, PendingReply::Held);
         self.changed(cx, topic);
         Ok(Outcome::Pending)
     }
@@ -90,9 +90,9 @@ impl Queue {
     fn append_for_move(&mut self, cx: &mut Context, record: &[u8]) -> Result<Option<Offset>, RequestError> {
         self.journal.flush(cx, &self.share);
         match self.journal.append(cx, record) {
-            Appended::At(at) => Ok(Some(Offset(at))),
-            Appended::Later => Ok(None),
-            Appended::Full => {
+            JournalAppend::At(at) => Ok(Some(Offset(at))),
+            JournalAppend::Later => Ok(None),
+            JournalAppend::Full => {
                 let message = format!("no room to record where work queue {} is; it stays; try again", self.name);
                 Err(RequestError::new(Code::DiskFull, message))
             }

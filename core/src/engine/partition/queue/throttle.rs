@@ -17,7 +17,7 @@ use crate::engine::api::Reply;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::format::journal::Reason;
-use crate::engine::operation::{Caller, Cause, Consumer, Operation, Outcome};
+use crate::engine::operation::{Caller, Consumer, Operation, Outcome, WakeCondition};
 use crate::engine::partition::topic::PartitionState;
 use crate::engine::units::{Instant, Offset};
 
@@ -28,17 +28,17 @@ const WORKER_PAUSE_MS: u64 = 200;
 
 /// What a worker has. For several partitions the highest counts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
-pub(crate) enum Holding {
+pub(crate) enum WorkerLoad {
     #[default]
     Nothing,
     Jobs,
     LoneJob,
 }
 
-impl Holding {
+impl WorkerLoad {
     /// The outcome of a request for more jobs, if the worker has to finish these first.
     pub(crate) fn pause(self, cx: &Context, op: &Operation, is_lone_job_due: bool, wait_ms: u64) -> Option<Outcome> {
-        if self == Holding::Nothing || (self == Holding::Jobs && !is_lone_job_due) {
+        if self == WorkerLoad::Nothing || (self == WorkerLoad::Jobs && !is_lone_job_due) {
             return None;
         }
         // A second wait would keep the deadline of the first.
@@ -46,7 +46,7 @@ impl Holding {
             return Some(Outcome::Done(Reply::no_messages()));
         }
         let pause_ms = if op.caller.usage().worker.is_some() { WORKER_PAUSE_MS } else { PAUSE_MS };
-        Some(Outcome::no_messages(&cx.config, cx.now(), [Cause::Pause], wait_ms.min(pause_ms)))
+        Some(Outcome::no_messages(&cx.config, cx.now(), [WakeCondition::Pause], wait_ms.min(pause_ms)))
     }
 }
 
@@ -72,19 +72,19 @@ impl Queue {
     }
 
     /// What the caller has, with the other connections of its worker. `asked`: see `Overdue::is_busy`.
-    pub(in crate::engine::partition) fn holding(&self, cx: &Context, caller: &Caller, asked: Instant) -> Holding {
+    pub(in crate::engine::partition) fn holding(&self, cx: &Context, caller: &Caller, asked: Instant) -> WorkerLoad {
         let of = |caller: &Caller| match self.share.first_of(&caller.consumer()) {
-            None if self.share.overdue.is_busy(&caller.consumer(), asked, cx.now()) => Holding::Jobs,
-            None => Holding::Nothing,
-            Some(offset) if self.lone_jobs.contains(&offset) => Holding::LoneJob,
-            Some(_) => Holding::Jobs,
+            None if self.share.overdue.is_busy(&caller.consumer(), asked, cx.now()) => WorkerLoad::Jobs,
+            None => WorkerLoad::Nothing,
+            Some(offset) if self.lone_jobs.contains(&offset) => WorkerLoad::LoneJob,
+            Some(_) => WorkerLoad::Jobs,
         };
         let Some(worker) = caller.usage().worker else { return of(caller) };
         cx.io.spend(self.callers.len() as u64 * meter::PENDING);
         let is_of_worker = |other: &&Caller| {
             other.usage().worker == Some(worker) && other.principal().name() == caller.principal().name()
         };
-        self.callers.values().filter(is_of_worker).map(of).fold(of(caller), Holding::max)
+        self.callers.values().filter(is_of_worker).map(of).fold(of(caller), WorkerLoad::max)
     }
 
     /// Whether the next reply has only one job. `own`: the reply with this consumer's own jobs from an offset on.

@@ -1,16 +1,16 @@
 //! WAITING and CANCEL: the messages that no consumer has. Also finds one job, whoever has it.
 
 use super::{Queue, dead_letters};
-use crate::engine::api::{JobInQueue, Letters, Level, Reply, Stage, WaitingKind, WaitingState};
-use crate::engine::budget::memory::Use;
+use crate::engine::api::{DeadLetterIds, JobInQueue, JobStage, Level, Reply, WaitingKind, WaitingState};
+use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::backlog::Entry;
 use crate::engine::format::cancellations;
-use crate::engine::log::admit::Appended;
-use crate::engine::log::commit::Answer;
-use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output, Wait};
+use crate::engine::log::admit::JournalAppend;
+use crate::engine::log::commit::PendingReply;
+use crate::engine::operation::{HandlerResult, Operation, Outcome, Output, Wait, WakeCondition};
 use crate::engine::partition::topic::PartitionState;
 use crate::engine::units::Offset;
 use alloc::format;
@@ -57,9 +57,9 @@ impl Queue {
         // A job that nobody will run needs no key, so the queue can go on after it.
         while let Some(damaged) = self.blocking_damage(topic).filter(|it| offsets.binary_search(&it.start).is_ok()) {
             match self.defer(cx, &[Entry { offset: damaged.start.0, due_ms: 0, key: 0 }]) {
-                Appended::At(_) => {}
-                Appended::Later => return Ok(self.journal.wait_for_room(cx)),
-                Appended::Full => return Err(self.no_room()),
+                JournalAppend::At(_) => {}
+                JournalAppend::Later => return Ok(self.journal.wait_for_room(cx)),
+                JournalAppend::Full => return Err(self.no_room()),
             }
         }
         if let Some(&last) = offsets.last().filter(|last| **last >= self.share.next()) {
@@ -74,7 +74,7 @@ impl Queue {
             return Ok(self.journal.wait_for_room(cx));
         };
         cx.outbox.push(op.id, Output::Held(Reply::Cancelled { count: offsets.len() as u64 }));
-        self.log().wait(Level::Durable, at, op.id, Answer::Held);
+        self.log().wait(Level::Durable, at, op.id, PendingReply::Held);
         self.finish(cx, topic, &offsets, at);
         self.note_cancelled(cx, topic, &offsets);
         Ok(Outcome::Pending)
@@ -107,7 +107,7 @@ impl Queue {
         topic.visible(cx)?;
         topic.log.want_durable(cx, job);
         if job >= topic.log.durable() {
-            return Ok(Some(Outcome::wait([Cause::Durable(topic.id())])));
+            return Ok(Some(Outcome::wait([WakeCondition::Durable(topic.id())])));
         }
         wait_for_copies(cx, topic, op, job, consequence).map(Some)
     }
@@ -120,19 +120,19 @@ impl Queue {
         let is_cancelled = cancellations.contains(job.0);
         let stage = match (pending.filter(|pending| pending.status.offset == job.0), waiting) {
             // It may be in the reply of a RESERVE that has not seen its headers yet.
-            (Some(_), _) if self.share.may_be_deferred(job) && !is_cancelled => Stage::Unseen,
-            (Some(pending), _) if !is_cancelled => Stage::Pending(pending),
-            (_, Some(WaitingState::Scheduled { at_ms })) => Stage::Scheduled { at_ms },
-            (_, Some(WaitingState::Blocked)) => Stage::Blocked { behind: backlog.first_of_key(job).map(|it| it.0) },
-            (_, Some(WaitingState::Ready)) => Stage::Ready,
-            _ if job >= self.share.next() && !is_cancelled => Stage::Unseen,
-            _ if job.0 < self.toml.begins && !is_cancelled => Stage::Skipped,
+            (Some(_), _) if self.share.may_be_deferred(job) && !is_cancelled => JobStage::Unseen,
+            (Some(pending), _) if !is_cancelled => JobStage::Pending(pending),
+            (_, Some(WaitingState::Scheduled { at_ms })) => JobStage::Scheduled { at_ms },
+            (_, Some(WaitingState::Blocked)) => JobStage::Blocked { behind: backlog.first_of_key(job).map(|it| it.0) },
+            (_, Some(WaitingState::Ready)) => JobStage::Ready,
+            _ if job >= self.share.next() && !is_cancelled => JobStage::Unseen,
+            _ if job.0 < self.toml.begins && !is_cancelled => JobStage::Skipped,
             _ => {
                 let producer = dead_letters::producer(&self.journal);
                 let is_in_doubt = job.0 < cancellations.forgotten_below || cancellations.skipped.contains(&job.0);
-                Stage::Finished {
+                JobStage::Finished {
                     is_cancelled: (is_cancelled || !is_in_doubt).then_some(is_cancelled),
-                    letters: self.share.letters_to_search(job).map(|stored| Letters { producer, stored }),
+                    letters: self.share.letters_to_search(job).map(|stored| DeadLetterIds { producer, stored }),
                 }
             }
         };
@@ -152,11 +152,11 @@ impl Queue {
         self.look.needed = self.look.needed.max(last + 1);
         self.changed(cx, topic);
         if self.look.is_busy() {
-            return Ok(Outcome::wait([Cause::Reads(self.key())]));
+            return Ok(Outcome::wait([WakeCondition::Reads(self.key())]));
         }
         self.look.needed = Offset(0);
         self.check_no_damage_blocks(topic)?;
-        cx.memory.check(Use::State)?;
+        cx.memory.check(MemoryCategory::State)?;
         Err(self.no_room())
     }
 }
@@ -171,7 +171,7 @@ fn wait_for_copies(
 ) -> HandlerResult {
     let deadline = op.received.after_ms(cx.config.replicated_wait_ms);
     if cx.now() < deadline {
-        let causes = Vec::from([Cause::Replicated(topic.id())]);
+        let causes = Vec::from([WakeCondition::Replicated(topic.id())]);
         return Ok(Outcome::Wait(Wait { causes, deadline: Some(deadline), request: None }));
     }
     let message = format!(

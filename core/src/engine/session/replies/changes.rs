@@ -4,13 +4,13 @@
 //! meanwhile, and all changes of a pipeline wait at the same time.
 
 use super::{Replies, ReplySlot};
-use crate::engine::api::{Fallback, Ticket, may_mean_done, not_replicated};
+use crate::engine::api::{OperationId, UnreplicatedReply, may_mean_done, not_replicated};
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::ConnectionId;
 use crate::engine::operation::{Output, ReplyAt};
-use crate::engine::scripts::Finished;
+use crate::engine::scripts::ScriptResult;
 use crate::engine::wire::Codec;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -21,14 +21,14 @@ const CHANGE_BYTES: u64 = 256;
 
 /// The changes of one connection, by the numbers of their replies.
 #[derive(Default)]
-pub(super) struct Changes {
+pub(super) struct HeldChanges {
     /// The copies were not asked for these yet.
-    running: BTreeMap<u64, Fallback>,
-    waiting: BTreeMap<u64, Fallback>,
+    running: BTreeMap<u64, UnreplicatedReply>,
+    waiting: BTreeMap<u64, UnreplicatedReply>,
     bytes: u64,
 }
 
-impl Changes {
+impl HeldChanges {
     #[inline]
     fn is_empty(&self) -> bool {
         self.bytes == 0
@@ -48,12 +48,12 @@ impl Changes {
         firsts.map(|(number, _)| (number - first) as usize).min().unwrap_or(usize::MAX)
     }
 
-    fn add(&mut self, number: u64, fallback: Fallback) {
+    fn add(&mut self, number: u64, fallback: UnreplicatedReply) {
         self.bytes += bytes_of(&fallback);
         self.running.insert(number, fallback);
     }
 
-    fn remove(&mut self, number: u64) -> Option<Fallback> {
+    fn remove(&mut self, number: u64) -> Option<UnreplicatedReply> {
         let fallback = self.running.remove(&number).or_else(|| self.waiting.remove(&number))?;
         self.bytes -= bytes_of(&fallback);
         Some(fallback)
@@ -63,11 +63,11 @@ impl Changes {
 impl Replies {
     /// The request with this number is a change, and begins now.
     pub(in crate::engine::session) fn begin_change(&mut self, number: u64) {
-        self.changes.add(number, Fallback::Error);
+        self.changes.add(number, UnreplicatedReply::Error);
     }
 
     /// Stores the reply of a script.
-    pub(in crate::engine::session) fn end_script(&mut self, cx: &Context, number: u64, finished: Finished) {
+    pub(in crate::engine::session) fn end_script(&mut self, cx: &Context, number: u64, finished: ScriptResult) {
         self.answer_with(number, finished.reply);
         if let Some(fallback) = finished.fallback.filter(|_| cx.holds_changes) {
             self.changes.add(number, fallback);
@@ -106,13 +106,13 @@ impl Replies {
     fn ask_copies(&mut self, cx: &mut Context, connection: ConnectionId, codec: &dyn Codec) {
         // Every reply is the error of the halt by now (P10).
         if cx.phase() == Phase::Halted {
-            self.changes = Changes::default();
+            self.changes = HeldChanges::default();
         }
         for (number, fallback) in mem::take(&mut self.changes.running) {
             if self.slot_mut(number).is_some_and(|slot| slot.is_due()) {
                 self.changes.waiting.insert(number, fallback);
                 if !cx.has_ended() {
-                    cx.notify(Notice::Replicate(ReplyAt::change(Ticket { connection, request: number })));
+                    cx.notify(Notice::Replicate(ReplyAt::change(OperationId { connection, request: number })));
                     cx.timers.set(cx.now(), Timer::Changes);
                 }
             } else {
@@ -130,8 +130,8 @@ impl Replies {
     /// Replaces the reply to a change that is not replicated.
     fn fall_back(&mut self, number: u64, codec: &dyn Codec) {
         let instead = match self.changes.remove(number).expect("it has waited") {
-            Fallback::Error => ReplySlot::error(codec, &not_replicated(), None),
-            Fallback::Response(bytes) => ReplySlot::Bytes(bytes),
+            UnreplicatedReply::Error => ReplySlot::error(codec, &not_replicated(), None),
+            UnreplicatedReply::Response(bytes) => ReplySlot::Bytes(bytes),
         };
         let Some(slot) = self.slot_mut(number) else { return };
         let (before, after) = (slot.bytes(), instead.bytes());
@@ -140,9 +140,9 @@ impl Replies {
     }
 }
 
-fn bytes_of(fallback: &Fallback) -> u64 {
+fn bytes_of(fallback: &UnreplicatedReply) -> u64 {
     match fallback {
-        Fallback::Error => CHANGE_BYTES,
-        Fallback::Response(bytes) => CHANGE_BYTES + bytes.capacity() as u64,
+        UnreplicatedReply::Error => CHANGE_BYTES,
+        UnreplicatedReply::Response(bytes) => CHANGE_BYTES + bytes.capacity() as u64,
     }
 }

@@ -51,7 +51,7 @@ pub(super) fn new_commit(place: TopicPartition, offset: i64, leader_epoch: i32, 
 }
 
 /// The commits of a group.
-pub(super) struct Committed {
+pub(super) struct CommittedOffsets {
     /// By the names that clients use. `None`: there is a commit, but its partition is not served.
     pub(super) topics: BTreeMap<String, BTreeMap<i32, Option<Commit>>>,
     /// The folders of the logs that are set aside.
@@ -62,7 +62,7 @@ pub(super) struct Committed {
     may_be_outdated: bool,
 }
 
-impl Committed {
+impl CommittedOffsets {
     /// Fails for a partition that is not served. A consumer that is told of no commit begins at the start or the end,
     /// and may skip messages (P6).
     ///
@@ -89,7 +89,7 @@ impl Committed {
     }
 }
 
-pub(super) async fn committed(exchange: &Exchange, group: &str) -> Outcome<Committed> {
+pub(super) async fn committed(exchange: &Exchange, group: &str) -> Outcome<CommittedOffsets> {
     group_command(exchange, command::Settle { group: group.into() }).await?;
     let GroupCommits { commits, unreadable, set_aside, unstable: pending, may_be_outdated } =
         group_command(exchange, command::ListCommits { group: group.into() }).await?;
@@ -102,7 +102,7 @@ pub(super) async fn committed(exchange: &Exchange, group: &str) -> Outcome<Commi
     for place in pending {
         unstable.entry(place.topic).or_default().insert(place.index);
     }
-    Ok(Committed { topics, set_aside: set_aside.into_iter().collect(), unstable, may_be_outdated })
+    Ok(CommittedOffsets { topics, set_aside: set_aside.into_iter().collect(), unstable, may_be_outdated })
 }
 
 /// Deletes these commits, or the group. Returns the topics that were left out because members subscribe to them.

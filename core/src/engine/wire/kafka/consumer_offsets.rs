@@ -27,7 +27,7 @@ const NO_GROUP: &[u8] = b"__placeholder";
 pub(super) const READ_BYTES_MAX: usize = 32 << 10;
 
 /// A commit for a partition, or its deletion.
-struct Stored {
+struct StoredCommit {
     offset: u64,
     time_ms: i64,
     partition: u32,
@@ -39,7 +39,7 @@ struct Stored {
 pub(super) async fn translate(exchange: &Exchange, slice: &mut Slice, from: u64) -> Outcome {
     let (mut visible, read_bytes) = (BTreeMap::new(), slice.messages.stored_bytes());
     slice.messages.clone().for_each(|item| {
-        if let Some(stored) = Stored::of(&item) {
+        if let Some(stored) = StoredCommit::of(&item) {
             visible.extend(stored.resources().map(|resource| (resource, false)));
         }
     });
@@ -56,7 +56,9 @@ pub(super) async fn translate(exchange: &Exchange, slice: &mut Slice, from: u64)
         if let Item::Message { message, .. } = &item {
             last_ms = message.timestamp_ms;
         }
-        if let Some(stored) = Stored::of(&item).filter(|it| it.resources().iter().all(|resource| visible[resource])) {
+        if let Some(stored) =
+            StoredCommit::of(&item).filter(|it| it.resources().iter().all(|resource| visible[resource]))
+        {
             messages.push_frames(frame_of(&stored), stored.offset..stored.offset + 1);
             end = stored.offset + 1;
         }
@@ -74,11 +76,11 @@ pub(super) async fn translate(exchange: &Exchange, slice: &mut Slice, from: u64)
     Ok(())
 }
 
-impl Stored {
-    fn of(item: &Item<'_>) -> Option<Stored> {
+impl StoredCommit {
+    fn of(item: &Item<'_>) -> Option<StoredCommit> {
         let Item::Message { offset, message, .. } = item else { return None };
         let commit = GroupCommit::parse(message)?;
-        Some(Stored { offset: *offset, time_ms: message.timestamp_ms, partition: commit.key.partition?, commit })
+        Some(StoredCommit { offset: *offset, time_ms: message.timestamp_ms, partition: commit.key.partition?, commit })
     }
 
     /// A client gets it only if it may see both.
@@ -88,7 +90,7 @@ impl Stored {
     }
 }
 
-fn frame_of(Stored { offset, time_ms, partition, commit }: &Stored) -> Bytes {
+fn frame_of(StoredCommit { offset, time_ms, partition, commit }: &StoredCommit) -> Bytes {
     let (mut key, mut value) = (Vec::new(), Vec::new());
     key.put_i16(KEY_VERSION);
     put_string(&mut key, commit.key.group.as_bytes());

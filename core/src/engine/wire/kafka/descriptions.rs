@@ -32,7 +32,7 @@ response! {
 
 /// A group as a response has it. After an error it is empty.
 #[derive(Default)]
-pub(super) struct Described {
+pub(super) struct GroupDescription {
     pub(super) view: GroupView,
     pub(super) state: &'static str,
     pub(super) authorized_operations: i32,
@@ -43,8 +43,8 @@ pub(super) async fn describe(
     group: &str,
     group_type: GroupType,
     with_operations: bool,
-) -> (Outcome, Described) {
-    let mut described = Described { authorized_operations: authorized::OMITTED, ..Described::default() };
+) -> (Outcome, GroupDescription) {
+    let mut described = GroupDescription { authorized_operations: authorized::OMITTED, ..GroupDescription::default() };
     described.view = match view_of(exchange, group, group_type).await {
         Ok(view) => view,
         Err(failure) => return (Err(failure), described),

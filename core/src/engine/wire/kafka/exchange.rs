@@ -11,7 +11,7 @@ use crate::engine::api::{
 use crate::engine::budget::meter;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::{Code, RequestError};
-use crate::engine::format::kafka_fields::Reader;
+use crate::engine::format::kafka_fields::FieldReader;
 use crate::engine::format::names;
 use crate::engine::scram::Algorithm;
 use crate::engine::scripts::script::Client;
@@ -38,7 +38,7 @@ pub(super) struct Api {
     pub(super) versions: RangeInclusive<i16>,
     /// The first version that has varints and tagged fields.
     pub(super) flexible_from: Option<i16>,
-    pub(super) handle: fn(&mut Exchange) -> Handling<'_>,
+    pub(super) handle: fn(&mut Exchange) -> RequestHandler<'_>,
 }
 
 impl Api {
@@ -48,7 +48,7 @@ impl Api {
 }
 
 /// Reads a request and writes its response. `None` closes the connection without a response.
-type Handling<'a> = Pin<Box<dyn Future<Output = Option<()>> + 'a>>;
+type RequestHandler<'a> = Pin<Box<dyn Future<Output = Option<()>> + 'a>>;
 
 /// How a standby answers a request that needs the primary.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -153,7 +153,7 @@ pub(super) struct Exchange {
     pub(super) apis: &'static [Api],
     pub(super) version: i16,
     pub(super) client_id: String,
-    pub(super) request: Reader,
+    pub(super) request: FieldReader,
     pub(super) response: Writer,
     /// The memory of the bytes of the request, and of anything else that neither `request` nor `response` counts.
     pub(super) kept_bytes: usize,

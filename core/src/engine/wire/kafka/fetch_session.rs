@@ -21,13 +21,13 @@ const OPENING_EPOCH: i32 = 0;
 /// What a connection keeps between its fetches.
 #[derive(Default)]
 pub(super) struct FetchSessions {
-    open: Option<(Session, FetchSet)>,
+    open: Option<(FetchSession, FetchSet)>,
     /// The partitions of the last fetch without a session. The next one probably names the same.
     sessionless: FetchSet,
     last_id: i32,
 }
 
-pub(super) struct Session {
+pub(super) struct FetchSession {
     pub(super) id: i32,
     next_epoch: i32,
     uses_topic_ids: bool,
@@ -35,7 +35,7 @@ pub(super) struct Session {
 
 /// What a fetch has taken from its connection while it runs.
 pub(super) struct FetchContext {
-    pub(super) session: Option<Session>,
+    pub(super) session: Option<FetchSession>,
     pub(super) set: FetchSet,
     pub(super) is_incremental: bool,
 }
@@ -56,7 +56,7 @@ impl FetchSessions {
             }
             OPENING_EPOCH => {
                 self.last_id = next_positive(self.last_id);
-                let session = Session { id: self.last_id, next_epoch: 1, uses_topic_ids };
+                let session = FetchSession { id: self.last_id, next_epoch: 1, uses_topic_ids };
                 let set = self.open.take().map_or_else(|| mem::take(&mut self.sessionless), |(_, set)| set);
                 Ok(FetchContext { session: Some(session), set, is_incremental: false })
             }

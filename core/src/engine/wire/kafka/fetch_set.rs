@@ -10,7 +10,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Index;
 
-/// The memory for a partition beside its [`Entry`]: its watch, and its places in maps and in the lists of a fetch.
+/// The memory for a partition beside its [`FetchEntry`]: its watch, and its places in maps and in the lists of a fetch.
 const PARTITION_BYTES: usize = 320;
 /// The memory for a topic beside its name.
 const TOPIC_BYTES: usize = 320;
@@ -43,7 +43,7 @@ pub(super) struct Marks {
 }
 
 /// One partition.
-pub(super) struct Entry {
+pub(super) struct FetchEntry {
     /// All entries of a topic share one allocation.
     pub(super) topic: Rc<TopicKey>,
     pub(super) index: i32,
@@ -59,7 +59,7 @@ pub(super) struct Entry {
     successor: Slot,
 }
 
-impl Entry {
+impl FetchEntry {
     pub(super) fn is_quiet(&self) -> bool {
         let Position { offset, isolation, .. } = self.position;
         let is_at_end = |marks: Marks| {
@@ -73,7 +73,7 @@ impl Entry {
 /// See the module.
 #[derive(Default)]
 pub(super) struct FetchSet {
-    entries: Vec<Option<Entry>>,
+    entries: Vec<Option<FetchEntry>>,
     free: Vec<Slot>,
     /// By topic and index. No topic is without partitions.
     slots: BTreeMap<Rc<TopicKey>, BTreeMap<i32, Slot>>,
@@ -86,15 +86,15 @@ pub(super) struct FetchSet {
 }
 
 /// The partitions that a full fetch has named so far, each once.
-pub(super) struct Named {
+pub(super) struct NamedPartitions {
     slots: Vec<Slot>,
     first_rank: u64,
 }
 
 impl Index<Slot> for FetchSet {
-    type Output = Entry;
+    type Output = FetchEntry;
 
-    fn index(&self, slot: Slot) -> &Entry {
+    fn index(&self, slot: Slot) -> &FetchEntry {
         self.get(slot).expect("the slot is in use")
     }
 }
@@ -106,7 +106,7 @@ impl FetchSet {
 
     /// What it counts as the memory of its connection (P13).
     pub(super) fn memory(&self) -> usize {
-        let slot_bytes = size_of::<Option<Entry>>() + size_of::<Slot>();
+        let slot_bytes = size_of::<Option<FetchEntry>>() + size_of::<Slot>();
         self.entries.capacity() * slot_bytes + self.len() * PARTITION_BYTES + self.topic_bytes
     }
 
@@ -191,17 +191,17 @@ impl FetchSet {
     }
 
     /// Begins a request that names all its `count` partitions.
-    pub(super) fn begin_full(&mut self, count: usize) -> Named {
+    pub(super) fn begin_full(&mut self, count: usize) -> NamedPartitions {
         // Free slots take memory too.
         if self.entries.len() > 4 * count + 64 {
             *self = FetchSet::default();
         }
         self.entries.reserve_exact(count.saturating_sub(self.entries.len()));
         // A partition that the request adds gets its rank before it is named, and must not count as named by that.
-        Named { slots: Vec::with_capacity(count), first_rank: self.next_rank + count as u64 }
+        NamedPartitions { slots: Vec::with_capacity(count), first_rank: self.next_rank + count as u64 }
     }
 
-    pub(super) fn name(&mut self, named: &mut Named, slot: Slot) {
+    pub(super) fn name(&mut self, named: &mut NamedPartitions, slot: Slot) {
         let entry = self.entry_mut(slot);
         if entry.rank < named.first_rank {
             entry.rank = named.first_rank + named.slots.len() as u64;
@@ -210,7 +210,7 @@ impl FetchSet {
     }
 
     /// Removes the partitions that were not named, and returns the others in order.
-    pub(super) fn end_full(&mut self, named: Named) -> Vec<Slot> {
+    pub(super) fn end_full(&mut self, named: NamedPartitions) -> Vec<Slot> {
         self.next_rank = named.first_rank + named.slots.len() as u64;
         if named.slots.len() < self.len() {
             for slot in 0..self.entries.len() as Slot {
@@ -255,16 +255,16 @@ impl FetchSet {
         self.next_rank += 1;
     }
 
-    fn get(&self, slot: Slot) -> Option<&Entry> {
+    fn get(&self, slot: Slot) -> Option<&FetchEntry> {
         self.entries.get(slot as usize)?.as_ref()
     }
 
-    fn entry_mut(&mut self, slot: Slot) -> &mut Entry {
+    fn entry_mut(&mut self, slot: Slot) -> &mut FetchEntry {
         self.entries[slot as usize].as_mut().expect("the slot is in use")
     }
 
     /// The partition that the request probably names next.
-    fn predicted(&self) -> Option<(Slot, &Entry)> {
+    fn predicted(&self) -> Option<(Slot, &FetchEntry)> {
         let slot = self.get(self.last_named)?.successor;
         Some((slot, self.get(slot)?))
     }
@@ -281,14 +281,14 @@ impl FetchSet {
         of_topic.insert(index, slot);
         let (topic, watch) = (topic.clone(), self.watcher.new_watch(slot));
         self.entries[slot as usize] =
-            Some(Entry { topic, index, position, watch, marks: None, reported: None, rank: 0, successor: slot });
+            Some(FetchEntry { topic, index, position, watch, marks: None, reported: None, rank: 0, successor: slot });
         self.move_to_end(slot);
         self.active.insert(slot);
         slot
     }
 
     /// Every change that can make a partition quiet or active goes through here.
-    fn change(&mut self, slot: Slot, change: impl FnOnce(&mut Entry)) {
+    fn change(&mut self, slot: Slot, change: impl FnOnce(&mut FetchEntry)) {
         let entry = self.entry_mut(slot);
         change(entry);
         if entry.is_quiet() {

@@ -17,7 +17,7 @@ pub(super) const FOR_ANY_BROKER: [i16; 9] = [29, 30, 31, 32, 33, 44, 50, 51, 74]
 const REQUEST_BYTES_MAX: usize = 1 << 20;
 
 /// What has come of a request.
-pub(super) enum Forwarded {
+pub(super) enum ForwardResult {
     /// The primary's response, without its length.
     Response(Vec<u8>),
     /// It has closed the connection, or was silent. The request may have taken effect.
@@ -27,14 +27,16 @@ pub(super) enum Forwarded {
 }
 
 /// `request`: with its header, and without its length.
-pub(super) async fn forward(exchange: &Exchange, request: &[u8]) -> Forwarded {
+pub(super) async fn forward(exchange: &Exchange, request: &[u8]) -> ForwardResult {
     if request.len() > REQUEST_BYTES_MAX {
-        return Forwarded::NotSent;
+        return ForwardResult::NotSent;
     }
     let input = with_length(request);
     match exchange.client.call(command::Forward { input: input.into() }).await {
-        Ok(output) => frames(&output).last().map_or(Forwarded::NoResponse, |last| Forwarded::Response(last.into())),
-        Err(_) => Forwarded::NotSent,
+        Ok(output) => {
+            frames(&output).last().map_or(ForwardResult::NoResponse, |last| ForwardResult::Response(last.into()))
+        }
+        Err(_) => ForwardResult::NotSent,
     }
 }
 
@@ -43,7 +45,7 @@ pub(super) async fn forward(exchange: &Exchange, request: &[u8]) -> Forwarded {
 pub(super) async fn ask_for_topic(exchange: &Exchange, name: &str) -> Option<bool> {
     let (count, length) = (1i32.to_be_bytes(), (name.len() as i16).to_be_bytes());
     let request = [&header(METADATA, 1)[..], &count, &length, name.as_bytes()].concat();
-    let Forwarded::Response(response) = forward(exchange, &request).await else { return None };
+    let ForwardResult::Response(response) = forward(exchange, &request).await else { return None };
     // It ends with a node id, which is never 0, or else with an empty list of partitions.
     Some(!response.ends_with(&[0; 4]))
 }

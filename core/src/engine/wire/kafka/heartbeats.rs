@@ -9,7 +9,7 @@ use super::prelude::*;
 use super::share_queues;
 use crate::engine::access::Right;
 use crate::engine::acl::{AclOperation, Resource};
-use crate::engine::api::{HeartbeatResult, MemberHeartbeat, Membership, command};
+use crate::engine::api::{HeartbeatResult, MemberAssignment, MemberHeartbeat, command};
 use crate::engine::budget::meter;
 use crate::engine::error::Code;
 use crate::engine::format::consumer_group::{SubscribedTopic, SubscribedTopics, Subscription};
@@ -52,7 +52,7 @@ pub(super) async fn respond(exchange: &mut Exchange, group: &str, heartbeat: Out
         Ok(heartbeat) => run(exchange, group, heartbeat).await,
         Err(failure) => Err(failure),
     };
-    if let Ok(Membership { member, awaits_store: true, .. }) = &result {
+    if let Ok(MemberAssignment { member, awaits_store: true, .. }) = &result {
         result = await_stored(exchange, group, member).await.and(result);
     }
     let Ok(membership) = &result else {
@@ -75,7 +75,7 @@ pub(super) async fn respond(exchange: &mut Exchange, group: &str, heartbeat: Out
     Some(())
 }
 
-async fn run(exchange: &mut Exchange, group: &str, mut heartbeat: MemberHeartbeat) -> Outcome<Membership> {
+async fn run(exchange: &mut Exchange, group: &str, mut heartbeat: MemberHeartbeat) -> Outcome<MemberAssignment> {
     if group.trim().is_empty() {
         return Err(Failure::new(INVALID_REQUEST, "the group id is empty; set group.id"));
     }

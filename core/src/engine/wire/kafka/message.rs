@@ -97,7 +97,7 @@ macro_rules! derive_decode {
         $($(#[$doc:meta])* $field:ident: $type:ty $([$versions:pat $(, tag $tag:literal)?])? $(= $default:expr)?,)*
     }) => {
         impl $crate::engine::format::kafka_fields::Decode for $name {
-            fn decode(reader: &mut $crate::engine::format::kafka_fields::Reader) -> Option<Self> {
+            fn decode(reader: &mut $crate::engine::format::kafka_fields::FieldReader) -> Option<Self> {
                 use $crate::engine::wire::kafka::message::{derive_decode, is_untagged_in};
                 let mut this = Self::default();
                 $(if is_untagged_in!(reader.version $(, $versions $(, $tag)?)?) {

@@ -47,8 +47,8 @@ use crate::engine::api::{Input, Level, Reply, SuspectedProducer, command};
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::event::RECEIVED_BYTES_MAX;
-use crate::engine::format::kafka_fields::Reader;
-use crate::engine::scripts::{Order, Script};
+use crate::engine::format::kafka_fields::FieldReader;
+use crate::engine::scripts::{Script, ScriptOrder};
 use crate::engine::wire::{Codec, Form, Limits, Next, Traits, UnservedRequest};
 use alloc::boxed::Box;
 use alloc::rc::Rc;
@@ -152,7 +152,7 @@ impl KafkaCodec {
     }
 
     fn script_for(&mut self, bytes: Bytes) -> Option<Script> {
-        let (connection, length, mut request) = (self.connection.clone(), bytes.len(), Reader::new(bytes.clone()));
+        let (connection, length, mut request) = (self.connection.clone(), bytes.len(), FieldReader::new(bytes.clone()));
         let Traits { has_copies, message_bytes_max, is_standby, .. } = self.traits;
         let safest = if has_copies { Level::Replicated } else { Level::Durable };
         let mut response = Writer::default();
@@ -176,7 +176,7 @@ impl KafkaCodec {
             drops_response: Cell::new(false),
         };
         if self.connection.borrow().has_bare_tokens {
-            return Some(Script::new(Order::Alone, async move |client| {
+            return Some(Script::new(ScriptOrder::Alone, async move |client| {
                 let mut exchange = new_exchange(client, 0, String::new(), request, response);
                 // This form has no place for an error.
                 let token = sasl::step(&exchange, &bytes).await.and_then(Result::ok);
@@ -211,22 +211,25 @@ impl KafkaCodec {
         if key != API_VERSIONS {
             response.tagged_fields(&[]);
         }
-        let script = Script::new(if key == PRODUCE { Order::Pipelined } else { Order::Alone }, async move |client| {
-            let mut exchange = new_exchange(client, version, client_id, request, response);
-            exchange.redirection = is_standby.then(|| requests::redirection(key));
-            if is_standby && requests::needs_primary(key, &exchange.request) {
-                match forward::forward(&exchange, &bytes).await {
-                    forward::Forwarded::Response(response) => {
-                        exchange.response.out = [&[0; 4], &response[..]].concat();
-                        return finish(exchange, Some(())).await;
+        let script = Script::new(
+            if key == PRODUCE { ScriptOrder::Pipelined } else { ScriptOrder::Alone },
+            async move |client| {
+                let mut exchange = new_exchange(client, version, client_id, request, response);
+                exchange.redirection = is_standby.then(|| requests::redirection(key));
+                if is_standby && requests::needs_primary(key, &exchange.request) {
+                    match forward::forward(&exchange, &bytes).await {
+                        forward::ForwardResult::Response(response) => {
+                            exchange.response.out = [&[0; 4], &response[..]].concat();
+                            return finish(exchange, Some(())).await;
+                        }
+                        forward::ForwardResult::NoResponse => return finish(exchange, None).await,
+                        forward::ForwardResult::NotSent => {}
                     }
-                    forward::Forwarded::NoResponse => return finish(exchange, None).await,
-                    forward::Forwarded::NotSent => {}
                 }
-            }
-            let ran = (api.handle)(&mut exchange).await.filter(|()| !exchange.drops_response.get());
-            finish(exchange, ran).await
-        });
+                let ran = (api.handle)(&mut exchange).await.filter(|()| !exchange.drops_response.get());
+                finish(exchange, ran).await
+            },
+        );
         Some(script.needing(requests::needs_of(key)))
     }
 }

@@ -5,7 +5,7 @@ use crate::engine::api::{ExpectedLeader, FoundOffset, Isolation, OffsetQuery, To
 
 /// An offset that was looked for. What was not found is -1.
 #[derive(Clone, Copy)]
-pub(super) struct Located {
+pub(super) struct LocatedOffset {
     pub(super) error_code: i16,
     pub(super) offset: i64,
     /// The time of the message, if one was searched for.
@@ -21,19 +21,19 @@ pub(super) async fn locate(
     current_leader_epoch: i32,
     query: OffsetQuery,
     isolation: Isolation,
-) -> Located {
+) -> LocatedOffset {
     let expected = ExpectedLeader { topic_id: None, leader_epoch: current_leader_epoch.try_into().ok() };
     let result = match place {
         Ok(place) => exchange.command(command::Locate { place, expected, query, isolation }).await,
         Err(failure) => Err(failure),
     };
     match result {
-        Ok(FoundOffset { offset: Some(offset), time_ms, leader_epoch }) => Located {
+        Ok(FoundOffset { offset: Some(offset), time_ms, leader_epoch }) => LocatedOffset {
             error_code: 0,
             offset: offset as i64,
             timestamp: time_ms.unwrap_or(-1),
             leader_epoch: leader_epoch as i32,
         },
-        _ => Located { error_code: result.error_code(), offset: -1, timestamp: -1, leader_epoch: -1 },
+        _ => LocatedOffset { error_code: result.error_code(), offset: -1, timestamp: -1, leader_epoch: -1 },
     }
 }

@@ -22,7 +22,7 @@ use crate::engine::format::record_batch::{
 };
 use crate::engine::format::varint::put_varint;
 use crate::engine::kafka_configs::RecordRules;
-use crate::engine::scripts::script::{Client, Need};
+use crate::engine::scripts::script::{Client, MemoryNeed};
 use crate::engine::settings::PAYLOAD_BYTES_CEILING;
 use alloc::boxed::Box;
 use alloc::format;
@@ -33,7 +33,7 @@ use core::ops::RangeInclusive;
 const PRODUCER_FROM: usize = 43;
 
 /// A batch whose checksum is right.
-pub(super) struct Produced<'a> {
+pub(super) struct ProducedBatch<'a> {
     /// It has counted no record yet.
     head: BatchHead,
     count: u32,
@@ -47,7 +47,7 @@ pub(super) struct Produced<'a> {
 }
 
 /// A batch whose records are valid.
-pub(super) struct Checked {
+pub(super) struct CheckedBatch {
     pub(super) batch: Batch,
     /// For the first record whose time is out of bounds. It may have been within them when it was first sent.
     pub(super) refusal_if_new: Option<RequestError>,
@@ -69,9 +69,13 @@ pub(super) fn id_in(batch: &[u8]) -> Option<(u64, u32)> {
     Some((producer_number(head.get_i64(), head.get_i16())?, head.get_u32()))
 }
 
-impl<'a> Produced<'a> {
+impl<'a> ProducedBatch<'a> {
     /// Reads the head of the one batch that a request has for a partition.
-    pub(super) fn parse(bytes: &'a [u8], rules: &'a ProduceRules, message_bytes_max: u32) -> Outcome<Produced<'a>> {
+    pub(super) fn parse(
+        bytes: &'a [u8],
+        rules: &'a ProduceRules,
+        message_bytes_max: u32,
+    ) -> Outcome<ProducedBatch<'a>> {
         let bytes_max = batch_bytes_max(message_bytes_max);
         if bytes.get(16).is_some_and(|magic| *magic != MAGIC) {
             return Err(Failure::new(UNSUPPORTED_FOR_MESSAGE_FORMAT, "use the format of Kafka 0.11 or later"));
@@ -112,7 +116,7 @@ impl<'a> Produced<'a> {
             }
             head.flags |= flag::TRANSACTIONAL;
         }
-        Ok(Produced { head, count: count as u32, checksum, checked_fields, records, rules, bytes_max })
+        Ok(ProducedBatch { head, count: count as u32, checksum, checked_fields, records, rules, bytes_max })
     }
 
     pub(super) fn is_transactional(&self) -> bool {
@@ -120,17 +124,17 @@ impl<'a> Produced<'a> {
     }
 
     /// Checks the records. `held_bytes`: the memory that the script has beside them.
-    pub(super) async fn check(&self, client: &Client, held_bytes: usize, may_keep: bool) -> Outcome<Checked> {
+    pub(super) async fn check(&self, client: &Client, held_bytes: usize, may_keep: bool) -> Outcome<CheckedBatch> {
         if self.head.compression == Compression::None {
             if self.is_transactional() {
                 return Box::pin(self.keep_uncompressed(client, held_bytes, self.records)).await;
             }
             return self.convert(client, held_bytes, self.records).await;
         }
-        client.need(Need::NewBatch, 0).await;
+        client.need(MemoryNeed::NewBatch, 0).await;
         let pause = async |work, memory| {
             client.set_memory_usage(held_bytes + memory);
-            client.need(Need::Unpacking, work).await;
+            client.need(MemoryNeed::Unpacking, work).await;
         };
         let source = Source::Producer { bytes_max: self.bytes_max };
         let steps = self.rules.decoders.decompress_in_steps(self.head.compression, self.records, source, &pause);
@@ -147,7 +151,7 @@ impl<'a> Produced<'a> {
             if is_portable {
                 drop(unpacked);
                 self.seal(&mut head, self.records);
-                return Ok(Checked { batch: Batch::of_records(&head, self.records, due), refusal_if_new });
+                return Ok(CheckedBatch { batch: Batch::of_records(&head, self.records, due), refusal_if_new });
             }
         }
         if self.is_transactional() {
@@ -167,7 +171,7 @@ impl<'a> Produced<'a> {
     }
 
     /// Checks the records, and makes a record batch without compression of them.
-    async fn keep_uncompressed(&self, client: &Client, held_bytes: usize, records: &[u8]) -> Outcome<Checked> {
+    async fn keep_uncompressed(&self, client: &Client, held_bytes: usize, records: &[u8]) -> Outcome<CheckedBatch> {
         let Scan { mut head, due, refusal_if_new, is_portable, .. } =
             self.scan(client, held_bytes, records, None).await?;
         let batch = if is_portable {
@@ -178,7 +182,7 @@ impl<'a> Produced<'a> {
             let (head, rewritten) = self.rewrite(client, held_bytes, records).await?;
             Batch::of_records(&head, &rewritten, due)
         };
-        Ok(Checked { batch, refusal_if_new })
+        Ok(CheckedBatch { batch, refusal_if_new })
     }
 
     /// Encodes valid records again, so that every consumer reads from them what the broker does.
@@ -210,12 +214,12 @@ impl<'a> Produced<'a> {
     }
 
     /// Checks the records, and makes plain messages of them.
-    async fn convert(&self, client: &Client, held_bytes: usize, records: &[u8]) -> Outcome<Checked> {
+    async fn convert(&self, client: &Client, held_bytes: usize, records: &[u8]) -> Outcome<CheckedBatch> {
         // Without headers a message takes at most 15 bytes more than its record, and the producer takes 12.
         let count = (self.count as usize).min(records.len() / RECORD_BYTES_MIN);
         let mut messages = Vec::with_capacity((records.len() + 16 * (count + 1)).min(self.bytes_max));
         let Scan { due, refusal_if_new, .. } = self.scan(client, held_bytes, records, Some(&mut messages)).await?;
-        Ok(Checked { batch: Batch::of_messages(self.count, messages, due), refusal_if_new })
+        Ok(CheckedBatch { batch: Batch::of_messages(self.count, messages, due), refusal_if_new })
     }
 
     /// Checks all records, with pauses (P13), and appends them to `messages` if that is given.

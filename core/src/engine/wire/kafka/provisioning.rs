@@ -1,11 +1,11 @@
 //! What the requests for ACLs and SCRAM credentials share.
 
 use super::prelude::*;
-use crate::engine::acl::{Acl, Change, ENTRIES_MAX, Pattern, Registry, WILDCARD, show_host};
+use crate::engine::acl::{AccessChange, Acl, ENTRIES_MAX, Pattern, UserRegistry, WILDCARD, show_host};
 use crate::engine::api::{Reply, Request, command};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::scram::Algorithm;
-use crate::engine::scripts::script::Need;
+use crate::engine::scripts::script::MemoryNeed;
 use alloc::format;
 use alloc::rc::Rc;
 
@@ -75,11 +75,11 @@ pub(super) enum Purpose {
 }
 
 /// All provisioned users.
-pub(super) async fn list(exchange: &Exchange, purpose: Purpose) -> Outcome<Registry> {
+pub(super) async fn list(exchange: &Exchange, purpose: Purpose) -> Outcome<UserRegistry> {
     match run(exchange, command::ListProvisioned { is_durable: purpose == Purpose::Describe }.into()).await? {
         Reply::Provisioned(registry) => {
             if purpose == Purpose::Describe {
-                exchange.client.need(Need::Response(registry.memory()), 0).await;
+                exchange.client.need(MemoryNeed::Response(registry.memory()), 0).await;
             }
             Ok(*registry)
         }
@@ -114,7 +114,7 @@ pub(super) async fn check_user(exchange: &Exchange, user: &str) -> Outcome {
 }
 
 /// Makes all changes or none, and waits until they are as safe as they can be.
-pub(super) async fn store(exchange: &Exchange, changes: Vec<Change>) -> Outcome {
+pub(super) async fn store(exchange: &Exchange, changes: Vec<AccessChange>) -> Outcome {
     match run(exchange, command::Provision { changes: Rc::from(changes) }.into()).await? {
         Reply::Published { level, .. } if level < exchange.safest => Err(Failure::new(
             REQUEST_TIMED_OUT,

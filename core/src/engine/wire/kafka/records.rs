@@ -1,6 +1,6 @@
 //! The record batches (magic 2) of the response to a fetch.
 
-use crate::engine::api::{Acquired, Item, Messages, Slice, StoredItem};
+use crate::engine::api::{AcquiredJobs, Item, Messages, Slice, StoredItem};
 use crate::engine::format::message::Message;
 use crate::engine::format::record_batch::marker_record;
 use crate::engine::format::record_batch::wire::{
@@ -48,7 +48,7 @@ fn put_headers(out: &mut Vec<u8>, message: &Message<'_>) {
 
 /// How much a partition may add to the response to a fetch.
 #[derive(Clone, Copy)]
-pub(super) struct Room {
+pub(super) struct ResponseLimit {
     pub(super) bytes: usize,
     /// The response has no batch yet. It gets a record or a compressed batch of any size, or the consumer could never
     /// pass that.
@@ -57,7 +57,7 @@ pub(super) struct Room {
 
 /// The size of a partition's batches.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Encoded {
+pub(super) struct EncodedSize {
     pub(super) bytes: usize,
     pub(super) records: u64,
     /// The partition has nothing more for this consumer.
@@ -68,15 +68,15 @@ pub(super) struct Encoded {
 /// only removed or aborted records, one batch leads the client across them. `version`: that of the Fetch.
 ///
 /// They all have the current leader epoch. A client names that after a takeover, and is told up to where the log is still the same.
-pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, from: u64, room: Room, version: i16) -> Encoded {
+pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, from: u64, room: ResponseLimit, version: i16) -> EncodedSize {
     /// Clients check a whole batch before they deliver its first record.
     const BATCH_BYTES: usize = 256 << 10;
     let &Slice { ref messages, leader_epoch, uses_append_time, .. } = slice;
-    let mut open: Option<Building> = None;
+    let mut open: Option<OpenBatch> = None;
     let (begin, mut is_cut, mut count) = (out.len(), false, 0);
     // The slice has only the first batch then.
     let room = if room.is_first && Slice::is_for_one_batch(room.bytes as u64) {
-        Room { bytes: usize::MAX, ..room }
+        ResponseLimit { bytes: usize::MAX, ..room }
     } else {
         room
     };
@@ -102,7 +102,7 @@ pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, from: u64, room: Room, ve
             StoredItem::Plain(Item::Message { offset, message, .. }) => {
                 // Messages from before the config was set keep their own times.
                 let has_append_time = uses_append_time && message.sent_ms.is_none();
-                let is_full = |batch: &mut Building| {
+                let is_full = |batch: &mut OpenBatch| {
                     out.len() - batch.begin >= BATCH_BYTES
                         || offset - batch.base > i32::MAX as u64
                         || has_append_time != batch.has_append_time
@@ -113,7 +113,7 @@ pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, from: u64, room: Room, ve
                     full.finish(out, leader_epoch);
                 }
                 let end_max = if room.is_first && out.len() == begin { usize::MAX } else { end_of_room };
-                let new_batch = || Building { has_append_time, ..Building::begin(out, offset, message.time_ms()) };
+                let new_batch = || OpenBatch { has_append_time, ..OpenBatch::begin(out, offset, message.time_ms()) };
                 is_cut = !open.get_or_insert_with(new_batch).push(out, offset, &message, end_max);
                 if let Some(empty) = open.take_if(|batch| batch.count == 0) {
                     out.truncate(empty.begin);
@@ -131,15 +131,15 @@ pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, from: u64, room: Room, ve
             out.truncate(begin);
         }
     }
-    Encoded { bytes: out.len() - begin, records: count, reaches_end: slice.next >= slice.limit && !is_cut }
+    EncodedSize { bytes: out.len() - begin, records: count, reaches_end: slice.next >= slice.limit && !is_cut }
 }
 
 /// Batches with all these jobs. They are reserved, so none may be left out.
-pub(super) fn encode_acquired(messages: Messages, source: &Acquired) -> Vec<u8> {
-    let &Acquired { leader_epoch, uses_append_time, .. } = source;
+pub(super) fn encode_acquired(messages: Messages, source: &AcquiredJobs) -> Vec<u8> {
+    let &AcquiredJobs { leader_epoch, uses_append_time, .. } = source;
     let slice = Slice { messages, leader_epoch, uses_append_time, ..Slice::default() };
     let mut out = Vec::new();
-    encode(&mut out, &slice, 0, Room { bytes: usize::MAX, is_first: true }, i16::MAX);
+    encode(&mut out, &slice, 0, ResponseLimit { bytes: usize::MAX, is_first: true }, i16::MAX);
     out.shrink_to_fit();
     out
 }
@@ -157,7 +157,7 @@ fn put_skip(out: &mut Vec<u8>, slice: &Slice, from: u64, version: i16) {
     let in_gaps: u64 = slice.messages.gaps().map(|gap| gap.end - gap.start).sum();
     let is_gap = in_gaps >= slice.next - from;
     let begins_earlier = is_gap && version <= KAFKA_GO_VERSION_MAX && from > 0;
-    let mut batch = Building::begin(out, slice.next - 1, -1);
+    let mut batch = OpenBatch::begin(out, slice.next - 1, -1);
     if begins_earlier {
         batch.base = from - 1;
         batch.last = batch.last.min(batch.base + i32::MAX as u64);
@@ -171,7 +171,7 @@ fn put_skip(out: &mut Vec<u8>, slice: &Slice, from: u64, version: i16) {
 
 /// A batch whose head is not written yet.
 #[derive(Clone, Copy)]
-struct Building {
+struct OpenBatch {
     begin: usize,
     base: u64,
     last: u64,
@@ -183,10 +183,10 @@ struct Building {
     attributes: u16,
 }
 
-impl Building {
-    fn begin(out: &mut Vec<u8>, base: u64, base_ms: i64) -> Building {
+impl OpenBatch {
+    fn begin(out: &mut Vec<u8>, base: u64, base_ms: i64) -> OpenBatch {
         out.extend_from_slice(&[0; HEAD_BYTES]);
-        Building {
+        OpenBatch {
             begin: out.len() - HEAD_BYTES,
             base,
             last: base,

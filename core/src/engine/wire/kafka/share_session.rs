@@ -3,7 +3,7 @@
 use super::groups::{check_id, group_command};
 use super::prelude::*;
 use crate::engine::api::{
-    Acknowledgement, AcquireLimits, Reply, SessionView, ShareCommand, TopicIdPartition, Verdict, command,
+    AcknowledgeType, Acknowledgement, AcquireLimits, Reply, SessionView, ShareCommand, TopicIdPartition, command,
 };
 use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::format::names;
@@ -166,10 +166,10 @@ fn parse(batches: &[AcknowledgementBatch], may_renew: bool) -> Option<Vec<Acknow
         for run in types.chunk_by(|one, other| one == other) {
             let verdict = match run[0] {
                 // A gap is an offset for which the client has found no record.
-                0 | 1 => Verdict::Accept,
-                2 => Verdict::Release,
-                3 => Verdict::Reject,
-                4 if may_renew => Verdict::Renew,
+                0 | 1 => AcknowledgeType::Accept,
+                2 => AcknowledgeType::Release,
+                3 => AcknowledgeType::Reject,
+                4 if may_renew => AcknowledgeType::Renew,
                 _ => return None,
             };
             let end = next + if types.len() == 1 { count } else { run.len() as u64 };

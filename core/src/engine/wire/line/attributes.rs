@@ -15,16 +15,16 @@ pub const HEADERS_MAX: usize = 1000;
 
 /// All that the words say.
 #[derive(Debug, Default)]
-pub(super) struct Described {
+pub(super) struct ParsedAttributes {
     pub(super) attributes: Attributes,
     pub(super) nulls: Nulls,
     pub(super) id: Option<(u64, u32)>,
 }
 
-impl Described {
+impl ParsedAttributes {
     /// Reads all remaining words.
-    pub(super) fn read(words: &mut Words<'_>, takes_id: bool) -> Result<Described, RequestError> {
-        let Described { mut attributes, mut nulls, mut id } = Described::default();
+    pub(super) fn read(words: &mut Words<'_>, takes_id: bool) -> Result<ParsedAttributes, RequestError> {
+        let ParsedAttributes { mut attributes, mut nulls, mut id } = ParsedAttributes::default();
         let mut time = None;
         while let Some(word) = words.next() {
             let equals = memchr::memchr(b'=', word).unwrap_or(0);
@@ -66,7 +66,7 @@ impl Described {
         if let Some((header, value)) = time {
             add_header(&mut attributes, header.into(), value.into())?;
         }
-        Ok(Described { attributes, nulls, id })
+        Ok(ParsedAttributes { attributes, nulls, id })
     }
 
     /// Fails if a part is null and has bytes, which would be lost.

@@ -2,8 +2,8 @@
 //! formatted on the stack.
 
 use crate::engine::api::{
-    Item, JobState, JobStep, LEVELS, Label, Level, PartitionList, PendingJob, PendingState, QueueReport, Reply,
-    RunTime, SettingValue, TopicStatus, WaitingState, percent,
+    Item, JobState, JobStep, LEVELS, Level, PartitionLabel, PartitionList, PendingJob, PendingState, QueueReport,
+    Reply, RunTime, SettingValue, TopicStatus, WaitingState, percent,
 };
 use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::format::layout;
@@ -334,11 +334,11 @@ fn run_time(out: &mut Vec<u8>, run: Option<RunTime>) {
     }
 }
 
-impl Label {
+impl PartitionLabel {
     /// Appends a reply with this label.
     pub(crate) fn encode(&self, out: &mut Vec<u8>, codec: &dyn Codec, reply: &Reply, is_duplicate: bool) {
         match (self, reply) {
-            (Label::Index(index), Reply::Published { .. }) => {
+            (PartitionLabel::Index(index), Reply::Published { .. }) => {
                 match is_duplicate {
                     true => codec.encode_duplicate(out, reply),
                     false => codec.encode(out, reply),
@@ -346,17 +346,17 @@ impl Label {
                 add_partition(out, *index);
             }
             (
-                Label::Index(index),
+                PartitionLabel::Index(index),
                 Reply::Groups(_) | Reply::Queues(_) | Reply::Pending(_) | Reply::Consumers(_) | Reply::Waiting(_),
             ) => {
                 let lines = lines_of_partition(out, reply, *index);
                 encode_end(out, lines);
             }
-            (Label::Source(log), Reply::Messages { messages, .. }) if !messages.is_empty() => {
+            (PartitionLabel::Source(log), Reply::Messages { messages, .. }) if !messages.is_empty() => {
                 source_line(out, &log.name, Some(log.index));
                 codec.encode(out, reply);
             }
-            (Label::Parts(indexes), Reply::Committed { results: Some(_), .. }) => {
+            (PartitionLabel::Parts(indexes), Reply::Committed { results: Some(_), .. }) => {
                 codec.encode(out, reply);
                 add_field(out, "partitions", indexes.iter().map(u32::to_string));
             }

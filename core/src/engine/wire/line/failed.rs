@@ -5,7 +5,7 @@ use super::publish::check_limits;
 use super::quote::quoted;
 use super::words::{Verb, Words, parse_position};
 use crate::engine::error::RequestError;
-use crate::engine::scripts::failed::{AT_ONCE, Action, Failed, Readers, Response, Scope};
+use crate::engine::scripts::failed::{AT_ONCE, Action, DeadLetterScope, FailedJobsRequest, Readers, Response};
 use crate::engine::wire::Limits;
 use crate::engine::wire::features::Features;
 use alloc::collections::BTreeSet;
@@ -26,7 +26,11 @@ pub(super) static VERBS: [Verb; 4] = [
 ];
 
 /// `None`: it is another verb.
-pub(in crate::engine::wire) fn read(name: &[u8], rest: &[u8], limits: Limits) -> Option<Result<Failed, RequestError>> {
+pub(in crate::engine::wire) fn read(
+    name: &[u8],
+    rest: &[u8],
+    limits: Limits,
+) -> Option<Result<FailedJobsRequest, RequestError>> {
     read_with(name, rest, Features::default(), limits)
 }
 
@@ -36,17 +40,17 @@ pub(super) fn read_with(
     rest: &[u8],
     features: Features,
     limits: Limits,
-) -> Option<Result<Failed, RequestError>> {
-    let scope = if features.partitions { Scope::AllLogs } else { Scope::Unpartitioned };
+) -> Option<Result<FailedJobsRequest, RequestError>> {
+    let scope = if features.partitions { DeadLetterScope::AllLogs } else { DeadLetterScope::Unpartitioned };
     VERBS.iter().find(|verb| verb.is(name)).map(|verb| words(Words { verb, rest }, scope, limits))
 }
 
-fn words(mut words: Words<'_>, scope: Scope, limits: Limits) -> Result<Failed, RequestError> {
+fn words(mut words: Words<'_>, scope: DeadLetterScope, limits: Limits) -> Result<FailedJobsRequest, RequestError> {
     let topic = words.topic()?;
     let is_redrive = words.verb.name == "REDRIVE";
     let group = if is_redrive || words.takes("*") { None } else { Some(words.group()?) };
     let (range, only) = (0..u64::MAX, BTreeSet::new());
-    let mut failed = Failed {
+    let mut failed = FailedJobsRequest {
         action: Action::Drop,
         readers: Readers::OwnQueue,
         topic,
@@ -67,12 +71,12 @@ fn words(mut words: Words<'_>, scope: Scope, limits: Limits) -> Result<Failed, R
         }
         words.end()?;
         let readers = Readers::All(Rc::new(move |attributes, value| check_limits(attributes, value, &limits)));
-        return Ok(Failed { action: Action::Retry, readers, ..failed });
+        return Ok(FailedJobsRequest { action: Action::Retry, readers, ..failed });
     }
     if words.verb.name == "FAILED" {
         failed.range.start = words.number("the offset")?;
         failed.action = Action::List(words.positive("the number of messages")?.min(LETTERS_MAX));
-    } else if scope == Scope::AllLogs && words.clone().next().and_then(parse_position).is_some() {
+    } else if scope == DeadLetterScope::AllLogs && words.clone().next().and_then(parse_position).is_some() {
         while let Some(job) = words.clone().next().and_then(parse_position) {
             failed.jobs.insert(job);
             words.next();
@@ -88,8 +92,8 @@ fn words(mut words: Words<'_>, scope: Scope, limits: Limits) -> Result<Failed, R
             failed.since_creation = true;
             continue;
         }
-        if word == b"own-log" && scope == Scope::AllLogs {
-            failed.scope = Scope::OwnLog;
+        if word == b"own-log" && scope == DeadLetterScope::AllLogs {
+            failed.scope = DeadLetterScope::OwnLog;
             continue;
         }
         let (filter, value) = match (word.strip_prefix(b"key="), word.strip_prefix(b"text=")) {
@@ -106,9 +110,9 @@ fn words(mut words: Words<'_>, scope: Scope, limits: Limits) -> Result<Failed, R
     Ok(failed)
 }
 
-fn select_offsets(words: &mut Words<'_>, failed: &mut Failed) -> Result<(), RequestError> {
-    if failed.scope == Scope::AllLogs {
-        failed.scope = Scope::OwnLog;
+fn select_offsets(words: &mut Words<'_>, failed: &mut FailedJobsRequest) -> Result<(), RequestError> {
+    if failed.scope == DeadLetterScope::AllLogs {
+        failed.scope = DeadLetterScope::OwnLog;
     }
     failed.only = words.offsets()?.into_iter().collect();
     failed.range.end = failed.only.last().map_or(0, |last| last.saturating_add(1));

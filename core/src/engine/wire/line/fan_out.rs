@@ -11,7 +11,7 @@ use crate::engine::api::{
 };
 use crate::engine::error::{Code, RequestError};
 use crate::engine::scripts::queue_creation::create_in_topic;
-use crate::engine::scripts::script::{Client, Order, Script};
+use crate::engine::scripts::script::{Client, Script, ScriptOrder};
 use crate::engine::wire::Features;
 use alloc::boxed::Box;
 use alloc::collections::BTreeSet;
@@ -25,7 +25,7 @@ const LIST_BYTES_MAX: usize = 16 << 20;
 impl FanOut {
     pub(crate) fn script(self, features: Features) -> Script {
         let bytes = self.logs.iter().map(|log| size_of::<PartitionName>() + log.name.len()).sum();
-        let script = Script::new(Order::Alone, async move |client| {
+        let script = Script::new(ScriptOrder::Alone, async move |client| {
             let mut out = Vec::new();
             let result = self.run(&client, &mut out).await;
             if self.request.is_change() {

@@ -4,7 +4,7 @@ use super::quote::quoted;
 use super::words::{Verb, Words, parse_number, parse_position};
 use crate::engine::error::RequestError;
 use crate::engine::format::producers::{Id, is_of_text};
-use crate::engine::scripts::job_search::Wanted;
+use crate::engine::scripts::job_search::JobFilter;
 use crate::engine::scripts::job_story::{JobName, JobQuery};
 use alloc::vec::Vec;
 
@@ -28,7 +28,7 @@ fn query(mut words: Words<'_>) -> Result<JobQuery, RequestError> {
         (_, Some(offset)) => (None, offset),
         _ => return Err(words.wrong(format_args!("{} names no job", quoted(word)))),
     };
-    let mut search: Option<Wanted> = None;
+    let mut search: Option<JobFilter> = None;
     while let Some(word) = words.next() {
         let wanted = search.get_or_insert_default();
         match word.strip_prefix(b"key=") {

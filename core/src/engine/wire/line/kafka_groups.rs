@@ -4,7 +4,7 @@ use super::encode::{self, encode_end, escaped, number, text};
 use super::quote::quoted;
 use super::words::{Verb, Words, parse_number};
 use crate::engine::error::{Code, RequestError};
-use crate::engine::scripts::kafka_groups::{GroupRequest, Report, Response, Target};
+use crate::engine::scripts::kafka_groups::{GroupRequest, GroupSummary, ResetTarget, Response};
 use crate::engine::wire::kafka::{GROUP_NAME_BYTES, state_name};
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -59,9 +59,9 @@ fn group(words: &mut Words<'_>) -> Result<Arc<str>, RequestError> {
     }
 }
 
-fn target(words: &mut Words<'_>) -> Result<Target, RequestError> {
+fn target(words: &mut Words<'_>) -> Result<ResetTarget, RequestError> {
     if !words.clone().next().is_some_and(|word| word.contains(&b':')) {
-        return words.seek_to().map(Target::All);
+        return words.seek_to().map(ResetTarget::All);
     }
     let mut offsets = BTreeMap::new();
     while offsets.len() < POSITIONS_MAX
@@ -74,7 +74,7 @@ fn target(words: &mut Words<'_>) -> Result<Target, RequestError> {
             return Err(words.wrong(format_args!("partition {index} is named twice")));
         }
     }
-    Ok(Target::Positions(offsets))
+    Ok(ResetTarget::Positions(offsets))
 }
 
 fn position(word: &[u8]) -> Option<(u32, u64)> {
@@ -98,7 +98,7 @@ pub(super) fn write(out: &mut Vec<u8>, response: &Response, with_cause: bool) {
     }
 }
 
-fn write_group(out: &mut Vec<u8>, report: &Report) {
+fn write_group(out: &mut Vec<u8>, report: &GroupSummary) {
     let view = &report.view;
     escaped(out, "KAFKAGROUP name=", &view.name);
     text(out, " state=", state_name(view.state));

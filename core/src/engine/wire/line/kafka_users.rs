@@ -6,7 +6,7 @@ use crate::engine::acl::{ProvisionedUser, show_host};
 use crate::engine::api::command;
 use crate::engine::budget::meter;
 use crate::engine::error::{KafkaError, RequestError};
-use crate::engine::scripts::script::{Need, Order, Script};
+use crate::engine::scripts::script::{MemoryNeed, Script, ScriptOrder};
 use alloc::vec::Vec;
 
 pub(super) static VERB: Verb = Verb { name: "KAFKAUSERS", usage: "KAFKAUSERS" };
@@ -17,11 +17,11 @@ pub(super) fn read(name: &[u8], rest: &[u8], with_cause: bool) -> Option<Result<
 }
 
 fn script(with_cause: bool) -> Script {
-    Script::new(Order::Alone, async move |client| {
+    Script::new(ScriptOrder::Alone, async move |client| {
         let mut out = Vec::new();
         match client.call(command::ListProvisioned { is_durable: true }).await {
             Ok(registry) => {
-                client.need(Need::Response(registry.memory()), 0).await;
+                client.need(MemoryNeed::Response(registry.memory()), 0).await;
                 for user in registry.users() {
                     let acls = write_user(&mut out, user);
                     client.set_memory_usage(out.capacity());

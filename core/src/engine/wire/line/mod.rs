@@ -53,7 +53,7 @@ use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
 use core::mem;
-use publish::{Awaited, behind_pub, body_bytes, with_body};
+use publish::{PendingPublish, behind_pub, body_bytes, with_body};
 use words::{Words, split_word};
 
 /// Longer than the part of any valid PUB line before its payload: verb, topic, level and the spaces after them.
@@ -81,7 +81,7 @@ pub(super) fn publish(
     limits: &Limits,
     last_topic: &mut LastTopic,
 ) -> Result<Request, RequestError> {
-    let awaited = Awaited::read(Words { verb, rest: words }, body.len(), limits, last_topic)?;
+    let awaited = PendingPublish::read(Words { verb, rest: words }, body.len(), limits, last_topic)?;
     Ok(Request::Publish(awaited.with(body, limits)?))
 }
 
@@ -107,7 +107,7 @@ enum State {
     /// body are known.
     OverlongLine { body: Option<(&'static Verb, usize)> },
     /// The body of this publish: `length` bytes and a newline.
-    Body { awaited: Box<Awaited>, length: usize },
+    Body { awaited: Box<PendingPublish>, length: usize },
     /// The body of a transaction: `length` bytes and a newline.
     Parts { level: Level, length: usize },
     /// The rest of the body of a refused request: `left` bytes and a newline.
@@ -369,7 +369,7 @@ impl LineCodec {
             return Some(Next::Broken(verb.no_length()));
         };
         let awaited = if verb.name != transaction::VERB.name {
-            let awaited = Awaited::read(words, length, &self.limits, &mut self.last_topic);
+            let awaited = PendingPublish::read(words, length, &self.limits, &mut self.last_topic);
             awaited.map(|awaited| State::Body { awaited: Box::new(awaited), length })
         } else if mem::take(&mut self.quiet) {
             Err(no_quiet())

@@ -1,6 +1,6 @@
 //! Reads the verbs that publish: PUB, PUBN and PUBB.
 
-use super::attributes::{Described, add_header};
+use super::attributes::{ParsedAttributes, add_header};
 use super::names::{Form, LastTopic};
 use super::transaction;
 use super::words::{SKIPPED_BYTES_MAX, Verb, Words, level, line_bytes_max, line_too_long, parse_number, split_word};
@@ -29,17 +29,17 @@ pub(super) static VERBS: [Verb; 3] = [
 
 /// A publish whose line was read, and whose body has not arrived yet.
 #[derive(Debug)]
-pub(super) struct Awaited {
+pub(super) struct PendingPublish {
     pub(super) verb: &'static Verb,
     topic: TopicRef,
     level: Level,
     id: Option<(u64, u32)>,
-    messages: Expected,
+    messages: ExpectedBody,
 }
 
 #[derive(Debug)]
-enum Expected {
-    One(Described),
+enum ExpectedBody {
+    One(ParsedAttributes),
     /// With `has_attributes` (`META`) each message in the body has its own attributes.
     Batch {
         count: u32,
@@ -89,14 +89,14 @@ pub(super) fn body_bytes(mut words: Words<'_>) -> Option<usize> {
     parse_number(words.next()?).filter(|bytes| *bytes <= SKIPPED_BYTES_MAX).map(|bytes| bytes as usize)
 }
 
-impl Awaited {
+impl PendingPublish {
     /// Reads the line of a publish whose body has `bytes` bytes.
     pub(super) fn read(
         mut words: Words<'_>,
         bytes: usize,
         limits: &Limits,
         last: &mut LastTopic,
-    ) -> Result<Awaited, RequestError> {
+    ) -> Result<PendingPublish, RequestError> {
         let verb = words.verb;
         let topic = words.next_if_topic().map_or(Ok(None), |name| last.or_new(name, Form::Escaped))?;
         let level = words.level()?;
@@ -109,21 +109,29 @@ impl Awaited {
             }
             let has_attributes = words.meta()?;
             words.end()?;
-            return Ok(Awaited { verb, topic, level, id, messages: Expected::Batch { count, has_attributes } });
+            return Ok(PendingPublish {
+                verb,
+                topic,
+                level,
+                id,
+                messages: ExpectedBody::Batch { count, has_attributes },
+            });
         }
         words.next();
-        let described = Described::read(&mut words, true)?;
+        let described = ParsedAttributes::read(&mut words, true)?;
         described.check_nulls(bytes)?;
         check_size(&described.attributes, bytes, limits)?;
-        Ok(Awaited { verb, topic, level, id: described.id, messages: Expected::One(described) })
+        Ok(PendingPublish { verb, topic, level, id: described.id, messages: ExpectedBody::One(described) })
     }
 
     /// Completes the publish with its body.
     pub(super) fn with(self, body: Body, limits: &Limits) -> Result<Publish, RequestError> {
-        let Awaited { verb, topic, level, id, messages } = self;
+        let PendingPublish { verb, topic, level, id, messages } = self;
         let content = match messages {
-            Expected::One(Described { attributes, nulls, .. }) => Content::message(attributes, &nulls, body, id),
-            Expected::Batch { count, has_attributes } => {
+            ExpectedBody::One(ParsedAttributes { attributes, nulls, .. }) => {
+                Content::message(attributes, &nulls, body, id)
+            }
+            ExpectedBody::Batch { count, has_attributes } => {
                 Content::Batch(batch(verb, &body, count, has_attributes, id, limits)?)
             }
         };
@@ -174,11 +182,11 @@ fn batch(
     let mut batch = Batch::with_capacity(body.len() + count as usize + 12);
     for at in 1..=count {
         let cut_off = || verb.wrong(format_args!("message {at} of {count} does not end within the batch"));
-        let mut described = Described::default();
+        let mut described = ParsedAttributes::default();
         if has_attributes {
             let bytes = rest.sized().ok_or_else(cut_off)?;
             let text = rest.joined(bytes);
-            described = Described::read(&mut Words { verb, rest: &text }, false)?;
+            described = ParsedAttributes::read(&mut Words { verb, rest: &text }, false)?;
         }
         let bytes = rest.sized().ok_or_else(cut_off)?;
         (described.check_nulls(bytes).and_then(|()| check_size(&described.attributes, bytes, limits)))

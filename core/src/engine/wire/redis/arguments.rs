@@ -72,7 +72,7 @@ impl<'a> Iterator for Strings<'a> {
 }
 
 /// What is done with a command.
-pub(super) enum Meaning {
+pub(super) enum ParsedCommand {
     Request(Request),
     /// The reply has another form than usual.
     InForm(Request, Form),
@@ -82,10 +82,10 @@ pub(super) enum Meaning {
     Reply(Vec<u8>),
 }
 
-pub(super) fn answer(write: impl FnOnce(&mut Vec<u8>)) -> Meaning {
+pub(super) fn answer(write: impl FnOnce(&mut Vec<u8>)) -> ParsedCommand {
     let mut out = Vec::new();
     write(&mut out);
-    Meaning::Reply(out)
+    ParsedCommand::Reply(out)
 }
 
 /// Appends a string to a line as one word, and a space. Only a name can have what has to be escaped for that.

@@ -1,11 +1,11 @@
 //! Makes requests of commands. Some commands concern only the protocol: they are answered here.
 
-use super::arguments::{Meaning, Strings, answer, checked_string, word};
+use super::arguments::{ParsedCommand, Strings, answer, checked_string, word};
 use super::encode::{Dialect, Write};
 use super::fields::LastField;
 use super::kafka_groups;
 use super::kafka_transactions;
-use super::multi::{self, Multi, Part, Step};
+use super::multi::{self, Multi, QueuedCommand, Step};
 use super::streams::{self, Add, Setup};
 use crate::engine::api::{Attributes, Body, Content, Level, Publish, Request, TopicRef, command, percent};
 use crate::engine::error::{Code, RequestError};
@@ -25,7 +25,7 @@ const LINE_BYTES_KEPT: usize = 512;
 /// The most bytes of a client's name.
 const NAME_BYTES_MAX: usize = 100;
 
-type Read = fn(&mut Commands, Strings<'_>) -> Result<Meaning, RequestError>;
+type Read = fn(&mut Commands, Strings<'_>) -> Result<ParsedCommand, RequestError>;
 
 /// The commands that concern the connection, as the clients of Redis expect them.
 static COMMANDS: [(&str, Read); 10] = [
@@ -36,7 +36,7 @@ static COMMANDS: [(&str, Read); 10] = [
             [user, password] => (user, password),
             _ => return Err(RequestError::new(Code::BadRequest, "expected AUTH [<user>] <password>")),
         };
-        sign_in(user, password).map(Meaning::Request)
+        sign_in(user, password).map(ParsedCommand::Request)
     }),
     ("CLIENT", Commands::client),
     // Clients use the list of commands to find the keys in them. Here no command has keys.
@@ -53,12 +53,12 @@ static COMMANDS: [(&str, Read); 10] = [
     ("INFO", |_, _| Ok(answer(|out| out.bulk(INFO.as_bytes())))),
     ("PING", |_, mut strings| match strings.next() {
         Some(text) => Ok(answer(|out| out.bulk(text))),
-        None => Ok(Meaning::Request(command::Ping {}.into())),
+        None => Ok(ParsedCommand::Request(command::Ping {}.into())),
     }),
     ("RESET", |commands, _| {
         commands.dialect.version = 2;
         commands.name.clear();
-        Ok(Meaning::Request(command::Reset {}.into()))
+        Ok(ParsedCommand::Request(command::Reset {}.into()))
     }),
     ("SELECT", |_, mut strings| match strings.next() {
         Some(b"0") => Ok(answer(|out| out.simple("OK"))),
@@ -130,7 +130,7 @@ static PUBLISHES: [(Verb, ReadPublish); 2] = [
 ];
 
 /// Answers as Redis does, because some clients look at the text.
-fn unknown(name: &[u8], strings: Strings<'_>) -> Meaning {
+fn unknown(name: &[u8], strings: Strings<'_>) -> ParsedCommand {
     let arguments: String = strings.take(3).map(|string| format!("{} ", quoted(string))).collect();
     let sentence = format!("unknown command {}, with args beginning with: {arguments}", quoted(name));
     answer(|out| out.error("ERR", sentence.trim_end()))
@@ -185,10 +185,10 @@ impl Commands {
             Step::Done(meaning) => meaning,
         };
         Some(match meaning {
-            Ok(Meaning::Request(request)) => Next::Request(request),
-            Ok(Meaning::InForm(request, form)) => Next::InForm(request, form),
-            Ok(Meaning::Script(script)) => Next::Script(script),
-            Ok(Meaning::Reply(reply)) => Next::Answered(reply),
+            Ok(ParsedCommand::Request(request)) => Next::Request(request),
+            Ok(ParsedCommand::InForm(request, form)) => Next::InForm(request, form),
+            Ok(ParsedCommand::Script(script)) => Next::Script(script),
+            Ok(ParsedCommand::Reply(reply)) => Next::Answered(reply),
             Err(error) => Next::Refused(error),
         })
     }
@@ -214,13 +214,13 @@ impl Commands {
 
     /// What a command means on its own. `strings` are those behind its name.
     #[inline]
-    fn meaning(&mut self, command: &Bytes, name: &[u8], strings: Strings<'_>) -> Result<Meaning, RequestError> {
+    fn meaning(&mut self, command: &Bytes, name: &[u8], strings: Strings<'_>) -> Result<ParsedCommand, RequestError> {
         let is_name = |other: &str| name.eq_ignore_ascii_case(other.as_bytes());
         if is_name(XADD) {
             Add::parse(command, strings, &self.limits, (&mut self.last_topic, &mut self.last_field))
                 .map(|add| add.meaning(self.setup()))
         } else if let Some(published) = self.publish(command, name, strings.clone()) {
-            published.map(Meaning::Request)
+            published.map(ParsedCommand::Request)
         } else if let Some((_, read)) = COMMANDS.iter().find(|(name, _)| is_name(name)) {
             read(self, strings)
         } else if let Some(meaning) = streams::read(self.setup(), name, strings.clone()) {
@@ -240,17 +240,17 @@ impl Commands {
     }
 
     /// What an XADD or XACK means in a transaction.
-    fn part(&mut self, command: &Bytes) -> Result<Part, RequestError> {
+    fn part(&mut self, command: &Bytes) -> Result<QueuedCommand, RequestError> {
         let mut strings = Strings::of(command);
         let name = strings.next().unwrap_or_default();
         if !name.eq_ignore_ascii_case(XADD.as_bytes()) {
             return Ok(match self.meaning(command, name, strings)? {
-                Meaning::InForm(confirm, _) => Part::Request(confirm, None),
-                _ => Part::NoSuchMessage,
+                ParsedCommand::InForm(confirm, _) => QueuedCommand::Request(confirm, None),
+                _ => QueuedCommand::NoSuchMessage,
             });
         }
         match Add::parse(command, strings, &self.limits, (&mut self.last_topic, &mut self.last_field))? {
-            Add { publish, trim, creates: true } => Ok(Part::Request(Request::Publish(publish), trim)),
+            Add { publish, trim, creates: true } => Ok(QueuedCommand::Request(Request::Publish(publish), trim)),
             _ => Err(RequestError::new(Code::BadRequest, "NOMKSTREAM is not supported after MULTI: ask EXISTS before")),
         }
     }
@@ -302,7 +302,7 @@ impl Commands {
     }
 
     /// `HELLO [<version> [AUTH <user> <password>] [SETNAME <name>]]`
-    fn hello(&mut self, mut strings: Strings<'_>) -> Result<Meaning, RequestError> {
+    fn hello(&mut self, mut strings: Strings<'_>) -> Result<ParsedCommand, RequestError> {
         let version = match strings.next() {
             None => self.dialect.version,
             Some(b"2") => 2,
@@ -323,12 +323,12 @@ impl Commands {
         }
         (self.dialect.version, self.dialect.greets) = (version, request.is_some());
         Ok(match request {
-            Some(request) => Meaning::Request(request),
+            Some(request) => ParsedCommand::Request(request),
             None => answer(|out| self.dialect.greet(out)),
         })
     }
 
-    fn client(&mut self, mut strings: Strings<'_>) -> Result<Meaning, RequestError> {
+    fn client(&mut self, mut strings: Strings<'_>) -> Result<ParsedCommand, RequestError> {
         let subcommand = strings.next().unwrap_or_default();
         Ok(match &subcommand.to_ascii_uppercase()[..] {
             b"ID" => answer(|out| out.integer(self.dialect.connection)),
@@ -357,24 +357,26 @@ impl Commands {
 }
 
 /// Reads a request that has the same words as in the line protocol.
-fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect, limits: Limits) -> Result<Meaning, RequestError> {
+fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect, limits: Limits) -> Result<ParsedCommand, RequestError> {
     let mut line = Vec::new();
     strings.into_iter().try_for_each(|string| word(&mut line, string))?;
     if let Some(command) = line::read_kafka_groups(name, &line) {
-        return Ok(Meaning::Script(command?.script(move |out, response| kafka_groups::write(out, response, dialect))));
+        return Ok(ParsedCommand::Script(
+            command?.script(move |out, response| kafka_groups::write(out, response, dialect)),
+        ));
     }
     if let Some(command) = line::read_kafka_transactions(name, &line) {
         let script = command?.script(move |out, response| kafka_transactions::write(out, response, dialect));
-        return Ok(Meaning::Script(script));
+        return Ok(ParsedCommand::Script(script));
     }
     if let Some(query) = line::read_job_query(name, &line) {
-        return Ok(Meaning::Script(query?.script(move |out, result| match result {
+        return Ok(ParsedCommand::Script(query?.script(move |out, result| match result {
             Ok(reply) => dialect.encode(out, &reply),
             Err(error) => out.refusal(&error),
         })));
     }
     match line::read_failed(name, &line, limits) {
-        Some(failed) => Ok(Meaning::Script(failed?.script(move |out, result| match result {
+        Some(failed) => Ok(ParsedCommand::Script(failed?.script(move |out, result| match result {
             Ok(Response::Reply(reply)) => dialect.encode(out, &reply),
             Ok(Response::Redriven(letters)) => {
                 out.array(letters.len() as u64);
@@ -389,7 +391,7 @@ fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect, limits: Limits) 
             }
             Err(error) => out.refusal(&error),
         }))),
-        None => Ok(Meaning::Request(line::request(name, &line)?)),
+        None => Ok(ParsedCommand::Request(line::request(name, &line)?)),
     }
 }
 

@@ -3,7 +3,7 @@
 use super::encode::{Dialect, Write};
 use crate::engine::api::Reply;
 use crate::engine::format::names::unescape;
-use crate::engine::scripts::kafka_groups::{Report, Response};
+use crate::engine::scripts::kafka_groups::{GroupSummary, Response};
 use crate::engine::wire::kafka::state_name;
 use alloc::format;
 use alloc::string::{String, ToString};
@@ -20,7 +20,7 @@ pub(super) fn write(out: &mut Vec<u8>, response: &Response, dialect: Dialect) {
 }
 
 /// A map, in which `members` and `offsets` are arrays of maps.
-fn write_group(out: &mut Vec<u8>, report: &Report, dialect: Dialect) {
+fn write_group(out: &mut Vec<u8>, report: &GroupSummary, dialect: Dialect) {
     let view = &report.view;
     dialect.map(out, 6);
     field(out, "name", &view.name);

@@ -3,13 +3,13 @@
 //! The broker knows nothing of them before `EXEC`. Until then they are an unfinished request of the connection, with its limits
 //! of memory and time (P13).
 
-use super::arguments::{Meaning, Strings, answer};
+use super::arguments::{ParsedCommand, Strings, answer};
 use super::encode::Write;
 use super::form::StreamForm;
 use super::streams::{Setup, Trim, in_form, script_in};
 use crate::engine::api::{Reply, Request, Transaction};
 use crate::engine::error::{Code, RequestError};
-use crate::engine::scripts::script::Order;
+use crate::engine::scripts::script::ScriptOrder;
 use crate::engine::wire::Limits;
 use crate::engine::wire::line::quoted;
 use alloc::boxed::Box;
@@ -39,7 +39,7 @@ pub(super) enum Step {
     /// Give these commands to [`transaction`].
     Execute(Vec<Bytes>),
     /// It has this result.
-    Done(Result<Meaning, RequestError>),
+    Done(Result<ParsedCommand, RequestError>),
 }
 
 impl Multi {
@@ -98,7 +98,7 @@ impl Multi {
         command: &[u8],
         checked: Result<(), RequestError>,
         limits: &Limits,
-    ) -> Result<Meaning, RequestError> {
+    ) -> Result<ParsedCommand, RequestError> {
         let kept = checked.and_then(|()| {
             if let Multi::Open { commands, ends } = self {
                 Transaction::check_count(ends.len() + 1)?;
@@ -133,7 +133,7 @@ impl Multi {
 }
 
 /// A queued command.
-pub(super) enum Part {
+pub(super) enum QueuedCommand {
     /// With what is to be removed after it.
     Request(Request, Option<Trim>),
     /// An XACK of ids that no message can have.
@@ -143,21 +143,21 @@ pub(super) enum Part {
 /// What `EXEC` means. An error of a command: the limits were lowered since it was queued.
 pub(super) fn transaction(
     setup: Setup,
-    commands: impl ExactSizeIterator<Item = Result<Part, RequestError>>,
-) -> Meaning {
+    commands: impl ExactSizeIterator<Item = Result<QueuedCommand, RequestError>>,
+) -> ParsedCommand {
     if commands.len() == 0 {
         return answer(|out| out.array(0));
     }
     let mut trims = Vec::new();
     let parts = commands.enumerate().map(|(index, part)| {
         let error = match part {
-            Ok(Part::Request(request, trim)) => {
+            Ok(QueuedCommand::Request(request, trim)) => {
                 if let (Request::Publish(publish), Some(trim)) = (&request, trim) {
                     trims.push((index, publish.topic.clone(), trim));
                 }
                 return Ok(request);
             }
-            Ok(Part::NoSuchMessage) => RequestError::new(Code::NotReserved, "no message has one of these ids"),
+            Ok(QueuedCommand::NoSuchMessage) => RequestError::new(Code::NotReserved, "no message has one of these ids"),
             Err(error) => error,
         };
         Err(Transaction::unreadable(index, &error))
@@ -172,7 +172,7 @@ pub(super) fn transaction(
     if trims.is_empty() {
         return in_form(request, form);
     }
-    script_in(Order::Alone, setup, async move |run, out| {
+    script_in(ScriptOrder::Alone, setup, async move |run, out| {
         run.client.keep(request.memory() as usize);
         let commit = async {
             for (_, topic, trim) in &trims {

@@ -24,13 +24,13 @@ mod words;
 
 pub(super) use add::{Add, Trim};
 
-use super::arguments::{Meaning, Strings};
+use super::arguments::{ParsedCommand, Strings};
 use super::encode::{Dialect, Write};
 use super::form::StreamForm;
-use crate::engine::api::{Extent, Level, Request, command};
+use crate::engine::api::{Level, LogOffsets, Request, command};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::scripts::Script;
-use crate::engine::scripts::script::{Client, Order};
+use crate::engine::scripts::script::{Client, ScriptOrder};
 use crate::engine::wire::Form;
 use alloc::boxed::Box;
 use alloc::format;
@@ -45,7 +45,7 @@ pub(super) struct Setup {
     pub(super) lease_ms: u64,
 }
 
-type Parsed = Result<Meaning, RequestError>;
+type Parsed = Result<ParsedCommand, RequestError>;
 type Parse = fn(Setup, &mut Words<'_>) -> Parsed;
 
 /// All commands but XADD, with the fewest arguments that each takes.
@@ -89,8 +89,8 @@ pub(super) fn read(setup: Setup, name: &[u8], strings: Strings<'_>) -> Option<Pa
     )
 }
 
-pub(super) fn in_form(request: Request, form: StreamForm) -> Meaning {
-    Meaning::InForm(request, Form::Stream(Box::new(form)))
+pub(super) fn in_form(request: Request, form: StreamForm) -> ParsedCommand {
+    ParsedCommand::InForm(request, Form::Stream(Box::new(form)))
 }
 
 fn refuse<T>(what: &str, why: &str) -> Result<T, RequestError> {
@@ -103,34 +103,37 @@ fn error_of_redis(text: impl Into<alloc::string::String>) -> RequestError {
 }
 
 /// A running command.
-pub(super) struct Run {
+pub(super) struct RunningCommand {
     pub(super) client: Client,
     pub(super) dialect: Dialect,
     lease_ms: u64,
 }
 
 /// A command that sees what all earlier ones have done. `body` appends its reply.
-fn script(setup: Setup, body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestError> + 'static) -> Parsed {
-    Ok(script_in(Order::Alone, setup, body))
+fn script(
+    setup: Setup,
+    body: impl AsyncFnOnce(&RunningCommand, &mut Vec<u8>) -> Result<(), RequestError> + 'static,
+) -> Parsed {
+    Ok(script_in(ScriptOrder::Alone, setup, body))
 }
 
 /// The same for a command whose arguments take so many bytes until it ends (P13).
 fn script_keeping(
     bytes: usize,
     setup: Setup,
-    body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestError> + 'static,
+    body: impl AsyncFnOnce(&RunningCommand, &mut Vec<u8>) -> Result<(), RequestError> + 'static,
 ) -> Parsed {
-    Ok(match script_in(Order::Alone, setup, body) {
-        Meaning::Script(script) => Meaning::Script(script.keeping(bytes)),
+    Ok(match script_in(ScriptOrder::Alone, setup, body) {
+        ParsedCommand::Script(script) => ParsedCommand::Script(script.keeping(bytes)),
         other => other,
     })
 }
 
 /// Makes a body that of a [change](crate::engine::api::change).
 fn change(
-    body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestError> + 'static,
-) -> impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestError> + 'static {
-    async move |run: &Run, out: &mut Vec<u8>| {
+    body: impl AsyncFnOnce(&RunningCommand, &mut Vec<u8>) -> Result<(), RequestError> + 'static,
+) -> impl AsyncFnOnce(&RunningCommand, &mut Vec<u8>) -> Result<(), RequestError> + 'static {
+    async move |run: &RunningCommand, out: &mut Vec<u8>| {
         let result = body(run, out).await;
         run.client.tells_of_change(&result);
         result
@@ -138,13 +141,13 @@ fn change(
 }
 
 pub(super) fn script_in(
-    order: Order,
+    order: ScriptOrder,
     Setup { dialect, lease_ms }: Setup,
-    body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestError> + 'static,
-) -> Meaning {
-    Meaning::Script(Script::new(order, async move |client| {
+    body: impl AsyncFnOnce(&RunningCommand, &mut Vec<u8>) -> Result<(), RequestError> + 'static,
+) -> ParsedCommand {
+    ParsedCommand::Script(Script::new(order, async move |client| {
         let mut out = Vec::new();
-        if let Err(error) = body(&Run { client, dialect, lease_ms }, &mut out).await {
+        if let Err(error) = body(&RunningCommand { client, dialect, lease_ms }, &mut out).await {
             out.clear();
             out.refusal(&error);
         }
@@ -152,9 +155,9 @@ pub(super) fn script_in(
     }))
 }
 
-impl Run {
+impl RunningCommand {
     /// `None`: there is no such stream.
-    async fn extent(&self, key: &Key) -> Result<Option<Extent>, RequestError> {
+    async fn extent(&self, key: &Key) -> Result<Option<LogOffsets>, RequestError> {
         let count = command::CountContents { topic: key.topic.clone(), with_queues: false };
         let contents = unless(Code::NoTopic, self.client.call(count).await)?;
         Ok(contents.map(|contents| contents.extent))

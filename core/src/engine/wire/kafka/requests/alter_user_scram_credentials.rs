@@ -1,6 +1,6 @@
 //! AlterUserScramCredentials sets and deletes the credentials of provisioned users.
 
-use crate::engine::acl::{Change, Registry, user_of};
+use crate::engine::acl::{AccessChange, UserRegistry, user_of};
 use crate::engine::scram::Credential;
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::provisioning::{Purpose, algorithm_of, authorize, check_user, list, store};
@@ -95,10 +95,10 @@ async fn alter(exchange: &Exchange, by_user: &BTreeMap<&str, Alterations<'_>>, c
 
 async fn changes_for(
     exchange: &Exchange,
-    registry: &Registry,
+    registry: &UserRegistry,
     user: &str,
     Alterations { deletions, upsertions }: &Alterations<'_>,
-) -> Outcome<Vec<Change>> {
+) -> Outcome<Vec<AccessChange>> {
     let unacceptable = |reason: &str| Failure::new(UNACCEPTABLE_CREDENTIAL, reason);
     user_of(&format!("User:{user}")).map_err(unacceptable)?;
     if deletions.len() + upsertions.len() > 1 {
@@ -110,12 +110,12 @@ async fn changes_for(
         if registry.user(user).and_then(|found| found.credential(algorithm)).is_none() {
             return Err(Failure::new(RESOURCE_NOT_FOUND, "Kafka's tools have given this user no such credential"));
         }
-        changes.push(Change::RemoveCredential { user: user.into(), algorithm });
+        changes.push(AccessChange::RemoveCredential { user: user.into(), algorithm });
     }
     for Upsertion { mechanism, iterations, salt, salted_password, .. } in upsertions {
         check_user(exchange, user).await.map_err(|it| it.replacing(INVALID_REQUEST, UNACCEPTABLE_CREDENTIAL))?;
         let credential = Credential::new(algorithm_of(*mechanism)?, *iterations, salt, salted_password);
-        changes.push(Change::SetCredential { user: user.into(), credential: credential.map_err(unacceptable)? });
+        changes.push(AccessChange::SetCredential { user: user.into(), credential: credential.map_err(unacceptable)? });
     }
     Ok(changes)
 }

@@ -4,7 +4,7 @@
 //! written twice. The second one is for the case that the change is not replicated in time. It has an error that
 //! clients repeat, in place of each outcome that can mean that the entry is done.
 
-use crate::engine::api::change::{Fallback, NOT_REPLICATED};
+use crate::engine::api::change::{NOT_REPLICATED, UnreplicatedReply};
 use crate::engine::wire::kafka::encode::Replacement;
 use crate::engine::wire::kafka::prelude::*;
 
@@ -43,7 +43,7 @@ async fn run(exchange: &mut Exchange, code: i16, handle: impl AsyncFnOnce(&mut E
     if let Some(mut response) = exchange.response.take_twin().filter(|_| !exchange.drops_response.get()) {
         let length = (response.len() - 4) as u32;
         response[..4].copy_from_slice(&length.to_be_bytes());
-        exchange.client.set_fallback(Fallback::Response(response));
+        exchange.client.set_fallback(UnreplicatedReply::Response(response));
     }
     Some(())
 }

@@ -1,7 +1,9 @@
 //! ConsumerGroupDescribe reports the state and the members of groups of the consumer protocol.
 
 use crate::engine::group_type::GroupType;
-use crate::engine::wire::kafka::descriptions::{Assignment, DescribeRequest, Described, assigned_topics, describe};
+use crate::engine::wire::kafka::descriptions::{
+    Assignment, DescribeRequest, GroupDescription, assigned_topics, describe,
+};
 use crate::engine::wire::kafka::prelude::*;
 use alloc::collections::BTreeSet;
 
@@ -51,7 +53,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         .response
         .write(&ConsumerGroupDescribeResponse { groups: Streamed::new(groups.len()), ..Default::default() });
     for group_id in &groups {
-        let (outcome, Described { view, state, authorized_operations }) =
+        let (outcome, GroupDescription { view, state, authorized_operations }) =
             describe(exchange, group_id, GroupType::Consumer, request.include_authorized_operations).await;
         exchange.response.write(&Group {
             error_code: outcome.error_code(),

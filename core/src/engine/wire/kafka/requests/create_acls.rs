@@ -1,6 +1,6 @@
 //! CreateAcls stores the ACLs that the broker can enforce, and refuses each of the others with its reason.
 
-use crate::engine::acl::{self, Acl, AclOperation, Change, Pattern, Permission, Resource, Rule};
+use crate::engine::acl::{self, AccessChange, Acl, AclOperation, Pattern, Permission, Resource, Rule};
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::provisioning::{authorize, check_user, store};
 
@@ -43,7 +43,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         exchange.kept_bytes += 2 * exchange.request.memory();
         for creation in &creations {
             let checked = check(exchange, creation).await;
-            checks.push(checked.map(|acl| changes.push(Change::AddAcl(acl))));
+            checks.push(checked.map(|acl| changes.push(AccessChange::AddAcl(acl))));
         }
     }
     if !changes.is_empty() {

@@ -1,6 +1,6 @@
 //! DeleteAcls removes the ACLs that its filters match, and tells which those were.
 
-use crate::engine::acl::{Acl, Change, ENTRIES_MAX, show_host};
+use crate::engine::acl::{AccessChange, Acl, ENTRIES_MAX, show_host};
 use crate::engine::budget::meter;
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::provisioning::{AclFilter, Purpose, authorize, list_acls, store};
@@ -77,7 +77,7 @@ async fn delete(exchange: &mut Exchange, filters: &[AclFilter]) -> Outcome<Vec<O
     for filter in filters {
         exchange.client.pause(meter::REQUEST + acls.len() as u64 * meter::PENDING).await;
         let matched = filter.check().map(|()| Vec::from_iter(acls.iter().filter(|acl| filter.matches(acl)).cloned()));
-        changes.extend(matched.iter().flatten().cloned().map(Change::RemoveAcl));
+        changes.extend(matched.iter().flatten().cloned().map(AccessChange::RemoveAcl));
         if changes.len() > ENTRIES_MAX {
             let message = format!("the filters match more than {ENTRIES_MAX} times; send fewer at once");
             return Err(Failure::new(INVALID_REQUEST, message));

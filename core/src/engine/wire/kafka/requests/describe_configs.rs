@@ -2,8 +2,8 @@
 
 use crate::engine::acl::AclOperation;
 use crate::engine::api::{BrokerConfig, GroupConfig, GroupValues, command};
-use crate::engine::format::kafka_fields::Reader;
-use crate::engine::kafka_configs::{DescribedConfig, Values};
+use crate::engine::format::kafka_fields::FieldReader;
+use crate::engine::kafka_configs::{ConfigValues, DescribedConfig};
 use crate::engine::settings::Origin;
 use crate::engine::wire::kafka::authorized::check_cluster;
 use crate::engine::wire::kafka::prelude::*;
@@ -71,7 +71,7 @@ response! {
 }
 
 /// Whether it asks only for the configs of the broker that it is sent to.
-pub(super) fn is_for_broker(mut request: Reader) -> bool {
+pub(super) fn is_for_broker(mut request: FieldReader) -> bool {
     let request: Option<DescribeConfigsRequest> = request.read();
     request.is_none_or(|request| request.resources.iter().all(|it| it.resource_type == configs::BROKER))
 }
@@ -139,14 +139,14 @@ fn of_topic(config: DescribedConfig) -> Entry {
     Entry { name: config.definition.name, config_type: type_of(config.definition.values), values: config.values }
 }
 
-fn type_of(values: Values) -> i8 {
+fn type_of(values: ConfigValues) -> i8 {
     match values {
-        Values::Boolean => BOOLEAN,
-        Values::Word(_) | Values::Version => STRING,
-        Values::Int { .. } | Values::GzipLevel => INT,
-        Values::Long { .. } => LONG,
-        Values::Ratio => DOUBLE,
-        Values::Policies | Values::Replicas => LIST,
+        ConfigValues::Boolean => BOOLEAN,
+        ConfigValues::Word(_) | ConfigValues::Version => STRING,
+        ConfigValues::Int { .. } | ConfigValues::GzipLevel => INT,
+        ConfigValues::Long { .. } => LONG,
+        ConfigValues::Ratio => DOUBLE,
+        ConfigValues::Policies | ConfigValues::Replicas => LIST,
     }
 }
 

@@ -1,7 +1,7 @@
 //! JoinGroup makes a client a member of the next generation of a group.
 
 use crate::engine::api::{JoinGroup, JoinResult, MemberIdentity, command};
-use crate::engine::scripts::script::Need;
+use crate::engine::scripts::script::MemoryNeed;
 use crate::engine::wire::kafka::groups::{await_stored, group_command};
 use crate::engine::wire::kafka::prelude::*;
 use bytes::Bytes;
@@ -75,7 +75,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     exchange.request.release();
     exchange.next_entry().await;
     let metadata_bytes = view.members.iter().map(|member| member.metadata.len() as u64).sum();
-    exchange.client.need(Need::Response(metadata_bytes), 0).await;
+    exchange.client.need(MemoryNeed::Response(metadata_bytes), 0).await;
     exchange.response.write(&JoinGroupResponse {
         generation_id: view.generation,
         protocol_type: Some(&view.kind),

@@ -2,7 +2,7 @@
 
 use crate::engine::api::{PARTITION_METADATA_BYTES, TopicView, command};
 use crate::engine::format::{layout, names};
-use crate::engine::scripts::script::Need;
+use crate::engine::scripts::script::MemoryNeed;
 use crate::engine::wire::kafka::cluster::{Endpoint, cluster_id};
 use crate::engine::wire::kafka::exchange::new_topic;
 use crate::engine::wire::kafka::prelude::*;
@@ -89,7 +89,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         authorized::OMITTED
     };
     let partitions: u64 = topics.values().flatten().map(|view| u64::from(view.partitions)).sum();
-    exchange.client.need(Need::Response(partitions * PARTITION_METADATA_BYTES as u64), 0).await;
+    exchange.client.need(MemoryNeed::Response(partitions * PARTITION_METADATA_BYTES as u64), 0).await;
     let brokers =
         Endpoint::all(&cluster).map(|Endpoint { node_id, host, port }| Broker { node_id, host, port, rack: None });
     let leader = cluster.leader.id;

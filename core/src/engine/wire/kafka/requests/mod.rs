@@ -68,7 +68,7 @@ pub(super) use operations::needs_of;
 use super::exchange::{Api, Redirection};
 use super::failure::{NOT_CONTROLLER, NOT_COORDINATOR};
 use super::forward::FOR_ANY_BROKER;
-use crate::engine::format::kafka_fields::Reader;
+use crate::engine::format::kafka_fields::FieldReader;
 
 pub(super) const PRODUCE: i16 = produce::API.key;
 pub(super) const API_VERSIONS: i16 = api_versions::API.key;
@@ -141,7 +141,7 @@ pub(super) fn is_greeting(key: i16) -> bool {
 }
 
 /// Whether a standby forwards this request.
-pub(super) fn needs_primary(key: i16, request: &Reader) -> bool {
+pub(super) fn needs_primary(key: i16, request: &FieldReader) -> bool {
     FOR_ANY_BROKER.contains(&key)
         && !(key == describe_configs::API.key && describe_configs::is_for_broker(request.clone()))
 }

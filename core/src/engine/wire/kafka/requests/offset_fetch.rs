@@ -5,7 +5,7 @@
 
 use crate::engine::access::Right;
 use crate::engine::api::{MemberIdentity, command};
-use crate::engine::wire::kafka::commits::{Committed, committed};
+use crate::engine::wire::kafka::commits::{CommittedOffsets, committed};
 use crate::engine::wire::kafka::groups::group_command;
 use crate::engine::wire::kafka::prelude::*;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -128,7 +128,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 /// Tools and classic members name no member.
-async fn committed_for(exchange: &Exchange, group: &str, member: String, epoch: i32) -> Outcome<Committed> {
+async fn committed_for(exchange: &Exchange, group: &str, member: String, epoch: i32) -> Outcome<CommittedOffsets> {
     if !member.is_empty() || epoch >= 0 {
         let who = MemberIdentity { member, instance: None, generation: epoch };
         group_command(exchange, command::CheckMember { group: group.into(), who }).await?;

@@ -3,24 +3,28 @@
 
 use super::*;
 use crate::engine::acl::AclOperation::{self, *};
-use crate::engine::acl::{Need, Needs};
+use crate::engine::acl::{RequiredAcls, RequiredOperations};
 
-const NONE: Need = Need { on_resource: None, on_cluster: None };
+const NONE: RequiredOperations = RequiredOperations { on_resource: None, on_cluster: None };
 
-const fn on(operation: AclOperation) -> Need {
-    Need::of(operation)
+const fn on(operation: AclOperation) -> RequiredOperations {
+    RequiredOperations::of(operation)
 }
 
-const fn by_cluster(operation: AclOperation) -> Need {
-    Need { on_resource: None, on_cluster: Some(operation) }
+const fn by_cluster(operation: AclOperation) -> RequiredOperations {
+    RequiredOperations { on_resource: None, on_cluster: Some(operation) }
 }
 
-const fn needs(topic: Need, group: Need, transactional_id: Need) -> Needs {
-    Needs { topic, group, transactional_id }
+const fn needs(
+    topic: RequiredOperations,
+    group: RequiredOperations,
+    transactional_id: RequiredOperations,
+) -> RequiredAcls {
+    RequiredAcls { topic, group, transactional_id }
 }
 
 /// A request that is not here can touch none.
-const TABLE: &[(&[Api], Needs)] = &[
+const TABLE: &[(&[Api], RequiredAcls)] = &[
     (&[produce::API, add_partitions_to_txn::API], needs(on(Write), NONE, on(Write))),
     (&[init_producer_id::API, end_txn::API], needs(NONE, NONE, on(Write))),
     (&[add_offsets_to_txn::API, txn_offset_commit::API], needs(on(Read), on(Read), on(Write))),
@@ -53,10 +57,13 @@ const TABLE: &[(&[Api], Needs)] = &[
         ],
         needs(on(Describe), on(Describe), NONE),
     ),
-    (&[list_groups::API], needs(NONE, Need { on_resource: Some(Describe), on_cluster: Some(Describe) }, NONE)),
+    (
+        &[list_groups::API],
+        needs(NONE, RequiredOperations { on_resource: Some(Describe), on_cluster: Some(Describe) }, NONE),
+    ),
     // To delete a share group deletes its work queues.
     (&[delete_groups::API, offset_delete::API, delete_share_group_offsets::API], needs(on(Read), on(Delete), NONE)),
-    (&[create_topics::API], needs(Need::CREATION, NONE, NONE)),
+    (&[create_topics::API], needs(RequiredOperations::CREATION, NONE, NONE)),
     (&[delete_topics::API, delete_records::API], needs(on(Delete), NONE, NONE)),
     (&[create_partitions::API], needs(on(Alter), NONE, NONE)),
     (&[describe_configs::API], needs(on(DescribeConfigs), on(DescribeConfigs), NONE)),
@@ -65,11 +72,11 @@ const TABLE: &[(&[Api], Needs)] = &[
     (&[describe_log_dirs::API], needs(by_cluster(Describe), NONE, NONE)),
 ];
 
-pub(in crate::engine::wire::kafka) fn needs_of(key: i16) -> Needs {
+pub(in crate::engine::wire::kafka) fn needs_of(key: i16) -> RequiredAcls {
     for (apis, needs) in TABLE {
         if apis.iter().any(|api| api.key == key) {
             return *needs;
         }
     }
-    Needs::default()
+    RequiredAcls::default()
 }

@@ -4,7 +4,7 @@
 //! Versions below 3 are answered with an error. Older versions of librdkafka compress only if version 0 is offered.
 
 use crate::engine::api::{
-    AppendOptions, Appended, Command, Content, Level, ProduceRules, Publish, Reply, TopicPartition, command,
+    AppendOptions, AppendResult, Command, Content, Level, ProduceRules, Publish, Reply, TopicPartition, command,
 };
 use crate::engine::budget::meter;
 use crate::engine::error::{KafkaError, RequestError};
@@ -12,7 +12,7 @@ use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::kafka_fields::SharedBytes;
 use crate::engine::wire::kafka::exchange::{RefusedBatches, place, topic};
 use crate::engine::wire::kafka::prelude::*;
-use crate::engine::wire::kafka::produced::{Checked, Produced, id_in};
+use crate::engine::wire::kafka::produced::{CheckedBatch, ProducedBatch, id_in};
 use crate::engine::wire::kafka::transactions::authorized_id;
 use alloc::sync::Arc;
 
@@ -87,7 +87,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         1 => Ok(Level::Durable),
         _ => Err(Failure::new(INVALID_REQUIRED_ACKS, "acks must be 0, 1 or all")),
     };
-    let mut parts: Vec<Part> = Vec::new();
+    let mut parts: Vec<PartitionBatch> = Vec::new();
     for TopicData { name, partition_data } in &mut request.topic_data {
         // The right comes first, so that a stranger can't have batches unpacked.
         let escaped = topic(name);
@@ -96,7 +96,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             // The bytes of the request are freed with its last batch.
             let SharedBytes(bytes) = core::mem::take(records);
             exchange.next_entry().await;
-            parts.push(Part { order: None, result: None });
+            parts.push(PartitionBatch { order: None, result: None });
             let number = parts.len();
             let place = place(&escaped, *index);
             match prepare(exchange, &mut parts[number - 1], &target, place, &bytes, deadline_ms).await {
@@ -117,7 +117,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         exchange.next_entry().await;
     }
     // The batch may be meant for an earlier transaction. A client that still waits repeats it on a new connection.
-    let is_delayed = |part: &Part| matches!(&part.result, Some(Err(failure)) if failure.code == NETWORK_EXCEPTION);
+    let is_delayed =
+        |part: &PartitionBatch| matches!(&part.result, Some(Err(failure)) if failure.code == NETWORK_EXCEPTION);
     if transactional_id.is_some() && parts.iter().any(is_delayed) {
         return None;
     }
@@ -155,15 +156,15 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 /// The batch for one partition.
-struct Part {
+struct PartitionBatch {
     /// For an idempotent producer: the key in `Connection::refused`, and the sequence.
     order: Option<((TopicPartition, u64), u32)>,
     /// `None`: it has no result yet.
-    result: Option<Outcome<Appended>>,
+    result: Option<Outcome<AppendResult>>,
 }
 
 /// A topic to which the client may publish.
-struct Target<'a> {
+struct TargetTopic<'a> {
     level: Level,
     wants_safest: bool,
     /// Fails if the topic is not served.
@@ -172,9 +173,9 @@ struct Target<'a> {
     transactional_id: Option<&'a Outcome<Arc<str>>>,
 }
 
-impl Target<'_> {
+impl TargetTopic<'_> {
     /// `None`: the batch is no part of a transaction.
-    fn transactional_id_for(&self, batch: &Produced<'_>) -> Outcome<Option<Arc<str>>> {
+    fn transactional_id_for(&self, batch: &ProducedBatch<'_>) -> Outcome<Option<Arc<str>>> {
         match self.transactional_id {
             _ if !batch.is_transactional() => Ok(None),
             Some(Ok(id)) => Ok(Some(id.clone())),
@@ -193,7 +194,7 @@ async fn target<'a>(
     level: &Outcome<Level>,
     acks: i16,
     transactional_id: Option<&'a Outcome<Arc<str>>>,
-) -> Outcome<Target<'a>> {
+) -> Outcome<TargetTopic<'a>> {
     exchange.next_entry().await;
     let rules = exchange.command(command::GetProduceRules { topic: escaped.clone()? }).await;
     // If the client may use neither, Kafka names the id.
@@ -202,13 +203,13 @@ async fn target<'a>(
         _ => failure,
     })?;
     let wants_safest = acks == -1 || transactional_id.is_some();
-    Ok(Target { level: level.clone()?, wants_safest, rules: rules.map_err(Failure::of_topic), transactional_id })
+    Ok(TargetTopic { level: level.clone()?, wants_safest, rules: rules.map_err(Failure::of_topic), transactional_id })
 }
 
 async fn prepare(
     exchange: &Exchange,
-    part: &mut Part,
-    target: &Outcome<Target<'_>>,
+    part: &mut PartitionBatch,
+    target: &Outcome<TargetTopic<'_>>,
     place: Outcome<TopicPartition>,
     bytes: &[u8],
     deadline_ms: u64,
@@ -222,7 +223,7 @@ async fn prepare(
     let rules = target.rules.as_ref().map_err(Failure::clone)?;
     let own_limit = Some(rules.message_bytes_max).filter(|max| *max > 0);
     let message_bytes_max = own_limit.unwrap_or(exchange.message_bytes_max);
-    let produced = Produced::parse(bytes, rules, message_bytes_max)?;
+    let produced = ProducedBatch::parse(bytes, rules, message_bytes_max)?;
     let transactional_id = target.transactional_id_for(&produced)?;
     // A log takes any sequence from a producer that it does not know. So if the first batch was refused, the second
     // must not overtake it.
@@ -233,7 +234,7 @@ async fn prepare(
         }
         refused.remove(key);
     }
-    let Checked { batch, refusal_if_new } = check(exchange, &produced, rules, message_bytes_max).await?;
+    let CheckedBatch { batch, refusal_if_new } = check(exchange, &produced, rules, message_bytes_max).await?;
     exchange.client.set_memory_usage(exchange.memory());
     let wait_ms = deadline_ms.saturating_sub(exchange.client.now_ms());
     let (wants_safest, wants_append_time) = (target.wants_safest, rules.records.uses_append_time);
@@ -270,10 +271,10 @@ fn keep_order_of_redirected(
 /// Checks a batch. One that needs a feature of the format waits until the data directory lists that.
 async fn check(
     exchange: &Exchange,
-    produced: &Produced<'_>,
+    produced: &ProducedBatch<'_>,
     rules: &ProduceRules,
     message_bytes_max: u32,
-) -> Outcome<Checked> {
+) -> Outcome<CheckedBatch> {
     let features =
         if produced.is_transactional() { FrameFeatures::KAFKA_TRANSACTIONS } else { FrameFeatures::RECORD_BATCHES };
     let client = &exchange.client;
@@ -293,7 +294,7 @@ async fn check(
     }
 }
 
-fn result_of_append(reply: Result<Reply, RequestError>, wanted: &Outcome<Level>) -> Outcome<Appended> {
+fn result_of_append(reply: Result<Reply, RequestError>, wanted: &Outcome<Level>) -> Outcome<AppendResult> {
     // A transaction's batch needs the coordinator, but not all producers try again after a coordinator's errors.
     let for_producer = |failure: Failure| match failure.code {
         COORDINATOR_LOAD_IN_PROGRESS | COORDINATOR_NOT_AVAILABLE => {
@@ -308,7 +309,7 @@ fn result_of_append(reply: Result<Reply, RequestError>, wanted: &Outcome<Level>)
     Ok(appended)
 }
 
-fn finish(exchange: &mut Exchange, part: &mut Part, mut result: Outcome<Appended>) {
+fn finish(exchange: &mut Exchange, part: &mut PartitionBatch, mut result: Outcome<AppendResult>) {
     if let (Some((key, sequence)), Err(failure)) = (part.order.take(), &mut result) {
         note_refusal(exchange, key, sequence, failure);
     }

@@ -1,6 +1,6 @@
 //! ShareFetch acknowledges records, and reserves the next jobs of the group's work queues.
 
-use crate::engine::api::{AcquireLimits, Label, Level, Messages, ShareCommand, TopicIdPartition};
+use crate::engine::api::{AcquireLimits, Level, Messages, PartitionLabel, ShareCommand, TopicIdPartition};
 use crate::engine::budget::meter;
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::records;
@@ -176,7 +176,7 @@ async fn acquire(exchange: &mut Exchange, session: &SessionRequest, mut left: Ac
         let request = session.acquire(limits, served.clone());
         // The next fetch reports an error that lasts.
         let reply = exchange.command(request).await;
-        let (Ok(messages), Some(Label::Acquired(source))) = (reply, exchange.client.take_label()) else {
+        let (Ok(messages), Some(PartitionLabel::Acquired(source))) = (reply, exchange.client.take_label()) else {
             return;
         };
         // What was read can turn out to be aborted, removed or not due.

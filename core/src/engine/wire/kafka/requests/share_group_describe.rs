@@ -1,7 +1,9 @@
 //! ShareGroupDescribe reports the state and the members of share groups.
 
 use crate::engine::group_type::GroupType;
-use crate::engine::wire::kafka::descriptions::{Assignment, DescribeRequest, Described, assigned_topics, describe};
+use crate::engine::wire::kafka::descriptions::{
+    Assignment, DescribeRequest, GroupDescription, assigned_topics, describe,
+};
 use crate::engine::wire::kafka::prelude::*;
 use alloc::collections::BTreeSet;
 
@@ -42,7 +44,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     let groups = BTreeSet::from_iter(request.group_ids);
     exchange.response.write(&ShareGroupDescribeResponse { groups: Streamed::new(groups.len()), ..Default::default() });
     for group_id in &groups {
-        let (outcome, Described { view, state, authorized_operations }) =
+        let (outcome, GroupDescription { view, state, authorized_operations }) =
             describe(exchange, group_id, GroupType::Share, request.include_authorized_operations).await;
         exchange.response.write(&Group {
             error_code: outcome.error_code(),

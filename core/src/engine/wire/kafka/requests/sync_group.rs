@@ -2,7 +2,7 @@
 
 use crate::engine::api::{AssignedPartitions, Assignment, MemberIdentity, SyncResult, command};
 use crate::engine::budget::meter;
-use crate::engine::scripts::script::Need;
+use crate::engine::scripts::script::MemoryNeed;
 use crate::engine::wire::kafka::exchange::topic;
 use crate::engine::wire::kafka::groups::{await_stored, group_command};
 use crate::engine::wire::kafka::prelude::*;
@@ -65,7 +65,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         synced = await_stored(exchange, &request.group_id, &request.member_id).await.and(synced);
     }
     if let Ok(SyncResult { assignment, .. }) = &synced {
-        exchange.client.need(Need::Response(assignment.len() as u64), 0).await;
+        exchange.client.need(MemoryNeed::Response(assignment.len() as u64), 0).await;
     }
     let response = match &synced {
         Ok(SyncResult { kind, protocol, assignment }) => SyncGroupResponse {

@@ -8,7 +8,7 @@ use super::consumer_group_heartbeat::ConsumerGroupHeartbeatRequest;
 use super::share_group_describe::ShareGroupDescribeResponse;
 use super::share_group_heartbeat::ShareGroupHeartbeatRequest;
 use super::*;
-use crate::engine::format::kafka_fields::{Decode, Reader};
+use crate::engine::format::kafka_fields::{Decode, FieldReader};
 use crate::engine::wire::kafka::descriptions::DescribeRequest;
 use crate::engine::wire::kafka::encode::{Encode, Writer};
 use crate::engine::wire::kafka::heartbeats::HeartbeatResponse;
@@ -252,8 +252,8 @@ fn writer_for(api: &Api, version: i16) -> Writer {
     writer
 }
 
-fn reader_for(api: &Api, version: i16, bytes: Bytes) -> Reader {
-    let mut reader = Reader::new(bytes);
+fn reader_for(api: &Api, version: i16, bytes: Bytes) -> FieldReader {
+    let mut reader = FieldReader::new(bytes);
     (reader.version, reader.is_flexible) = (version, api.is_flexible(version));
     reader
 }

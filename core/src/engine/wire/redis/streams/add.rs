@@ -1,17 +1,19 @@
 //! XADD and XTRIM.
 
-use super::ids::Place;
+use super::ids::StreamPosition;
 use super::words::{Key, Words, without_at};
-use super::{Extent, Parsed, Run, Setup, StreamForm, change, error_of_redis, refuse, script, script_in, unless};
+use super::{
+    LogOffsets, Parsed, RunningCommand, Setup, StreamForm, change, error_of_redis, refuse, script, script_in, unless,
+};
 use crate::engine::api::{Body, Content, Level, Publish, Reply, Request, TopicRef, Transaction, command};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::message::Nulls;
-use crate::engine::scripts::script::Order;
+use crate::engine::scripts::script::ScriptOrder;
 use crate::engine::wire;
 use crate::engine::wire::Limits;
 use crate::engine::wire::line::names::Form;
 use crate::engine::wire::line::{LastTopic, check_size};
-use crate::engine::wire::redis::arguments::{Meaning, Strings};
+use crate::engine::wire::redis::arguments::{ParsedCommand, Strings};
 use crate::engine::wire::redis::encode::Write;
 use crate::engine::wire::redis::fields::{self, LastField};
 use alloc::format;
@@ -72,13 +74,13 @@ impl Add {
     }
 
     #[inline]
-    pub(in crate::engine::wire::redis) fn meaning(self, setup: Setup) -> Meaning {
+    pub(in crate::engine::wire::redis) fn meaning(self, setup: Setup) -> ParsedCommand {
         let Add { mut publish, trim, creates } = self;
         publish.level = setup.dialect.xadd_level;
         if trim.is_none() && creates {
-            return Meaning::InForm(Request::Publish(publish), wire::Form::Id);
+            return ParsedCommand::InForm(Request::Publish(publish), wire::Form::Id);
         }
-        script_in(Order::Pipelined, setup, async move |run, out| {
+        script_in(ScriptOrder::Pipelined, setup, async move |run, out| {
             let topic = publish.topic.clone();
             if !creates && run.extent(&Key::of_topic(&topic)).await?.is_none() {
                 run.dialect.null(out);
@@ -109,7 +111,7 @@ pub(in crate::engine::wire::redis) struct Trim {
 #[derive(Clone, Copy)]
 enum Keep {
     Last(u64),
-    From(Place),
+    From(StreamPosition),
 }
 
 impl Trim {
@@ -119,7 +121,8 @@ impl Trim {
             words.end()?;
         }
         let is_exact = words.takes("=") || !words.takes("~");
-        let keep = if by_length { Keep::Last(words.number()?) } else { Keep::From(Place::before(words.next()?)?) };
+        let keep =
+            if by_length { Keep::Last(words.number()?) } else { Keep::From(StreamPosition::before(words.next()?)?) };
         let limit = if words.takes("LIMIT") { Some(words.number()?) } else { None };
         if limit.is_some() && is_exact {
             return Err(error_of_redis("syntax error, LIMIT cannot be used without the special ~ option"));
@@ -128,7 +131,7 @@ impl Trim {
     }
 
     /// The offsets that there are, and the log start that it wants. It leaves out what was published from `end` on.
-    async fn starts(self, run: &Run, key: &Key, end: u64) -> Result<(Extent, u64), RequestError> {
+    async fn starts(self, run: &RunningCommand, key: &Key, end: u64) -> Result<(LogOffsets, u64), RequestError> {
         let extent = run.extent(key).await?.unwrap_or_default();
         let end = end.min(extent.decided_end);
         let wanted = match self.keep {
@@ -141,12 +144,16 @@ impl Trim {
         Ok((extent, wanted))
     }
 
-    pub(super) async fn check_right(run: &Run, topic: &TopicRef) -> Result<(), RequestError> {
+    pub(super) async fn check_right(run: &RunningCommand, topic: &TopicRef) -> Result<(), RequestError> {
         unless(Code::NoTopic, run.client.call(command::Trim { topic: topic.clone(), before: 0 }).await).map(drop)
     }
 
     /// Fails if the user may not remove messages, or can't have meant it. Then the XADD must not store one either.
-    pub(in crate::engine::wire::redis) async fn check(self, run: &Run, topic: &TopicRef) -> Result<(), RequestError> {
+    pub(in crate::engine::wire::redis) async fn check(
+        self,
+        run: &RunningCommand,
+        topic: &TopicRef,
+    ) -> Result<(), RequestError> {
         run.client.delay_stop();
         Trim::check_right(run, topic).await?;
         let Keep::From(place) = self.keep else { return Ok(()) };
@@ -164,8 +171,8 @@ impl Trim {
 
     /// Trims after the message with this offset was stored. The client has to get its id whatever happens here, or it would publish
     /// the message again. The next XADD makes up for a failure.
-    pub(in crate::engine::wire::redis) async fn after(self, run: &Run, topic: &TopicRef, offset: u64) {
-        if let Ok((Extent { start, .. }, before)) = self.starts(run, &Key::of_topic(topic), offset + 1).await
+    pub(in crate::engine::wire::redis) async fn after(self, run: &RunningCommand, topic: &TopicRef, offset: u64) {
+        if let Ok((LogOffsets { start, .. }, before)) = self.starts(run, &Key::of_topic(topic), offset + 1).await
             && start < before
         {
             let _ = run.client.call(command::Trim { topic: topic.clone(), before }).await;
@@ -179,7 +186,7 @@ pub(super) fn xtrim(setup: Setup, words: &mut Words<'_>) -> Parsed {
         setup,
         change(async move |run, out| {
             trim.check(run, &key.topic).await?;
-            let (Extent { start, possibly_hidden, .. }, before) = trim.starts(run, &key, u64::MAX).await?;
+            let (LogOffsets { start, possibly_hidden, .. }, before) = trim.starts(run, &key, u64::MAX).await?;
             if start < before {
                 run.client.call(command::Purge { topic: key.topic, before }).await?;
             }

@@ -2,14 +2,14 @@
 //! look like all of them.
 
 use super::words::Key;
-use super::{Run, unless};
+use super::{RunningCommand, unless};
 use crate::engine::api::{PartitionList, command, name_of};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout;
 use crate::engine::format::names::unescape;
 use alloc::format;
 
-impl Run {
+impl RunningCommand {
     /// Fails for `shop.dead` if partitions of `shop` have their own logs of dead letters.
     pub(super) async fn check_has_all_dead_letters(&self, key: &Key) -> Result<(), RequestError> {
         let name = name_of(&key.topic);

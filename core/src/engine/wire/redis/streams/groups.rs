@@ -1,8 +1,8 @@
 //! XGROUP.
 
-use super::ids::Place;
+use super::ids::StreamPosition;
 use super::words::{Group, Words};
-use super::{Extent, Parsed, Run, Setup, change, error_of_redis, script, unless};
+use super::{LogOffsets, Parsed, RunningCommand, Setup, change, error_of_redis, script, unless};
 use crate::engine::api::{SeekTo, command};
 use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::names::unescape;
@@ -27,8 +27,8 @@ pub(super) fn xgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
     parse(setup, words.group()?, words)
 }
 
-impl Run {
-    async fn existing(&self, group: &Group) -> Result<Extent, RequestError> {
+impl RunningCommand {
+    async fn existing(&self, group: &Group) -> Result<LogOffsets, RequestError> {
         self.extent(&group.key).await?.ok_or_else(|| {
             error_of_redis(
                 "The XGROUP subcommand requires the key to exist. CREATE with MKSTREAM creates an empty stream.",
@@ -37,8 +37,13 @@ impl Run {
     }
 
     /// Where a group is to go on. `None`: at the end.
-    async fn next_of(&self, group: &Group, place: Option<Place>, extent: Extent) -> Result<u64, RequestError> {
-        let Extent { end, decided_end, .. } = extent;
+    async fn next_of(
+        &self,
+        group: &Group,
+        place: Option<StreamPosition>,
+        extent: LogOffsets,
+    ) -> Result<u64, RequestError> {
+        let LogOffsets { end, decided_end, .. } = extent;
         let Some(place) = place else { return Ok(decided_end) };
         let next = self.offset(&group.key, place).await?;
         if next > end {
@@ -60,8 +65,8 @@ pub(super) fn without_group(group: &Group, error: RequestError) -> RequestError 
 }
 
 /// `<id>|$ [MKSTREAM] [ENTRIESREAD <count>]`. The last is ignored: offsets say how many were read.
-fn place(words: &mut Words<'_>, takes_mkstream: bool) -> Result<(Option<Place>, bool), RequestError> {
-    let place = if words.takes("$") { None } else { Some(Place::behind(words.next()?)?) };
+fn place(words: &mut Words<'_>, takes_mkstream: bool) -> Result<(Option<StreamPosition>, bool), RequestError> {
+    let place = if words.takes("$") { None } else { Some(StreamPosition::behind(words.next()?)?) };
     let mut makes_topic = takes_mkstream && words.takes("MKSTREAM");
     if words.takes("ENTRIESREAD") {
         words.count()?;
@@ -109,7 +114,7 @@ fn destroy(setup: Setup, of: Group, _: &mut Words<'_>) -> Parsed {
     )
 }
 
-impl Run {
+impl RunningCommand {
     /// Returns whether it was listed before.
     async fn list_consumer(&self, of: &Group, consumer: &str, is_listed: bool) -> Result<bool, RequestError> {
         self.existing(of).await?;

@@ -3,7 +3,7 @@
 //! The id of a message is `<offset>-1`. It is not `<offset>-0`, because a client that reads everything behind `0-0` would miss the first message.
 
 use super::words::{Key, Words};
-use super::{Run, error_of_redis, unless};
+use super::{RunningCommand, error_of_redis, unless};
 use crate::engine::api::command;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::wire::line::{parse_number, quoted};
@@ -49,52 +49,56 @@ impl Words<'_> {
 
 /// A place between two messages: before the first one whose id is at least this.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Place(Id);
+pub(super) struct StreamPosition(Id);
 
-impl Place {
-    const START: Place = Place(Id(0, 0));
-    const END: Place = Place(Id(u64::MAX, u64::MAX));
+impl StreamPosition {
+    const START: StreamPosition = StreamPosition(Id(0, 0));
+    const END: StreamPosition = StreamPosition(Id(u64::MAX, u64::MAX));
 
-    pub(super) fn before(word: &[u8]) -> Result<Place, RequestError> {
-        Id::parse(word, 0).map(Place)
+    pub(super) fn before(word: &[u8]) -> Result<StreamPosition, RequestError> {
+        Id::parse(word, 0).map(StreamPosition)
     }
 
-    pub(super) fn behind(word: &[u8]) -> Result<Place, RequestError> {
-        Id::parse(word, 0).map(Place::after)
+    pub(super) fn behind(word: &[u8]) -> Result<StreamPosition, RequestError> {
+        Id::parse(word, 0).map(StreamPosition::after)
     }
 
-    fn after(Id(first, second): Id) -> Place {
+    fn after(Id(first, second): Id) -> StreamPosition {
         match (first.checked_add(1), second.checked_add(1)) {
-            (_, Some(second)) => Place(Id(first, second)),
-            (Some(first), None) => Place(Id(first, 0)),
-            (None, None) => Place::END,
+            (_, Some(second)) => StreamPosition(Id(first, second)),
+            (Some(first), None) => StreamPosition(Id(first, 0)),
+            (None, None) => StreamPosition::END,
         }
     }
 
     /// Where a range begins. With `(` the id itself is left out.
-    pub(super) fn first(word: &[u8]) -> Result<Place, RequestError> {
+    pub(super) fn first(word: &[u8]) -> Result<StreamPosition, RequestError> {
         match word {
-            b"-" => Ok(Place::START),
-            b"+" => Ok(Place::END),
-            [b'(', id @ ..] => Place::behind(id),
-            id => Place::before(id),
+            b"-" => Ok(StreamPosition::START),
+            b"+" => Ok(StreamPosition::END),
+            [b'(', id @ ..] => StreamPosition::behind(id),
+            id => StreamPosition::before(id),
         }
     }
 
     /// Where a range ends.
-    pub(super) fn last(word: &[u8]) -> Result<Place, RequestError> {
+    pub(super) fn last(word: &[u8]) -> Result<StreamPosition, RequestError> {
         match word {
-            b"-" => Ok(Place::START),
-            b"+" => Ok(Place::END),
-            [b'(', id @ ..] => Id::parse(id, u64::MAX).map(Place),
-            id => Id::parse(id, u64::MAX).map(Place::after),
+            b"-" => Ok(StreamPosition::START),
+            b"+" => Ok(StreamPosition::END),
+            [b'(', id @ ..] => Id::parse(id, u64::MAX).map(StreamPosition),
+            id => Id::parse(id, u64::MAX).map(StreamPosition::after),
         }
     }
 }
 
-impl Run {
+impl RunningCommand {
     /// The offset of the message behind a place. A large number behind the end of the stream can only be a time.
-    pub(super) async fn offset(&self, key: &Key, Place(Id(first, second)): Place) -> Result<u64, RequestError> {
+    pub(super) async fn offset(
+        &self,
+        key: &Key,
+        StreamPosition(Id(first, second)): StreamPosition,
+    ) -> Result<u64, RequestError> {
         // In Redis the first message of a millisecond has the number 0, and here every message has 1.
         let number = first.saturating_add(u64::from(second > 1));
         let Some(time_ms) = i64::try_from(number).ok().filter(|_| first >= TIME_MS_MIN) else { return Ok(number) };

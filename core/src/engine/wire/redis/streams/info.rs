@@ -3,8 +3,8 @@
 use super::groups::without_group;
 use super::pending::holder;
 use super::words::{Group, Key, Words};
-use super::{Extent, Parsed, Run, Setup, error_of_redis, script, unless};
-use crate::engine::api::{Command, ConsumerStatus, Contents, Description, QueueStatus, TopicStatus, command};
+use super::{LogOffsets, Parsed, RunningCommand, Setup, error_of_redis, script, unless};
+use crate::engine::api::{Command, ConsumerStatus, LogContents, LogDescription, QueueStatus, TopicStatus, command};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::names::unescape;
 use crate::engine::wire::line::quoted;
@@ -84,8 +84,8 @@ trait Fields: Write {
     }
 
     /// Seven fields.
-    fn of_stream(&mut self, status: &TopicStatus, contents: &Contents) {
-        let Extent { start, decided_end: end, ref hidden, .. } = contents.extent;
+    fn of_stream(&mut self, status: &TopicStatus, contents: &LogContents) {
+        let LogOffsets { start, decided_end: end, ref hidden, .. } = contents.extent;
         let start = hidden.skip(start);
         self.number("length", contents.messages);
         // Clients expect these. The nearest thing is the number of files.
@@ -98,7 +98,7 @@ trait Fields: Write {
     }
 
     /// Three fields.
-    fn of_progress(&mut self, queue: &QueueStatus, contents: &Contents) {
+    fn of_progress(&mut self, queue: &QueueStatus, contents: &LogContents) {
         self.id_or_zero("last-delivered-id", contents.extent.hidden.skip_back(queue.next).checked_sub(1));
         self.number("entries-read", queue.next);
         let found = contents.queues.iter().find(|other| other.name == queue.group);
@@ -112,13 +112,13 @@ fn no_such_key(error: RequestError) -> RequestError {
     if error.is(Code::NoTopic) { error_of_redis("no such key") } else { error }
 }
 
-impl Run {
+impl RunningCommand {
     /// Runs a request about a stream that has to exist.
     async fn about<C: Command>(&self, command: C) -> Result<C::Output, RequestError> {
         self.client.call(command).await.map_err(no_such_key)
     }
 
-    async fn contents(&self, key: &Key) -> Result<Contents, RequestError> {
+    async fn contents(&self, key: &Key) -> Result<LogContents, RequestError> {
         self.about(command::CountContents { topic: key.topic.clone(), with_queues: true }).await
     }
 
@@ -142,7 +142,7 @@ impl Run {
     async fn stream(&self, out: &mut Vec<u8>, key: &Key) -> Result<(), RequestError> {
         let contents = self.contents(key).await?;
         let request = command::Describe { topic: key.topic.clone() };
-        let Description { status, first, last } = self.about(request).await?;
+        let LogDescription { status, first, last } = self.about(request).await?;
         self.dialect.map(out, 10);
         out.of_stream(&status, &contents);
         out.number("groups", contents.queues.len() as u64);

@@ -1,7 +1,7 @@
 //! The commands for keys of any type. Here every key is a stream.
 
 use super::words::{Key, Words, without_at};
-use super::{Parsed, Run, Setup, change, error_of_redis, script, script_keeping, unless};
+use super::{Parsed, RunningCommand, Setup, change, error_of_redis, script, script_keeping, unless};
 use crate::engine::api::{Level, TopicStatus, command};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::layout::DEFAULT_TOPIC;
@@ -99,7 +99,7 @@ fn pattern(words: &mut Words<'_>) -> Result<Vec<u8>, RequestError> {
     }
 }
 
-impl Run {
+impl RunningCommand {
     async fn write_names(&self, out: &mut Vec<u8>, pattern: &[u8]) -> Result<(), RequestError> {
         /// So many names are matched in one turn.
         const AT_ONCE: usize = 32;

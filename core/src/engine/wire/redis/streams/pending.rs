@@ -1,8 +1,8 @@
 //! The messages that a group has delivered: XACK, XPENDING, XCLAIM, XAUTOCLAIM, and the history of XREADGROUP.
 
-use super::ids::{Id, Place};
+use super::ids::{Id, StreamPosition};
 use super::words::{Group, Words};
-use super::{Parsed, Run, Setup, StreamForm, error_of_redis, in_form, refuse, script, script_keeping};
+use super::{Parsed, RunningCommand, Setup, StreamForm, error_of_redis, in_form, refuse, script, script_keeping};
 use crate::engine::api::{AsConsumer, Claim, ConsumerStatus, PendingState, PendingStatus, command};
 use crate::engine::error::RequestError;
 use crate::engine::queue_settings::QueueSetting;
@@ -15,7 +15,7 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-impl Run {
+impl RunningCommand {
     /// At most `max` pending messages from an offset on. `filter`: their least idle time, and their consumer.
     pub(super) async fn pending(
         &self,
@@ -58,7 +58,7 @@ impl Run {
         &self,
         of: &Group,
         consumer: &str,
-        place: Place,
+        place: StreamPosition,
         max: u64,
         shares_reply: bool,
     ) -> Result<Entries, RequestError> {
@@ -159,7 +159,8 @@ pub(super) fn xpending(setup: Setup, words: &mut Words<'_>) -> Parsed {
         });
     }
     let idle_ms = if words.takes("IDLE") { words.count()? } else { 0 };
-    let (first, last, max) = (Place::first(words.next()?)?, Place::last(words.next()?)?, words.count()?);
+    let (first, last, max) =
+        (StreamPosition::first(words.next()?)?, StreamPosition::last(words.next()?)?, words.count()?);
     let consumer = words.peek().map(|_| words.consumer()).transpose()?;
     script(setup, async move |run, out| {
         let (from, end) = (run.offset(&group.key, first).await?, run.offset(&group.key, last).await?);
@@ -183,7 +184,7 @@ pub(super) fn holder(pending: &PendingStatus) -> &str {
 }
 
 /// How many messages are pending, the lowest and the highest id, and who has them.
-fn write_summary(run: &Run, out: &mut Vec<u8>, mut consumers: Vec<ConsumerStatus>) {
+fn write_summary(run: &RunningCommand, out: &mut Vec<u8>, mut consumers: Vec<ConsumerStatus>) {
     consumers.retain(|consumer| consumer.reserved > 0);
     out.array(4);
     out.integer(consumers.iter().map(|consumer| consumer.reserved).sum());
@@ -227,7 +228,12 @@ impl Claimer {
     }
 
     /// Writes the messages or their ids. Returns the last offset.
-    async fn claim(&self, run: &Run, out: &mut Vec<u8>, only: Vec<u64>) -> Result<Option<u64>, RequestError> {
+    async fn claim(
+        &self,
+        run: &RunningCommand,
+        out: &mut Vec<u8>,
+        only: Vec<u64>,
+    ) -> Result<Option<u64>, RequestError> {
         let claim = Claim { own: false, idle_ms: self.idle_ms, from: 0, max: u64::MAX, only };
         if !self.delivers_nothing || claim.only.is_empty() {
             let mut entries = Entries::default();
@@ -276,7 +282,7 @@ pub(super) fn xautoclaim(setup: Setup, words: &mut Words<'_>) -> Parsed {
     /// As in Redis: the default of COUNT, and how many messages are looked at for each.
     const MAX: u64 = 100;
     const ATTEMPTS: u64 = 10;
-    let (mut claimer, first, mut max) = (Claimer::parse(words)?, Place::first(words.next()?)?, MAX);
+    let (mut claimer, first, mut max) = (Claimer::parse(words)?, StreamPosition::first(words.next()?)?, MAX);
     claimer.has_cursor = true;
     loop {
         match words.takes("COUNT") {

@@ -1,9 +1,9 @@
 //! XRANGE, XREVRANGE, XREAD and XREADGROUP.
 
-use super::ids::Place;
+use super::ids::StreamPosition;
 use super::words::{Group, Key, Words};
-use super::{Parsed, Run, Setup, error_of_redis, script, script_keeping, unless};
-use crate::engine::api::{AsConsumer, Awaited, Command, Description, Extent, Item, Messages, ReadFrom, command};
+use super::{Parsed, RunningCommand, Setup, error_of_redis, script, script_keeping, unless};
+use crate::engine::api::{AsConsumer, Awaited, Command, Item, LogDescription, LogOffsets, Messages, ReadFrom, command};
 use crate::engine::error::{Code, RequestError};
 use crate::engine::wire::redis::encode::Write;
 use crate::engine::wire::redis::entries::Entries;
@@ -20,7 +20,7 @@ const STREAMS_MAX: usize = 10_000;
 /// The memory for each of them, with the longest names.
 const STREAM_BYTES: usize = 2048;
 
-impl Run {
+impl RunningCommand {
     /// Runs a request for messages, and adds those below `end`. Returns the offset behind what was read. `None`: nothing.
     pub(super) async fn collect(
         &self,
@@ -68,7 +68,7 @@ fn read(key: &Key, from: u64, max: u64) -> command::Read {
 pub(super) fn xrange(setup: Setup, words: &mut Words<'_>, is_reverse: bool) -> Parsed {
     let (key, one, other) = (words.key()?, words.next()?, words.next()?);
     let (first, last) = if is_reverse { (other, one) } else { (one, other) };
-    let (first, last) = (Place::first(first)?, Place::last(last)?);
+    let (first, last) = (StreamPosition::first(first)?, StreamPosition::last(last)?);
     let max = if words.takes("COUNT") { words.count()? } else { u64::MAX };
     script(setup, async move |run, out| {
         run.check_is_worth_reading(&key).await?;
@@ -131,22 +131,22 @@ impl<'a> Options<'a> {
 }
 
 /// The rest of a wait.
-struct Patience {
+struct RemainingWait {
     until_ms: Option<u64>,
 }
 
-impl Patience {
-    fn new(run: &Run, wait_ms: u64) -> Patience {
-        Patience { until_ms: (wait_ms < u64::MAX).then(|| run.client.now_ms().saturating_add(wait_ms)) }
+impl RemainingWait {
+    fn new(run: &RunningCommand, wait_ms: u64) -> RemainingWait {
+        RemainingWait { until_ms: (wait_ms < u64::MAX).then(|| run.client.now_ms().saturating_add(wait_ms)) }
     }
 
-    fn left_ms(&self, run: &Run) -> u64 {
+    fn left_ms(&self, run: &RunningCommand) -> u64 {
         self.until_ms.map_or(u64::MAX, |until| until.saturating_sub(run.client.now_ms()))
     }
 }
 
 /// Writes the streams that have something to show, or that there are none.
-fn write_streams(run: &Run, out: &mut Vec<u8>, streams: &[(&Key, Entries)]) {
+fn write_streams(run: &RunningCommand, out: &mut Vec<u8>, streams: &[(&Key, Entries)]) {
     if streams.is_empty() {
         return run.dialect.nothing(out);
     }
@@ -162,18 +162,18 @@ fn write_streams(run: &Run, out: &mut Vec<u8>, streams: &[(&Key, Entries)]) {
 }
 
 /// Where XREAD begins in a stream.
-enum Begin {
-    At(Place),
+enum ReadStart {
+    At(StreamPosition),
     /// `$`
     End,
     /// `+`
     Last,
 }
 
-impl Run {
+impl RunningCommand {
     /// The offset from which a read gets the stream's last message first.
     async fn offset_of_last(&self, key: &Key) -> Result<u64, RequestError> {
-        let Extent { decided_end, hidden, possibly_hidden, .. } = self.extent(key).await?.unwrap_or_default();
+        let LogOffsets { decided_end, hidden, possibly_hidden, .. } = self.extent(key).await?.unwrap_or_default();
         let earliest = possibly_hidden.start_of_last(1, decided_end);
         if earliest + 1 >= hidden.skip_back(decided_end) {
             return Ok(earliest);
@@ -181,7 +181,7 @@ impl Run {
         // Only the frames tell which of these offsets are markers and aborted records.
         let reply = unless(Code::NoTopic, self.client.call(command::Describe { topic: key.topic.clone() }).await)?;
         let mut found = decided_end;
-        if let Some(Description { last, .. }) = reply {
+        if let Some(LogDescription { last, .. }) = reply {
             last.for_each(|item| {
                 if let Item::Message { offset, .. } = item {
                     found = offset;
@@ -195,21 +195,21 @@ impl Run {
 pub(super) fn xread(setup: Setup, words: &mut Words<'_>) -> Parsed {
     let Options { max, wait_ms, streams, .. } = Options::parse(words, false)?;
     let begin = |(key, id): (Key, &[u8])| match id {
-        b"$" => Ok((key, Begin::End)),
-        b"+" => Ok((key, Begin::Last)),
-        id => Place::behind(id).map(|place| (key, Begin::At(place))),
+        b"$" => Ok((key, ReadStart::End)),
+        b"+" => Ok((key, ReadStart::Last)),
+        id => StreamPosition::behind(id).map(|place| (key, ReadStart::At(place))),
     };
     let streams = streams.into_iter().map(begin).collect::<Result<Vec<_>, _>>()?;
     script_keeping(streams.len() * STREAM_BYTES, setup, async move |run, out| {
         if let [(key, _)] = &streams[..] {
             run.check_is_worth_reading(key).await?;
         }
-        let (patience, mut nexts, mut found) = (Patience::new(run, wait_ms), Vec::new(), Vec::new());
+        let (patience, mut nexts, mut found) = (RemainingWait::new(run, wait_ms), Vec::new(), Vec::new());
         for (key, begin) in &streams {
             nexts.push(match *begin {
-                Begin::At(place) => run.offset(key, place).await?,
-                Begin::End => run.extent(key).await?.unwrap_or_default().decided_end,
-                Begin::Last => run.offset_of_last(key).await?,
+                ReadStart::At(place) => run.offset(key, place).await?,
+                ReadStart::End => run.extent(key).await?.unwrap_or_default().decided_end,
+                ReadStart::Last => run.offset_of_last(key).await?,
             });
         }
         while found.is_empty() {
@@ -261,7 +261,7 @@ struct GroupRead {
     max: u64,
     confirms: bool,
     /// `None`: new messages. Otherwise those that the consumer has, from here on.
-    streams: Vec<(Group, Option<Place>)>,
+    streams: Vec<(Group, Option<StreamPosition>)>,
 }
 
 /// What an XREADGROUP takes from one of its streams.
@@ -280,7 +280,7 @@ pub(super) fn xreadgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
     let (name, consumer) = (words.group_name()?, words.consumer()?);
     let Options { max, wait_ms, confirms, streams } = Options::parse(words, true)?;
     let stream = |(key, id): (Key, &[u8])| {
-        let place = if id == b">" { None } else { Some(Place::behind(id)?) };
+        let place = if id == b">" { None } else { Some(StreamPosition::behind(id)?) };
         Ok((Group { key, name: name.clone() }, place))
     };
     let streams = streams.into_iter().map(stream).collect::<Result<_, RequestError>>()?;
@@ -289,7 +289,7 @@ pub(super) fn xreadgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
         if let [(group, _)] = &read.streams[..] {
             run.check_is_worth_reading(&group.key).await?;
         }
-        let patience = Patience::new(run, wait_ms);
+        let patience = RemainingWait::new(run, wait_ms);
         // A missing group must fail before another one delivers. Nor may a stream wait for its copies then.
         for (group, place) in read.streams.iter().filter(|_| read.streams.len() > 1) {
             run.await_groups([group], 0, wait_ms == 0 && place.is_none()).await?;
@@ -306,7 +306,7 @@ pub(super) fn xreadgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
     })
 }
 
-impl Run {
+impl RunningCommand {
     /// Whether one of the groups has a message within this time.
     async fn await_groups(
         &self,
@@ -323,7 +323,7 @@ impl Run {
 }
 
 impl GroupRead {
-    async fn once(&self, run: &Run, wait_ms: u64) -> Result<Vec<(&Key, Entries)>, RequestError> {
+    async fn once(&self, run: &RunningCommand, wait_ms: u64) -> Result<Vec<(&Key, Entries)>, RequestError> {
         // A job that has to come alone is first. Otherwise a busy stream before its own would starve it.
         if let Some(lone_job) = self.lone_job(run).await? {
             return Ok(Vec::from([lone_job]));
@@ -355,7 +355,7 @@ impl GroupRead {
     }
 
     /// Reads the first stream whose next job has to come alone. Its queue keeps other jobs out of the reply.
-    async fn lone_job(&self, run: &Run) -> Result<Option<(&Key, Entries)>, RequestError> {
+    async fn lone_job(&self, run: &RunningCommand) -> Result<Option<(&Key, Entries)>, RequestError> {
         for (group, place) in &self.streams {
             if self.delivers_alone(run, group, *place).await {
                 let portion = Portion { max: self.max, wait_ms: 0, shares_reply: false };
@@ -369,7 +369,7 @@ impl GroupRead {
     }
 
     /// Whether the next job of this stream must not come with those of other streams (P15). The read reports errors.
-    async fn delivers_alone(&self, run: &Run, of: &Group, place: Option<Place>) -> bool {
+    async fn delivers_alone(&self, run: &RunningCommand, of: &Group, place: Option<StreamPosition>) -> bool {
         if self.streams.len() == 1 {
             return false;
         }
@@ -384,9 +384,9 @@ impl GroupRead {
 
     async fn read(
         &self,
-        run: &Run,
+        run: &RunningCommand,
         of: &Group,
-        place: Option<Place>,
+        place: Option<StreamPosition>,
         portion: Portion,
     ) -> Result<Entries, RequestError> {
         match place {
@@ -395,7 +395,7 @@ impl GroupRead {
         }
     }
 
-    async fn reserve(&self, run: &Run, of: &Group, portion: Portion) -> Result<Entries, RequestError> {
+    async fn reserve(&self, run: &RunningCommand, of: &Group, portion: Portion) -> Result<Entries, RequestError> {
         let ((topic, group), mut entries) = (of.parts(), Entries::default());
         let Portion { max, wait_ms, shares_reply } = portion;
         let lease_ms = Some(run.lease_ms);

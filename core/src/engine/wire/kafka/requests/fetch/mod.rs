@@ -10,7 +10,7 @@ mod wait;
 
 pub(super) use messages::{FetchRequest, FetchResponse};
 
-use crate::engine::wire::kafka::fetch_set::{FetchSet, Named, Position, Slot, TopicKey};
+use crate::engine::wire::kafka::fetch_set::{FetchSet, NamedPartitions, Position, Slot, TopicKey};
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::transactions::isolation;
 use core::mem;
@@ -97,7 +97,12 @@ async fn apply(
     named
 }
 
-async fn update(exchange: &mut Exchange, set: &mut FetchSet, topics: Vec<FetchTopic>, named: &mut Option<Named>) {
+async fn update(
+    exchange: &mut Exchange,
+    set: &mut FetchSet,
+    topics: Vec<FetchTopic>,
+    named: &mut Option<NamedPartitions>,
+) {
     let request_bytes = exchange.kept_bytes;
     exchange.kept_bytes = request_bytes + set.memory();
     for topic in topics {

@@ -8,9 +8,9 @@ use super::wait::{Shortfall, Tail};
 use crate::engine::api::{DeliveryCounter, Slice};
 use crate::engine::budget::meter;
 use crate::engine::wire::kafka::encode::InPlace;
-use crate::engine::wire::kafka::fetch_set::{Entry, FetchSet, Slot};
+use crate::engine::wire::kafka::fetch_set::{FetchEntry, FetchSet, Slot};
 use crate::engine::wire::kafka::prelude::*;
-use crate::engine::wire::kafka::records::{self, Encoded, Room};
+use crate::engine::wire::kafka::records::{self, EncodedSize, ResponseLimit};
 use alloc::collections::BTreeMap;
 use alloc::rc::Rc;
 use core::cell::Cell;
@@ -123,9 +123,11 @@ impl Draft<'_> {
 
     /// Returns the size of the partition's batches.
     async fn write_active(&mut self, exchange: &mut Exchange, set: &mut FetchSet, slot: Slot) -> usize {
-        let Entry { position, marks, .. } = set[slot];
-        let room =
-            Room { bytes: position.bytes_max.min(self.limit.saturating_sub(self.used)), is_first: !self.has_batch };
+        let FetchEntry { position, marks, .. } = set[slot];
+        let room = ResponseLimit {
+            bytes: position.bytes_max.min(self.limit.saturating_sub(self.used)),
+            is_first: !self.has_batch,
+        };
         let is_in_range = marks.is_some_and(|it| (it.log_start..=it.high_watermark).contains(&position.offset));
         if room.bytes == 0 && is_in_range {
             self.write_or_omit(exchange, &set[slot], slot, InPlace::default(), &|| false);
@@ -143,14 +145,21 @@ impl Draft<'_> {
         }
     }
 
-    fn write_slice(&mut self, exchange: &mut Exchange, entry: &Entry, slot: Slot, slice: &Slice, room: Room) -> usize {
+    fn write_slice(
+        &mut self,
+        exchange: &mut Exchange,
+        entry: &FetchEntry,
+        slot: Slot,
+        slice: &Slice,
+        room: ResponseLimit,
+    ) -> usize {
         let bytes_read = slice.messages.stored_bytes().min(slice.reply_bytes_max as usize);
         let offset = entry.position.offset;
-        let (encoded, version) = (Cell::new(Encoded::default()), exchange.version);
+        let (encoded, version) = (Cell::new(EncodedSize::default()), exchange.version);
         let append = |out: &mut Vec<u8>| encoded.set(records::encode(out, slice, offset, room, version));
         let records = InPlace { expected: bytes_read.min(room.bytes), append: &append };
         self.write_or_omit(exchange, entry, slot, records, &|| encoded.get().bytes > 0);
-        let Encoded { bytes, records, reaches_end } = encoded.get();
+        let EncodedSize { bytes, records, reaches_end } = encoded.get();
         self.limit = self.limit.min(slice.reply_bytes_max as usize);
         // What was read in vain counts too. Otherwise one request could read a large message of every partition (P13).
         let cost = if bytes == 0 && self.has_batch { bytes_read } else { bytes };
@@ -172,7 +181,7 @@ impl Draft<'_> {
     fn write_or_omit(
         &mut self,
         exchange: &mut Exchange,
-        entry: &Entry,
+        entry: &FetchEntry,
         slot: Slot,
         records: InPlace<'_>,
         has_batches: &dyn Fn() -> bool,
@@ -203,7 +212,7 @@ impl Draft<'_> {
     }
 }
 
-fn without_records<'a>(entry: &Entry) -> PartitionResponse<'a> {
+fn without_records<'a>(entry: &FetchEntry) -> PartitionResponse<'a> {
     PartitionResponse {
         partition_index: entry.index,
         high_watermark: entry.marks.map_or(-1, |marks| marks.high_watermark as i64),

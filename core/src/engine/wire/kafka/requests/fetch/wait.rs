@@ -5,7 +5,7 @@ use crate::engine::api::command;
 use crate::engine::budget::meter;
 use crate::engine::wire::kafka::fetch_set::{FetchSet, Slot};
 use crate::engine::wire::kafka::prelude::*;
-use crate::engine::wire::kafka::records::{self, Room};
+use crate::engine::wire::kafka::records::{self, ResponseLimit};
 use alloc::collections::BTreeMap;
 
 /// A response would have too few bytes, although it has all records of its partitions, and no error.
@@ -55,7 +55,7 @@ async fn is_still_short(exchange: &Exchange, set: &mut FetchSet, slot: Slot, sho
     let tail = shortfall.tails.get(&slot).copied().unwrap_or(untouched);
     // That is the default of clients. Any record is enough then, so none has to be read.
     let lacks_one_byte = shortfall.wanted_bytes - shortfall.bytes == 1;
-    let room = Room { bytes: if lacks_one_byte { 0 } else { tail.room_bytes }, is_first: false };
+    let room = ResponseLimit { bytes: if lacks_one_byte { 0 } else { tail.room_bytes }, is_first: false };
     let Ok(slice) = read::slice(exchange, set, slot, tail.next_offset, room.bytes).await else { return false };
     let encoded = records::encode(&mut Vec::new(), &slice, tail.next_offset, room, exchange.version);
     let room_bytes = tail.room_bytes.saturating_sub(encoded.bytes);
