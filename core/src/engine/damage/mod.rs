@@ -9,10 +9,12 @@
 //! | **heal** | A file is rebuilt from copies. No message is lost. | the broker | `heal/` |
 //! | **repair** | What no copy has is given up, so that the broker starts again. | the operator | `repair/` |
 //!
-//! `aside.rs` keeps each replaced file in `damaged/`. `maintenance/` decides when to scrub and to heal.
+//! `new_file.rs` writes a replacement, and `aside.rs` keeps the old file in `damaged/`.
+//! `maintenance/` decides when to scrub and to heal.
 
 pub(crate) mod aside;
 pub(crate) mod heal;
+mod new_file;
 pub(crate) mod records;
 pub mod repair;
 pub(crate) mod running_copies;

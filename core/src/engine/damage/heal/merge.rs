@@ -17,6 +17,7 @@ use super::deleted::{DeletionVerdict, MissedTombstones};
 use super::outcomes::{self, FrameAction, OutcomeFinder};
 use super::source::{HealSource, LogPair};
 use crate::engine::config::Config;
+use crate::engine::damage::new_file::NewFile;
 use crate::engine::damage::records::{IntactRecord, RecordCursor};
 use crate::engine::effect::{IoError, IoErrorKind};
 use crate::engine::format::features::FrameFeatures;
@@ -531,10 +532,8 @@ async fn piece_of(io: &Io, record: &IntactRecord, offsets: Range<u64>) -> Result
 
 /// Writes a new segment under a temporary name.
 pub(crate) struct SegmentWriter {
-    pub(crate) file: OpenFile,
+    pub(crate) file: NewFile,
     salt: Salt,
-    pending: Vec<u8>,
-    pub(crate) length: u64,
     pub(crate) index: Index,
     /// How many offsets its runs and gaps stand for.
     pub(crate) removed: u64,
@@ -542,55 +541,48 @@ pub(crate) struct SegmentWriter {
 
 impl SegmentWriter {
     pub(crate) async fn create(io: &Io, tmp: &str, salt: Salt, index: Index) -> Result<SegmentWriter, StorageError> {
-        io.remove(tmp).await.map_err(StorageError::Halt)?;
-        let file = OpenFile::create(io, tmp.into()).await.map_err(StorageError::full_or_halt)?;
-        Ok(SegmentWriter { file, salt, pending: Vec::new(), length: 0, index, removed: 0 })
+        Ok(SegmentWriter { file: NewFile::create(io, tmp).await?, salt, index, removed: 0 })
     }
 
     /// Leaves zeros for missing messages. The search behind damage believes an offset only if there is room for those
     /// before it.
     fn mark_hole(&mut self, messages: u64) {
         let bytes = messages.saturating_mul(frame::OVERHEAD_BYTES as u64).min(u64::from(frame::LENGTH_MAX));
-        self.pending.resize(self.pending.len() + bytes as usize, 0);
+        self.file.buffer.resize(self.file.buffer.len() + bytes as usize, 0);
     }
 
     /// Appends a record. Of a run or a batch only `offsets` are used.
     async fn push(&mut self, record: &IntactRecord, offsets: Range<u64>) -> Result<(), StorageError> {
-        let at = self.pending.len();
+        let at = self.file.buffer.len();
         if record.is_run() {
             let count = offsets.end - offsets.start;
             let payload = [&record.payload[..frame::PREFIX_BYTES], &count.to_be_bytes()].concat();
-            frame::seal(&mut self.pending, self.salt, offsets.start, &payload);
+            frame::seal(&mut self.file.buffer, self.salt, offsets.start, &payload);
         } else if record.offsets != offsets {
-            let piece = piece_of(&self.file.io, record, offsets.clone()).await?;
-            frame::seal(&mut self.pending, self.salt, offsets.start, &piece);
+            let piece = piece_of(self.file.io(), record, offsets.clone()).await?;
+            frame::seal(&mut self.file.buffer, self.salt, offsets.start, &piece);
         } else {
-            frame::seal(&mut self.pending, self.salt, offsets.start, &record.payload);
+            frame::seal(&mut self.file.buffer, self.salt, offsets.start, &record.payload);
         }
-        let frame = frame::decoded_before(&self.pending[at..]).expect("it was just sealed");
+        let frame = frame::decoded_before(&self.file.buffer[at..]).expect("it was just sealed");
         self.removed += frame.removed_offsets();
-        self.index.note_frame(self.length + at as u64, &frame);
-        if (self.pending.len() as u64) < self.file.io.scaled(WRITE_BYTES) { Ok(()) } else { self.flush().await }
+        self.index.note_frame(self.file.length + at as u64, &frame);
+        if (self.file.buffer.len() as u64) < self.file.io().scaled(WRITE_BYTES) {
+            Ok(())
+        } else {
+            self.file.flush().await
+        }
     }
 
     async fn push_removed(&mut self, offsets: Range<u64>, may_hide_tombstone: bool) -> Result<(), StorageError> {
         let run = RemovedRun::of_messages(offsets.clone(), may_hide_tombstone);
-        let payload = run.payload(self.file.io.now().wall_ms);
+        let payload = run.payload(self.file.io().now().wall_ms);
         let frame = frame::outline(offsets.start, &payload).expect("the run is not empty");
         self.push(&IntactRecord::new(&frame, Vec::new()), offsets).await
     }
 
-    async fn flush(&mut self) -> Result<(), StorageError> {
-        let (bytes, position) = (Bytes::from(core::mem::take(&mut self.pending)), self.length);
-        self.length += bytes.len() as u64;
-        self.file.io.write(self.file.file, position, bytes).await.map_err(StorageError::full_or_halt)
-    }
-
-    /// Writes the rest and forces the file. Only then may it get its name (crash story: *the heal that was not there yet*).
+    /// See [`NewFile::finish`].
     pub(crate) async fn finish(&mut self) -> Result<(), StorageError> {
-        if !self.pending.is_empty() {
-            self.flush().await?;
-        }
-        self.file.io.force(self.file.file).await.map_err(StorageError::Halt)
+        self.file.finish().await
     }
 }

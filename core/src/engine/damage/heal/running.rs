@@ -8,6 +8,7 @@ use crate::engine::config::Config;
 use crate::engine::damage::aside::{DamagedFolder, HealedFile, joined, report};
 use crate::engine::damage::heal::merge::{Leaders, MERGES_WITH_LEADERS, RecordMerger, SegmentWriter};
 use crate::engine::damage::heal::source::HealSource;
+use crate::engine::damage::new_file::{NewFile, put_in_place};
 use crate::engine::damage::records::RecordCursor;
 use crate::engine::damage::running_copies::{RunningCopies, reader};
 use crate::engine::damage::scrub::RootDamage;
@@ -113,12 +114,12 @@ impl<C: RunningCopies> FileHealer<C> {
             }
             out.finish().await?;
             let kept = self.keep(&path, merged.first_fetched.is_some()).await?;
-            self.put_in_place(&tmp, &path).await?;
+            put_in_place(io, &tmp, &path).await?;
             tell(io, &path, kept, &joined(merged.sources));
-            let SegmentWriter { file, length, index, removed, .. } = out;
+            let SegmentWriter { file: NewFile { open, length, .. }, index, removed, .. } = out;
             Ok(HealResult::Segment(NewSegment {
                 base: offsets.start,
-                file: file.keep_open(),
+                file: open.keep_open(),
                 end: length,
                 index,
                 removed,
@@ -160,7 +161,7 @@ impl<C: RunningCopies> FileHealer<C> {
             files::make(io, tmp.clone(), Bytes::from(content)).await?;
             // An ACK or an ALTER has written a newer file, which must stay. One that comes later is renamed later.
             if !copies.has_watched_changed() {
-                self.put_in_place(&tmp, &path).await?;
+                put_in_place(io, &tmp, &path).await?;
                 tell(io, &path, kept, &from);
             }
             Ok(HealResult::Done)
@@ -184,11 +185,6 @@ impl<C: RunningCopies> FileHealer<C> {
             ));
         }
         Ok(kept)
-    }
-
-    async fn put_in_place(&self, tmp: &str, path: &str) -> Result<(), StorageError> {
-        self.io.rename(tmp, path).await.map_err(StorageError::Halt)?;
-        self.io.force_dir(layout::parent(path)).await.map_err(StorageError::Halt)
     }
 
     async fn clean_up(&self, tmp: &str, result: Result<HealResult, StorageError>) -> Result<HealResult, StorageError> {

@@ -11,6 +11,7 @@
 use super::epoch;
 use super::originals::{PreRepairView, READ_BYTES};
 use super::plan::{DamagedRange, FileContent, NewSegment, RepairPlan};
+use crate::engine::damage::new_file::{NewFile, put_in_place};
 use crate::engine::damage::salvage::{Piece, Salvage};
 use crate::engine::effect::{FileId, IoError};
 use crate::engine::format::frame::{self, Frame, Kind, LogId, Salt};
@@ -78,13 +79,8 @@ async fn change(originals: &PreRepairView, plan: &RepairPlan, marker: &mut Repai
             FileContent::Nothing => files::remove(io, dir, &change.path).await?,
             FileContent::Segment(segment) => {
                 let tmp = layout::tmp(&change.path);
-                io.remove(&tmp).await.map_err(StorageError::Halt)?;
-                let file = io.create(tmp.clone()).await.map_err(StorageError::full_or_halt)?;
-                let written = write_segment(&kept, segment, file).await;
-                io.close(file);
-                written?;
-                io.rename(&tmp, &change.path).await.map_err(StorageError::Halt)?;
-                io.force_dir(dir).await.map_err(StorageError::Halt)?;
+                write_segment(&kept, segment, NewFile::create(io, &tmp).await?).await?;
+                put_in_place(io, &tmp, &change.path).await?;
             }
         }
     }
@@ -97,11 +93,9 @@ async fn keep(originals: &PreRepairView, folder: &str, path: &str) -> Result<(),
     let io = &originals.io;
     let target = format!("{folder}/{path}");
     let Some(mut original) = originals.open(path).await.map_err(StorageError::Halt)? else { return Ok(()) };
-    let dir = layout::parent(&target);
-    make_dirs(io, dir).await?;
+    make_dirs(io, layout::parent(&target)).await?;
     let tmp = layout::tmp(&target);
-    io.remove(&tmp).await.map_err(StorageError::Halt)?;
-    let mut out = FileWriter::new(io, io.create(tmp.clone()).await.map_err(StorageError::full_or_halt)?);
+    let mut out = NewFile::create(io, &tmp).await?;
     let mut position = 0;
     while position < original.length {
         let bytes = original.read(position, READ_BYTES).await;
@@ -109,30 +103,27 @@ async fn keep(originals: &PreRepairView, folder: &str, path: &str) -> Result<(),
             break;
         }
         position += bytes.len() as u64;
-        out.bytes.extend_from_slice(&bytes);
+        out.buffer.extend_from_slice(&bytes);
         out.flush().await?;
     }
-    let forced = io.force(out.file).await.map_err(StorageError::Halt);
-    io.close(out.file);
-    forced?;
-    io.rename(&tmp, &target).await.map_err(StorageError::Halt)?;
-    io.force_dir(dir).await.map_err(StorageError::Halt)
+    out.finish().await?;
+    drop(out);
+    put_in_place(io, &tmp, &target).await
 }
 
-async fn write_segment(kept: &PreRepairView, segment: &NewSegment, file: FileId) -> Result<(), StorageError> {
-    let mut out = FileWriter::new(&kept.io, file);
+async fn write_segment(kept: &PreRepairView, segment: &NewSegment, mut out: NewFile) -> Result<(), StorageError> {
     let mut expected = segment.offsets.start;
     let mut spare = commit_record::frames(&segment.spare).peekable();
-    let mut fill = |out: &mut FileWriter<'_>, mut from: u64, end: u64| {
+    let mut fill = |out: &mut NewFile, mut from: u64, end: u64| {
         while let Some(frame) = spare.next_if(|frame| frame.offset < end) {
             let fits = from <= frame.offset && frame.offset + frame.count <= end;
             if let Some(payload) = segment.payload_of(&frame).filter(|_| fits) {
-                out.lost_run(segment.salt, from, frame.offset);
-                append(&mut out.bytes, segment, &frame, payload);
+                append_lost_run(out, segment.salt, from, frame.offset);
+                append(&mut out.buffer, segment, &frame, payload);
                 from = frame.offset + frame.count;
             }
         }
-        out.lost_run(segment.salt, from, end);
+        append_lost_run(out, segment.salt, from, end);
     };
     let source = match &segment.source {
         Some(source) => kept.open(&source.path).await.map_err(StorageError::Halt)?.map(|file| (file, source.salt)),
@@ -150,7 +141,7 @@ async fn write_segment(kept: &PreRepairView, segment: &NewSegment, file: FileId)
                 Piece::Frame { frame, .. } => {
                     let Some(payload) = segment.payload_of(&frame) else { continue };
                     fill(&mut out, expected, frame.offset);
-                    append(&mut out.bytes, segment, &frame, payload);
+                    append(&mut out.buffer, segment, &frame, payload);
                     expected = frame.offset + frame.count;
                 }
                 Piece::Unreadable(_) => {}
@@ -163,8 +154,7 @@ async fn write_segment(kept: &PreRepairView, segment: &NewSegment, file: FileId)
         }
     }
     fill(&mut out, expected, segment.offsets.end);
-    out.flush().await?;
-    kept.io.force(file).await.map_err(StorageError::Halt)
+    out.finish().await
 }
 
 /// Appends a frame with this payload, or settled if its transaction has lost the marker of its commit.
@@ -174,37 +164,13 @@ fn append(out: &mut Vec<u8>, segment: &NewSegment, frame: &Frame<'_>, payload: &
     frame::seal(out, segment.salt, frame.offset, settled.as_deref().unwrap_or(payload));
 }
 
-/// Writes a file from its beginning.
-struct FileWriter<'a> {
-    io: &'a Io,
-    file: FileId,
-    bytes: Vec<u8>,
-    written: u64,
-}
-
-impl FileWriter<'_> {
-    fn new(io: &Io, file: FileId) -> FileWriter<'_> {
-        FileWriter { io, file, bytes: Vec::new(), written: 0 }
-    }
-
-    /// Appends a frame that stands for the offsets from `from` to `end`, if there are any.
-    fn lost_run(&mut self, salt: Salt, from: u64, end: u64) {
-        if from < end {
-            let now_ms = self.io.now().wall_ms;
-            frame::encode(&mut self.bytes, salt, from, from, Kind::LostRun as u8, now_ms, |out| {
-                out.extend_from_slice(&(end - from).to_be_bytes());
-            });
-        }
-    }
-
-    async fn flush(&mut self) -> Result<(), StorageError> {
-        if !self.bytes.is_empty() {
-            let bytes = Bytes::from(core::mem::take(&mut self.bytes));
-            let position = self.written;
-            self.written += bytes.len() as u64;
-            self.io.write(self.file, position, bytes).await.map_err(StorageError::full_or_halt)?;
-        }
-        Ok(())
+/// Appends a frame that stands for the lost offsets from `from` to `end`, if there are any.
+fn append_lost_run(out: &mut NewFile, salt: Salt, from: u64, end: u64) {
+    if from < end {
+        let now_ms = out.io().now().wall_ms;
+        frame::encode(&mut out.buffer, salt, from, from, Kind::LostRun as u8, now_ms, |payload| {
+            payload.extend_from_slice(&(end - from).to_be_bytes());
+        });
     }
 }
 
