@@ -25,10 +25,8 @@ pub trait Effects {
     /// Takes one effect. Must not call the broker.
     fn emit(&mut self, id: EffectId, effect: Effect);
 
-    /// Is offered an effect that the broker can do without. Returns whether it takes it, and so will complete it. Must
-    /// not call the broker.
-    ///
-    /// A backend overrides this to take the added effects that it knows. Otherwise it never gets one.
+    /// Takes an effect that the broker can do without, and returns whether it will complete it. Must not call the
+    /// broker. No version of the broker calls this yet.
     fn try_emit(&mut self, id: EffectId, effect: EffectV2) -> bool {
         let EffectV2::V1(effect) = effect;
         self.emit(id, effect);
@@ -224,7 +222,7 @@ pub enum Effect {
     Stopped,
 }
 
-/// Any effect. The broker offers an added one through [`Effects::try_emit`], and has a fallback if it is declined.
+/// Any effect, for [`Effects::try_emit`].
 ///
 /// An added effect has no order with other effects. Copies don't repeat it, so it must not change the data directory.
 #[derive(Clone, PartialEq, Eq, Debug)]

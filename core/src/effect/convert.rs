@@ -5,7 +5,7 @@ use super::{Effect, EffectId, Effects, IoError, IoErrorKind, Outcome};
 use crate::engine::effect as engine;
 use alloc::boxed::Box;
 
-/// Lets the engine emit to a released backend. It declines every offer, so the backend gets only effects that it knows.
+/// Lets the engine emit to a released backend.
 pub struct ReleasedBackend<'a>(pub &'a mut dyn Effects);
 
 impl engine::Effects for ReleasedBackend<'_> {
@@ -182,7 +182,7 @@ mod tests {
     use engine::Effects as _;
 
     #[test]
-    fn a_released_backend_gets_what_is_emitted_and_no_offer() {
+    fn a_released_backend_gets_what_is_emitted() {
         let effects = vec![
             engine::Effect::Claim,
             engine::Effect::Rename { from: "a".into(), to: "b".into() },
@@ -190,7 +190,6 @@ mod tests {
         ];
         let effect = engine::Effect::OnCopy { copy: CopyId(3), effect: Box::new(engine::Effect::Together { effects }) };
         let mut received = Vec::new();
-        assert!(!ReleasedBackend(&mut received).try_emit(EffectId(1), effect.clone()));
         ReleasedBackend(&mut received).emit(EffectId(2), effect.clone());
         assert_eq!(format!("{received:?}"), format!("{:?}", [(EffectId(2), &effect)]));
         assert_eq!(engine::Effect::from(received.remove(0).1), effect);

@@ -28,7 +28,6 @@
 //! - After an `Open` or `Create`, the broker refers to the file only by its [`FileId`], until `CloseFile`. A rename
 //!   does not change the id. The backend may close and reopen the descriptor behind an id, as long as this loses no
 //!   unforced write and no error of a write.
-//! - A backend may decline an effect that is only offered: see [`Effects::try_emit`].
 
 pub(crate) use super::effect_id::EffectId;
 
@@ -63,15 +62,6 @@ pub struct CopyId(pub u32);
 pub trait Effects {
     /// Takes one effect. Must not call the broker.
     fn emit(&mut self, id: EffectId, effect: Effect);
-
-    /// Is offered an effect that the broker can do without. Returns whether it takes it, and so will complete it. Must
-    /// not call the broker.
-    ///
-    /// An offered effect has no order with other effects. Copies don't repeat it, so it must not change the data
-    /// directory.
-    fn try_emit(&mut self, _id: EffectId, _effect: Effect) -> bool {
-        false
-    }
 }
 
 impl Effects for Vec<(EffectId, Effect)> {
@@ -83,8 +73,8 @@ impl Effects for Vec<(EffectId, Effect)> {
 /// One action for the backend. Paths are relative to the data directory and use `/`. `""` is the data directory itself.
 /// `".."` is its parent, which is only ever forced. All positions and lengths are in bytes.
 ///
-/// A released backend knows no new variant (decision 21), so the broker only [offers](Effects::try_emit) one, or emits
-/// it only in a pair, which such a backend can't start.
+/// A released backend knows no new variant (decision 21), so the broker emits one only in a mode that such a backend
+/// can't start, such as a pair.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Effect {
     /// List a directory. Completes with [`Outcome::Listed`], sorted by name.

@@ -293,7 +293,6 @@ impl Broker {
             Some(replication) => replication.drain(&mut self.cx, effects),
             None => self.cx.io.drain(effects),
         }
-        self.cx.io.drain_offers(effects);
     }
 
     /// The time of the next [`Event::Wake`], in `monotonic_ns`. `None` if no timer is set. If the last call of
@@ -469,7 +468,6 @@ mod tests {
     use core::pin::pin;
 
     const NOW: Now = Now { monotonic_ns: 1, wall_ms: 1 };
-    const OFFERED: Effect = Effect::DropCache { file: FileId(0) };
     const CLIENT: ConnectionId = ConnectionId(1);
 
     /// A started broker with one client. Its backend implements only [`Effects::emit`].
@@ -556,48 +554,5 @@ mod tests {
         for reply in [rig.handle(Event::Wake), rig.ask("PING\n"), rig.ask("FAILED * 0 1\n")] {
             assert!(reply.starts_with("ERR HALTED;cause=fenced fenced: "), "{reply}");
         }
-    }
-
-    #[test]
-    fn a_backend_that_has_not_opted_in_gets_no_added_effect_and_the_task_goes_on() {
-        let mut rig = Rig::start(Config::default(), Files::default());
-        let io = rig.io();
-        let mut task = pin!(io.offer(OFFERED));
-        assert_eq!(poll(task.as_mut()), None);
-        let mut effects: Vec<(EffectId, Effect)> = Vec::new();
-        rig.broker.handle(NOW, Event::Wake, &mut effects);
-        assert_eq!(rig.broker.next_wake(), Some(NOW.monotonic_ns));
-        rig.broker.handle(NOW, Event::Wake, &mut effects);
-        assert_eq!((poll(task), effects), (Some(None), Vec::new()));
-    }
-
-    #[test]
-    fn a_backend_that_has_opted_in_completes_an_added_effect() {
-        struct OptedIn(Vec<EffectId>);
-        impl Effects for OptedIn {
-            fn emit(&mut self, _: EffectId, effect: Effect) {
-                panic!("{effect:?}");
-            }
-
-            fn try_emit(&mut self, id: EffectId, effect: Effect) -> bool {
-                self.0.push(id);
-                effect == OFFERED
-            }
-        }
-        let mut rig = Rig::start(Config::default(), Files::default());
-        let (io, mut backend) = (rig.io(), OptedIn(Vec::new()));
-        let mut task = pin!(io.offer(OFFERED));
-        assert_eq!(poll(task.as_mut()), None);
-        rig.broker.handle(NOW, Event::Wake, &mut backend);
-        rig.handle(Event::Wake);
-        assert_eq!(poll(task.as_mut()), None, "it waits for the completion");
-        rig.handle(Event::Completed { id: backend.0[0], result: Ok(Outcome::Checked(true)) });
-        assert_eq!(poll(task), Some(Some(Ok(Outcome::Checked(true)))));
-    }
-
-    #[test]
-    fn a_tool_always_uses_the_fallback() {
-        let mut tool = Tool::running(|io| async move { Ok(io.offer(OFFERED).await) });
-        assert_eq!(tool.handle(NOW, Event::Start, &mut Vec::new()), Some(Ok(None)));
     }
 }

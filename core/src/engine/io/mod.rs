@@ -136,8 +136,6 @@ struct IoState {
     next_effect: u64,
     next_file: u64,
     outbox: Vec<(EffectId, Effect)>,
-    /// What the backend has not been offered yet.
-    offers: Vec<Offer>,
     reads: ReadsInFlight,
     /// See [`Io::count_buffer`].
     buffers: Account,
@@ -175,13 +173,6 @@ impl Drop for FileLock<'_> {
     fn drop(&mut self) {
         self.io.shared.borrow_mut().locked.remove(&(self.io.copy, self.path));
     }
-}
-
-/// See [`Io::offer`].
-struct Offer {
-    id: EffectId,
-    effect: Effect,
-    is_taken: Rc<Cell<bool>>,
 }
 
 /// The reads of all tasks. What was read takes memory until its task continues. So that a thousand clients that ask at the
@@ -659,21 +650,6 @@ impl Io {
         }
     }
 
-    /// Passes the offers to the backend. A task whose offer is declined continues as one that has given way.
-    #[inline]
-    pub(crate) fn drain_offers(&self, effects: &mut dyn Effects) {
-        if self.shared.borrow().offers.is_empty() {
-            return;
-        }
-        let offers = core::mem::take(&mut self.shared.borrow_mut().offers);
-        for Offer { id, effect, is_taken } in offers {
-            is_taken.set(effects.try_emit(id, effect));
-            if !is_taken.get() {
-                self.unpark(id);
-            }
-        }
-    }
-
     /// Takes the result of an effect, and returns who owns it. For a task the result is kept until the task asks for
     /// it. For other owners it is returned. `None`: no such effect was emitted, or it is completed already.
     pub(crate) fn complete(&self, id: EffectId, result: IoResult) -> Option<(EffectOwner, Option<IoResult>)> {
@@ -719,20 +695,6 @@ impl Io {
     pub(crate) async fn call(&self, effect: Effect) -> IoResult {
         let id = self.start(effect);
         self.wait(id).await
-    }
-
-    /// Offers an effect to the backend, and waits for it. `None`: it was not carried out, and the caller has to
-    /// use its fallback.
-    #[cfg_attr(not(test), expect(dead_code, reason = "only the tests offer an effect"))]
-    pub(crate) async fn offer(&self, effect: Effect) -> Option<IoResult> {
-        // A tool is called only for completions, so it could not go on after a declined offer.
-        if self.owner == EffectOwner::Task(TaskId::ONLY) {
-            return None;
-        }
-        let (id, is_taken) = (self.park(), Rc::new(Cell::new(false)));
-        self.shared.borrow_mut().offers.push(Offer { id, effect, is_taken: is_taken.clone() });
-        let result = self.wait(id).await;
-        is_taken.get().then_some(result)
     }
 
     pub(crate) async fn list(&self, dir: &str) -> IoResult<Vec<DirEntry>> {

@@ -128,8 +128,4 @@ impl Effects for EffectInterceptor<'_> {
             _ => self.backend.emit(id, effect),
         }
     }
-
-    fn try_emit(&mut self, id: EffectId, effect: Effect) -> bool {
-        self.backend.try_emit(id, effect)
-    }
 }
