@@ -1,4 +1,5 @@
-//! A standby waits until it is to take over from the broker that uses an object store: because that was silent, or because somebody asks for it.
+//! Carries out what the core decides for the standby of `--copy URL`: polls the store, reads the heartbeat, and copies
+//! ahead, until it is to take over.
 
 use super::clock::now;
 use super::copies::{self, LastSign};
@@ -7,7 +8,7 @@ use super::signals::Signals;
 use super::store::{FirstRead, Monitor, Store};
 use crate::http::{StandbyState, StandbyStatus};
 use plimsoll_core::effect::EffectId;
-use plimsoll_core::engine::copies::Standby;
+use plimsoll_core::engine::copies::{CopyAheadSchedule, Standby, StandbyAction, TakeoverSchedule};
 use plimsoll_core::engine::effect::{CopyId, Effect, FieldValue, Report};
 use plimsoll_core::engine::event::Event;
 use std::io;
@@ -19,12 +20,6 @@ use std::time::{Duration, Instant};
 
 /// How often it looks.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// How often it copies what is new.
-const AHEAD_INTERVAL: Duration = Duration::from_secs(60);
-/// It copies only if the log of the store has grown by so much, because each time costs a hundred requests. Heartbeats alone take minutes for that.
-const AHEAD_LOGGED_BYTES: u64 = 128 << 10;
-/// It reads the last heartbeat so long before the takeover is due, so that this takes none of its time.
-const PREPARATION: Duration = Duration::from_secs(7);
 /// How long the store may take to answer.
 const PATIENCE: Duration = Duration::from_secs(30);
 const STORE: CopyId = CopyId(0);
@@ -54,10 +49,15 @@ impl CopyingAhead {
         let work = move || {
             let is_over = || over.load(Ordering::Acquire);
             let (mut was_told, mut complained) = (false, false);
+            let mut schedule = CopyAheadSchedule::default();
             while !is_over() {
                 let logged_before = logged.load(Ordering::Acquire);
+                if !schedule.is_due(now(), logged_before) {
+                    thread::sleep(INTERVAL / 10);
+                    continue;
+                }
                 let copied = copies::copy_ahead(&data, disk_threads, &address, &is_over);
-                let due_bytes = if copied.is_ok() { logged_before + AHEAD_LOGGED_BYTES } else { 0 };
+                schedule.round_ended(now(), logged_before, copied.is_ok());
                 match copied {
                     Ok(files) if !was_told => {
                         was_told = true;
@@ -68,10 +68,6 @@ impl CopyingAhead {
                         log.warn(format!("the standby can't copy ahead, so a takeover takes longer: {reason}"));
                     }
                     _ => {}
-                }
-                let again = Instant::now() + AHEAD_INTERVAL;
-                while (Instant::now() < again || logged.load(Ordering::Acquire) < due_bytes) && !is_over() {
-                    thread::sleep(INTERVAL / 10);
                 }
             }
         };
@@ -106,35 +102,30 @@ pub(super) fn wait(
     // Who starts services one after the other need not wait until it takes over.
     let _ = sd_notify::notify(&[sd_notify::NotifyState::Ready]);
     let ahead = CopyingAhead::begin(options, address).map_err(|error| format!("cannot start a thread: {error}"))?;
-    let mut standby = Standby::new(silence.map(|silence| silence.as_nanos() as u64));
+    let mut schedule = TakeoverSchedule::new(silence.map(|silence| silence.as_nanos() as u64));
     let is_stop = || signals.is_stop();
-    let mut last_failure = None;
-    // Read after the last write. It is forgotten at the next one, so a new heartbeat never passes for the last one.
-    let mut heartbeat: Option<Result<LastSign, String>> = None;
-    let (mut last_write, mut read_at) = (Ok(None), Instant::now());
+    let mut last_error = None;
     loop {
         let write = monitor.last_write(&is_stop);
         ahead.logged_bytes.store(monitor.logged_bytes(), Ordering::Release);
-        if std::mem::replace(&mut last_write, write.clone()) != write {
-            heartbeat = None;
+        match schedule.polled(now(), write) {
+            StandbyAction::Wait => {}
+            StandbyAction::ReadHeartbeat => {
+                let heartbeat = read_heartbeat(address);
+                schedule.heartbeat_read(now(), heartbeat);
+            }
+            StandbyAction::TakeOver(heartbeat) => {
+                takes_over("the other broker was silent for --takeover-after");
+                return Ok(WaitResult::TakeOver(Some(heartbeat)));
+            }
         }
-        if standby.saw(now(), write.clone())
-            && let Some(Ok(heartbeat)) = heartbeat
-        {
-            takes_over("the other broker was silent for --takeover-after");
-            return Ok(WaitResult::TakeOver(Some(heartbeat)));
-        }
-        let silent = standby.silent_ns(now()).map(Duration::from_nanos);
-        let is_near = silent.zip(silence).is_some_and(|(silent, limit)| silent + PREPARATION >= limit);
-        if is_near && heartbeat.as_ref().is_none_or(|read| read.is_err() && read_at.elapsed() >= PREPARATION) {
-            (heartbeat, read_at) = (Some(read_heartbeat(address)), Instant::now());
-        }
-        let failure = write.err().or_else(|| heartbeat.clone()?.err());
-        if let Some(reason) = failure.as_ref().filter(|_| failure != last_failure && !is_stop()) {
+        let error = schedule.error().map(str::to_owned);
+        if let Some(reason) = error.as_ref().filter(|_| error != last_error && !is_stop()) {
             log.warn(format!("the standby can't reach {address}: {reason}"));
         }
-        status.set(silent.filter(|_| failure.is_none()).map_or(StandbyState::NoStore, StandbyState::Watching));
-        last_failure = failure;
+        last_error = error;
+        let silent = schedule.silent_ns(now()).map(Duration::from_nanos);
+        status.set(silent.map_or(StandbyState::NoStore, StandbyState::Watching));
         for _ in 0..10 {
             thread::sleep(INTERVAL / 10);
             if signals.is_stop() {

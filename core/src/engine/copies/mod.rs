@@ -12,8 +12,8 @@
 //! - `start.rs` heals before the broker serves. `for_healing.rs` lets `damage/` scrub and heal later (P20).
 //! - `store.rs`: a copy in an object store. `take_over.rs`: another machine takes over from it.
 //!   `stamps.rs` shows that a directory is older than its store.
-//! - `standby.rs` decides when to take over. For a pair that is in `pair/`, with `mirror.rs`, `backlog.rs` and
-//!   `stall.rs`.
+//! - `standby.rs` and `standby_schedule.rs` decide when to take over. For a pair that is in `pair/`, with `mirror.rs`,
+//!   `backlog.rs` and `stall.rs`.
 //! - `omitted.rs` remembers the copies that a start was not given.
 //! - `store_lag.rs`: how far a store may fall behind.
 //! - `run.rs` begins a new run when the copies that are answered for change.
@@ -37,6 +37,7 @@ pub mod settings_file;
 mod stall;
 pub(crate) mod stamps;
 mod standby;
+mod standby_schedule;
 pub(crate) mod start;
 pub(crate) mod store;
 mod store_lag;
@@ -52,6 +53,7 @@ pub(crate) use mirror::ConfirmedState;
 pub use mirror::Succession;
 pub(crate) use run::{NotBegun, begin_run, end_run};
 pub use standby::Standby;
+pub use standby_schedule::{CopyAheadSchedule, StandbyAction, TakeoverSchedule};
 pub(crate) use take_over::show_life;
 pub(crate) use transfer::{ResyncError, copy_unforced, force_names, list};
 
