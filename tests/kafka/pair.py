@@ -24,7 +24,7 @@ import packages
 import relay
 from acl_requests import TOPIC_DENIED
 from common import free_port
-from harness import SKIPPED, Broker, equal, plimsoll, until
+from harness import SKIPPED, Broker, committed, equal, plimsoll, until
 
 PROGRAMS = packages.HERE / "pair_clients"
 PARTITIONS = 2
@@ -170,7 +170,9 @@ def test_admin() -> None:
     """Java sends many of these requests to any broker."""
     pair = Pair()
     client = Client(pair, "orders", commands()["franz-go"], pair.primary.address)
-    until("there is a group", lambda: client.consumed)
+    # A group without a commit is gone after a switch-over, until its member has joined again.
+    until("the group has a commit",
+          lambda: any(it > 0 for it in committed(pair.primary.port, "orders", "orders", 2).values()))
     for _ in range(2):
         port = pair.primary.port
         expected = {f"nodes {sorted([port, pair.standby.port])}", f"controller {port}", "listed true",
