@@ -460,12 +460,10 @@ impl Broker {
 mod tests {
     use super::*;
     use crate::engine::access::Identity;
-    use crate::engine::effect::{EffectId, FileId, ReplyPart};
-    use crate::engine::io::{EffectOwner, TaskId, poll};
-    use crate::engine::recovery::Tool;
+    use crate::engine::effect::{EffectId, ReplyPart};
+
     use crate::engine::testing::Files;
     use alloc::collections::VecDeque;
-    use core::pin::pin;
 
     const NOW: Now = Now { monotonic_ns: 1, wall_ms: 1 };
     const CLIENT: ConnectionId = ConnectionId(1);
@@ -506,11 +504,6 @@ mod tests {
 
         fn ask(&mut self, request: &'static str) -> String {
             self.handle(Event::Received { connection: CLIENT, bytes: request.into() })
-        }
-
-        /// For a task that the test polls itself.
-        fn io(&self) -> crate::engine::io::Io {
-            self.broker.cx.io.owned_by(EffectOwner::Task(TaskId { number: u64::MAX, home: TaskOwner::Broker }))
         }
     }
 

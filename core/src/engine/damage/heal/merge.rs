@@ -27,7 +27,6 @@ use crate::engine::format::layout;
 use crate::engine::format::packed::{self, RemovedRun};
 use crate::engine::format::piece::BatchPiece;
 use crate::engine::format::transaction_index::TransactionIndex;
-use crate::engine::io::opened::OpenFile;
 use crate::engine::io::{Io, StorageError};
 use crate::engine::log::index::Index;
 use crate::engine::recovery::metadata_files;
@@ -35,7 +34,6 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
-use bytes::Bytes;
 use core::ops::Range;
 
 const WRITE_BYTES: u64 = 256 << 10;

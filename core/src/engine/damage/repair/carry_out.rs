@@ -13,7 +13,7 @@ use super::originals::{PreRepairView, READ_BYTES};
 use super::plan::{DamagedRange, FileContent, NewSegment, RepairPlan};
 use crate::engine::damage::new_file::{NewFile, put_in_place};
 use crate::engine::damage::salvage::{Piece, Salvage};
-use crate::engine::effect::{FileId, IoError};
+use crate::engine::effect::IoError;
 use crate::engine::format::frame::{self, Frame, Kind, LogId, Salt};
 use crate::engine::format::{commit_record, layout, packed};
 use crate::engine::io::opened::OpenFile;
