@@ -17,7 +17,7 @@ pub(super) async fn has_removed_more(copy: &Io, other: &Io) -> bool {
         }
         let starts_later = match metadata_files::slot(other, &dir, &id).await {
             Some(slot) => start > slot.start,
-            // Any other log may be missing because it was deleted.
+            // A log other than the commit log may be missing because it was deleted.
             None => dir == layout::topic(layout::COMMIT_LOG),
         };
         if starts_later {

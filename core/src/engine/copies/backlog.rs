@@ -15,7 +15,7 @@ pub(super) struct Backlog {
 }
 
 impl Backlog {
-    /// Returns how much memory it takes now.
+    /// Appends an entry. Returns how much memory the backlog takes now.
     pub(super) fn push(&mut self, entry: StreamEntry) -> u64 {
         self.bytes += memory_of(&entry.effect);
         self.entries.push(entry);

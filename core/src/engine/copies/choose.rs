@@ -1,15 +1,18 @@
 //! Chooses from which directory a broker serves, before it starts.
 //!
-//! Each directory says of which **run** it was a part, in the file `copies.toml`. A start takes one of the newest run: if possible the one from which
-//! that run was served, because it can have messages that were answered `DURABLE` and are nowhere else. Then a new run begins. The other directories
-//! are made anew while the broker serves.
+//! Each directory says of which **run** it was a part, in the file `copies.toml`. A start takes one of the newest run:
+//! if possible the one from which that run was served, because it can have messages that were answered `DURABLE` and
+//! are nowhere else. Then a new run begins. The other directories are made anew while the broker serves.
 //!
-//! - A start needs so many directories that one of them must have every message that was answered `REPLICATED` (crash story: *the copy that was
-//!   alone*).
-//! - It first writes the new number into every directory that it sees, as one that was **tried** (crash story: *two runs with one number*).
-//! - A directory from which a broker has served is never written over when others have gone on without it. A person has to look at it first (crash
-//!   story: *the disk that came back*). Only after a clean stop it is certain that the others have everything.
-//! - A start from nothing needs every directory, and all of them must be empty (crash story: *the new disk and the slow one*).
+//! - A start needs so many directories that one of them must have every message that was answered `REPLICATED` (crash
+//!   story: *the copy that was alone*).
+//! - It first writes the new number into every directory that it sees, as one that was **tried** (crash story:
+//!   *two runs with one number*).
+//! - A directory from which a broker has served is never written over when others have gone on without it. A person has
+//!   to look at it first (crash story: *the disk that came back*). Only after a clean stop it is certain that the
+//!   others have everything.
+//! - A start from nothing needs every directory, and all of them must be empty (crash story:
+//!   *the new disk and the slow one*).
 
 use super::ahead::has_removed_more;
 use super::mirror::Succession;
@@ -29,10 +32,10 @@ use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-/// What to choose from.
+/// The configured directories and the store, from which a start chooses.
 #[derive(Clone, Debug, Default)]
 pub struct Given {
-    /// All directories. Their places are the numbers in [`CopyId`]. The first one is `--data`.
+    /// All directories. The index of each is its [`CopyId`]. The first one is `--data`.
     pub directories: Vec<GivenDirectory>,
     /// How many directories must have a message before it is answered `REPLICATED`.
     pub needed: Needed,
@@ -45,32 +48,32 @@ pub struct Given {
 /// An object store.
 #[derive(Clone, Debug)]
 pub struct GivenStore {
-    /// Its address, for messages.
+    /// The store's address, for error messages.
     pub name: String,
-    /// If there is nothing in the directories, take over from it.
+    /// Whether to take over from the store if no directory has messages.
     pub take_over: bool,
-    /// The last sign of life that a standby has seen. If there is a newer one, it does not take over.
+    /// The last heartbeat that a standby has seen. A newer one in the store cancels the takeover.
     pub last_sign: Option<String>,
 }
 
 /// A directory to choose from.
 #[derive(Clone, Debug, Default)]
 pub struct GivenDirectory {
-    /// Its path, for messages.
+    /// The directory's path, for error messages.
     pub name: String,
-    /// Why it can't be used, if so.
+    /// Why the directory can't be used. `None`: it is usable.
     pub unusable: Option<String>,
 }
 
-/// How many directories are enough.
+/// How many directories must have a message before it is answered `REPLICATED` (`--copies-needed`).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Needed {
-    /// More than half of them.
+    /// More than half of the directories.
     #[default]
     Majority,
-    /// Every one.
+    /// Every directory.
     All,
-    /// So many.
+    /// This number, but at least one and at most all directories.
     Number(u64),
 }
 
@@ -84,39 +87,40 @@ impl Needed {
     }
 }
 
-/// What was chosen.
+/// The primary that a start has chosen, and its copies.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Choice {
-    /// The directory from which the broker serves.
+    /// The primary: the directory from which the broker serves.
     pub first: CopyId,
-    /// Its path.
+    /// The primary's path.
     pub name: String,
-    /// What that directory says from now on.
+    /// The content of the primary's `copies.toml` from now on.
     pub membership: Membership,
-    /// The other directories.
+    /// The other directories, and the store.
     pub copies: Vec<StartOfCopy>,
-    /// The directory from which a broker has served last is missing, so messages that were only `DURABLE` can be missing.
+    /// A copy takes over because the last primary is missing. So messages that were only `DURABLE` can be missing.
     pub instead: bool,
-    /// No effect of the broker may have a number that was used for the choice.
+    /// The last ids that the chooser has used. The broker's effects must not reuse any of them.
     pub last: Numbers,
 }
 
-/// Another directory at the start.
+/// The state of one copy at the start.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StartOfCopy {
-    /// Which.
+    /// The copy's id.
     pub copy: CopyId,
-    /// Its path.
+    /// The copy's path or URL.
     pub name: String,
-    /// What it says.
+    /// The content of the copy's `copies.toml`.
     pub membership: Membership,
-    /// It is in an object store.
+    /// Whether the copy is in an object store.
     pub is_store: bool,
-    /// Why it is not used, if so.
+    /// Why the copy is not used. `None`: it is used.
     pub left_out: Option<String>,
 }
 
-/// Chooses, and begins a new run. All its effects are on copies ([`OnCopy`](crate::engine::effect::Effect::OnCopy)).
+/// Chooses the primary, and begins a new run. All its effects are on copies
+/// ([`OnCopy`](crate::engine::effect::Effect::OnCopy)).
 pub type Chooser = Tool<Choice>;
 
 impl Chooser {
@@ -130,7 +134,7 @@ impl Chooser {
         Tool::running(|io| choose(io, given, true, None))
     }
 
-    /// For a process of a pair that has stood by. It takes over if its standby has decided that.
+    /// Creates a chooser for a process of a pair that was the standby. It takes over if the standby has decided to.
     pub fn in_pair(mut given: Given, succession: Succession) -> Chooser {
         given.store.iter_mut().for_each(|store| store.take_over = succession.known().from.is_some());
         // The last bit says which of the two nodes this is for Kafka's clients.
@@ -145,24 +149,25 @@ impl Chooser {
 struct UsableDirectory {
     copy: CopyId,
     name: String,
-    /// `None`: there is nothing in it.
+    /// The content of the directory's `copies.toml`. `None`: the directory is empty.
     membership: Option<Membership>,
-    /// It was repaired after a clean stop. The others may still have the damage, or expect a log that it has given up.
+    /// The directory was repaired after a clean stop. The others may still have the damage, or expect a log that the
+    /// repair has given up.
     is_repaired: bool,
 }
 
 impl UsableDirectory {
-    /// Its content, if it was ever complete.
+    /// The directory's membership, if the directory was ever complete.
     fn data(&self) -> Option<Membership> {
         self.membership.filter(Membership::has_messages)
     }
 }
 
-/// Why there is no choice.
+/// Why no primary was chosen.
 enum ChoiceError {
-    /// This directory has failed. The others may do.
+    /// This directory has failed. The start can try again with the others.
     Failed(CopyId, String),
-    /// A sentence for a person, who has to decide.
+    /// The operator has to decide. Holds the error message.
     Unclear(String),
 }
 
@@ -193,8 +198,9 @@ async fn look_at_all(io: &Io, given: &Given) -> Result<Vec<UsableDirectory>, Cho
     Ok(found)
 }
 
-/// If there is a store: takes over from it if that is wanted, and checks whether the directories can go on with it. Returns what it says. `None`: it can't
-/// be reached, and there are messages here. So the broker serves, and asks again while it does.
+/// If there is a store: reads its `copies.toml`, after taking over from it if that was requested and no directory has
+/// messages. `None`: there is no store, it is empty, or it is unreachable while there are messages here. In the last
+/// case the broker serves, and tries the store again meanwhile.
 async fn ask_store(
     io: &Io,
     given: &Given,
@@ -241,8 +247,9 @@ async fn ask_store(
     }
 }
 
-/// Nobody has served from the directory that an earlier round of this start has preferred. So the marks of that round
-/// must not make this one a takeover (P23). `unmarked`: the directories that earlier rounds have found without a mark.
+/// Clears the passed-over marks that earlier rounds of this start have written. Nobody has served from the directory
+/// that such a round preferred, so its marks must not make this round a takeover (P23). `unmarked`: the directories
+/// that earlier rounds have found without a mark.
 fn ignore_own_marks(found: &mut [UsableDirectory], unmarked: &mut Vec<CopyId>) {
     for directory in found {
         let Some(membership) = &mut directory.membership else { continue };
@@ -281,7 +288,7 @@ async fn try_to_choose(
     }
     let is_alone = given.directories.len() == 1 && given.store.is_none();
     if is_alone && before.run == 0 {
-        // It is no copy, and there are none.
+        // The directory was never a copy and has no copies, so it needs no run.
         return Ok(Choice {
             first: chosen.copy,
             name: chosen.name.clone(),
@@ -322,8 +329,8 @@ async fn try_to_choose(
     })
 }
 
-/// What a directory says that has got the path of a copy while the broker serves. An error is a sentence: a start would
-/// not write over it either.
+/// Reads the membership of a directory that has appeared at a copy's path while the broker serves. Returns an error
+/// message if a start would not overwrite the directory either.
 pub(super) async fn look_at_replacement(
     io: &Io,
     copy: CopyId,
@@ -337,7 +344,7 @@ pub(super) async fn look_at_replacement(
     if there.first && !there.clean { Err(is_ahead_of_others()) } else { Ok(there) }
 }
 
-/// What a directory says. `None`: there is nothing in it. An error is a sentence.
+/// Reads a directory's membership, or returns an error message. `None`: the directory is empty.
 pub(crate) async fn look_at_directory(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, String> {
     look(io, copy, name).await.map_err(|(ChoiceError::Failed(_, sentence) | ChoiceError::Unclear(sentence))| sentence)
 }
@@ -350,7 +357,8 @@ fn is_ahead_of_others() -> String {
 
 /// Whether another directory may have served since the chosen one was known to have everything.
 fn may_be_behind(chosen: Membership, found: &[UsableDirectory], directories: u64) -> bool {
-    // One that an earlier start has preferred would have a newer run, unless it is gone or that start was interrupted.
+    // A directory that an earlier start preferred would have a newer run, unless it is gone or that start was
+    // interrupted.
     let with_data = found.iter().filter(|found| found.data().is_some()).count() as u64;
     let is_any_gone = with_data < directories.max(chosen.directories);
     chosen.run > 0 && (!chosen.had_everything() || (chosen.is_passed_over() && is_any_gone))
@@ -367,7 +375,7 @@ async fn begin(
     let known = || found.iter().filter_map(|found| found.membership.map(|membership| (found.copy, membership)));
     let run = known().map(|(_, membership)| membership.run.max(membership.tried)).max().unwrap_or(0) + 1;
     let write = async |copy, membership| match write(&io.on_copy(copy), membership).await {
-        // To serve from another one would lose what is only here.
+        // Serving from another directory would lose the messages that only this one has.
         Err(StorageError::Full(error)) if copy == chosen.copy => {
             Err(ChoiceError::Unclear(format!("{} has no room ({error}); make some, and start again", chosen.name)))
         }
@@ -384,7 +392,7 @@ async fn begin(
         run,
         begun: before.served_run(),
         tried: run,
-        // So a takeover that is interrupted is still one for the next start.
+        // With `first` unset, the next start still treats an interrupted takeover as a takeover.
         first: !may_be_behind(before, found, directories),
         clean: false,
         alone: before.run == 0 || before.alone || directories == 1,
@@ -405,7 +413,7 @@ fn failed(copy: CopyId, error: StorageError) -> ChoiceError {
     ChoiceError::Failed(copy, error.to_string())
 }
 
-/// Reads what a directory says, and finishes what a crash has interrupted.
+/// Reads a directory's membership, and finishes what a crash has interrupted. `None`: the directory is empty.
 async fn look(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, ChoiceError> {
     let io = &io.on_copy(copy);
     let entries = finish_exchange(io).await.map_err(|error| ChoiceError::Failed(copy, error.detail))?;
@@ -421,13 +429,13 @@ async fn look(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, C
                 Err(StorageError::Full(_)) => return Ok(Some(spare)),
                 written => written.map_err(|why| failed(copy, why))?,
             }
-            // Without topics, a crash has come between the first two writes.
+            // Without topics nothing was damaged: a crash came between the first two writes.
             if has(layout::TOPICS) {
                 report(io, "COPY_HEALED", layout::COPIES, kept.as_deref(), ("directory", name));
             }
             Ok(Some(spare))
         }
-        // A broker without copies has served from it.
+        // A broker without copies has served from this directory.
         Ok(None) if has(layout::FORMAT) || has(layout::TOPICS) => {
             Ok(Some(Membership { first: true, ..Membership::default() }))
         }
@@ -447,7 +455,7 @@ async fn look(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, C
     }
 }
 
-/// The directory from which the broker serves. An error is a sentence.
+/// Picks the primary, or returns an error message.
 async fn pick<'a>(io: &Io, found: &'a [UsableDirectory], given: &Given) -> Result<&'a UsableDirectory, String> {
     let data: Vec<(&UsableDirectory, Membership)> =
         found.iter().filter_map(|found| Some((found, found.data()?))).collect();
@@ -473,7 +481,7 @@ async fn pick<'a>(io: &Io, found: &'a [UsableDirectory], given: &Given) -> Resul
     let newest: Vec<&(&UsableDirectory, Membership)> = data.iter().filter(|(_, it)| it.run == newest).collect();
     let last = newest[0].1;
     let directories = given.directories.len() as u64;
-    // Who names one directory alone wants that one. And a directory that is alone has everything.
+    // An operator who names only one directory wants that one. And a directory marked `alone` has everything.
     if directories > 1 && last.run > 0 && !last.alone {
         let wanted = Membership { directories, needed: given.needed.of(directories), ..last };
         let enough = wanted.enough().max(last.enough());
@@ -529,14 +537,15 @@ fn pick_empty<'a>(found: &'a [UsableDirectory], given: &Given) -> Result<&'a Usa
     }
 }
 
-/// Why directories can't be used, in brackets.
+/// Why directories can't be used, in parentheses, for the end of an error message.
 fn reasons(given: &Given) -> String {
     let unusable = given.directories.iter().filter_map(|of| Some(format!("{}: {}", of.name, of.unusable.as_ref()?)));
     let reasons = unusable.collect::<Vec<_>>().join("; ");
     if reasons.is_empty() { reasons } else { format!(" ({reasons})") }
 }
 
-/// On a full disk this takes the space that is kept free for a start. The broker sets it aside again.
+/// Writes `copies.toml`. On a full disk this releases the space that is reserved for a start. The broker reserves it
+/// again later.
 async fn write(io: &Io, membership: Membership) -> Result<(), StorageError> {
     match membership::write(io, membership).await {
         Err(StorageError::Full(_)) => {

@@ -1,11 +1,13 @@
 //! Carries out the effects of the [stream](super::stream) in one copy.
 //!
-//! An effect begins only when everything has ended that had ended before it in the first directory. So at every moment the copy is in a state
-//! that a crash could have left there. An object store carries out effects in their order, and keeps a beginning of them. So there nothing has to wait.
+//! An effect begins only when everything has ended that had ended before it in the primary. So at every moment the copy
+//! is in a state that a crash could have left there. An object store carries out effects in their order, and keeps a
+//! prefix of them. So there nothing has to wait.
 //!
-//! While the copy is being made, some of its files are missing. An effect on such a file is left out: the file is copied later, and then has
-//! what the effect did. Effects on a file that is being copied wait until it is complete. They are carried out even if the copied bytes have
-//! them already: to write the same bytes to the same places again, in the same order, changes nothing.
+//! While the copy is being made, some of its files are missing. An effect on such a file is left out: the file is
+//! copied later, and then has what the effect did. Effects on a file that is being copied wait until it is complete.
+//! They are carried out even if the copied bytes have them already: to write the same bytes to the same places again,
+//! in the same order, changes nothing.
 //!
 //! An index is rebuilt only when a reader needs it, so one that has vanished from one directory stays in the others.
 //! The copy must not fail for that: it need not have an index that is removed, and one that only it has goes with its
@@ -22,12 +24,12 @@ use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::string::String;
 use alloc::vec::Vec;
 
-/// If nobody waits for the copy in a store, effects are passed on together: after this time, or when they take this much memory. Otherwise each
-/// message would wake other threads, and each force would cost a request to the store.
+/// If nobody waits for the copy in a store, effects are passed on together: after this time, or when they take this
+/// much memory. Otherwise each message would wake other threads, and each force would cost a request to the store.
 const TOGETHER_NS: u64 = 200_000_000;
 const TOGETHER_BYTES: u64 = 4 << 20;
 
-/// What an entry takes beside the bytes of its write.
+/// The memory that a stream entry takes in addition to the bytes of its write.
 const ENTRY_BYTES: u64 = 200;
 
 /// What decides how long the effects for a store are gathered.
@@ -37,7 +39,7 @@ pub(super) struct StoreBatching {
     pub(super) awaited: u64,
     /// The setting `--store-interval`.
     pub(super) interval_ns: u64,
-    /// The copy is given up if what waits takes more memory.
+    /// The copy is given up if its queued effects take more memory than this.
     pub(super) bytes_max: u64,
 }
 
@@ -46,54 +48,55 @@ struct EffectInFlight {
     position: u64,
     completed_ns: u64,
     memory: u64,
-    /// It is no error if the path does not exist.
+    /// `NotFound` is not an error for this effect.
     may_be_missing: bool,
     /// The file, if this is a force on a disk.
     forced: Option<FileId>,
 }
 
-/// What carries out the effects in one copy.
+/// Repeats the primary's effects in one copy.
 pub(super) struct Follower {
-    /// Its effects are on the copy.
+    /// Emits effects on the copy.
     io: Io,
     /// The directory of all topics: [`layout::TOPICS_NEW`], and [`layout::TOPICS`] when they are complete.
     pub(super) root: &'static str,
-    /// The files that the broker has open, as they are called at this place of the stream.
+    /// The files that the broker has open, with the paths that they have at the follower's position in the stream.
     names: FilePaths,
-    /// Which of them are open in the copy.
+    /// The broker's open files that are open in the copy too.
     open: BTreeSet<FileId>,
     /// Files that are not copied yet.
     missing: FilePaths,
-    /// Those that are being copied.
+    /// The paths of the files that are being copied now.
     filling: BTreeSet<String>,
-    /// Effects on them.
+    /// Effects that are deferred because their file is being copied.
     behind: VecDeque<StreamEntry>,
     queue: VecDeque<StreamEntry>,
     running: BTreeMap<EffectId, EffectInFlight>,
-    /// Forces that began ahead of their place: their numbers in the first directory, and here.
+    /// Forces that began before their stream position: maps the id in the primary to the id in the copy.
     ahead: BTreeMap<EffectId, EffectId>,
     /// The positions of the running effects.
     running_at: BTreeSet<(u64, EffectId)>,
-    /// The last position of the stream that was passed on.
+    /// The last stream position that the follower has received.
     seen: u64,
-    /// It is in an object store.
+    /// The copy is in an object store.
     is_store: bool,
-    /// Effects for a store that are emitted as one. Their position is that of the first.
+    /// Effects for a store that will be emitted as one batch. The batch has the position of its first effect.
     together: Option<(EffectInFlight, Vec<Effect>)>,
     /// When effects were last taken from the queue.
     carried_out_ns: u64,
-    /// Nothing more may begin.
+    /// While this is set, the follower begins no queued effect.
     pub(super) is_paused: bool,
     memory: Reservation,
-    /// How much of it belongs to effects that are running.
+    /// The part of `memory` that running effects take.
     running_bytes: u64,
-    /// For a store that is complete: its file `stamp`. Effects after `stamped_to` wait for the next one (`stamps.rs`).
+    /// The stamp file of a store that is complete. Effects after `stamped_to` wait for the next stamp (`stamps.rs`).
     stamp_file: Option<FileId>,
     stamped_to: u64,
 }
 
 impl Follower {
-    /// `names`: the files that the broker has open. `missing`: all files in the directory of topics, each with a number.
+    /// Creates a paused follower. `names`: the files that the broker has open. `missing`: all files in the directory of
+    /// topics, each with an id.
     pub(super) fn new(
         io: Io,
         names: FilePaths,
@@ -129,6 +132,11 @@ impl Follower {
     }
 
     pub(super) fn push(&mut self, entry: StreamEntry) {
+        debug_assert_eq!(
+            entry.position,
+            self.seen + u64::from(!entry.is_ahead),
+            "a follower receives every stream position, in order"
+        );
         self.seen = entry.position;
         self.memory.set(self.memory.bytes() + memory_of(&entry.effect));
         self.queue.push_back(entry);
@@ -139,14 +147,14 @@ impl Follower {
         self.memory.bytes()
     }
 
-    /// Everything up to this position of the stream was carried out.
+    /// The stream position up to which the copy has carried out every effect.
     pub(super) fn applied(&self) -> u64 {
         let running = self.running_at.first().map(|(position, _)| *position);
         let waiting = [self.behind.front(), self.queue.front()].into_iter().flatten().map(|entry| entry.position);
         waiting.chain(running).min().map_or(self.seen, |first| first - 1)
     }
 
-    /// When the oldest effect that was not carried out yet has completed in the first directory.
+    /// When the oldest effect that the copy has not carried out yet completed in the primary.
     pub(super) fn oldest_ns(&self) -> Option<u64> {
         let running = self.running_at.first().map(|(_, id)| self.running[id].completed_ns);
         let waiting = [self.behind.front(), self.queue.front()].into_iter().flatten().map(|entry| entry.completed_ns);
@@ -157,12 +165,12 @@ impl Follower {
         self.running.is_empty()
     }
 
-    /// Whether effects wait that nothing in this copy holds up.
+    /// Whether the copy is a store with queued effects, which wait for their upload.
     pub(super) fn is_gathering(&self) -> bool {
         self.is_store && !self.queue.is_empty()
     }
 
-    /// Whether the effects for a store are to wait for more.
+    /// Whether a store's queued effects should wait, so that more of them go into one upload.
     pub(super) fn can_wait(
         &self,
         now_ns: u64,
@@ -175,6 +183,7 @@ impl Follower {
     }
 
     pub(super) fn begin_stamps(&mut self, file: FileId) {
+        debug_assert!(self.is_store && self.stamp_file.is_none(), "only a store gets a stamp file, and only once");
         (self.stamp_file, self.stamped_to) = (Some(file), self.seen);
     }
 
@@ -215,7 +224,8 @@ impl Follower {
         }
     }
 
-    /// Begins a force before its place in the sequence. That does no harm: a disk can write everything down at any time.
+    /// Begins a force before its position in the stream. An early force does no harm: a disk may make any write durable
+    /// at any time.
     fn force_ahead(&mut self, entry: &StreamEntry) {
         self.memory.set(self.memory.bytes() - memory_of(&entry.effect));
         if let Effect::Force { file } = entry.effect
@@ -269,14 +279,14 @@ impl Follower {
                 let may_be_missing = entry.found_nothing || path.ends_with(layout::INDEX_SUFFIX);
                 (!was_missing).then_some((Effect::Remove { path: path_in_copy }, may_be_missing))
             }
-            // The file that is copied would get lost.
+            // A rename waits, because it could lose a file that is being copied.
             Effect::Rename { .. } if !self.filling.is_empty() => return false,
             Effect::Rename { from, to } => {
                 let was_missing = self.missing.has(from);
                 let (from_in_copy, to_in_copy) = (place(from), place(to));
                 self.names.renamed(from, to);
                 self.missing.renamed(from, to);
-                // A missing file has taken the name of another one.
+                // If the source was not copied yet, the copy only removes the file that the rename replaces.
                 Some(match was_missing {
                     true => (Effect::Remove { path: to_in_copy }, true),
                     false => (Effect::Rename { from: from_in_copy, to: to_in_copy }, false),
@@ -303,7 +313,7 @@ impl Follower {
                 } else if self.open.contains(&file) {
                     Some((entry.effect.clone(), false))
                 } else if !self.running.is_empty() && !self.is_store {
-                    // A rename of a directory above it must have ended.
+                    // The file is opened by its path, so any rename of a directory above it must have ended.
                     return false;
                 } else {
                     self.open.insert(file);
@@ -321,8 +331,7 @@ impl Follower {
         true
     }
 
-    /// Removes an index that the first directory no longer has, if it would be in the way of this effect or be left
-    /// over.
+    /// Removes an index that the primary no longer has, if it would be in the way of this effect or be left over.
     fn remove_stray_index(&mut self, entry: &StreamEntry) {
         let index = match &entry.effect {
             Effect::Create { path, .. } if path.ends_with(layout::INDEX_SUFFIX) => path.clone(),
@@ -331,7 +340,7 @@ impl Follower {
             }
             _ => return,
         };
-        // One that is still to be copied is in the first directory.
+        // An index that is still to be copied exists in the primary, so it is not stray.
         if !self.missing.has(&index) {
             self.emit(entry, 0, Effect::Remove { path: layout::in_copy(self.root, &index) }, true);
         }
@@ -366,11 +375,12 @@ impl Follower {
     fn start(&mut self, effect: Effect, running: EffectInFlight) {
         let id = self.io.start(effect);
         self.running_bytes += running.memory;
+        debug_assert!(self.running_bytes <= self.memory.bytes(), "the reservation covers all running effects");
         self.running_at.insert((running.position, id));
         self.running.insert(id, running);
     }
 
-    /// An effect on the copy has ended. After an error the copy can't be used any more.
+    /// Called when an effect on the copy has ended. After an error the copy can't be used any more.
     pub(super) fn ended(&mut self, id: EffectId, result: IoResult<()>) -> Result<(), IoError> {
         let Some(EffectInFlight { position, memory, may_be_missing, forced, .. }) = self.running.remove(&id) else {
             return Ok(());
@@ -378,6 +388,10 @@ impl Follower {
         self.running_at.remove(&(position, id));
         self.memory.set(self.memory.bytes() - memory);
         self.running_bytes -= memory;
+        debug_assert!(
+            !self.running.is_empty() || (self.running_at.is_empty() && self.running_bytes == 0),
+            "an idle follower has no running positions or bytes"
+        );
         // The primary does not wait for the scrub's force before it closes and removes a segment. So the removal can
         // overtake that force here too.
         let may_be_missing = may_be_missing || forced.is_some_and(|file| self.names.path(file).is_none());
@@ -387,9 +401,10 @@ impl Follower {
         }
     }
 
-    /// The next files to copy: several small ones, or one segment. From now on effects on them wait. Empty: all files are there.
+    /// Returns the next files to copy: several files that are not segments, or one segment. From now on effects on them
+    /// wait. Empty: all files are there.
     pub(super) fn begin_filling(&mut self) -> Vec<String> {
-        /// So many forces can run at the same time.
+        /// The most files in one batch. Their forces can run at the same time.
         const AT_ONCE: usize = 16;
         let is_segment = |path: &str| path.ends_with(layout::LOG_SUFFIX);
         let mut paths = self.missing.paths().peekable();
@@ -400,11 +415,13 @@ impl Follower {
                 break;
             }
         }
+        debug_assert!(self.filling.is_empty() && self.behind.is_empty(), "one batch of files is copied at a time");
         self.filling.extend(chosen.iter().cloned());
         chosen
     }
 
-    /// Which of these files may have the content of another one: a name has changed that was not changed in the copy yet.
+    /// The files in `copied` that may have another file's content, because their name has changed in the primary and
+    /// not yet in the copy.
     pub(super) fn doubtful(&self, copied: &[String], in_flight: &[Effect]) -> Vec<String> {
         let changes = self.queue.iter().map(|entry| &entry.effect).chain(in_flight);
         let changed: Vec<&str> = changes
@@ -418,8 +435,10 @@ impl Follower {
         copied.iter().filter(|path| changed.iter().any(|changed| layout::is_in(path, changed))).cloned().collect()
     }
 
-    /// These files are copied. The others stay missing: the stream will tell what has become of them.
+    /// Ends a batch, and queues its deferred effects again. The files in `copied` are complete. The others stay
+    /// missing: the stream will tell what has become of them.
     pub(super) fn end_filling(&mut self, copied: &[String]) {
+        debug_assert!(copied.iter().all(|path| self.filling.contains(path)), "only files of the batch were copied");
         copied.iter().for_each(|path| self.missing.removed(path));
         self.filling.clear();
         while let Some(entry) = self.behind.pop_back() {

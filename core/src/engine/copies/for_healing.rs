@@ -64,7 +64,7 @@ impl RunningCopies for SharedCopies {
     }
 
     fn rewrite_membership(&self) {
-        // Only a new run writes that file.
+        // Only a new run writes `copies.toml`.
         self.borrow_mut().is_run_due = true;
     }
 }

@@ -19,7 +19,7 @@ use alloc::vec::Vec;
 pub(crate) struct Handover {
     pub(crate) primary: String,
     others: Vec<String>,
-    /// The other directory that has served last, if it was stopped cleanly.
+    /// The directory that served last, if that is not the primary and its broker stopped cleanly.
     stopped: Option<String>,
 }
 

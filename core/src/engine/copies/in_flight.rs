@@ -9,17 +9,17 @@ use alloc::collections::BTreeSet;
 #[derive(Default)]
 pub(super) struct InFlight {
     all: BTreeSet<EffectId>,
-    /// When any effect has ended last, or has begun while there was no other.
+    /// When an effect last ended, or began while no other was in flight.
     answered_ns: u64,
-    /// Those that the copy can't go on without.
+    /// The effects in flight that the copy can't go on without.
     needed: BTreeSet<EffectId>,
-    /// Since when the oldest of them waits. It may be queued behind older effects, so the end of one of these counts
-    /// too.
+    /// Since when the oldest needed effect has waited. It may be queued after older effects, so the end of one of those
+    /// counts as progress too.
     progress_ns: u64,
 }
 
 impl InFlight {
-    /// Effects begin in the order of their ids.
+    /// Tracks an effect. Effects must begin in the order of their ids.
     pub(super) fn begin(&mut self, now_ns: u64, id: EffectId, is_needed: bool) {
         if self.all.is_empty() {
             self.answered_ns = now_ns;

@@ -21,9 +21,10 @@ use alloc::vec::Vec;
 pub struct Location {
     /// An absolute path, or the URL of the store.
     pub address: String,
-    /// Directories on the same file system have the same number. It may be another one at the next start.
+    /// The id of the file system, equal for directories that share one. The id may change at the next start.
     pub file_system: Option<u64>,
-    /// The directories above it. If its disk is not mounted, it is on the file system of one that it was apart from.
+    /// The directories above this one. If its disk is not mounted, it shares a file system with an ancestor that used
+    /// to be on a different one.
     pub ancestors: Vec<Location>,
 }
 
@@ -66,7 +67,8 @@ impl Locations {
         }
     }
 
-    /// Why a directory is held, if it is. Of two copies that have come together, one that has kept its data goes on.
+    /// Why a directory must be held, if it must. Of two copies that now share a file system, one that has kept its data
+    /// goes on.
     pub(super) fn objection(&self, history: &History, id: CopyId, has_data: impl Fn(CopyId) -> bool) -> Option<String> {
         let own = self.of(id);
         let yields_to = |other| other == self.primary || !has_data(id) || (has_data(other) && other < id);
@@ -77,7 +79,7 @@ impl Locations {
         Some(format!("it was on another file system than {} and is on the same now; mount its disk", other.address))
     }
 
-    /// The operator wants this directory where it is now.
+    /// Records that the operator accepts this directory on its current file system.
     pub(super) fn accept(&self, history: &mut History, id: CopyId) {
         let own = self.of(id);
         for other in self.all.iter().chain(&own.ancestors).filter(|other| own.is_with(other) == Some(true)) {
@@ -85,7 +87,8 @@ impl Locations {
         }
     }
 
-    /// Fails, with the command for the operator, unless that was run since the copy is held.
+    /// Holds a copy: fails with an error that names `plimsoll copy accept`, unless the operator has run that command
+    /// since the copy was held.
     pub(super) async fn hold(&self, primary: &Io, id: CopyId, objection: &str) -> IoResult<()> {
         let address = &self.of(id).address;
         if OpenFile::open(primary, &layout::accepted(address)).await?.is_some() {
@@ -100,7 +103,7 @@ impl Locations {
         Err(IoError { kind: IoErrorKind::Other, detail })
     }
 
-    /// The copy is not held any more. The operator's word counts once, so its removal is forced.
+    /// Ends the hold on a copy. An acceptance by the operator applies only once, so the removal of its file is forced.
     pub(super) async fn release(&self, primary: &Io, id: CopyId) -> Result<(), StorageError> {
         if list_or_nothing(primary, layout::HELD).await.map_err(StorageError::Halt)?.is_empty() {
             return Ok(());
@@ -111,7 +114,7 @@ impl Locations {
     }
 }
 
-/// One word for a shell.
+/// Quotes a text, if necessary, so that a shell reads it as one word.
 pub(super) fn quoted(text: &str) -> String {
     match text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"/._-:".contains(&byte)) {
         true => text.into(),

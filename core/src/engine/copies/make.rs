@@ -1,9 +1,10 @@
 //! Makes a copy while the broker serves.
 //!
-//! 1. For a moment no name changes in the first directory. All its files and directories are listed. From now on the copy follows.
-//! 2. The files are copied into a new directory, beside what the copy had before. Clients go on meanwhile: what they change in a file is
-//!    carried out in the copy when the file is there.
-//! 3. The old files are compared with the first directory, which may be damaged (`damage/heal/old_files.rs`).
+//! 1. For a moment no name changes in the primary. All its files and directories are listed. From now on the copy
+//!    follows.
+//! 2. The files are copied into a new directory, beside what the copy had before. Clients go on meanwhile: what they
+//!    change in a file is carried out in the copy when the file is there.
+//! 3. The old files are compared with the primary, which may be damaged (`damage/heal/old_files.rs`).
 //! 4. The new directory is forced, and takes the place of the old one.
 //!
 //! The old files go only when the new ones are complete and forced (crash story: *the copy that was emptied first*).
@@ -33,8 +34,9 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-/// Makes a copy. At the end it follows, and can be answered for in the next run. `follows`: for the effects that it carries out then.
-/// `expected`: the directories and small files of all logs. `reserve_bytes`: the space that a start from the copy needs.
+/// Builds a copy. Afterwards the copy follows the stream, and can become a member in the next run. `follows`: the `Io`
+/// for its follower. `expected`: the directories and metadata files of all logs. `reserve_bytes`: the free space that a
+/// start from the copy needs.
 pub(crate) async fn make_copy(
     first: Io,
     follows: Io,
@@ -73,7 +75,7 @@ pub(crate) async fn make_copy(
     Ok(())
 }
 
-/// For a store that only lacks the effects of this process (`backlog.rs`).
+/// Updates a store that lacks only the effects of this process (`backlog.rs`), without copying any file.
 async fn catch_up(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), StorageError> {
     prepare(to, copies, id).await?;
     write_format(to, topic_file::render_format_with_history()).await?;
@@ -84,7 +86,7 @@ async fn catch_up(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), Stor
     Ok(())
 }
 
-/// Fails if the copy is not what it was (`location.rs`). Claims a store.
+/// Fails if the copy's location no longer holds the disk or store that it did (`location.rs`). Claims a store.
 async fn admit(first: &Io, copies: &SharedCopies, id: CopyId) -> IoResult<()> {
     let (own, recorder, locations) = {
         let copies = copies.borrow();
@@ -135,7 +137,8 @@ async fn admit(first: &Io, copies: &SharedCopies, id: CopyId) -> IoResult<()> {
     claimed
 }
 
-/// Removes what an earlier attempt has left, or a broker that has served from this directory. One that never was a copy says so from now on.
+/// Removes what an earlier attempt, or a broker that served from this directory, has left behind. A directory that
+/// never was a complete copy gets a `copies.toml` that says so.
 async fn prepare(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), StorageError> {
     let entries = finish_exchange(to).await.map_err(StorageError::Halt)?;
     let (membership, is_store) = {
@@ -171,7 +174,7 @@ async fn prepare(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), Stora
     Ok(())
 }
 
-/// Lists everything and begins to follow. Returns the closed segments.
+/// Lists the primary's files and starts the copy's follower. Returns the closed segments.
 async fn begin_to_follow(
     first: &Io,
     follows: Io,
@@ -200,7 +203,7 @@ async fn begin_to_follow(
     Ok(closed_segments(&paths))
 }
 
-/// Returns the files that the copy had already.
+/// Copies all missing files. Returns those that the copy had already, and that were only linked.
 async fn copy_files(
     first: &Io,
     to: &Io,
@@ -250,7 +253,7 @@ async fn copy_files(
             let in_flight = copies.stream.changes_of_names();
             copies.making(id).doubtful(&paths, &in_flight)
         };
-        // No effect will ever say what has become of it.
+        // The file is gone, and no effect in the stream will ever explain that.
         if let Some(path) = paths.iter().find(|path| !copied.contains(path) && !doubtful.contains(path)) {
             return Err(refused(format!("{path} has vanished from the directory that is served")));
         }
@@ -264,7 +267,8 @@ async fn copy_files(
         let position = copies.borrow().stream.position;
         copies.borrow_mut().making(id).end_filling(&certain);
         if certain.is_empty() {
-            // Their names are being changed. The next effects say how, or those that the copy has not carried out yet.
+            // The names of these files are changing. Waits for the next effects, or until the copy has carried out the
+            // queued ones: they say what became of the files.
             let is_settled = |copies: &mut Copies| {
                 copies.stream.changes_of_names().is_empty() && copies.making(id).applied() >= position
             };
@@ -273,26 +277,26 @@ async fn copy_files(
     }
 }
 
-/// The primary can't read one of its files. It is healed for the next attempt.
+/// Called when the primary can't read one of its files. Has the file healed for the next attempt.
 async fn note_unreadable(first: &Io, copies: &SharedCopies, path: &str) {
     if let Some((dir, target)) = LogFile::at(path) {
         copies.borrow_mut().found_damage(dir.into(), target, None);
     } else if path == layout::HISTORY || path == layout::HISTORY_SPARE {
         copies.borrow().recorder().change(|_| {});
     } else if path.ends_with(layout::INDEX_SUFFIX) {
-        // A reader builds it again.
+        // A reader rebuilds a missing index.
         let _ = first.remove(path).await;
     } else if path == layout::SETTINGS && !copies.borrow().is_in_pair() && read_whole(first, path).await.is_err() {
-        // Only a pair writes it again. To that an empty file is a damaged one too, so this needs no force.
+        // Only a pair rewrites this file. A pair treats an empty file as damaged too, so the truncation needs no force.
         if let Ok(Some((opened, _))) = OpenFile::open(first, path).await {
             let _ = first.call(Effect::Truncate { file: opened.file, length: 0 }).await;
         }
     }
 }
 
-/// Whether the old and the new topics of a store can share a file. What is written to it shows in the old ones too, and those
-/// must stay fit for a takeover. More messages do no harm there, but a watermark, a journal or a commit log that is ahead of
-/// them would, and so would one part of a transaction (P21).
+/// Whether the old and the new topics of a store can share a file. What is written to it shows in the old ones too, and
+/// those must stay fit for a takeover. More messages do no harm there, but a watermark, a journal or a commit log that
+/// is ahead of them would, and so would one part of a transaction (P21).
 fn may_be_shared(copies: &SharedCopies, path: &str) -> bool {
     if !path.ends_with(layout::LOG_SUFFIX) {
         return *path != layout::watermark(layout::parent(path));
@@ -300,8 +304,8 @@ fn may_be_shared(copies: &SharedCopies, path: &str) -> bool {
     layout::is_of_topic(path) && !copies.borrow().has_transactions
 }
 
-/// Fails if the old files have something that the primary has lost, and keeps aside what it never had. Returns the old files that
-/// are damaged, and where they are kept.
+/// Fails if the copy's old files have data that the primary has lost, and sets aside data that the primary never had.
+/// Returns the old files that are damaged, and where each is kept.
 async fn let_old_files_go(
     first: &Io,
     copies: &SharedCopies,
@@ -339,7 +343,7 @@ async fn let_old_files_go(
              stop the broker and run plimsoll repair"
         )));
     }
-    // Nobody could look at a file in a store, or remove it. So what only the store has is kept in the primary.
+    // The operator can't inspect or remove a file in a store. So what only the store has is kept in the primary.
     let mut aside = DamagedFolder::new(if is_store { first } else { &to });
     let mut healed = Vec::new();
     for objection in objections {
@@ -378,9 +382,10 @@ fn refused(detail: String) -> ResyncError {
     ResyncError::First(IoError { kind: IoErrorKind::Other, detail })
 }
 
-/// Forces all names, and gives the new directory the name of the old one.
+/// Forces all names in `topics.new`, and renames it to `topics` in place of the old directory.
 async fn take_the_place(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), StorageError> {
-    // Everything that was left out or late is carried out now. Only then is the copy in a state that a crash could have left.
+    // Waits until the follower has caught up on all skipped and deferred effects. Only then is the copy in a state that
+    // a crash could have left.
     let position = copies.borrow().stream.position;
     until(|| copies.borrow_mut().making(id).applied() >= position).await;
     copies.borrow_mut().making(id).is_paused = true;
@@ -399,6 +404,7 @@ async fn take_the_place(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<()
     {
         let mut copies = copies.borrow_mut();
         let follower = copies.making(id);
+        debug_assert!(follower.is_paused && follower.is_idle(), "no effect runs while the copy's topics are renamed");
         (follower.root, follower.is_paused) = (layout::TOPICS, false);
     }
     files::remove_tree(to, layout::TOPICS_OLD).await.map_err(StorageError::Halt)

@@ -20,44 +20,44 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::cell::{RefCell, RefMut};
 
-/// Fewer than a takeover has, because the primary goes first.
+/// How many files the mirror updates at once. A takeover uses more, but here the primary has priority.
 const FILES_AT_ONCE: usize = 4;
-/// Far more than `copies.toml` has.
+/// The most bytes that are read of `copies.toml`. The file is far smaller.
 const MEMBERSHIP_BYTES_MAX: u64 = 64 << 10;
 
-/// What a standby passes on to its takeover, and that to the broker. All clones are the same one.
+/// The state that a standby passes on to its takeover, and the takeover to the broker. All clones share it.
 #[derive(Clone)]
 pub struct Succession(Rc<RefCell<StoreKnowledge>>);
 
 #[derive(Default)]
 pub(crate) struct StoreKnowledge {
-    /// By their paths in the store. Each was forced with this content.
+    /// The mirrored files, by their paths in the store. Each was forced in the recorded version.
     files: BTreeMap<String, MirroredFile>,
     /// A store with this id is known to descend from the mirror.
     pub(crate) mirrored_set: Option<LogId>,
     /// The standby takes over only from the directories with this id. `None`: it has not decided to.
     pub(crate) from: Option<LogId>,
-    /// And only if the store's last write is still this one. `None`: in any case.
+    /// The store's last write as the standby saw it. A later write cancels the takeover. `None`: no write cancels it.
     pub(crate) last_write: Option<String>,
     /// See [`PairHeartbeat::takeovers`].
     pub(crate) takeovers: u32,
     /// Where the other machine can reach this one.
     pub(crate) link_addresses: Vec<String>,
-    /// Where clients have reached the primary before it. Empty: that is not known.
+    /// The address at which clients reached the previous primary. Empty: it is unknown.
     pub(crate) predecessor: String,
-    /// The link addresses of that primary.
+    /// The link addresses of the previous primary.
     pub(crate) predecessor_link: Vec<String>,
-    /// What a primary has said that the store has. A store that has less was put back from an image.
+    /// What the store has, as a primary has confirmed. A store that has less was restored from an image.
     pub(crate) confirmed: Option<ConfirmedState>,
-    /// The operator has ordered the takeover, so it takes what the store has left.
+    /// The operator has ordered the takeover, so it goes on with whatever the store still has.
     pub(crate) is_ordered: bool,
     /// See [`Config::serve_healthy`](crate::engine::config::Config::serve_healthy).
     pub(crate) serves_healthy: bool,
-    /// The room that the start after a takeover needs.
+    /// The free space that the start after a takeover needs.
     pub(crate) start_bytes: u64,
     /// How many takeovers of this process have failed since a primary was last heard serving.
     pub(crate) failures: u32,
-    /// The settings that that one has named last on the link.
+    /// The settings that the previous primary last sent on the link.
     pub(crate) predecessor_settings: String,
     /// The files of which the store has lost a part.
     pub(super) salvaged: Vec<String>,
@@ -65,7 +65,7 @@ pub(crate) struct StoreKnowledge {
     pub(crate) is_same_as_store: bool,
 }
 
-/// The least that a store has.
+/// A state that the store is known to have reached.
 #[derive(Clone, Copy)]
 pub(crate) struct ConfirmedState {
     pub(crate) set: LogId,
@@ -77,7 +77,7 @@ pub(crate) struct ConfirmedState {
 #[derive(Default)]
 pub(crate) struct MirrorUpdate {
     pub(crate) changed: Vec<String>,
-    /// The store has lost a part of these that the mirror lacks.
+    /// The files of which the store has lost a part that the mirror lacks too.
     pub(crate) lost: Vec<String>,
 }
 
@@ -88,7 +88,7 @@ struct MirroredFile {
 }
 
 impl Succession {
-    /// For a process that the other machine can reach at these addresses.
+    /// Creates the state for a process that the other machine can reach at `link_addresses`.
     pub fn new(link_addresses: Vec<String>) -> Succession {
         Succession(Rc::new(RefCell::new(StoreKnowledge { link_addresses, ..StoreKnowledge::default() })))
     }
@@ -153,8 +153,9 @@ impl Succession {
         Ok(followed)
     }
 
-    /// For the takeover: makes a file the same as in the store. If that has lost a part, the old primary may still have
-    /// it. So only a takeover that the operator has ordered goes on, with zeros.
+    /// For the takeover: makes a file the same as in the store. If the store has lost a part of the file, the old
+    /// primary may still have that part. So only a takeover that the operator has ordered goes on, and fills it with
+    /// zeros.
     pub(super) async fn bring(&self, store: &Io, to: &Io, path: &str) -> Result<(), ResyncError> {
         match self.update(store, to, path, layout::TOPICS_NEW).await {
             Err(error) if is_lost_content(&error) && self.known().is_ordered => {
@@ -194,7 +195,8 @@ impl Succession {
         let has_grown =
             |before: Version, now: Version| now.generation == before.generation && now.filled >= before.filled;
         let grown = before.filter(|before| version.is_some_and(|now| has_grown(before.version, now)));
-        // A takeover interrupts this at any moment. Bytes are only added to a file that has grown, so that stays known.
+        // A takeover can interrupt this at any moment. A file that has only grown is only appended to, so its entry
+        // stays valid.
         if grown.is_none() {
             self.known().files.remove(path);
         }
@@ -233,7 +235,8 @@ async fn open_if_complete(store: &Io, set: LogId) -> Result<OpenFile, IoError> {
     is_complete.then_some(opened).ok_or_else(has_changed)
 }
 
-/// The zeros at the end are reserved as on the primary, so that a full disk finds them there (P11).
+/// Changes a file's length from `before` to `length`. The zeros at the end are reserved as on the primary, so that the
+/// space is there when the disk is full (P11).
 async fn set_length(own: &OpenFile, before: u64, length: u64) -> Result<(), IoError> {
     let file = own.file;
     if before < length {

@@ -1,14 +1,15 @@
 //! Copies of the data directory on other disks, so that messages survive the loss of a disk (P18).
 //!
-//! The broker serves from one directory, the **first**. Every effect that has completed there is carried out in the copies too, in the same
-//! order (`stream.rs`). A message has reached the level `REPLICATED` when the force that made it durable, and the watermark that says so, were
-//! carried out in every copy that is answered for, and these are enough (`--copies-needed`).
+//! The broker serves from one directory, the **primary**. Every effect that has completed there is carried out in the
+//! copies too, in the same order (`stream.rs`). The copies that count for `REPLICATED` in the current run are its
+//! **members**. A message has reached that level when the force that made it durable, and the watermark that says so,
+//! were carried out in every member, and there are enough members (`--copies-needed`).
 //!
 //! - `choose.rs`: which directory a start serves from. `handover.rs` remembers a change of it that lost nothing.
 //! - `ahead.rs`: which of several copies takes over.
 //! - `follower.rs` carries out the effects in one copy. `in_flight.rs` shows whether it hangs.
-//! - `make.rs` makes a copy while the broker serves. `location.rs` decides whether it may be there, `transfer.rs` copies the
-//!   files, and `damage/heal/old_files.rs` decides whether the old ones may go.
+//! - `make.rs` makes a copy while the broker serves. `location.rs` decides whether it may be there, `transfer.rs`
+//!   copies the files, and `damage/heal/old_files.rs` decides whether the old ones may go.
 //! - `start.rs` heals before the broker serves. `for_healing.rs` lets `damage/` scrub and heal later (P20).
 //! - `store.rs`: a copy in an object store. `take_over.rs`: another machine takes over from it.
 //!   `stamps.rs` shows that a directory is older than its store.
@@ -16,7 +17,7 @@
 //!   `backlog.rs` and `stall.rs`.
 //! - `omitted.rs` remembers the copies that a start was not given.
 //! - `store_lag.rs`: how far a store may fall behind.
-//! - `run.rs` begins a new run when the copies that are answered for change.
+//! - `run.rs` begins a new run when the members change.
 //!
 //! `maintenance/replication.rs` connects this with the rest of the broker.
 
@@ -81,28 +82,31 @@ use stall::StallDetector;
 use stamps::Stamps;
 use stream::{EffectStream, changes_names, changes_open_file};
 
-/// If the effects that wait for a slow copy take more memory than this, the first directory waits too. So the slowest copy sets the pace, until
-/// it has made no progress for `--copy-timeout` and is given up.
+/// If the effects that wait for a slow copy take more memory than this, the primary waits too. So the slowest copy sets
+/// the pace, until it has made no progress for `--copy-timeout` and is given up.
 const WAITING_BYTES_MAX: u64 = 64 << 20;
-/// How many marks of one log are remembered that the copies have not reached yet. Later ones are joined.
+/// The most marks that are kept for one log while the copies have not reached them. Further marks are merged.
 const MARKS_MAX: u32 = 16;
 
-/// The pause before a lost copy is made again: the first one, and the longest. A copy that comes back just after an
-/// attempt must count again within 60 s (P22).
+/// The initial and the longest pause before a lost copy is rebuilt. A copy that comes back just after an attempt must
+/// count again within 60 s (P22).
 const RETRY_NS: u64 = 1_000_000_000;
 const RETRY_NS_MAX: u64 = 30_000_000_000;
-/// The longest one for the store of a pair. After an outage the primary must be back before its standby gives up on it.
+/// The longest pause before the store of a pair is rebuilt. After an outage the primary must be back before its standby
+/// gives up on it.
 const PAIR_RETRY_NS_MAX: u64 = 5_000_000_000;
-/// A copy that waits for the operator is looked at this often.
+/// How often the broker checks a copy that waits for the operator.
 const HELD_NS: u64 = 2_000_000_000;
-/// After a takeover, the old broker and each other standby can have one claim of the store under way.
+/// How many late claims of the store a new primary tolerates. After a takeover, the old broker and each other standby
+/// can have one claim in flight.
 const LATE_CLAIMS_MAX: u32 = 3;
-/// A store is given up only after so many times `--copy-timeout`. Networks fail for seconds, and to make the copy again, the broker has to read all its
-/// messages. Nobody waits for a silent store meanwhile.
+/// A silent store is given up after this multiple of `--copy-timeout`. Networks fail for seconds, and to rebuild the
+/// copy, the broker has to read all its messages. Nobody waits for a silent store meanwhile.
 const STORE_PATIENCE: u64 = 12;
 
-/// With an object store, `REPLICATED` is answered only in a run that is younger than this. So a directory that was put back from an older image has an
-/// older number than the store, and is not served from (crash story: *the image that was put back*). A new run begins after half of this time.
+/// With an object store, `REPLICATED` is answered only in a run that is younger than this. So a directory that was put
+/// back from an older image has an older number than the store, and is not served from (crash story:
+/// *the image that was put back*). A new run begins after half of this time.
 const RUN_NS_MAX: u64 = 60_000_000_000;
 
 /// All copies, shared with the tasks that make them.
@@ -111,77 +115,81 @@ pub(crate) type SharedCopies = Rc<RefCell<Copies>>;
 /// The state of one copy.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum CopyState {
-    /// It can't be used before the next start, or before another directory has its path.
+    /// The copy can't be used until the next start, or until another directory appears at its path.
     Unusable,
-    /// It was lost, or was never made. It is made from this time on.
+    /// The copy was lost, or was never built. The next attempt to build it begins at `again_ns` or later.
     Lost { again_ns: u64 },
-    /// It is being made.
+    /// A task is building the copy (`make.rs`).
     Making,
-    /// It has everything, and follows. It is answered for in the next run.
+    /// The copy is complete and follows the stream. It becomes a member when the next run begins.
     Whole,
-    /// It is answered for.
+    /// The copy is a member of the current run, so it counts for `REPLICATED`.
     Member,
 }
 
 /// One copy.
 pub(crate) struct Copy {
-    /// For messages to people: its path.
+    /// The copy's path or URL, for reports and error messages.
     pub(crate) name: String,
     pub(crate) state: CopyState,
-    /// It is in an object store. `REPLICATED` always waits for it, the first directory seldom (`store_lag.rs`).
+    /// The copy is in an object store. `REPLICATED` always waits for a store, but the primary seldom does
+    /// (`store_lag.rs`).
     is_store: bool,
-    /// What its file `copies.toml` says.
+    /// The content of the copy's `copies.toml`.
     membership: Membership,
     follower: Option<Follower>,
-    /// The task that makes it.
+    /// The task that is building the copy.
     pub(crate) task: Option<TaskId>,
-    /// It is being made, and needs all names in the first directory to stay as they are.
+    /// The task that builds this copy is listing the primary, so no file name may change there.
     holds_names: bool,
     in_flight: InFlight,
-    /// It is in a store that does not answer. The operator knows that.
+    /// The copy is a store that does not answer, and the broker has reported that (`COPY_SILENT`).
     is_silent: bool,
     pause_ns: u64,
-    /// Why it was lost last, until it is answered for again. It is tried again and again, and the same reason is told once.
+    /// Why the copy was last lost. Cleared when it becomes a member again. The broker retries many times, but reports a
+    /// repeated reason only once.
     lost_because: String,
-    /// It is a store that this process has claimed, so it gets heartbeats.
+    /// The copy is a store that this process has claimed, so the broker writes heartbeats to it.
     is_claimed: bool,
-    /// It is a store that is being made, and what is written to some segments shows in its old topics too (see `make.rs`).
+    /// The copy is a store that is being rebuilt, and its old and new topics share active segments. So writes to these
+    /// show in the old topics too (see `make.rs`).
     shares_segments: bool,
-    /// Another directory has got its path, and it is not known yet what is in it.
+    /// Another directory has appeared at the copy's path, and the broker has not checked its content yet.
     is_replaced: bool,
-    /// It waits until the primary is healed.
+    /// The copy can't be rebuilt until the primary is healed.
     awaits_heal: bool,
-    /// Files in which the scrub has found damage. A store compares by the hashes of what was written, and would not see it.
+    /// Files in which the scrub has found damage. A store compares by the hashes of what was written, and would not see
+    /// it.
     damaged: BTreeSet<String>,
 }
 
 impl Copy {
-    /// Its name, and whether it is a store.
+    /// The copy's name, and whether it is a store.
     fn name_and_kind(&self) -> (String, bool) {
         (self.name.clone(), self.is_store)
     }
 
-    /// Whether the operator does not know yet that it was lost for this reason.
+    /// Records why the copy was lost. Returns true if the reason differs from the last one, and so has to be reported.
     pub(crate) fn is_news(&mut self, reason: &str) -> bool {
         core::mem::replace(&mut self.lost_because, reason.into()) != reason
     }
 
-    /// Whether it has something to do and has made no progress for this long.
+    /// Whether the copy has effects in flight and has made no progress for `time_ns`.
     fn is_silent_for(&self, now_ns: u64, time_ns: u64) -> bool {
         !matches!(self.state, CopyState::Lost { .. } | CopyState::Unusable)
             && self.in_flight.stalled_since_ns().is_some_and(|since_ns| now_ns.saturating_sub(since_ns) >= time_ns)
     }
 
-    /// Whether it has everything.
+    /// Whether the copy has all files and follows the stream.
     fn is_complete(&self) -> bool {
         matches!(self.state, CopyState::Whole | CopyState::Member)
     }
 }
 
-/// How far a copy is, for people who watch.
+/// The state and the lag of a copy, for monitoring.
 #[derive(Default)]
 pub(crate) struct CopyStatus {
-    /// It is omitted, can't be used, or was lost and does not count again yet.
+    /// The copy is omitted, is unusable, or was lost and is not a member again yet.
     pub(crate) is_left_out: bool,
     pub(crate) is_complete: bool,
     pub(crate) behind_bytes: u64,
@@ -191,25 +199,25 @@ pub(crate) struct CopyStatus {
 /// What the primary of a pair tells its standby.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct PrimaryHealth {
-    /// For how long its disk has hung. 0: for less than a second.
+    /// For how long the primary's disk has hung. 0: for less than a second.
     pub(crate) stalled_ms: u64,
-    /// The store is answered for, and answers.
+    /// The store is a member and is not silent.
     pub(crate) is_store_complete: bool,
-    /// How many bytes of writes it has passed on to the store.
+    /// How many bytes of writes the primary has passed on to the store.
     pub(crate) uploaded_bytes: u64,
-    /// The run in which the store has last begun to count. It changes each time that the store is made again.
+    /// The run in which the store last became a member. The number changes each time that the store is rebuilt.
     pub(crate) store_run: u64,
     /// The store has kept this stamp, or a later one.
     pub(crate) stored: Option<UploadStamp>,
 }
 
-/// Effects on the first directory that are held back.
+/// Effects on the primary that are held back.
 #[derive(Default)]
 struct HeldEffects {
     effects: Vec<(EffectId, Effect)>,
-    /// A copy that is being made needs all names to stay as they are.
+    /// Effects that change file names are held, because the primary is being listed for a new copy.
     names: bool,
-    /// The copies are far behind.
+    /// All changes are held, because a copy lags too far.
     all: bool,
 }
 
@@ -222,10 +230,10 @@ impl HeldEffects {
 /// The marks that the copies have not reached yet.
 #[derive(Default)]
 struct PendingMarks {
-    /// By the position of the stream at which the durable watermark of a log has moved.
+    /// Each new durable watermark, keyed by its log and by the stream position that the copies must reach for it.
     by_position: BTreeMap<(u64, LogKey), u64>,
     waiting: BTreeMap<LogKey, LogMarks>,
-    /// A store gathers the effects behind this position for its next upload.
+    /// The stream position at which the last upload to the store ends. Later effects are gathered for the next one.
     uploaded_to: Option<u64>,
 }
 
@@ -233,7 +241,7 @@ struct PendingMarks {
 #[derive(Debug, Default)]
 struct LogMarks {
     count: u32,
-    /// That of the last one.
+    /// The stream position of the log's newest mark.
     position: u64,
 }
 
@@ -245,7 +253,7 @@ impl PendingMarks {
         *latest = position.max(*latest);
         let position = *latest;
         if *count == MARKS_MAX {
-            // Joins two, of which the earlier one is reached a little later. The last mark of an upload stays, or it
+            // Merges two marks, so the earlier one is reached a little later. The last mark of an upload stays, or it
             // would wait for the next upload.
             let mut newest_first = self.by_position.keys().rev().filter(|(_, other)| *other == key).copied();
             let mut joined = newest_first.next();
@@ -269,21 +277,22 @@ impl PendingMarks {
                 self.waiting.remove(&key);
             }
         }
+        debug_assert_eq!(self.waiting.is_empty(), self.by_position.is_empty(), "the counts match the pending marks");
         Some((key, mark))
     }
 }
 
-/// A reply that waits until the copies have what it tells.
+/// A reply that waits until the copies have the change that it confirms.
 struct HeldReply {
     reply: ReplyAt,
     since_ns: u64,
-    /// The position of the stream at which it was durable.
+    /// The stream position at which that change was durable in the primary.
     position: u64,
 }
 
 /// All copies, and what they have to carry out.
 pub(crate) struct Copies {
-    /// What the first directory says about itself.
+    /// The content of the primary's `copies.toml`.
     membership: Membership,
     copies: BTreeMap<CopyId, Copy>,
     stream: EffectStream,
@@ -291,25 +300,25 @@ pub(crate) struct Copies {
     marks: PendingMarks,
     /// Somebody waits until the copies have everything up to this position.
     awaited: u64,
-    /// In the order of their positions.
+    /// The replies that wait for the copies, ordered by stream position.
     replies: VecDeque<HeldReply>,
-    /// Who gets the completion of an effect on a copy.
+    /// The copy on which each effect in flight runs. Effects on the primary are not listed.
     on_copy: BTreeMap<EffectId, CopyId>,
-    /// A copy that was answered for is lost, and no new run has begun without it. Until then nothing is answered: the next start could take the
-    /// lost copy for a good one.
+    /// A member was lost, and no new run has begun without it. Until one has, nothing is answered `REPLICATED`: the
+    /// next start could take the lost copy for a current one.
     is_unsettled: bool,
     /// The task that begins a new run, or ends the last one.
     pub(crate) run_task: Option<TaskId>,
-    /// When the last run began, and up to which position of the stream there were effects then.
+    /// The time at which the current run began, and the stream position at that time.
     run_begun: (u64, u64),
     /// No new run begins before this time.
     pub(crate) run_after_ns: u64,
-    /// The store was just claimed. Its standbys have heard nothing since the last process.
+    /// The store was just claimed, so a heartbeat is due at once. Its standbys have seen none since the last process.
     pub(crate) is_heartbeat_due: bool,
     waiting_bytes_max: u64,
-    /// Until then the store counts as needed, because a client has asked for `REPLICATED`.
+    /// Until this time the store sets the pace, because a client has requested `REPLICATED` (`store_lag.rs`).
     store_wanted_until_ns: u64,
-    /// Until then the producers that wait for it are slowed down.
+    /// Until this time the producers that wait for the store are slowed down, because it has lagged.
     store_behind_until_ns: u64,
     memory: Memory,
     pub(crate) locations: Locations,
@@ -321,19 +330,20 @@ pub(crate) struct Copies {
     is_takeover: bool,
     /// A `copies.toml` is damaged. A new run writes it again.
     is_run_due: bool,
-    /// What tasks have found, for the broker: the directory of a log, its file, and the copy. `None` is the primary.
+    /// Damage that tasks have found and the broker has not taken yet: the log's directory, the damaged file, and the
+    /// copy that has it (`None`: the primary).
     damage: Vec<(String, LogFile, Option<CopyId>)>,
-    /// A file that is being healed, until something else replaces or removes it.
+    /// The path of a file that is being healed. Cleared when an effect replaces or removes the file.
     watched: Option<String>,
-    /// `None`: the broker is in no pair.
+    /// Detects a hung disk of the primary. `None`: the broker is not in a pair.
     stall: Option<StallDetector>,
     uploaded_bytes: u64,
-    /// `None`: the store has to be made as any copy.
+    /// The effects that the store must repeat after a takeover. `None`: the store is rebuilt like any other copy.
     backlog: Option<Backlog>,
     pub(crate) stamps: Stamps,
-    /// The run in which the store has last begun to count.
+    /// The run in which the store last became a member. 0: it has not been one in this process.
     store_run: u64,
-    /// How often another process has taken the claim from this one.
+    /// How often another process has taken the claim on the store from this one.
     lost_claims: u32,
 }
 
@@ -402,7 +412,7 @@ impl Copies {
         }
     }
 
-    /// The broker is the primary of a pair. `is_same_as_store`: it has just taken over, and still has the claim.
+    /// Makes this broker the primary of a pair. `is_same_as_store`: it has just taken over, and still has the claim.
     pub(crate) fn join_pair(&mut self, is_same_as_store: bool) {
         self.stall = Some(StallDetector::default());
         self.backlog = is_same_as_store.then(Backlog::default);
@@ -436,14 +446,14 @@ impl Copies {
         self.copies.get_mut(&id).expect("a copy that was configured")
     }
 
-    /// What follows on a copy that is being made.
+    /// The follower of a copy that is being built.
     fn making(&mut self, id: CopyId) -> &mut Follower {
         self.get_mut(id).follower.as_mut().expect("it follows from the beginning until it is lost")
     }
 
     // ---- healing ----
 
-    /// The start has ended. Notes in the history where the copies are.
+    /// Called at the end of the start. Records the locations of the copies in the history.
     fn begin_epoch(&mut self, membership: Membership, recorder: &Rc<HistoryRecorder>) {
         (self.membership, self.recorder) = (membership, Some(recorder.clone()));
         let own_store = self.iter().find(|(_, copy)| copy.is_store && copy.membership.set == membership.set);
@@ -464,7 +474,7 @@ impl Copies {
         self.damage.push((dir, target, place));
     }
 
-    /// The standby can't read these files in the store. Returns the store, which has to be made again.
+    /// Records files that the standby can't read in the store. Returns the store, which has to be rebuilt.
     pub(crate) fn found_lost_content(&mut self, paths: &[String]) -> Option<CopyId> {
         let store = self.store()?;
         self.get_mut(store).damaged.extend(paths.iter().cloned());
@@ -475,7 +485,7 @@ impl Copies {
         core::mem::take(&mut self.damage)
     }
 
-    /// The primary has healed a file, so the copies that wait for that are tried again.
+    /// Called when the primary has healed a file. The copies that waited for that are retried without a pause.
     pub(crate) fn retry_soon(&mut self) {
         for copy in self.copies.values_mut().filter(|copy| copy.awaits_heal) {
             if let CopyState::Lost { again_ns } = &mut copy.state {
@@ -493,7 +503,7 @@ impl Copies {
         self.watched.is_none()
     }
 
-    /// The copies that are answered for, except the store.
+    /// The copies that are members, except the store.
     pub(crate) fn member_directories(&self) -> Vec<CopyId> {
         self.iter().filter(|(_, copy)| copy.state == CopyState::Member && !copy.is_store).map(|(id, _)| id).collect()
     }
@@ -505,7 +515,7 @@ impl Copies {
 
     // ---- effects ----
 
-    /// Passes an effect to the backend, or holds it back.
+    /// Records that an effect is in flight, and passes it to the backend.
     fn emit(&mut self, now_ns: u64, id: EffectId, effect: Effect, to: &mut dyn Effects) {
         if let Effect::OnCopy { copy, effect } = &effect {
             let on = self.copies.get_mut(copy).expect("a copy that was configured");
@@ -528,7 +538,7 @@ impl Copies {
         to.emit(id, effect);
     }
 
-    /// Passes on the effects that the broker has emitted.
+    /// Passes the effects that the broker has emitted to the backend, except those that have to be held back.
     pub(crate) fn drain(&mut self, io: &Io, to: &mut dyn Effects) {
         let now_ns = io.now().monotonic_ns;
         let mut emitted = core::mem::take(&mut self.held.effects);
@@ -542,7 +552,7 @@ impl Copies {
         }
     }
 
-    /// An effect has ended. The copies will carry it out too.
+    /// Called when any effect has ended. A change of the primary's topics is then passed on to the followers.
     pub(crate) fn completed(&mut self, now_ns: u64, id: EffectId, error: Option<IoErrorKind>) {
         if let Some(copy) = self.on_copy.remove(&id) {
             self.get_mut(copy).in_flight.end(now_ns, id);
@@ -553,7 +563,7 @@ impl Copies {
         }
     }
 
-    /// Tells the copies what is new.
+    /// Passes the new stream entries to every follower and to the backlog.
     fn pass_on(&mut self) {
         for entry in self.stream.take_new() {
             self.copies
@@ -564,14 +574,14 @@ impl Copies {
         }
     }
 
-    /// An effect of a follower has ended.
+    /// Called when an effect of a follower has ended. After an error the copy can't be used any more.
     pub(crate) fn followed(&mut self, copy: CopyId, id: EffectId, result: IoResult<()>) -> Result<(), IoError> {
         self.get_mut(copy).follower.as_mut().map_or(Ok(()), |follower| follower.ended(id, result))
     }
 
-    /// Emits what the copies can carry out now, and holds the first directory back if they are far behind. Returns a
-    /// store that is, and that nobody waits for: what it lacks would take too much memory, so it is made again from the
-    /// files.
+    /// Emits what the copies can carry out now, and holds the primary back if they lag too far. Returns a store that
+    /// lags too far and does not set the pace: its queued effects would take too much memory, so the caller has it
+    /// rebuilt from the files.
     pub(crate) fn go_on(&mut self, now_ns: u64, store_interval_ns: u64) -> Option<CopyId> {
         self.note_lag(now_ns);
         let waiting = |copy: &Copy| copy.follower.as_ref().map_or(0, Follower::waiting_bytes);
@@ -602,36 +612,40 @@ impl Copies {
         stores.find(|(_, copy)| waiting(copy) > self.waiting_bytes_max).map(|(id, _)| *id)
     }
 
-    // ---- what is answered ----
+    // ---- the level REPLICATED ----
 
-    /// Somebody waits until the copies have everything that is there now.
+    /// Notes that somebody waits for the copies to reach the current stream position, so a store stops gathering.
     pub(crate) fn hurry(&mut self) {
         self.awaited = self.awaited.max(self.stream.position);
     }
 
-    /// The broker stops: it waits for the copies.
+    /// Called when the broker stops, and so waits for the copies. A store gathers no effects from now on.
     pub(crate) fn hurry_from_now_on(&mut self) {
         self.awaited = u64::MAX;
     }
 
-    /// The durable watermark of a log is here at the start.
+    /// Records the durable watermark that a log has at the start.
     pub(crate) fn durable_is(&mut self, key: LogKey, mark: u64) {
         self.marks.add(self.stream.position, key, mark);
     }
 
-    /// The durable watermark of a log has moved, because it was recorded in the first directory. That was the last effect.
+    /// Called when a log's durable watermark has advanced. The last completed effect recorded it in the primary.
     ///
-    /// A copy needs what was forced before. It need not have the record: that is not forced, so the loss of a machine can take it anyway, and recovery finds
-    /// the messages without it.
+    /// A copy needs what was forced before that effect. It does not need the watermark's record: the record is not
+    /// forced, so the loss of a machine can take it anyway, and recovery finds the messages without it.
     pub(crate) fn durable_moved(&mut self, key: LogKey, mark: u64) {
         self.marks.add(self.stream.before_last, key, mark);
     }
 
-    /// Everything that is durable now has to be in enough copies before this reply.
+    /// Holds a reply back until enough copies have everything that is durable now.
     pub(crate) fn hold_reply(&mut self, now_ns: u64, reply: ReplyAt) {
         self.hurry();
         self.want_store(now_ns);
         let position = self.stream.position;
+        debug_assert!(
+            self.replies.back().is_none_or(|last| last.position <= position),
+            "held replies are ordered by stream position"
+        );
         self.replies.push_back(HeldReply { reply, since_ns: now_ns, position });
     }
 
@@ -641,23 +655,24 @@ impl Copies {
         self.marks.take(position)
     }
 
-    /// The next reply that has waited for enough copies.
+    /// The next held reply whose stream position enough copies have reached.
     pub(crate) fn next_reply(&mut self, now_ns: u64) -> Option<ReplyAt> {
         let position = self.answered_for(now_ns)?;
         self.replies.pop_front_if(|reply| reply.position <= position).map(|held| held.reply)
     }
 
-    /// The next reply that has waited since this time or longer.
+    /// The next held reply that has waited since `since_max_ns` or longer.
     pub(crate) fn next_late_reply(&mut self, since_max_ns: u64) -> Option<ReplyAt> {
         self.replies.pop_front_if(|reply| reply.since_ns <= since_max_ns).map(|held| held.reply)
     }
 
-    /// What comes up to this position of the stream can be answered `REPLICATED`.
+    /// The stream position up to which the broker may answer `REPLICATED`. `None`: it may answer nothing now.
     fn answered_for(&self, now_ns: u64) -> Option<u64> {
         if self.has_old_run(now_ns, RUN_NS_MAX) { None } else { self.replicated() }
     }
 
-    /// Everything up to this position of the stream is in enough copies. `None`: there are too few, or it is not settled which they are.
+    /// The stream position that enough copies have reached. `None`: there are too few members, or a member was lost and
+    /// no new run has begun.
     fn replicated(&self) -> Option<u64> {
         let members = || self.copies.values().filter(|copy| copy.state == CopyState::Member);
         let has_enough = members().filter(|copy| !copy.is_store).count() as u64 + 1 >= self.membership.needed
@@ -665,18 +680,19 @@ impl Copies {
         if self.is_unsettled || !has_enough {
             return None;
         }
-        // A copy that is about to join is waited for too: the next start may find that it is the only one in the new run.
+        // A copy that is about to join is waited for too: the next start may find that it is the only one in the new
+        // run.
         let joining = self.copies.values().filter(|copy| copy.state == CopyState::Whole && self.run_task.is_some());
         let applied = members().chain(joining).filter_map(|copy| copy.follower.as_ref()).map(Follower::applied);
         Some(applied.min().unwrap_or(self.stream.position))
     }
 
-    /// Whether enough copies are answered for.
+    /// Whether the run has enough members for `REPLICATED`, and has lost none.
     pub(crate) fn is_replicating(&self) -> bool {
         self.replicated().is_some()
     }
 
-    /// The store, if it is answered for.
+    /// The store, if it is a member.
     fn store(&self) -> Option<CopyId> {
         self.iter().find(|(_, copy)| copy.is_store && copy.state == CopyState::Member).map(|(id, _)| id)
     }
@@ -686,7 +702,7 @@ impl Copies {
         self.iter().find(|(_, copy)| copy.is_claimed).map(|(id, _)| id)
     }
 
-    /// Whether there is a store that is silent or not answered for. Then another broker can take over unnoticed.
+    /// Whether there is a store that is silent or is not a member. Then another broker can take over unnoticed.
     pub(crate) fn is_detached(&self) -> bool {
         self.copies.values().any(|copy| copy.is_store && (copy.is_silent || copy.state != CopyState::Member))
     }
@@ -696,12 +712,13 @@ impl Copies {
         self.membership.needed
     }
 
-    /// Whether the run can end as clean: all of its copies have the same.
+    /// Whether the run can be marked as clean at a stop: it has a member besides the primary, and has lost none.
     pub(crate) fn can_end_clean(&self) -> bool {
         !self.is_unsettled && self.copies.values().any(|copy| copy.state == CopyState::Member)
     }
 
-    /// Whether every copy that is answered for has everything. Copies that are being made don't count.
+    /// Whether every member has applied the whole stream, and no run is beginning or ending. Copies that are being
+    /// built don't count.
     pub(crate) fn are_up_to_date(&self) -> bool {
         let members = self.copies.values().filter(|copy| copy.state == CopyState::Member);
         self.run_task.is_none()
@@ -712,9 +729,10 @@ impl Copies {
 
     // ---- changes of the copies ----
 
-    /// Whether a new run has to begin now, because other copies are answered for.
+    /// Whether a new run has to begin now: the members have changed, a `copies.toml` is damaged, or the run is old.
     ///
-    /// Its number is used only if so many copies know it that every start meets one of them (crash story: *the same number on both sides*).
+    /// A run begins only if so many copies learn its number that every start finds one of them (crash story:
+    /// *the same number on both sides*).
     pub(crate) fn needs_run(&self, now_ns: u64) -> bool {
         let there = self.complete_directories();
         self.run_task.is_none()
@@ -730,14 +748,14 @@ impl Copies {
         self.copies.values().filter(|copy| copy.is_complete() && !copy.is_store).count() as u64 + 1
     }
 
-    /// Whether a store is answered for, and something has changed in a run that is older than this.
+    /// Whether a store is a member, the run is at least `age_ns` old, and the primary has changed since it began.
     fn has_old_run(&self, now_ns: u64, age_ns: u64) -> bool {
         let (begun_ns, position) = self.run_begun;
         let has_store = self.store().is_some();
         has_store && position < self.stream.position && begun_ns + age_ns <= now_ns
     }
 
-    /// A copy can't be used any more. Returns the task that was making it.
+    /// Marks a copy as lost and schedules its rebuild. Returns the task that was building it, for the caller to cancel.
     pub(crate) fn lose(&mut self, id: CopyId, now_ns: u64) -> Option<TaskId> {
         let copy = self.copies.get_mut(&id).expect("a copy that was configured");
         let was_following = matches!(copy.state, CopyState::Member | CopyState::Whole);
@@ -753,7 +771,7 @@ impl Copies {
         }
         let task = copy.task.take();
         (copy.is_claimed, copy.shares_segments) = (false, false);
-        // If no new run can begin, the lost copy keeps the number of this one while it falls behind.
+        // If no new run can begin, the lost copy keeps the current run's number while it falls behind.
         let run = self.membership.run;
         if self.is_unsettled
             && self.complete_directories() < self.membership.enough()
@@ -768,7 +786,7 @@ impl Copies {
         task
     }
 
-    /// The path of a copy that is lost leads to another directory now, or to none that can be used.
+    /// Called when the path of a lost copy leads to another directory. `location` is `None` if that is unusable.
     pub(crate) fn replace(&mut self, id: CopyId, location: Option<Location>) {
         let copy = self.get_mut(id);
         // The old disk may never answer.
@@ -782,13 +800,13 @@ impl Copies {
         }
     }
 
-    /// Sets whether this copy needs all names in the first directory to stay as they are.
+    /// Sets whether this copy needs all file names in the primary to stay unchanged.
     fn hold_names(&mut self, id: CopyId, on: bool) {
         self.get_mut(id).holds_names = on;
         self.held.names = self.copies.values().any(|copy| copy.holds_names);
     }
 
-    /// Whether something can become true that no event tells: a copy does not answer, or can be made again.
+    /// Whether the broker needs a timer to notice what no event tells: that a copy is silent, or is due for a rebuild.
     pub(crate) fn need_watching(&self) -> bool {
         let is_idle =
             |copy: &Copy| copy.in_flight.is_empty() && !copy.follower.as_ref().is_some_and(Follower::is_gathering);
@@ -797,7 +815,8 @@ impl Copies {
         self.is_unsettled || !self.copies.values().all(is_quiet)
     }
 
-    /// The copies to give up, because they have not answered for so long. `is_serving`: the broker does not stop, so it can wait for a store.
+    /// The copies to give up because they have been silent for too long, each with its limit in ms. `is_serving`: the
+    /// broker is not stopping, so it can wait longer for a store.
     pub(crate) fn too_silent(&self, now_ns: u64, timeout_ms: u64, is_serving: bool) -> Vec<(CopyId, u64)> {
         let patience = |copy: &Copy| if copy.is_store && is_serving { STORE_PATIENCE } else { 1 };
         let limits = self.iter().map(|(id, copy)| (id, copy, timeout_ms * patience(copy)));
@@ -805,7 +824,8 @@ impl Copies {
         silent.map(|(id, _, limit_ms)| (id, limit_ms)).collect()
     }
 
-    /// Whether there is a store that has not answered for this long. The second value is its name, if that is news.
+    /// Updates and returns whether the store has been silent for `timeout_ms`. Also returns the store's name if it has
+    /// only now become silent.
     pub(crate) fn silent_store(&mut self, now_ns: u64, timeout_ms: u64) -> (bool, Option<String>) {
         let Some(store) = self.copies.values_mut().find(|copy| copy.is_store) else { return (false, None) };
         let is_silent = store.is_silent_for(now_ns, timeout_ms * 1_000_000);
@@ -814,19 +834,21 @@ impl Copies {
         (is_silent, is_news.then(|| store.name.clone()))
     }
 
-    /// A store whose old topics would get parts of transactions without the rest. It has to be made from the beginning.
+    /// A store whose old topics would get parts of transactions without the rest. Its rebuild has to start over.
     pub(crate) fn unfit_for_transactions(&self) -> Option<CopyId> {
         self.iter().find(|(_, copy)| self.has_transactions && copy.shares_segments).map(|(id, _)| id)
     }
 
-    /// A copy that was given up without a fault is made again at once.
+    /// Lets a copy that was given up without a fault be rebuilt at once.
     pub(crate) fn retry_now(&mut self, id: CopyId) {
         let copy = self.get_mut(id);
+        debug_assert!(copy.follower.is_none() && copy.task.is_none(), "a copy is given up before it is retried");
         (copy.state, copy.pause_ns) = (CopyState::Lost { again_ns: 0 }, RETRY_NS);
     }
 
-    /// Another process has claimed the store. If this one has just taken over, that can be a machine which has lost
-    /// (crash story: *the claim that came late*). Counts that, and returns whether to read the store again.
+    /// Called when another process has claimed the store. If this process has just taken over, the claim can be from a
+    /// machine that lost the race (crash story: *the claim that came late*). Counts the lost claim, and returns whether
+    /// to read the store again.
     pub(crate) fn may_claim_again(&mut self, id: CopyId) -> bool {
         let store = &self.copies[&id];
         // Every effect that was under way fails for the same claim.
@@ -837,7 +859,8 @@ impl Copies {
         !has_counted && store.membership.is_just_taken_by(&self.membership) && self.lost_claims <= LATE_CLAIMS_MAX
     }
 
-    /// The copies that can be made now. One that still has effects in flight would not answer.
+    /// The lost copies that can be rebuilt now. A copy that still has effects in flight is skipped: it would not
+    /// answer.
     pub(crate) fn to_make(&self, now_ns: u64) -> Vec<CopyId> {
         let is_due = |copy: &Copy| {
             matches!(copy.state, CopyState::Lost { again_ns } if again_ns <= now_ns) && copy.in_flight.is_empty()
@@ -847,7 +870,7 @@ impl Copies {
         self.iter().filter(|(_, copy)| is_due(copy) && !is_stalled).map(|(id, _)| id).collect()
     }
 
-    /// How far each copy is, by its path.
+    /// The name and the status of each copy.
     pub(crate) fn status(&self, now_ns: u64) -> Vec<(String, CopyStatus)> {
         let of = |copy: &Copy| CopyStatus {
             is_left_out: copy.state == CopyState::Unusable || !copy.lost_because.is_empty(),
@@ -858,16 +881,20 @@ impl Copies {
         self.copies.values().map(|copy| (copy.name.clone(), of(copy))).collect()
     }
 
-    /// Begins to follow on a copy that has no file yet.
+    /// Creates the follower of a copy whose `topics.new` has no files yet. `missing`: all files that have to be copied.
     fn follow(&mut self, id: CopyId, io: Io, missing: Vec<(FileId, String)>) {
+        debug_assert!(
+            self.copies[&id].state == CopyState::Making && self.copies[&id].follower.is_none(),
+            "a copy gets one follower, while it is being built"
+        );
         let memory = self.memory.part(MemoryCategory::Messages);
         let is_store = self.get_mut(id).is_store;
         let follower = Follower::new(io, self.stream.names.clone(), missing, self.stream.position, memory, is_store);
         self.get_mut(id).follower = Some(follower);
     }
 
-    /// Lets a store follow from the beginning of the process, if it was the same as the directory then. Returns whether
-    /// it does.
+    /// Creates a follower that repeats all effects of this process, if the copy is a store that equalled the primary
+    /// when the process began. Returns whether it has created one.
     fn follow_backlog(&mut self, id: CopyId, io: &Io) -> bool {
         let is_store = self.get_mut(id).is_store;
         let Some(backlog) = self.backlog.take_if(|_| is_store) else { return false };

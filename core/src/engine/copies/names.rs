@@ -42,14 +42,14 @@ impl FilePaths {
         self.files.iter().map(|(path, _)| path.as_str())
     }
 
-    /// A path was removed, or given to another file.
+    /// Forgets the files at a path that was removed, or given to another file.
     pub(super) fn removed(&mut self, path: &str) {
         for file in self.at(path) {
             self.forget(file);
         }
     }
 
-    /// A file or a directory has another path now.
+    /// Updates the paths after a file or a directory was renamed.
     pub(super) fn renamed(&mut self, from: &str, to: &str) {
         self.removed(to);
         let inside = format!("{from}/");

@@ -21,8 +21,8 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-/// The addresses that the history has and this start lacks, unless they are given up. The new epoch has not begun yet.
-/// `with_data`: the addresses of this start that hold the data of `set`.
+/// The addresses that are in the history but were not configured for this start, unless the operator has given them up.
+/// Call this before the new epoch begins. `with_data`: the configured addresses that hold the data of `set`.
 pub(super) async fn find(
     io: &Io,
     history: &History,
@@ -30,20 +30,21 @@ pub(super) async fn find(
     locations: &Locations,
     with_data: &[String],
 ) -> Vec<String> {
-    // After a takeover from a store they are the directories of another machine.
+    // After a takeover from a store, the history's addresses are the directories of another machine.
     if history.epochs.iter().rev().nth(1).is_some_and(|epoch| ![set, [0; 16]].contains(&epoch.last_run.0)) {
         return Vec::new();
     }
     let mut omitted = history.addresses.clone();
     omitted.retain(|address| locations.all.iter().all(|location| location.key() != address_key(address)));
     let omitted = remaining(io, omitted).await;
-    // A new address that has the data already is an old one that was moved. It is not known which.
+    // A new address that already has the data is an old copy that was moved, but it is unknown which one.
     let known: BTreeSet<u64> = history.addresses.iter().map(|address| address_key(address)).collect();
     let moved = with_data.iter().filter(|address| !known.contains(&address_key(address))).count();
     if moved >= omitted.len() { Vec::new() } else { omitted }
 }
 
-/// Those that the operator has not given up. Each gets its file. What fails is tried again by the next call.
+/// The omitted addresses that the operator has not given up. Creates a file in `held/` for each. If that fails, the
+/// next call tries again.
 pub(crate) async fn remaining(io: &Io, mut omitted: Vec<String>) -> Vec<String> {
     if omitted.is_empty() {
         return omitted;
@@ -58,7 +59,8 @@ pub(crate) async fn remaining(io: &Io, mut omitted: Vec<String>) -> Vec<String> 
     omitted
 }
 
-/// Removes the files of all other addresses, so that the operator's word counts once. The history must be durable.
+/// Removes the files in `held/` of copies that are no longer omitted, so that each `plimsoll copy forget` applies only
+/// once. The history must be durable first.
 pub(super) async fn remove_outdated_files(io: &Io, omitted: &[String]) {
     for path in held_files(io).await {
         let is_current = |address: &String| path.starts_with(&layout::held(address));
@@ -69,7 +71,7 @@ pub(super) async fn remove_outdated_files(io: &Io, omitted: &[String]) {
     }
 }
 
-/// The link addresses of the machine with which this one has shared a store that is omitted.
+/// If a store is among the omitted copies: the link addresses of the machine that shared it with this one.
 pub(super) async fn former_partner(io: &Io, omitted: &[String]) -> Vec<String> {
     if !omitted.iter().any(|address| is_store(address)) {
         return Vec::new();

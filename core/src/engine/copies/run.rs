@@ -1,7 +1,7 @@
-//! Begins a new run, because other copies are answered for.
+//! Begins a new run when the members change: the copies that count for `REPLICATED`.
 //!
-//! Before the broker answers without a copy, it writes a new number into all others (crash story: *the copy that had left*). First it writes to all of
-//! them that the number was tried. `choose.rs` says why.
+//! Before the broker answers without a copy, it writes a new number into all others (crash story:
+//! *the copy that had left*). First it writes to all of them that the number was tried. `choose.rs` says why.
 
 use super::{CopyState, SharedCopies};
 use crate::engine::effect::{CopyId, IoError, IoErrorKind};
@@ -19,13 +19,13 @@ use core::task::Poll;
 pub(crate) enum NotBegun {
     /// This copy can't be written.
     Copy(CopyId, IoError),
-    /// The first directory has no room. It can be tried again.
+    /// The primary has no free space. The run can be tried again.
     Full,
-    /// The first directory can't be written.
+    /// The primary can't be written.
     First(IoError),
 }
 
-/// Writes the number of a new run into the first directory and all copies that have everything.
+/// Writes the number of a new run into the primary and all complete copies, which become its members.
 pub(crate) async fn begin_run(first: Io, copies: SharedCopies) -> Result<(), NotBegun> {
     let run = copies.borrow().membership.tried + 1;
     let members = members(&copies);
@@ -55,11 +55,12 @@ pub(crate) async fn begin_run(first: Io, copies: SharedCopies) -> Result<(), Not
     let mut copies = copies.borrow_mut();
     copies.run_begun = (first.now().monotonic_ns, copies.stream.position);
     let joined = members.iter().filter_map(|(id, _)| *id);
-    // Who was lost meanwhile needs another run.
+    // If a copy was lost meanwhile, another run has to begin without it.
     copies.is_unsettled = joined.clone().any(|id| !copies.get_mut(id).is_complete());
     for id in joined {
         let copy = copies.get_mut(id);
         if copy.state == CopyState::Whole {
+            debug_assert!(copy.follower.is_some(), "every member follows the stream");
             copy.state = CopyState::Member;
             copy.pause_ns = super::RETRY_NS;
             copy.lost_because = String::new();
@@ -71,7 +72,8 @@ pub(crate) async fn begin_run(first: Io, copies: SharedCopies) -> Result<(), Not
     Ok(())
 }
 
-/// Notes that the run has ended, and that all of its copies have the same. So the next start can take any of them, and make the others anew.
+/// Marks the run as cleanly ended: all its copies have the same data. So the next start can choose any of them, and
+/// rebuild the others.
 pub(crate) async fn end_run(first: Io, copies: SharedCopies) -> Result<(), NotBegun> {
     for (id, before) in members(&copies) {
         write(&first, &copies, id, Membership { clean: true, ..before }).await?;
@@ -79,7 +81,7 @@ pub(crate) async fn end_run(first: Io, copies: SharedCopies) -> Result<(), NotBe
     Ok(())
 }
 
-/// The first directory (`None`) and all copies that have everything.
+/// The primary (`None`) and all complete copies, each with its membership.
 fn members(copies: &SharedCopies) -> Vec<(Option<CopyId>, Membership)> {
     let copies = copies.borrow();
     let others = copies.iter().filter(|(_, copy)| copy.is_complete()).map(|(id, copy)| (Some(id), copy.membership));
@@ -90,7 +92,7 @@ async fn write(first: &Io, copies: &SharedCopies, id: Option<CopyId>, membership
     let io = id.map_or_else(|| first.clone(), |id| first.on_copy(id));
     let is_store = id.is_some_and(|id| copies.borrow_mut().get_mut(id).is_store);
     let mut writing = pin!(membership::write_to(&io, is_store, membership));
-    // A disk that hangs never answers.
+    // A hung disk never answers, so the wait also ends when the copy is given up.
     let written = poll_fn(|context| match id {
         Some(id) if !copies.borrow_mut().get_mut(id).is_complete() => {
             let detail = String::from("it was lost while a new run began");

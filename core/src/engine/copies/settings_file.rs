@@ -14,15 +14,15 @@ pub(crate) type SettingValues = BTreeMap<String, String>;
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct SettingsFile {
-    /// Stands for the directories whose broker has written it. A takeover changes that.
+    /// Identifies the directories whose broker wrote the file. A takeover changes the id.
     pub(crate) writer: u64,
-    /// Those in effect.
+    /// The values that are in effect.
     pub(crate) values: SettingValues,
     /// The settings whose values are a predecessor's.
     pub(crate) held: BTreeSet<String>,
     /// The differences that the operator has accepted: two values, sorted.
     pub(crate) accepted: BTreeMap<String, [String; 2]>,
-    /// With the hashes of their passwords, so no backup has this file.
+    /// The users, with their password hashes. For that reason no backup includes this file.
     pub(crate) users: Users,
     /// The link addresses of the writer's partner.
     pub(crate) partner: Vec<String>,
@@ -45,7 +45,7 @@ impl SettingsFile {
         text.repeat(2).into_bytes()
     }
 
-    /// `None`: both halves are damaged.
+    /// Parses the first intact half of the file. `None`: both halves are damaged.
     pub(crate) fn parse(file: &[u8]) -> Option<SettingsFile> {
         let (first, second) = file.split_at(file.len() / 2);
         parse_half(first).or_else(|| parse_half(second))

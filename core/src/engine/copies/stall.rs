@@ -1,13 +1,13 @@
-//! Whether the disk of the primary directory hangs. In a pair the standby then takes over.
+//! Detects that the disk of the primary directory hangs. In a pair the standby then takes over.
 
 use crate::engine::effect::{Effect, EffectId};
 use alloc::collections::BTreeMap;
 
-/// The changes of that disk that have not ended.
+/// Tracks the changes of the primary's disk that are in flight.
 #[derive(Default)]
 pub(super) struct StallDetector {
     changes: BTreeMap<EffectId, ChangeInFlight>,
-    /// When a force has ended last. One slow effect among others that reach the device is no stall.
+    /// When the last force ended. One slow effect is no stall while others reach the device.
     forced_ns: u64,
 }
 
@@ -17,7 +17,7 @@ struct ChangeInFlight {
 }
 
 impl StallDetector {
-    /// Effects begin in the order of their ids.
+    /// Tracks an effect if it changes the disk. The change with the lowest id counts as the oldest.
     pub(super) fn begin(&mut self, now_ns: u64, id: EffectId, effect: &Effect) {
         let is_force = matches!(effect, Effect::Force { .. } | Effect::ForceDir { .. });
         let is_write = matches!(effect, Effect::Write { .. } | Effect::Reserve { .. } | Effect::Truncate { .. });

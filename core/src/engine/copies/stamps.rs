@@ -27,18 +27,18 @@ use bytes::Bytes;
 #[derive(Default)]
 pub(crate) struct Stamps {
     count: u64,
-    /// The file in the directory, once its name is durable.
+    /// The primary's stamp file, once its name is durable.
     file: Option<OpenFile>,
     /// Effects for the store wait for the next stamp.
     pub(crate) is_due: bool,
     pub(crate) is_writing: bool,
-    /// The last one that was passed on to the store.
+    /// The last stamp that was passed on to the store.
     pub(crate) sent: Option<UploadStamp>,
-    /// The last one that a heartbeat has followed into the store.
+    /// The last stamp that the store is known to have, because a later heartbeat has succeeded.
     pub(crate) stored: Option<UploadStamp>,
 }
 
-/// Gives the first stamp to a store that has been made. From now on its effects wait for stamps.
+/// Writes the first stamp to a store that was just built. From now on the store's effects wait for stamps.
 pub(super) async fn begin(first: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), ResyncError> {
     let store = first.on_copy(id);
     let stamp = force_next(first, copies).await.map_err(ResyncError::First)?;
@@ -50,8 +50,10 @@ pub(super) async fn begin(first: &Io, copies: &SharedCopies, id: CopyId) -> Resu
     Ok(())
 }
 
-/// Steps 1 and 2. After an error it is unknown which stamp the directory has.
+/// Forces the next stamp in the primary, and uploads it with the waiting effects (steps 1 and 2 above). After an error
+/// it is unknown which stamp the directory has.
 pub(crate) async fn upload_next(first: Io, copies: SharedCopies) -> IoResult<()> {
+    debug_assert!(copies.borrow().stamps.is_writing, "`is_writing` is set while an upload forces its stamp");
     let position = copies.borrow().stream.position;
     // Marks that come during the force belong to the next upload.
     copies.borrow_mut().marks.uploaded_to = Some(position);
@@ -66,7 +68,8 @@ pub(crate) async fn upload_next(first: Io, copies: SharedCopies) -> IoResult<()>
     Ok(())
 }
 
-/// Whether an effect may belong to step 1. The store can't catch up without it, so it must not wait for the store.
+/// Whether an effect may be part of forcing a stamp (step 1). The store can't catch up without such an effect, so the
+/// effect must not wait for the store.
 pub(super) fn is_for_stamp(effect: &Effect, stamp_file: Option<FileId>) -> bool {
     match effect {
         Effect::Write { file, .. } | Effect::Force { file } | Effect::CloseFile { file } => stamp_file == Some(*file),
@@ -76,7 +79,7 @@ pub(super) fn is_for_stamp(effect: &Effect, stamp_file: Option<FileId>) -> bool 
     }
 }
 
-/// Step 1.
+/// Writes and forces the next stamp in the primary (step 1). Removes the file if it can't be written.
 async fn force_next(first: &Io, copies: &SharedCopies) -> IoResult<UploadStamp> {
     let _lock = first.lock(layout::STAMP).await;
     let (stamp, stored, kept) = {

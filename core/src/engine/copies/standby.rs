@@ -1,4 +1,5 @@
-//! A broker on another machine that waits until it is needed. The broker that uses the object store writes a new sign of life into it every few seconds.
+//! A broker on another machine that waits until it is needed. The broker that uses the object store writes a new
+//! heartbeat into it every few seconds.
 
 use super::store::read_text;
 use super::take_over::copy_ahead;
@@ -11,43 +12,47 @@ use alloc::string::{String, ToString};
 
 /// Decides when to take over.
 pub struct Standby {
-    /// How long the other broker may be silent. `None`: it never decides by itself.
+    /// How long the other broker may be silent. `None`: the standby never takes over by itself.
     silence_ns: Option<u64>,
     last: Option<String>,
-    /// When the last sign of life was seen first.
+    /// When the standby first saw the latest heartbeat.
     since_ns: Option<u64>,
 }
 
 impl Standby {
-    /// A standby that takes over after so much silence.
+    /// Creates a standby that takes over after `silence_ns` without a new heartbeat.
     pub fn new(silence_ns: Option<u64>) -> Standby {
         Standby { silence_ns, last: None, since_ns: None }
     }
 
     /// Whether a directory has messages, so that its broker need not wait. `copies` is its file [`layout::COPIES`].
     ///
-    /// Crash story: two standbys took over at the same time. The one that was too late had copied everything already, and took that for messages of its
-    /// own. So it did not wait again, and took over from the first one, which was serving.
+    /// Crash story: two standbys took over at the same time. The one that was too late had copied everything already,
+    /// and took that for messages of its own. So it did not wait again, and took over from the first one, which was
+    /// serving.
     pub fn has_messages(has_format: bool, copies: Option<&[u8]>) -> bool {
         let membership = copies.and_then(|file| Membership::parse(file).ok());
         has_format && membership.is_none_or(|membership| membership.has_messages())
     }
 
-    /// Reads the sign of life from the store, which is this copy.
+    /// Reads the heartbeat from the store.
     pub fn look(store: CopyId) -> Tool<Option<String>> {
         Tool::running(move |io| async move {
             read_text(&io.on_copy(store), layout::ALIVE).await.map_err(|error| error.to_string())
         })
     }
 
-    /// Copies what does not change any more from the store into this directory, so that a takeover has less to do. Returns how many files it has copied.
+    /// Copies closed segments from the store into this directory, so that a takeover has less to do. Returns how many
+    /// files it has copied.
     pub fn copy_ahead(store: CopyId) -> Tool<u64> {
         Tool::running(move |io| async move { copy_ahead(&io, store).await.map_err(|error| error.into_error().detail) })
     }
 
-    /// Takes what [`Standby::look`] has returned, or any text that changes with each write to the store. Returns whether to take over now.
+    /// Takes what [`Standby::look`] has returned, or any text that changes with each write to the store. Returns
+    /// whether to take over now.
     ///
-    /// Only silence counts that it has seen itself. If the store can't be reached, the other broker may well be alive.
+    /// Only silence that the standby has observed counts. While the store is unreachable, the other broker may well be
+    /// alive.
     pub fn saw(&mut self, now: Now, sign: Result<Option<String>, String>) -> bool {
         let Ok(Some(sign)) = sign else {
             self.since_ns = None;
@@ -59,12 +64,12 @@ impl Standby {
         self.silence_ns.is_some_and(|silence_ns| self.silent_ns(now) >= Some(silence_ns))
     }
 
-    /// For how long it has seen no new sign of life. `None`: it sees none at all.
+    /// For how long the standby has seen no new heartbeat. `None`: its last read found none, or failed.
     pub fn silent_ns(&self, now: Now) -> Option<u64> {
         self.since_ns.map(|since_ns| now.monotonic_ns - since_ns)
     }
 
-    /// The last sign of life.
+    /// The last heartbeat that the standby has seen.
     pub fn last_sign(self) -> Option<String> {
         self.last
     }

@@ -38,7 +38,7 @@ pub struct TakeoverSchedule<H> {
 }
 
 impl<H: Clone> TakeoverSchedule<H> {
-    /// For a standby that takes over after this much silence.
+    /// Creates the schedule of a standby that takes over after `silence_ns` without a write to the store.
     pub fn new(silence_ns: Option<u64>) -> TakeoverSchedule<H> {
         TakeoverSchedule { standby: Standby::new(silence_ns), silence_ns, last_write: Ok(None), heartbeat: None }
     }
@@ -95,7 +95,8 @@ impl CopyAheadSchedule {
         now.monotonic_ns >= self.due_ns && logged_bytes >= self.due_logged_bytes
     }
 
-    /// A round has ended, which began at `logged_bytes`. A failed one is repeated even if the store is unchanged.
+    /// Called when a round has ended. `logged_bytes`: the count when it began. A failed round is repeated even if the
+    /// store is unchanged.
     pub fn round_ended(&mut self, now: Now, logged_bytes: u64, has_succeeded: bool) {
         self.due_ns = now.monotonic_ns + COPY_INTERVAL_NS;
         self.due_logged_bytes = if has_succeeded { logged_bytes + COPY_LOGGED_BYTES } else { 0 };

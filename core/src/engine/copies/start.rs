@@ -94,7 +94,7 @@ pub(crate) async fn start(
         keep_commit_log(&io).await.or_else(StorageError::unless_full).map_err(|error| halt(error, "healing"))?;
     }
     let logs = started.logs.iter().map(|found| &found.log).map(|log| (log.id(), log.dir().into(), log.next().0));
-    // Each run between the last one of this directory and the new one may have been a start elsewhere.
+    // Each run between this directory's last run and the new one may have been a start elsewhere.
     let missed = own.run.saturating_sub(own.served_run() + 1);
     // Without copies, only the first epoch after a restore gives offsets to other messages.
     let is_old_history_true = copies.is_none() && own.run == 0 && history.epoch().broken_run != RESTORED;
@@ -131,7 +131,7 @@ pub(crate) async fn start(
     Ok((started, Some(recorder)))
 }
 
-/// Notes where the copies are. Reports and returns those that this start omits.
+/// Records the addresses of the copies in the history. Reports and returns the copies that this start omits.
 async fn update_addresses(
     io: &Io,
     history: &mut History,
@@ -156,7 +156,8 @@ async fn update_addresses(
     omitted
 }
 
-/// A power loss leaves the same of messages that were only written, so they must not block the start (P8, P11).
+/// Reports offsets that a full disk kept the start from fetching. Messages that were only written look the same after a
+/// power loss, so they must not block the start (P8, P11).
 fn report_unfetched(io: &Io, dir: String, offsets: Range<u64>) {
     let reason = "the disk is too full to fetch these offsets from a copy, and nothing shows that they were durable; \
                   the broker serves without them, and if that copy is complete, a line COPY_DIFFERED will say where \
@@ -181,7 +182,8 @@ async fn begin_history(io: &Io, history: &mut History) -> Result<(), StorageErro
     HistoryRecorder::new(history.clone()).save_if_room(io).await
 }
 
-/// The first checkpoint frees the records of a log that has vanished, and they may be all that is left of it (P20).
+/// Keeps the commit log's segments in `damaged/`. The first checkpoint frees the records of a log that has vanished,
+/// and they may be all that is left of that log (P20).
 async fn keep_commit_log(io: &Io) -> Result<(), StorageError> {
     let (dir, mut aside) = (layout::topic(layout::COMMIT_LOG), DamagedFolder::new(io));
     for base in records::bases(io, &dir).await.map_err(StorageError::Halt)? {
@@ -192,10 +194,11 @@ async fn keep_commit_log(io: &Io) -> Result<(), StorageError> {
     Ok(())
 }
 
-/// A full disk must not prevent the start (P11). The space kept for it is used first, and then that of the spare.
+/// Saves the history, and `own` if there is one. A full disk must not prevent the start (P11), so this uses the space
+/// reserved for a start first, and then the space of the history's spare.
 ///
-/// If others have taken that too, the start fails, unless the old history is still true. Without a history removals
-/// would be forgotten, the leader epoch could go back, and transactions would abort.
+/// If others have taken that space too, the start fails, unless the old history is still true. Without a history,
+/// removals would be forgotten, the leader epoch could go back, and transactions would abort.
 async fn save(
     io: &Io,
     started: &mut RecoveredDirectory,

@@ -1,16 +1,18 @@
 //! A copy in an object store, from which another machine can take over (P18, P19).
 //!
-//! A store has the same files as any other copy. No broker serves from it, but all machines can reach it, and it outlives them. Its file `copies.toml`
-//! says to which data it belongs: it has the random id (`set`) of the directories whose broker uses it.
+//! A store has the same files as any other copy. No broker serves from it, but all machines can reach it, and it
+//! outlives them. Its file `copies.toml` says to which data it belongs: it has the random id (`set`) of the directories
+//! whose broker uses it.
 //!
-//! To take over, a broker copies everything into an empty directory, and then writes a new id into the store. From that moment the old broker is
-//! **superseded**:
+//! To take over, a broker copies everything into an empty directory, and then writes a new id into the store. From that
+//! moment the old broker is **fenced** (`IoErrorKind::Superseded`):
 //!
-//! - If it still runs, its next change of the store fails, because the store was claimed by another process. It halts, and has answered nothing
-//!   `REPLICATED` that the new broker lacks (crash story: *the broker that was only slow*).
+//! - If it still runs, its next change of the store fails, because the store was claimed by another process. It halts,
+//!   and has answered nothing `REPLICATED` that the new broker lacks (crash story: *the broker that was only slow*).
 //! - If it starts again, it finds another id and does not serve (crash story: *the machine that came back*).
 //!
-//! A claim alone changes nothing: if the new broker fails before it has written the id, the old one can start again and go on.
+//! A claim alone changes nothing: if the new broker fails before it has written the id, the old one can start again and
+//! go on.
 //!
 //! A directory that is older than the store is refused too (crash story: *the image that was put back*). `stamps.rs`
 //! shows that within a run.
@@ -27,10 +29,10 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-/// How many topics a sentence names.
+/// The most topics that an error message names.
 const NAMED_MAX: usize = 5;
 
-/// Reads what a store says about itself. `None`: it is empty.
+/// Reads the store's `copies.toml`. `None`: the store is empty.
 pub(crate) async fn look(store: &Io) -> IoResult<Option<Membership>> {
     membership::read_file(store, layout::COPIES).await.map_err(explain)
 }
@@ -44,17 +46,18 @@ pub(super) fn explain(error: MembershipError) -> IoError {
     IoError { kind: IoErrorKind::Other, detail }
 }
 
-/// Reads a small text. `None`: there is none.
+/// Reads a short text file. `None`: the file does not exist.
 pub(crate) async fn read_text(io: &Io, path: &str) -> IoResult<Option<String>> {
     Ok(read_whole(io, path).await?.map(|file| String::from_utf8_lossy(&file).into_owned()))
 }
 
-/// `None`: it is missing or damaged.
+/// Reads the stamp of a directory or a store. `None`: the file is missing or damaged.
 pub(super) async fn read_stamp(io: &Io) -> IoResult<Option<UploadStamp>> {
     Ok(read_whole(io, layout::STAMP).await?.and_then(|file| UploadStamp::of_file(&file)))
 }
 
-/// Whether a store lacks what it has once kept of a directory with the same id. Then it may lack a takeover too.
+/// Whether a store was restored to an earlier state: it lacks an upload that it once had from this directory, which has
+/// the same id. Then it may lack a takeover too.
 pub(crate) async fn is_put_back(directory: &Io, store: &Io) -> IoResult<bool> {
     let text = read_text(directory, layout::STAMP).await.unwrap_or_default().unwrap_or_default();
     let Some(kept) = text.lines().nth(1).and_then(UploadStamp::parse).filter(|kept| kept.count > 0) else {
@@ -68,7 +71,7 @@ pub(crate) async fn is_put_back(directory: &Io, store: &Io) -> IoResult<bool> {
     Ok(epochs.iter().skip_while(|epoch| epoch.id != stored.epoch).any(|epoch| epoch.id == kept.epoch))
 }
 
-/// Claims the store for a directory, if that can go on with it. `there`: what the store has just said about itself.
+/// Claims the store for a directory, if the directory may go on with it. `there`: the store's `copies.toml`, just read.
 pub(super) async fn claim(
     directory: &Io,
     store: &Io,
@@ -79,7 +82,7 @@ pub(super) async fn claim(
     let superseded = |detail| IoError { kind: IoErrorKind::Superseded, detail };
     check(directory, store, name, own, there).await?.map_err(superseded)?;
     store.call(Effect::Claim).await?;
-    // If this is an image of a broker that runs, that one has written until the claim.
+    // If the directory is an image of a running broker, that broker could write until the claim. So check again.
     if there.is_some() {
         check(directory, store, name, own, look(store).await?).await?.map_err(superseded)?;
     }
@@ -107,7 +110,7 @@ pub(crate) async fn is_from_before_takeover(directory: &Io, store: &Io, own: Mem
     Ok(own.epochs.iter().any(|epoch| epoch.is(stored.epoch())))
 }
 
-/// Checks whether a directory can go on with a store. An error is a sentence for a person.
+/// Checks whether a directory may go on with a store. The inner error is a message for the operator.
 pub(super) async fn check(
     directory: &Io,
     store: &Io,
@@ -140,7 +143,8 @@ pub(super) async fn check(
     Ok(Err(format!("another broker has taken over from {name}{only_here}")))
 }
 
-/// What the other broker can't have. Kafka's commits name offsets of this directory, so nobody imports them.
+/// The part of an error message that lists the offsets which the other broker can't have. Kafka's commits are left out:
+/// they name offsets of this directory, so nobody imports them.
 fn only_here(taken: &str) -> String {
     let mut topics: Vec<String> = taken
         .lines()

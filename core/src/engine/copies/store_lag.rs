@@ -9,10 +9,10 @@
 
 use super::{Copies, Copy};
 
-/// The store sets the pace for so long after a request at `REPLICATED`.
+/// How long the store sets the pace after a request at `REPLICATED`.
 const WANTED_NS: u64 = 60_000_000_000;
-/// Producers stay slowed down for so long after the store was behind. It has just caught up when they get their
-/// replies, so otherwise the first one would take the place of all others.
+/// How long producers stay slowed down after the store has lagged. The store has just caught up when they get their
+/// replies, so without this the first producer would crowd out all others.
 const BEHIND_NS: u64 = 5_000_000_000;
 /// A store that has made no progress for this long may have failed. A slow request to S3 takes less.
 const LATE_NS: u64 = 500_000_000;
@@ -22,12 +22,12 @@ impl Copies {
         self.copies.values().any(|copy| copy.is_store)
     }
 
-    /// A client has asked for `REPLICATED`.
+    /// Called when a client requests `REPLICATED`. The store then sets the pace for [`WANTED_NS`].
     pub(crate) fn want_store(&mut self, now_ns: u64) {
         self.store_wanted_until_ns = now_ns + WANTED_NS;
     }
 
-    /// Whether the primary directory waits for this copy when that is far behind.
+    /// Whether the primary waits for this copy when the copy lags too far.
     pub(super) fn sets_pace(&self, copy: &Copy, now_ns: u64) -> bool {
         !copy.is_store || (now_ns < self.store_wanted_until_ns && !copy.is_silent)
     }
@@ -45,7 +45,7 @@ impl Copies {
         (now_ns < self.store_behind_until_ns).then_some(self.waiting_bytes_max / 4)
     }
 
-    /// Since when the store has made no progress, if that is unusually long ago.
+    /// Since when the store has made no progress, if that is at least [`LATE_NS`] ago.
     pub(crate) fn store_late_since_ns(&self, now_ns: u64) -> Option<u64> {
         let since_ns = self.copies[&self.store()?].in_flight.stalled_since_ns()?;
         (since_ns + LATE_NS <= now_ns).then_some(since_ns)

@@ -1,8 +1,9 @@
-//! The completed effects on the directory from which the broker serves, in the order of their completion. The copies carry them out
-//! too.
+//! The completed effects on the directory from which the broker serves, in the order of their completion. The copies
+//! carry them out too.
 //!
-//! A copy that has carried out a beginning of this sequence is in a state that a crash could have left in the first directory. Recovery
-//! from those states is what the whole project proves. So groups, work queues, settings and packing are copied without code of their own.
+//! A copy that has carried out a prefix of this sequence is in a state that a crash could have left in the primary.
+//! Recovery from those states is what the whole project proves. So groups, work queues, settings and packing are copied
+//! without code of their own.
 
 use super::names::FilePaths;
 use crate::engine::effect::{Effect, EffectId, FileId, IoErrorKind};
@@ -13,37 +14,40 @@ use alloc::vec::Vec;
 /// What a copy has to carry out.
 #[derive(Clone, Debug)]
 pub(super) struct StreamEntry {
-    /// The effect on the first directory.
+    /// The id of the effect on the primary.
     pub(super) id: EffectId,
-    /// Its number in the sequence. The first is 1.
+    /// The effect's position in the stream. The first position is 1.
     pub(super) position: u64,
-    /// Everything up to this position had completed when the effect was emitted. So a copy carries it out only after that.
+    /// Everything up to this position had completed when the effect was emitted. So a copy must finish all of that
+    /// before it begins the effect.
     pub(super) after: u64,
-    /// When it completed.
+    /// When the effect completed in the primary.
     pub(super) completed_ns: u64,
     pub(super) effect: Effect,
-    /// The effect is a force that has not completed yet, but everything that it has to cover has. A copy begins with it now, so that all disks
-    /// work at the same time. Its place in the sequence comes later.
+    /// The effect is a force that has not completed yet, but all writes that it has to cover have. A copy begins it
+    /// now, so that all disks work at the same time. The force enters the stream again, at its own position, when it
+    /// completes.
     pub(super) is_ahead: bool,
     /// The effect is a removal that has found no file. A copy can still have one, if only the primary has lost it.
     pub(super) found_nothing: bool,
 }
 
-/// The sequence. It keeps only what is not completed yet.
+/// Numbers the primary's effects as they complete. Keeps only those in flight, and entries that were not taken yet.
 #[derive(Debug, Default)]
 pub(super) struct EffectStream {
     /// How many effects have completed.
     pub(super) position: u64,
-    /// How many had completed when the effect was emitted that has completed last.
+    /// The stream position at the time when the last completed effect was emitted.
     pub(super) before_last: u64,
     in_flight: BTreeMap<EffectId, (u64, Effect)>,
-    /// Forces that have not completed, and the writes that they have to cover and that have not completed either.
+    /// Each force in flight that the copies can't begin yet, with the writes in flight that it has to cover.
     forces: BTreeMap<EffectId, BTreeSet<EffectId>>,
-    /// What the copies have not got yet.
+    /// The entries that were not passed on to the copies yet.
     new: Vec<StreamEntry>,
     /// The files that the broker has open.
     pub(super) names: FilePaths,
-    /// The file of `stamps.rs`. Each of its writes would otherwise need another stamp.
+    /// The stamp file (`stamps.rs`), whose effects stay out of the stream. Otherwise each write of a stamp would need
+    /// another stamp.
     pub(super) ignored: Option<FileId>,
 }
 
@@ -65,6 +69,7 @@ impl EffectStream {
         if !is_copied {
             return;
         }
+        debug_assert!(!self.in_flight.contains_key(&id), "an effect is emitted only once");
         self.in_flight.insert(id, (self.position, effect.clone()));
         if let Effect::Force { file } = effect {
             let is_covered = |effect: &Effect| changed_file(effect) == Some(*file);
@@ -74,7 +79,7 @@ impl EffectStream {
         }
     }
 
-    /// An effect has ended.
+    /// Called when an effect has ended. A copied effect gets the next position, unless it has failed.
     pub(super) fn completed(&mut self, now_ns: u64, id: EffectId, error: Option<IoErrorKind>) {
         let Some((after, effect)) = self.in_flight.remove(&id) else { return };
         self.forces.remove(&id);
@@ -82,6 +87,7 @@ impl EffectStream {
         if error.is_some() && !found_nothing {
             return;
         }
+        debug_assert!(after <= self.position, "an effect depends only on earlier stream positions");
         self.position += 1;
         self.before_last = after;
         match &effect {
@@ -110,7 +116,7 @@ impl EffectStream {
         }
     }
 
-    /// The copies can begin with forces whose writes have completed.
+    /// Adds an early entry for each force whose writes have completed, so that the copies can begin it.
     fn begin_forces(&mut self, now_ns: u64) {
         let (position, in_flight) = (self.position, &self.in_flight);
         let ready = self.forces.extract_if(.., |_, covered| covered.is_empty()).map(|(id, _)| StreamEntry {
@@ -144,12 +150,12 @@ fn changed_file(effect: &Effect) -> Option<FileId> {
     }
 }
 
-/// Whether an effect is on an open file, and more than a read.
+/// Whether an effect changes, forces or closes an open file.
 pub(super) fn changes_open_file(effect: &Effect) -> bool {
     changed_file(effect).is_some() || matches!(effect, Effect::Force { .. } | Effect::CloseFile { .. })
 }
 
-/// Whether an effect has its place in the order of the names of a directory, and can change them.
+/// Whether an effect changes or forces the names in a directory.
 pub(super) fn changes_names(effect: &Effect) -> bool {
     matches!(
         effect,

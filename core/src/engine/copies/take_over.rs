@@ -30,8 +30,9 @@ use core::task::{Poll, ready};
 const COPIED_AT_ONCE: usize = 16;
 const HEARTBEAT_NS: u64 = 4_000_000_000;
 
-/// Copies closed segments from the store into the first directory, which is empty, while another broker uses the store. So a takeover has less to copy later.
-/// Returns how many were copied. What is there already is not looked at: [`take_over`] compares it.
+/// Copies closed segments from the store into the empty `--data` directory while another broker uses the store, so that
+/// a takeover has less to copy later. Returns how many were copied. Files that are there already are not checked:
+/// [`take_over`] compares them.
 ///
 /// What is on disk if this is interrupted: `topics.new`, which no start serves.
 pub(super) async fn copy_ahead(io: &Io, id: CopyId) -> Result<u64, ResyncError> {
@@ -41,19 +42,21 @@ pub(super) async fn copy_ahead(io: &Io, id: CopyId) -> Result<u64, ResyncError> 
     let there = keep_only(&to, &dirs, &closed).await.map_err(ResyncError::Copy)?;
     make_dirs(&to, &dirs).await.map_err(ResyncError::Copy)?;
     let mut copied = 0;
-    // One after the other: a standby has time, and the broker that serves goes first.
+    // One file at a time: a standby has time, and the serving broker has priority.
     for path in closed.iter().filter(|path| !there.contains(*path)) {
         copied += u64::from(copy(&store, &to, path).await?);
     }
     Ok(copied)
 }
 
-/// Copies everything from the store into the first directory, which is empty, and makes the store its own.
+/// Copies everything from the store into the empty `--data` directory, and makes that directory the store's owner.
 ///
-/// What is on disk if this is interrupted: up to the new id in the store, the old broker can go on, and this directory counts as empty. After that,
-/// the store belongs to a directory that counts as empty, and the next attempt takes over from it.
+/// What is on disk if this is interrupted: until the new id is in the store, the old broker can go on, and this
+/// directory counts as empty. Afterwards the store belongs to a directory that counts as empty, and the next attempt
+/// takes over from it.
 ///
-/// `last_sign`: fails if there was another sign of life since this one. `pair`: what the standby of a pair knows.
+/// `last_sign`: the last heartbeat that the standby saw. The takeover fails if the store has another one. `pair`: what
+/// the standby of a pair knows.
 pub(super) async fn take_over(
     io: &Io,
     id: CopyId,
@@ -68,14 +71,15 @@ pub(super) async fn take_over(
         check_not_put_back(&store, before, pair).await.map_err(ResyncError::First)?;
         to.remove(layout::ROOM_PROBE).await.map_err(ResyncError::Copy)?;
     }
-    // An image has left one, which would show that the directory is old. The next step makes the removal durable.
+    // A stamp left by an image would mark the directory as old. The next step makes the removal durable.
     to.remove(layout::STAMP).await.map_err(ResyncError::Copy)?;
     membership::write(&to, unfinished).await.map_err(copy_failed)?;
     to.force_dir(layout::DATA_PARENT).await.map_err(ResyncError::Copy)?;
     files::remove_tree(&to, layout::TOPICS).await.map_err(ResyncError::Copy)?;
 
-    // Crash story: two standbys took over at the same time. One read the last sign of life before the other had written its own, and then forced its own
-    // disk for seconds. Its claim shut out the other one, which was serving by then. So the sign is read in the last moment.
+    // Crash story: two standbys took over at the same time. One read the last heartbeat before the other had written
+    // its own, and then forced its own disk for seconds. Its claim fenced the other one, which was serving by then. So
+    // the heartbeat is read at the last moment.
     if is_used_again(&store, before, last_sign, pair).await.map_err(ResyncError::First)? {
         let detail = "a broker uses it again, so the standby does not take over".into();
         return Err(ResyncError::First(IoError { kind: IoErrorKind::Other, detail }));
@@ -83,13 +87,14 @@ pub(super) async fn take_over(
     store.call(Effect::Claim).await.map_err(ResyncError::First)?;
     let taken = take_claimed(io, id, before, unfinished, pair).await;
     if let (Err(_), Some(pair)) = (&taken, pair) {
-        // If this fails too, the old primary hears it on the link, or goes on when the store has been silent.
+        // If this heartbeat fails too, the old primary learns of the failed takeover on the link, or goes on when the
+        // store has been silent.
         let _ = show_life(store, Some(pair.abandoned())).await;
     }
     taken
 }
 
-/// The steps after the claim.
+/// The steps of a takeover that follow the claim on the store.
 async fn take_claimed(
     io: &Io,
     id: CopyId,
@@ -102,7 +107,7 @@ async fn take_claimed(
     if let Some(pair) = pair {
         check_not_put_back(&store, before, pair).await.map_err(ResyncError::First)?;
     }
-    // Other standbys see that somebody was faster.
+    // This heartbeat shows other standbys that a takeover has begun.
     let alive = pair.map(Succession::taking_over);
     show_life(store.clone(), alive.clone()).await.map_err(ResyncError::First)?;
     with_heartbeats(&store, &alive, bring_topics(io, id, unfinished, pair)).await?;
@@ -124,7 +129,7 @@ async fn take_claimed(
     membership::write(&to, complete).await.map_err(copy_failed)
 }
 
-/// Fails if the store lacks what a primary has stored there. That primary still has it.
+/// Fails if the store lacks data that a primary has stored there, as after a restore. That primary still has the data.
 async fn check_not_put_back(store: &Io, before: Membership, pair: &Succession) -> IoResult<()> {
     let (confirmed, is_ordered) = {
         let known = pair.known();
@@ -154,7 +159,7 @@ async fn is_used_again(
     Ok(from != Some(before.set) || (last_write.is_some() && last_write != store.last_write().await?))
 }
 
-/// Makes `topics.new` in the first directory the same as the topics in the store, renames it, and forces it.
+/// Makes `topics.new` in `--data` equal to the store's topics, renames it to `topics`, and forces it.
 async fn bring_topics(
     io: &Io,
     id: CopyId,
@@ -182,7 +187,7 @@ async fn bring_topics(
     force_names(&to, layout::TOPICS).await.map_err(ResyncError::Copy)
 }
 
-/// The old broker can have enabled a feature of the format after this process first read the store, up to the claim.
+/// Adopts format features that the old broker enabled between this process's first read of the store and its claim.
 async fn adopt_late_features(store: &Io, to: &Io, unfinished: Membership) -> Result<(), ResyncError> {
     let listed = to.features();
     match membership::read_file(store, layout::COPIES).await {
@@ -196,7 +201,8 @@ async fn adopt_late_features(store: &Io, to: &Io, unfinished: Membership) -> Res
     }
 }
 
-/// Writes heartbeats while the work makes progress. Otherwise two standbys would interrupt each other's long takeovers for ever.
+/// Writes heartbeats while the work makes progress. Otherwise two standbys would interrupt each other's long takeovers
+/// for ever.
 async fn with_heartbeats<T>(
     store: &Io,
     alive: &Option<PairHeartbeat>,
@@ -223,9 +229,9 @@ async fn with_heartbeats<T>(
     .await
 }
 
-/// Returns where each topic ends. In a pair it first heals damage of the mirror from the store, and fails if the start
-/// would be refused, so that the old primary keeps its place. Otherwise damage is left to the start: then the operator
-/// has a directory that can be repaired.
+/// Returns where each topic ends. In a pair, first heals damage of the mirror from the store, and fails if the start
+/// would be refused, so that the old primary keeps its role. Outside a pair, damage is left to the start: then the
+/// operator has a directory that can be repaired.
 async fn check_logs(store: &Io, to: &Io, pair: Option<&Succession>) -> Result<String, ResyncError> {
     let mut found = inspect_ends(to).await?;
     let Some(pair) = pair else { return Ok(ends(&found, &[])) };
@@ -256,7 +262,7 @@ async fn prepare_start(to: &Io, old_set: LogId, pair: &Succession) -> IoResult<(
     if is_ordered { Ok(()) } else { ballast::probe_room(to, start_bytes).await }
 }
 
-/// Reads no closed segment, and leaves no file open.
+/// Inspects the ends of all logs. Reads no closed segment, and leaves no file open.
 async fn inspect_ends(io: &Io) -> Result<DirectoryInspection, ResyncError> {
     let config = Config { check_before_ready_bytes: 1, ..Config::default() };
     let found = inspect(io, &config).await.map_err(ResyncError::Copy)?;
@@ -264,8 +270,8 @@ async fn inspect_ends(io: &Io) -> Result<DirectoryInspection, ResyncError> {
     Ok(found)
 }
 
-/// The text for `format/taken.rs`. A log counts only up to its first file among `salvaged`. So the old primary keeps
-/// the rest, which it may have whole.
+/// Renders the end offset of each topic (`format/taken.rs`). A log counts only up to its first segment in `salvaged`.
+/// So the old primary keeps the rest, which it may have intact.
 fn ends(found: &DirectoryInspection, salvaged: &[String]) -> String {
     let mut lines = String::new();
     for log in &found.topics {
@@ -279,13 +285,14 @@ fn ends(found: &DirectoryInspection, salvaged: &[String]) -> String {
     lines
 }
 
-/// Writes a new sign of life into the store, for standbys. If another broker has taken over, this fails.
-/// `alive`: what it says in a pair.
+/// Writes a new heartbeat into the store, for standbys. Fails if another broker has taken over. `alive`: what the
+/// heartbeat says in a pair.
 pub(crate) async fn show_life(store: Io, alive: Option<PairHeartbeat>) -> IoResult<()> {
-    // The number alone could be that of another process.
+    // The time is included because another process could use the same number.
     let sign = format!("{} {}\n", store.now().wall_ms, store.unique());
     let Some(alive) = alive else { return replace(&store, layout::ALIVE, Bytes::from(sign)).await };
-    // A pair has more heartbeats. A store keeps everything in order, so one force, and so one request, is enough.
+    // A pair writes heartbeats more often. A store keeps all effects in order, so one force, and so one request, is
+    // enough.
     let tmp = layout::tmp(layout::ALIVE);
     store.remove(&tmp).await?;
     let file = OpenFile::create(&store, tmp.clone()).await?;

@@ -13,16 +13,16 @@ use bytes::Bytes;
 use core::ops::Range;
 
 const READ_BYTES: u64 = 256 << 10;
-/// So many reads of a file run at the same time, because a store takes long to answer.
+/// How many reads of one file run at the same time. A store takes long to answer each.
 const READS_AT_ONCE: usize = 8;
 const DIRS_AT_ONCE: usize = 64;
 
-/// Why a copy was not made.
+/// Why files could not be copied.
 #[derive(Debug)]
 pub(crate) enum ResyncError {
-    /// The first directory can't be read.
+    /// An error at the source: the primary, or the store in a takeover.
     First(IoError),
-    /// The copy can't be written.
+    /// An error at the destination: the copy, or the standby's directory in a takeover.
     Copy(IoError),
 }
 
@@ -36,9 +36,9 @@ impl ResyncError {
 /// How a file is read to be copied.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum ReadMode {
-    /// What a store has lost comes as zeros.
+    /// Ranges that a store has lost are read as zeros.
     Salvaging,
-    /// That is an error. Each read is as long as an object of the store, which saves requests.
+    /// A lost range is an error. Each read is as long as an object of the store, which saves requests.
     Exact,
 }
 
@@ -46,7 +46,7 @@ pub(super) fn copy_failed(error: StorageError) -> ResyncError {
     ResyncError::Copy(error.into_error())
 }
 
-/// This directory and all below it, each after the one that contains it, and all files.
+/// Lists `root` recursively. Returns all directories, each after its parent, and all files.
 pub(crate) async fn list(first: &Io, root: &str) -> IoResult<(Vec<String>, Vec<String>)> {
     let (mut dirs, mut paths) = (Vec::new(), Vec::new());
     let mut level = Vec::from([String::from(root)]);
@@ -78,8 +78,8 @@ pub(super) fn closed_segments(paths: &[String]) -> BTreeSet<String> {
     closed
 }
 
-/// Removes what was copied ahead and is not among these files and directories any more. Returns the files that are
-/// left, as the store calls them.
+/// Removes from `topics.new` whatever was copied ahead and is no longer among `dirs` and `files`. Returns the remaining
+/// files, by their paths in the store.
 ///
 /// Crash story: *the topic that had been deleted*. A standby had copied a topic. Then the topic was deleted, and the
 /// machine was lost. The takeover kept the files, and the topic was there again.
@@ -99,7 +99,7 @@ pub(super) async fn keep_only(to: &Io, dirs: &[String], files: &[String]) -> IoR
         }
     }
     let dirs: BTreeSet<&String> = dirs.iter().collect();
-    // Each comes after the one that contains it.
+    // Each directory is listed after its parent, so the reverse order removes children first.
     for dir in own_dirs.iter().rev().filter(|dir| !dirs.contains(&in_store(dir))) {
         to.call(Effect::RemoveDir { path: dir.clone() }).await?;
     }
@@ -116,7 +116,7 @@ pub(super) async fn make_dirs(to: &Io, dirs: &[String]) -> IoResult<()> {
     Ok(())
 }
 
-/// Copies a file as it is now, and forces it. Returns false if there is none of this name any more.
+/// Copies a file as it is now, and forces it. Returns false if the file no longer exists.
 pub(super) async fn copy(first: &Io, to: &Io, path: &str) -> Result<bool, ResyncError> {
     let place = layout::in_copy(layout::TOPICS_NEW, path);
     let Some(copy) = copy_unforced(first, path, to, place).await? else { return Ok(false) };
@@ -124,7 +124,7 @@ pub(super) async fn copy(first: &Io, to: &Io, path: &str) -> Result<bool, Resync
     Ok(true)
 }
 
-/// Copies a file to this place. `None` if there is none of this name any more.
+/// Copies a file to the path `place`, without a force. `None`: the file no longer exists.
 pub(crate) async fn copy_unforced(
     first: &Io,
     path: &str,
@@ -137,7 +137,8 @@ pub(crate) async fn copy_unforced(
     Ok(Some(copy))
 }
 
-/// Copies a part of a file. Returns where it ends: earlier if the file was cut off meanwhile.
+/// Copies a range of a file. Returns where the copied bytes end: before the range's end if the file was truncated
+/// meanwhile.
 pub(super) async fn copy_range(
     from: &OpenFile,
     to: &OpenFile,
@@ -158,7 +159,7 @@ pub(super) async fn copy_range(
             next += u64::from(length);
         }
         let Some((at, length, read)) = reads.pop_front() else { return result.map(|()| position) };
-        // Also after an error: what was read takes memory until somebody takes it.
+        // Every read is awaited, even after an error: its result takes memory until somebody takes it.
         let read = match from.io.wait_read(read).await {
             Err(error) if error.kind == IoErrorKind::LostContent && how == ReadMode::Salvaging => {
                 salvage(from, at, length).await
@@ -177,10 +178,10 @@ pub(super) async fn copy_range(
     }
 }
 
-/// Reads what a store still has of a range, with zeros for the rest. The checksums of the records then show what is lost (P7). Otherwise one
-/// damaged object would keep every other message in the store out of reach.
+/// Reads what a store still has of a range, with zeros for the rest. The checksums of the records then show what is
+/// lost (P7). Otherwise one damaged object would keep every other message in the store out of reach.
 async fn salvage(from: &OpenFile, position: u64, length: u32) -> IoResult<Bytes> {
-    /// A store has a checksum for so many bytes.
+    /// How many bytes one checksum of a store covers.
     const PAGE: u32 = 4 << 10;
     let mut bytes = Vec::new();
     for at in (0..length).step_by(PAGE as usize) {
@@ -193,7 +194,8 @@ async fn salvage(from: &OpenFile, position: u64, length: u32) -> IoResult<Bytes>
     Ok(bytes.into())
 }
 
-/// As [`copy`], from a store into a file that was copied ahead. What has the same bytes stays. The store compares hashes, so nothing is fetched for that.
+/// As [`copy`], but from a store into a file that may have been copied ahead. The prefix that both share stays. The
+/// store compares hashes, so that prefix is not downloaded.
 pub(super) async fn bring(store: &Io, to: &Io, path: &str) -> Result<(), ResyncError> {
     let place = layout::in_copy(layout::TOPICS_NEW, path);
     let Some((own, length)) = OpenFile::open(to, &place).await.map_err(ResyncError::Copy)? else {
@@ -208,7 +210,8 @@ pub(super) async fn bring(store: &Io, to: &Io, path: &str) -> Result<(), ResyncE
     to.force(own.file).await.map_err(ResyncError::Copy)
 }
 
-/// For how many bytes a file on a disk, of this `length`, begins as one in the store does, of the length `wanted`.
+/// The length of the prefix that a file in the store (`from`, of `wanted` bytes) shares with a file on a disk (`own`,
+/// of `length` bytes), compared in whole reads.
 pub(super) async fn common_length(
     from: &OpenFile,
     own: &OpenFile,
@@ -252,14 +255,15 @@ pub(super) async fn link_by_index(first: &Io, store: &Io, path: &str) -> Result<
     Ok(is_same)
 }
 
-/// Takes a file over from the old files of the copy, if it has the same bytes. Then nothing has to be written.
+/// Links one of the copy's old files into `topics.new`, if it has the same bytes as in the primary. Then nothing has to
+/// be written.
 ///
-/// The same bytes can be read from a file whose force has failed, although the disk does not have them. So a directory must have the index of a segment too: it was
-/// written after a force of the whole segment had succeeded there.
+/// A file whose force has failed can return the right bytes although the disk lacks them. So a copy on a disk must also
+/// have the segment's index, which was written after a force of the whole segment had succeeded there.
 pub(super) async fn link(first: &Io, to: &Io, is_store: bool, path: &str) -> Result<bool, ResyncError> {
     if !is_store {
         let index = layout::index_of(path);
-        // A small segment has none. It is copied.
+        // A small segment has no index, so it is copied.
         let Ok(Some(content)) = read(first, &index).await else { return Ok(false) };
         if read(to, &index).await != Ok(Some(content)) {
             return Ok(false);
@@ -272,7 +276,8 @@ pub(super) async fn link(first: &Io, to: &Io, is_store: bool, path: &str) -> Res
     to.call(link).await.map(|_| true).map_err(ResyncError::Copy)
 }
 
-/// Whether a file has the same bytes in both directories. Then it is forced in the copy: a person may have copied it there a moment ago.
+/// Whether a file has the same bytes in both directories. If so, forces it in a copy on a disk: a person may have
+/// copied it there a moment ago.
 async fn is_same(first: &Io, to: &Io, is_store: bool, path: &str) -> Result<bool, ResyncError> {
     let one = OpenFile::open(first, path).await.map_err(ResyncError::First)?;
     let other = OpenFile::open(to, path).await.map_err(ResyncError::Copy)?;
@@ -285,7 +290,7 @@ async fn is_same(first: &Io, to: &Io, is_store: bool, path: &str) -> Result<bool
             true => to.compare(other.file, position, bytes).await,
             false => to.read(other.file, position, to.scaled(READ_BYTES) as u32).await.map(|other| other == bytes),
         };
-        // What the copy can't read is written anew.
+        // A file that the copy can't read is written again.
         if read == 0 || is_same != Ok(true) {
             return Ok(false);
         }
@@ -303,7 +308,8 @@ async fn read(io: &Io, path: &str) -> IoResult<Option<Bytes>> {
     io.read(opened.file, 0, length.min(FILE_BYTES_MAX as u64) as u32).await.map(Some)
 }
 
-/// If new topics were about to take the place of the old ones, the old ones stay. Returns what is in the directory.
+/// Undoes an interrupted exchange of `topics` and `topics.new`, so that the old topics stay. Returns the entries of the
+/// data directory.
 pub(super) async fn finish_exchange(io: &Io) -> IoResult<Vec<DirEntry>> {
     let entries = io.list(layout::DATA).await?;
     let has = |name: &str| entries.iter().any(|entry| entry.name == name);
