@@ -16,22 +16,22 @@ use alloc::vec::Vec;
 
 pub(crate) struct Agreement {
     writer: u64,
-    /// What the operator has given this machine.
+    /// This machine's own configuration, without held values.
     config: Rc<Config>,
     own: SettingValues,
     held: SettingValues,
-    /// Those of the predecessor, while `held` needs them.
+    /// The predecessor's users. They are in effect while `held` contains [`USERS`].
     held_users: Users,
     accepted: BTreeMap<String, [String; 2]>,
-    /// As it said last. Empty: it was not heard, or is of a version that says nothing.
+    /// The standby's settings, as it last reported them. Empty: the standby was not heard, or its version reports none.
     standby: SettingValues,
     /// See [`SettingsFile::partner`].
     partner: Vec<String>,
 }
 
 impl Agreement {
-    /// For a start. `file`: what the last primary has left. `heard`: what that has said last on the link, which is
-    /// newer if it had lost the store.
+    /// Builds the agreement when a primary starts. `file`: the settings that the last primary stored. `heard`: those
+    /// that it last sent on the link, which are newer if it had lost the store.
     pub(super) fn new(config: Rc<Config>, writer: u64, file: SettingsFile, heard: SettingValues) -> Agreement {
         let SettingsFile { writer: last_writer, mut values, held, accepted, users, partner } = file;
         let mut agreement = Agreement {
@@ -54,7 +54,8 @@ impl Agreement {
         agreement
     }
 
-    /// Holds those of these values that keep more than the ones in effect.
+    /// Holds each of `values` that keeps more than the value in effect, unless the operator has accepted that
+    /// difference.
     fn hold(&mut self, values: SettingValues) {
         let in_effect = self.values();
         for (name, value) in values {
@@ -106,7 +107,8 @@ impl Agreement {
         }
     }
 
-    /// Returns whether that is news. A partner of an earlier version names no addresses.
+    /// Records the other machine's link addresses, and returns whether they have changed. An earlier version sends no
+    /// addresses, and then the old ones stay.
     pub(super) fn note_partner(&mut self, link_addresses: &[String]) -> bool {
         let is_news = !link_addresses.is_empty() && self.partner != link_addresses;
         if is_news {
@@ -119,8 +121,8 @@ impl Agreement {
         self.held.contains_key(USERS)
     }
 
-    /// Held users follow the standby's, because that has the only file in which the operator can remove one. Returns
-    /// whether they have changed.
+    /// Replaces held users with the standby's, because the standby has the only file in which the operator can remove a
+    /// user. Returns whether the held users have changed.
     pub(super) fn follow_users(&mut self, users: &Users) -> bool {
         let is_news = self.holds_users() && self.held_users != *users;
         if is_news {
@@ -137,12 +139,12 @@ impl Agreement {
         self.hold(held);
     }
 
-    /// Returns whether that is news.
+    /// Marks this machine's certificate as expired once it is. Returns whether this call has marked it.
     pub(super) fn note_expiry(&mut self, wall_ms: i64) -> bool {
         compared::note_expiry(&mut self.own, &self.config, wall_ms)
     }
 
-    /// The standby has these settings now.
+    /// Records the standby's current settings, and stops holding each setting on which both machines now agree.
     pub(super) fn compare(&mut self, standby: SettingValues) {
         self.standby = standby;
         for (name, own) in &self.own {
@@ -161,7 +163,7 @@ impl Agreement {
         }
     }
 
-    /// Those of both machines. `None`: the machines don't have the same users.
+    /// The password digests of both machines, sorted. `None`: the machines have no users, or not the same ones.
     fn passwords(&self) -> Option<[String; 2]> {
         let both = sorted(self.own.get(PASSWORDS)?, self.standby.get(PASSWORDS)?);
         (self.own.get(USERS) == self.standby.get(USERS)).then_some(both)

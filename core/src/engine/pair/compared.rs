@@ -15,21 +15,21 @@ use siphasher::sip::SipHasher24;
 
 /// The names and rights of the users.
 pub(super) const USERS: &str = "users";
-/// The hashes of their passwords.
+/// The hashes of the users' passwords.
 pub(super) const PASSWORDS: &str = "passwords";
 const CERTIFICATE: &str = "tls-cert";
 pub(super) const CLIENT_AUTHORITIES: &str = "tls-client-ca";
-/// The value of these if the machine has none.
+/// The value of `users`, `tls-cert` or `tls-client-ca` on a machine that has none.
 pub(super) const NONE: &str = "none";
 
 /// A setting in which the machines of a pair differ.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Difference {
-    /// Its flag without the dashes, or `passwords`.
+    /// The setting's flag without the dashes, or `passwords`.
     pub setting: String,
-    /// It needs no operator.
+    /// Whether the difference is accepted, so that the operator need not act.
     pub is_accepted: bool,
-    /// For anybody to see: it has no secret, and names no user.
+    /// A description that anybody may see: it has no secret, and names no user.
     pub description: String,
 }
 
@@ -54,20 +54,20 @@ pub(super) fn values_of(config: &Config) -> SettingValues {
     values
 }
 
-/// A certificate that was renewed on one machine only is no difference until the other one has expired. Returns
-/// whether that is news.
+/// Marks the certificate in `values` as expired once it is, and returns whether this call has marked it. So a
+/// certificate that was renewed on one machine only is no difference until the other machine's has expired.
 pub(super) fn note_expiry(values: &mut SettingValues, config: &Config, wall_ms: i64) -> bool {
     const EXPIRED: &str = "expired";
     config.process.certificate_ends_ms.is_some_and(|end_ms| wall_ms > end_ms)
         && values.insert(CERTIFICATE.into(), EXPIRED.into()).is_none_or(|before| before != EXPIRED)
 }
 
-/// Its flag, unless it shares that.
+/// The name under which a topic's setting is compared: its flag, or its own name if several settings share the flag.
 pub(super) fn name_of(row: &Definition) -> &'static str {
     if SETTINGS.iter().filter(|other| other.flag == row.flag).count() > 1 { row.name } else { row.flag }
 }
 
-/// For the link.
+/// Renders the values for a message of the link.
 pub(super) fn render(values: &SettingValues) -> String {
     Vec::from_iter(values.iter().map(|(name, value)| format!("{name}={value}"))).join(" ")
 }
@@ -77,7 +77,8 @@ pub(super) fn parse(text: &str) -> SettingValues {
     pairs.map(|(name, value)| (name.into(), value.into())).collect()
 }
 
-/// `standby`: `None` if it is not known, or the same. `held`: the value of a predecessor that is in effect.
+/// Describes a difference for the operator. `standby`: the standby's value, or `None` if that is unknown or equals the
+/// primary's. `held`: the predecessor's value, if it is in effect.
 pub(super) fn describe(name: &str, primary: &str, standby: Option<&str>, held: Option<&str>) -> String {
     let own = show(name, primary);
     let mut text = match standby.map(|value| show(name, value)) {

@@ -8,14 +8,14 @@ use crate::engine::effect::{IoError, IoErrorKind};
 use crate::engine::io::IoResult;
 use crate::engine::units::Instant;
 
-/// How often each probe runs. That of the store is a paid request.
+/// How often the store and the disk are probed. Each probe of the store is a paid request.
 const STORE_MS: u64 = 30_000;
 const DISK_MS: u64 = 3_000;
 /// How soon the store is probed again after a failure.
 const STORE_RETRY_MS: u64 = 3_000;
-/// The disk hangs if its probe takes longer.
+/// The disk counts as hung once its probe has run for this long.
 const HANGS_MS: u64 = 4_000;
-/// The disk is probed at once when the mirror lacks so much more.
+/// The disk is probed at once when the mirror's lag has grown by more than this since the last probe.
 const LAG_STEP_BYTES: u64 = 1 << 20;
 
 /// The last results of both probes.
@@ -23,16 +23,16 @@ const LAG_STEP_BYTES: u64 = 1 << 20;
 pub(super) struct Fitness {
     store: Probe,
     disk: Probe,
-    /// For how many bytes beyond the mirror the last probe of the disk has asked.
+    /// The mirror's lag for which the last probe of the disk requested free space. `None`: it requested none.
     lag_bytes: Option<u64>,
 }
 
 #[derive(Default)]
 struct Probe {
-    /// `None`: it is due.
+    /// When the last probe began. `None`: none has begun, so one is due.
     begun: Option<Instant>,
     is_running: bool,
-    /// `None`: none has ended.
+    /// The result of the last probe. `None`: none has ended.
     result: Option<IoResult<()>>,
 }
 
@@ -55,7 +55,8 @@ impl Probe {
 }
 
 impl Fitness {
-    /// Returns whether the caller is to probe the store now. `is_wanted`: even if the last probe is recent.
+    /// Returns whether the caller is to probe the store now. `is_wanted`: a takeover waits for the result, so the
+    /// shorter interval applies.
     pub(super) fn begin_store_probe(&mut self, now: Instant, is_wanted: bool) -> bool {
         let is_urgent = is_wanted || self.store.error().is_some();
         self.store.begin_after(now, if is_urgent { STORE_RETRY_MS } else { STORE_MS })
@@ -65,10 +66,11 @@ impl Fitness {
         self.store.end(result);
     }
 
-    /// Returns whether the caller is to probe the disk now. `lag_bytes`: what the mirror may lack. `None`: the probe
-    /// asks for no room.
+    /// Returns whether the caller is to probe the disk now. `lag_bytes`: how much the mirror may lack, or `None` if the
+    /// probe requests no free space.
     pub(super) fn begin_disk_probe(&mut self, now: Instant, lag_bytes: Option<u64>) -> bool {
-        // The result of the last one does not hold for much more, nor its failure for less.
+        // The last probe's success says nothing about a much larger lag, and its lack of space nothing about a smaller
+        // one.
         let has_changed = match (lag_bytes, self.lag_bytes) {
             (Some(lag), Some(before)) if self.lacks_room() => lag < before,
             (Some(lag), Some(before)) => lag > before + LAG_STEP_BYTES,
@@ -93,7 +95,7 @@ impl Fitness {
         self.disk.error().is_some_and(|error| error.kind == IoErrorKind::NoSpace)
     }
 
-    /// Why a takeover would fail. Anybody may see these sentences.
+    /// Why a takeover would fail. Anybody may see these messages.
     pub(super) fn obstacle(&self, now: Instant) -> Option<&'static str> {
         if self.disk.is_running && self.disk.begun.is_some_and(|begun| now.ms_since(begun) >= HANGS_MS) {
             Some("the standby's disk hangs")
@@ -108,7 +110,7 @@ impl Fitness {
         }
     }
 
-    /// The error behind [`Fitness::obstacle`], for the standby's own output.
+    /// The error that causes [`Fitness::obstacle`], for the standby's own output.
     pub(super) fn error(&self) -> Option<&IoError> {
         self.disk.error().or(self.store.error())
     }

@@ -8,26 +8,27 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use base64::prelude::{BASE64_STANDARD, Engine};
 
-/// How many requests are on their way at most (P13).
+/// The most forwarded requests that can be in flight (P13).
 pub(super) const REQUESTS_MAX: usize = 16;
 
 /// A request of one of the standby's clients.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct ForwardedRequest {
-    /// As whom the client has signed in. Empty: it has not.
+    /// The user as whom the client has signed in. Empty: the client has not signed in.
     pub(super) user: String,
     pub(super) peer: String,
-    /// What to send on a new connection.
+    /// The bytes that the primary is to handle as the input of a new connection.
     pub(super) input: Vec<u8>,
 }
 
-/// Each request has a random id.
+/// The part of a link message that carries forwarded requests and their responses. Each request has a random id.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Forwarding {
     /// The sender is a primary that takes requests.
     pub(super) is_offered: bool,
     pub(super) requests: Vec<(u128, ForwardedRequest)>,
-    /// All that the connection has got. Empty: it was closed instead.
+    /// For each finished request, all that the primary has sent on its connection. Empty: the connection was closed
+    /// instead.
     pub(super) outputs: Vec<(u128, Vec<u8>)>,
 }
 
@@ -44,7 +45,7 @@ impl Forwarding {
         text
     }
 
-    /// Reads its lines in a whole message. `None`: one has a wrong value.
+    /// Parses the lines for forwarding out of a whole link message. `None`: one of them has an invalid value.
     pub(super) fn parse(message: &[u8]) -> Option<Forwarding> {
         let bytes = |word: &str| BASE64_STANDARD.decode(word).ok();
         let text = |word: &str| String::from_utf8(bytes(word)?).ok();

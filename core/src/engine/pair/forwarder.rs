@@ -11,14 +11,14 @@ use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-/// A request waits so long for its response: less than the 30 s after which Kafka's clients give up.
+/// How long a request waits for its response: less than the 30 s after which Kafka's clients give up.
 const RESPONSE_MS: u64 = 25_000;
-/// And so long if no primary serves, as just after a switch-over.
+/// How long a request waits while no primary serves, as just after a switch-over.
 const FIND_PRIMARY_MS: u64 = 5_000;
 
 #[derive(Default)]
 pub(crate) struct Forwarder {
-    /// The primary takes requests, as it said last. An earlier version does not.
+    /// Whether the primary accepts forwarded requests, as it last reported. An earlier version does not.
     is_offered: bool,
     open: BTreeMap<OperationId, OpenRequest>,
 }
@@ -30,11 +30,11 @@ struct OpenRequest {
     output: Option<Vec<u8>>,
 }
 
-/// How far a request can get now.
+/// Whether a request can reach the primary now.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum LinkAvailability {
     Open,
-    /// No primary is heard that serves.
+    /// The standby hears no primary that serves.
     Interrupted,
     /// The standby is about to end.
     Ended,
@@ -71,7 +71,8 @@ impl Forwarder {
 
     pub(super) fn take_in(&mut self, now: Instant, heard: &mut Forwarding) {
         self.is_offered = heard.is_offered;
-        // Their clients have gone. The others have had their turn at the deadline.
+        // Drop requests that are long overdue: their clients have gone. A request whose client still waits is removed
+        // at its deadline.
         self.open.retain(|_, open| now < open.deadline.after_ms(FIND_PRIMARY_MS));
         for (id, output) in heard.outputs.drain(..) {
             if let Some(open) = self.open.values_mut().find(|open| open.id == id) {

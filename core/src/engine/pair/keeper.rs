@@ -29,10 +29,10 @@ use alloc::vec::Vec;
 use core::mem;
 use siphasher::sip::SipHasher24;
 
-/// How often the file is read, and written again if it is damaged. One that can't be read would block new copies.
+/// How often the settings file is read, and written again if it is damaged. An unreadable one would block new copies.
 const CHECK_MS: u64 = 30_000;
 
-/// What a primary knows of the one before it, until it has read the file.
+/// What a primary knows of its predecessor before it has read the settings file.
 #[derive(Clone)]
 pub(crate) struct PredecessorInfo {
     writer: u64,
@@ -42,11 +42,12 @@ pub(crate) struct PredecessorInfo {
 
 impl PredecessorInfo {
     pub(super) fn new(set: LogId, heard: String, link_addresses: Vec<String>) -> PredecessorInfo {
-        // The id itself is a secret.
+        // The file gets only a hash, because the id is the link's secret.
         PredecessorInfo { writer: SipHasher24::new().hash(&set), heard, link_addresses }
     }
 
-    /// The first step of a start: recovery already forgets by these settings.
+    /// Reads the settings file. This is the first step of a start, because recovery already forgets state according to
+    /// these settings.
     pub(crate) async fn read(self, io: &Io, config: Rc<Config>) -> Agreement {
         let file = match read_whole(io, layout::SETTINGS).await {
             Ok(None) => Some(SettingsFile::default()),
@@ -68,22 +69,23 @@ impl PredecessorInfo {
     }
 }
 
-/// The last step of a start. A full disk must not prevent that (P11): [`SettingsKeeper`] tries again.
+/// Writes the settings file, as the last step of a start. A full disk must not prevent the start (P11):
+/// [`SettingsKeeper`] tries again.
 pub(crate) async fn store_at_start(io: &Io, agreement: &Agreement) -> Result<(), StorageError> {
     store(io, agreement.file().render()).await.or_else(StorageError::unless_full)
 }
 
 pub(crate) struct SettingsKeeper {
     agreement: Agreement,
-    /// The standby's settings that were compared last. `None`: the next ones are news.
+    /// The standby's settings that were compared last. `None`: the next ones are compared even if they are unchanged.
     compared: Option<String>,
-    /// The configuration in effect is no longer the agreement's.
+    /// The agreement's configuration has changed, and the broker has not yet taken it.
     has_new_config: bool,
-    /// One at a time. It ends with the operations that have waited for it.
+    /// The task that writes the file; only one runs at a time. It returns the operations that waited for that write.
     tasks: Tasks<(Vec<OperationId>, Result<(), StorageError>)>,
-    /// The operations that wait for the next write.
+    /// The operations that have accepted the differences, and wait for the next write of the file.
     accepting: Vec<OperationId>,
-    /// When the last write began. `None`: one is due.
+    /// When the last write of the file began. `None`: a write is due.
     stored: Option<Instant>,
 }
 
@@ -101,20 +103,20 @@ impl SettingsKeeper {
         keeper
     }
 
-    /// The configuration to go by from now on, once after each change.
+    /// Returns the configuration to put into effect, once after each change.
     pub(crate) fn take_config(&mut self) -> Option<Config> {
         mem::take(&mut self.has_new_config).then(|| self.agreement.config())
     }
 
-    /// What the operator has given this machine.
+    /// This machine's own configuration, without held values.
     pub(crate) fn own_config(&self) -> &Config {
         self.agreement.own_config()
     }
 
-    /// Returns the configuration to go by.
+    /// Called when the operator has changed this machine's settings. Returns the configuration to put into effect.
     pub(super) fn reconfigure(&mut self, cx: &mut Context, link: &mut Link, own: Config) -> Config {
         self.agreement.reconfigure(own);
-        // Only a standby that speaks now can end a hold.
+        // Only a new message from the standby can end a hold, so the next one is compared in any case.
         self.compared = None;
         self.changed(cx, link);
         self.agreement.config()
@@ -124,7 +126,7 @@ impl SettingsKeeper {
         self.agreement.holds_users()
     }
 
-    /// The standby has named its settings.
+    /// Handles the settings, users and link addresses in a message from the standby.
     pub(super) fn heard(&mut self, cx: &mut Context, link: &mut Link, standby: &LinkMessage) {
         let settings = standby.settings.as_str();
         let has_new_users = standby.users.as_ref().is_some_and(|users| self.agreement.follow_users(users));
@@ -140,7 +142,8 @@ impl SettingsKeeper {
         }
     }
 
-    /// Takes effect at once, because a removal may have to make room. It is answered when the copies have it.
+    /// Accepts all differences. This takes effect at once, because removing messages may be needed to free disk space.
+    /// The operation is answered when the copies have the new settings file.
     pub(super) fn accept(&mut self, cx: &mut Context, link: &mut Link, op: &Operation) {
         let open = self.agreement.differences().into_iter().filter(|difference| !difference.is_accepted);
         let settings = Vec::from_iter(open.map(|difference| difference.setting)).join(",");
@@ -183,7 +186,7 @@ impl SettingsKeeper {
                                     and repeat it";
                     cx.outbox.refuse(operation, RequestError::new(Code::DiskFull, sentence));
                 }
-                // The halt answers it.
+                // The broker's halt answers the operation.
                 Err(StorageError::Halt(_)) => {}
             }
         }

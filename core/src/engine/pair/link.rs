@@ -17,13 +17,13 @@ use crate::engine::units::Instant;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-/// The other broker counts as linked for so long after a message. The standby asks four times a second.
+/// How long the other broker counts as linked after its last message. The standby sends four messages a second.
 pub(super) const LINKED_MS: u64 = 2_000;
 
 /// An obstacle that both sides can see.
 pub(super) const STILL_COPYING: &str = "the standby is still copying from the store";
 
-/// With whom the backend is to keep a connection.
+/// The peer to which the backend is to keep a connection.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LinkTarget {
     /// Both sides must have this secret. It is the id of the primary's directories, which the standby reads in the
@@ -38,17 +38,17 @@ pub struct LinkTarget {
 pub struct PairStatus {
     /// Whether this broker is the one that serves.
     pub is_primary: bool,
-    /// Where clients reach the other one, as it said last. Empty: it has not been heard.
+    /// Where clients reach the other broker, as it last reported. Empty: it has not been heard.
     pub partner: String,
-    /// Whether the two hear each other.
+    /// Whether the two brokers hear each other.
     pub is_linked: bool,
     /// Why no switch-over or quick takeover could happen now. Empty: it could.
     pub obstacle: String,
     /// How many messages this machine has set aside.
     pub set_aside: u64,
-    /// The same for the other one, as it said last.
+    /// How many messages the other machine has set aside, as it last reported.
     pub partner_set_aside: u64,
-    /// The settings in which the two differ, or in which the primary goes by its predecessor.
+    /// The settings in which the two machines differ, or in which the primary holds its predecessor's value.
     pub differences: Vec<Difference>,
 }
 
@@ -65,20 +65,20 @@ pub(crate) struct Link {
     last: Option<(LinkMessage, Instant)>,
     /// See [`LinkMessage::settings`].
     pub(super) settings: String,
-    /// A standby's, from which those are made.
+    /// On a standby: its own settings, from which `settings` is rendered.
     values: SettingValues,
-    /// A standby's.
+    /// On a standby: its own users, which it sends to a primary that holds users.
     users: Option<Users>,
-    /// The primary finds them, and the standby has what that said last.
+    /// The settings that differ. The primary computes this list, and the standby keeps the last one that it received.
     differences: Vec<Difference>,
-    /// The last message, without the lines of forwarding.
+    /// The last message that this broker has sent, without the lines for forwarded requests.
     said: Vec<u8>,
     pub(crate) forwarder: Forwarder,
     pub(crate) proxy: Proxy,
 }
 
 impl Link {
-    /// Returns a message that has come.
+    /// Handles an event of the link. Returns the other broker's message, if the event carries a valid one.
     pub(super) fn take_in(&mut self, now: Instant, event: LinkEvent) -> Option<LinkMessage> {
         match event {
             LinkEvent::Connected { own_address } => self.own_address = own_address,
@@ -110,14 +110,14 @@ impl Link {
         self.outbox = Some([&self.said, forwarding.render().as_bytes()].concat());
     }
 
-    /// A response does not wait until the standby asks again.
+    /// Sends new responses to forwarded requests at once, without waiting for the standby's next message.
     pub(crate) fn say_new_outputs(&mut self) {
         if self.proxy.take_news() {
             self.say_again();
         }
     }
 
-    /// For a standby: has the primary answer a request. `is_ending`: it has made its decision.
+    /// On a standby: forwards a request to the primary. `is_ending`: the standby has made its decision.
     pub(crate) fn forward(&mut self, cx: &Context, op: &Operation, input: &[u8], is_ending: bool) -> HandlerResult {
         let way = match self.partner(cx.now()) {
             _ if is_ending => LinkAvailability::Ended,
@@ -132,14 +132,15 @@ impl Link {
         result
     }
 
-    /// For a standby: its configuration is new.
+    /// Called on a standby when its configuration is set or has changed.
     pub(crate) fn note_config(&mut self, cx: &Context) {
         (self.values, self.users) = (compared::values_of(&cx.config), cx.config.users.clone());
         compared::note_expiry(&mut self.values, &cx.config, cx.io.now().wall_ms);
         self.settings = compared::render(&self.values);
     }
 
-    /// For a standby, after an event of the link.
+    /// Called on a standby after each event of the link. Checks whether its certificate has expired, and adopts the
+    /// primary's list of differences.
     pub(crate) fn note_differences(&mut self, cx: &Context) {
         if compared::note_expiry(&mut self.values, &cx.config, cx.io.now().wall_ms) {
             self.settings = compared::render(&self.values);
@@ -155,7 +156,8 @@ impl Link {
         self.differences.iter().any(|difference| difference.setting == compared::USERS)
     }
 
-    /// Tells the operator what is new in them.
+    /// Replaces the list of differences. Reports each new one that is not accepted, and reports when no such one is
+    /// left.
     pub(super) fn set_differences(&mut self, cx: &Context, differences: Vec<Difference>) {
         let text = |text: &str| FieldValue::Text(text.into());
         for new in differences.iter().filter(|it| !it.is_accepted && !self.differences.contains(it)) {
@@ -168,7 +170,8 @@ impl Link {
         self.differences = differences;
     }
 
-    /// What is known of another primary does not count.
+    /// Sets the link's target. If the key changes, the last message and the unsent one are dropped, because they belong
+    /// to another primary.
     pub(super) fn aim(&mut self, target: Option<LinkTarget>) {
         if self.target.as_ref().map(|old| old.key) != target.as_ref().map(|new| new.key) {
             (self.last, self.outbox) = (None, None);
@@ -185,7 +188,7 @@ impl Link {
         self.last.as_ref().map(|(_, at)| now.ms_since(*at))
     }
 
-    /// The last message, if it is recent.
+    /// The other broker's last message, if that is recent and does not say that the broker has stopped.
     pub(super) fn partner(&self, now: Instant) -> Option<&LinkMessage> {
         self.last().filter(|last| last.state != PeerState::Stopped && self.quiet_ms(now) < Some(LINKED_MS))
     }

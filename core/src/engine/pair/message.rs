@@ -14,20 +14,20 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-/// What the sender does.
+/// The state of the broker that sends a message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) enum PeerState {
-    /// It has the data, and does not serve yet.
+    /// The sender has the data, and does not serve yet.
     #[default]
     Starting,
     Serving,
-    /// It has stopped, and the store has everything.
+    /// The sender has stopped to hand over, and the store has everything.
     Released,
-    /// It can't go on with its disk.
+    /// The sender has halted, because it can't go on with its disk.
     Halted,
     Standby,
     TakingOver,
-    /// It has stood by, and its process ends.
+    /// The sender was the standby, and its process is ending.
     Stopped,
 }
 
@@ -46,42 +46,43 @@ pub(super) struct LinkMessage {
     pub(super) state: PeerState,
     /// Where clients reach the sender: `host:port`.
     pub(super) address: String,
-    /// How many messages it has set aside.
+    /// How many messages the sender has set aside.
     pub(super) set_aside: u64,
     /// Why no takeover or switch-over could happen now. Empty: it could.
     pub(super) obstacle: String,
     /// The standby's clock when it sent its message. The primary repeats it in the answer.
     pub(super) asked_ns: u64,
-    /// That of the topics which the sender knows.
+    /// The version of the list of topics that the sender has.
     pub(super) topics_version: u64,
     /// From the standby: the features of the format that it knows.
     pub(super) features: Vec<String>,
     /// From the primary: for how long its disk has hung.
     pub(super) stalled_ms: u64,
-    /// From the primary: how much it has sent to the store since it was complete. `None`: it is not.
+    /// From the primary: how many bytes it has uploaded to the store. `None`: its copy in the store is not complete.
     pub(super) uploaded_bytes: Option<u64>,
-    /// From the primary. See [`Alive::takeovers`](crate::engine::format::alive::PairHeartbeat::takeovers).
+    /// From the primary. See [`PairHeartbeat::takeovers`](crate::engine::format::alive::PairHeartbeat::takeovers).
     pub(super) takeovers: u32,
-    /// From the primary: [`Health::store_run`](crate::engine::copies::PrimaryHealth::store_run), or 0 while the store is not
-    /// complete. The standby repeats the one at which its last update of the mirror began. `None`: an earlier release.
+    /// From the primary: [`PrimaryHealth::store_run`](crate::engine::copies::PrimaryHealth::store_run), or 0 while its
+    /// copy in the store is not complete. From the standby: the primary's value when the last update of the mirror
+    /// began. `None`: the sender is of an earlier release.
     pub(super) store_run: Option<u64>,
     /// From the primary: the store has kept this stamp.
     pub(super) stored: Option<UploadStamp>,
-    /// From the standby: the files of which that update has found parts to be lost in the store.
+    /// From the standby: the files that its last update of the mirror has found to have lost parts in the store.
     pub(super) lost: Vec<String>,
     /// From the standby: it will not take over now, so a primary that has handed over is to go on.
     pub(super) declines: bool,
-    /// The settings that the sender goes by (`compared.rs`). Empty: it is starting, or of an earlier version.
+    /// The settings in effect on the sender (`compared.rs`). Empty: the sender is starting, or of an earlier version.
     pub(super) settings: String,
     /// From the standby: where it listens for the link.
     pub(super) link_addresses: Vec<String>,
     /// From the primary: it has no users of its own, and goes by those of the other machine.
     pub(super) holds_users: bool,
-    /// From the standby to such a primary.
+    /// From the standby: its users, if the primary has set `holds_users`.
     pub(super) users: Option<Users>,
-    /// From the primary.
+    /// From the primary: the settings in which the two machines differ.
     pub(super) differences: Vec<Difference>,
-    /// From the primary, if the standby has another version.
+    /// From the primary: its topics, if the standby has another `topics_version`.
     pub(super) topics: Option<TopicList>,
 }
 
@@ -90,9 +91,9 @@ pub(super) struct LinkMessage {
 pub(crate) struct TopicList {
     pub(crate) cluster_id: u128,
     pub(crate) leader_epoch: u32,
-    /// By their escaped names. `None`: it is not served, because it is damaged.
+    /// The topics by their escaped names. `None`: the topic is damaged, and so not served.
     pub(crate) rows: BTreeMap<Arc<str>, Option<TopicRow>>,
-    /// The standby signs them in, and tells them of the topics that they may see.
+    /// The provisioned users. The standby signs them in, and lists the topics that they may see.
     pub(crate) provisioned: UserRegistry,
 }
 
@@ -150,7 +151,7 @@ impl LinkMessage {
         text.into_bytes()
     }
 
-    /// `None`: a known line has a wrong value.
+    /// Parses a message. `None`: a known line has an invalid value.
     pub(super) fn parse(bytes: &[u8]) -> Option<LinkMessage> {
         let (mut message, mut users) = (LinkMessage::default(), None);
         for (name, value) in core::str::from_utf8(bytes).ok()?.lines().filter_map(|line| line.split_once(' ')) {

@@ -53,7 +53,7 @@ pub(super) async fn set_aside_if_foreign(home: &Io, store: &Io, succession: &Suc
     home.force_dir(layout::DATA).await
 }
 
-/// Whether a store with this history has gone on from what was mirrored.
+/// Whether a store with the history `stored` descends from the mirror with the history `mirrored`.
 fn descends(stored: &History, mirrored: &History) -> bool {
     let has_common_epoch = stored.epochs.iter().any(|epoch| mirrored.epochs.iter().any(|it| it.is(epoch)));
     // A history can be lost, and it forgets old epochs.

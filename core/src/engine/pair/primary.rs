@@ -26,38 +26,40 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::mem;
 
-/// A primary that has served for so long ends a row of takeovers. This grows as the standby's waits do.
+/// Once a primary has served for this long, the count of takeovers in a row is reset. This time grows by the same
+/// factor as the standby's waits.
 const SETTLED_MS: u64 = 60_000;
 
-/// The other machine usually needs less to become the standby. So long it is not missed.
+/// How long a new primary expects the other machine to return as its standby, which usually takes less. Until then the
+/// standby does not count as missing.
 const RETURN_MS: u64 = 10_000;
 
 pub(crate) struct Primary {
     pub(super) link: Link,
     link_addresses: Vec<String>,
     node: i32,
-    /// Where clients have reached the primary before this one. Empty: there was none.
+    /// The address at which clients reached the previous primary. Empty: there was none.
     predecessor: String,
     /// The directory of `--data`, if the broker serves from another one.
     home: Option<CopyId>,
     /// How many takeovers in a row have led to this broker, and when it first served.
     takeovers: u32,
     serves_since: Option<Instant>,
-    /// As it was at the last message or heartbeat.
+    /// The health of this broker's disk and store at the last link message or heartbeat.
     health: PrimaryHealth,
     /// How often the topics have changed.
     topic_changes: u32,
     /// The connections whose last Metadata named no standby.
     told_alone: BTreeSet<ConnectionId>,
-    /// Counts what is set aside.
+    /// The task that counts the messages that are set aside.
     tasks: Tasks<IoResult<u64>>,
     has_counted: bool,
-    /// What the operator was told last.
+    /// The obstacle that was last reported to the operator. Empty: the pair was reported as ready.
     reported: Option<String>,
     /// The operator has ordered a switch-over, so the process goes on as the standby.
     is_switching: bool,
     pub(crate) inheritance: PredecessorInfo,
-    /// `None` until the start has ended.
+    /// Keeps the settings that this primary goes by. `None` until the start has ended.
     pub(crate) keeper: Option<SettingsKeeper>,
 }
 
@@ -86,14 +88,14 @@ impl Primary {
         }
     }
 
-    /// The start has ended, and goes by this.
+    /// Called when the start has ended. `agreement` has the settings that the start went by.
     pub(crate) fn started(&mut self, cx: &mut Context, agreement: Agreement) {
         self.keeper = Some(SettingsKeeper::new(cx, &mut self.link, agreement));
         self.link.proxy.is_offered = true;
         cx.leader_lease.extend(cx.now().after_ms(TAKEOVER_AFTER_MS_MIN));
     }
 
-    /// The operator has changed this machine's settings. Returns those to go by.
+    /// Called when the operator has changed this machine's settings. Returns the configuration to put into effect.
     pub(crate) fn reconfigure(&mut self, cx: &mut Context, own: Config) -> Config {
         self.keeper.as_mut().expect("it serves").reconfigure(cx, &mut self.link, own)
     }
@@ -107,7 +109,7 @@ impl Primary {
         &self.link.proxy
     }
 
-    /// Call this before each heartbeat. Returns what that is to say.
+    /// Call this before each heartbeat. Returns the heartbeat's content.
     pub(crate) fn heartbeat(&mut self, cx: &mut Context, health: PrimaryHealth) -> PairHeartbeat {
         self.health = health;
         let serves_since = *self.serves_since.get_or_insert(cx.now());
@@ -159,7 +161,8 @@ impl Primary {
     ) -> BTreeSet<ConnectionId> {
         let Some(standby) = self.link.take_in(cx.now(), event) else { return BTreeSet::new() };
         self.health = health;
-        // Without the store it could not find that out, and its clients would stay.
+        // A primary whose store or disk fails could not learn from the store that it is fenced, and its clients would
+        // stay.
         if standby.state == PeerState::TakingOver && !(health.is_store_complete && health.stalled_ms == 0) {
             cx.halt_with(Halt { kind: HaltKind::Superseded, reason: "the standby takes over".into() });
         }
@@ -214,7 +217,7 @@ impl Primary {
         }
     }
 
-    /// The files of which the standby has found parts to be lost, since the store was last made.
+    /// The files that the standby has found to have lost parts in the store, since the store's copy was last rebuilt.
     pub(crate) fn lost_in_store(&self, cx: &Context) -> &[String] {
         let is_current = |standby: &&LinkMessage| standby.store_run == Some(self.health.store_run);
         self.standby(cx).filter(is_current).map_or(&[], |standby| &standby.lost)
@@ -244,7 +247,7 @@ impl Primary {
     pub(crate) fn describe(&mut self, cx: &Context, connection: ConnectionId, cluster: &mut Cluster) {
         let address = match self.link.last() {
             Some(_) => self.standby(cx).map(|standby| &standby.address),
-            // It is mostly back soon, and then nobody has to be disconnected.
+            // The predecessor usually returns soon as the standby, and then no client has to be disconnected.
             None => self.is_new(cx).then_some(&self.predecessor),
         };
         cluster.leader.id = self.node;
@@ -259,7 +262,7 @@ impl Primary {
         self.told_alone.remove(&connection);
     }
 
-    /// The operator orders a switch-over. Returns the standby's address, or why that can't take over now.
+    /// The operator orders a switch-over. Returns the standby's address, or why the standby can't take over now.
     pub(crate) fn switch_over(&mut self, cx: &Context, health: PrimaryHealth) -> Result<String, String> {
         self.health = health;
         let PairStatus { obstacle, partner, .. } = self.status(cx);
@@ -277,13 +280,14 @@ impl Primary {
         self.obstacle(cx).is_empty()
     }
 
-    /// The store has everything, and says that this broker has handed over.
+    /// Called when the store has everything, and its heartbeat says that this broker has handed over.
     pub(crate) fn released(&mut self, cx: &Context) {
         self.link.report_hand_over(cx);
         self.link.say(LinkMessage { state: PeerState::Released, ..LinkMessage::default() });
     }
 
-    /// The broker can't go on with its disk, and a restart may end in the same way.
+    /// Tells the standby that this broker has halted: it can't go on with its disk, and a restart may end in the same
+    /// way.
     pub(crate) fn halted(&mut self) {
         self.link.say(LinkMessage { state: PeerState::Halted, takeovers: self.takeovers, ..LinkMessage::default() });
     }

@@ -11,14 +11,15 @@ use alloc::string::ToString;
 enum SaferDirection {
     Larger,
     Smaller,
-    /// 0 is no bound.
+    /// Larger values keep more, and 0 means no limit.
     LargerOrOff,
     /// `no` keeps old values of a key, and `yes` keeps what retention would remove. Only `with-retention` removes all
     /// that the others do.
     Compaction,
 }
 
-/// Without a default arm, so that a new setting can't be forgotten.
+/// Which values of a topic's setting keep more. `None`: the setting is never held. The match has no default arm, so
+/// that a new setting can't be forgotten.
 fn of_topic(setting: Setting) -> Option<SaferDirection> {
     use Setting::*;
     match setting {
@@ -58,7 +59,8 @@ pub(super) fn must_hold(own: &SettingValues, name: &str, value: &str) -> bool {
     }
 }
 
-/// Sets a value for which [`must_hold`] is true. Those for signing in need the predecessor's users, and are left out.
+/// Sets a value for which [`must_hold`] is true. The settings for signing in are skipped, because they need the
+/// predecessor's users.
 pub(super) fn apply(config: &mut Config, name: &str, value: &str) {
     let Ok(value) = value.parse::<u64>() else { return };
     if let Some(row) = ROWS.iter().find(|row| row.name == name) {
@@ -68,7 +70,8 @@ pub(super) fn apply(config: &mut Config, name: &str, value: &str) {
     }
 }
 
-/// For a predecessor of which nothing can be read: with these no default removes a message or a commit.
+/// The values to assume for a predecessor whose settings can't be read. With them no default removes a message or a
+/// commit.
 pub(super) fn keeping_all(config: &Config) -> SettingValues {
     use Setting::*;
     let mut values = SettingValues::from([("kafka-group-expiry".into(), "0".into())]);

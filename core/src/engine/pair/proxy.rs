@@ -10,32 +10,33 @@ use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use bytes::Bytes;
 
-/// No backend counts its connections so far.
+/// The id of the proxy's first connection. No backend's connection ids get this high.
 const FIRST_CONNECTION: u64 = 1 << 63;
-/// For all responses together (P13). They must fit into one message of the link.
+/// The limit for all responses together (P13). They must fit into one message of the link.
 const OUTPUT_BYTES_MAX: usize = 32 << 20;
 
 #[derive(Default)]
 pub(crate) struct Proxy {
-    /// The broker serves, or has served.
+    /// Whether the proxy accepts requests. True once the broker has begun to serve.
     pub(super) is_offered: bool,
     requests: BTreeMap<u128, ProxiedRequest>,
     connections: u64,
-    /// For the broker.
+    /// The events of the proxy's connections that the broker has not handled yet.
     events: VecDeque<Event>,
     has_new_output: bool,
 }
 
 struct ProxiedRequest {
-    /// `None`: the output is complete.
+    /// The connection on which the request runs. `None`: the output is complete.
     connection: Option<ConnectionId>,
-    /// How many it is to get.
+    /// How many responses make the output complete.
     responses: usize,
     output: Vec<u8>,
 }
 
 impl Proxy {
-    /// These are all requests whose responses the standby lacks.
+    /// Starts the new requests in `wanted`, and drops those that it no longer lists. `wanted` has all requests whose
+    /// responses the standby lacks.
     pub(super) fn take_in(&mut self, wanted: Vec<(u128, ForwardedRequest)>) {
         self.requests.retain(|id, running| {
             let is_wanted = wanted.iter().any(|(other, _)| other == id);
@@ -67,7 +68,7 @@ impl Proxy {
         ProxiedRequest { connection: Some(connection), responses, output: Vec::new() }
     }
 
-    /// Whether the broker can have effects for it.
+    /// Whether the proxy has requests, so that the broker may emit effects for its connections.
     #[inline]
     pub(crate) fn is_busy(&self) -> bool {
         !self.requests.is_empty()
@@ -77,7 +78,7 @@ impl Proxy {
         self.events.pop_front()
     }
 
-    /// Carries out an effect that a [`EffectInterceptor`] has kept back.
+    /// Carries out an effect that an [`EffectInterceptor`] has intercepted.
     pub(crate) fn carry_out(&mut self, effect: Effect) {
         let (connection, part) = match effect {
             Effect::Reply { connection, part: ReplyPart::Bytes(part) } => (connection, Some(part)),
@@ -109,7 +110,7 @@ impl Proxy {
     }
 }
 
-/// Stands before the backend, and keeps back the effects for a [`Proxy`].
+/// Wraps the backend, and intercepts the effects for the connections of a [`Proxy`].
 pub(crate) struct EffectInterceptor<'a> {
     pub(crate) backend: &'a mut dyn Effects,
     pub(crate) kept: Vec<Effect>,

@@ -35,13 +35,13 @@ use alloc::vec::Vec;
 /// What the store had when another broker took over from it.
 pub(super) struct StoreAtTakeover {
     pub(super) ends: BTreeMap<LogId, u64>,
-    /// That of the store now. `None`: it is damaged.
+    /// The store's current epoch history. `None`: it is damaged.
     pub(super) history: Option<History>,
 }
 
 impl StoreAtTakeover {
-    /// The first offset of a log that the store may have lacked. After a power loss it can have had other messages
-    /// below its end, so the epochs count too.
+    /// The first offset of a log that the store may have lacked. After a power loss the store can have had different
+    /// messages below its end offset, so the epochs count too.
     fn first_lacked(&self, own: Option<&History>, log: &LogId) -> u64 {
         let (Some(own), Some(other)) = (own, &self.history) else { return 0 };
         let Some(common) = own.epochs.iter().rfind(|epoch| other.epochs.iter().any(|it| it.is(epoch))) else {
@@ -52,7 +52,8 @@ impl StoreAtTakeover {
     }
 }
 
-/// For an old image or mirror, whose ends no takeover has noted: how far the store has each of its logs at least.
+/// Returns a lower bound for the end offset of each of `image`'s logs in the store. This is for an old image or mirror,
+/// whose end offsets no takeover has recorded.
 pub(super) async fn ends_in_store(store: &Io, image: &Io, history: Option<&History>) -> IoResult<BTreeMap<LogId, u64>> {
     // While a file is open, the store shows one moment. Otherwise it would read its database again and again.
     let _moment = OpenFile::open(store, layout::COPIES).await?;
@@ -66,18 +67,19 @@ pub(super) async fn ends_in_store(store: &Io, image: &Io, history: Option<&Histo
     Ok(ends)
 }
 
-/// Where the messages are.
+/// Where the messages are that are to be set aside.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum SetAsideSource {
     /// In the topics of `--data`.
     Home,
-    /// In its mirror.
+    /// In the mirror of the store in `--data`.
     Mirror,
     /// In another directory.
     Copy,
 }
 
-/// Step 1. `from` reads the superseded topics, and `home` is the directory of `--data`.
+/// Step 1: puts the messages that the store lacked into `folder`. `from` reads the superseded topics, and `home` is the
+/// directory of `--data`.
 pub(super) async fn keep(
     from: &Io,
     home: &Io,
@@ -89,7 +91,7 @@ pub(super) async fn keep(
     if only_here.is_empty() {
         return Ok(());
     }
-    // The room is for just such a moment (P11).
+    // The ballast reserves free space for just such a moment (P11).
     ballast::release(home).await.map_err(StorageError::into_error)?;
     let unfinished = layout::tmp(folder);
     files::remove_tree(home, &unfinished).await?;
@@ -180,7 +182,7 @@ async fn find(io: &Io, origin: SetAsideSource, taken: &StoreAtTakeover) -> IoRes
 }
 
 /// Whether a damaged log is known to have no message from `first` on: its damage is in earlier messages, and the last
-/// record after that is whole.
+/// record after the damage is intact.
 async fn ends_before(io: &Io, found: &DirectoryInspection, log: &LogInspection, first: u64) -> bool {
     let id = log.toml.log_id;
     let is_early = |damage: &Damage| damage.file.ends_with(layout::LOG_SUFFIX) && damage.expected < first;
@@ -193,14 +195,15 @@ async fn ends_before(io: &Io, found: &DirectoryInspection, log: &LogInspection, 
     has_last && records.seek(first).await.is_none() && !records.has_failed
 }
 
-/// Step 2.
+/// Step 2: records in `copies.toml` that the directory has no messages.
 pub(super) async fn give_up_messages(io: &Io, set: LogId) -> IoResult<()> {
-    // Without the ballast a standby has room for what the primary has.
+    // Without the ballast, a standby has enough free space for what the primary has.
     ballast::release(io).await.map_err(StorageError::into_error)?;
     membership::write(io, Membership { set, ..Membership::default() }).await.map_err(StorageError::into_error)
 }
 
-/// Step 3, in a directory that has no messages. An interrupted takeover leaves `topics` too.
+/// Step 3: moves the files of `topics` into the mirror, in a directory that has no messages. An interrupted takeover
+/// leaves `topics` too.
 ///
 /// The directories are made anew, because the force of a name in the old ones may have failed (P10).
 pub(super) async fn reuse_topics(io: &Io, succession: &Succession) -> IoResult<()> {
@@ -216,7 +219,8 @@ pub(super) async fn reuse_topics(io: &Io, succession: &Succession) -> IoResult<(
     for path in paths {
         let place = layout::in_copy(layout::TOPICS_NEW, &path);
         io.remove(&place).await?;
-        // It may be ahead of the store's. If it were overwritten, a torn write could bring that back much later (P8).
+        // Skip the watermark file, which may be ahead of the store's. If it were overwritten, a torn write could bring
+        // the old watermark back much later (P8).
         if path == layout::watermark(layout::parent(&path)) {
             continue;
         }
@@ -224,7 +228,8 @@ pub(super) async fn reuse_topics(io: &Io, succession: &Succession) -> IoResult<(
             io.call(Effect::Link { from: path, to: place }).await?;
             continue;
         }
-        // Most of its bytes are in the store too. If there is no room for them now, they are fetched later.
+        // Most of this file's bytes are in the store too. If there is no free space for them now, they are fetched
+        // later.
         if copy_unforced(io, &path, io, place.clone()).await.is_err() {
             io.remove(&place).await?;
         }
@@ -242,7 +247,7 @@ async fn linked_elsewhere(io: &Io) -> IoResult<BTreeSet<String>> {
     }
     let mut linked = BTreeSet::new();
     for folder in folders {
-        // The operator may remove it just now.
+        // The operator may be removing the folder just now.
         let (_, paths) = list(io, &folder).await.or_else(nothing_if_missing)?;
         linked.extend(paths.iter().map(|path| String::from(&path[folder.len() + 1..])));
     }

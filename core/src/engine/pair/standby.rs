@@ -34,36 +34,37 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::mem;
 
-/// How often it asks the primary.
+/// How often the standby sends its state to the primary, which answers each message.
 const TICK_MS: u64 = 250;
-/// Without an answer for so long, it looks at the store more often.
+/// After this long without an answer from the primary, the standby polls the store more often.
 const DOUBT_MS: u64 = 600;
-/// How often it polls the store: while the primary answers, and while it does not.
+/// How often the standby polls the store: while the primary answers, and while it does not.
 const POLL_MS: u64 = 5_000;
 const POLL_IN_DOUBT_MS: u64 = 1_000;
-/// A round costs up to a hundred requests. So one begins only after so much was uploaded, or after so long.
+/// A [`MirrorRound`] costs up to a hundred requests. So one begins only after the primary has uploaded `ROUND_BYTES`,
+/// or after `ROUND_MS`.
 const ROUND_BYTES: u64 = 16 << 20;
 const ROUND_MS: u64 = 60_000;
 /// Without a link, or after a failure, the pause between rounds doubles from the first value to the second.
 const PAUSE_MS: (u64, u64) = (1_000, 30_000);
-/// A link that never comes up must not cost more than the polls do.
+/// The longest pause between rounds without a link. A link that never comes up must not cost more than the polls do.
 const UNLINKED_PAUSE_MS_MAX: u64 = 300_000;
-/// Whoever has claimed the store and is silent for so long has failed before it could serve.
+/// A broker that has claimed the store and is then silent for this long has failed before it could serve.
 const ABANDONED_MS: u64 = 15_000;
 /// After a failed takeover the next one waits, so that the old primary can come first. The wait doubles from the first
 /// value to the second.
 const BACKOFF_MS: (u64, u64) = (4_000, 64_000);
-/// So many lost files are named to the primary at once.
+/// The most files with lost parts that one message names to the primary.
 const LOST_NAMED_MAX: usize = 1_000;
-/// A machine with messages says after so long that it waits for the store.
+/// How long a starting machine waits for its first survey before it treats the store as unreachable, and says so.
 const STORE_WAIT_MS: u64 = 3_000;
-/// A link that is not up after so long needs the operator.
+/// How long the link may take to come up before the status tells the operator to check it.
 const CONNECTING_MS: u64 = 3_000;
-/// How often it counts what is set aside, while there is any.
+/// How often the standby counts the messages that are set aside, while there are any.
 const COUNT_MS: u64 = 1_000;
-/// A client waits so long for the primary to confirm its topics.
+/// How long Metadata waits for the primary to confirm the list of topics.
 const CONFIRM_MS: u64 = 1_000;
-/// And so long if no primary is known, as just after a switch-over. Metadata has no error for that.
+/// How long Metadata waits while no primary is known, as just after a switch-over. Metadata has no error code for that.
 const FIND_PRIMARY_MS: u64 = 5_000;
 
 /// How standing by ends.
@@ -73,7 +74,7 @@ pub enum Decision {
     Serve,
     /// Take over from the store.
     TakeOver,
-    /// Don't start. The sentence is for a person.
+    /// Don't start. The text is an error message for the operator.
     Refuse(String),
 }
 
@@ -85,13 +86,13 @@ pub(crate) struct StandbySettings {
 }
 
 enum StandbyResult {
-    /// The id of their messages, and the primary from which they have taken over.
+    /// The id of the messages in this machine's directories, and the primary from which this machine last took over.
     Directories(Option<LogId>, Option<LinkTarget>),
     Poll(Instant, IoResult<Option<String>>),
     Survey(IoResult<SurveyResult>),
     Mirror(Result<MirrorResult, ResyncError>),
     Claim(IoResult<()>),
-    /// With whether a takeover waits for it.
+    /// Whether a takeover waits for this probe, and the probe's result.
     StoreProbe(bool, IoResult<()>),
     DiskProbe(IoResult<()>),
     Count(IoResult<u64>),
@@ -101,19 +102,19 @@ enum StandbyResult {
 #[derive(Default)]
 struct MirrorRound {
     begun: Instant,
-    /// What the store's last write and the primary's uploads were then.
+    /// The store's last write and the primary's count of uploaded bytes when the round began.
     last_write: Option<String>,
     uploaded_bytes: Option<u64>,
     /// See [`LinkMessage::store_run`].
     store_run: u64,
-    /// Why it has failed.
+    /// The error message, if the round has failed.
     failure: Option<String>,
 }
 
 /// What the last update of the mirror has left.
 #[derive(Default)]
 struct MirrorState {
-    /// As in the [`MirrorRound`] of that update.
+    /// The primary's count of uploaded bytes and its `store_run` when that update's [`MirrorRound`] began.
     uploaded_bytes: Option<u64>,
     store_run: u64,
     lost: Vec<String>,
@@ -130,33 +131,34 @@ pub(crate) struct Standby {
     begun: Instant,
     /// The id of this machine's messages. `None`: it has none.
     own_set: Option<LogId>,
-    /// The machine from which it has taken them over.
+    /// The primary from which this machine took over its messages.
     old_primary: Option<LinkTarget>,
-    /// `None`: no survey has succeeded.
+    /// The result of the last successful survey. `None`: there is none.
     situation: Option<SurveyResult>,
     /// When a survey has first shown the present primary.
     found_primary: Instant,
     watch: FailureDetector,
     /// When the last poll began, and whether it still runs.
     polled: Option<(Instant, bool)>,
-    /// Only one task at a time reads the store's files, because each new look closes those that are open.
+    /// The task that reads the store's files. Only one runs at a time, because each new look at the store closes the
+    /// files that are open.
     reader: Option<TaskId>,
     round: MirrorRound,
     pause_ms: u64,
-    /// `None`: no update has ended.
+    /// The result of the last update of the mirror. `None`: no update has ended.
     mirror: Option<MirrorState>,
     fitness: Fitness,
-    /// The files of settings that a later version has written.
+    /// The mirrored settings files that a later version has written. While there are any, the standby can't take over.
     unreadable: BTreeSet<String>,
-    /// When the last count of what is set aside began. `None`: one is due.
+    /// When the last count of the messages that are set aside began. `None`: a count is due.
     counted: Option<Instant>,
     is_counting: bool,
     topics: Option<(u64, TopicList)>,
-    /// The primary has answered a message that was sent at this time.
+    /// When the standby sent the last message whose answer confirmed that `topics` is current.
     confirmed: Instant,
     is_stopped: bool,
     is_ordered: bool,
-    /// What the operator was told last.
+    /// The obstacle that was last reported to the operator. Empty: the pair was reported as ready.
     reported: Option<String>,
     decision: Option<Decision>,
 }
@@ -166,7 +168,7 @@ impl Standby {
         let (mut link, from) = (Link::default(), succession.known().from.take());
         let has_failed = from.is_some();
         if let Some(key) = from {
-            // The store may be why it has failed. The old primary then learns only on the link that it is to go on.
+            // The takeover may have failed because of the store. Then only the link tells the old primary to go on.
             let mut known = succession.known();
             link.aim(Some(LinkTarget { key, addresses: Some(known.predecessor_link.clone()) }));
             known.failures += 1;
@@ -216,11 +218,11 @@ impl Standby {
         self.decision.as_ref()
     }
 
-    /// Ends all work. Any step of it may be interrupted by a crash too.
+    /// Cancels all tasks. That is safe at any step, because a crash could interrupt them there too.
     pub(crate) fn stop(&mut self) {
         self.tasks = Tasks::new(TaskOwner::Pair);
         self.is_stopped = true;
-        // Otherwise the primary would take it for ready a little longer, and hand over to nobody.
+        // Otherwise the primary would consider this standby ready a little longer, and hand over to nobody.
         if self.decision.is_none() && self.own_set.is_none() {
             self.link.say(LinkMessage { state: PeerState::Stopped, ..LinkMessage::default() });
         }
@@ -241,8 +243,9 @@ impl Standby {
         self.advance(cx);
     }
 
-    /// A machine with messages listens for its standby. Without the store, the old primary can't have learned that it
-    /// is one. So in between this machine calls that one, with the old key.
+    /// Sets the link's target on a machine with messages, which normally listens for its standby. Without the store,
+    /// the old primary can't have learned that it is now the standby. So this machine then alternates between listening
+    /// and connecting to the old primary, with the old key.
     fn aim_as_owner(&mut self, now: Instant) {
         // A directory that never had copies has no id.
         let Some(key) = self.own_set.filter(|set| *set != [0; 16]) else { return };
@@ -392,7 +395,7 @@ impl Standby {
         self.reader = Some(self.tasks.spawn(cx, None, update));
     }
 
-    /// Begins what is due, and decides if it can.
+    /// Makes the [`Decision`] if it can, and otherwise starts the tasks that are due.
     fn advance(&mut self, cx: &mut Context) {
         if self.decision.is_some() || self.is_stopped {
             return;
@@ -471,7 +474,7 @@ impl Standby {
             known.predecessor.clone_from(&primary.address);
             known.predecessor_settings.clone_from(&primary.settings);
         }
-        // A primary that hears of the takeover ends. A write of it that arrives late must not begin the wait anew.
+        // A primary that hears of the takeover halts. If one of its writes arrives late, the wait must not begin anew.
         let may_go_on = reason.rests_on_silence() && (reason != TakeoverReason::LeftStore || self.is_in_doubt(now));
         known.last_write = self.watch.last_write().cloned().flatten().filter(|_| may_go_on);
         known.takeovers = reason.takeovers_after(takeovers);
@@ -506,7 +509,7 @@ impl Standby {
 
     fn probe_disk_if_due(&mut self, cx: &mut Context) {
         let (lag_bytes, is_in_round) = (self.lag_bytes(), self.reader.is_some());
-        // A round needs that room itself. Meanwhile a probe only shows that the disk works.
+        // A running round needs the free space itself. Meanwhile a probe only shows that the disk works.
         if is_in_round && (self.mirror.is_none() || self.fitness.lacks_room()) {
             return;
         }
@@ -525,7 +528,8 @@ impl Standby {
         uploaded.zip(mirrored).map_or(0, |(uploaded, mirrored)| uploaded.saturating_sub(mirrored))
     }
 
-    /// Whether the store was made again since the last update of the mirror began. Nobody knows how much that lacks.
+    /// Whether the primary has rebuilt its copy in the store since the last update of the mirror began. Then the
+    /// mirror's lag is unknown.
     fn is_store_remade(&self) -> bool {
         self.store_run() > 0 && self.mirror.as_ref().is_some_and(|mirror| mirror.store_run != self.store_run())
     }
@@ -548,7 +552,7 @@ impl Standby {
         self.round.failure.is_some() || now.ms_since(self.begun) >= STORE_WAIT_MS
     }
 
-    /// Whether the primary has missed an answer, or was never heard.
+    /// Whether the primary has missed an answer or was never heard. Always true on a machine that has messages itself.
     fn is_in_doubt(&self, now: Instant) -> bool {
         self.own_set.is_some() || self.link.quiet_ms(now).is_none_or(|quiet_ms| quiet_ms >= DOUBT_MS)
     }
@@ -594,7 +598,7 @@ impl Standby {
         let is_due = match self.link.last().filter(|_| !self.is_in_doubt(now)) {
             _ if self.round.failure.is_some() => since_ms >= self.pause_ms.min(PAUSE_MS.1),
             _ if self.is_store_remade() && self.round.store_run != self.store_run() => since_ms >= TICK_MS,
-            // The lag is only an upper bound, so the room may be enough after all.
+            // The lag is only an upper bound, so the free space may be enough after all.
             _ if self.fitness.lacks_room() && self.lag_bytes() > 0 => since_ms >= POLL_MS,
             // Somebody may have put the lost object back.
             _ if self.mirror.as_ref().is_some_and(|mirror| !mirror.lost.is_empty()) && since_ms >= ROUND_MS => true,
@@ -607,7 +611,7 @@ impl Standby {
                 since_ms >= if is_far { PAUSE_MS.0 } else { ROUND_MS }
                     && primary.uploaded_bytes != self.round.uploaded_bytes
             }
-            // The other machine is about to finish, and this one is to follow it at once.
+            // The other machine is about to finish its takeover, and this one is to follow it at once.
             None if self.awaits_takeover() => has_changed && since_ms >= PAUSE_MS.0,
             None => has_changed && since_ms >= self.pause_ms,
         };
@@ -667,7 +671,8 @@ impl Standby {
         });
     }
 
-    /// Anybody may see these sentences, so they name neither the store nor a topic.
+    /// Why this machine is not ready to take over, apart from the link. Anybody may see these messages, so they name
+    /// neither the store nor a topic.
     fn own_obstacle(&self, now: Instant) -> Option<&'static str> {
         Some(match &self.situation {
             None if self.round.failure.is_none() && !self.is_store_away(now) => "the pair is starting",
@@ -737,7 +742,7 @@ impl Standby {
         has_store.then(|| self.watch.silent_ms())
     }
 
-    /// Prints what has changed. A start that is about to serve prints nothing.
+    /// Prints the obstacle if it has changed. A start that is about to serve prints nothing.
     fn report(&mut self, cx: &Context) {
         let now = cx.now();
         if matches!(self.situation, None | Some(SurveyResult::Unused)) && !self.lacks_store(now) {
@@ -756,9 +761,9 @@ impl Standby {
         }
     }
 
-    /// What Kafka's Metadata says here: the primary leads every partition. A topic that the primary has just created
-    /// or deleted must not be told wrongly, so this waits for one answer of the primary. Without that it tells
-    /// the topics that it knows, because some clients end at an error.
+    /// Answers Kafka's Metadata on a standby: the primary leads every partition. The response must be right about a
+    /// topic that the primary has just created or deleted, so the request waits for one answer of the primary. If none
+    /// comes, the response lists the known topics, because some clients exit at an error.
     pub(crate) fn describe_cluster(
         &mut self,
         cx: &Context,
@@ -785,7 +790,7 @@ impl Standby {
         };
         let may = |right, name: &str| cx.allows(op, right, name);
         let view = |name: &Arc<str>| match topics.rows.get(name) {
-            // It is the same whether the topic exists or not (P14).
+            // The error is the same whether the topic exists or not (P14).
             _ if !may(Right::Observe, name) => {
                 let sentence = format!("{} has no right for the topic {name}", op.caller.principal().name());
                 Err(RequestError::new(Code::Denied, sentence))

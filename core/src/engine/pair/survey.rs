@@ -26,13 +26,13 @@ pub(super) const HOME: CopyId = CopyId(0);
 /// What a machine is to do.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum SurveyResult {
-    /// It has messages, and nobody has taken over from it. With its last heartbeat.
+    /// This machine has messages, and nobody has taken over from it. Carries its last heartbeat.
     Owner(PairHeartbeat),
-    /// The same, but it has handed over, or the other machine has begun to take over. Or the last heartbeat is from
-    /// another host, and this machine may be an image of that one.
+    /// This machine has messages, but it has handed over, or the other machine has begun to take over. Or the last
+    /// heartbeat is from another host, and this machine may be an image of that host.
     Yielded(PairHeartbeat),
-    /// It has messages, and the store was put back to an earlier time. Only the other machine knows whether it has
-    /// taken over since.
+    /// This machine has messages, and the store was put back to an earlier time. Only the other machine knows whether
+    /// it has taken over since.
     Unfenced,
     /// The store has the complete data of another machine.
     Behind { set: LogId, alive: PairHeartbeat },
@@ -44,7 +44,7 @@ pub(super) enum SurveyResult {
     Emptied,
     /// A later version has written the store.
     Newer,
-    /// A person has to decide. The sentence says what.
+    /// The operator has to decide what to do. The text is the error message.
     Refused(String),
 }
 
@@ -52,7 +52,7 @@ pub(super) fn store_of(given: &Given) -> CopyId {
     CopyId(given.directories.len() as u32)
 }
 
-/// The directories that can be read, with what they say.
+/// The directories that can be read, each with the content of its `copies.toml`.
 async fn directories(io: &Io, given: &Given) -> Vec<(CopyId, Option<Membership>)> {
     let mut found = Vec::new();
     for (copy, directory) in (0..).map(CopyId).zip(&given.directories) {
@@ -71,7 +71,8 @@ pub(super) async fn own_set(io: &Io, given: &Given) -> Option<LogId> {
     found.filter(Membership::has_messages).max_by_key(|membership| membership.run).map(|membership| membership.set)
 }
 
-/// The machine from which this one has last taken over, as it listens until it has learned of that.
+/// The link target of the primary from which this machine last took over. That primary listens there until it learns of
+/// the takeover.
 pub(super) async fn old_primary(io: &Io) -> Option<LinkTarget> {
     let (key, addresses) = old_primary::parse(&store::read_text(&io.on_copy(HOME), layout::OLD_PRIMARY).await.ok()??)?;
     Some(LinkTarget { key, addresses: Some(addresses) })
@@ -83,7 +84,7 @@ pub(super) async fn survey(io: &Io, given: &Given, succession: &Succession) -> I
     let found = directories(io, given).await;
     let with_messages = found.iter().filter_map(|(copy, it)| Some((*copy, it.filter(Membership::has_messages)?)));
     let with_messages: Vec<(CopyId, Membership)> = with_messages.collect();
-    // Without this directory it could neither mirror the store nor keep what is only here.
+    // Without the directory of `--data`, this machine could neither mirror the store nor set messages aside.
     let lacks_home = found.first().is_none_or(|(copy, _)| *copy != HOME);
     if lacks_home && with_messages.is_empty() {
         return Ok(refuse_home(io, given).await);
@@ -128,13 +129,14 @@ pub(super) async fn survey(io: &Io, given: &Given, succession: &Succession) -> I
         return Ok(refuse_home(io, given).await);
     }
     let all_taken = find_taken(io, given, there.set, &superseded).await?;
-    // Each read has shown another moment. A successor can have come between them, or a restore of the store.
+    // Each read has seen the store at a different moment. A takeover or a restore of the store can have come between
+    // them.
     if newest.is_some() && store::look(&store).await?.is_none_or(|now| now.set != there.set) {
         return Err(IoError { kind: IoErrorKind::Superseded, detail: "the store has changed".into() });
     }
     match all_taken {
         Ok(all_taken) => retire(io, superseded, &all_taken).await?,
-        // Its history will show whether this is a successor, which makes the store again.
+        // The store's copy is incomplete. Its history will show whether the writer is a successor that rebuilds it.
         Err(_) if there.run == 0 && superseded.iter().any(|(_, it)| it.stored > 0) => {
             return Ok(SurveyResult::Yielded(PairHeartbeat::at(HeartbeatStage::TakingOver)));
         }
@@ -166,7 +168,8 @@ async fn refuse_home(io: &Io, given: &Given) -> SurveyResult {
     SurveyResult::Refused(format!("{} can't be used: {reason}", home.name))
 }
 
-/// What the store has of each of these directories. The inner error is a sentence: it descends from none.
+/// Finds out what the store has of each directory in `superseded`. The inner error is a message for the operator: the
+/// store does not descend from a directory, or that has an unfinished repair or a later format.
 async fn find_taken(
     io: &Io,
     given: &Given,
@@ -205,7 +208,7 @@ async fn find_taken(
     Ok(Ok(all_taken))
 }
 
-/// Sets aside what only these directories have, and gives up the rest.
+/// Sets aside the messages that only the `superseded` directories have, and gives up the rest.
 async fn retire(io: &Io, mut superseded: Vec<(CopyId, Membership)>, all_taken: &[StoreAtTakeover]) -> IoResult<()> {
     // A copy has nothing that the directory lacks from which it was made.
     let has_served = superseded.iter().any(|(_, own)| own.first);
@@ -230,13 +233,13 @@ async fn has_gone_on_from(stored: Option<&History>, directory: &Io) -> IoResult<
 
 /// What an update of the mirror has found.
 pub(super) struct MirrorResult {
-    /// The files of settings that have changed, and whether a later version has written each.
+    /// The settings files that have changed, each with whether a later version has written it.
     pub(super) settings: Vec<(String, bool)>,
     /// The files of which the store has lost a part.
     pub(super) lost: Vec<String>,
 }
 
-/// Brings the mirror of the store up to date, on a machine without messages. Fails unless the store has those with the
+/// Brings the mirror of the store up to date, on a machine without messages. Fails unless the store's messages have the
 /// id `set`.
 pub(super) async fn mirror(
     io: &Io,
@@ -245,7 +248,7 @@ pub(super) async fn mirror(
     set: LogId,
 ) -> Result<MirrorResult, ResyncError> {
     let (home, mut found) = (io.on_copy(HOME), directories(io, given).await);
-    // The survey passes over a directory that it can't read, so that may still have its messages.
+    // The survey skips a directory that it can't read, so such a directory may still have its messages.
     if found.first().is_none_or(|(copy, _)| *copy != HOME)
         || found.iter().any(|(_, it)| it.is_some_and(|it| it.has_messages()))
     {

@@ -7,16 +7,18 @@ use super::message::{LinkMessage, PeerState};
 use crate::engine::units::Instant;
 use alloc::string::String;
 
-/// The silence in the store that is enough by itself. A request of a healthy primary can hang for 30 s, and then it
-/// pauses for up to 5 s.
+/// How long the store must be silent for a takeover without evidence from the link. A request of a healthy primary can
+/// hang for 30 s, and then the primary pauses for up to 5 s.
 const STORE_ALONE_MS: u64 = 45_000;
-/// A primary that still answers gets so much longer, which is several of those pauses.
+/// Extra wait before replacing a primary that still answers on the link. It covers several of the pauses that a primary
+/// makes after a failed request to the store.
 const AFTER_PROBE_MS: u64 = 15_000;
-/// A primary that says that it starts gets so many times as long. It writes no heartbeat before it is ready.
+/// Multiplies the wait for a silent store while the primary reports that it is starting, because a primary writes no
+/// heartbeat before it is ready.
 const START_PATIENCE: u64 = 10;
-/// A store that takes longer for a poll may be just as slow for the primary.
+/// A poll that takes longer than this proves no silence, because the store may be just as slow for the primary.
 const SLOW_POLL_MS: u64 = 2_000;
-/// After so many takeovers in a row, each further one waits twice as long. So a cause that both machines share, such
+/// After this many takeovers in a row, each further one waits twice as long. So a cause that both machines share, such
 /// as slow disks, does not let them take turns without end.
 const QUICK_TAKEOVERS: u32 = 3;
 const DOUBLINGS_MAX: u32 = 10;
@@ -27,12 +29,12 @@ pub(super) enum TakeoverReason {
     Ordered,
     Released,
     Halted,
-    /// Its machine refuses the link, so its process has ended.
+    /// The primary's machine refuses the link's connection, so the primary's process has ended.
     Ended,
     Hangs,
     DiskHangs,
     LeftStore,
-    /// The last attempt has failed, and nobody has shown any life since.
+    /// The last takeover has failed, and since then the primary has neither answered nor written to the store.
     Again,
 }
 
@@ -50,7 +52,7 @@ impl TakeoverReason {
         }
     }
 
-    /// Whether one more write to the store would prove it wrong.
+    /// Whether this reason depends on silence in the store, so that a new write by the primary would disprove it.
     pub(super) fn rests_on_silence(self) -> bool {
         matches!(
             self,
@@ -58,8 +60,8 @@ impl TakeoverReason {
         )
     }
 
-    /// How many takeovers in a row there are with this one. Only those count after which the primary could have gone
-    /// on, or the standby could fail in the same way.
+    /// The number of takeovers in a row, including this one. A takeover counts only if the primary could have gone on,
+    /// or the standby could fail in the same way.
     pub(super) fn takeovers_after(self, before: u32) -> u32 {
         match self {
             TakeoverReason::Ordered | TakeoverReason::Released | TakeoverReason::Ended => 0,
@@ -71,7 +73,7 @@ impl TakeoverReason {
     }
 }
 
-/// By how much all waits are multiplied after so many takeovers in a row.
+/// The backoff factor for the waits before a takeover, after `takeovers` takeovers in a row.
 pub(super) fn patience(takeovers: u32) -> u64 {
     1 << takeovers.saturating_sub(QUICK_TAKEOVERS - 1).min(DOUBLINGS_MAX)
 }
@@ -79,13 +81,15 @@ pub(super) fn patience(takeovers: u32) -> u64 {
 /// What the standby has seen of one primary.
 #[derive(Default)]
 pub(super) struct FailureDetector {
-    /// The last write to the store, and when a poll has shown it first. `None`: the last poll has failed.
+    /// The last write to the store, and when a poll first showed it. `None`: no poll has ended, or the last poll or a
+    /// write probe since then has failed.
     seen: Option<(Option<String>, Instant)>,
-    /// For how long there has certainly been no other.
+    /// For how long the store has certainly had no newer write than `seen`.
     silent_ms: u64,
-    /// A poll has failed since the primary's last message, so its own network may have been down too.
+    /// A poll has failed or was slow since the primary's last message, so the standby's own network may have been down
+    /// too.
     had_outage: bool,
-    /// How long that silence had lasted when a probe could write.
+    /// The value of `silent_ms` when a probe succeeded in writing to the store.
     writable_at_ms: Option<u64>,
     has_poll_failed: bool,
     has_served: bool,
@@ -99,12 +103,12 @@ impl FailureDetector {
         FailureDetector { has_takeover_failed: true, ..FailureDetector::default() }
     }
 
-    /// The store says that a takeover has failed, perhaps that of the other machine.
+    /// Called when the heartbeat in the store says that a takeover has failed, perhaps the other machine's.
     pub(super) fn saw_abandoned(&mut self) {
         self.has_takeover_failed = true;
     }
 
-    /// Whether it is still unknown if the store takes anybody's writes. A full bucket silences a healthy primary too.
+    /// Whether a probe must still show that the store accepts writes. A full bucket silences a healthy primary too.
     pub(super) fn needs_probe(&self) -> bool {
         self.writable_at_ms.is_none()
     }
@@ -116,12 +120,13 @@ impl FailureDetector {
         }
     }
 
-    /// Whether the primary has stayed silent long after a probe could write. That may have been just after an outage.
+    /// Whether the primary has stayed silent long after a probe wrote to the store. The extra wait is needed because
+    /// the probe may have succeeded just after an outage.
     pub(super) fn has_missed_writable_store(&self) -> bool {
         self.writable_at_ms.is_some_and(|at_ms| self.silent_ms >= at_ms.max(STORE_ALONE_MS) + AFTER_PROBE_MS)
     }
 
-    /// A poll of the store has ended. `None`: it has failed.
+    /// Records the result of a poll of the store that began at `asked`. `last_write` is `None` if the poll has failed.
     pub(super) fn polled(&mut self, asked: Instant, now: Instant, last_write: Option<Option<String>>) {
         self.has_poll_failed = last_write.is_none();
         let Some(last_write) = last_write else {
@@ -150,7 +155,8 @@ impl FailureDetector {
         self.has_poll_failed
     }
 
-    /// `None`: no poll has ended, or the last one has failed.
+    /// The last write that a poll has found in the store. `None`: no poll has ended, or the last poll or a write probe
+    /// since then has failed.
     pub(super) fn last_write(&self) -> Option<&Option<String>> {
         self.seen.as_ref().map(|(last_write, _)| last_write)
     }
@@ -159,8 +165,8 @@ impl FailureDetector {
         self.silent_ms
     }
 
-    /// `after_ms`: `--takeover-after`, where 0 means never. `heard`: the primary's last message, and its age.
-    /// `takeovers`: how many there were in a row.
+    /// Returns the reason to take over now, if there is one. `after_ms`: `--takeover-after`, where 0 means never.
+    /// `heard`: the primary's last message, and its age. `takeovers`: how many takeovers there were in a row.
     pub(super) fn reason(
         &self,
         after_ms: u64,
