@@ -178,6 +178,10 @@ impl Agreement {
         }
         self.accepted.extend(self.passwords().map(|both| (PASSWORDS.into(), both)));
         self.held.clear();
+        debug_assert!(
+            self.differences().iter().all(|difference| difference.is_accepted),
+            "accepting leaves no difference open"
+        );
     }
 
     pub(super) fn differences(&self) -> Vec<Difference> {

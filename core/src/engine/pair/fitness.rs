@@ -46,6 +46,7 @@ impl Probe {
     }
 
     fn end(&mut self, result: IoResult<()>) {
+        debug_assert!(self.is_running, "only a running probe ends");
         (self.is_running, self.result) = (false, Some(result));
     }
 

@@ -169,6 +169,10 @@ impl SettingsKeeper {
     }
 
     pub(super) fn store_if_due(&mut self, cx: &mut Context) {
+        debug_assert!(
+            self.accepting.is_empty() || self.stored.is_none(),
+            "a write is due while an operation waits for one"
+        );
         if self.tasks.is_empty() && self.stored.is_none_or(|at| cx.now().ms_since(at) >= CHECK_MS) {
             self.stored = Some(cx.now());
             let (file, accepting) = (self.agreement.file().render(), mem::take(&mut self.accepting));
@@ -178,6 +182,7 @@ impl SettingsKeeper {
 
     pub(super) fn resume(&mut self, cx: &mut Context, task: TaskId) {
         let Some((accepting, result)) = self.tasks.resume(task) else { return };
+        debug_assert!(self.tasks.is_empty(), "only one task at a time writes the settings file");
         for operation in accepting {
             match result {
                 Ok(()) => cx.answer_at(Some(Level::Replicated), ReplyAt::forced(operation)),

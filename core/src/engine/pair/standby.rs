@@ -299,6 +299,7 @@ impl Standby {
                 self.begin_round(cx);
             }
             StandbyResult::Poll(asked, last_write) => {
+                debug_assert!(self.polled == Some((asked, true)), "only one poll runs at a time");
                 self.polled = Some((asked, false));
                 self.watch.polled(asked, cx.now(), last_write.ok());
             }
@@ -390,6 +391,8 @@ impl Standby {
     }
 
     fn update_mirror(&mut self, cx: &mut Context, set: LogId) {
+        debug_assert!(self.reader.is_none(), "only one task at a time reads the store's files");
+        debug_assert!(self.own_set.is_none(), "only a machine without messages mirrors the store");
         let (given, succession) = (self.given.clone(), self.succession.clone());
         let update = |io| async move { StandbyResult::Mirror(survey::mirror(&io, &given, &succession, set).await) };
         self.reader = Some(self.tasks.spawn(cx, None, update));
@@ -465,6 +468,11 @@ impl Standby {
             }
             return None;
         }
+        debug_assert!(self.own_set.is_none(), "only a machine without messages takes over");
+        debug_assert!(
+            self.link.target.as_ref().is_some_and(|target| target.key == set),
+            "the link belongs to the primary that is replaced"
+        );
         cx.report("TAKING_OVER", [("reason", FieldValue::Text(reason.sentence().into()))]);
         let mut known = self.succession.known();
         (known.from, known.is_ordered, known.serves_healthy) = (Some(set), is_ordered, cx.config.serve_healthy);
@@ -540,6 +548,7 @@ impl Standby {
     }
 
     fn decide(&mut self, cx: &mut Context, decision: Decision) {
+        debug_assert!(self.decision.is_none(), "a standby decides only once");
         if decision == Decision::TakeOver {
             self.link.say(LinkMessage { state: PeerState::TakingOver, ..LinkMessage::default() });
         }
@@ -630,6 +639,7 @@ impl Standby {
     }
 
     fn begin_round(&mut self, cx: &mut Context) {
+        debug_assert!(self.reader.is_none(), "a round begins only when no task reads the store's files");
         self.round.begun = cx.now();
         self.round.last_write = self.watch.last_write().cloned().flatten();
         self.round.uploaded_bytes = self.link.last().and_then(|primary| primary.uploaded_bytes);

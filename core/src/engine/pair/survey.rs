@@ -210,6 +210,7 @@ async fn find_taken(
 
 /// Sets aside the messages that only the `superseded` directories have, and gives up the rest.
 async fn retire(io: &Io, mut superseded: Vec<(CopyId, Membership)>, all_taken: &[StoreAtTakeover]) -> IoResult<()> {
+    debug_assert!(superseded.len() == all_taken.len(), "each directory was compared with the store");
     // A copy has nothing that the directory lacks from which it was made.
     let has_served = superseded.iter().any(|(_, own)| own.first);
     for ((copy, own), taken) in superseded.iter().zip(all_taken).filter(|((_, own), _)| own.first || !has_served) {

@@ -114,6 +114,10 @@ impl FailureDetector {
     }
 
     pub(super) fn probed(&mut self, is_writable: bool) {
+        debug_assert!(
+            self.seen.is_some() || self.silent_ms == 0,
+            "silence counts only from a write that a poll has seen"
+        );
         self.writable_at_ms = is_writable.then_some(self.silent_ms);
         if !is_writable {
             (self.seen, self.silent_ms) = (None, 0);
