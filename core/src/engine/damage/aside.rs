@@ -9,7 +9,7 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-/// A new folder in `damaged/`. It is made for the first file.
+/// A new folder in `damaged/`. It is created only when the first file is kept.
 pub(crate) struct DamagedFolder {
     io: Io,
     folder: Option<String>,
@@ -27,7 +27,7 @@ impl DamagedFolder {
         DamagedFolder { io: io.clone(), folder: None }
     }
 
-    /// Where this file is to be kept. The directories up to there exist, and are forced.
+    /// Returns the path at which the file `path` is to be kept, after creating and forcing its parent directories.
     pub(crate) async fn place_for(&mut self, path: &str) -> Result<String, StorageError> {
         let folder = match &self.folder {
             Some(folder) => folder,
@@ -38,7 +38,8 @@ impl DamagedFolder {
         Ok(place)
     }
 
-    /// Gives a file a second, durable name, which takes no space. Returns it, or `None` if there is no such file.
+    /// Keeps a file by a durable hard link, which takes no space. Returns the link's path, or `None` if there is no
+    /// such file.
     pub(crate) async fn keep(&mut self, path: &str) -> Result<Option<String>, StorageError> {
         let entries = list_or_nothing(&self.io, layout::parent(path)).await.map_err(StorageError::Halt)?;
         if !entries.iter().any(|entry| path.rsplit('/').next() == Some(&entry.name)) {
@@ -60,15 +61,15 @@ impl DamagedFolder {
     }
 }
 
-/// A file that was made whole again.
+/// A file that was healed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct HealedFile {
-    /// Its path in the data directory.
+    /// The file's path in the data directory.
     pub file: String,
-    /// Where its content has come from.
+    /// The sources of the new content.
     pub from: String,
-    /// Where the damaged file is now. `None`: it was missing, or only lacked its end.
+    /// Where the damaged file is kept. `None`: the file was missing, or only lacked its end.
     pub kept: Option<String>,
 }
 
@@ -86,7 +87,7 @@ pub(crate) fn report(io: &Io, name: &'static str, file: &str, kept: Option<&str>
     io.report(Report { name, fields });
 }
 
-/// The names of sources as one text.
+/// Joins the names of a heal's sources for a report. Without any name, the source is "this directory".
 pub(crate) fn joined(names: impl IntoIterator<Item = String>) -> String {
     let names: Vec<String> = names.into_iter().collect();
     if names.is_empty() { "this directory".into() } else { names.join(" and ") }

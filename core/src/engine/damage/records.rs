@@ -1,4 +1,4 @@
-//! Reads the whole records of a log by their offsets, in any directory, and passes over damage.
+//! Reads the intact records of a log by their offsets, in any directory, and skips damage.
 //!
 //! Two copies can have a record at different positions or in different segments: recovery divides segments, and
 //! packing shortens them.
@@ -27,14 +27,14 @@ pub(crate) struct IntactRecord {
     pub(crate) offsets: Range<u64>,
     pub(crate) kind: Kind,
     pub(crate) payload: Vec<u8>,
-    /// Everything below this offset was durable when it was written.
+    /// Everything below this offset was durable when this record was written.
     pub(crate) evidence: u64,
-    /// See [`IntactRecord::unpacked`].
+    /// The decompressed payload and its memory reservation, cached by [`IntactRecord::unpacked`].
     plain_payload: OnceCell<(Vec<u8>, Reservation)>,
 }
 
 impl IntactRecord {
-    /// `payload`: a buffer to use again.
+    /// Copies `frame` into a record. `payload` is a buffer to reuse.
     pub(crate) fn new(frame: &Frame<'_>, mut payload: Vec<u8>) -> IntactRecord {
         frame.payload.clone_into(&mut payload);
         let (offsets, evidence) = (frame.offset..frame.offset + frame.count, frame.evidence().unwrap_or(0));
@@ -45,7 +45,8 @@ impl IntactRecord {
         frame::outline(self.offsets.start, &self.payload).expect("it was a valid frame")
     }
 
-    /// As [`Frame::unpack`]. A batch can be split into many pieces, and is unpacked only once.
+    /// Unpacks the record like [`Frame::unpack`]. The result is cached, because one batch can be split into many
+    /// pieces.
     pub(crate) async fn unpacked(&self, io: &Io) -> Option<Frame<'_>> {
         let frame = self.frame();
         if frame.record_batch().is_none() {
@@ -64,15 +65,16 @@ impl IntactRecord {
         Some(Frame { kind: Kind::from_byte(payload[4])?, payload, ..frame })
     }
 
-    /// The ranges within these offsets in which a batch has messages. `None`: it is no batch, or does not unpack.
+    /// The offset ranges inside `within` at which this batch has messages. `None`: the record is not a batch, or does
+    /// not unpack.
     pub(crate) async fn rows(&self, io: &Io, within: Range<u64>) -> Option<impl Iterator<Item = Range<u64>>> {
         let chunks = message::chunks(self.unpacked(io).await?.plain_batch()?, self.offsets.start, usize::MAX);
         let rows = chunks.map(move |(row, _)| row.start.max(within.start)..row.end.min(within.end));
         Some(rows.filter(|row| !row.is_empty()))
     }
 
-    /// The first of these offsets at which this batch has a message, and the other one a gap. If there is none, their
-    /// end. `None`: as for [`IntactRecord::rows`].
+    /// The first of `offsets` at which this batch has a message and `other` has a gap, or `offsets.end` if there is
+    /// none. `None`: one of the records is not a batch, or does not unpack.
     pub(crate) async fn first_removed_in(&self, io: &Io, other: &IntactRecord, offsets: Range<u64>) -> Option<u64> {
         let mut other_rows = other.rows(io, offsets.clone()).await?.peekable();
         for row in self.rows(io, offsets.clone()).await? {
@@ -85,22 +87,22 @@ impl IntactRecord {
         Some(offsets.end)
     }
 
-    /// Whether it is a batch from which compaction has removed messages.
+    /// Whether this record is a batch from which compaction has removed messages.
     pub(crate) fn has_gaps(&self) -> bool {
         self.frame().gaps().is_some()
     }
 
-    /// As [`packed::may_hide_tombstone`].
+    /// Whether this record may stand for the last tombstone of a key. See [`packed::may_hide_tombstone`].
     pub(crate) fn may_hide_tombstone(&self) -> bool {
         packed::may_hide_tombstone(&self.frame())
     }
 
-    /// As [`RemovedRun::may_hide_marker`].
+    /// Whether this record is a run that may stand for a transaction's marker. See [`RemovedRun::may_hide_marker`].
     pub(crate) fn may_hide_marker(&self) -> bool {
         RemovedRun::of(&self.frame()).is_some_and(|run| run.may_hide_marker)
     }
 
-    /// Whether it only stands for messages that are gone.
+    /// Whether this record is a run: a placeholder for lost or removed messages.
     pub(crate) fn is_run(&self) -> bool {
         matches!(self.kind, Kind::LostRun | Kind::RemovedRun)
     }
@@ -109,30 +111,30 @@ impl IntactRecord {
 /// The segment that is being read.
 enum OpenSegment {
     Own(OpenFile),
-    /// A log has opened it, and closes it.
+    /// A file that a running log has opened. That log closes it, not the cursor.
     Lent(FileId),
 }
 
-/// A cursor that moves forward through one log. Its memory is that of one read and a few frames.
+/// A cursor that moves forward through one log. It holds one read buffer and a few frames in memory.
 pub(crate) struct RecordCursor {
     io: Io,
     dir: String,
     id: LogId,
     /// The base offsets of the segments, in order.
     pub(crate) bases: Vec<u64>,
-    /// They come from a listing of the directory.
+    /// Whether `bases` comes from a listing of the directory.
     is_listed: bool,
-    /// Where the last of them ends, if it is closed.
+    /// The end offset of the last segment in `bases`, if that segment is closed.
     end: Option<u64>,
-    /// Which of them is being read.
+    /// The index in `bases` of the segment that is being read.
     at: usize,
     reading: Option<(OpenSegment, u64, Salvage)>,
     record: Option<IntactRecord>,
-    /// What follows behind the segments.
+    /// The records that follow after the segments.
     in_memory: VecDeque<IntactRecord>,
-    /// The segments in which it has passed over something that is no frame.
+    /// The base offsets of the segments in which the cursor has skipped invalid bytes before a valid frame.
     pub(crate) flawed: BTreeSet<u64>,
-    /// An effect has failed, so there may be records that it has not seen.
+    /// An I/O operation has failed, so the cursor may have missed records.
     pub(crate) has_failed: bool,
 }
 
@@ -149,7 +151,7 @@ impl RecordCursor {
         RecordCursor { has_failed: listed.is_err(), bases: listed.unwrap_or_default(), is_listed: true, ..none }
     }
 
-    /// Reads one segment alone. `end`: the base offset of the next one.
+    /// A cursor over a single segment. `end`: the base offset of the next segment.
     pub(crate) fn of_segment(io: &Io, dir: &str, id: LogId, base: u64, end: Option<u64>) -> RecordCursor {
         RecordCursor {
             io: io.clone(),
@@ -167,21 +169,22 @@ impl RecordCursor {
         }
     }
 
-    /// Reads a closed segment with these offsets through the file that a log has open. It may have lost its name.
+    /// A cursor over the closed segment with these offsets, through the file that a running log has open. This works
+    /// even if the file has been unlinked.
     pub(crate) fn of_open_file(io: &Io, id: LogId, offsets: Range<u64>, file: FileId, length: u64) -> RecordCursor {
         let Range { start: base, end } = offsets;
         let reading = Some((OpenSegment::Lent(file), length, Salvage::new(Salt::new(&id, base), base, Some(end))));
         RecordCursor { reading, ..RecordCursor::of_segment(io, "", id, base, Some(end)) }
     }
 
-    /// The frames of a log in the commit log of a copy. These are all in memory.
+    /// A cursor over a log's frames in `redo`, which was read from the commit log of a copy. They are all in memory.
     pub(crate) fn of_freed(io: &Io, id: LogId, redo: &Redo, has_failed: bool) -> RecordCursor {
         let frames = redo.get(&id).into_iter().flat_map(|pending| pending.frames());
         let in_memory = frames.map(|frame| IntactRecord::new(&frame, Vec::new())).collect();
         RecordCursor { bases: Vec::new(), in_memory, has_failed, ..RecordCursor::of_segment(io, "", id, 0, None) }
     }
 
-    /// The record with this offset, or else the next whole one. The offset must not go back between calls.
+    /// The record that contains `offset`, or else the next intact one. `offset` must not decrease between calls.
     pub(crate) async fn seek(&mut self, offset: u64) -> Option<&IntactRecord> {
         while self.bases.get(self.at + 1).is_some_and(|next| *next <= offset) {
             self.next_segment();
@@ -195,7 +198,7 @@ impl RecordCursor {
         self.record.as_ref()
     }
 
-    /// What the last [`RecordCursor::seek`] has returned.
+    /// The record that the last [`RecordCursor::seek`] has returned.
     pub(crate) fn current(&self) -> Option<&IntactRecord> {
         self.record.as_ref()
     }
@@ -211,7 +214,8 @@ impl RecordCursor {
         (self.at, self.reading, self.record) = (self.at + 1, None, None);
     }
 
-    /// A merge may have moved the records of this segment into an earlier one. Returns whether it goes on elsewhere.
+    /// Lists the segments again when the file of `base` is missing, because a merge may have moved its records into an
+    /// earlier segment. Returns whether the cursor continues with the new list.
     async fn list_again(&mut self, base: u64) -> bool {
         let Some(bases) = bases(&self.io, &self.dir).await.ok().filter(|bases| !bases.contains(&base)) else {
             return false;

@@ -1,7 +1,7 @@
 //! Reads a damaged segment: every valid frame, and what is between them. `repair`, `export` and `dump` use it, so they
 //! agree on what can be saved.
 //!
-//! A start never uses it, because a start never continues behind damage (P7).
+//! A start never uses it, because a start never continues after damage (P7).
 
 use crate::engine::format::compression::Decoders;
 use crate::engine::format::features::FrameFeatures;
@@ -17,7 +17,7 @@ use bytes::Bytes;
 pub enum Piece<'a> {
     /// A valid frame.
     Frame {
-        /// Where it begins.
+        /// The frame's position in the file.
         position: u64,
         /// The frame.
         frame: Frame<'a>,
@@ -29,33 +29,33 @@ pub enum Piece<'a> {
         /// Where these bytes begin.
         position: u64,
     },
-    /// The end. Behind this place there is nothing, or only zeros.
+    /// The end of the segment. After this position the file has nothing, or only zeros.
     End(FramePosition),
 }
 
 /// A part of a segment without a valid frame.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Unreadable {
-    /// Where it begins, and the offset that should be there.
+    /// The position at which the unreadable bytes begin, and the offset that was expected there.
     pub begin: FramePosition,
-    /// What is wrong at its beginning.
+    /// Why the bytes at `begin` are not a valid frame.
     pub invalid: Invalid,
     /// The next valid frame. `None`: there is none up to the end of the file.
     pub next: Option<FramePosition>,
 }
 
-/// Walks over a segment from its beginning to its end, also behind damage.
+/// Walks over a segment from its beginning to its end, and continues after damage.
 #[derive(Debug)]
 pub struct Salvage {
     salt: Salt,
     /// The base offset of the next segment.
     next_base: Option<u64>,
     state: SalvageState,
-    /// The last call of `push` has brought no bytes.
+    /// The last call of `push` had no bytes, so the file ends there.
     at_end: bool,
-    /// Those of the directory, and of the frames so far.
+    /// The features of the directory, and those of the frames read so far.
     features: FrameFeatures,
-    /// See [`Salvage::unpacking`].
+    /// If set, compressed batches must unpack to count as valid. See [`Salvage::unpacking`].
     decoders: Option<Decoders>,
 }
 
@@ -63,7 +63,7 @@ pub struct Salvage {
 enum SalvageState {
     /// Frames follow each other.
     Frames(Scan),
-    /// Looks for the next valid frame. The search has the bytes up to `read_to`.
+    /// Looks for the next valid frame after damage. `search` has been given the bytes up to `read_to`.
     Searching {
         begin: FramePosition,
         invalid: Invalid,
@@ -86,8 +86,8 @@ impl Salvage {
         }
     }
 
-    /// For a segment of the directory with this `plimsoll.toml`. That says whether damage can hide a compressed batch,
-    /// after which the offsets may be much higher.
+    /// Takes the directory's features from `file`, the content of its `plimsoll.toml`. They say whether damage can hide
+    /// a compressed batch, after which the offsets may be much higher.
     pub fn with_format(self, file: &[u8]) -> Salvage {
         self.with_features(FrameFeatures::listed_in(file))
     }
@@ -96,7 +96,7 @@ impl Salvage {
         Salvage { features, ..self }
     }
 
-    /// A compressed batch that does not unpack counts as unreadable, although its checksum is right.
+    /// Makes a compressed batch that does not unpack count as unreadable, although its checksum is right.
     pub(crate) fn unpacking(self, decoders: Decoders) -> Salvage {
         Salvage { decoders: Some(decoders), ..self }
     }
@@ -150,7 +150,8 @@ impl Salvage {
                     }
                     let (begin, invalid, next) = (*begin, *invalid, search.found().first);
                     if let Some(next) = next {
-                        // Its bytes are read again, because the search keeps only what it needs.
+                        // The frame that was found is read again, because the search keeps only the bytes that it
+                        // needs.
                         self.at_end = false;
                         self.state = SalvageState::Frames(Scan::new(self.salt, next.position, next.offset));
                     } else if !self.at_end {
@@ -186,7 +187,7 @@ mod tests {
 
     const SALT: Salt = Salt(7);
 
-    /// Frames of 30 bytes. Runs stand for more than one offset.
+    /// Four frames of 30 bytes each, with the offsets 5 to 8.
     fn segment() -> Vec<u8> {
         let mut bytes = Vec::new();
         for offset in 5..9 {

@@ -20,30 +20,31 @@ use alloc::vec::Vec;
 use core::cell::Cell;
 use core::ops::Range;
 
-/// It pauses after so many bytes. A file counts as at least one page.
+/// The scrub pauses after this many bytes. Each file counts as at least `FILE_BYTES`, one page.
 const PIECE_BYTES: u64 = 1 << 20;
 const FILE_BYTES: u64 = 4096;
 
-/// What the task and the broker tell each other.
+/// State shared between the scrub task and the broker: the broker sets the rate, and the task reports its progress.
 #[derive(Default)]
 pub(crate) struct ScrubPace {
-    /// Bytes a second.
+    /// The most bytes that the scrub may read per second.
     pub(crate) rate: Cell<u64>,
     pub(crate) checked_bytes: Cell<u64>,
 }
 
-/// A damaged file that belongs to no log, and where it is. `None` is the primary.
+/// The path of a damaged file that belongs to no log, and the copy in which it is damaged. `None` is the primary.
 pub(crate) type RootDamage = (&'static str, Option<CopyId>);
 
-/// The damage that is left to the caller.
+/// The damage that the scrub has found and that its caller must handle.
 #[derive(Default)]
 pub(crate) struct ScrubResult {
     pub(crate) in_root: Vec<RootDamage>,
-    /// Empty if there are copies.
+    /// The damaged files of logs. Empty if there are copies, because then each file is passed on for healing at once.
     pub(crate) in_logs: Vec<(LogHandle, LogFile)>,
 }
 
-/// Checks all these logs, each with its small files.
+/// Checks `logs` with their metadata files, and the files that belong to no log, in the primary and in each complete
+/// copy.
 pub(crate) async fn scrub_files(
     io: Io,
     copies: Option<impl RunningCopies>,
@@ -77,14 +78,15 @@ struct DirectoryScrub<'a, C> {
     place: Option<CopyId>,
     copies: Option<&'a C>,
     pace: &'a ScrubPace,
-    /// The bytes since the last pause.
+    /// The bytes read since the last pause.
     unpaced: u64,
-    /// See [`ScrubResult::in_logs`].
+    /// The damaged files for [`ScrubResult::in_logs`].
     damaged: Vec<(LogHandle, LogFile)>,
 }
 
 impl<C: RunningCopies> DirectoryScrub<'_, C> {
-    /// Whether the directory answers and follows. Otherwise what it lacks is no damage.
+    /// Whether findings in this directory count as damage: it has not timed out, and it is the primary or a complete
+    /// copy that counts for `REPLICATED`.
     fn counts(&self) -> bool {
         let is_member = |(copies, copy): (&C, _)| copies.is_member(copy);
         !self.io.has_timed_out() && self.copies.zip(self.place).is_none_or(is_member)
@@ -109,7 +111,8 @@ impl<C: RunningCopies> DirectoryScrub<'_, C> {
         }
         for (file, offsets) in segments {
             let (base, path) = (offsets.start, layout::segment(&dir, offsets.start));
-            // The first half has read these, but through open files, which may have lost their names.
+            // The first half of the round has read the closed segments of the primary's topics. But it used open files,
+            // which may have been unlinked, so their paths are still checked.
             let was_read = self.place.is_none() && base < active && layout::is_of_topic(&dir);
             self.rest(FILE_BYTES).await;
             let records = RecordCursor::of_segment(&self.io, &dir, id, base, None);
@@ -125,8 +128,8 @@ impl<C: RunningCopies> DirectoryScrub<'_, C> {
         }
     }
 
-    /// A check also fails for lack of descriptors, or if the broker has removed the file. A needless heal does no harm,
-    /// but without copies the operator would be told to repair.
+    /// Whether a failed check is reported as damage. A check also fails for lack of file descriptors, or if the broker
+    /// has removed the file. A needless heal does no harm, but without copies the operator would be told to repair.
     async fn is_worth_telling(&self, log: &LogHandle, target: &LogFile) -> bool {
         if self.copies.is_some() {
             return true;
@@ -139,7 +142,8 @@ impl<C: RunningCopies> DirectoryScrub<'_, C> {
         }
     }
 
-    /// A watermark needs both slots, because a power loss can tear one. A read can see a write half done, so it is repeated.
+    /// Whether a metadata file is intact. A watermark needs both slots, because a power loss can tear one. A read can
+    /// see a half-done write, so a failed check is repeated once.
     async fn is_whole(&self, file: &MetadataFile, dir: &str, id: &LogId) -> bool {
         let has_both =
             |content: &[u8]| matches!(Watermark::read(content), Watermark { running: Some(_), anchored: Some(_) });
@@ -149,7 +153,8 @@ impl<C: RunningCopies> DirectoryScrub<'_, C> {
         read().await || read().await
     }
 
-    /// Lets the next reads come from the device. Returns whether the file is there.
+    /// Drops a file from the page cache, so that the next reads come from the device. Returns false if the file can't
+    /// be opened, unless the reason is a lack of file descriptors.
     async fn drop_cache(&self, path: &str) -> bool {
         let opened = match OpenFile::open(&self.io, path).await {
             Ok(Some((opened, _))) => opened,
@@ -159,7 +164,8 @@ impl<C: RunningCopies> DirectoryScrub<'_, C> {
         true
     }
 
-    /// `has_unwritten`: more frames may follow. The commit log has them, but a start must be able to read their place.
+    /// Whether a segment has intact records for all `offsets`. `has_unwritten`: more durable frames may follow. The
+    /// commit log has them, but a start must be able to read their part of the file.
     async fn has_all(&mut self, mut records: RecordCursor, mut offsets: Range<u64>, has_unwritten: bool) -> bool {
         while !offsets.is_empty() {
             let Some(record) = records.seek(offsets.start).await.filter(|it| it.offsets.start == offsets.start) else {

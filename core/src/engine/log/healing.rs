@@ -16,25 +16,26 @@ pub(super) struct HealingState {
     pub(super) unreadable: Cell<Option<u64>>,
     /// The segments in which readers have met damage that no copy can heal, each with the last such offset.
     met_by_readers: BTreeMap<FileId, Offset>,
-    /// The base offset of the segment that is being healed. It is neither packed nor removed meanwhile.
+    /// The base offset of the segment that is being healed. That segment is neither packed nor removed meanwhile.
     pub(super) segment: Option<u64>,
-    /// The files that could not be healed, and when that was tried last.
+    /// The files that could not be healed, each with the time of the last attempt.
     failed: BTreeMap<LogFile, Instant>,
 }
 
 /// Whether a segment can be healed.
 pub(crate) enum Healable {
-    /// It is closed, and ends here. From now on it is neither packed nor removed, until [`LogHandle::healing_ended`].
+    /// The segment is closed, and has this end offset. From now on it is neither packed nor removed, until
+    /// [`LogHandle::healing_ended`].
     Now(Offset),
-    /// It is being packed.
+    /// The segment is being packed.
     Later,
-    /// It is below the log start.
+    /// The segment is below the log start offset.
     Gone,
-    /// It is the active one. Only a file that does not grow can be replaced.
+    /// The segment is the active one. Only a file that does not grow can be replaced.
     Active { is_empty: bool, is_closing: bool },
 }
 
-/// A file that has replaced that of a closed segment.
+/// The healed file that has replaced the file of a closed segment.
 pub(crate) struct NewSegment {
     pub(crate) base: u64,
     pub(crate) file: FileId,
@@ -44,12 +45,13 @@ pub(crate) struct NewSegment {
 }
 
 impl LogHandle {
-    /// An offset that a reader could not read since the last call.
+    /// Takes the offset that a reader has failed to read since the last call, if any.
     pub(crate) fn take_unreadable(&self) -> Option<Offset> {
         self.borrow().healing.unreadable.take().map(Offset)
     }
 
-    /// Counts the segment with this offset as damaged. The scrub may not read it for days, or while it is active.
+    /// Counts the segment that contains `offset` as damaged, because a reader has failed there. The scrub may not read
+    /// that segment for days, or not while it is active.
     pub(crate) fn count_as_damaged(&self, offset: Offset) {
         let log = &mut *self.borrow_mut();
         let met = log.segment_of(offset.0).map(|segment| (segment.file, offset));
@@ -57,12 +59,12 @@ impl LogHandle {
         log.healing.met_by_readers.extend(met);
     }
 
-    /// The offsets for which segments count as damaged.
+    /// The offsets that [`LogHandle::count_as_damaged`] has recorded, at most one for each segment.
     pub(crate) fn counted_as_damaged(&self) -> Vec<Offset> {
         self.borrow().healing.met_by_readers.values().copied().collect()
     }
 
-    /// This offset can be read again.
+    /// Forgets the read failure at `offset`, which can be read again.
     pub(crate) fn count_as_readable(&self, offset: Offset) {
         let healing = &mut self.borrow_mut().healing;
         healing.met_by_readers.retain(|_, met| *met != offset);
@@ -83,7 +85,7 @@ impl LogHandle {
         }
     }
 
-    /// An attempt to heal a file has ended. `failed`: when, if it has failed.
+    /// Records the end of an attempt to heal a file. `failed`: the time of the failure, or `None` on success.
     pub(crate) fn healing_ended(&self, file: LogFile, failed: Option<Instant>) {
         let log = &mut *self.borrow_mut();
         log.healing.segment = None;
@@ -97,12 +99,12 @@ impl LogHandle {
         self.borrow_mut().healing.failed.clear();
     }
 
-    /// The next anchoring replaces the watermark file.
+    /// Requests a new watermark file, which the next anchoring writes (`log/anchor.rs`).
     pub(crate) fn renew_watermark(&self) {
         self.borrow_mut().watermark.want_renewal();
     }
 
-    /// Uses a healed file. Returns the old one.
+    /// Switches a segment to its healed file. Returns the old file, which the caller must close.
     pub(crate) fn use_healed(&self, NewSegment { base, file, end, mut index, removed }: NewSegment) -> FileId {
         let log = &mut *self.borrow_mut();
         let segment = log.segments.find_mut(|segment| segment.base == base).expect("it was kept");
@@ -116,7 +118,7 @@ impl LogHandle {
         old
     }
 
-    /// When the last attempt to heal this file has failed.
+    /// The time of the last attempt to heal this file, if that attempt has failed.
     #[inline]
     pub(crate) fn healing_failed(&self, file: &LogFile) -> Option<Instant> {
         self.borrow().healing_failed(file)
@@ -129,7 +131,7 @@ impl LogHandle {
 }
 
 impl Log {
-    /// When the last attempt to heal this file has failed.
+    /// The time of the last attempt to heal this file, if that attempt has failed.
     pub(super) fn healing_failed(&self, file: &LogFile) -> Option<Instant> {
         self.healing.failed.get(file).copied()
     }

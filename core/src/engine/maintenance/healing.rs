@@ -27,19 +27,20 @@ const RETRY_MS: u64 = 60_000;
 
 /// The state of healing.
 pub(super) struct Healing {
-    /// `None`: there is nothing to heal from.
+    /// The copies to heal from. `None`: there are none.
     copies: Option<SharedCopies>,
-    /// The damaged files, and where each is damaged. `None` is the primary.
+    /// The damaged files that wait to be healed, each with the copies in which it is damaged. `None` is the primary.
     waiting: BTreeMap<(LogKey, LogFile), BTreeSet<Option<CopyId>>>,
-    /// Those that could not be healed on a full disk. They wait again as soon as it has room.
+    /// The files that could not be healed because the disk was full. They return to `waiting` once there is free space.
     without_room: BTreeMap<(LogKey, LogFile), BTreeSet<Option<CopyId>>>,
-    /// These two tasks can wait for the copies instead of an effect of their own.
+    /// The task that heals a file. This task and `scrubbing` can wait for the copies instead of for an effect of their
+    /// own, so `copies_changed` resumes them.
     in_flight: Option<TaskId>,
     scrubbing: Option<TaskId>,
     tasks: Tasks<HealingResult>,
     pace: Rc<ScrubPace>,
     healed: u64,
-    /// How many files that belong to no log the last scrub has left damaged.
+    /// The number of damaged files outside any log that the last scrub has found and left unhealed.
     damaged_in_root: u64,
 }
 
@@ -47,9 +48,9 @@ pub(super) struct Healing {
 enum HealingResult {
     File(LogHandle, LogFile, Result<HealResult, StorageError>),
     Scrub(ScrubResult),
-    /// The healing of the files that belong to no log.
+    /// The result of healing the files that belong to no log.
     Root(Result<(), StorageError>),
-    /// The second look at what readers could not read.
+    /// The offsets that readers could not read have been tried again.
     Reread,
 }
 
@@ -72,7 +73,7 @@ impl Healing {
         self.copies = copies;
     }
 
-    /// How many files were healed since the broker is ready.
+    /// How many files have been healed since the broker became ready.
     pub(super) fn healed(&self) -> u64 {
         self.healed
     }
@@ -86,7 +87,7 @@ impl Healing {
         !self.waiting.is_empty() || !self.tasks.is_empty()
     }
 
-    /// Heals what readers could not read. Without copies it can only be counted.
+    /// Queues the segments that readers could not read for healing. Without copies, only counts them as damaged.
     pub(super) fn heal_for_readers(&mut self, cx: &Context, partitions: &Partitions) {
         for log in partitions.logs() {
             let Some(offset) = log.take_unreadable() else { continue };
@@ -98,7 +99,8 @@ impl Healing {
         }
     }
 
-    /// Notes a damaged file. A segment is named by any of its offsets.
+    /// Queues a damaged file for healing, unless there are no copies or a recent attempt has failed. A segment may be
+    /// named by any of its offsets.
     pub(super) fn heal(&mut self, cx: &Context, log: &LogHandle, mut file: LogFile, place: Option<CopyId>) {
         if let LogFile::Segment(offset) = &mut file {
             let Some(base) = log.segment_of(*offset).map(|segment| segment.base) else { return };
@@ -110,7 +112,8 @@ impl Healing {
         }
     }
 
-    /// Continues the tasks that can wait for the copies, and takes over what was found.
+    /// Resumes the tasks that may be waiting for the copies, and queues the damaged files that were reported to the
+    /// copies.
     pub(super) fn copies_changed(&mut self, cx: &mut Context, partitions: &Partitions) {
         let Some(copies) = self.copies.clone() else { return };
         for task in [self.in_flight, self.scrubbing].into_iter().flatten() {
@@ -153,7 +156,7 @@ impl Healing {
             }
             // Healing relies on the tombstones that it sees in other segments.
             LogFile::Segment(_) if log.is_packing() => return false,
-            // A merge has replaced it in every directory.
+            // A merge has replaced this segment in every directory.
             LogFile::Segment(base) if log.segment_of(*base).is_some_and(|segment| segment.base < *base) => {
                 return self.waiting.remove(file).is_some();
             }
@@ -175,12 +178,13 @@ impl Healing {
         true
     }
 
-    /// A segment can't be healed as it is. Returns whether anything has changed.
+    /// Handles a segment that can't be healed in its current `state`, for example by rolling the active segment.
+    /// Returns whether anything has changed.
     fn make_healable(&mut self, cx: &mut Context, log: &LogHandle, file: &(LogKey, LogFile), state: Healable) -> bool {
         match state {
             Healable::Gone => drop(self.waiting.remove(file)),
-            // An empty segment can't be closed, and messages must not go to a file without a name. A start makes it
-            // again, and so does the making of a copy.
+            // An empty segment can't be closed, and messages must not go to an unlinked file. So halt, or drop the
+            // copy: a start creates the file again, and so does the making of a copy.
             Healable::Active { is_empty: true, .. } => {
                 let detail = format!("{} can't be opened any more", file.1.path(log.dir()));
                 for place in self.waiting.remove(file).unwrap_or_default() {
@@ -205,7 +209,7 @@ impl Healing {
         true
     }
 
-    /// Continues a task, if it is this one's.
+    /// Resumes `task` if it belongs to healing, and handles its result.
     pub(super) fn resume(&mut self, cx: &mut Context, task: TaskId) {
         match self.tasks.resume(task) {
             None | Some(HealingResult::Reread) => {}
@@ -213,7 +217,7 @@ impl Healing {
             Some(HealingResult::Scrub(findings)) => {
                 self.scrubbing = None;
                 let Some(copies) = self.copies.clone() else { return self.count_damage(cx, findings) };
-                // These files are written again from memory.
+                // The damaged files that belong to no log are rewritten from memory.
                 let (damaged, config) = (findings.in_root, cx.config.clone());
                 self.healed += damaged.len() as u64;
                 self.tasks.spawn(cx, None, |io| async move {
@@ -224,7 +228,8 @@ impl Healing {
         }
     }
 
-    /// Reports what a scrub without copies has found. It counts until the next round.
+    /// Reports what a scrub without copies has found, and heals watermarks from memory. The other files count as
+    /// damaged until the next round.
     fn count_damage(&mut self, cx: &mut Context, findings: ScrubResult) {
         let report_damage = |cx: &Context, file: String| {
             let reason = FieldValue::Text("it is missing, or can't be read whole".into());
@@ -281,7 +286,7 @@ impl Healing {
 
     // ---- the second half of a scrub round ----
 
-    /// A round begins: everything is tried again.
+    /// Called when a scrub round begins. Allows failed heals to be retried, and rereads what readers could not read.
     pub(super) fn round_begins(&mut self, cx: &mut Context, partitions: &Partitions) {
         for log in partitions.logs() {
             log.forget_failed_heals();
@@ -299,7 +304,7 @@ impl Healing {
         1 + copies.filter(|(_, copy)| copy.is_complete).count() as u64
     }
 
-    /// Sets how many bytes a second may be read. Returns how many were read since the last call.
+    /// Sets how many bytes per second the second half may read. Returns how many it has checked since the last call.
     pub(super) fn pace(&self, rate: u64) -> u64 {
         self.pace.rate.set(rate);
         self.pace.checked_bytes.take()
@@ -313,13 +318,14 @@ impl Healing {
         self.scrubbing = Some(self.tasks.spawn(cx, None, scrub));
     }
 
-    /// Ends the second half of a round, which only reads.
+    /// Cancels the second half of a round. That is safe, because it only reads.
     pub(super) fn stop_scrubbing_files(&mut self) {
         self.scrubbing.take().into_iter().for_each(|task| self.tasks.cancel(task));
     }
 }
 
-/// The device may have had a passing failure. The rest of the round would not show that for an active segment.
+/// Reads again the offsets that readers could not read, because the device's failure may have been transient. The rest
+/// of the round would not show that for an active segment.
 async fn reread(io: Io, log: LogHandle, offsets: Vec<Offset>) -> HealingResult {
     for offset in offsets {
         let wanted = ReadRequest { next: offset.0, limit: offset.0 + 1, messages_max: 1, bytes_max: 0, hint: None };

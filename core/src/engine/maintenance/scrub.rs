@@ -1,5 +1,5 @@
-//! Scrubbing: reads the closed segments of all topics again and again, so that damage is found before a consumer needs the
-//! message. `log/check.rs` decides whether a segment is whole.
+//! Scrubbing: reads the closed segments of all topics again and again, so that damage is found before a consumer needs
+//! the message. `log/check.rs` decides whether a segment is intact.
 //!
 //! After a start, a first round checks the segments that the start has not read. One piece of one segment is read at a
 //! time, at a limited rate, and more slowly while clients send requests.
@@ -27,20 +27,20 @@ use crate::engine::units::{Instant, Offset};
 const ACTIVE_MS: u64 = 100;
 /// While clients are active, the rate is divided by this.
 const SLOWER_WHEN_ACTIVE: u64 = 4;
-/// How often a round looks whether its second half and the healing have ended.
+/// How often a round checks whether its second half and the healing have ended.
 const HEALING_MS: u64 = 100;
-/// How often it tries a segment again that packing may be replacing.
+/// How long the scrub waits before it retries a segment that packing may be replacing.
 const PACKING_MS: u64 = 100;
 
 /// The state of scrubbing.
 pub(super) struct Scrub {
-    /// `None`: the next round has not begun.
+    /// The current round. `None`: the next round has not begun.
     round: Option<ScrubRound>,
-    /// When the last round through everything began. At first, when the broker became ready.
+    /// When the last full round began. Before the first one, when the broker became ready.
     last: Instant,
-    /// When it continues, unless a piece is being read.
+    /// When the scrub continues. Not set while a piece is being read.
     timer: Option<Instant>,
-    /// At most one.
+    /// The task that reads a piece of a segment. There is at most one.
     pieces: Tasks<CheckedPiece>,
 }
 
@@ -57,20 +57,21 @@ struct ScrubRound {
     /// Check only what the start has not read.
     unread_only: bool,
     begun: Instant,
-    /// The segments before this one are checked. Partitions are checked in the order in which they were added. `None`: all
-    /// are. Segments that are closed from then on wait for the next round.
+    /// Where the search for the next segment begins: all segments before it are checked. Partitions are checked in the
+    /// order in which they were added. `None`: all segments are checked, and those that are closed from then on wait
+    /// for the next round.
     next: Option<(PartitionId, Offset)>,
     /// The segment that is being checked, between two pieces.
     running: Option<(PartitionId, SegmentCheck)>,
     checked_bytes: u64,
     total_bytes: u64,
     damaged: u64,
-    /// The other files are still to be checked.
+    /// The second half of the round, which checks all other files, has yet to begin.
     has_second_half: bool,
 }
 
 impl ScrubRound {
-    /// The segment to go on with.
+    /// The check to continue: the one in progress, or else that of the next segment.
     fn next_check<'a>(&mut self, partitions: &'a Partitions) -> Option<(&'a LogHandle, SegmentCheck)> {
         if let Some((partition, check)) = self.running.take().and_then(|(id, check)| Some((partitions.get(id)?, check)))
         {
@@ -92,7 +93,7 @@ impl Scrub {
         Scrub { round: None, last: Instant::ZERO, timer: None, pieces: Tasks::new(TaskOwner::Maintenance) }
     }
 
-    /// The broker is ready: begins with what the start has not read.
+    /// Called when the broker is ready. Begins a round over the segments that the start has not read, if there are any.
     pub(super) fn started(&mut self, cx: &mut Context, partitions: &Partitions, healing: &mut Healing) {
         self.last = cx.now();
         if partitions.iter().any(|partition| partition.log().unchecked_bytes() > 0) {
@@ -118,7 +119,7 @@ impl Scrub {
         self.arm(cx, partitions);
     }
 
-    /// Begins a round through everything, unless one is running.
+    /// Begins a full round, unless one is running.
     pub(super) fn begin_now(
         &mut self,
         cx: &mut Context,
@@ -207,7 +208,7 @@ impl Scrub {
         });
     }
 
-    /// Continues a task, if it is this one's.
+    /// Resumes `task` if it belongs to the scrub, and handles the piece that it has read.
     pub(super) fn resume(
         &mut self,
         cx: &mut Context,
@@ -235,12 +236,13 @@ impl Scrub {
             }
             // The broker itself has removed or replaced the segment meanwhile.
             Err(error) if error.kind == IoErrorKind::NotFound && !log.uses_file(check.file()) => {}
-            // Packing renames its new file before the log uses it. Only its end shows who has taken the name.
+            // Packing renames its new file before the log uses it. So wait until packing ends: only then is it clear
+            // whether packing has replaced this file.
             Err(error) if error.kind == IoErrorKind::NotFound && log.is_packing() => {
                 round.running = Some((log.key().partition, check));
                 return self.continue_at(cx, cx.now().after_ms(PACKING_MS));
             }
-            // The force has succeeded, but the file has no name any more.
+            // The force has succeeded, but the file has been unlinked.
             Err(error) if error.kind == IoErrorKind::NotFound && cx.has_copies => {
                 healing.heal(cx, &log, LogFile::Segment(check.base()), None);
             }
@@ -251,7 +253,8 @@ impl Scrub {
         self.continue_at(cx, cx.now().after_ns(u64::try_from(pause_ns).unwrap_or(u64::MAX)));
     }
 
-    /// `rate`: how many bytes a second may be read now.
+    /// Runs the second half of the round, and ends the round once that half and the healing are done. `rate`: how many
+    /// bytes per second may be read now.
     fn end_round(&mut self, cx: &mut Context, partitions: &Partitions, healing: &mut Healing, rate: u64) {
         let round = self.round.as_mut().expect("it is running");
         round.checked_bytes += healing.pace(rate);
@@ -277,13 +280,13 @@ impl Scrub {
     }
 }
 
-/// By how much the rate is divided now.
+/// The divisor of the scrub rate: more than 1 while clients are active.
 fn slowdown(cx: &Context, activity: ClientActivity<'_>) -> u64 {
     if activity(cx.now().before_ms(ACTIVE_MS)) { SLOWER_WHEN_ACTIVE } else { 1 }
 }
 
-/// Reads the next piece of a segment from the device, and not from a cache that hides damage. The error is that of a failed
-/// force.
+/// Reads the next piece of a segment from the device, and not from a cache that hides damage. Returns an error only if
+/// forcing the file fails.
 async fn read_piece(io: &Io, log: &LogHandle, check: &mut SegmentCheck) -> Result<CheckProgress, IoError> {
     if !check.is_there(log) {
         return Ok(CheckProgress::Gone);

@@ -14,16 +14,16 @@ use crate::engine::log::files;
 use alloc::string::String;
 use bytes::Bytes;
 
-/// Why it is unknown what a copy is.
+/// Why the `copies.toml` of a directory can't be used.
 #[derive(Debug)]
 pub(crate) enum MembershipError {
     Io(IoError),
     Damaged(String),
-    /// A newer version has written it. The text says what this one lacks.
+    /// A newer version has written the file. The text says what this version does not support.
     Newer(String),
 }
 
-/// Reads one of the two files. `None`: there is none.
+/// Reads `copies.toml` or its spare, whichever `path` names. `None`: that file does not exist.
 pub(crate) async fn read_file(io: &Io, path: &str) -> Result<Option<Membership>, MembershipError> {
     let Some(file) = read_whole(io, path).await.map_err(MembershipError::Io)? else { return Ok(None) };
     io.add_features(FrameFeatures::listed_in(&file));
@@ -33,12 +33,12 @@ pub(crate) async fn read_file(io: &Io, path: &str) -> Result<Option<Membership>,
     })
 }
 
-/// Reads the file, or else its spare.
+/// Reads `copies.toml`, and falls back to its spare if it is missing or can't be used.
 pub(crate) async fn read(io: &Io) -> Result<Option<Membership>, MembershipError> {
     or_spare(io, read_file(io, layout::COPIES).await).await
 }
 
-/// As [`read`], for a caller that has read the file already.
+/// Falls back to the spare like [`read`], for a caller that has already read `copies.toml` with the result `main`.
 pub(crate) async fn or_spare(
     io: &Io,
     main: Result<Option<Membership>, MembershipError>,
@@ -49,18 +49,20 @@ pub(crate) async fn or_spare(
     }
 }
 
-/// Writes both files of a directory.
+/// Writes `copies.toml` and its spare in a directory.
 pub(crate) async fn write(io: &Io, membership: Membership) -> Result<(), StorageError> {
     write_to(io, false, membership).await
 }
 
-/// As [`write()`]. A store has no spare: its database has checksums of its own, and the one file is the fence.
+/// Writes the membership like [`write()`], in a directory or a store. A store has no spare: its database has checksums
+/// of its own, and the single file is what fences a primary.
 pub(crate) async fn write_to(io: &Io, is_store: bool, membership: Membership) -> Result<(), StorageError> {
     let _lock = io.lock(layout::COPIES).await;
     replace_files(io, is_store, membership).await
 }
 
-/// Adds [`Io::features`] to the files. Where they are missing or damaged, no version takes the directory for a copy.
+/// Adds [`Io::features`] to `copies.toml` and its spare. Does nothing if both are missing or damaged, because then no
+/// version treats the directory as a copy.
 pub(crate) async fn list_features(io: &Io, is_store: bool) -> Result<(), StorageError> {
     let _lock = io.lock(layout::COPIES).await;
     match read(io).await {
@@ -71,7 +73,7 @@ pub(crate) async fn list_features(io: &Io, is_store: bool) -> Result<(), Storage
     }
 }
 
-/// On a full disk the spare gives its space to the other file (P11).
+/// Replaces the spare and then `copies.toml`. On a full disk, removes the spare to free space for `copies.toml` (P11).
 async fn replace_files(io: &Io, is_store: bool, membership: Membership) -> Result<(), StorageError> {
     let text = Bytes::from(membership.render_with(io.features()));
     let replace = async |path| files::replace(io, layout::DATA, path, text.clone()).await;

@@ -14,7 +14,8 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 impl LogFile {
-    /// The file with this path, and the directory of its log.
+    /// Parses `path` into the directory of a log and the file in that log. `None`: the path is not that of a log's
+    /// file.
     pub(crate) fn at(path: &str) -> Option<(&str, LogFile)> {
         let (dir, name) = path.rsplit_once('/')?;
         let group = layout::parse_group_offset(name).map(|group| LogFile::Small(MetadataFile::Group(group.into())));
@@ -33,10 +34,10 @@ impl LogFile {
 }
 
 impl MetadataFile {
-    /// Those of which a log has at most one.
+    /// The metadata files of which a log has at most one.
     const SINGLE: [MetadataFile; 3] = [MetadataFile::Producers, MetadataFile::Toml, MetadataFile::Watermark];
 
-    /// The record that says that it was removed from this log, if it can be.
+    /// The history entry that records the removal of this file from `log`. `None`: only a group's file can be removed.
     pub(crate) fn removal(&self, log: LogId) -> Option<Removal> {
         let MetadataFile::Group(group) = self else { return None };
         Some(Removal::of_group(log, group))
@@ -51,7 +52,7 @@ impl MetadataFile {
         }
     }
 
-    /// Its content. `None`: it is missing or damaged, or belongs to another log.
+    /// Reads the file's content. `None`: the file is missing or damaged, or belongs to another log.
     pub(crate) async fn read(&self, io: &Io, dir: &str, id: &LogId) -> IoResult<Option<Vec<u8>>> {
         Ok(read_whole(io, &self.path(dir)).await?.filter(|file| match self {
             MetadataFile::Producers => producers::parse(file, id).is_some(),
@@ -61,12 +62,12 @@ impl MetadataFile {
         }))
     }
 
-    /// As [`MetadataFile::read`]. What the device can't read counts as damaged.
+    /// Reads the file like [`MetadataFile::read`], but treats a read error as damage and returns `None`.
     pub(crate) async fn whole(&self, io: &Io, dir: &str, id: &LogId) -> Option<Vec<u8>> {
         self.read(io, dir, id).await.unwrap_or_default()
     }
 
-    /// Those that exist in the directory of a log.
+    /// The metadata files that exist in the directory of a log.
     pub(crate) async fn list(io: &Io, dir: &str) -> IoResult<Vec<MetadataFile>> {
         let entries = list_with_retry(io, dir).await?;
         let has = |path: String| entries.iter().any(|entry| path[dir.len() + 1..] == entry.name);
@@ -81,7 +82,7 @@ impl MetadataFile {
     }
 }
 
-/// The highest offset in the whole files of a log's groups.
+/// The highest committed offset in the intact files of a log's groups, or 0.
 pub(crate) async fn committed_max(io: &Io, dir: &str, id: &LogId) -> u64 {
     let mut highest = 0;
     for file in MetadataFile::list(io, dir).await.unwrap_or_default() {
@@ -94,7 +95,7 @@ pub(crate) async fn committed_max(io: &Io, dir: &str, id: &LogId) -> u64 {
     highest
 }
 
-/// The id of the log in this directory, from any file that still has it.
+/// The id of the log in this directory, from its settings file or else from its watermark.
 pub(crate) async fn log_id(io: &Io, dir: &str) -> Option<LogId> {
     let read = async |path: String| read_whole(io, &path).await.unwrap_or_default().unwrap_or_default();
     let file = read(layout::log_toml(dir)).await;
@@ -104,19 +105,19 @@ pub(crate) async fn log_id(io: &Io, dir: &str) -> Option<LogId> {
     }
 }
 
-/// The id of the topic, if this directory is that of one of its work queues.
+/// The log id of the topic that owns the work queue in `dir`. `None` if `dir` is not a queue, or the id is lost.
 pub(crate) async fn topic_of_queue(io: &Io, dir: &str) -> Option<LogId> {
     if layout::is_queue(dir) { log_id(io, layout::parent(layout::parent(dir))).await } else { None }
 }
 
-/// Whether this directory is a partition in the copy, and its topic in the primary has not grown so far.
+/// Whether `dir` is a partition that its topic has in the copy, but has not grown to in the primary.
 ///
 /// Crash story: a topic grew, and a copy took over that had not seen that. When the first disk was back, the new
 /// partition was fetched from it. It became a topic of its own, and its name kept the topic from growing.
 pub(crate) async fn is_of_lost_growth(primary: &Io, copy: &Io, dir: &str) -> bool {
     let folder = dir.rsplit('/').next().filter(|_| !layout::is_queue(dir));
     let Some(folder) = folder else { return false };
-    // A shortened folder does not show the index.
+    // A shortened folder name does not show the partition index, so prefer the full name from `topic.toml`.
     let file = read_whole(copy, &layout::log_toml(dir)).await.unwrap_or_default().unwrap_or_default();
     let long_name = TopicToml::parse(&file).ok().and_then(|toml| toml.name);
     let Some((topic, index)) = names::split_partition(long_name.as_deref().unwrap_or(folder)) else { return false };
@@ -128,23 +129,24 @@ pub(crate) async fn is_of_lost_growth(primary: &Io, copy: &Io, dir: &str) -> boo
     has_partition(primary).await == Some(false) && has_partition(copy).await == Some(true)
 }
 
-/// The start and the persisted line of a log.
+/// The current watermark slot of a log, with its start offset and its durable watermark.
 pub(crate) async fn slot(io: &Io, dir: &str, id: &LogId) -> Option<Slot> {
     slots_of(&MetadataFile::Watermark.whole(io, dir, id).await?, id).current()
 }
 
-/// The same as two offsets, which are 0 if the watermark file is missing or damaged.
+/// The start offset and the durable watermark of a log. Both are 0 if the watermark file is missing or damaged.
 pub(crate) async fn marks(io: &Io, dir: &str, id: &LogId) -> (u64, u64) {
     slot(io, dir, id).await.map_or((0, 0), |slot| (slot.start, slot.durable))
 }
 
-/// Whether the creation of a log was interrupted. No client knows of it, so it can vanish without a record.
+/// Whether the creation of a log was interrupted. No client knows of such a log, so it can be removed without a record.
 pub(crate) async fn is_unfinished(io: &Io, dir: &str, id: &LogId) -> bool {
     let file = MetadataFile::Watermark.whole(io, dir, id).await.unwrap_or_default();
     slots_of(&file, id).anchored.is_some_and(|slot| slot.sequence == SEQUENCE_UNFINISHED)
 }
 
-/// Whether the watermark shows that the creation of a log was finished. Then its leftover is that of a deletion.
+/// Whether the watermark shows that the creation of a log was finished. If only parts of such a log remain, a deletion
+/// has left them.
 pub(crate) async fn is_finished(io: &Io, dir: &str, id: &LogId) -> bool {
     slot(io, dir, id).await.is_some_and(|slot| slot.sequence > SEQUENCE_UNFINISHED)
 }

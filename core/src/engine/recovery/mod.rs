@@ -1,7 +1,7 @@
 //! Recovery: the start of the broker, from the files in a data directory to topics that can be served.
 //!
-//! `start.rs` runs the steps in order. `inspect.rs` reads, decides whether something is damaged, and changes
-//! nothing. Only then does `restore.rs` change files. `repair/` is for a directory that is damaged.
+//! `start.rs` runs the steps in order. `inspect.rs` reads, decides whether something is damaged, and changes nothing.
+//! Only then does `restore.rs` change files. `damage/repair/` is for a directory that is damaged.
 
 mod cut;
 pub(crate) mod data_format;

@@ -3,10 +3,10 @@
 //! Crash story: *the run in the last segment*.
 //!
 //! 1. Message 7 in the active segment is damaged. A repair writes the segment again, with a lost run in place of the
-//!    message. Power is lost before the repair has created the new, empty segment behind it.
+//!    message. Power is lost before the repair has created the new, empty segment after it.
 //! 2. A broker starts, and appends to the segment with the run. Message 5000 becomes durable.
-//! 3. A later message is damaged. Recovery searches behind it for evidence. In the last segment it ignores offsets that
-//!    are too high for their place, and behind a run every offset can be too high. So it finds no evidence, and cuts
+//! 3. A later message is damaged. Recovery searches after it for evidence. In the last segment it ignores offsets that
+//!    are too high for their position, and after a run every offset can be too high. So it finds no evidence, and cuts
 //!    off durable messages as a torn tail.
 //!
 //! So no broker starts on a directory that is only partly repaired.
@@ -15,7 +15,8 @@
 //!
 //! 1. A repair is finished and removes the file. The force of the directory fails.
 //! 2. A broker starts. Messages become durable in the segment that the repair has created.
-//! 3. Power is lost, and the file is back. The repair runs again. It creates the segment anew, and the messages are gone.
+//! 3. Power is lost, and the file is back. The repair runs again. It creates the segment anew, and the messages are
+//!    gone.
 //!
 //! So the file first says that the repair is finished, and that is forced. Only then is it removed.
 
@@ -28,14 +29,14 @@ use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 
-/// The directory of a log that was taken from a stale copy is listed in [`RepairMarker::created`] with this ending. No file
-/// has that name, so earlier releases ignore it.
+/// The directory of a log that was taken from a stale copy is listed in [`RepairMarker::created`] with this suffix. No
+/// file has that name, so earlier releases ignore it.
 const OUTDATED: &str = ":outdated";
 
-/// The content of the file.
+/// The content of the file `repairing`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct RepairMarker {
-    /// What a person has to do.
+    /// What the operator must do to finish the repair.
     pub advice: String,
     /// The folder in which the repair keeps the damaged files. Empty: the directory is a copy that is not complete,
     /// or the repair is still fetching from copies.
@@ -44,7 +45,7 @@ pub struct RepairMarker {
     pub topic: String,
     /// Files that the repair creates, and that were not there before.
     pub created: BTreeSet<String>,
-    /// Everything is done, except that this file must be removed.
+    /// The repair is complete, and only the marker remains to be removed.
     pub is_finished: bool,
 }
 
@@ -57,7 +58,7 @@ impl RepairMarker {
         text + if *is_finished { "finished\n" } else { "end\n" }
     }
 
-    /// Reads the text. `None` if it is damaged.
+    /// Parses the text of the file. `None` if it is damaged.
     pub fn parse(text: &[u8]) -> Option<RepairMarker> {
         let text = core::str::from_utf8(text).ok()?;
         let finished = text.strip_suffix("\nfinished\n");
@@ -76,14 +77,16 @@ impl RepairMarker {
         Some(marker)
     }
 
-    /// Reads the file of a data directory. `None` if there is none. If it is damaged, the advice says what to do.
+    /// Reads the marker of a data directory. `None` if there is none. A damaged file yields a marker whose `advice`
+    /// says what to do.
     pub(crate) async fn read(io: &Io) -> Result<Option<RepairMarker>, IoError> {
         let text = read_whole(io, layout::REPAIRING).await?;
         Ok(text.map(|text| RepairMarker::parse(&text).unwrap_or_else(RepairMarker::damaged)))
     }
 
-    /// Keeps brokers away until a repair has decided the transactions of these logs, which come from stale copies. They
-    /// look whole, so a start would abort committed records whose markers the copy has missed (P24).
+    /// Writes a marker that keeps brokers from starting until a repair has decided the transactions of the logs in
+    /// `dirs`, which come from stale copies. These logs look intact, so a start would abort committed records whose
+    /// transaction markers the copy has missed (P24).
     pub(crate) async fn write_outdated(io: &Io, dirs: &BTreeSet<String>) -> Result<(), StorageError> {
         let created = dirs.iter().map(|dir| format!("{dir}{OUTDATED}")).collect();
         let marker = RepairMarker {

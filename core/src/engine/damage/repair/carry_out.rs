@@ -26,7 +26,8 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
 
-/// Changes the data directory. `marker` says in which folder the old files are kept. `is_healed`: all copies were asked.
+/// Applies `plan` to the data directory. `marker` names the folder in which the old files are kept. `is_healed`: a heal
+/// ran before this repair and reached all copies.
 pub(super) async fn carry_out(
     originals: &PreRepairView,
     plan: &RepairPlan,
@@ -39,7 +40,7 @@ pub(super) async fn carry_out(
     finish(&originals.io, marker).await
 }
 
-/// Removes the marker, so that brokers start again.
+/// Durably marks the repair as finished and then removes the marker, so that brokers start again.
 pub(super) async fn finish(io: &Io, marker: RepairMarker) -> Result<(), StorageError> {
     let finished = RepairMarker { is_finished: true, ..marker };
     files::replace(io, layout::DATA, layout::REPAIRING, Bytes::from(finished.render())).await?;
@@ -87,8 +88,8 @@ async fn change(originals: &PreRepairView, plan: &RepairPlan, marker: &mut Repai
     Ok(())
 }
 
-/// Copies a file into the folder. If an earlier run has done that, its copy is copied: its name may be only in the page
-/// cache (crash story: *the soft directory force*).
+/// Copies the original of `path` into `folder`. If an earlier run has already kept the file, the kept file is copied
+/// again, because its directory entry may be only in the page cache (crash story: *the soft directory force*).
 async fn keep(originals: &PreRepairView, folder: &str, path: &str) -> Result<(), StorageError> {
     let io = &originals.io;
     let target = format!("{folder}/{path}");
@@ -157,7 +158,8 @@ async fn write_segment(kept: &PreRepairView, segment: &NewSegment, mut out: NewF
     out.finish().await
 }
 
-/// Appends a frame with this payload, or settled if its transaction has lost the marker of its commit.
+/// Appends `frame` to `out` with `payload`. If its transaction is committed but has lost its marker, appends the
+/// settled payload instead, which needs no marker.
 fn append(out: &mut Vec<u8>, segment: &NewSegment, frame: &Frame<'_>, payload: &[u8]) {
     let is_committed = frame.transaction().is_some_and(|transaction| segment.committed.contains(&transaction));
     let settled = if is_committed { packed::settled_payload(frame) } else { None };
@@ -174,7 +176,7 @@ fn append_lost_run(out: &mut NewFile, salt: Salt, from: u64, end: u64) {
     }
 }
 
-/// The list of everything that was damaged, for a person or a script: a line for each place, with tabs.
+/// Renders the file `index`, for a person or a script: one tab-separated line for each damaged range.
 fn list(hurts: &[DamagedRange]) -> String {
     let mut text = String::from("file\tposition\tbytes\tfirst lost offset\tend of the lost offsets\treason\n");
     for DamagedRange { file, reason, position, bytes, lost, .. } in hurts {
@@ -183,7 +185,7 @@ fn list(hurts: &[DamagedRange]) -> String {
     text
 }
 
-/// A sentence for a person.
+/// The error message for the operator, with what to do next.
 pub(super) fn explain(error: StorageError) -> String {
     match error {
         StorageError::Full(IoError { detail, .. }) => format!("{detail}; make room, and repeat the command"),

@@ -1,7 +1,7 @@
-//! Reads what is whole in the commit log, and plans its repair.
+//! Reads the intact records of the commit log, and plans its repair.
 //!
-//! Its records stay where they are, and the next start applies them. Lost runs take the place of damaged ones. A damaged
-//! topic gets its frames into its own segments, so the records say nothing new about it afterwards.
+//! Its records stay where they are, and the next start applies them. Lost runs take the place of damaged ones. A
+//! damaged topic gets its frames into its own segments, so the records say nothing new about it afterwards.
 
 use super::format_file;
 use super::identify::{FoundLog, RepairError, identify};
@@ -19,19 +19,19 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-/// What is whole in the commit log of a directory, also behind damage.
+/// The intact records in the commit log of a directory, including those after damage.
 #[derive(Debug, Default)]
 pub struct Records {
     redo: Redo,
-    /// The damaged places that have cost records, or may have.
+    /// The damaged ranges in which records were lost, or may have been.
     pub lost: Vec<DamagedRange>,
 }
 
-/// Reads the commit log for a tool that reads the files of topics itself. It changes nothing.
+/// Reads the commit log for a tool that reads the topics' files itself. The reader changes nothing.
 pub type RecordReader = Tool<Records>;
 
 impl RecordReader {
-    /// Creates a reader. It begins with the event `Start`.
+    /// Creates a reader, which begins to work when it gets the event `Start`.
     pub fn of_commit_log() -> RecordReader {
         Tool::running(|io| async move {
             let originals = PreRepairView { io, kept_in: None, created: BTreeSet::new() };
@@ -62,14 +62,15 @@ impl Records {
 pub(super) struct CommitLog {
     log: FoundLog,
     found: Vec<SegmentContent>,
-    /// The frames from its start on that a start reads after the repair.
+    /// The records that a start reads after the repair, from the commit log's start offset on, as encoded frames.
     records: Vec<u8>,
-    /// The groups whose acknowledgements are taken out of the records.
+    /// The groups whose acknowledgements the repair removes from the records.
     withdrawn: BTreeSet<(LogId, String)>,
 }
 
 impl CommitLog {
-    /// `None`: there is none, and none `is_expected`. `new_id` is the id that it gets if its own is lost.
+    /// Reads the commit log. Returns `None` if the directory has none and `is_expected` is false. `new_id` is the id
+    /// that the commit log gets if its own is lost.
     pub(super) async fn read(
         originals: &PreRepairView,
         is_expected: bool,
@@ -89,13 +90,13 @@ impl CommitLog {
         let mut found = segments::read(originals, &log, &mut collect).await?;
         let is_first = |slot: Option<Slot>| slot.is_some_and(|slot| slot.sequence == SEQUENCE_UNFINISHED);
         if is_first(log.slots.running) && is_first(log.slots.anchored) && records.is_empty() {
-            // Its creation was not finished, and the next start removes it.
+            // The creation of the commit log was not finished, and the next start removes it.
             if !is_expected && log.toml_damage.is_none() && !found.is_empty() {
                 return Ok(None);
             }
             log.watermark_is_hurt = true;
         }
-        // No client was told of a record behind a torn tail, and a start does not read it.
+        // No client was told of a record after a torn tail, and a start does not read it.
         let known = segments::evidence(&log, &found);
         if let Some(last) = found.last_mut().filter(|last| known <= last.whole_to) {
             last.cut_tail();
@@ -104,28 +105,30 @@ impl CommitLog {
         }
         let mut redo = Redo::default();
         for record in commit_record::frames(&records) {
-            // One that can't be read is given up by the plan.
+            // A record that does not parse is ignored here, and `plan` drops it.
             redo.add(&record);
         }
         Ok(Some((CommitLog { log, found, records, withdrawn: BTreeSet::new() }, redo)))
     }
 
-    /// Whether it is unknown which records a checkpoint has freed. A SEEK may have followed these.
+    /// Whether the commit log's start offset is lost, so that it is unknown which records a checkpoint has freed. A
+    /// SEEK may have followed the acknowledgements in those records.
     pub(super) fn has_lost_its_start(&self) -> bool {
         self.log.slots.current().is_none()
     }
 
-    /// Takes the acknowledgements of a group out. Otherwise the next start would move the group forward again.
+    /// Removes a group's acknowledgements from the records. Otherwise the next start would move the group forward
+    /// again.
     pub(super) fn withdraw(&mut self, log: LogId, group: &str) {
         self.withdrawn.insert((log, group.into()));
     }
 
-    /// Has all segments written again, so that they stay among the damaged files when a checkpoint frees them.
+    /// Marks all segments to be rewritten, so that the originals stay in `damaged/` after a checkpoint frees them.
     pub(super) fn keep_segments(&mut self) {
         self.found.iter_mut().for_each(|segment| segment.is_rewritten = true);
     }
 
-    /// What it needs.
+    /// Plans the repair of the commit log's own files.
     pub(super) fn plan(&self) -> RepairPlan {
         let (log, mut found, mut plan) = (&self.log, self.found.clone(), RepairPlan::default());
         let mut replaced = BTreeMap::new();
@@ -133,7 +136,7 @@ impl CommitLog {
             let at = found.partition_point(|segment| segment.base <= record.offset) - 1;
             let payload = match commit_record::parse(&record) {
                 Some(entries) if !entries.iter().any(|entry| self.is_withdrawn(entry)) => continue,
-                // A frame without a body is not valid, so a run takes its place.
+                // A frame without a body is not valid, so a lost run takes its place.
                 Some(entries) if entries.iter().all(|entry| self.is_withdrawn(entry)) => None,
                 Some(entries) => Some(self.without_withdrawn(&record, &entries)),
                 None => {
@@ -155,8 +158,9 @@ impl CommitLog {
                 segment.replaced = inside.map(|(offset, payload)| (*offset, payload.clone())).collect();
             }
         }
-        // A topic may get its part of a transaction now. If the record were only in the page cache, a power loss could
-        // leave this part alone (crash story: *the part that came first*).
+        // The repair may write a topic's part of a transaction into that topic's segments. If the transaction's record
+        // were only in the page cache, a power loss could leave this part without the others (crash story: *the part
+        // that came first*).
         plan.rely_on(log);
         plan.remove_misplaced(log);
         self.plan_small_files(&mut plan, end);

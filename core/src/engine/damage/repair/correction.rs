@@ -10,11 +10,11 @@ use crate::engine::format::producers;
 use alloc::format;
 use alloc::vec::Vec;
 
-/// The reason of a frame that was corrected.
+/// The reason code for a frame that was corrected.
 pub(super) const CORRECTED: &str = "corrected";
 pub(super) const CORRECTED_NOTE: &str = "its checksum shows what was written; nothing is lost";
 
-/// The most errors that are tried, of 2³² possible differences.
+/// The most candidate errors that are tried, against 2³² possible checksum differences.
 const CANDIDATES_MAX: usize = 1 << 20;
 /// Up to this size any one wrong byte is corrected.
 const BYTE_ERROR_BYTES_MAX: usize = CANDIDATES_MAX / 256;
@@ -23,7 +23,7 @@ pub(super) const BIT_ERROR_BYTES_MAX: usize = CANDIDATES_MAX / 8;
 /// The polynomial of CRC-32C, with the lowest power in the highest bit.
 const POLYNOMIAL: u32 = 0x82f6_3b78;
 
-/// The frame with this offset that was at the beginning of `bytes`.
+/// Corrects the damaged frame at the beginning of `bytes`, which must have this `offset`. `None` if that fails.
 pub(super) fn frame(bytes: &[u8], salt: Salt, offset: u64) -> Option<Vec<u8>> {
     let header = bytes.first_chunk::<HEADER_BYTES>()?;
     let valid = |bytes: &[u8]| match frame::decode(bytes, salt) {
@@ -42,7 +42,7 @@ pub(super) fn frame(bytes: &[u8], salt: Salt, offset: u64) -> Option<Vec<u8>> {
     if header[8..] == offset.to_be_bytes() { try_each_byte(bytes, size_of::<u32>(), valid) } else { None }
 }
 
-/// A TOML file from the line with its checksum on. The lines before that may have any damage.
+/// Corrects a TOML file, and returns it from its checksum line on. The lines before that may have any damage.
 pub(super) fn toml(file: &[u8]) -> Option<Vec<u8>> {
     const KEY: &str = "crc32c = \"";
     let line_with = |checksum: u32| format!("{KEY}{checksum:08x}\"\n").into_bytes();
@@ -56,7 +56,8 @@ pub(super) fn toml(file: &[u8]) -> Option<Vec<u8>> {
     Some([line_with(checksum), body].concat())
 }
 
-/// The offset in the damaged file of a group. A file that was cut off after the offset has it too.
+/// Recovers the committed offset from a group's damaged file, which may have one wrong byte or be cut off after the
+/// offset.
 pub(super) fn offset(file: &[u8]) -> Option<u64> {
     if file.len() > encode_offset(u64::MAX).len() {
         return None;
@@ -68,7 +69,7 @@ pub(super) fn offset(file: &[u8]) -> Option<u64> {
     })
 }
 
-/// The content of a damaged `producers` file. `None` also if it is whole.
+/// Corrects a damaged `producers` file. `None` if that fails, or if the file is intact.
 pub(super) fn producers(file: &[u8]) -> Option<Vec<u8>> {
     let (body, stored) = file.split_last_chunk()?;
     let mut corrected = body.to_vec();
@@ -77,8 +78,8 @@ pub(super) fn producers(file: &[u8]) -> Option<Vec<u8>> {
     producers::log_id(&corrected).map(|_| corrected)
 }
 
-/// Corrects one byte in `covered` or in `stored`, and returns the right checksum. That begins with the value `seed`.
-/// `None`: no byte is wrong, or several are.
+/// Corrects one wrong byte in `covered` or in the checksum `stored`, and returns the right checksum. `seed` is the
+/// initial value of the CRC. `None`: no byte is wrong, or the damage can't be corrected.
 fn correct(covered: &mut [u8], seed: u32, stored: u32) -> Option<u32> {
     let computed = crc32c::crc32c_append(seed, covered);
     match differences(&computed.to_be_bytes(), &stored.to_be_bytes()) {
@@ -104,7 +105,7 @@ fn correct(covered: &mut [u8], seed: u32, stored: u32) -> Option<u32> {
     None
 }
 
-/// Tries every other value for each of the first `count` bytes.
+/// Tries every other value for each of the first `count` bytes, and returns the first result that parses.
 fn try_each_byte<T>(bytes: &[u8], count: usize, parse: impl Fn(&[u8]) -> Option<T>) -> Option<T> {
     let mut changed = bytes.to_vec();
     for (position, &byte) in bytes.iter().enumerate().take(count) {
@@ -128,7 +129,7 @@ mod tests {
     use super::*;
     use crate::engine::format::topic_file::TopicToml;
 
-    /// Every wrong byte is corrected, and two give the right result or none.
+    /// Checks that one wrong byte is corrected at every position, and that two give the right result or none.
     fn check<T: PartialEq + core::fmt::Debug>(whole: &[u8], expected: &T, correct: impl Fn(&[u8]) -> Option<T>) {
         for position in 0..whole.len() {
             for error in [0x01, 0x20, 0x80, 0x5b] {

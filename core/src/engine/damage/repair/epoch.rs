@@ -18,11 +18,13 @@ use crate::engine::recovery::data_format::write_format;
 use crate::engine::recovery::inspect::{LogInspection, inspect};
 use crate::engine::recovery::membership;
 
-/// Begins an epoch for the logs that were changed. The marker of the repair is still there, so a crash repeats this.
+/// Begins a new epoch for the logs that the repair has changed. The repair marker still exists, so this step is
+/// repeated after a crash.
 ///
-/// Unless `is_healed`, another directory may have whole what this one has given up. So that goes first at the next start.
+/// Unless `is_healed`, a copy may still have intact data that this directory has given up. So this directory's run
+/// number is lowered, and the next start prefers that copy.
 pub(super) async fn begin(io: &Io, plan: &RepairPlan, entropy: LogId, is_healed: bool) -> Result<(), StorageError> {
-    // In format 2, so that no version starts that would ignore the history.
+    // Both branches write a file in format 2, so that no version that would ignore the history can start.
     let own = if let Ok(Some(own)) = membership::read(io).await {
         // A takeover would fetch again from stale copies what this repair has given up.
         membership::write(io, Membership { first: own.first || own.is_taking_over(), ..own }).await?;

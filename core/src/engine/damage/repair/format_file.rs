@@ -15,18 +15,18 @@ use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-/// The file as it was found.
+/// `plimsoll.toml` as the repair has found it.
 pub(super) struct FoundFormat {
     text: Vec<u8>,
     is_hurt: bool,
     has_history: bool,
-    /// If there is no commit log, that is damage.
+    /// The directory is known to have had a commit log, so a missing one is damage.
     pub(super) had_commit_log: bool,
 }
 
 pub(super) async fn read(originals: &PreRepairView) -> Result<FoundFormat, IoError> {
     let (text, is_hurt) = originals.read(layout::FORMAT).await?.unwrap_or_default();
-    // Not every feature shows in the frames.
+    // Take the features from the file even if it is damaged, because the frames do not show all of them.
     let corrected = correction::toml(&text).unwrap_or_else(|| text.clone());
     let features = FrameFeatures::listed_in(&corrected);
     originals.io.add_features(features);
@@ -50,7 +50,7 @@ pub(super) async fn read(originals: &PreRepairView) -> Result<FoundFormat, IoErr
 }
 
 impl FoundFormat {
-    /// The error is a sentence: a newer version may have written the file, or a heal is not finished.
+    /// Fails with an error message if a newer version may have written the file, or if a heal is not finished.
     pub(super) fn check(&self) -> Result<(), String> {
         match topic_file::check_data_format(&self.text) {
             Err(FileError::UnknownFormat(format))
@@ -74,7 +74,7 @@ impl FoundFormat {
         }
     }
 
-    /// Has the file written again if it is damaged.
+    /// Plans to rewrite the file if it is damaged.
     pub(super) fn plan(&self, plan: &mut RepairPlan, has_commit_log: bool) {
         let damage = topic_file::check_data_format(&self.text).err();
         if damage.is_some() || self.is_hurt {
@@ -90,8 +90,8 @@ impl FoundFormat {
     }
 }
 
-/// If the plan writes the file again, lists the features of the frames that the repair has seen, and of those in the
-/// topics that it has left out, which are in the folders `unread`.
+/// If the plan rewrites `plimsoll.toml`, adds to it the features of all frames that the repair has seen. Also scans the
+/// topics that the repair has skipped, whose folders are `unread`, and adds the features of their frames.
 pub(super) async fn add_features(io: &Io, plan: &mut RepairPlan, unread: impl Iterator<Item = &String>) {
     let change = plan.changes.iter_mut().find(|change| change.path == layout::FORMAT);
     let Some(FileContent::Small(text)) = change.map(|change| &mut change.content) else { return };

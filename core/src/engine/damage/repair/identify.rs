@@ -25,32 +25,32 @@ use alloc::vec::Vec;
 /// The salt of a segment is looked for in at most this many frames.
 const WITNESSES: usize = 100;
 
-/// A log as it was found.
+/// A log as the repair has found it.
 pub(super) struct FoundLog {
     pub(super) name: LogName,
     pub(super) dir: String,
     pub(super) toml: TopicToml,
-    /// Why its `topic.toml` must be written again.
+    /// Why the log's `topic.toml` or `queue.toml` must be rewritten. `None`: the file is intact.
     pub(super) toml_damage: Option<String>,
-    /// Whether `toml` has all that the file said.
+    /// Whether `toml` has the complete content of the file, either intact or corrected.
     pub(super) is_toml_whole: bool,
-    /// No pause can be missing in `toml`.
+    /// Whether `toml.paused` is known to be complete.
     pub(super) shows_pauses: bool,
-    /// The slots that belong to this log.
+    /// The valid watermark slots that have this log's id.
     pub(super) slots: Watermark,
     /// Whether the watermark file must be written again.
     pub(super) watermark_is_hurt: bool,
-    /// Its segments, by base offset.
+    /// The log's segments, by base offset.
     pub(super) segments: BTreeMap<u64, SegmentSource>,
     /// Segment files that have the name of another segment.
     pub(super) misplaced: Vec<String>,
-    /// Its log id is lost, and it gets a new one.
+    /// The log id is lost, so the segments are rewritten for a new one.
     pub(super) is_new_id: bool,
-    /// What the commit log has for it.
+    /// The frames and acknowledgements that the commit log has for this log.
     pub(super) pending: PendingRedo,
 }
 
-/// Where the frames of a segment are.
+/// The file that holds a segment's frames, and the salt of their checksums.
 #[derive(Clone)]
 pub(super) struct SegmentSource {
     pub(super) path: String,
@@ -58,19 +58,19 @@ pub(super) struct SegmentSource {
 }
 
 impl FoundLog {
-    /// The log start offset. If both slots are lost, the log begins with its first segment.
+    /// The log start offset. If both watermark slots are lost, the log begins with its first segment.
     pub(super) fn start(&self) -> u64 {
         let first = self.segments.keys().next().copied().unwrap_or(0);
         self.slots.current().map_or(first, |slot| slot.start)
     }
 
-    /// The persisted watermark, as far as it is known.
+    /// The durable watermark from the watermark file, or 0 if both slots are lost.
     pub(super) fn line(&self) -> u64 {
         self.slots.current().map_or(0, |slot| slot.durable)
     }
 }
 
-/// Why a directory can't be repaired: a sentence for a person, or an error of the disk.
+/// Why a directory can't be repaired: a newer version may have written it (with the error message), or I/O has failed.
 pub(super) enum RepairError {
     Newer(String),
     Io(IoError),
@@ -91,8 +91,8 @@ impl From<IoError> for RepairError {
     }
 }
 
-/// Looks at the directory of a topic or of a work queue. `new_id` is the id that the log gets if its own is lost. The log
-/// takes its part of `redo`.
+/// Identifies the log in the directory of a topic or work queue. `new_id` is the id that the log gets if its own is
+/// lost. The log's records are moved from `redo` into the result.
 pub(super) async fn identify(
     originals: &PreRepairView,
     name: LogName,
@@ -106,7 +106,7 @@ pub(super) async fn identify(
     let text = text.map(|(text, _)| text).unwrap_or_default();
     let (toml, mut toml_damage) = match TopicToml::parse(&text) {
         Ok(toml) => (Some(toml), is_hurt.then(|| String::from("a part of it can't be read"))),
-        // Only a file with features has its format under the checksum.
+        // The checksum covers the format number only in a file with features.
         Err(error @ FileError::UnknownFormat(_)) if settings::corrected_with_features(&text).is_none() => {
             return Err(RepairError::Newer(format!(
                 "{path}: {error}; if no newer version has written here, the number is damaged: write \"format = 1\" in that line"
@@ -199,8 +199,8 @@ pub(super) async fn identify(
     })
 }
 
-/// The id under which the commit log has records for a log that has lost its own. It is never guessed: the commit log also has
-/// records of deleted topics.
+/// Finds the id under which the commit log has records for a log that has lost its own, by a segment's salt or else by
+/// the history. The id is never guessed, because the commit log also has records of deleted topics.
 async fn id_in_commit_log(
     originals: &PreRepairView,
     dir: &str,

@@ -20,43 +20,43 @@ use alloc::format;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-/// The log numbers of the partitions that begin anew, by the escaped name of the topic and the index.
+/// The log numbers of the partitions that begin anew, by escaped topic name and partition index.
 pub(super) type NewPartitions = BTreeMap<(Arc<str>, u32), u64>;
 
 /// The log of `__kafka_commits`.
 pub(super) struct KafkaCommits {
     pub(super) log: FoundLog,
-    /// Where its own files end after the repair.
+    /// The end offset of the log's own files after the repair.
     pub(super) end: u64,
-    /// Otherwise it is damaged and not repaired, so nothing can be appended.
+    /// Whether the repair may append to the log. False if the log is damaged and is not being repaired.
     pub(super) is_writable: bool,
 }
 
-/// What its messages add up to.
+/// The coordinator's state, as replayed from the messages of `__kafka_commits`.
 #[derive(Default)]
 pub(super) struct CoordinatorState {
     wanted: BTreeSet<TransactionKey>,
     new_partitions: NewPartitions,
     /// Whether each of the wanted and interrupted transactions was committed, as far as it is known.
     pub(super) outcomes: BTreeMap<TransactionKey, bool>,
-    /// The ids whose last state is open, with nothing lost after it.
+    /// The transactional ids whose last state is open, with no message lost after that state.
     open: BTreeMap<Arc<str>, IdState>,
     pub(super) interrupted: BTreeMap<TransactionKey, InterruptedTransaction>,
-    /// The commits in the partitions that begin anew, each with its new log number.
+    /// The offset commits for partitions that begin anew, each with the partition's new log number.
     stale_commits: BTreeMap<CommitKey, u64>,
 }
 
-/// A transaction that was open before lost messages, and so may have ended in them.
+/// A transaction that was open just before a range of lost messages, and so may have ended in that range.
 pub(super) struct InterruptedTransaction {
     pub(super) id: Arc<str>,
-    /// Without the offsets that later commits have replaced.
+    /// The last state before the loss, without the offsets that later commits have replaced.
     pub(super) state: IdState,
-    /// Its id has no later state.
+    /// Whether the log has no later state for this transactional id.
     is_last: bool,
 }
 
 impl KafkaCommits {
-    /// For a log that is not among those that are repaired.
+    /// Reads `__kafka_commits` when it is outside the scope of the repair.
     pub(super) async fn unrepaired(originals: &PreRepairView, log: FoundLog) -> Result<KafkaCommits, IoError> {
         let (found, mut plan) = (segments::read(originals, &log, &mut |_| {}).await?, RepairPlan::default());
         let end = segments::plan(&mut plan, &log, &found, segments::needed(&log, &found, 0));
@@ -64,7 +64,8 @@ impl KafkaCommits {
         Ok(KafkaCommits { log, end, is_writable })
     }
 
-    /// Reads the messages that the next start will find. `may_be_short`: later ones may be lost without a trace.
+    /// Replays the messages that the next start will find. `may_be_short`: the log may have lost its last messages
+    /// without a trace.
     pub(super) async fn replay(
         &self,
         originals: &PreRepairView,
@@ -175,7 +176,7 @@ impl CoordinatorState {
         for offsets in self.interrupted.values_mut().filter_map(|it| it.state.parts.groups.get_mut(&key.group)) {
             offsets.remove(&key);
         }
-        // A registration has the number of partition 0.
+        // A registration names no partition, and stores the log number of partition 0.
         match self.new_partitions.get(&(key.topic.clone(), key.partition.unwrap_or(0))) {
             Some(log) if value.is_some() => self.stale_commits.insert(key, *log),
             _ => self.stale_commits.remove(&key),
@@ -203,7 +204,8 @@ impl CoordinatorState {
 }
 
 impl InterruptedTransaction {
-    /// What is still needed of the batch that has ended it.
+    /// Rebuilds what is still needed of the lost batch that ended this transaction: its offsets if it `commits`, and
+    /// its final state unless a later one exists.
     fn end(self, commits: bool) -> Batch {
         let InterruptedTransaction { id, mut state, is_last } = self;
         let mut batch = Batch::default();

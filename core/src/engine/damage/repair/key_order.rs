@@ -13,7 +13,8 @@ use crate::engine::format::queue_state::QueueState;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
-/// Afterwards only the first job of each key is pending. The others wait behind it in the backlog.
+/// Restores key order in `state`: at most the first job of each key stays pending, apart from jobs that are being
+/// dead-lettered. The other jobs wait in the backlog.
 pub(super) async fn restore(
     originals: &PreRepairView,
     topic: &FoundLog,

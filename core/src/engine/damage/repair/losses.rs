@@ -14,21 +14,21 @@ use core::ops::Range;
 pub struct Losses {
     /// The damaged messages, and the records that are aborted because their outcome is unknown.
     pub messages: u64,
-    /// How many of them are known to have been durable.
+    /// How many of the lost messages are known to have been durable.
     pub durable: u64,
-    /// It is unknown whether readers would have got all of them.
+    /// `messages` may be too high, because it is unknown whether readers would have received all of them.
     pub is_upper_bound: bool,
     /// A topic has lost its watermark, so nothing shows whether its newest messages are missing too.
     pub may_lack_newest: bool,
-    /// The messages in each lost range, by the folder and the first offset.
+    /// The number of messages in each lost range, by the topic's folder and the range's first offset.
     by_range: BTreeMap<(String, u64), u64>,
 }
 
-/// A damaged frame with messages whose checksum has shown what it was.
+/// A damaged frame with a client's messages, whose checksum was enough to reconstruct its offsets and transaction.
 #[derive(Clone)]
 pub(super) struct DamagedBatch {
     pub(super) offsets: Range<u64>,
-    /// How many of them compaction had removed.
+    /// How many of these offsets compaction had removed.
     pub(super) removed: u64,
     pub(super) transaction: Option<TransactionKey>,
 }
@@ -37,19 +37,19 @@ pub(super) struct DamagedBatch {
 pub(super) struct LossEvidence {
     pub(super) folder: String,
     pub(super) start: u64,
-    /// In order, each with how many of its offsets were durable.
+    /// The lost ranges in order, each with the number of its offsets that were durable.
     pub(super) lost: Vec<(Range<u64>, u64)>,
     pub(super) batches: Vec<DamagedBatch>,
-    /// From the `producers` file.
+    /// The transaction index from the log's `producers` file.
     pub(super) index: TransactionIndex,
-    /// The transactions whose markers neither the log nor `index` has, each with the end of its records.
+    /// The transactions whose markers neither the log nor `index` has, each with the end offset of its records.
     pub(super) unmarked: Vec<(TransactionKey, u64)>,
     /// Compaction or packing may have removed messages.
     pub(super) may_have_runs: bool,
 }
 
 impl Losses {
-    /// How many messages readers miss in the `lost` offsets of a damaged place of the topic in this folder.
+    /// How many messages readers miss in `lost`, the offsets of a damaged range of the topic in `folder`.
     pub fn messages_in(&self, folder: &str, lost: &Range<u64>) -> u64 {
         let count = lost.end - lost.start;
         self.by_range.get(&(folder.into(), lost.start)).map_or(count, |messages| count.min(*messages))
@@ -61,7 +61,8 @@ impl Losses {
         self.is_upper_bound = true;
     }
 
-    /// `outcomes`: whether the transactions that have ended were committed. `is_open`: whether one has not ended.
+    /// Counts the lost messages of one log. `outcomes` maps each ended transaction to whether it was committed.
+    /// `is_open` tells whether a transaction is known to be still open.
     pub(super) fn add(
         &mut self,
         log: LossEvidence,

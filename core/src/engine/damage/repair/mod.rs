@@ -1,4 +1,4 @@
-//! Repair: brings a damaged data directory back into a state that a broker serves, and keeps everything that is whole.
+//! Repair: brings a damaged data directory back into a state that a broker serves, and keeps all intact data.
 //!
 //! A start never repairs, because a repair decides that messages are lost. A person has to decide that.
 //!
@@ -7,7 +7,8 @@
 //!
 //! - `survey.rs` looks at every file and makes a plan. `identify.rs` finds the log id and the segments, `segments.rs`
 //!   finds the damage in them.
-//! - `commit_log.rs` reads the commit log first: a topic is judged with what that has. `format_file.rs` is for `plimsoll.toml`.
+//! - `commit_log.rs` reads the commit log first, because its records can fill gaps in a topic. `format_file.rs` is for
+//!   `plimsoll.toml`.
 //! - `transactions.rs` decides about the records of Kafka's transactions whose markers are lost, with
 //!   `outcomes.rs`. `kafka_commits.rs` reads and completes what the coordinator has stored.
 //! - `correction.rs` finds one wrong byte by its checksum. `settings.rs` salvages settings, and `partitions.rs` gives a
@@ -63,21 +64,21 @@ use survey::Survey;
 /// What to repair, and how.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Options {
-    /// Only this topic with all its partitions, or only this partition. `None`: all of them.
+    /// Repair only this topic with all its partitions, or only this partition. `None`: repair all topics.
     pub topic: Option<String>,
-    /// Where groups continue whose committed offset is lost or impossible.
+    /// Where a group continues if its committed offset is lost or impossible.
     pub group_offset: Option<GroupOffset>,
-    /// Change the files. Otherwise only say what would be changed.
+    /// Whether the repair changes the files. If not, it only reports what it would change.
     pub in_place: bool,
-    /// What to do if the repair is interrupted: the text of the refusal of the next start.
+    /// What the operator must do if the repair is interrupted. The next start prints this in its error message.
     pub advice: String,
     /// Random bytes, for the log id of a topic that has lost its own.
     pub entropy: [u8; 16],
 }
 
-/// Repairs a data directory that no broker uses. Unless it is told to repair in place, it emits only `List`, `Open`,
-/// `Read` and `CloseFile`. Its memory grows with the number of damaged places and with the commit log, not with the
-/// size of the topics.
+/// Repairs a data directory that no broker uses. Without [`Options::in_place`], it emits only `List`, `Open`, `Read`
+/// and `CloseFile`. Its memory use grows with the number of damaged ranges and with the commit log, not with the size
+/// of the topics.
 pub type Repairer = Tool<Repair>;
 
 impl Repairer {
@@ -122,7 +123,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
         created: unfinished.as_ref().map(|marker| marker.created.clone()).unwrap_or_default(),
     };
     let topics = originals.list(layout::TOPICS).await.map_err(told)?;
-    // The commit log has a repair of its own.
+    // The commit log is repaired separately, by `commit_log.rs`.
     let is_surveyed = |name: &str| layout::is_log_name(name) && name != layout::COMMIT_LOG;
     let mut names = topics.iter().filter(|entry| entry.is_dir && is_surveyed(&entry.name)).peekable();
     if names.peek().is_none() && preview.files.is_empty() {
@@ -155,7 +156,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
     let new_id = survey::new_id(&io, &options, layout::COMMIT_LOG);
     let found = CommitLog::read(&originals, is_expected, new_id).await.map_err(RepairError::into_sentence)?;
     let (commit_log, redo) = found.unzip();
-    // What an interrupted run has kept looks damaged, and that run has passed this check.
+    // Skip this check when resuming: the interrupted run has passed it, and the files that it kept look damaged.
     if options.topic.is_some()
         && unfinished.is_none()
         && commit_log.as_ref().is_some_and(|log| !log.plan().changes.is_empty())

@@ -21,7 +21,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
 
-/// How much is read at once.
+/// The most bytes that one read requests.
 pub(super) const READ_BYTES: u64 = 1 << 20;
 
 /// A data directory as it was before the repair began.
@@ -34,7 +34,7 @@ pub(super) struct PreRepairView {
 }
 
 impl PreRepairView {
-    /// The entries of a directory. Nothing if there is none.
+    /// The entries of a directory. Empty if the directory does not exist.
     pub(super) async fn list(&self, dir: &str) -> Result<Vec<DirEntry>, IoError> {
         let mut ancestors = dir.match_indices('/').map(|(at, _)| &dir[..at]).chain([dir]);
         if ancestors.any(|ancestor| self.created.contains(ancestor)) {
@@ -56,7 +56,8 @@ impl PreRepairView {
         if let Some(folder) = &self.kept_in
             && let Some(mut kept) = self.open_now(format!("{folder}/{path}")).await?
         {
-            // It was kept because it must be written again, also if the reason was a bad sector, which is now zeros.
+            // An earlier run kept the file because it must be rewritten. The kept file may not show why: a bad sector
+            // of the original reads as zeros there.
             kept.is_hurt = true;
             return Ok(Some(kept));
         }
@@ -67,8 +68,8 @@ impl PreRepairView {
         Ok(OpenFile::open(&self.io, &path).await?.map(|(file, length)| PreRepairFile { file, length, is_hurt: false }))
     }
 
-    /// Reads a whole file, and says whether it has to be written again because a part of it can't be read. `None` if
-    /// there is no file.
+    /// Reads an entire file. The flag is [`PreRepairFile::is_hurt`]: the file must be rewritten. `None` if there is no
+    /// such file.
     pub(super) async fn read(&self, path: &str) -> Result<Option<(Vec<u8>, bool)>, IoError> {
         let Some(mut file) = self.open(path).await? else { return Ok(None) };
         let mut all = Vec::new();
@@ -82,23 +83,24 @@ impl PreRepairView {
         Ok(Some((all, file.is_hurt)))
     }
 
-    /// As [`PreRepairView::read`] for the `producers` file of the log in `dir`, which is corrected if possible.
+    /// Reads the `producers` file of the log in `dir` like [`PreRepairView::read`], and corrects one wrong byte if
+    /// possible. A corrected file must be rewritten too.
     pub(super) async fn producers(&self, dir: &str) -> Result<Option<(Vec<u8>, bool)>, IoError> {
         let Some((file, is_hurt)) = self.read(&layout::producers(dir)).await? else { return Ok(None) };
         Ok(Some(correction::producers(&file).map_or((file, is_hurt), |corrected| (corrected, true))))
     }
 }
 
-/// An open file.
+/// A file that was opened through a [`PreRepairView`].
 pub(super) struct PreRepairFile {
     file: OpenFile,
     pub(super) length: u64,
-    /// A part of it could not be read, or an earlier run has kept it.
+    /// The file must be rewritten: a part of it could not be read, or an earlier run has kept it.
     pub(super) is_hurt: bool,
 }
 
 impl PreRepairFile {
-    /// Reads up to `length` bytes. What the device can't read comes as zeros.
+    /// Reads up to `length` bytes. Ranges that the device can't read are returned as zeros.
     pub(super) async fn read(&mut self, position: u64, length: u64) -> Bytes {
         let end = self.length.min(position.saturating_add(length));
         let (bytes, has_failed) = self.file.read_around_errors(position..end).await;

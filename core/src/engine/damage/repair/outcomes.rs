@@ -17,18 +17,20 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 
-/// What the operator says about transactions whose outcome nothing shows. Others are not affected.
+/// The operator's decisions about transactions whose outcome is unknown. They do not affect other transactions.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct Decisions {
-    /// The producer id and the serial of each one to commit.
+    /// The producer id and the serial of each transaction to commit.
     pub commits: BTreeSet<(i64, u64)>,
-    /// Whether to commit all others. `None`: each is a question, and nothing is repaired.
+    /// Whether to commit or abort all other undecided transactions. `None`: the repair asks about each, and changes
+    /// nothing.
     pub commits_others: Option<bool>,
 }
 
 impl Decisions {
-    /// Whether to commit it. The error is the question for the operator.
+    /// Whether the operator has chosen to commit this transaction. Without a decision, the error is the question to
+    /// ask.
     pub(super) fn about(&self, TransactionKey { producer_id, serial }: TransactionKey) -> Result<bool, String> {
         let decision = if self.commits.contains(&(producer_id, serial)) { Some(true) } else { self.commits_others };
         decision.ok_or_else(|| {
@@ -40,14 +42,14 @@ impl Decisions {
     }
 }
 
-/// What is known so far.
+/// What the repair knows so far about the outcomes of transactions.
 #[derive(Default)]
 pub(super) struct KnownOutcomes {
-    /// Whether each of these was committed.
+    /// The transactions that have ended, each with whether it was committed.
     pub(super) ended: BTreeMap<TransactionKey, bool>,
-    /// These are open, unless they are in `ended`.
+    /// The transactions that were seen open. An entry in `ended` takes precedence.
     pub(super) open: BTreeSet<TransactionKey>,
-    /// Some log has records of these that need a marker.
+    /// The transactions of which some log has records that need a marker.
     pub(super) with_records: BTreeSet<TransactionKey>,
 }
 
@@ -68,8 +70,8 @@ impl KnownOutcomes {
         self.open.contains(transaction) || self.ended.contains_key(transaction)
     }
 
-    /// Reads the topics once more, also those that are not repaired, until it has a marker of each transaction. To
-    /// remember all markers the first time would take memory that grows with the topics.
+    /// Reads the topics again, including those that are not being repaired, until a marker of each `wanted` transaction
+    /// is found. Remembering all markers in the first pass would take memory that grows with the topics.
     pub(super) async fn search(
         &mut self,
         originals: &PreRepairView,

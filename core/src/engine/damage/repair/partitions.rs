@@ -1,5 +1,5 @@
-//! Plans what makes a topic with several partitions whole: a lost `topic.toml` gets what the other partitions say, and
-//! a missing partition begins anew, with the topic's work queues and groups.
+//! Plans what completes a topic with several partitions: a lost `topic.toml` gets what the other partitions say, and a
+//! missing partition begins anew, with the topic's work queues and groups.
 
 use super::identify::RepairError;
 use super::settings;
@@ -23,7 +23,8 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 impl Survey<'_> {
-    /// Call this after [`Survey::topic`]. `is_in_scope`: whether a folder is to be repaired. `is_partial`: some aren't.
+    /// Plans the repair of topics with several partitions. Call this after [`Survey::topic`]. `is_in_scope` tells
+    /// whether a folder is being repaired. `is_partial`: some folders may not be.
     pub(super) async fn partitions(
         &mut self,
         is_in_scope: impl Fn(&str) -> bool,
@@ -63,7 +64,7 @@ impl Survey<'_> {
         Ok(())
     }
 
-    /// Gives each partition what it has lost and the others know.
+    /// Plans to restore what each partition of a topic has lost, from the other partitions.
     async fn complete(&mut self, found: &FoundTopic, is_in_scope: impl Fn(&str) -> bool) -> Result<(), RepairError> {
         let FoundTopic { description: topic, missing, foreign, .. } = found;
         let (mut own, mut damaged) = (Vec::new(), Vec::new());
@@ -109,7 +110,8 @@ impl Survey<'_> {
         Ok(())
     }
 
-    /// The topics from before the feature `partitions` whose partition 0 has lost the only file with their number.
+    /// Finds the topics from before the feature `partitions` that have lost partition 0's `topic.toml`, the only file
+    /// with their partition count.
     fn legacy_topics(&self, folders: &Folders<'_>, strays: &BTreeSet<String>) -> Vec<TopicDescription> {
         let mut topics = Vec::new();
         for stray in strays {
@@ -140,7 +142,7 @@ impl Survey<'_> {
         self.plan.new_dirs.push(name.dir());
         let told = self.plan.repair.hurts.len();
         self.log_of_topic(name.clone()).await?;
-        // That each of its files is missing is no news, but the offsets that are known to be lost are.
+        // Do not report each file of a missing partition. Report only the offsets that are known to be lost.
         let of_files = self.plan.repair.hurts.split_off(told);
         let added = self.add_consumers(&name, siblings).await?;
         let note = format!(
@@ -155,7 +157,8 @@ impl Survey<'_> {
         Ok(())
     }
 
-    /// Creates the topic's work queues and groups in a partition that lacks them. Returns that as the end of a note.
+    /// Plans the topic's work queues and groups in a partition that lacks them. Returns text to append to the report's
+    /// note.
     async fn add_consumers(&mut self, partition: &LogName, siblings: &Siblings) -> Result<String, RepairError> {
         let own = Siblings::read(self.originals, Vec::from([partition.topic.clone()])).await?;
         let mut added = Vec::new();
@@ -174,7 +177,7 @@ impl Survey<'_> {
         Ok(format!("; it gets these work queues and groups of the other partitions: {}{paused}", added.join(", ")))
     }
 
-    /// `model`: the file of the queue in another partition.
+    /// Plans the files of a new, empty work queue. `model`: its `queue.toml` in another partition.
     fn create_queue(&mut self, name: &LogName, model: Option<&TopicToml>) {
         let (io, dir) = (&self.originals.io, name.dir());
         let log_id = new_id(io, self.options, &dir);
@@ -190,7 +193,7 @@ impl Survey<'_> {
         self.plan.new_dirs.push(dir);
     }
 
-    /// Pauses what is paused in all other partitions. Returns that as the end of a note.
+    /// Pauses the consumers that are paused in all other partitions. Returns text to append to the report's note.
     fn pause_like(&mut self, partition: &LogName, siblings: &Siblings) -> String {
         let surveyed = self.surveyed.get_mut(&partition.topic).expect("it is among those that are repaired");
         let mut paused = Vec::new();
@@ -205,7 +208,8 @@ impl Survey<'_> {
         format!("; as in all other partitions, these stay paused until you resume them: {}", paused.join(", "))
     }
 
-    /// Corrects the plan for an unreadable `topic.toml`, which was made for a topic with one partition.
+    /// Replaces the planned `topic.toml` of a partition whose file is unreadable. The first plan assumed a topic with
+    /// one partition. `settings` is the text about the settings in the report's note.
     fn rejoin(&mut self, topic: &TopicDescription, index: u32, settings: &str) {
         let path = self.write_toml(topic, index);
         self.plan.set_note(&path, format!("it stays partition {index} of {}; {settings}", topic.count()));

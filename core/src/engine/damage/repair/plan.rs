@@ -10,7 +10,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-/// One damaged place.
+/// One damaged range of a file, or a file that is damaged or missing altogether.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct DamagedRange {
     /// The topic. `None`: the file belongs to no topic, like those of the commit log.
@@ -19,50 +19,52 @@ pub struct DamagedRange {
     pub queue: Option<String>,
     /// The file, relative to the data directory.
     pub file: String,
-    /// The word for the reason, as in the `RECOVERY` line.
+    /// The reason code, as in the `RECOVERY` line.
     pub reason: &'static str,
     /// Where in the file the damage begins.
     pub position: u64,
     /// How many bytes can't be used.
     pub bytes: u64,
-    /// The offsets that are lost. For a journal they are operations, and for the commit log records.
+    /// The lost offsets. In a queue's journal they number operations, and in the commit log records.
     pub lost: Range<u64>,
-    /// How many of them are known to have been durable.
+    /// How many of the lost offsets are known to have been durable.
     pub durable: u64,
-    /// What the repair does about it, and what that means. Empty if the lost offsets say everything.
+    /// What the repair does about the damage, and the consequences. Empty if the lost offsets say everything.
     pub note: String,
 }
 
-/// The result of a repair, or of a look at what it would do.
+/// The result of a repair, or of its preview.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Repair {
-    /// Everything that is damaged.
+    /// All damage that the repair has found.
     pub hurts: Vec<DamagedRange>,
-    /// What a person has to decide before anything can be repaired.
+    /// What the operator must decide before anything can be repaired.
     pub questions: Vec<String>,
-    /// The folder with the files as they were before. `None`: nothing was changed.
+    /// The folder in which the repair has kept the old files. `None`: nothing was changed.
     pub kept_in: Option<String>,
     /// An earlier repair was interrupted.
     pub was_interrupted: bool,
-    /// Records of the commit log are lost, or may be. Then any topic may lack more than `hurts` says, and a transaction may be
-    /// partial.
+    /// Records of the commit log are lost, or may be. Then any topic may lack more than `hurts` lists, and a
+    /// transaction may be partial.
     pub has_lost_records: bool,
     /// The messages that are lost.
     pub losses: Losses,
 }
 
-/// Everything that has to be changed, in this order.
+/// The report of a repair, and the file changes that it must make, in order.
 #[derive(Default)]
 pub(super) struct RepairPlan {
     pub(super) repair: Repair,
     pub(super) changes: Vec<FileChange>,
-    /// The directories of the logs that it creates.
+    /// The directories of the logs that the repair creates.
     pub(super) new_dirs: Vec<String>,
-    /// Where the messages begin that it appends to a log, by the directory.
+    /// The offset of the first message that the repair appends to a log, by the log's directory.
     pub(super) appended_from: BTreeMap<String, u64>,
-    /// The files that are forced first. After a kill their ends may be only in the page cache.
+    /// Files that the plan depends on, which are forced before anything changes. After a broker was killed, their last
+    /// bytes may be only in the page cache.
     pub(super) relied_on: Vec<String>,
-    /// The watermarks that are forced first. If one went back, a repeated repair would make another plan.
+    /// Watermark files that are forced before anything changes. If a power loss took one back to an older state, a
+    /// repeated repair would make a different plan.
     pub(super) watermarks: Vec<String>,
 }
 
@@ -72,7 +74,7 @@ impl RepairPlan {
         self.repair.hurts.push(DamagedRange { topic: Some(topic), queue, ..hurt });
     }
 
-    /// Notes a small file that is damaged as a whole.
+    /// Reports damage that concerns a file or directory in general, without a byte range or lost offsets.
     pub(super) fn hurt_file(&mut self, name: &LogName, file: &str, reason: &'static str, note: String) {
         self.hurt(name, DamagedRange { file: file.into(), reason, note, ..DamagedRange::default() });
     }
@@ -81,13 +83,13 @@ impl RepairPlan {
         self.changes.push(FileChange { path, content: FileContent::Small(bytes) });
     }
 
-    /// Writes a file in the place of what was planned for it.
+    /// Plans to write a file, and drops any change that was planned for it before.
     pub(super) fn write_instead(&mut self, path: String, bytes: Vec<u8>) {
         self.changes.retain(|change| change.path != path);
         self.write(path, bytes);
     }
 
-    /// Replaces what was said about a small file.
+    /// Replaces the note of the first damage that was reported for `file`.
     pub(super) fn set_note(&mut self, file: &str, note: String) {
         if let Some(hurt) = self.repair.hurts.iter_mut().find(|hurt| hurt.file == file) {
             hurt.note = note;
@@ -98,13 +100,13 @@ impl RepairPlan {
         self.changes.push(FileChange { path, content: FileContent::Nothing });
     }
 
-    /// Has the last segment and the watermark of a log forced before anything is changed.
+    /// Plans to force the last segment and the watermark of a log before anything is changed.
     pub(super) fn rely_on(&mut self, log: &FoundLog) {
         self.relied_on.extend(log.segments.values().next_back().map(|last| last.path.clone()));
         self.watermarks.push(layout::watermark(&log.dir));
     }
 
-    /// Removes segment files whose name belongs to no segment.
+    /// Plans to remove the segment files that have a wrong name, unless the plan already changes the file of that name.
     pub(super) fn remove_misplaced(&mut self, log: &FoundLog) {
         for path in &log.misplaced {
             if !self.changes.iter().any(|change| change.path == *path) {
@@ -130,24 +132,24 @@ pub(super) enum FileContent {
     Nothing,
 }
 
-/// A segment that is written again. It has the valid frames of its source, and between them the spare ones. Lost runs
-/// take the place of what is still missing.
+/// A segment that the repair writes. It gets the valid frames of `source`, and the frames of `spare` in the gaps
+/// between them. Lost runs stand for the offsets that are still missing.
 pub(super) struct NewSegment {
     pub(super) salt: Salt,
     pub(super) offsets: Range<u64>,
     pub(super) source: Option<SegmentSource>,
     /// The base offset of the next segment that was found.
     pub(super) next_base: Option<u64>,
-    /// The frames that the commit log has for these offsets, and the corrected ones.
+    /// Frames that fill gaps: those that the commit log has for these offsets, and those corrected by their checksum.
     pub(super) spare: Vec<u8>,
-    /// The frames of the source that get another payload, by offset. `None`: the frame is given up.
+    /// New payloads for frames of the source, by offset. `None`: the frame is dropped.
     pub(super) replaced: BTreeMap<u64, Option<Vec<u8>>>,
-    /// The committed transactions whose markers are lost. Their records are settled.
+    /// The committed transactions whose markers are lost. Their records are settled: rewritten to need no marker.
     pub(super) committed: BTreeSet<TransactionKey>,
 }
 
 impl NewSegment {
-    /// `None`: the frame is given up.
+    /// The payload that `frame` has in the new segment. `None`: the frame is dropped.
     pub(super) fn payload_of<'a>(&'a self, frame: &Frame<'a>) -> Option<&'a [u8]> {
         self.replaced.get(&frame.offset).map_or(Some(frame.payload), Option::as_deref)
     }

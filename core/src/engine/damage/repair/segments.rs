@@ -6,12 +6,12 @@
 //! | one wrong byte in a frame without a client's message | writes the segment again, with the corrected frame |
 //! | a segment is missing | creates it, with one lost run |
 //! | a segment has the name of another one | writes both again under the right names |
-//! | durable messages are damaged in the last segment, or missing behind it | the same, and then creates a new, empty last segment |
-//! | the commit log has frames, but not all from the end of the last segment on | the same |
+//! | durable messages are damaged in or missing after the last segment | lost runs, then a new, empty last segment |
+//! | the commit log has frames, but not all from the end of the last segment on | as in the row above |
 //! | a torn tail, or frames that only the commit log has | nothing: the next start cuts it off, and appends them |
 //!
-//! A frame that the commit log has is not lost: it takes its place in the new segment. So every offset stays, and the log
-//! never ends below an offset that a client was told.
+//! A frame that the commit log has is not lost: it takes its place in the new segment. So every offset stays, and the
+//! log never ends below an offset that a client was told.
 
 use super::correction::{self, BIT_ERROR_BYTES_MAX, CORRECTED, CORRECTED_NOTE};
 use super::identify::FoundLog;
@@ -39,34 +39,34 @@ const LOST_COMMITS: &str = "commits of Kafka's groups are lost, so they can proc
                             transactions; retain-consumed waits for the groups that plimsoll status names after the \
                             start; set their offsets, or delete them";
 
-/// What a segment holds.
+/// What reading one segment has found.
 #[derive(Clone, Default)]
 pub(super) struct SegmentContent {
     pub(super) base: u64,
     pub(super) next_base: Option<u64>,
-    /// The offset behind its last valid frame.
+    /// The offset after the last valid frame.
     pub(super) end: u64,
-    /// The offset at its first damaged place, or its end.
+    /// The offset at which the first damaged range begins, or `end` if there is none.
     pub(super) whole_to: u64,
     gaps: Vec<DamagedBytes>,
-    /// The frames that were corrected. They are no gaps.
+    /// The frames that were corrected by their checksum. They do not count as gaps.
     corrected: Vec<u8>,
-    /// See [`CommitLogFrames::split_batches`].
+    /// Parts of batches from the commit log that fill this segment's holes. See [`CommitLogFrames::split_batches`].
     pieces: Vec<u8>,
     pub(super) damaged_batches: Vec<DamagedBatch>,
     /// Everything below this offset is known to have been durable.
     evidence: u64,
-    /// Where its last run ends that may stand for a tombstone.
+    /// The end offset of the last frame that may hide a removed tombstone, or 0.
     tombstones_end: u64,
     length: u64,
-    /// Why it must be written again even if no frame is damaged.
+    /// The reason code, if the segment must be rewritten even without a gap.
     hurt: Option<&'static str>,
-    /// It is written again even if nothing is wrong with it.
+    /// The segment is rewritten even if nothing is wrong with it.
     pub(super) is_rewritten: bool,
 }
 
 impl SegmentContent {
-    /// Forgets everything from its first damaged place on.
+    /// Treats everything from the first damaged range on as a torn tail, and forgets it.
     pub(super) fn cut_tail(&mut self) {
         self.end = self.whole_to;
         self.gaps.clear();
@@ -87,7 +87,8 @@ impl SegmentContent {
         self.evidence = self.evidence.max(frame.evidence().unwrap_or(0));
     }
 
-    /// Corrects the frames at the beginning of a gap, and adds what is left of it.
+    /// Corrects as many frames as possible at the beginning of `gap`, and adds the rest of it to `gaps`. A frame with a
+    /// client's messages is never corrected, only noted in `damaged_batches`.
     async fn add_gap(
         &mut self,
         log: &FoundLog,
@@ -134,7 +135,7 @@ struct DamagedBytes {
     next: Option<u64>,
 }
 
-/// Reads all segments from the log start on, and shows every valid frame to `visit`.
+/// Reads all segments from the log start offset on, and passes every valid frame to `visit`.
 pub(super) async fn read(
     originals: &PreRepairView,
     log: &FoundLog,
@@ -162,7 +163,8 @@ fn spare_of<'a>(log: &'a FoundLog, found: &[SegmentContent]) -> CommitLogFrames<
     CommitLogFrames { pending: &log.pending, tombstones_end }
 }
 
-/// As [`read`] for the frames below `end`. It also shows those that only the commit log has, each in its place.
+/// Reads the segments like [`read`], but passes only their frames below `end` to `visit`. It also passes the frames
+/// that only the commit log has, in offset order, and `end` does not limit those.
 pub(super) async fn replay(
     originals: &PreRepairView,
     log: &FoundLog,
@@ -248,16 +250,16 @@ async fn read_one(
     Ok(found)
 }
 
-/// The log's own files are known to have had everything below this offset, forced.
+/// The offset below which the log's own files are known to have held everything, forced.
 pub(super) fn evidence(log: &FoundLog, found: &[SegmentContent]) -> u64 {
-    // Without a watermark nothing shows that a tail is torn, so whole frames behind damage count too.
+    // Without a watermark nothing shows that a tail is torn, so intact frames after damage count too.
     let untorn = found.last().filter(|last| log.slots.current().is_none() && last.whole_to < last.end);
     let line = untorn.map_or(log.line(), |last| last.end);
     found.iter().map(|segment| segment.evidence).chain([line]).max().unwrap_or(0)
 }
 
-/// The offset below which the log's own files must have everything after the repair. `used`: consumers have had everything
-/// below it. That may be more, as long as a start finds the rest in the commit log.
+/// The offset up to which the log's own files must reach after the repair. `used`: the offset up to which consumers
+/// have received messages. It may be higher than the result, if a start finds the rest in the commit log.
 pub(super) fn needed(log: &FoundLog, found: &[SegmentContent], used: u64) -> u64 {
     let (own, all) = (evidence(log, found), used.max(log.pending.end));
     let continued = |end: u64| log.pending.behind(end).last().map_or(end, |frame| frame.offset + frame.count);
@@ -267,7 +269,8 @@ pub(super) fn needed(log: &FoundLog, found: &[SegmentContent], used: u64) -> u64
     }
 }
 
-/// Where a log's own files end if nothing is changed. `known`: everything below this offset is known to have been durable.
+/// The end offset of a log's own files, before the repair is planned. `known`: everything below this offset is known to
+/// have been durable.
 pub(super) fn end_of(found: &[SegmentContent], start: u64, known: u64) -> u64 {
     match found.last() {
         Some(last) if known <= last.whole_to => last.whole_to,
@@ -276,8 +279,8 @@ pub(super) fn end_of(found: &[SegmentContent], start: u64, known: u64) -> u64 {
     }
 }
 
-/// Adds to the plan what the segments of a log need. `known`: everything below this offset is known to have been
-/// durable, so the log must not end below it. Returns where the log ends afterwards.
+/// Plans the repair of a log's segments. `known`: everything below this offset is known to have been durable, so the
+/// log must not end below it. Returns the log's end offset after the repair.
 pub(super) fn plan(plan: &mut RepairPlan, log: &FoundLog, found: &[SegmentContent], known: u64) -> u64 {
     let start = log.start();
     // Closed segments were forced.
@@ -285,7 +288,7 @@ pub(super) fn plan(plan: &mut RepairPlan, log: &FoundLog, found: &[SegmentConten
     let pieces = Vec::from_iter(found.iter().flat_map(|segment| &segment.pieces).copied());
     let mut segments = SegmentSurvey { plan, log, durable_end, spare: spare_of(log, found), pieces: &pieces };
     let mut expected = start;
-    // A run can't stay in the last segment (crash story: the run in the last segment).
+    // The last segment must not contain a lost run (crash story: *the run in the last segment*).
     let mut needs_new_last = found.is_empty();
     for segment in found {
         if segment.base > expected {
@@ -351,13 +354,13 @@ impl SegmentSurvey<'_> {
         self.write(segment.base..end, Some(segment));
     }
 
-    /// A new segment takes the place of one that is missing.
+    /// Reports a missing segment, and plans a new one in its place.
     fn add_missing(&mut self, lost: Range<u64>, reason: &'static str) {
         self.hurt(layout::segment(&self.log.dir, lost.start), reason, 0..0, lost.clone());
         self.write(lost, None);
     }
 
-    /// Notes a damaged place: once for each part of `offsets` that the commit log does not have.
+    /// Reports a damaged range, with one entry for each part of `offsets` that the commit log can't supply.
     fn hurt(&mut self, file: String, reason: &'static str, bytes: Range<u64>, offsets: Range<u64>) {
         let (mut parts, mut from, mut saved) = (Vec::new(), offsets.start, 0);
         for frame in self.spare.within(&offsets, self.pieces) {
@@ -395,7 +398,8 @@ impl SegmentSurvey<'_> {
         let next_base = found.and_then(|found| found.next_base);
         let mut all = self.spare.within(&offsets, self.pieces);
         all.extend(found.into_iter().flat_map(|found| commit_record::frames(&found.corrected)));
-        // A corrected run goes before the messages that it has replaced.
+        // A corrected `RemovedRun` sorts before the commit log's frames that it has replaced, so that they stay
+        // removed.
         all.sort_by_key(|frame| (frame.offset, frame.kind != Kind::RemovedRun));
         let mut frames = Vec::new();
         for frame in all {

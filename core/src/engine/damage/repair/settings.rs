@@ -12,21 +12,22 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-/// A line can be read if it can be added to these.
+/// The smallest valid file. A line of a damaged file counts as readable if it parses when appended to this.
 const SMALLEST_FILE: &str = "format = 1\nlog_id = \"00000000000000000000000000000000\"\ncreated_ms = 0\n";
 
-/// What a damaged file has said, if its checksum shows that.
+/// The original content of a damaged file, if its checksum is enough to correct it.
 pub(super) fn corrected(file: &[u8]) -> Option<TopicToml> {
     let in_format_1 = [b"format = 1\n", &correction::toml(file)?[..]].concat();
     TopicToml::parse(&in_format_1).ok().or_else(|| corrected_with_features(file))
 }
 
-/// As [`corrected`], for a file of format 2.
+/// Like [`corrected`], but only for a file of format 2.
 pub(super) fn corrected_with_features(file: &[u8]) -> Option<TopicToml> {
     TopicToml::parse(&correction::toml(file)?).ok()
 }
 
-/// The new file of a log. `anew` has its id and the time.
+/// Builds a log's new settings file from the readable lines of the damaged `file`, with everything that removes
+/// messages turned off. `anew` supplies the log id and the creation time.
 pub(super) fn salvaged(log: &LogName, file: &[u8], anew: TopicToml) -> TopicToml {
     if is_brokers_own(log) {
         return anew;
@@ -36,7 +37,7 @@ pub(super) fn salvaged(log: &LogName, file: &[u8], anew: TopicToml) -> TopicToml
     if log.queue.is_some() {
         toml.queue.set(QueueSetting::MaxDeliveries, Some(0));
         toml.queue.set(QueueSetting::ExpireMs, None);
-        // No broker writes that, and every lease would end at once.
+        // No broker writes a lease time of 0, and with it every lease would end at once.
         if toml.queue.get(QueueSetting::LeaseMs) == Some(0) {
             toml.queue.set(QueueSetting::LeaseMs, None);
         }
@@ -45,7 +46,7 @@ pub(super) fn salvaged(log: &LogName, file: &[u8], anew: TopicToml) -> TopicToml
         for (row, value) in removing_nothing().iter() {
             change.add(row.setting, Some(value));
         }
-        // The other partitions tell that.
+        // The partition count is taken from the other partitions.
         change.add(Setting::Partitions, None);
         toml.change_settings(&change);
     }
@@ -84,8 +85,8 @@ pub(super) fn is_brokers_own(log: &LogName) -> bool {
     log.queue.is_none() && (log.topic == layout::COMMIT_LOG || layout::has_brokers_state(&log.topic))
 }
 
-/// Whether the damaged file of a partition still shows which consumers are paused. Their line, if there is one, is the
-/// last before the topic's name and id.
+/// Whether the damaged file of a partition still shows which consumers are paused. The line that lists them, if there
+/// is one, comes directly before the topic's name and id, so the line in that position must be readable.
 pub(super) fn shows_pauses(file: &[u8]) -> bool {
     let text = String::from_utf8_lossy(file);
     let lines = Vec::from_iter(text.lines());

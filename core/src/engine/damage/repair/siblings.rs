@@ -1,4 +1,4 @@
-//! What the whole partitions of a topic say about its work queues and ordered groups.
+//! What the intact partitions of a topic say about its work queues and ordered groups.
 
 use super::originals::PreRepairView;
 use super::settings;
@@ -10,14 +10,14 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 
-/// Queues and groups are named by their folders.
+/// The work queues, groups and pauses in some partitions of a topic. Queues and groups go by their names on disk.
 #[derive(Default)]
 pub(super) struct Siblings {
     count: usize,
-    /// The `queue.toml` in each partition that has the queue. `None`: it is damaged.
+    /// For each queue, its `queue.toml` in each partition that has the queue. `None`: that file is damaged.
     queues: BTreeMap<String, Vec<Option<TopicToml>>>,
     groups: BTreeSet<String>,
-    /// Those that are paused in all. `None`: no `topic.toml` can be read.
+    /// The consumers that are paused in every partition with a readable `topic.toml`. `None`: there is no such file.
     paused: Option<BTreeSet<String>>,
 }
 
@@ -42,7 +42,8 @@ impl Siblings {
         Ok(siblings)
     }
 
-    /// The queues that belong to the whole topic, by the rule of `partition/template.rs`, each with a file of it.
+    /// The queues that belong to the entire topic, by the rule of `partition/template.rs`. Each comes with one of its
+    /// `queue.toml` files, if any is intact.
     pub(super) fn queues(&self) -> impl Iterator<Item = (&String, Option<&TopicToml>)> {
         let whole = self.queues.iter().filter(|(_, files)| {
             files.len() == self.count || files.iter().flatten().any(|toml| toml.topic_begins.is_some())
@@ -50,7 +51,8 @@ impl Siblings {
         whole.map(|(name, files)| (name, files.iter().flatten().next()))
     }
 
-    /// The groups of any partition. One that reads them all need not have a file in each, and retention must wait.
+    /// The groups that have an offset file in any partition. A group that reads all partitions need not have a file in
+    /// each, and retention must still wait for it.
     pub(super) fn groups(&self) -> impl Iterator<Item = &String> {
         self.groups.iter().filter(|name| !self.queues.contains_key(*name))
     }
@@ -63,7 +65,7 @@ impl Siblings {
         self.paused.iter().flatten()
     }
 
-    /// The settings of a queue of the whole topic, if all its whole files agree.
+    /// The settings of a queue that belongs to the entire topic, if all its intact `queue.toml` files agree.
     pub(super) fn settings_of(&self, queue: &str) -> Option<QueueSettings> {
         let first = self.queues().find(|(name, _)| *name == queue)?.1?.queue;
         self.queues[queue].iter().flatten().all(|toml| toml.queue == first).then_some(first)

@@ -30,8 +30,8 @@ impl<'a> CommitLogFrames<'a> {
         is_within && (frame.offset >= self.tombstones_end || !packed::has_key(frame))
     }
 
-    /// Frames for the usable parts of the batches that can't fill a hole as they are: compaction has split them, or
-    /// some of their messages may be deleted.
+    /// Builds frames from the usable parts of the commit log's batches that can't fill `hole` as they are, because
+    /// compaction has split them or some of their messages may have been deleted.
     pub(super) async fn split_batches(&self, io: &Io, hole: &Range<u64>) -> Vec<u8> {
         let mut pieces = Vec::new();
         for batch in self.pending.frames().take_while(|frame| frame.offset < hole.end) {

@@ -30,37 +30,37 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-/// Where a group continues whose committed offset is lost or impossible.
+/// Where a group continues if its committed offset is lost or impossible.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum GroupOffset {
-    /// At the first message that is still there. It gets messages again.
+    /// At the first message that is still in the log. The group gets messages again.
     Start,
-    /// Behind the last message. It misses what it had not acknowledged.
+    /// After the last message. The group misses the messages that it had not acknowledged.
     End,
     /// At this offset.
     At(u64),
 }
 
-/// What is needed to look at topics.
+/// Examines the topics one by one, and builds the repair plan.
 pub(super) struct Survey<'a> {
     pub(super) originals: &'a PreRepairView,
     pub(super) options: &'a Options,
     pub(super) plan: RepairPlan,
     pub(super) commit_log: Option<CommitLog>,
-    /// What the commit log has for the logs that were not looked at yet.
+    /// The commit log's records for the logs that have not been surveyed yet.
     pub(super) redo: Redo,
-    /// The logs that have neither an id nor a frame, so that nothing shows which records are theirs.
+    /// The logs that have lost their id and all frames, so that their records in the commit log can't be identified.
     pub(super) nameless: Vec<LogName>,
-    /// By their folders.
+    /// The topics and partitions surveyed so far, by folder name.
     pub(super) surveyed: BTreeMap<String, SurveyedLog>,
-    /// The new `queue.toml` of each work queue that has lost its settings, by the folders of its topic and its own.
+    /// The new `queue.toml` of each work queue that has lost its settings, by topic folder and then by queue folder.
     pub(super) salvaged_queues: BTreeMap<String, BTreeMap<String, TopicToml>>,
     pub(super) transactions: TransactionSurvey,
 }
 
 /// A topic or partition that the survey has looked at.
 pub(super) struct SurveyedLog {
-    /// What its file says after the repair of this folder alone.
+    /// The content of its `topic.toml` after the repair, before anything is taken from other partitions.
     pub(super) toml: TopicToml,
     pub(super) is_toml_whole: bool,
     pub(super) shows_pauses: bool,
@@ -78,7 +78,7 @@ impl Survey<'_> {
         self.log_of_topic(name).await
     }
 
-    /// The same for a directory that may be empty or missing.
+    /// Plans the repair of a topic like [`Survey::topic`], but also if its directory is empty or missing.
     pub(super) async fn log_of_topic(&mut self, name: LogName) -> Result<(), RepairError> {
         let log = self.identify(name).await?;
         let topic = &log.name.topic;
@@ -122,7 +122,8 @@ impl Survey<'_> {
         Ok(())
     }
 
-    /// Plans the repair of the commit log. It comes last, because a topic can change it, and is told first.
+    /// Plans the repair of the commit log. Call this after all topics, because their repair can change the commit log.
+    /// Its damage still comes first in the report.
     pub(super) fn commit_log(&mut self) {
         let Some(commit_log) = &mut self.commit_log else { return };
         let is_left = self.redo.logs().next().is_some();
@@ -145,16 +146,16 @@ impl Survey<'_> {
 
     /// Plans the repair of a work queue, and returns the offset below which it has delivered everything.
     ///
-    /// A journal with a hole can't be replayed by a broker. So the repair replays what is left, and writes the result as
-    /// a checkpoint into a new segment. A message whose confirmation is lost is delivered again. No message counts as
-    /// confirmed that was not.
+    /// A broker can't replay a journal with a hole. So the repair replays what is left, and writes the result as a
+    /// checkpoint into a new segment. A message whose confirmation is lost is delivered again. No unconfirmed message
+    /// counts as confirmed.
     async fn queue(&mut self, name: LogName, topic: &FoundLog) -> Result<u64, RepairError> {
         if self.originals.list(&name.dir()).await?.is_empty() {
             return Ok(0);
         }
         let log = self.identify(name).await?;
-        // A journal that has removed its beginning starts with a checkpoint. If that is lost, nothing says what was
-        // confirmed, and the queue begins with the first message that is there.
+        // A journal whose oldest segments were removed starts with a checkpoint. If that checkpoint is lost, nothing
+        // says what was confirmed, and the queue begins at the topic's log start offset.
         let next = if log.start() == 0 { log.toml.begins } else { topic.start() };
         let mut state = QueueState::at(next);
         state.may_lack_records = true;
@@ -165,7 +166,7 @@ impl Survey<'_> {
             is_readable &= applied.is_some() || frame.kind == Kind::Padding;
         };
         let found = segments::replay(self.originals, &log, u64::MAX, &mut apply).await?;
-        // Only the journal shows that the lost file had these features.
+        // If `plimsoll.toml` is rewritten, only the journal shows that it must list these features.
         if self.plan.changes.iter().any(|it| it.path == layout::FORMAT) {
             if state.cancellations.end() > state.replayed.next {
                 self.originals.io.add_features(FrameFeatures::QUEUE_RESETS);
@@ -194,19 +195,21 @@ impl Survey<'_> {
                 let note = "a valid frame that is no operation; it is left out".into();
                 self.plan.hurt_file(&log.name, &layout::log(&log.dir), "operation-unreadable", note);
             }
-            // A lost operation may have given a number to a dead letter. If another letter got the same number, it
-            // would count as published already, and would be lost.
+            // A lost operation may have given a sequence number to a dead letter. If another dead letter got the same
+            // number, it would count as already published, and would be lost.
             let lost: u64 = hurts.iter().map(|hurt| hurt.lost.end - hurt.lost.start).sum();
             state.replayed.sequence = state.replayed.sequence.saturating_add(u32::try_from(lost).unwrap_or(u32::MAX));
             if log.toml.queue.get(QueueSetting::Order) == Some(1) {
                 key_order::restore(self.originals, topic, &mut state).await?;
             }
-            // The last delivery may have been confirmed. As a failure, it could make a sound job a dead letter.
+            // The confirmation of a job's last delivery may be among the lost operations. Counting that delivery as a
+            // failure could dead-letter a job that has succeeded.
             for kept in state.replayed.pending.values_mut().filter(|kept| lost > 0 && kept.dying.is_none()) {
                 kept.deliveries = kept.deliveries.saturating_sub(1);
             }
             self.plan.repair.hurts.extend(hurts);
-            // Behind all records, so that the next start does not replay one of them over the checkpoint.
+            // The checkpoint goes after all of the journal's records in the commit log, so that the next start does not
+            // replay one of them over it.
             let end = end.max(log.pending.end);
             let frames = self.checkpoint(&log, &mut state, end);
             self.watermark(&log, end, end + frames);
@@ -231,7 +234,7 @@ impl Survey<'_> {
         Ok(log)
     }
 
-    /// A new segment that begins with the state of a work queue. Returns the number of its frames.
+    /// Plans a new journal segment at `base` that holds the state of a work queue. Returns the number of its frames.
     fn checkpoint(&mut self, log: &FoundLog, state: &mut QueueState, base: u64) -> u64 {
         let (salt, now_ms) = (Salt::new(&log.toml.log_id, base), self.originals.io.now().wall_ms);
         let (mut bytes, operations) = (Vec::new(), state.rewrite());
@@ -244,8 +247,8 @@ impl Survey<'_> {
         operations.len() as u64
     }
 
-    /// Checks the committed offsets. Returns the highest of those that stay. `written`: where the valid frames end, also those
-    /// behind what looks like a torn tail.
+    /// Checks the committed offsets of a log's groups, and plans their repair. Returns the highest offset beyond `end`
+    /// that a group keeps, or 0. `written`: where the valid frames end, including those after an apparent torn tail.
     async fn groups(&mut self, log: &FoundLog, end: u64, written: u64) -> Result<u64, RepairError> {
         let mut highest = 0;
         for entry in self.originals.list(&layout::groups(&log.dir)).await? {
@@ -275,7 +278,8 @@ impl Survey<'_> {
                         self.plan.write(path, encode_offset(offset).into());
                     }
                 }
-                // Valid frames bear the offset out, so the tail is not torn. The option is for another group then.
+                // The stored offset stays if the operator chose none, or if valid frames reach it. In the second case
+                // the tail is not torn, and `--group-offset` is meant for another group.
                 (Some(offset), choice) if choice.is_none() || offset <= written => {
                     highest = highest.max(offset);
                     let note = format!(
@@ -317,8 +321,8 @@ impl Survey<'_> {
         Ok(highest)
     }
 
-    /// The committed offset that the commit log has for a group, unless it may be from before a SEEK. Then the group rather gets
-    /// messages again than misses them.
+    /// The committed offset that the commit log has for a group. If a SEEK may have followed that offset, it is
+    /// withdrawn and the result is `None`: the group should get messages again rather than miss them.
     fn recorded(&mut self, log: &FoundLog, group: &str, in_file: Option<u64>) -> Option<u64> {
         let (recorded, commit_log) = (*log.pending.groups.get(group)?, self.commit_log.as_mut()?);
         if !commit_log.has_lost_its_start() || in_file >= Some(recorded) {
@@ -332,7 +336,7 @@ impl Survey<'_> {
         None
     }
 
-    /// The watermark, if it is damaged or has to say something else.
+    /// Plans a new watermark file if the old one is damaged, or if the log start offset changes.
     fn watermark(&mut self, log: &FoundLog, start: u64, durable: u64) {
         let path = layout::watermark(&log.dir);
         if log.watermark_is_hurt {
@@ -369,7 +373,8 @@ impl Survey<'_> {
         self.plan.write(path, log.toml.render().into());
     }
 
-    /// `lost`: the places at which the log loses messages.
+    /// Plans a new `producers` file if the old one is damaged or lists lost messages. `lost`: the ranges in which the
+    /// log loses messages.
     async fn producers(&mut self, log: &FoundLog, lost: &[DamagedRange]) -> Result<(), RepairError> {
         let path = layout::producers(&log.dir);
         let Some((file, is_hurt)) = self.originals.producers(&log.dir).await? else { return Ok(()) };
@@ -388,13 +393,13 @@ impl Survey<'_> {
         }
         let (mut known, transactions) = parsed.unwrap_or_default();
         let count = known.publishes.len();
-        // Whoever publishes a lost message again must not be told that it is a duplicate.
+        // A producer that publishes a lost message again must not be told that it is a duplicate.
         known.publishes.retain(|(_, first)| {
             let after = lost.partition_point(|hurt| hurt.lost.end <= first.offset);
             first.offset < log.start() || lost.get(after).is_none_or(|hurt| hurt.lost.start > first.offset)
         });
         if transactions.end() > 0 {
-            // Then the next start reads all segments, and finds the transactions anew.
+            // Without this list of closed segments, the next start reads all segments and finds the transactions anew.
             known.closed.clear();
         }
         if is_damaged || known.publishes.len() < count {
@@ -404,7 +409,7 @@ impl Survey<'_> {
     }
 }
 
-/// Up to where a log that is not changed was forced. Closed segments were.
+/// The offset below which an unchanged log is known to have been forced. Closed segments always were.
 fn forced(found: &[SegmentContent], known: u64) -> u64 {
     found.last().map_or(known, |last| last.base.max(known))
 }

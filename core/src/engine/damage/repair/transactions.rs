@@ -37,19 +37,19 @@ use core::ops::Range;
 const MARKER_LOST: &str = "marker-lost";
 const UNDECIDED: &str = "transaction-undecided";
 
-/// What the survey has found in all logs.
+/// What the survey has found out about transactions, in all logs.
 #[derive(Default)]
 pub(super) struct TransactionSurvey {
     logs: Vec<SurveyedLog>,
     outcomes: KnownOutcomes,
-    /// For each of the clients' logs that loses offsets.
+    /// One entry for each client topic or partition that loses offsets.
     losses: Vec<LossEvidence>,
-    /// `None`: it was not surveyed.
+    /// The coordinator's log. `None`: it has not been read.
     pub(super) kafka_commits: Option<KafkaCommits>,
     pub(super) new_partitions: NewPartitions,
-    /// The commit log has lost records, which can have had the last markers of any log.
+    /// The commit log has lost records, which may have held the last markers of any log.
     has_lost_records: bool,
-    /// The directories of the logs that were taken whole from a stale copy.
+    /// The directories of the logs that were taken entirely from a stale copy.
     outdated: BTreeSet<String>,
 }
 
@@ -60,31 +60,33 @@ struct SurveyedLog {
     unmarked: BTreeMap<TransactionKey, UnmarkedRecords>,
     /// A marker below this offset may be lost.
     lost_end: u64,
-    /// Where its own files end after the repair.
+    /// The end offset of the log's own files after the repair.
     end: u64,
-    /// How to write the segments with unmarked records again, if nothing else is wrong with them.
+    /// Plans to rewrite the segments that have unmarked records. One is used only if some of its records must be
+    /// settled and the repair does not rewrite the segment anyway.
     segments: Vec<NewSegment>,
 }
 
 /// The records of a transaction that has no marker in their log.
 struct UnmarkedRecords {
-    /// From the first to the last. Other records can be between them.
+    /// The offsets from the first record to the last. Other records can be between them.
     offsets: Range<u64>,
-    /// How many there are from the log start on.
+    /// The number of records from the log start offset on.
     count: u64,
-    /// Whether the `producers` file has it as committed. `None`: that knows no outcome.
+    /// Whether the transaction was committed, according to the `producers` file. `None`: the file has no outcome for
+    /// it.
     stored: Option<bool>,
 }
 
-/// Follows the frames that one log will have after the repair.
+/// Follows the frames that one log will have after the repair, and finds the transactions without a marker.
 pub(super) struct TransactionTracker<'a> {
     log: &'a FoundLog,
     stored: TransactionIndex,
-    /// The frames of the commit log that it has not come to.
+    /// The log's frames in the commit log that the tracker has not reached yet.
     spare: VecDeque<Frame<'a>>,
     next: u64,
     has_runs: bool,
-    /// These two are as in [`SurveyedLog`].
+    /// The transactions without a marker so far. This field and `lost_end` become those of [`SurveyedLog`].
     unmarked: BTreeMap<TransactionKey, UnmarkedRecords>,
     lost_end: u64,
 }
@@ -118,15 +120,15 @@ impl<'a> TransactionTracker<'a> {
         })
     }
 
-    /// Takes the next valid frame of the segments.
+    /// Processes the next valid frame of the segments.
     pub(super) fn note(&mut self, frame: &Frame<'_>) {
         self.take_spare_below(frame.offset);
-        // Unlike a frame of the commit log, this one was there when the index was built.
+        // Unlike a frame from the commit log, a frame from a segment was present when the stored index was built.
         let is_committed = self.stored.fate_of(frame) == Fate::Committed;
         self.take(frame, if is_committed { Some(true) } else { self.stored.known_outcome(frame) });
     }
 
-    /// The segments were read.
+    /// Processes the remaining frames from the commit log. Call this after all segments have been read.
     pub(super) fn finish(&mut self) {
         self.take_spare_below(u64::MAX);
     }
@@ -139,7 +141,7 @@ impl<'a> TransactionTracker<'a> {
         }
     }
 
-    /// `stored`: as in [`UnmarkedRecords`].
+    /// Processes one frame. `stored`: the outcome of its transaction according to the `producers` file, if known.
     fn take(&mut self, frame: &Frame<'_>, stored: Option<bool>) {
         let end = frame.offset + frame.count;
         if frame.kind == Kind::LostRun || RemovedRun::of(frame).is_some_and(|run| run.may_hide_marker) {
@@ -190,8 +192,8 @@ impl TransactionSurvey {
         }
     }
 
-    /// The offset up to which a log's own files must reach, because records can be settled only there. `end`: where
-    /// they end otherwise.
+    /// The offset up to which a log's own files must reach so that its unmarked records can be settled, which is not
+    /// possible in the commit log. 0 if nothing more is needed. `end`: where these files would end otherwise.
     pub(super) fn needed(&self, tracker: &TransactionTracker<'_>, end: u64) -> u64 {
         let reaches_further = tracker.unmarked.values().any(|records| records.offsets.end > end);
         if reaches_further && self.may_be_short(tracker.log) { tracker.log.pending.end } else { 0 }
@@ -202,7 +204,7 @@ impl TransactionSurvey {
         self.has_lost_records || log.slots.current().is_none() || self.outdated.contains(&log.dir)
     }
 
-    /// Adds a log whose segments were read. `end`: where its own files end after the repair.
+    /// Adds a log whose segments have been read. `end`: the end offset of its own files after the repair.
     pub(super) fn add(
         &mut self,
         tracker: TransactionTracker<'_>,
@@ -238,7 +240,8 @@ impl TransactionSurvey {
         self.logs.push(SurveyedLog { name: log.name.clone(), id: log.toml.log_id, unmarked, lost_end, end, segments });
     }
 
-    /// Completes a plan that has everything else, and counts its losses. `redo` is for the logs that were left out.
+    /// Adds the changes for transactions to an otherwise complete plan, and counts the lost messages. `redo` has the
+    /// commit log's records for the logs that were not surveyed.
     pub(super) async fn plan(
         mut self,
         originals: &PreRepairView,
@@ -252,7 +255,8 @@ impl TransactionSurvey {
         wanted.extend(self.losses.iter().flat_map(|log| &log.batches).filter_map(|batch| batch.transaction));
         let mut replay = self.ask_coordinator(originals, plan, redo, &wanted).await?;
         wanted.extend(replay.interrupted.keys());
-        // A start that had lost a commit has stored an abort, so only a commit is as good as a marker.
+        // If an earlier start had lost a commit, it has stored an abort. So the coordinator's commits are as reliable
+        // as a marker, but its aborts are not.
         wanted.retain(|transaction| replay.outcomes.get(transaction) != Some(&true));
         self.outcomes.search(originals, wanted).await?;
         for (transaction, commits) in &replay.outcomes {
@@ -283,7 +287,8 @@ impl TransactionSurvey {
         Ok(())
     }
 
-    /// Keeps only the records whose marker may be lost, and returns their transactions. The others are simply open.
+    /// Keeps only the unmarked records whose marker may be lost in a log that the damage affects, and returns their
+    /// transactions. A transaction that can't have lost its marker is noted as open.
     fn keep_doubtful(&mut self, plan: &RepairPlan) -> BTreeSet<TransactionKey> {
         let mut doubtful = BTreeSet::new();
         for log in &mut self.logs {
@@ -302,7 +307,8 @@ impl TransactionSurvey {
         doubtful
     }
 
-    /// Reads `__kafka_commits` if it may know something that is wanted, or may need something.
+    /// Replays `__kafka_commits` if it may know the outcome of a `wanted` transaction, or if the repair may have to
+    /// append to it.
     async fn ask_coordinator(
         &mut self,
         originals: &PreRepairView,
@@ -324,12 +330,13 @@ impl TransactionSurvey {
         if !is_needed && !may_be_short && !plan.changes.iter().any(|change| layout::is_in(&change.path, &dir)) {
             return Ok(CoordinatorState::default());
         }
-        // Records are settled for a commit that may be only in the page cache.
+        // Force this log first: the repair may settle records because of a commit that is only in the page cache.
         plan.rely_on(&kafka_commits.log);
         kafka_commits.replay(originals, wanted.clone(), self.new_partitions.clone(), may_be_short).await
     }
 
-    /// Applies the decisions to the transactions whose outcome matters and is unknown, and returns these.
+    /// Applies the operator's decisions to the transactions whose outcome matters and is unknown, and returns those
+    /// transactions. Adds a question for each one without a decision.
     fn ask_operator(
         &mut self,
         plan: &mut RepairPlan,
@@ -369,7 +376,7 @@ impl TransactionSurvey {
 }
 
 impl SurveyedLog {
-    /// Whether the plan changes which frames it has, or what is known of them.
+    /// Whether the plan changes this log's segments, watermark or `producers` file.
     fn is_changed(&self, plan: &RepairPlan) -> bool {
         let dir = self.name.dir();
         let (segments, small) = (layout::log(&dir), [layout::watermark(&dir), layout::producers(&dir)]);
