@@ -8,21 +8,22 @@ use crate::engine::recovery::metadata_files;
 use crate::engine::recovery::redo::Redo;
 use core::ops::Range;
 
-/// What some records have for each log.
+/// The frames in a range of a copy's commit log, grouped by the log that they belong to.
 #[derive(Default)]
 pub(crate) struct CommitRecords {
     pub(crate) redo: Redo,
-    /// As [`RecordCursor::has_failed`].
+    /// Whether a read failed, so that frames may be missing. See [`RecordCursor::has_failed`].
     pub(crate) has_failed: bool,
 }
 
 impl CommitRecords {
-    /// Reads those that the primary has freed. It has had them all, and so all parts of each transaction (P21).
+    /// Reads the records of the copy's commit log that the primary has freed at a checkpoint. The primary once had them
+    /// all, and so all parts of each transaction (P21).
     ///
-    /// A copy that was left behind has missed that checkpoint, so its segments need not have these frames. If the
-    /// primary loses them, they are nowhere else. Records that are not freed are healed as those of any log.
+    /// A copy that lags has missed that checkpoint, so its segments need not have these frames. If the primary loses
+    /// them, they are nowhere else. Records that are not freed are healed like those of any log.
     ///
-    /// `shared_end`: as [`Source::shared_end`](super::source::HealSource::shared_end).
+    /// `shared_end`: as [`HealSource::shared_end`](super::source::HealSource::shared_end).
     pub(crate) async fn read_freed(primary: &Io, copy: &Io, shared_end: impl FnOnce(&LogId) -> u64) -> CommitRecords {
         let dir = layout::topic(layout::COMMIT_LOG);
         let Some(id) = metadata_files::log_id(primary, &dir).await else { return CommitRecords::default() };
@@ -39,7 +40,7 @@ impl CommitRecords {
         }
         let mut records = RecordCursor::open(copy, &dir, id).await;
         while let Some(record) = records.seek(offset).await.filter(|record| record.offsets.start < end) {
-            // One that can't be read is passed over like a damaged one.
+            // A record that can't be decoded is skipped like a damaged one.
             frame::interpret(record.offsets.start, &record.payload).and_then(|frame| found.redo.add(&frame));
             offset = record.offsets.end;
         }

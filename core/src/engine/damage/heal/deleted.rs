@@ -35,13 +35,13 @@ use core::ops::Range;
 /// The most tombstones that are remembered for one copy (P13).
 const TOMBSTONES_MAX: usize = 1 << 16;
 
-/// What is known about messages of a copy.
+/// Whether a tombstone that the primary has removed deletes some messages of a copy.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum DeletionVerdict {
-    /// No tombstone that the primary has removed concerns them.
+    /// No removed tombstone applies to the messages.
     Safe,
     Deleted,
-    /// They may be live or deleted.
+    /// The messages may be live or deleted, so they are not fetched.
     Unknown,
 }
 
@@ -51,9 +51,9 @@ pub(crate) struct MissedTombstones {
     id: LogId,
     /// For each key: the last tombstone that the copy has and the primary has removed.
     tombstones: BTreeMap<KeyHash, u64>,
-    /// Below this offset there may be more of them.
+    /// Below this offset the primary may have removed tombstones that `tombstones` lacks.
     unknown_end: u64,
-    /// Otherwise packing may have removed the tombstones, and they have deleted nothing.
+    /// Whether the topic is compacted. If not, packing may have removed the tombstones, and they have deleted nothing.
     is_compacted: bool,
     markers: MarkerReader,
     /// The damaged offsets whose values would be unknown if the topic were compacted.
@@ -61,7 +61,8 @@ pub(crate) struct MissedTombstones {
 }
 
 impl MissedTombstones {
-    /// Looks at these offsets of the primary. It reads the copy only where the primary has such a run, or damage.
+    /// Searches these offsets of the primary for runs that may stand for a tombstone. Reads the copy only where the
+    /// primary has such a run, or damage.
     pub(crate) async fn find(pair: &LogPair<'_>, offsets: Range<u64>) -> MissedTombstones {
         let LogPair { dir, id, shared_end, .. } = *pair;
         let mut own = RecordCursor::open(pair.primary, dir, id).await;
@@ -89,6 +90,7 @@ impl MissedTombstones {
                 Some(record) => (record.offsets.end, record.kind == Kind::LostRun),
                 None => (u64::MAX, true),
             };
+            debug_assert!(end > offset, "the search for removed tombstones only advances");
             let damage_end = end.min(closed_end);
             if is_damaged && offset < damage_end {
                 first_damaged.get_or_insert(offset);
@@ -146,7 +148,7 @@ impl MissedTombstones {
         }
     }
 
-    /// Judges the messages of a frame of the copy from `first` on. Also returns the offset up to which that holds.
+    /// Judges the messages of a copy's frame from offset `first` on. Also returns the offset at which the verdict ends.
     pub(crate) async fn judge(&self, record: &IntactRecord, first: u64) -> (DeletionVerdict, u64) {
         if self.tombstones.is_empty() && self.unknown_end <= first {
             return (DeletionVerdict::Safe, record.offsets.end);
@@ -200,7 +202,7 @@ async fn end_of_closed(pair: &LogPair<'_>, own: &RecordCursor) -> u64 {
     stored_below.max(own.bases.last().copied().unwrap_or(0))
 }
 
-/// Whether the settings in the primary say so. A partition has those of its topic.
+/// Whether the primary's settings turn compaction on for this log. A partition has the settings of its topic.
 async fn is_compacted(LogPair { primary, config, dir, .. }: &LogPair<'_>) -> bool {
     let folder = dir.rsplit('/').next().unwrap_or_default();
     let settings = settings_in_force(primary, folder, &read_toml(primary, dir).await.unwrap_or_default()).await;

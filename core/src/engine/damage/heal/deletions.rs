@@ -22,7 +22,7 @@ use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-/// A log that a copy has deleted, and that another directory still has. They sort in the order of step 2.
+/// A log that a copy has deleted, and that another directory still has. Partition 0 sorts first, as step 2 requires.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct DeletedLog {
     partition: u32,
@@ -30,7 +30,8 @@ pub(super) struct DeletedLog {
     pub(super) id: LogId,
 }
 
-/// Looks through the other copies too, or a log would be fetched from one that lags.
+/// Finds the logs that a copy of the primary's epoch has deleted. Searches the other copies as well as the primary, or
+/// a deleted log would be fetched from a copy that lags.
 pub(super) async fn find(primary: &Io, own: &History, sources: &[HealSource]) -> BTreeSet<DeletedLog> {
     let mut deleted = BTreeSet::new();
     for source in sources.iter().filter(|source| source.ancestor(own) == Some(own.epoch())) {
@@ -48,18 +49,19 @@ pub(super) async fn find(primary: &Io, own: &History, sources: &[HealSource]) ->
     deleted
 }
 
-/// Those logs in a partition of `holder` that `copy` has deleted. `history` is that of the copy.
+/// The logs in partition `dir` of `holder` that `copy` has deleted. `history` is the copy's history.
 async fn find_in_partition(holder: &Io, dir: String, copy: &Io, history: &History) -> Vec<DeletedLog> {
     let is_recorded = |id: LogId| history.is_removed(&Removal::of_log(id));
     let mut deleted = Vec::new();
     let Some(toml) = read_toml(holder, &dir).await else { return deleted };
     if is_recorded(toml.log_id) && !is_recorded(toml.topic_id()) {
-        // No client has asked for that: the copy has undone a growth, which may be finished here.
+        // No client has requested this removal: the copy has rolled back the adding of partitions, which `holder` may
+        // have finished.
         return deleted;
     }
     for dir in metadata_files::queue_dirs(holder, &dir).await.unwrap_or_default().into_iter().chain([dir]) {
         let Some(id) = metadata_files::log_id(holder, &dir).await else { continue };
-        // A crash after the record alone undoes a deletion.
+        // The recorded removal is not enough: a crash right after it undoes the deletion.
         if is_recorded(id) && lacks_log(copy, &dir, id).await {
             deleted.push(DeletedLog { partition: toml.index(), dir, id });
         }
@@ -67,7 +69,7 @@ async fn find_in_partition(holder: &Io, dir: String, copy: &Io, history: &Histor
     deleted
 }
 
-/// Files that can't be read don't show that their log is gone.
+/// Whether the log `id` is certainly gone from the copy. Files that can't be read don't show that.
 async fn lacks_log(copy: &Io, dir: &str, id: LogId) -> bool {
     match metadata_files::log_id(copy, dir).await {
         Some(other) => other != id,
@@ -75,7 +77,7 @@ async fn lacks_log(copy: &Io, dir: &str, id: LogId) -> bool {
     }
 }
 
-/// Step 2. Recovery removes the leftovers.
+/// Step 2: renames the deleted logs of the primary to temporary names. Recovery removes these leftovers.
 pub(super) async fn unname(primary: &Io, deleted: BTreeSet<DeletedLog>) -> Result<(), StorageError> {
     for DeletedLog { dir, id, .. } in deleted {
         if metadata_files::log_id(primary, &dir).await == Some(id) {

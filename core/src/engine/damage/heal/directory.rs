@@ -1,7 +1,8 @@
 //! Heals a data directory before it is served: finds the logs that lack something, and lets `log.rs` heal each.
 //!
-//! Recovery alone does not see all damage. A topic or a group can vanish without a trace, and a damaged last message can
-//! look like a torn tail. So every log is compared with the copies: their names, and what follows the end of the log.
+//! Recovery alone does not see all damage. A topic or a group can vanish without a trace, and a damaged last message
+//! can look like a torn tail. So every log is compared with the copies: their names, and what follows the end of the
+//! log.
 
 use super::deletions;
 use super::log::SuspectLog;
@@ -39,59 +40,63 @@ use alloc::vec::Vec;
 use bytes::Bytes;
 use core::ops::Range;
 
-/// A healed watermark can show that a segment is damaged too, and a healed journal that its topic is.
+/// The most rounds of healing. One is not enough: a healed watermark can show that a segment is damaged too, and a
+/// healed journal that its topic is.
 const ROUNDS_MAX: usize = 4;
 const COMPARED_AT_ONCE: usize = 32;
 
 /// The reason for a log that ends below what a copy knows to have been durable.
 const BELOW_COPY: &str = "below-copy";
 
-/// What to do with a log that the copies can't make whole.
+/// What to do with a log that the copies can't heal completely.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum HealMode {
-    /// Leave it as it is (P7).
+    /// Leave the log as it is (P7).
     Start,
-    /// Fetch what there is, for the repair that follows.
+    /// Fetch what the copies have, for the repair that follows.
     Repair,
     /// Change no log at all, and only say what a repair would fetch.
     Preview,
 }
 
-/// The healing of one directory.
+/// Heals the logs of one data directory that is not being served.
 pub(crate) struct DirectoryHealer {
     io: Io,
     mode: HealMode,
     sources: Vec<HealSource>,
-    /// Its last epoch has ended.
+    /// The directory's history, in which the last epoch is marked as ended.
     pub(crate) history: History,
-    /// It was served, and has no history that says which topics it had. So at least the default topic must be there.
+    /// Whether the default topic must exist: the directory was served, and no history says which topics it had.
     needs_default: bool,
-    /// The directories of the only partitions to heal.
+    /// If set, only the partitions in these directories are healed.
     pub(crate) only: Option<BTreeSet<String>>,
-    /// The directory was a copy until this start, so others can be ahead of it.
+    /// Whether the directory was a copy until this start, so that other copies can be ahead of it.
     pub(crate) is_takeover: bool,
-    /// No other directory is ahead of this one, so an unfinished copy has only what this one has written.
+    /// Whether the directory was the primary. Then no other directory is ahead of it, so an unfinished copy has only
+    /// what this directory has written.
     was_primary: bool,
-    /// The offsets after the end of a log that a copy has, and that there was no room for, by the log's directory.
+    /// By log directory: the offsets after the log's end that a copy has, and that were not fetched for lack of free
+    /// space.
     pub(crate) unfetched: BTreeMap<String, Range<u64>>,
     aside: DamagedFolder,
     pub(crate) healed: Vec<HealedFile>,
-    /// A watermark may have been replaced, though nothing counts as healed. The findings still have the old file open.
+    /// Whether a watermark may have been replaced, though nothing counts as healed. The last inspection still has the
+    /// old file open.
     is_inspection_stale: bool,
     /// See [`DirectoryInspection::unsaved_history`].
     is_history_unsaved: bool,
-    /// The directories of the logs that were taken whole from a copy, and so may lack the markers of transactions.
+    /// The directories of the logs that were taken entirely from a copy, and so may lack the markers of transactions.
     pub(super) outdated: BTreeSet<String>,
     /// The logs that the last round has left damaged or missing, by their directories.
     pub(crate) unhealed: BTreeMap<String, HealError>,
 }
 
-/// Why a log is not whole.
+/// Why a log is still not intact after healing.
 pub(crate) enum HealError {
-    /// Recovery says why.
+    /// The log is corrupt, and recovery reports the reason.
     Corrupt,
     Missing,
-    /// It lacks this durable offset, and recovery can't see that.
+    /// The log lacks this durable offset, and recovery can't see that.
     Short(u64),
     /// The file of a group or `producers` is missing or too old, and recovery can't see that.
     File {
@@ -107,12 +112,12 @@ struct HealRound<'a> {
     /// What recovery has found, by directory.
     found: BTreeMap<String, &'a LogInspection>,
     leftovers: BTreeSet<&'a String>,
-    /// Recovery could read everything, so a log that it has not found is missing.
+    /// Whether recovery could read everything. Then a log that it has not found is missing.
     is_inspected: bool,
 }
 
 impl DirectoryHealer {
-    /// Reads the history, and heals it if need be. `new_id`: random, for a directory without any.
+    /// Reads the history, and heals it if need be. `new_id`: a random id for a directory that has no history.
     pub(crate) async fn begin(
         io: &Io,
         mode: HealMode,
@@ -152,7 +157,8 @@ impl DirectoryHealer {
             unhealed: BTreeMap::new(),
         };
         if let Some(from) = from {
-            // A start writes the file again when its epoch begins, and has the reserve then.
+            // A full disk is no error here: a start writes the file again when its epoch begins, and can use the
+            // reserved space then.
             healing
                 .replace(layout::HISTORY, healing.history.render(), from)
                 .await
@@ -170,7 +176,8 @@ impl DirectoryHealer {
         self.sources.iter().filter(|source| source.common(&self.history).is_none()).map(|source| &source.name)
     }
 
-    /// Without these two a start would take the directory for a new one. `copies.toml` has said which format it has.
+    /// Restores the topics directory and the format file, without which a start would take the directory for a new one.
+    /// `copies.toml` has shown which format the directory has.
     async fn heal_root(&mut self) -> Result<(), StorageError> {
         if self.mode != HealMode::Preview {
             files::make_dirs(&self.io, layout::TOPICS).await?;
@@ -214,7 +221,7 @@ impl DirectoryHealer {
             source.may_undo_deletion = source.has_missed_deletion(&self.history, &whole);
             source.limit_if_compacted(&self.history, &whole).await;
             source.limit_if_far_ahead(&self.history, &whole).await;
-            // A copy that has only followed this directory has no letters that are missing here.
+            // A copy that has only followed this directory has no dead letters that are missing here.
             if self.is_takeover || source.has_missed_start(&self.history) {
                 source.limit_dead_letters(&self.history, &whole).await;
             }
@@ -250,13 +257,14 @@ impl DirectoryHealer {
         Ok(Ok(findings))
     }
 
-    /// See [`deletions`].
+    /// Deletes the logs that only a copy has deleted so far. See [`deletions`].
     async fn fetch_deletions(&mut self) -> Result<(), StorageError> {
         let deleted = deletions::find(&self.io, &self.history, &self.sources).await;
         if deleted.is_empty() {
             return Ok(());
         }
-        // A full history forgets its oldest removals, and that of partition 0 is the evidence.
+        // Partition 0 is recorded last: its removal proves the topic's deletion, and a full history forgets its oldest
+        // removals.
         for log in deleted.iter().rev() {
             self.history.add_removal(Removal::of_log(log.id));
         }
@@ -267,8 +275,9 @@ impl DirectoryHealer {
         deletions::unname(&self.io, deleted).await
     }
 
-    /// A log that was created after the last start is not in the history. If a full disk had no room to record its
-    /// deletion, only its leftover shows that, and a copy that is away can still have it (P8, P20).
+    /// Records the deletions that only a leftover shows. A log that was created after the last start is not in the
+    /// history. If the disk was too full to record its deletion, only its leftover shows that, and a copy that is away
+    /// can still have the log (P8, P20).
     async fn record_unlisted_deletions(&mut self, findings: &DirectoryInspection) {
         let logs = || findings.topics.iter().flat_map(LogInspection::with_queues);
         for path in logs().flat_map(|log| &log.leftovers).chain(&findings.leftovers) {
@@ -287,7 +296,8 @@ impl DirectoryHealer {
         }
     }
 
-    /// `findings`: `None` if the device could not read something. Then every log is read completely.
+    /// Finds the suspect logs, and heals each of them once. `findings` is `None` if the device could not read
+    /// something. Then every log is read completely.
     async fn round(&mut self, config: &Config, findings: Option<&DirectoryInspection>) -> IoResult<()> {
         let all = findings.iter().flat_map(|found| &found.topics).flat_map(LogInspection::with_queues);
         let found: BTreeMap<String, &LogInspection> = all.map(|log| (log.dir(), log)).collect();
@@ -304,7 +314,8 @@ impl DirectoryHealer {
         let listed: BTreeSet<&String> = self.history.logs.values().map(|log| &log.dir).collect();
         let compare = |lane: Io, topic| self.suspects(lane, topic, &listed, &found);
         let mut suspects = side_by_side(&self.io, COMPARED_AT_ONCE, topics, compare).await?;
-        // A journal must not say that a message is a dead letter before that is there.
+        // Dead letters are healed first: a journal must not say that a message is a dead letter before that letter
+        // exists.
         suspects.sort_by_key(|dirs| dirs.first().map(|topic| !layout::is_of_dead_letters(topic)));
 
         let round = HealRound { suspects, found, leftovers, is_inspected: findings.is_some() };
@@ -312,7 +323,8 @@ impl DirectoryHealer {
         let needs_stage = round.suspects.iter().any(|dirs| !dirs.is_empty());
         if self.mode == HealMode::Start && needs_stage {
             match self.heal_staged(config, &round).await {
-                // One file after the other needs less room, because each frees the one that it replaces (P11).
+                // Healing file by file needs less free space, because each new file frees the one that it replaces
+                // (P11).
                 Err(StorageError::Full(_)) => {}
                 result => return result.map_err(StorageError::into_error),
             }
@@ -320,7 +332,7 @@ impl DirectoryHealer {
         self.heal_suspects(config, &round, &mut Staging::Immediate).await.map_err(StorageError::into_error)
     }
 
-    /// Heals all suspects in one step. On `Full` no log has changed.
+    /// Heals all suspects in one step. After a `Full` error no log has changed.
     async fn heal_staged(&mut self, config: &Config, round: &HealRound<'_>) -> Result<(), StorageError> {
         let before = self.healed.len();
         let mut readable: Vec<Io> = self.sources.iter().map(|source| source.io.clone()).collect();
@@ -328,7 +340,7 @@ impl DirectoryHealer {
         loop {
             let mut stage = Staging::Deferred(Vec::new());
             let mut result = self.heal_suspects(config, round, &mut stage).await;
-            // A copy that has failed meanwhile has given only some of its logs. Then the staging begins again.
+            // A copy that has failed meanwhile has supplied only some of its logs. Then the staging begins again.
             if result.is_ok() && !remove_unreadable(&mut readable).await {
                 result = stage.commit(&self.io).await;
                 if result.is_ok() {
@@ -352,10 +364,11 @@ impl DirectoryHealer {
         round: &HealRound<'_>,
         stage: &mut Staging,
     ) -> Result<(), StorageError> {
+        debug_assert!(self.mode == HealMode::Start || !stage.is_deferred(), "only a start defers its renames");
         self.unhealed.clear();
         self.unfetched.clear();
         for dirs in &round.suspects {
-            // Whether the topic is whole, and whether it has all that its copies have.
+            // Whether the topic is intact, and whether it has all that its copies have.
             let (mut is_whole, mut has_all) = (true, true);
             for dir in dirs {
                 let log = round.found.get(dir).copied().filter(|log| !log.is_unfinished());
@@ -365,7 +378,7 @@ impl DirectoryHealer {
                     has_all = self.heal(config, stage, dir, log, is_there, is_leaving).await?;
                     is_whole =
                         has_all || (is_there && (self.mode != HealMode::Start || !self.unhealed.contains_key(dir)));
-                // A journal that is whole must not get ahead of its topic.
+                // An intact journal must not get ahead of its topic.
                 } else if has_all || (is_whole && log.is_none_or(|log| log.conclusion == Conclusion::Corrupt)) {
                     self.heal(config, stage, dir, log, is_there, is_leaving).await?;
                 }
@@ -374,18 +387,21 @@ impl DirectoryHealer {
         Ok(())
     }
 
-    /// Crash story: a topic had got another partition, and its disk was lost. The start fetched the messages of that partition from a
-    /// copy that was ahead, but not their new number. The partition became a topic of its own, and its name kept the topic from growing.
+    /// Fetches a topic's number of partitions from a copy, if the directory has more partitions than its own file says.
+    ///
+    /// Crash story: a topic had got another partition, and its disk was lost. The start fetched the messages of that
+    /// partition from a copy that was ahead, but not the new number of partitions. The partition became a topic of its
+    /// own, and its name kept the topic from growing.
     async fn heal_growth(&mut self, findings: &DirectoryInspection) -> Result<(), StorageError> {
         let folders: BTreeSet<&str> =
             findings.topics.iter().filter(|topic| !topic.is_unfinished()).map(|topic| &topic.name[..]).collect();
         for topic in findings.topics.iter().filter(|it| it.conclusion != Conclusion::Corrupt && it.toml.index() == 0) {
             let (dir, count) = (topic.dir(), topic.toml.settings.partitions());
             let name = topic.toml.name.as_ref().unwrap_or(&topic.name);
-            // A start undoes an unfinished creation, so the number must not cover one.
+            // A start undoes an unfinished creation, so the number of partitions must not include such a partition.
             let is_there = |index: &u32| folders.contains(&*names::folder(&names::partition(name, *index)));
             let Some(last) = (count..).take_while(is_there).last() else { continue };
-            // The number only grows, so within an epoch the file with the highest one is the newest.
+            // The number of partitions only grows, so within an epoch the file with the highest number is the newest.
             let (mut most, mut newest) = (count, None);
             for source in self.sources.iter().filter(|it| it.ancestor(&self.history) == Some(self.history.epoch())) {
                 let file = MetadataFile::Toml.whole(&source.io, &dir, &topic.toml.log_id).await.unwrap_or_default();
@@ -403,9 +419,10 @@ impl DirectoryHealer {
         Ok(())
     }
 
-    /// A start leaves a log with the mark alone, so it would trust a name that this one has made and failed to force.
+    /// Removes the clean mark from a log's watermark. The next start leaves a marked log alone, so it would trust a
+    /// file name that this start has made and failed to force.
     async fn clear_clean_mark(&mut self, dir: &str) -> Result<(), StorageError> {
-        // The findings may be older than a heal of this file.
+        // The watermark is read again, because it may have been healed since the inspection.
         let path = layout::watermark(dir);
         let slots =
             Watermark::read(&read_whole(&self.io, &path).await.map_err(StorageError::Halt)?.unwrap_or_default());
@@ -456,7 +473,7 @@ impl DirectoryHealer {
         is_suspect
     }
 
-    /// The first segment in which a repair may have given up messages since the last start.
+    /// The base offset of the first segment in which a repair may have given up messages since the last start.
     fn given_up_from(&self, log: &LogInspection) -> Option<u64> {
         let epoch = self.history.epoch();
         let may_be_repaired = epoch.is_repair || epoch.number == 0 || self.mode != HealMode::Start;
@@ -481,12 +498,13 @@ impl DirectoryHealer {
             }
             return Ok(false);
         };
-        // A creation leaves the same name. Then a copy that was ahead has the log, perhaps with parts of transactions (P21).
+        // An unfinished creation leaves the same temporary name as a deletion. In that case a copy that was ahead has
+        // the log, perhaps with parts of transactions (P21).
         let was_finished = async || {
             metadata_files::is_finished(&self.io, &layout::tmp(dir), &id).await || self.history.logs.contains_key(&id)
         };
         if !is_there && is_leaving && was_finished().await {
-            // A deletion on a full disk has not got to its record.
+            // The log was deleted, but the disk was too full to record that.
             self.history.forget(dir);
             self.history.add_removal(Removal::of_log(id));
             self.is_history_unsaved = true;
@@ -498,7 +516,7 @@ impl DirectoryHealer {
             let rest = if self.mode == HealMode::Start || end.is_some() { u64::MAX } else { 0 };
             damage.map(|damage| damage.expected).into_iter().chain(self.given_up_from(log)).fold(rest, u64::min)
         });
-        // Without a watermark and a segment nothing says where the log starts, so it is as good as missing.
+        // Without a watermark and a segment nothing says where the log starts, so the log counts as missing.
         let is_gone = async || {
             metadata_files::slot(&self.io, dir, &id).await.is_none()
                 && records::bases(&self.io, dir).await.is_ok_and(|bases| bases.is_empty())
@@ -550,8 +568,8 @@ impl DirectoryHealer {
             }
         };
         if is_wanted && takes_stale && !suspect.is_new && io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
-            // A stale copy can lack records of an open transaction, which must not commit then (P24). The epoch comes
-            // first, because afterwards the log looks whole.
+            // A stale copy can lack records of an open transaction, which must not commit then (P24). The repair's
+            // epoch is written first, because after the heal the log looks intact.
             let mut repaired = history.clone();
             repaired.begin_repair(new_log_id(io, config, dir), io.now().wall_ms, Vec::new());
             history::write(io, repaired.render()).await?;
@@ -572,8 +590,9 @@ impl DirectoryHealer {
             }
             Err(error) => return Err(error),
         };
-        // Crash story: the disk had room for the watermark, and not for the segment. The log was served, and its new
-        // start went into the unlinked watermark. Then the segments that retention had removed counted as missing.
+        // Crash story: the disk had free space for the watermark, and not for the segment. The log was served, and its
+        // new start offset went into the unlinked watermark. Then the segments that retention had removed counted as
+        // missing.
         self.is_inspection_stale |= !is_done && end.is_some();
         let is_whole = is_done && plan.is_complete();
         let group = |path: &str| HealError::File { path: path.into(), reason: MISSING_GROUP };
@@ -582,14 +601,14 @@ impl DirectoryHealer {
             _ if !is_there => Some(HealError::Missing),
             None => Some(HealError::Corrupt),
             _ if !plan.missing_groups.is_empty() => Some(group(&plan.missing_groups[0])),
-            // The disk was too full to fetch it, and the group would begin anew.
+            // The disk was too full to fetch the group's file, and the group would begin anew.
             _ if !is_done && !plan.vanished_groups.is_empty() => Some(group(&plan.vanished_groups[0])),
             _ if !is_done && plan.fetches_producers() && log.is_some_and(LogInspection::may_lack_publishes) => {
                 Some(HealError::File { path: layout::producers(dir), reason: PRODUCERS_UNREADABLE })
             }
-            // The disk was too full to fetch durable messages, and their offsets would go to others.
+            // The disk was too full to fetch durable messages, and new messages would get their offsets.
             Some(end) if is_full && end < plan.evidence => Some(HealError::Short(end)),
-            // A copy that has failed counts as one that is not there.
+            // A copy that could not be read counts as absent.
             Some(end) => plan.hole.filter(|hole| *hole >= end && !plan.has_failed).map(HealError::Short),
         };
         if let Some(end) = end.filter(|end| is_full && unhealed.is_none() && *end < plan.fetched_end()) {
@@ -613,8 +632,8 @@ impl DirectoryHealer {
         false
     }
 
-    /// The log that should be in this directory. `None`: there was none, or its removal was recorded (crash story: *the
-    /// topic that was healed after its deletion*).
+    /// The id of the log that should be in `dir`. `None`: there was none, or its removal was recorded (crash story:
+    /// *the topic that was healed after its deletion*).
     async fn expected_id(&self, stage: &Staging, dir: &str) -> Option<LogId> {
         let history = &self.history;
         let is_live = |id: &LogId| !history.is_removed(&Removal::of_log(*id));
@@ -669,7 +688,7 @@ impl DirectoryHealer {
 /// The history for a directory whose own file is damaged, and where it comes from.
 ///
 /// Crash story: a copy hung, a topic was deleted, and the broker was killed. The next start took the history of that
-/// copy, and so fetched the topic. So the spare comes first, unless a version that ignores it has started since.
+/// copy, and so fetched the topic. So the spare file is preferred, unless a version that ignores it has started since.
 fn fetch_history(spare: Option<History>, sources: &[HealSource], last_run: (LogId, u64)) -> Option<(History, String)> {
     let of_source = |source: &HealSource| Some((source.history.clone()?, source.name.clone()));
     let of_copy = sources.iter().filter(|source| source.is_of(last_run)).find_map(of_source);
@@ -679,7 +698,7 @@ fn fetch_history(spare: Option<History>, sources: &[HealSource], last_run: (LogI
     if is_outdated { of_copy } else { Some((spare, layout::HISTORY_SPARE.into())) }
 }
 
-/// Keeps the copies that still answer a read. Returns whether it has removed any.
+/// Removes from the list the copies that no longer answer a read. Returns whether there were any.
 async fn remove_unreadable(copies: &mut Vec<Io>) -> bool {
     let count = copies.len();
     for copy in core::mem::take(copies) {
@@ -690,8 +709,8 @@ async fn remove_unreadable(copies: &mut Vec<Io>) -> bool {
     copies.len() < count
 }
 
-/// Whether a copy of the same epoch has a file that a whole log lacks, or something behind its end. After a clean stop
-/// the watermark says exactly where the log ends, so nothing is read then.
+/// Whether a copy of the same epoch has a file that an intact log lacks, or data after the log's end. After a clean
+/// stop the watermark says exactly where the log ends, so no segment is read then.
 async fn has_more(io: &Io, is_clean: bool, log: &LogInspection) -> IoResult<bool> {
     let (dir, last) = (log.dir(), log.segments.last().expect("a whole log has a segment"));
     let is_missing = |file: &MetadataFile| match file {

@@ -12,8 +12,8 @@ use crate::engine::io::reading::read_whole;
 use crate::engine::recovery::metadata_files;
 use alloc::collections::BTreeMap;
 
-/// For each log that both have, the offset below which the backup's records may be fetched. Empty if the backup should
-/// have a history.
+/// For each log that both the primary and the backup have, the offset below which the backup's records may be fetched.
+/// Empty if the backup's format is unreadable, or says that it should have a history.
 pub(super) async fn shared_ends(primary: &Io, backup: &Io) -> BTreeMap<LogId, u64> {
     let mut ends = BTreeMap::new();
     let format = read_whole(backup, layout::FORMAT).await.unwrap_or_default().unwrap_or_default();
@@ -49,6 +49,7 @@ async fn shared_end(primary: &Io, backup: &Io, dir: &str, id: LogId) -> u64 {
             equal_end = end;
         }
         offset = first.max(end);
+        debug_assert!(equal_end <= offset, "only offsets that were compared count as equal");
     }
     // A directory that was copied by hand can end in messages that a power loss has taken back.
     let (_, durable) = metadata_files::marks(backup, dir, &id).await;

@@ -5,8 +5,8 @@
 //! 1. The watermark is replaced by one without the clean mark. So the next start trusts no name that this one has made.
 //! 2. The segments are replaced, the oldest first. Each is written and forced under a temporary name, and the damaged
 //!    one gets a second name in `damaged/` before the rename. So each has at least the records that it had.
-//! 3. The small files follow, because neither a group's offset nor a remembered publish may be above the end of the log. If `producers`
-//!    is left older than compacted segments, the next start sees that.
+//! 3. The metadata files follow, because neither a group's offset nor a remembered publish may be above the end of the
+//!    log. If `producers` is left older than compacted segments, the next start sees that.
 //!
 //! A log that is missing altogether is built under a temporary name, and then renamed. No copy is changed, so the next
 //! start can do the rest. A deferred [`Staging`] makes the same renames in the same order, but later.
@@ -42,28 +42,29 @@ pub(super) struct SuspectLog<'a> {
     pub(super) history: &'a History,
     pub(super) dir: &'a str,
     pub(super) id: LogId,
-    /// What recovery has just read of it.
+    /// What recovery has just read of the log.
     pub(super) found: Option<&'a LogInspection>,
-    /// Where recovery has found its end. `None`: it is corrupt or missing.
+    /// The log's end offset, as recovery has found it. `None`: the log is corrupt or missing.
     pub(super) end: Option<u64>,
-    /// The commit log shows that everything below this offset was forced in its files.
+    /// The commit log shows that everything below this offset was forced in the log's own files.
     pub(super) forced_end: u64,
-    /// A group or work queue has had everything below this offset, if its file is right.
+    /// A group or work queue has consumed everything below this offset, if its file is right.
     pub(super) consumed_end: u64,
     /// Closed segments that end below this offset are not read.
     pub(super) check_from: u64,
-    /// The whole log is missing, and any copy of it is better than none: in a repair, or if it has never arrived here.
+    /// Whether stale copies may supply metadata files too. They may if the entire log is missing, and any copy is
+    /// better than none: in a repair, or if the log has never reached this directory.
     pub(super) takes_stale: bool,
-    /// A start fetches it after a takeover, and it has never arrived here.
+    /// Whether a start fetches the log after a takeover, and the log has never reached this directory.
     pub(super) is_new: bool,
-    /// The directory was a copy until this start, so others can be ahead of it.
+    /// Whether the directory was a copy until this start, so that other copies can be ahead of it.
     pub(super) is_takeover: bool,
 }
 
-/// What can be healed.
+/// The files to write in order to heal one log, and the damage that remains.
 pub(super) struct HealPlan<'a> {
     sources: Vec<&'a HealSource>,
-    /// The indexes of the other sources, which are too far ahead.
+    /// The indexes of the sources that are left out of `sources`, because they are too far ahead.
     pub(super) unconnected: Vec<usize>,
     slot: Option<Slot>,
     segments: Vec<NewSegment>,
@@ -80,15 +81,15 @@ pub(super) struct HealPlan<'a> {
     start_in_copies: u64,
     /// Everything below this offset is known to have been durable.
     pub(super) evidence: u64,
-    /// The first durable offset that is whole nowhere.
+    /// The first durable offset that is intact nowhere.
     pub(super) hole: Option<u64>,
-    /// A small file is damaged, and no current copy has it.
+    /// Whether a metadata file is damaged, and no current copy has it.
     lacks_small: bool,
     /// The files of groups that have vanished, and that no current copy has. Recovery would take the groups for new.
     pub(super) missing_groups: Vec<String>,
-    /// Those that have vanished, and are fetched.
+    /// The files of groups that have vanished, and that are fetched from a copy.
     pub(super) vanished_groups: Vec<String>,
-    /// A copy could not be read.
+    /// Whether a read of a copy has failed.
     pub(super) has_failed: bool,
 }
 
@@ -96,19 +97,19 @@ struct NewSegment {
     offsets: Range<u64>,
     hole: Option<u64>,
     from: String,
-    /// It lacks more than a crash can take.
+    /// Whether the old segment lacks more than a crash can explain. Then it is kept in `damaged/`.
     is_damaged: bool,
     /// As [`RecordMerger::removed_below`].
     removed_below: u64,
 }
 
 impl HealPlan<'_> {
-    /// Whether the log is whole afterwards.
+    /// Whether the log is intact once the plan is carried out.
     pub(super) fn is_complete(&self) -> bool {
         self.hole.is_none() && !self.lacks_small && self.missing_groups.is_empty()
     }
 
-    /// The end of the last segment that it writes, or 0.
+    /// The end offset of the last segment that the plan writes, or 0.
     pub(super) fn fetched_end(&self) -> u64 {
         self.segments.last().map_or(0, |last| last.offsets.end)
     }
@@ -117,7 +118,7 @@ impl HealPlan<'_> {
         self.small.iter().any(|(file, ..)| *file == MetadataFile::Producers)
     }
 
-    /// The files that it heals.
+    /// The files that the plan heals.
     pub(super) fn files(&self, dir: &str) -> Vec<HealedFile> {
         let slot = self.slot_from.map(|source| (layout::watermark(dir), &source.name));
         let segments = self.segments.iter().map(|new| (layout::segment(dir, new.offsets.start), &new.from));
@@ -158,7 +159,7 @@ impl<'a> SuspectLog<'a> {
             let can_skip = layout::is_queue(dir) && source.is_current(history, &id);
             let has_gap = other.is_some_and(|other| self.ends_before(other.start)) && !can_skip;
             if has_gap || (other.is_some() && self.lacks_context_of(source).await) {
-                // It was ahead, and has purged what would connect its messages with those of the primary.
+                // The copy was ahead, and has purged what would connect its messages with those of the primary.
                 plan.unconnected.push(index);
                 continue;
             }
@@ -196,6 +197,7 @@ impl<'a> SuspectLog<'a> {
         if self.is_takeover {
             self.plan_new_groups(&mut plan).await?;
         }
+        debug_assert!(plan.hole.is_none_or(|hole| hole < plan.evidence), "only a durable offset counts as a hole");
         Ok(plan)
     }
 
@@ -207,7 +209,7 @@ impl<'a> SuspectLog<'a> {
         merger
     }
 
-    /// Whether recovery has read this file whole. Then a read that fails now shows no damage.
+    /// Whether recovery has found this file intact. Then a read that fails now shows no damage.
     fn was_just_read(&self, file: &MetadataFile) -> bool {
         self.found.is_some_and(|log| match file {
             MetadataFile::Toml => log.has_toml,
@@ -217,7 +219,8 @@ impl<'a> SuspectLog<'a> {
         })
     }
 
-    /// The runs of a copy are used only in a closed segment, so an empty last one must be made anew.
+    /// The base offset of an empty last segment that no directory has, if a current copy shows that it existed. It must
+    /// be created again, because the runs of a copy are used only in a closed segment.
     async fn missing_base(&self, plan: &HealPlan<'a>) -> Option<u64> {
         for source in plan.sources.iter().filter(|source| source.is_current(self.history, &self.id)) {
             if source.base_of_missing_segment(self.dir, self.id).await == Some(plan.evidence) {
@@ -235,7 +238,7 @@ impl<'a> SuspectLog<'a> {
         (self.is_new || self.end.is_some()) && source.is_far_ahead_in(self.dir)
     }
 
-    /// Whether the log is whole, and lacks records below this offset.
+    /// Whether the log is intact, but ends below this offset.
     fn ends_before(&self, offset: u64) -> bool {
         self.end.is_some_and(|end| end < offset)
     }
@@ -252,7 +255,7 @@ impl<'a> SuspectLog<'a> {
         Ok(())
     }
 
-    /// Returns the leaders that the plan needs.
+    /// Adds the segments that must be written to the plan. Returns the leaders that the plan needs.
     async fn plan_segments(&self, plan: &mut HealPlan<'a>, check_from: u64) -> Result<Leaders, StorageError> {
         let mut merger = self.merger(&plan.sources).await;
         let own = merger.own_bases().to_vec();
@@ -266,7 +269,8 @@ impl<'a> SuspectLog<'a> {
             && *base < start
             && !own.contains(base)
         {
-            // An old copy has a segment that ends before the log starts. The last segment can't have a run in its place.
+            // An old copy has a segment that ends before the log starts. The last segment can't have a run in place of
+            // the offsets between.
             merger.removed_below = 0;
             if merger.merge(*base..u64::MAX, None).await?.hole.is_some_and(|hole| hole < start) {
                 *base = start;
@@ -277,7 +281,7 @@ impl<'a> SuspectLog<'a> {
         for (at, &base) in bases.iter().enumerate() {
             let next = bases.get(at + 1).copied();
             let is_missing = own.binary_search(&base).is_err();
-            // Recovery takes a closed segment for forced, so one that is closed now is written again.
+            // Recovery assumes that a closed segment was forced, so a segment that this heal closes is written again.
             let is_closed_now = next.is_some() && own.last() == Some(&base);
             if !is_missing && !is_closed_now && next.is_some_and(|next| next <= check_from) {
                 continue;
@@ -296,7 +300,7 @@ impl<'a> SuspectLog<'a> {
             }
             let hole = merged.hole.filter(|hole| *hole < plan.evidence);
             plan.hole = plan.hole.or(hole);
-            // Behind a torn tail nothing was durable.
+            // After a torn tail nothing was durable.
             let end = next.unwrap_or(if hole.is_some() { merged.end } else { merged.hole.unwrap_or(merged.end) });
             let gains = merged.first_fetched.is_some_and(|first| first < end);
             let is_damaged = self.end.is_none() || (next.is_some() && !is_closed_now);
@@ -340,7 +344,7 @@ impl<'a> SuspectLog<'a> {
         let own = MetadataFile::list(io, dir).await.map_err(StorageError::Halt)?;
         let mut all: BTreeSet<MetadataFile> = own.iter().cloned().chain([MetadataFile::Toml]).collect();
         all.extend(history.groups_of(&id).cloned().map(MetadataFile::Group));
-        // A copy that was lost since the last start can't say what a file has, but that there was one.
+        // A copy that was lost since the last start can't supply a file's content, but shows that the file existed.
         let mut witnesses = current.clone();
         for source in plan.sources.iter().filter(|source| source.ancestor(history) == Some(history.epoch())) {
             if source.has_known_removals(history)
@@ -379,7 +383,7 @@ impl<'a> SuspectLog<'a> {
                     continue 'files;
                 }
             }
-            // That of the commit log has no settings, and the watermark has its id.
+            // The commit log's TOML file can be made anew: it has no settings, and the watermark has the log's id.
             let is_derived =
                 file == MetadataFile::Toml && dir == layout::topic(layout::COMMIT_LOG) && !own.contains(&file);
             if let Some(source) = current.first().filter(|_| is_derived && plan.slot.is_some()) {
@@ -394,8 +398,8 @@ impl<'a> SuspectLog<'a> {
         Ok(())
     }
 
-    /// An acknowledgement in the commit log counts only if its group has a file. So a copy that gives such records
-    /// gives its new groups too, also if it is not current (P21).
+    /// An acknowledgement in the commit log counts only if its group has a file. So a copy that supplies such records
+    /// supplies its new groups too, even if it is not current (P21).
     async fn plan_new_groups(&self, plan: &mut HealPlan<'a>) -> Result<(), StorageError> {
         let SuspectLog { io, history, dir, id, .. } = *self;
         let end = plan.fetched_end().max(self.end.unwrap_or(0));
@@ -420,8 +424,12 @@ impl<'a> SuspectLog<'a> {
         Ok(())
     }
 
-    /// Crash story: segments came from a copy that was ahead, and had compacted them. Only its file `producers` knew the batches that
-    /// were gone from them. The primary kept its older file, and stored a repeat of such a batch again (P16).
+    /// Plans to fetch the newest `producers` file of the current copies, if it is newer than the primary's and does not
+    /// reach past the end of the healed log.
+    ///
+    /// Crash story: segments came from a copy that was ahead, and had compacted them. Only its file `producers` knew
+    /// the batches that were gone from them. The primary kept its older file, and stored a repeat of such a batch again
+    /// (P16).
     async fn plan_newer_producers(&self, plan: &mut HealPlan<'a>, current: &[&'a HealSource], own: &[u8]) {
         let below = |file: &[u8]| producers::parse(file, &self.id).map_or(0, |it| it.below);
         let (end, mut most, mut newest) = (plan.fetched_end().max(self.end.unwrap_or(0)), below(own), None);
@@ -466,7 +474,7 @@ impl<'a> SuspectLog<'a> {
         Ok(true)
     }
 
-    /// `into`: the directory of the log, or its temporary name.
+    /// Writes the plan's files into `into`, which is the directory of the log or its temporary name.
     async fn write(
         &self,
         plan: &HealPlan<'_>,
@@ -476,8 +484,12 @@ impl<'a> SuspectLog<'a> {
         healed: &mut Vec<HealedFile>,
     ) -> Result<bool, StorageError> {
         let SuspectLog { io, dir, id, .. } = *self;
+        debug_assert!(
+            plan.segments.is_sorted_by(|earlier, later| earlier.offsets.end <= later.offsets.start),
+            "the planned segments are in ascending order, and do not overlap"
+        );
         for inner in layout::inner_dirs(into) {
-            // One that exists must stay while the log has the clean mark.
+            // An existing directory must be left as it is while the log has the clean mark.
             if io.list(&inner).await.is_err() {
                 files::make_dirs(io, &inner).await?;
             }
@@ -485,8 +497,8 @@ impl<'a> SuspectLog<'a> {
         if let Some(slot) = plan.slot {
             let file = layout::watermark(dir);
             let kept = if plan.slot_from.is_some() { aside.keep(&file).await? } else { None };
-            // The repair that follows must know which of the missing messages were durable. So must a start
-            // after a crash, if messages go before those that have replaced them are here.
+            // The repair that follows must know which of the missing messages were durable. So must a start after a
+            // crash, if this heal drops messages before it has fetched the ones that replace them.
             let durable = if plan.hole.is_some() || plan.drops_own { plan.evidence } else { slot.durable };
             let slot = Slot { sequence: slot.sequence.max(SEQUENCE_UNFINISHED) + 1, durable, clean: false, ..slot };
             stage.replace(io, &layout::watermark(into), watermark::new_file(&slot).into()).await?;
@@ -524,7 +536,8 @@ impl<'a> SuspectLog<'a> {
             stage.replace(io, &path, Bytes::from(rebuilt.unwrap_or_else(|| content.clone()))).await?;
             healed.push(HealedFile { file, from: source.name.clone(), kept });
         }
-        // The repair that follows finds them damaged, and asks where these groups continue.
+        // Missing groups get empty files. The repair that follows finds these damaged, and asks where the groups
+        // continue.
         for file in &plan.missing_groups {
             stage.replace(io, &file.replacen(dir, into, 1), Bytes::new()).await?;
         }

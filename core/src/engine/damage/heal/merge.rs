@@ -1,4 +1,4 @@
-//! Builds a segment from the whole records of the primary and of its copies. Each can be damaged in another place.
+//! Builds a segment from the intact records of the primary and of its copies. Each can be damaged in another place.
 //!
 //! No deleted value may come back (P20). `deleted.rs` judges the values that are fetched. A run that may stand for a
 //! tombstone is the opposite hazard: the primary may be behind, and still have the value. So the copy that gives such a
@@ -38,18 +38,19 @@ use core::ops::Range;
 
 const WRITE_BYTES: u64 = 256 << 10;
 
-/// A merge with the first leaders asks every copy at each hole, so a second one has all that can help.
+/// The most merges that are tried with leaders. The first asks every copy at each hole, so the second has all leaders
+/// that can help.
 pub(crate) const MERGES_WITH_LEADERS: usize = 2;
 
 /// The leaders, by their names.
 pub(crate) type Leaders = BTreeMap<String, Lead>;
 
-/// How far a copy leads.
+/// Up to which offsets the runs of a leader can be used.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) struct Lead {
-    /// Below this offset the log follows it, so all its runs can be used.
+    /// Below this offset the merged log removes what the leader has removed, so all the leader's runs can be used.
     end: u64,
-    /// From there to this offset no record depends on a marker, so its runs without tombstones can be used.
+    /// From `end` to this offset no record depends on a marker, so the leader's runs without tombstones can be used.
     markers_end: u64,
 }
 
@@ -60,33 +61,35 @@ pub(crate) struct RecordMerger<'a> {
     history: &'a History,
     dir: String,
     id: LogId,
-    /// The copies whose commit logs are no donors yet. Such a log is large, so it is read only if a record is missed.
+    /// The copies whose commit logs are not among the donors yet. A commit log is large, so it is read only if a record
+    /// is missing.
     unread: Vec<&'a HealSource>,
-    /// A record below this offset is missed even if nothing follows it.
+    /// Below this offset an absent record counts as missing, even if no record follows it.
     pub(super) durable_end: u64,
-    /// The primary first. A copy is read only where those before it have nothing.
+    /// Where records come from, the primary first. A donor is read only where the donors before it have nothing.
     donors: Vec<Donor<'a>>,
-    /// A run takes the place of what nobody has below this offset, the log start. A start reads these records too, and would
-    /// refuse a log that lacks nothing.
+    /// The log start offset. Below it, a run takes the place of records that no donor has. A start reads these offsets
+    /// too, and would otherwise refuse a log that lacks nothing.
     pub(super) removed_below: u64,
     /// The primary has no run from this offset on.
     pub(crate) runs_end: u64,
-    /// `None`: this merge only finds out which are needed, and must not be written.
+    /// The leaders that the merge follows. `None`: the merge only finds out which leaders are needed, and its result
+    /// must not be written.
     pub(crate) leaders: Option<Leaders>,
-    /// The copies whose runs this merge has used, or could have used if they had led so far.
+    /// The copies whose runs this merge has used, or could have used if they had been leaders up to that offset.
     pub(crate) needed_leaders: Leaders,
-    /// A leader has removed a message that the primary has.
+    /// Whether the merge has dropped a message of the primary, because a leader has removed it.
     pub(crate) has_dropped_own: bool,
-    /// A whole record was not used, because a deleted value or an aborted record could have come back.
+    /// Whether an intact record was not used, because a deleted value or an aborted record could have come back.
     pub(crate) has_refused: bool,
-    /// Those of the log, if it is being served.
+    /// The log's transaction index, if the log is being served.
     pub(crate) transactions: Option<TransactionIndex>,
 }
 
-/// What takes the place of an offset. The numbers are those of donors.
+/// What the merged segment gets at an offset. The numbers are indexes into [`RecordMerger::donors`].
 #[derive(Clone, Copy)]
 enum MergeChoice {
-    /// The record that the donor has found last.
+    /// The record at the donor's cursor.
     Record(usize),
     /// A new run, because the donor shows that the messages were removed.
     Removed(usize),
@@ -95,19 +98,21 @@ enum MergeChoice {
 
 struct Donor<'a> {
     name: String,
-    /// `None`: it is the primary.
+    /// The copy that has the records. `None`: the primary has them.
     copy: Option<&'a HealSource>,
-    /// It is found out when the first value is wanted.
+    /// The removals of tombstones that the copy has missed. They are looked up when its first record with a key is
+    /// needed.
     missed: Option<MissedTombstones>,
     outcomes: OutcomeFinder,
     records: RecordCursor,
-    /// Only its records below this offset are the right ones.
+    /// Only the donor's records below this offset are of the primary's history.
     shared_end: u64,
-    /// It has not gone its own way, so what it has packed or given up is gone for the primary too.
+    /// Whether the donor has not diverged from the primary. Then what it has packed or given up is gone for the primary
+    /// too.
     is_ancestor: bool,
     /// As [`LogPair::may_predate_runs`].
     may_predate_runs: bool,
-    /// It is from [`HealSource::unfinished`].
+    /// Whether the records come from [`HealSource::unfinished`].
     is_unfinished: bool,
 }
 
@@ -136,12 +141,13 @@ impl<'a> Donor<'a> {
 pub(crate) struct MergeResult {
     /// Where the last record ends.
     pub(crate) end: u64,
-    /// The first offset that nobody has. Without an end of the range, there is one.
+    /// The first offset that no donor has. If the range ends at `u64::MAX`, there always is one.
     pub(crate) hole: Option<u64>,
-    /// The first offset that came from a copy, and the copies that have given something.
+    /// The first offset that came from a copy.
     pub(crate) first_fetched: Option<u64>,
+    /// The names of the donors other than the primary's segments that have supplied something.
     pub(crate) sources: BTreeSet<String>,
-    /// The file of the primary has something between its records that is no frame, or can't be read completely.
+    /// Whether the primary's file has bytes between its records that are no frame, or can't be read completely.
     pub(crate) is_flawed: bool,
     /// The records prove that everything below this offset was durable.
     pub(crate) evidence: u64,
@@ -167,6 +173,7 @@ impl<'a> RecordMerger<'a> {
         }
         // The newest copy knows best what was packed. Among equals the store stays last, because it is slow.
         donors.sort_by_key(|donor| core::cmp::Reverse(donor.shared_end));
+        debug_assert!(donors[0].copy.is_none(), "the primary is the first donor");
         let unread = if dir == layout::topic(layout::COMMIT_LOG) { Vec::new() } else { sources.to_vec() };
         let removed_below = metadata_files::marks(io, dir, &id).await.0;
         RecordMerger {
@@ -193,7 +200,7 @@ impl<'a> RecordMerger<'a> {
         self.donors.push(Donor::own(name, records));
     }
 
-    /// Adds the records of [`HealSource::unfinished`], without its runs. They are used where no whole copy has any.
+    /// Adds the records of [`HealSource::unfinished`], without its runs. They are used where no complete copy has any.
     pub(super) async fn add_unfinished(&mut self, source: &'a HealSource) {
         if let Some(unfinished) = &source.unfinished
             && has_log(&unfinished.io, &self.dir, self.id).await
@@ -219,7 +226,7 @@ impl<'a> RecordMerger<'a> {
         &self.donors[0].records.bases
     }
 
-    /// The base offset of the oldest segment in any directory that has not gone its own way.
+    /// The base offset of the oldest segment in the primary and in the copies that have not diverged from it.
     pub(super) fn first_base(&self) -> Option<u64> {
         self.donors
             .iter()
@@ -242,13 +249,14 @@ impl<'a> RecordMerger<'a> {
         self.donors[1..].iter().any(|donor| donor.records.has_failed)
     }
 
-    /// Goes through the offsets of one segment, and gives their records to `out`. For the last segment the range ends at
-    /// `u64::MAX`.
+    /// Merges the records for the offsets of one segment, and writes them to `out`, if there is one. For the last
+    /// segment the range ends at `u64::MAX`.
     pub(crate) async fn merge(
         &mut self,
         offsets: Range<u64>,
         mut out: Option<&mut SegmentWriter>,
     ) -> Result<MergeResult, StorageError> {
+        debug_assert!(out.is_none() || self.leaders.is_some(), "a merge is written only once its leaders are known");
         let mut merged = MergeResult { end: offsets.start, ..MergeResult::default() };
         let mut offset = offsets.start;
         self.donors[0].records.has_failed = false;
@@ -257,6 +265,7 @@ impl<'a> RecordMerger<'a> {
                 (MergeChoice::Record(donor), end) => self.follow_leaders(donor, offset..end).await,
                 other => other,
             };
+            debug_assert!(offset < end && end <= offsets.end, "each step of a merge advances, and stays in the range");
             let donor = match found {
                 MergeChoice::Record(donor) => Some(donor),
                 MergeChoice::Nothing => None,
@@ -306,12 +315,14 @@ impl<'a> RecordMerger<'a> {
             merged.evidence = merged.evidence.max(record.evidence);
             (offset, merged.end) = (end, end);
         }
+        debug_assert!(merged.hole.is_some() || merged.end >= offsets.end, "a merge without a hole covers its range");
         let own = &self.donors[0].records;
         merged.is_flawed = own.has_failed || own.flawed.contains(&offsets.start);
         Ok(merged)
     }
 
-    /// Who has the first of these offsets, and up to where that record is used. If nobody has it: where to look next.
+    /// Chooses the donor for the first of these offsets, and returns the offset up to which that choice holds. If no
+    /// donor has a record there, that is the offset at which to look next.
     async fn find(&mut self, offsets: Range<u64>) -> (MergeChoice, u64) {
         let (mut lost, mut split, mut end) = (None, None, offsets.end);
         for at in 0..self.donors.len() {
@@ -322,7 +333,7 @@ impl<'a> RecordMerger<'a> {
             let Some(record) = records.seek(offsets.start).await else { continue };
             let (Range { start: first, end: behind }, kind) = (record.offsets.clone(), record.kind);
             let is_whole = first == offsets.start && !record.is_run() && behind <= offsets.end.min(*shared_end);
-            // Compaction has split this batch elsewhere.
+            // Compaction has split this batch at this offset in another directory.
             let is_split = kind.is_batch() && first < offsets.start && behind <= *shared_end;
             end = end.min(if first > offsets.start { first } else { behind.min(*shared_end) });
             // Recovery can't judge a last segment that has a run.
@@ -356,7 +367,8 @@ impl<'a> RecordMerger<'a> {
         (split.or(lost).map_or(MergeChoice::Nothing, MergeChoice::Record), end)
     }
 
-    /// Whether the run or the gaps that a donor has just found hold for these offsets. That may make it a leader.
+    /// Whether the run or the gaps at the cursor of donor `at` may be used for these offsets. Adds the donor to
+    /// `needed_leaders` if that takes a leader, and the donor can be one.
     async fn may_remove(&mut self, at: usize, Range { start, end }: Range<u64>) -> bool {
         let Donor { name, records, .. } = &self.donors[at];
         let record = records.current().expect("it was just found");
@@ -376,7 +388,8 @@ impl<'a> RecordMerger<'a> {
         false
     }
 
-    /// A copy can't lead if it may have settled records that the primary has aborted, or let them replace others (P24).
+    /// Whether donor `at` can be a leader. A copy can't if it may have settled records that the primary has aborted, or
+    /// let such records replace others (P24).
     async fn may_lead(&mut self, at: usize) -> bool {
         let has_transactions = self.io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS);
         let Donor { copy, shared_end, outcomes, .. } = &mut self.donors[at];
@@ -384,7 +397,8 @@ impl<'a> RecordMerger<'a> {
         outcomes.doubtful_from(&copy.io, &self.dir, self.id, *shared_end).await >= *shared_end
     }
 
-    /// Judges the record that a donor has just found, from this offset on.
+    /// Judges the record at the cursor of donor `at`, from `offset` on. Also returns the offset at which the verdict
+    /// ends.
     async fn judge(&mut self, at: usize, offset: u64) -> (DeletionVerdict, u64) {
         let Donor { records, copy, shared_end, missed, outcomes, may_predate_runs, .. } = &mut self.donors[at];
         let record = records.current().expect("it was just found");
@@ -409,7 +423,8 @@ impl<'a> RecordMerger<'a> {
         missed.as_ref().expect("it was just set").judge(record, offset).await
     }
 
-    /// Asks the leaders about the record that [`RecordMerger::find`] has chosen for these offsets.
+    /// Checks whether a leader has removed or settled the record that [`RecordMerger::find`] has chosen for these
+    /// offsets. If so, the leader's version replaces that choice.
     async fn follow_leaders(&mut self, chosen: usize, mut offsets: Range<u64>) -> (MergeChoice, u64) {
         let record = self.donors[chosen].records.current().expect("it was just found");
         let needs_marker = packed::needs_marker(&record.frame());
@@ -429,7 +444,7 @@ impl<'a> RecordMerger<'a> {
                 continue;
             }
             let Some(copy) = donor.copy else {
-                // It has only one segment, and the others are the primary's.
+                // This leader is the primary's open file. It has only one segment, and the others are the primary's.
                 if let Some(newer) = donor.records.seek(offsets.start).await.filter(|it| is_newer(it))
                     && newer.offsets.start <= offsets.start
                 {
@@ -461,8 +476,9 @@ impl<'a> RecordMerger<'a> {
         self.follow_gaps(chosen, offsets).await
     }
 
-    /// Prefers the batch of a leader that has gaps where the chosen one has messages. Each may have removed what the
-    /// other still has, so the result holds only up to there.
+    /// Prefers the batch of a leader that has gaps where the chosen batch has messages. Each batch may have removed
+    /// what the other still has, so the choice holds only up to the first message that only the other batch has
+    /// removed.
     async fn follow_gaps(&mut self, mut chosen: usize, mut offsets: Range<u64>) -> (MergeChoice, u64) {
         for (at, donor) in self.donors.iter().enumerate().filter(|(_, donor)| donor.is_ancestor) {
             let lead = self.leaders.as_mut().and_then(|leaders| leaders.get_mut(&donor.name));
@@ -488,7 +504,7 @@ impl<'a> RecordMerger<'a> {
 }
 
 impl Lead {
-    /// The record at this offset stays, whatever the leader has done with it.
+    /// Ends the lead at this offset: the record there stays, whatever the leader has done with it.
     fn end_at(&mut self, offset: u64, needs_marker: bool) {
         self.end = self.end.min(offset);
         if needs_marker {
@@ -497,7 +513,7 @@ impl Lead {
     }
 }
 
-/// A copy can have an earlier log of the same name.
+/// Whether the copy has the log `id` in `dir`. It could have an earlier log of the same name instead.
 async fn has_log(copy: &Io, dir: &str, id: LogId) -> bool {
     match metadata_files::log_id(copy, dir).await {
         Some(other) => other == id,
@@ -533,7 +549,7 @@ pub(crate) struct SegmentWriter {
     pub(crate) file: NewFile,
     salt: Salt,
     pub(crate) index: Index,
-    /// How many offsets its runs and gaps stand for.
+    /// How many offsets the segment's runs and gaps stand for.
     pub(crate) removed: u64,
 }
 
@@ -542,8 +558,8 @@ impl SegmentWriter {
         Ok(SegmentWriter { file: NewFile::create(io, tmp).await?, salt, index, removed: 0 })
     }
 
-    /// Leaves zeros for missing messages. The search behind damage believes an offset only if there is room for those
-    /// before it.
+    /// Writes zeros in the place of missing messages. The search for the next frame after damage trusts an offset only
+    /// if there are enough bytes for the messages before it.
     fn mark_hole(&mut self, messages: u64) {
         let bytes = messages.saturating_mul(frame::OVERHEAD_BYTES as u64).min(u64::from(frame::LENGTH_MAX));
         self.file.buffer.resize(self.file.buffer.len() + bytes as usize, 0);
@@ -551,6 +567,10 @@ impl SegmentWriter {
 
     /// Appends a record. Of a run or a batch only `offsets` are used.
     async fn push(&mut self, record: &IntactRecord, offsets: Range<u64>) -> Result<(), StorageError> {
+        debug_assert!(
+            record.offsets.start <= offsets.start && offsets.end <= record.offsets.end,
+            "a record is written only for offsets that it has"
+        );
         let at = self.file.buffer.len();
         if record.is_run() {
             let count = offsets.end - offsets.start;

@@ -1,13 +1,13 @@
 //! Decides whether the old files of a copy may go, when new ones were made from the primary (P20; crash story: *the
 //! damage that was copied*).
 //!
-//! Each whole record in them must be whole in the primary too, or its removal must be recorded. Damage does not go away
-//! by itself, so what is whole in the primary now was whole when it was copied.
+//! Each intact record in them must be intact in the primary too, or its removal must be recorded. Damage does not go
+//! away by itself, so what is intact in the primary now was intact when it was copied.
 //!
 //! | the copy has | the primary | so |
 //! |---|---|---|
 //! | anything | has the same, or has recorded its removal | it goes |
-//! | a whole record or small file | is damaged there | the copy stays as it is, until the primary is healed |
+//! | an intact record or metadata file | is damaged there | the copy stays as it is, until the primary is healed |
 //! | a value that may be deleted or aborted, so that healing refuses it | has given it up | the file is kept aside |
 //! | a log | lacks it, and would know of its removal | the same, unless the log names offsets that were used again |
 //! | anything else | has another message there, or nothing | the file is kept aside |
@@ -36,21 +36,21 @@ use core::ops::Range;
 
 const TOPICS_AT_ONCE: usize = 8;
 
-/// Why an old file can't simply go.
+/// Why an old file of a copy can't simply be removed.
 #[derive(PartialEq)]
 pub(crate) enum KeepReason {
-    /// The primary lacks something of the log in this directory. `None`: all of it.
+    /// The primary lacks data that the copy has: the log's directory, and the file concerned (`None`: the entire log).
     Lacks(String, Option<LogFile>),
-    /// It has something that the primary never had, or has given up.
+    /// The copy's file at this path has data that the primary never had, or has given up.
     Differs(String),
-    /// It is damaged.
+    /// The copy's file at this path is damaged.
     Damaged(String),
 }
 
 /// What the primary has of the frames that the commit log of a copy has for one log.
 enum FrameCoverage {
     Superseded,
-    /// The log in this directory has lost this offset.
+    /// The primary's log in this directory has lost this offset.
     Lacking(String, u64),
     Different,
 }
@@ -63,9 +63,9 @@ pub(crate) struct CopyComparison<'a> {
     pub(crate) source: &'a HealSource,
     pub(crate) is_store: bool,
     pub(crate) recorder: &'a HistoryRecorder,
-    /// The old files that are among the new ones.
+    /// The paths of the old files that are also among the new files, and so need no comparison.
     pub(crate) linked: &'a BTreeSet<String>,
-    /// The directories of logs, and the small files, that the broker knows to exist.
+    /// The log directories and metadata files that the broker knows to exist.
     pub(crate) expected: &'a BTreeSet<String>,
     pub(crate) config: &'a Config,
 }
@@ -77,14 +77,14 @@ impl CopyComparison<'_> {
             CopyComparison { copy: self.copy.beside(&lane), primary: lane, ..self.clone() }.topic(&topic).await
         });
         let mut objections: Vec<KeepReason> = all.await?.into_iter().flatten().collect();
-        // Last, because the primary frees more records meanwhile.
+        // The commit log is compared last, because the primary frees more of its records meanwhile.
         for objection in self.freed_records().await? {
             objections.extend((!objections.contains(&objection)).then_some(objection));
         }
         Ok(objections)
     }
 
-    /// Compares the records that the primary has freed with the logs that they were for.
+    /// Compares the copy's commit log records that the primary has freed with the primary's logs that they belong to.
     async fn freed_records(&self) -> IoResult<Vec<KeepReason>> {
         let shared_end = |log: &LogId| self.source.shared_end(&self.recorder.get(), log);
         let CommitRecords { redo, has_failed } =
@@ -106,7 +106,7 @@ impl CopyComparison<'_> {
             Ok(compared)
         });
         let mut compared: BTreeMap<LogId, FrameCoverage> = all.await?.into_iter().flatten().collect();
-        // What could not be read may be whole.
+        // Records that could not be read may be intact, so a failed read counts as a difference.
         let (mut objections, mut differs) = (Vec::new(), *has_failed);
         let is_removed = |id: &LogId| self.recorder.get().is_removed(&Removal::of_log(*id));
         for id in redo.logs_with_frames().filter(|id| !is_removed(id)) {
@@ -153,7 +153,7 @@ impl CopyComparison<'_> {
                 _ if !is_there && is_missed() => Vec::from([KeepReason::Lacks(dir.clone(), None)]),
                 _ => self.everything(&dir).await?,
             };
-            // Asked last, because the log can be deleted while it is read.
+            // The history is checked last, because the log can be deleted while it is read.
             match id.is_some_and(|id| self.recorder.get().is_removed(&Removal::of_log(id))) {
                 true if dir == topic => break,
                 true => {}
@@ -249,7 +249,7 @@ impl CopyComparison<'_> {
             differs = unshared.seek(shared_end.max(base).max(marks(&self.copy).await.0)).await.is_some();
         }
         if base < start && layout::is_of_topic(&path) && self.source.has_missed_repair(&self.recorder.get()) {
-            // A repair that finds no watermark lets the log start at its oldest segment. That is no record of a removal.
+            // A repair that finds no watermark lets the log start at its oldest segment. That records no removal.
             let first = base.max(marks(&self.copy).await.0);
             let mut below = RecordCursor::of_segment(&self.copy, dir, id, base, next);
             differs |= first < start && below.seek(first).await.is_some_and(|record| record.offsets.start < start);
@@ -259,10 +259,10 @@ impl CopyComparison<'_> {
             let record = old.current().filter(|record| record.offsets.start <= offset);
             if record.is_none() {
                 (is_damaged, is_torn) = (is_damaged || offset < forced, offset >= forced);
-                // If the primary is damaged there too, nothing is healed, and the bytes may be worth a look.
+                // If the primary is damaged there too, nothing is healed, and the operator may want the copy's bytes.
                 differs |= offset < forced
                     && own.seek(offset).await.is_none_or(|it| it.offsets.start > offset || it.kind == Kind::LostRun);
-                // What could not be read may be whole, so the primary must have it.
+                // Records that could not be read may be intact, so the primary must have them.
                 if !old.has_failed || offset >= line {
                     let Some(behind) = old.current() else { break };
                     offset = behind.offsets.start;
@@ -282,7 +282,7 @@ impl CopyComparison<'_> {
                 _ => false,
             };
             if is_lacking {
-                // Retention may have removed it meanwhile.
+                // Retention may have removed the offset meanwhile.
                 start = marks(&self.primary).await.0;
                 if start <= offset {
                     return Some(KeepReason::Lacks(dir.into(), Some(LogFile::Segment(offset))));
@@ -293,13 +293,14 @@ impl CopyComparison<'_> {
             let passed_end = record.or(ours).map_or(offset + 1, |passed| passed.offsets.end);
             let has_messages = record.is_some_and(|record| !record.is_run());
             let compared_end = ours.filter(|_| has_messages).map_or(passed_end, |ours| ours.offsets.end);
+            debug_assert!(offset < passed_end.min(compared_end), "the comparison of a segment only advances");
             offset = first_lost(&mut own, compared_end..passed_end).await.max(start);
         }
         if differs { Some(KeepReason::Differs(path)) } else { is_damaged.then_some(KeepReason::Damaged(path)) }
     }
 }
 
-/// Whether the primary's record is this frame of the copy, or what a rewrite has made of it.
+/// Whether the primary's record equals this frame of the copy, or is what compaction or packing has made of it.
 fn supersedes(ours: &IntactRecord, frame: &Frame<'_>) -> bool {
     ours.kind == Kind::RemovedRun
         || (ours.has_gaps() && ours.frame().time_ms() == frame.time_ms())
@@ -329,8 +330,8 @@ struct HealChecks {
     outcomes: OutcomeFinder,
 }
 
-/// Whether healing gets anything from a frame of the copy for these offsets, which a repair has given up. Calls with
-/// the same `checks` must ascend.
+/// Whether healing can fetch anything from a frame of the copy for the offsets `lost`, which a repair has given up.
+/// Calls with the same `checks` must come in ascending order of offsets.
 async fn can_heal(pair: &LogPair<'_>, checks: &mut HealChecks, frame: &Frame<'_>, lost: Range<u64>) -> bool {
     let HealChecks { missed, outcomes } = checks;
     if let FrameAction::Refused = outcomes.judge(pair, None, frame).await {
@@ -368,7 +369,7 @@ async fn compare_frames(pair: &LogPair<'_>, pending: &PendingRedo) -> FrameCover
             continue;
         }
         let ours = own.seek(offset).await.filter(|ours| ours.offsets.start <= offset);
-        // Retention may have removed it meanwhile.
+        // Retention may have removed the frame meanwhile.
         start = marks(primary, dir, &id).await.0;
         if start >= end {
             continue;

@@ -29,34 +29,36 @@ use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
-/// The most endings that are remembered for one copy (P13).
+/// The most transaction outcomes that are remembered for one copy (P13).
 const ENDINGS_MAX: u64 = 1 << 14;
 
 /// What healing does with a frame of a copy.
 pub(crate) enum FrameAction {
     Unchanged,
-    /// A frame with this payload takes its place.
+    /// A frame with this payload replaces the copy's frame.
     As(Vec<u8>),
     Refused,
 }
 
-/// Judges the frames that one copy has of one log, in ascending order. It reads nothing until one is of a transaction.
+/// Judges the frames that one copy has of one log, in ascending order. Reads nothing until a frame belongs to a
+/// transaction.
 #[derive(Default)]
 pub(crate) struct OutcomeFinder {
     markers: MarkerReader,
-    /// The index in the primary's `producers` file.
+    /// The transaction index in the primary's `producers` file, read on first use.
     stored: Option<TransactionIndex>,
-    /// See [`first_committed_alone`].
+    /// The cached result of [`first_committed_alone`].
     doubtful_from: Option<u64>,
 }
 
-/// Whether [`OutcomeFinder::judge`] can object to this frame.
+/// Whether [`OutcomeFinder::judge`] may change or refuse this frame.
 pub(crate) fn concerns(frame: &Frame<'_>) -> bool {
     packed::needs_marker(frame) || packed::is_settled(frame)
 }
 
 impl OutcomeFinder {
-    /// `served`: the index of the log, if that is being served. Unlike a start, it learns nothing from healed frames.
+    /// Decides what healing does with a frame of the copy. `served`: the log's transaction index, if the log is being
+    /// served. Unlike a start, a served log does not update its index from healed frames.
     pub(crate) async fn judge(
         &mut self,
         pair: &LogPair<'_>,
@@ -75,7 +77,7 @@ impl OutcomeFinder {
         }
         let index = served.or(self.stored.as_ref()).expect("it was just read");
         let is_open = index.find_open(transaction).is_some_and(|open| open.first_offset <= frame.offset);
-        // Their marker may not be durable yet, or the start that follows has still to read them.
+        // The transaction's marker may not be durable yet, or the start that follows has still to read its records.
         let is_decided_later = index.fate_of(frame) == Fate::Open && (is_open || served.is_none());
         let offsets = frame.offset..frame.offset + frame.count;
         let commits = match (self.markers.find(pair, transaction, offsets.end).await, index.known_outcome(frame)) {
@@ -96,7 +98,7 @@ impl OutcomeFinder {
         }
     }
 
-    /// [`first_committed_alone`], which is read only once.
+    /// Returns [`first_committed_alone`]. Only the first call reads the copy.
     pub(super) async fn doubtful_from(&mut self, copy: &Io, dir: &str, id: LogId, shared_end: u64) -> u64 {
         match self.doubtful_from {
             Some(offset) => offset,
@@ -105,13 +107,14 @@ impl OutcomeFinder {
     }
 }
 
-/// Whether these records would be read with this outcome if they came back as they are.
+/// Whether the index would give the frame's records the outcome `commits`, if they were fetched unchanged.
 fn agrees(index: &TransactionIndex, frame: &Frame<'_>, commits: bool) -> bool {
     frame.offset >= index.forgotten_below()
         && index.fate_of(frame) == if commits { Fate::Committed } else { Fate::Aborted }
 }
 
-/// If the file is damaged, the start that follows finds the transactions anew.
+/// Reads the transaction index from the primary's `producers` file. If the file is damaged, the index is empty, and the
+/// start that follows finds the transactions anew.
 async fn stored_index(pair: &LogPair<'_>) -> TransactionIndex {
     let file = read_whole(pair.primary, &layout::producers(pair.dir)).await.unwrap_or_default().unwrap_or_default();
     producers::parse_with_transactions(&file, &pair.id).map(|(_, index)| index).unwrap_or_default()
@@ -139,11 +142,11 @@ async fn first_committed_alone(copy: &Io, dir: &str, id: LogId, shared_end: u64)
 /// How a transaction has ended in one log.
 #[derive(Clone, Copy)]
 pub(super) enum TransactionEnd {
-    /// `is_removed`: only the copy has the marker, and the primary has a run in its place.
+    /// The marker was found. `is_removed`: only the copy has it, and the primary has a run in its place.
     Marker { commits: bool, is_removed: bool },
-    /// Neither has a marker, and the primary has removed none that could be it.
+    /// Neither the primary nor the copy has the marker, and the primary can't have removed it.
     Missing,
-    /// Neither has a marker, and the primary may have removed it.
+    /// Neither the primary nor the copy has the marker, and the primary may have removed it.
     Unknown,
 }
 
@@ -151,7 +154,7 @@ pub(super) enum TransactionEnd {
 #[derive(Default)]
 pub(super) struct MarkerReader {
     search: Option<Box<MarkerSearch>>,
-    /// The last transaction of each producer that was asked for. Its other frames need no new search.
+    /// For each producer, the last transaction that was looked up. Its other frames need no new search.
     answered: BTreeMap<i64, (TransactionKey, TransactionEnd)>,
 }
 
@@ -159,16 +162,17 @@ struct MarkerSearch {
     own: RecordCursor,
     copy: RecordCursor,
     next: u64,
-    /// The markers that it has passed, and that nobody has asked for yet.
+    /// The markers that the search has passed, and that no caller has requested yet.
     passed: BTreeMap<TransactionKey, TransactionEnd>,
-    /// It has passed more than these.
+    /// Whether a marker was dropped to limit memory. Then a transaction that `passed` lacks needs a new search.
     has_overflowed: bool,
     /// Below this offset the primary may have removed a marker that the copy lacks.
     unknown_end: u64,
 }
 
 impl MarkerReader {
-    /// `from`: the end of any of the transaction's frames. It must not go back between calls.
+    /// Finds out how a transaction has ended. `from`: the end offset of any of its frames, which must not decrease
+    /// between calls.
     pub(super) async fn find(&mut self, pair: &LogPair<'_>, transaction: TransactionKey, from: u64) -> TransactionEnd {
         if let Some((_, ending)) = self.answered.get(&transaction.producer_id).filter(|(last, _)| *last == transaction)
         {
@@ -216,7 +220,8 @@ impl MarkerSearch {
         if from < self.unknown_end { TransactionEnd::Unknown } else { TransactionEnd::Missing }
     }
 
-    /// Passes one frame, or offsets that neither has. Returns what that says, if it is a marker.
+    /// Advances past one frame, or past offsets that both the primary and the copy lack. If the frame is a marker,
+    /// returns its transaction and outcome.
     async fn step(&mut self, pair: &LogPair<'_>) -> Option<(TransactionKey, TransactionEnd)> {
         let offset = self.next;
         let ending = |frame: Frame<'_>, is_removed: bool| {
@@ -240,6 +245,7 @@ impl MarkerSearch {
             Some(record) => record.offsets.end,
             None => u64::MAX,
         });
+        debug_assert!(self.next > offset, "the search for markers only advances");
         let record = record.filter(|record| record.offsets.start <= offset && record.kind != Kind::LostRun);
         if is_removed && record.is_none_or(|record| pair.may_predate_runs && record.may_hide_marker()) {
             self.unknown_end = self.next;

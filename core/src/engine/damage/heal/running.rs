@@ -1,6 +1,6 @@
 //! Heals one file while the broker serves (P20).
 //!
-//! Wherever the damage is, the file is written anew in the primary, from what is whole there and in the copies. The
+//! Wherever the damage is, the file is written anew in the primary, from what is intact there and in the copies. The
 //! copies repeat that like any other change. So a new file gets its name only if it is complete and forced, and after a
 //! crash each directory has the old one or the new one.
 
@@ -31,26 +31,27 @@ use core::ops::Range;
 const COMPACTED_FURTHER: &str =
     "the copy has compacted more, so earlier segments must change too; stop the broker and run plimsoll repair";
 
-/// The healing of one file.
+/// Heals one file of a log that is being served.
 pub(crate) struct FileHealer<C> {
     pub(crate) io: Io,
     pub(crate) copies: C,
     pub(crate) log: LogHandle,
-    /// Where it was found damaged. `None` is the primary.
+    /// The copies in which the file was found damaged. `None` stands for the primary.
     pub(crate) damaged_in: BTreeSet<Option<CopyId>>,
 }
 
-/// How it has ended.
+/// The result of healing one file.
 pub(crate) enum HealResult {
-    /// The file is whole, or is not needed any more.
+    /// The file is intact, or is not needed any more.
     Done,
-    /// The log has to use this file from now on.
+    /// The log must use this new segment file from now on.
     Segment(NewSegment),
     /// Nothing was changed, for this reason.
     Failed(String),
 }
 
-/// The damaged files that were kept: the name of each copy, and where.
+/// For each directory with a damaged file: the name of the copy (`None`: the primary), and the path under which the
+/// file was kept, if it was.
 type KeptFiles = Vec<(Option<String>, Option<String>)>;
 
 impl<C: RunningCopies> FileHealer<C> {
@@ -66,14 +67,15 @@ impl<C: RunningCopies> FileHealer<C> {
             let mut merger = RecordMerger::open(io, &config, &history, &sources, &dir, id).await;
             (merger.leaders, merger.runs_end) = (leaders, log.end_of_runs().max(offsets.end));
             merger.transactions = Some(log.transaction_index());
-            // A checkpoint also writes into a file that was unlinked, and then frees the only other record of these frames.
+            // The log's open file is a source too: a checkpoint writes into it even if it was unlinked, and then frees
+            // the only other record of these frames.
             let open = log.segment_of(offsets.start).map(|segment| (segment.file, segment.end));
             if let Some((file, length)) = open {
                 merger.add_own("memory", RecordCursor::of_open_file(io, id, offsets.clone(), file, length));
             }
             merger
         };
-        // First without writing: damage that can't be healed is met again and again.
+        // A dry run comes first, because damage that can't be healed is met again and again.
         let mut trial = open_merger(None).await;
         let mut hole = trial.merge(offsets.clone(), None).await?.hole;
         let merges = if hole.is_none() && !trial.needed_leaders.is_empty() { MERGES_WITH_LEADERS } else { 0 };
@@ -128,7 +130,8 @@ impl<C: RunningCopies> FileHealer<C> {
         self.clean_up(&tmp, replaced.await).await
     }
 
-    /// Heals a small file from the primary, from what is `known` of it, or else from a copy that has carried out everything.
+    /// Heals a metadata file. Its content comes from the primary's file, from memory (`known`), or else from a copy
+    /// that has caught up.
     pub(crate) async fn small(&self, file: &MetadataFile, known: Option<String>) -> Result<HealResult, StorageError> {
         let FileHealer { io, copies, log, .. } = self;
         let (dir, id, config) = (String::from(log.dir()), log.id(), log.config());
@@ -159,7 +162,8 @@ impl<C: RunningCopies> FileHealer<C> {
             let kept = self.keep(&path, false).await?;
             io.remove(&tmp).await.map_err(StorageError::Halt)?;
             files::make(io, tmp.clone(), Bytes::from(content)).await?;
-            // An ACK or an ALTER has written a newer file, which must stay. One that comes later is renamed later.
+            // If an ACK or an ALTER has written a newer file, that file must stay. A write after this check is also
+            // renamed after the healed file.
             if !copies.has_watched_changed() {
                 put_in_place(io, &tmp, &path).await?;
                 tell(io, &path, kept, &from);
@@ -169,7 +173,7 @@ impl<C: RunningCopies> FileHealer<C> {
         self.clean_up(&tmp, replaced.await).await
     }
 
-    /// Keeps the damaged files aside. Nobody could look at one in a store, or remove it, so there it is not kept.
+    /// Keeps the damaged files in `damaged/`. A store's file is not kept, because nobody could look at it or remove it.
     async fn keep(&self, path: &str, is_primary_damaged: bool) -> Result<KeptFiles, StorageError> {
         let mut kept = Vec::new();
         if is_primary_damaged || self.damaged_in.contains(&None) {
@@ -178,7 +182,7 @@ impl<C: RunningCopies> FileHealer<C> {
         for copy in self.damaged_in.iter().flatten() {
             let (name, is_store) = (self.copies.name(*copy), self.copies.is_store(*copy));
             let io = reader(&self.io, *copy, &self.log.config());
-            // A copy that fails here fails to follow too.
+            // The error is ignored: a copy that fails here also fails to follow the primary.
             kept.push((
                 Some(name),
                 if is_store { None } else { DamagedFolder::new(&io).keep(path).await.unwrap_or_default() },
@@ -195,7 +199,7 @@ impl<C: RunningCopies> FileHealer<C> {
     }
 }
 
-/// Heals the files that belong to no log. The broker knows what they say.
+/// Heals the files that belong to no log. The broker has their content in memory.
 pub(crate) async fn heal_root_files(
     io: Io,
     copies: impl RunningCopies,

@@ -24,24 +24,26 @@ pub(crate) struct HealSource {
     pub(crate) name: String,
     pub(crate) io: Io,
     pub(crate) membership: Membership,
-    /// `None`: it is from before format 2, or the file is damaged.
+    /// The copy's history. `None`: the copy is from before format 2, or the file is damaged.
     pub(crate) history: Option<History>,
-    /// Its records from these offsets on are not used, although they are of shared history.
+    /// For some logs, the offset from which the copy's records are not used, although they are of shared history.
     limits: BTreeMap<LogId, u64>,
     /// See [`HealSource::relate_if_early_backup`].
     is_early_backup: bool,
-    /// It has only repeated what this directory did, so it has not compacted or packed more.
+    /// Whether the copy has only repeated the primary's changes, and so has not compacted or packed more.
     pub(super) has_only_followed: bool,
     /// See [`HealSource::has_missed_deletion`].
     pub(super) may_undo_deletion: bool,
     /// See [`HealSource::limit_if_far_ahead`].
     is_far_ahead: bool,
     pub(super) is_commit_log_ahead: bool,
-    /// The directories of the logs that start there after their end here.
+    /// The directories of the logs that the copy can't extend, mostly because they start in the copy after their end in
+    /// the primary.
     pub(super) unconnected: BTreeSet<String>,
     /// See [`HealSource::limit_dead_letters`].
     letters_without_journal: BTreeSet<String>,
-    /// The directories of the logs whose dead letters start there after their end here.
+    /// The directories of the logs whose dead letters can't be fetched from the copy. See
+    /// [`HealSource::limit_dead_letters`].
     topics_without_letters: BTreeSet<String>,
     /// See [`HealSource::open_unfinished`].
     pub(super) unfinished: Option<Box<HealSource>>,
@@ -58,8 +60,9 @@ pub(crate) struct LogPair<'a> {
     pub(crate) shared_end: u64,
     /// As [`HealSource::is_current`].
     pub(crate) is_current: bool,
-    /// The frames to judge can be a value or an aborted record whose tombstone or marker the copy's own segments have
-    /// removed. They come from its commit log, which nothing compacts, or from [`HealSource::unfinished`].
+    /// Whether the frames to judge can be values or aborted records whose tombstone or marker the copy's own segments
+    /// have removed. Such frames come from the copy's commit log, which nothing compacts, or from
+    /// [`HealSource::unfinished`].
     pub(crate) may_predate_runs: bool,
 }
 
@@ -84,8 +87,8 @@ impl HealSource {
         }
     }
 
-    /// Opens the new topics of this copy, if it was being made in the primary's last epoch. Only they have the records
-    /// of that epoch. But they may lack any file, and one file can be older than another.
+    /// Opens the copy's `topics.new` as a further source, if the copy was being made in the primary's last epoch. Only
+    /// that folder has the records of that epoch. But it may lack any file, and one file can be older than another.
     ///
     /// Crash story: the broker was killed soon after a start, and a segment was lost. The next start was refused,
     /// although every copy had its messages in `topics.new` (P20).
@@ -100,14 +103,15 @@ impl HealSource {
         }
     }
 
-    /// Whether it followed the primary until this epoch ended.
+    /// Whether the copy followed the primary until this epoch ended.
     fn has_followed(&self, epoch: &Epoch) -> bool {
         let knows_losses = |history: &History| history.epoch().is(epoch) && history.epoch().losses == epoch.losses;
         let has_outlasted_others = epoch.losses > 0 && self.history.as_ref().is_some_and(knows_losses);
         self.is_of(epoch.last_run) && (epoch.broken_run != epoch.last_run.1 || has_outlasted_others)
     }
 
-    /// If it has neither a history nor copies, it counts as of epoch 0 as far as its records agree with the primary's.
+    /// Treats a backup that has neither a history nor copies as a copy of epoch 0, as far as its records agree with the
+    /// primary's.
     pub(super) async fn relate_if_early_backup(&mut self, primary: &Io) {
         if self.history.is_none() && self.membership.run == 0 {
             self.limits = early_backup::shared_ends(primary, &self.io).await;
@@ -115,18 +119,20 @@ impl HealSource {
         }
     }
 
-    /// Whether it is still in the same epoch. Another broker can rewrite a store that this one has not claimed.
+    /// Whether the copy is still in the epoch in which it was opened. Another broker can rewrite a store that this
+    /// broker has not claimed.
     pub(crate) async fn is_unchanged(&self) -> bool {
         let epoch = |history: &Option<History>| history.as_ref().map(|history| history.epoch().id);
         epoch(&history::read(&self.io).await.unwrap_or_default()) == epoch(&self.history)
     }
 
-    /// Whether it was a part of this run.
+    /// Whether this run, given as the id of the set of copies and a run number, is the last one that the copy took part
+    /// in.
     pub(crate) fn is_of(&self, run: (LogId, u64)) -> bool {
         self.membership.run > 0 && (self.membership.set, self.membership.served_run()) == run
     }
 
-    /// The last epoch that it has in common with the primary.
+    /// The last epoch that the copy has in common with the primary.
     pub(super) fn common<'a>(&self, own: &'a History) -> Option<&'a Epoch> {
         match &self.history {
             Some(other) => own.epochs.iter().rfind(|epoch| other.epochs.iter().rev().any(|it| it.is(epoch))),
@@ -135,12 +141,14 @@ impl HealSource {
         }
     }
 
-    /// Its epoch, if the primary has been there too. `None`: it has gone its own way, or nothing is known.
+    /// The copy's last epoch, if the primary's history has that epoch too. `None`: the copy has diverged, or nothing is
+    /// known.
     pub(crate) fn ancestor<'a>(&self, own: &'a History) -> Option<&'a Epoch> {
         self.common(own).filter(|common| self.history.as_ref().is_none_or(|other| other.epoch().is(common)))
     }
 
-    /// Below this offset it has the same messages as the primary (crash story: *the other message at the same offset*).
+    /// The offset below which the copy has the same messages in this log as the primary (crash story: *the other
+    /// message at the same offset*).
     pub(crate) fn shared_end(&self, own: &History, log: &LogId) -> u64 {
         let Some(common) = self.common(own) else { return 0 };
         let histories = [own].into_iter().chain(&self.history);
@@ -148,22 +156,22 @@ impl HealSource {
         firsts.chain(self.limits.get(log).copied()).min().unwrap_or(u64::MAX)
     }
 
-    /// If it has seen a later start, and has removed messages after the end of one of these whole logs, it extends none
-    /// of them.
+    /// Keeps the copy from extending any of these intact logs, if it has seen a later start and has removed messages
+    /// after the primary's end of one of them.
     ///
     /// Crash story: a copy was made again after a restart, and the primary was lost before a run began with it. Another
     /// copy took over, which was behind. The first one knew more offsets as durable, but had compacted them, so the
     /// start was refused.
     ///
-    /// Its runs can't be taken: the messages that have replaced them may be of the later epoch, which is not fetched.
-    /// Nor can the other logs be extended alone, because commits and transactions tie them together (P21). None of this
-    /// was answered `REPLICATED`, and the copy's files are kept aside when it is made again.
+    /// The copy's runs can't be fetched: the messages that have replaced them may be of the later epoch, which is not
+    /// fetched. Nor can the other logs be extended alone, because commits and transactions tie them together (P21).
+    /// None of this was answered `REPLICATED`, and the copy's files are kept aside when it is made again.
     pub(super) async fn limit_if_compacted(&mut self, own: &History, logs: &[&LogInspection]) {
         let Some(common) = self.common(own).filter(|_| self.ancestor(own).is_none()) else { return };
         let (mut limits, mut has_gap) = (BTreeMap::new(), false);
         for log in logs {
             let id = log.toml.log_id;
-            // What the primary has served since, it must still have.
+            // The limit must not exclude offsets that the primary has served since the common epoch.
             let end = log.end.max(own.first_offset_after(&id, common.number).unwrap_or(0));
             limits.insert(id, end);
             has_gap = has_gap || self.has_run(&log.dir(), id, end..self.shared_end(own, &id)).await;
@@ -173,8 +181,9 @@ impl HealSource {
         }
     }
 
-    /// It extends none of these whole logs if its commit log is ahead, and one of them starts there after its end here.
-    /// Nor does it if those records are for one that it has deleted, with the messages that they build on.
+    /// Keeps the copy from extending any of these intact logs, if its commit log is ahead of the primary's and one of
+    /// the logs starts in the copy after its end in the primary. The copy is also too far ahead if its additional
+    /// commit log records are for a log that it has deleted, with the messages that they build on.
     ///
     /// Crash story: the primary was lost, and a copy took over that was a checkpoint behind another one. It could not
     /// fetch that one's commit log, but fetched a journal which spoke of messages in it. The start was refused.
@@ -182,7 +191,7 @@ impl HealSource {
         let dir = layout::topic(layout::COMMIT_LOG);
         let Some(id) = metadata_files::log_id(&self.io, &dir).await else { return };
         let own_end = logs.iter().find(|log| log.toml.log_id == id).map(|log| log.end);
-        // One that the primary has had and that is not whole is damaged, and not behind.
+        // If the primary has had this commit log and it is not intact, the primary is damaged, and does not lag.
         let Some(own_end) = own_end.or((!own.logs.contains_key(&id)).then_some(0)) else { return };
         let shared_end = self.shared_end(own, &id);
         let is_marked_ahead = metadata_files::marks(&self.io, &dir, &id).await.1.min(shared_end) > own_end;
@@ -201,13 +210,13 @@ impl HealSource {
         }
     }
 
-    /// Whether it has got the deletion of a log that the primary still has after [`super::deletions`].
+    /// Whether the copy has deleted a log that the primary still has after [`super::deletions`].
     async fn has_deleted(&self, log: &LogInspection) -> bool {
         let (dir, id) = (log.dir(), log.toml.log_id);
         if self.history.as_ref().is_some_and(|history| history.is_removed(&Removal::of_log(id))) {
             return metadata_files::log_id(&self.io, &dir).await != Some(id);
         }
-        // On a full disk only a leftover shows it.
+        // On a full disk the deletion is not recorded, and only a leftover shows it.
         let topic = layout::topic(&log.name);
         for leftover in BTreeSet::from([layout::tmp(&dir), dir.replacen(&topic, &layout::tmp(&topic), 1)]) {
             if metadata_files::is_finished(&self.io, &leftover, &id).await {
@@ -217,10 +226,10 @@ impl HealSource {
         false
     }
 
-    /// Dead letters are fetched only together with the journal that has given up their jobs. So this leaves out the
-    /// letters of each whole log that starts in the copy after its end here, that was served without them, or of which
-    /// the copy has deleted a queue.
-    /// And it leaves out the journals whose letters start in the copy after their end here: those jobs run again (P6).
+    /// Dead letters are fetched only together with the journal that has given up their jobs. So this function leaves
+    /// out the copy's dead letters of each intact log that starts in the copy after its end in the primary, that was
+    /// served without them, or of which the copy has deleted a queue. It also leaves out the journals whose dead
+    /// letters start in the copy after their end in the primary: those jobs run again (P6).
     ///
     /// Crash story: a start fetched a dead letter, but not the journal that had given up its job. The job ran again,
     /// and got a second letter (P16).
@@ -263,14 +272,15 @@ impl HealSource {
         }
     }
 
-    /// Whether it may have records after the end of a log. `None`: the primary lacks that.
+    /// Whether the copy may have records after the end of the primary's log. `log` is `None` if the primary has no such
+    /// intact log.
     async fn may_extend(&self, log: Option<&LogInspection>) -> bool {
         let Some(log) = log.filter(|_| !self.is_commit_log_ahead) else { return true };
         RecordCursor::open(&self.io, &log.dir(), log.toml.log_id).await.seek(log.end).await.is_some()
     }
 
-    /// Whether its log in this directory can speak of messages that the primary can't fetch, as a journal does of those
-    /// of its topic.
+    /// Whether the copy's log in `dir` can refer to messages that the primary can't fetch, as a journal refers to the
+    /// messages of its topic.
     pub(super) fn is_far_ahead_in(&self, dir: &str) -> bool {
         if self.letters_without_journal.contains(dir) {
             return true;
@@ -280,7 +290,8 @@ impl HealSource {
         self.is_far_ahead || (layout::is_queue(dir) && lacks_messages(layout::parent(layout::parent(dir))))
     }
 
-    /// Where its last segment ends, if that has a run. Only a closed segment can, so the next one is missing.
+    /// The end of the copy's last segment, if that segment has a run or gaps. Only a closed segment can have those, so
+    /// the segment with this base offset is missing.
     pub(super) async fn base_of_missing_segment(&self, dir: &str, id: LogId) -> Option<u64> {
         let mut records = RecordCursor::open(&self.io, dir, id).await;
         let (mut end, mut is_closed) = (*records.bases.last()?, false);
@@ -308,18 +319,19 @@ impl HealSource {
         false
     }
 
-    /// Whether it followed the primary for as long as this log was served. Only then are its small files the right ones
-    /// (crash story: *the group that went back*).
+    /// Whether the copy followed the primary for as long as this log was served. Only then are its metadata files the
+    /// right ones (crash story: *the group that went back*).
     pub(crate) fn is_current(&self, own: &History, log: &LogId) -> bool {
         self.ancestor(own)
             .is_some_and(|epoch| self.has_followed(epoch) && own.first_offset_after(log, epoch.number).is_none())
     }
 
-    /// Whether a log that the primary lacks speaks of offsets of other logs, which are served without it.
-    /// `topic`: see [`super::metadata_files::topic_of_queue`].
+    /// Whether a log that the primary lacks refers to offsets of other logs, which are served without it. `topic`: see
+    /// [`metadata_files::topic_of_queue`].
     ///
-    /// Crash story: a broker created a work queue, the commit log or the log of Kafka's commits, and its disk went missing before a copy
-    /// had that. A copy took over and gave the offsets to other messages. When the disk was back, the log was fetched from it.
+    /// Crash story: a broker created a work queue, the commit log or the log of Kafka's commits, and its disk went
+    /// missing before a copy had that log. A copy took over and gave the offsets to other messages. When the disk was
+    /// back, the log was fetched from it.
     pub(crate) fn names_reused_offsets(&self, own: &History, dir: &str, topic: Option<LogId>) -> bool {
         let Some(epoch) = self.ancestor(own) else { return false };
 
@@ -332,8 +344,9 @@ impl HealSource {
             }
     }
 
-    /// Whether a topic that the primary lacks can hold parts of transactions whose other parts it will never get,
-    /// because it can't fetch them from this copy's commit log (P21). Other logs: [`HealSource::names_reused_offsets`].
+    /// Whether a topic that the primary lacks can hold parts of transactions whose other parts the primary will never
+    /// get, because it can't fetch them from this copy's commit log (P21). For other logs see
+    /// [`HealSource::names_reused_offsets`].
     pub(crate) async fn may_tear_transactions(&self, own: &History, topic: &str) -> bool {
         if layout::is_queue(topic) || is_internal(topic) {
             return false;
@@ -354,13 +367,15 @@ impl HealSource {
         self.first_missed_start(own).is_some()
     }
 
-    /// Whether the first start that it has missed was a takeover. Then it can have logs that the primary never got.
+    /// Whether the first start that the copy has missed was a takeover. Then the copy can have logs that the primary
+    /// never got.
     pub(super) fn has_missed_takeover(&self, own: &History) -> bool {
         self.first_missed_start(own).is_some_and(Epoch::is_takeover)
     }
 
-    /// Whether the primary has deleted a log since such a takeover. The history does not keep its name, so any topic
-    /// that only this copy has could bring that name back. `left`: a crash can leave a log whose removal is recorded.
+    /// Whether the copy has missed a takeover, and the primary has deleted a log since. The history does not keep the
+    /// log's name, so any topic that only this copy has could bring that name back. The logs in `left` still exist and
+    /// don't count as deleted: a crash can leave a log whose removal is recorded.
     pub(crate) fn has_missed_deletion(&self, own: &History, left: &[&LogInspection]) -> bool {
         let Some(takeover) = self.first_missed_start(own).filter(|start| start.is_takeover()) else { return false };
         own.logs_removed_since(takeover.number).any(|id| left.iter().all(|log| log.toml.log_id != id))
@@ -384,13 +399,13 @@ impl HealSource {
         own.epochs.iter().find(|later| later.number > epoch.number && !later.is_repair)
     }
 
-    /// Whether the primary was repaired since they had the same epoch.
+    /// Whether the primary was repaired after the last epoch that it has in common with the copy.
     pub(crate) fn has_missed_repair(&self, own: &History) -> bool {
         let common = self.common(own).map_or(0, |epoch| epoch.number);
         own.epochs.iter().any(|epoch| epoch.is_repair && epoch.number > common)
     }
 
-    /// Whether it may lag by more removals than the primary remembers, although it is current.
+    /// Whether the copy, even if it is current, may lag by more removals than the primary remembers.
     pub(super) fn may_lack_forgotten_removals(&self, own: &History) -> bool {
         let Some(last) = own.last_removal_if_overflowed() else { return false };
         !self.history.as_ref().is_some_and(|history| history.is_removed(last))

@@ -13,6 +13,8 @@
 //! 3. The files are renamed in the order of the list, with a directory force after each. A file without its temporary
 //!    name gets it back first, because the force of its rename may have failed (*the soft directory force*).
 //! 4. The list is removed, and then the feature. Without a list there is nothing left to rename.
+//!
+//! `recovery/staged_heal.rs` carries out steps 3 and 4.
 
 use crate::engine::format::{layout, staged_list, topic_file};
 use crate::engine::io::{Io, IoResult, StorageError};
@@ -23,11 +25,12 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
 
-/// When healed files get their names.
+/// When healed files are renamed to their final names.
 pub(super) enum Staging {
-    /// Each as soon as it is complete.
+    /// Each file is renamed as soon as it is complete.
     Immediate,
-    /// All at [`Staging::commit`]. These files and directories are complete under their [`layout::healing`] names.
+    /// [`Staging::commit`] renames all files together. The listed files and directories are complete under their
+    /// [`layout::healing`] names.
     Deferred(Vec<String>),
 }
 
@@ -42,7 +45,7 @@ impl Staging {
         Some(layout::healing(topic) + &dir[topic.len()..])
     }
 
-    /// Replaces a small file.
+    /// Replaces a metadata file, at once or at the commit.
     pub(super) async fn replace(&mut self, io: &Io, path: &str, content: Bytes) -> Result<(), StorageError> {
         if !self.is_deferred() {
             return files::replace(io, layout::parent(path), path, content).await;
@@ -57,7 +60,8 @@ impl Staging {
         self.add(io, path).await.map_err(StorageError::Halt)
     }
 
-    /// Takes a file or directory that is complete and forced under its [`layout::healing`] name.
+    /// Renames a file or directory to `path`, at once or at the commit. It must be complete and forced under its
+    /// [`layout::healing`] name.
     pub(super) async fn add(&mut self, io: &Io, path: &str) -> IoResult<()> {
         match self {
             Staging::Immediate => io.rename(&layout::healing(path), path).await?,
@@ -66,7 +70,7 @@ impl Staging {
         io.force_dir(layout::parent(path)).await
     }
 
-    /// Gives everything its name. On `Full` no log has changed.
+    /// Renames all staged files to their final names. After a `Full` error no log has changed.
     pub(super) async fn commit(&self, io: &Io) -> Result<(), StorageError> {
         if self.paths().is_empty() {
             return Ok(());
@@ -76,7 +80,7 @@ impl Staging {
         apply(io, self.paths()).await.map_err(|error| StorageError::Halt(error.into_error()))
     }
 
-    /// Removes everything instead.
+    /// Removes the staged files and their list, instead of committing them.
     pub(super) async fn discard(&self, io: &Io) -> IoResult<()> {
         for path in self.paths() {
             let tmp = layout::healing(path);

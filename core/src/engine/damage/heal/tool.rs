@@ -20,21 +20,22 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-/// What the copies have given, or would give.
+/// What was fetched from the copies, or what a preview would fetch.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct Healed {
-    /// The files that have gained something.
+    /// The files that were healed, fully or in part.
     pub files: Vec<HealedFile>,
-    /// The directories of the topics and work queues that the copies can't make whole.
+    /// The directories of the topics and work queues that the copies can't heal completely.
     pub damaged: Vec<String>,
-    /// What is gone without a trace that the repair would see, and can't be fetched. No start expects it afterwards.
+    /// The logs, files and offsets that can't be fetched, and whose loss the repair would not see. No start expects
+    /// them afterwards.
     pub missing: Vec<String>,
-    /// The copies that could not be asked, each with the reason.
+    /// The copies that could not be used, each with the reason.
     pub unreached: Vec<String>,
     /// The copies that are not used, because nothing shows that they share the history of the directory.
     pub unrelated: Vec<String>,
-    /// What a person has to say before anything is fetched.
+    /// The questions that the operator must answer before anything is fetched.
     pub questions: Vec<String>,
 }
 
@@ -42,9 +43,9 @@ pub struct Healed {
 pub type Healer = Tool<Healed>;
 
 impl Healer {
-    /// `copies` are their names, by [`CopyId`]. Without `in_place` nothing is changed. `entropy`: random bytes.
-    /// `compacts`: whether the broker compacts the topics that have no such setting of their own.
-    /// `None` makes that a question if it matters.
+    /// `copies`: the names of the copies, indexed by [`CopyId`]. Without `in_place` nothing is changed. `entropy`:
+    /// random bytes. `compacts`: whether the broker compacts the topics that have no such setting of their own. With
+    /// `None` the result has a question for the operator, if the answer matters.
     pub fn new(
         copies: Vec<String>,
         topic: Option<String>,
@@ -139,8 +140,9 @@ async fn heal(
     }
     let mut history = healing.history;
     if let Some(dir) = healed.missing.first() {
-        // The other directories still expect these logs, and only the epoch of a repair makes a start prefer this one (P20).
-        // It is in the same write: if the power failed between two, the next repair would find nothing missing, and begin none.
+        // The other directories still expect these logs, and only the epoch of a repair makes a start prefer this
+        // directory (P20). One write both forgets the logs and begins the epoch: if the power failed between two
+        // writes, the next repair would find nothing missing, and begin no epoch.
         history.begin_repair(new_log_id(io, &config, dir), io.now().wall_ms, Vec::new());
         HistoryRecorder::new(history).save(io).await?;
     } else if history.epoch().is_repair {
@@ -150,7 +152,8 @@ async fn heal(
     Ok(healed)
 }
 
-/// A wrong guess would either bring deleted values back, or give up whole ones (P20).
+/// The question for the operator, if it depends on the broker's `--compact` whether values may be fetched. A wrong
+/// guess would either bring deleted values back, or give up intact ones (P20).
 async fn ask_about_compaction(
     primary: &Io,
     config: &Config,
