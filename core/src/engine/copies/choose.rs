@@ -235,8 +235,8 @@ async fn ask_store(
         (Some(before), true) => {
             let taken = take_over(io, id, before, given.entropy, store.last_sign.as_deref(), pair).await;
             taken.map_err(|error| match error {
-                ResyncError::First(error) => ChoiceError::Unclear(format!("{name} can't be taken over: {error}")),
-                ResyncError::Copy(error) => {
+                ResyncError::Source(error) => ChoiceError::Unclear(format!("{name} can't be taken over: {error}")),
+                ResyncError::Destination(error) => {
                     let into = &given.directories[0].name;
                     ChoiceError::Unclear(format!("{name} can't be taken over into {into}: {error}"))
                 }

@@ -51,7 +51,7 @@ pub(crate) async fn make_copy(
         catch_up(&to, &copies, id).await.map_err(copy_failed)?;
         return stamps::begin(&first, &copies, id).await;
     }
-    admit(&first, &copies, id).await.map_err(ResyncError::Copy)?;
+    admit(&first, &copies, id).await.map_err(ResyncError::Destination)?;
     prepare(&to, &copies, id).await.map_err(copy_failed)?;
     if !copies.borrow_mut().get_mut(id).is_store {
         ballast::make_reserve(&to, reserve_bytes).await.map_err(copy_failed)?;
@@ -183,7 +183,7 @@ async fn begin_to_follow(
 ) -> Result<BTreeSet<String>, ResyncError> {
     copies.borrow_mut().hold_names(id, true);
     until(|| copies.borrow().stream.changes_of_names().is_empty()).await;
-    let (dirs, paths) = list(first, layout::TOPICS).await.map_err(ResyncError::First)?;
+    let (dirs, paths) = list(first, layout::TOPICS).await.map_err(ResyncError::Source)?;
     {
         let mut copies = copies.borrow_mut();
         let missing = paths.iter().map(|path| (first.file_id(), path.clone())).collect();
@@ -197,7 +197,7 @@ async fn begin_to_follow(
         membership::list_features(&to, is_store).await.map_err(copy_failed)?;
     }
     for dir in &dirs {
-        to.make_dir(&layout::in_copy(layout::TOPICS_NEW, dir)).await.map_err(ResyncError::Copy)?;
+        to.make_dir(&layout::in_copy(layout::TOPICS_NEW, dir)).await.map_err(ResyncError::Destination)?;
     }
     copies.borrow_mut().making(id).is_paused = false;
     Ok(closed_segments(&paths))
@@ -241,7 +241,7 @@ async fn copy_files(
                 Ok(is_there.then(|| (path.clone(), is_linked)))
             };
             let transferred = transferred.await;
-            if let Err(ResyncError::First(_)) = transferred {
+            if let Err(ResyncError::Source(_)) = transferred {
                 note_unreadable(&io, copies, path).await;
             }
             transferred
@@ -261,7 +261,7 @@ async fn copy_files(
         let same = transferred.into_iter().flatten().filter(|(path, is_linked)| *is_linked && !doubtful.contains(path));
         linked.extend(same.map(|(path, _)| path));
         for path in &doubtful {
-            to.remove(&layout::in_copy(layout::TOPICS_NEW, path)).await.map_err(ResyncError::Copy)?;
+            to.remove(&layout::in_copy(layout::TOPICS_NEW, path)).await.map_err(ResyncError::Destination)?;
         }
         let certain: Vec<String> = copied.into_iter().filter(|path| !doubtful.contains(path)).collect();
         let position = copies.borrow().stream.position;
@@ -328,7 +328,7 @@ async fn let_old_files_go(
         expected,
         config,
     };
-    let objections = comparison.objections().await.map_err(ResyncError::Copy)?;
+    let objections = comparison.objections().await.map_err(ResyncError::Destination)?;
     let mut lacking = None;
     for objection in &objections {
         if let KeepReason::Lacks(dir, target) = objection {
@@ -371,15 +371,15 @@ async fn fetch(first: &Io, store: &Io, aside: &mut DamagedFolder, path: &str) ->
     let place = aside.place_for(path).await.map_err(copy_failed)?;
     let copied = copy_unforced(store, path, first, place.clone()).await;
     if copied.is_err() {
-        first.remove(&place).await.map_err(ResyncError::First)?;
+        first.remove(&place).await.map_err(ResyncError::Source)?;
     }
     let Some(copy) = copied? else { return Ok(None) };
-    first.force_all(&[copy.file], &[layout::parent(&place).into()]).await.map_err(ResyncError::First)?;
+    first.force_all(&[copy.file], &[layout::parent(&place).into()]).await.map_err(ResyncError::Source)?;
     Ok(Some(place))
 }
 
 fn refused(detail: String) -> ResyncError {
-    ResyncError::First(IoError { kind: IoErrorKind::Other, detail })
+    ResyncError::Source(IoError { kind: IoErrorKind::Other, detail })
 }
 
 /// Forces all names in `topics.new`, and renames it to `topics` in place of the old directory.

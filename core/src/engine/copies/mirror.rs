@@ -129,12 +129,12 @@ impl Succession {
     /// the store must have.
     pub(crate) async fn follow(&self, store: &Io, to: &Io, set: LogId) -> Result<MirrorUpdate, ResyncError> {
         // While a file is open, the store shows one moment. Otherwise it would read its database again and again.
-        let _moment = open_if_complete(store, set).await.map_err(ResyncError::First)?;
-        let (dirs, mut paths) = list(store, layout::TOPICS).await.map_err(ResyncError::First)?;
+        let _moment = open_if_complete(store, set).await.map_err(ResyncError::Source)?;
+        let (dirs, mut paths) = list(store, layout::TOPICS).await.map_err(ResyncError::Source)?;
         paths.sort_unstable();
         self.known().files.retain(|path, _| paths.binary_search(path).is_ok());
-        keep_only(to, &dirs, &paths).await.map_err(ResyncError::Copy)?;
-        make_dirs(to, &dirs).await.map_err(ResyncError::Copy)?;
+        keep_only(to, &dirs, &paths).await.map_err(ResyncError::Destination)?;
+        make_dirs(to, &dirs).await.map_err(ResyncError::Destination)?;
         let one = |lane: Io, path: String| async move {
             match self.update(&store.beside(&lane), &to.beside(&lane), &path, layout::TOPICS_NEW).await {
                 Ok(has_changed) => Ok((path, Some(has_changed))),
@@ -180,12 +180,12 @@ impl Succession {
 
     /// Makes a file below `root` the same as in the store, and forces it. Returns whether it may have changed.
     async fn update(&self, store: &Io, to: &Io, path: &str, root: &str) -> Result<bool, ResyncError> {
-        let Some((from, length)) = OpenFile::open(store, path).await.map_err(ResyncError::First)? else {
+        let Some((from, length)) = OpenFile::open(store, path).await.map_err(ResyncError::Source)? else {
             return Ok(false);
         };
-        let version = store.version(from.file).await.map_err(ResyncError::First)?;
+        let version = store.version(from.file).await.map_err(ResyncError::Source)?;
         let place = layout::in_copy(root, path);
-        let opened = OpenFile::open(to, &place).await.map_err(ResyncError::Copy)?;
+        let opened = OpenFile::open(to, &place).await.map_err(ResyncError::Destination)?;
         let own_length = opened.as_ref().map(|(_, length)| *length);
         let before = self.known().files.get(path).copied().filter(|before| Some(before.length) == own_length);
         if before.is_some_and(|before| Some(before.version) == version) {
@@ -203,7 +203,7 @@ impl Succession {
         let changed = async {
             let (own, own_length) = match opened {
                 Some(opened) => opened,
-                None => (OpenFile::create(to, place).await.map_err(ResyncError::Copy)?, 0),
+                None => (OpenFile::create(to, place).await.map_err(ResyncError::Destination)?, 0),
             };
             let (start, end) = match (grown, version) {
                 (Some(before), Some(now)) => (before.version.filled, now.filled),
@@ -212,10 +212,10 @@ impl Succession {
             };
             if copy_range(&from, &own, start..end, ReadMode::Exact).await? < end {
                 let detail = alloc::format!("{path} has changed in the store while it was read");
-                return Err(ResyncError::First(IoError { kind: IoErrorKind::Other, detail }));
+                return Err(ResyncError::Source(IoError { kind: IoErrorKind::Other, detail }));
             }
-            set_length(&own, own_length.max(end), length).await.map_err(ResyncError::Copy)?;
-            to.force(own.file).await.map_err(ResyncError::Copy)
+            set_length(&own, own_length.max(end), length).await.map_err(ResyncError::Destination)?;
+            to.force(own.file).await.map_err(ResyncError::Destination)
         };
         let changed = changed.await;
         match version.filter(|_| changed.is_ok()) {
@@ -248,5 +248,5 @@ async fn set_length(own: &OpenFile, before: u64, length: u64) -> Result<(), IoEr
 }
 
 fn is_lost_content(error: &ResyncError) -> bool {
-    matches!(error, ResyncError::First(error) if error.kind == IoErrorKind::LostContent)
+    matches!(error, ResyncError::Source(error) if error.kind == IoErrorKind::LostContent)
 }

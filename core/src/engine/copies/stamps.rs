@@ -41,9 +41,9 @@ pub(crate) struct Stamps {
 /// Writes the first stamp to a store that was just built. From now on the store's effects wait for stamps.
 pub(super) async fn begin(first: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), ResyncError> {
     let store = first.on_copy(id);
-    let stamp = force_next(first, copies).await.map_err(ResyncError::First)?;
-    let opened = open_or_create(&store).await.map_err(ResyncError::Copy)?;
-    store.write(opened.file, 0, stamp.render().into()).await.map_err(ResyncError::Copy)?;
+    let stamp = force_next(first, copies).await.map_err(ResyncError::Source)?;
+    let opened = open_or_create(&store).await.map_err(ResyncError::Destination)?;
+    store.write(opened.file, 0, stamp.render().into()).await.map_err(ResyncError::Destination)?;
     let mut copies = copies.borrow_mut();
     copies.stamps.sent = Some(stamp);
     copies.making(id).begin_stamps(opened.keep_open());

@@ -37,10 +37,10 @@ const HEARTBEAT_NS: u64 = 4_000_000_000;
 /// What is on disk if this is interrupted: `topics.new`, which no start serves.
 pub(super) async fn copy_ahead(io: &Io, id: CopyId) -> Result<u64, ResyncError> {
     let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
-    let (dirs, paths) = list(&store, layout::TOPICS).await.map_err(ResyncError::First)?;
+    let (dirs, paths) = list(&store, layout::TOPICS).await.map_err(ResyncError::Source)?;
     let closed: Vec<String> = closed_segments(&paths).into_iter().collect();
-    let there = keep_only(&to, &dirs, &closed).await.map_err(ResyncError::Copy)?;
-    make_dirs(&to, &dirs).await.map_err(ResyncError::Copy)?;
+    let there = keep_only(&to, &dirs, &closed).await.map_err(ResyncError::Destination)?;
+    make_dirs(&to, &dirs).await.map_err(ResyncError::Destination)?;
     let mut copied = 0;
     // One file at a time: a standby has time, and the serving broker has priority.
     for path in closed.iter().filter(|path| !there.contains(*path)) {
@@ -68,23 +68,23 @@ pub(super) async fn take_over(
     let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
     let unfinished = Membership { set, ..Membership::default() };
     if let Some(pair) = pair {
-        check_not_put_back(&store, before, pair).await.map_err(ResyncError::First)?;
-        to.remove(layout::ROOM_PROBE).await.map_err(ResyncError::Copy)?;
+        check_not_put_back(&store, before, pair).await.map_err(ResyncError::Source)?;
+        to.remove(layout::ROOM_PROBE).await.map_err(ResyncError::Destination)?;
     }
     // A stamp left by an image would mark the directory as old. The next step makes the removal durable.
-    to.remove(layout::STAMP).await.map_err(ResyncError::Copy)?;
+    to.remove(layout::STAMP).await.map_err(ResyncError::Destination)?;
     membership::write(&to, unfinished).await.map_err(copy_failed)?;
-    to.force_dir(layout::DATA_PARENT).await.map_err(ResyncError::Copy)?;
-    files::remove_tree(&to, layout::TOPICS).await.map_err(ResyncError::Copy)?;
+    to.force_dir(layout::DATA_PARENT).await.map_err(ResyncError::Destination)?;
+    files::remove_tree(&to, layout::TOPICS).await.map_err(ResyncError::Destination)?;
 
     // Crash story: two standbys took over at the same time. One read the last heartbeat before the other had written
     // its own, and then forced its own disk for seconds. Its claim fenced the other one, which was serving by then. So
     // the heartbeat is read at the last moment.
-    if is_used_again(&store, before, last_sign, pair).await.map_err(ResyncError::First)? {
+    if is_used_again(&store, before, last_sign, pair).await.map_err(ResyncError::Source)? {
         let detail = "a broker uses it again, so the standby does not take over".into();
-        return Err(ResyncError::First(IoError { kind: IoErrorKind::Other, detail }));
+        return Err(ResyncError::Source(IoError { kind: IoErrorKind::Other, detail }));
     }
-    store.call(Effect::Claim).await.map_err(ResyncError::First)?;
+    store.call(Effect::Claim).await.map_err(ResyncError::Source)?;
     let taken = take_claimed(io, id, before, unfinished, pair).await;
     if let (Err(_), Some(pair)) = (&taken, pair) {
         // If this heartbeat fails too, the old primary learns of the failed takeover on the link, or goes on when the
@@ -105,24 +105,26 @@ async fn take_claimed(
     let (store, to, set) = (io.on_copy(id), io.on_copy(CopyId(0)), unfinished.set);
     // From now on a restore of the store ends the claim.
     if let Some(pair) = pair {
-        check_not_put_back(&store, before, pair).await.map_err(ResyncError::First)?;
+        check_not_put_back(&store, before, pair).await.map_err(ResyncError::Source)?;
     }
     // This heartbeat shows other standbys that a takeover has begun.
     let alive = pair.map(Succession::taking_over);
-    show_life(store.clone(), alive.clone()).await.map_err(ResyncError::First)?;
+    show_life(store.clone(), alive.clone()).await.map_err(ResyncError::Source)?;
     with_heartbeats(&store, &alive, bring_topics(io, id, unfinished, pair)).await?;
 
     write_format(&to, topic_file::render_format_with_history()).await.map_err(copy_failed)?;
     let taken = with_heartbeats(&store, &alive, check_logs(&store, &to, pair)).await?;
     if let Some(pair) = pair {
-        prepare_start(&to, before.set, pair).await.map_err(ResyncError::Copy)?;
+        prepare_start(&to, before.set, pair).await.map_err(ResyncError::Destination)?;
     }
 
     let run = before.run.max(before.tried) + 1;
-    store.make_dir(layout::TAKEN).await.map_err(ResyncError::First)?;
-    replace(&store, &layout::taken(&before.set), Bytes::from(taken)).await.map_err(ResyncError::First)?;
+    store.make_dir(layout::TAKEN).await.map_err(ResyncError::Source)?;
+    replace(&store, &layout::taken(&before.set), Bytes::from(taken)).await.map_err(ResyncError::Source)?;
     let owned = Membership { set, run, tried: run, ..before };
-    replace(&store, layout::COPIES, Bytes::from(owned.render_with(io.features()))).await.map_err(ResyncError::First)?;
+    replace(&store, layout::COPIES, Bytes::from(owned.render_with(io.features())))
+        .await
+        .map_err(ResyncError::Source)?;
 
     let complete =
         Membership { run, tried: run, first: true, alone: true, stored: run, directories: 1, needed: 1, ..unfinished };
@@ -167,11 +169,11 @@ async fn bring_topics(
     pair: Option<&Succession>,
 ) -> Result<(), ResyncError> {
     let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
-    finish_exchange(&store).await.map_err(ResyncError::First)?;
-    let (dirs, mut paths) = list(&store, layout::TOPICS).await.map_err(ResyncError::First)?;
+    finish_exchange(&store).await.map_err(ResyncError::Source)?;
+    let (dirs, mut paths) = list(&store, layout::TOPICS).await.map_err(ResyncError::Source)?;
     paths.sort_unstable();
-    keep_only(&to, &dirs, &paths).await.map_err(ResyncError::Copy)?;
-    make_dirs(&to, &dirs).await.map_err(ResyncError::Copy)?;
+    keep_only(&to, &dirs, &paths).await.map_err(ResyncError::Destination)?;
+    make_dirs(&to, &dirs).await.map_err(ResyncError::Destination)?;
     pair.into_iter().for_each(|pair| pair.known().is_same_as_store = true);
     let one = |io: Io, path: String| async move {
         let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
@@ -183,8 +185,8 @@ async fn bring_topics(
     side_by_side(io, COPIED_AT_ONCE, paths, one).await?;
     adopt_late_features(&store, &to, unfinished).await?;
     // A force of a directory that has failed can't be repeated (P10). The next attempt removes what has this name.
-    to.rename(layout::TOPICS_NEW, layout::TOPICS).await.map_err(ResyncError::Copy)?;
-    force_names(&to, layout::TOPICS).await.map_err(ResyncError::Copy)
+    to.rename(layout::TOPICS_NEW, layout::TOPICS).await.map_err(ResyncError::Destination)?;
+    force_names(&to, layout::TOPICS).await.map_err(ResyncError::Destination)
 }
 
 /// Adopts format features that the old broker enabled between this process's first read of the store and its claim.
@@ -193,10 +195,10 @@ async fn adopt_late_features(store: &Io, to: &Io, unfinished: Membership) -> Res
     match membership::read_file(store, layout::COPIES).await {
         Ok(_) if to.features() == listed => Ok(()),
         Ok(_) => membership::write(to, unfinished).await.map_err(copy_failed),
-        Err(MembershipError::Io(error)) => Err(ResyncError::First(error)),
+        Err(MembershipError::Io(error)) => Err(ResyncError::Source(error)),
         Err(MembershipError::Damaged(reason) | MembershipError::Newer(reason)) => {
             let detail = format!("{} has changed during the takeover: {reason}", layout::COPIES);
-            Err(ResyncError::First(IoError { kind: IoErrorKind::Other, detail }))
+            Err(ResyncError::Source(IoError { kind: IoErrorKind::Other, detail }))
         }
     }
 }
@@ -247,7 +249,7 @@ async fn check_logs(store: &Io, to: &Io, pair: Option<&Succession>) -> Result<St
     if let Some(log) = logs.find(|log| log.conclusion == Conclusion::Corrupt && !takes_damage) {
         let detail =
             format!("{} is damaged there; start the primary, or send the signal USR1 and repair it", log.dir());
-        return Err(ResyncError::First(IoError { kind: IoErrorKind::Other, detail }));
+        return Err(ResyncError::Source(IoError { kind: IoErrorKind::Other, detail }));
     }
     Ok(ends(&found, &salvaged))
 }
@@ -265,7 +267,7 @@ async fn prepare_start(to: &Io, old_set: LogId, pair: &Succession) -> IoResult<(
 /// Inspects the ends of all logs. Reads no closed segment, and leaves no file open.
 async fn inspect_ends(io: &Io) -> Result<DirectoryInspection, ResyncError> {
     let config = Config { check_before_ready_bytes: 1, ..Config::default() };
-    let found = inspect(io, &config).await.map_err(ResyncError::Copy)?;
+    let found = inspect(io, &config).await.map_err(ResyncError::Destination)?;
     found.topics.iter().for_each(|topic| topic.close(io));
     Ok(found)
 }

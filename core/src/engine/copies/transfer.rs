@@ -21,14 +21,14 @@ const DIRS_AT_ONCE: usize = 64;
 #[derive(Debug)]
 pub(crate) enum ResyncError {
     /// An error at the source: the primary, or the store in a takeover.
-    First(IoError),
+    Source(IoError),
     /// An error at the destination: the copy, or the standby's directory in a takeover.
-    Copy(IoError),
+    Destination(IoError),
 }
 
 impl ResyncError {
     pub(crate) fn into_error(self) -> IoError {
-        let (ResyncError::First(error) | ResyncError::Copy(error)) = self;
+        let (ResyncError::Source(error) | ResyncError::Destination(error)) = self;
         error
     }
 }
@@ -43,7 +43,7 @@ pub(super) enum ReadMode {
 }
 
 pub(super) fn copy_failed(error: StorageError) -> ResyncError {
-    ResyncError::Copy(error.into_error())
+    ResyncError::Destination(error.into_error())
 }
 
 /// Lists `root` recursively. Returns all directories, each after its parent, and all files.
@@ -120,7 +120,7 @@ pub(super) async fn make_dirs(to: &Io, dirs: &[String]) -> IoResult<()> {
 pub(super) async fn copy(first: &Io, to: &Io, path: &str) -> Result<bool, ResyncError> {
     let place = layout::in_copy(layout::TOPICS_NEW, path);
     let Some(copy) = copy_unforced(first, path, to, place).await? else { return Ok(false) };
-    to.force(copy.file).await.map_err(ResyncError::Copy)?;
+    to.force(copy.file).await.map_err(ResyncError::Destination)?;
     Ok(true)
 }
 
@@ -131,8 +131,8 @@ pub(crate) async fn copy_unforced(
     to: &Io,
     place: String,
 ) -> Result<Option<OpenFile>, ResyncError> {
-    let Some((from, length)) = OpenFile::open(first, path).await.map_err(ResyncError::First)? else { return Ok(None) };
-    let copy = OpenFile::create(to, place).await.map_err(ResyncError::Copy)?;
+    let Some((from, length)) = OpenFile::open(first, path).await.map_err(ResyncError::Source)? else { return Ok(None) };
+    let copy = OpenFile::create(to, place).await.map_err(ResyncError::Destination)?;
     copy_range(&from, &copy, 0..length, ReadMode::Salvaging).await?;
     Ok(Some(copy))
 }
@@ -166,11 +166,11 @@ pub(super) async fn copy_range(
             }
             read => read,
         };
-        let read = read.map_err(ResyncError::First);
+        let read = read.map_err(ResyncError::Source);
         result = match (result, read) {
             (Ok(()), Ok(bytes)) if at == position && !bytes.is_empty() => {
                 position += bytes.len() as u64;
-                to.io.write(to.file, at, bytes).await.map_err(ResyncError::Copy)
+                to.io.write(to.file, at, bytes).await.map_err(ResyncError::Destination)
             }
             (Ok(()), Ok(_)) => Ok(()),
             (Err(error), _) | (_, Err(error)) => Err(error),
@@ -198,16 +198,16 @@ async fn salvage(from: &OpenFile, position: u64, length: u32) -> IoResult<Bytes>
 /// store compares hashes, so that prefix is not downloaded.
 pub(super) async fn bring(store: &Io, to: &Io, path: &str) -> Result<(), ResyncError> {
     let place = layout::in_copy(layout::TOPICS_NEW, path);
-    let Some((own, length)) = OpenFile::open(to, &place).await.map_err(ResyncError::Copy)? else {
+    let Some((own, length)) = OpenFile::open(to, &place).await.map_err(ResyncError::Destination)? else {
         return copy(store, to, path).await.map(|_| ());
     };
-    let Some((from, wanted)) = OpenFile::open(store, path).await.map_err(ResyncError::First)? else { return Ok(()) };
+    let Some((from, wanted)) = OpenFile::open(store, path).await.map_err(ResyncError::Source)? else { return Ok(()) };
     let position = common_length(&from, &own, wanted, length).await?;
     let end = copy_range(&from, &own, position..wanted, ReadMode::Salvaging).await?;
     if end < length {
-        to.call(Effect::Truncate { file: own.file, length: end }).await.map_err(ResyncError::Copy)?;
+        to.call(Effect::Truncate { file: own.file, length: end }).await.map_err(ResyncError::Destination)?;
     }
-    to.force(own.file).await.map_err(ResyncError::Copy)
+    to.force(own.file).await.map_err(ResyncError::Destination)
 }
 
 /// The length of the prefix that a file in the store (`from`, of `wanted` bytes) shares with a file on a disk (`own`,
@@ -220,14 +220,15 @@ pub(super) async fn common_length(
 ) -> Result<u64, ResyncError> {
     let (store, to) = (&from.io, &own.io);
     // After a failed force the page cache has the right bytes and the disk has not, so read the disk (P10).
-    to.force(own.file).await.map_err(ResyncError::Copy)?;
-    to.call(Effect::DropCache { file: own.file }).await.map_err(ResyncError::Copy)?;
+    to.force(own.file).await.map_err(ResyncError::Destination)?;
+    to.call(Effect::DropCache { file: own.file }).await.map_err(ResyncError::Destination)?;
     let mut position = 0;
     while position < length.min(wanted) {
-        let bytes = to.read(own.file, position, to.scaled(READ_BYTES) as u32).await.map_err(ResyncError::Copy)?;
+        let bytes =
+            to.read(own.file, position, to.scaled(READ_BYTES) as u32).await.map_err(ResyncError::Destination)?;
         let read = bytes.len() as u64;
         let is_same = read > 0 && position + read <= wanted;
-        if !is_same || !store.compare(from.file, position, bytes).await.map_err(ResyncError::First)? {
+        if !is_same || !store.compare(from.file, position, bytes).await.map_err(ResyncError::Source)? {
             break;
         }
         position += read;
@@ -240,8 +241,8 @@ pub(super) async fn common_length(
 /// An index has a hash of the offsets, positions and times of all frames. So with the same index and length a segment
 /// is the same, unless one of the two is damaged. The scrub finds that, and heals it from the other one.
 pub(super) async fn link_by_index(first: &Io, store: &Io, path: &str) -> Result<bool, ResyncError> {
-    let own = OpenFile::open(first, path).await.map_err(ResyncError::First)?;
-    let stored = OpenFile::open(store, path).await.map_err(ResyncError::Copy)?;
+    let own = OpenFile::open(first, path).await.map_err(ResyncError::Source)?;
+    let stored = OpenFile::open(store, path).await.map_err(ResyncError::Destination)?;
     let (Some((_, length)), Some((stored, stored_length))) = (own, stored) else { return Ok(false) };
     let Ok(Some(index)) = read(first, &layout::index_of(path)).await else { return Ok(false) };
     let is_same = length == stored_length
@@ -250,7 +251,7 @@ pub(super) async fn link_by_index(first: &Io, store: &Io, path: &str) -> Result<
         && is_same(first, store, true, &layout::index_of(path)).await?;
     if is_same {
         let link = Effect::Link { from: path.into(), to: layout::in_copy(layout::TOPICS_NEW, path) };
-        store.call(link).await.map_err(ResyncError::Copy)?;
+        store.call(link).await.map_err(ResyncError::Destination)?;
     }
     Ok(is_same)
 }
@@ -273,18 +274,18 @@ pub(super) async fn link(first: &Io, to: &Io, is_store: bool, path: &str) -> Res
         return Ok(false);
     }
     let link = Effect::Link { from: path.into(), to: layout::in_copy(layout::TOPICS_NEW, path) };
-    to.call(link).await.map(|_| true).map_err(ResyncError::Copy)
+    to.call(link).await.map(|_| true).map_err(ResyncError::Destination)
 }
 
 /// Whether a file has the same bytes in both directories. If so, forces it in a copy on a disk: a person may have
 /// copied it there a moment ago.
 async fn is_same(first: &Io, to: &Io, is_store: bool, path: &str) -> Result<bool, ResyncError> {
-    let one = OpenFile::open(first, path).await.map_err(ResyncError::First)?;
-    let other = OpenFile::open(to, path).await.map_err(ResyncError::Copy)?;
+    let one = OpenFile::open(first, path).await.map_err(ResyncError::Source)?;
+    let other = OpenFile::open(to, path).await.map_err(ResyncError::Destination)?;
     let (Some((one, length)), Some((other, other_length))) = (one, other) else { return Ok(false) };
     let mut position = 0;
     while length == other_length && position < length {
-        let bytes = first.read(one.file, position, to.scaled(READ_BYTES) as u32).await.map_err(ResyncError::First)?;
+        let bytes = first.read(one.file, position, to.scaled(READ_BYTES) as u32).await.map_err(ResyncError::Source)?;
         let read = bytes.len() as u64;
         let is_same = match is_store {
             true => to.compare(other.file, position, bytes).await,
@@ -297,7 +298,7 @@ async fn is_same(first: &Io, to: &Io, is_store: bool, path: &str) -> Result<bool
         position += read;
     }
     if length == other_length && !is_store {
-        to.force(other.file).await.map_err(ResyncError::Copy)?;
+        to.force(other.file).await.map_err(ResyncError::Destination)?;
     }
     Ok(length == other_length)
 }

@@ -104,7 +104,7 @@ impl<C: RunningCopies> DirectoryScrub<'_, C> {
             if !self.counts() || (self.drop_cache(&file.path(&dir)).await && self.is_whole(file, &dir, &id).await) {
                 continue;
             }
-            let target = LogFile::Small(file.clone());
+            let target = LogFile::Metadata(file.clone());
             if self.is_worth_telling(log, &target).await {
                 self.found(log, target);
             }
@@ -136,7 +136,7 @@ impl<C: RunningCopies> DirectoryScrub<'_, C> {
         }
         match (OpenFile::open(&self.io, &target.path(log.dir())).await, target) {
             (Ok(Some(_)), _) => true,
-            (Ok(None), LogFile::Small(file)) => matches!(file, MetadataFile::Toml | MetadataFile::Watermark),
+            (Ok(None), LogFile::Metadata(file)) => matches!(file, MetadataFile::Toml | MetadataFile::Watermark),
             (Ok(None), LogFile::Segment(_)) => !log.is_packing(),
             (Err(error), _) => error.kind != IoErrorKind::TooManyFiles,
         }

@@ -1,7 +1,7 @@
 //! The file `copies.toml`. A directory has it if it is one of several copies, or was one. It says how new the copy is.
 //!
-//! A **run** is a time in which the same copies are answered for. It has a number. Each start begins a new run, and so does a change of
-//! the copies while the broker serves. `copies/choose.rs` says why a start needs these numbers.
+//! A **run** is a time in which the same copies count for `REPLICATED`. It has a number. Each start begins a new run,
+//! and so does a change of the copies while the broker serves. `copies/choose.rs` says why a start needs these numbers.
 
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::LogId;

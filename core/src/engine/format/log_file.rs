@@ -14,7 +14,7 @@ pub(crate) enum MetadataFile {
 /// A file of a log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum LogFile {
-    Small(MetadataFile),
+    Metadata(MetadataFile),
     /// The segment at this offset.
     Segment(u64),
 }

@@ -135,7 +135,7 @@ impl LogHandle {
         if wanted >= log.next() {
             // Space that is reserved in an empty segment stays.
             let active = if log.size.counted > 0 { log.active_on_disk() } else { 0 };
-            return (log.size.closed - log.small_files() + active, log.segments.len());
+            return (log.size.closed - log.metadata_files() + active, log.segments.len());
         }
         let segments = log.segments.partition_point(|segment| segment.base <= wanted).saturating_sub(1);
         (log.segments.iter().take(segments).map(|segment| log.closed_on_disk(segment.end)).sum(), segments)
@@ -236,7 +236,7 @@ impl Log {
     pub(super) fn recount_files(&mut self) {
         let closed = self.segments.iter().rev().skip(1);
         let closed: u64 = closed.map(|segment| self.closed_on_disk(segment.end)).sum();
-        self.size.closed = closed + self.small_files();
+        self.size.closed = closed + self.metadata_files();
         self.recount_active();
     }
 
@@ -254,7 +254,7 @@ impl Log {
         });
     }
 
-    fn small_files(&self) -> u64 {
+    fn metadata_files(&self) -> u64 {
         let blocks = if layout::is_queue(&self.identity.dir) { QUEUE_BLOCKS } else { TOPIC_BLOCKS };
         blocks * self.config.block_bytes
     }

@@ -151,7 +151,7 @@ impl Healing {
             return self.waiting.remove(file).is_some();
         };
         let (end, known) = match &target {
-            LogFile::Small(small) => {
+            LogFile::Metadata(small) => {
                 (Offset(0), partitions.get(key.partition).and_then(|it| it.known_content(key, small)))
             }
             // Healing relies on the tombstones that it sees in other segments.
@@ -171,7 +171,7 @@ impl Healing {
             let healer = FileHealer { io, copies, log: log.clone(), damaged_in };
             let result = match &target {
                 LogFile::Segment(base) => healer.segment(*base..end.0).await,
-                LogFile::Small(small) => healer.small(small, known).await,
+                LogFile::Metadata(file) => healer.metadata_file(file, known).await,
             };
             HealingResult::File(log, target, result)
         }));
@@ -241,7 +241,7 @@ impl Healing {
         }
         for (log, file) in findings.in_logs.into_iter().filter(|(log, _)| !log.is_retired()) {
             let path = file.path(log.dir());
-            if file == LogFile::Small(MetadataFile::Watermark) {
+            if file == LogFile::Metadata(MetadataFile::Watermark) {
                 log.renew_watermark();
                 cx.pump_soon(log.key());
                 report(&cx.io, "HEALED", &path, None, ("from", "memory"));
@@ -312,7 +312,7 @@ impl Healing {
 
     pub(super) fn scrub_files(&mut self, cx: &mut Context, partitions: &Partitions) {
         let copies = self.copies.clone();
-        let logs = partitions.all().flat_map(|it| it.logs().map(move |log| (log.downgrade(), it.small_files(log))));
+        let logs = partitions.all().flat_map(|it| it.logs().map(move |log| (log.downgrade(), it.metadata_files(log))));
         let (logs, config, pace) = (logs.collect(), cx.config.clone(), self.pace.clone());
         let scrub = |io| async move { HealingResult::Scrub(scrub_files(io, copies, config, logs, pace).await) };
         self.scrubbing = Some(self.tasks.spawn(cx, None, scrub));

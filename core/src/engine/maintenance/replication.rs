@@ -244,10 +244,10 @@ impl Replication {
                 let copy = copies.get_mut(id);
                 (copy.state, copy.task) = (CopyState::Whole, None);
             }
-            Some(ReplicationResult::Making(id, Err(ResyncError::Copy(error)))) => {
+            Some(ReplicationResult::Making(id, Err(ResyncError::Destination(error)))) => {
                 self.failed(cx, partitions, id, &error)
             }
-            Some(ReplicationResult::Making(id, Err(ResyncError::First(error)))) => {
+            Some(ReplicationResult::Making(id, Err(ResyncError::Source(error)))) => {
                 self.lose(cx, id, &format!("it can't be made: {error}"))
             }
             Some(ReplicationResult::Run(result)) => self.run_changed(cx, partitions, result),
@@ -350,7 +350,7 @@ impl Replication {
         }
     }
 
-    /// Answers what enough copies have now, and begins a new run if other copies are answered for.
+    /// Answers what enough copies have now, and begins a new run if the member copies have changed.
     pub(crate) fn acknowledge(&mut self, cx: &mut Context, partitions: &mut Partitions) {
         self.wake_if_enough_copies(cx);
         let (mut copies, now) = (self.copies.borrow_mut(), cx.now());
@@ -563,7 +563,7 @@ impl Replication {
         self.abandon_heartbeat();
     }
 
-    /// Whether the copies that are answered for have everything. One that does not answer is given up after
+    /// Whether all member copies have everything. One that does not answer is given up after
     /// `--copy-timeout`.
     pub(crate) fn is_up_to_date(&self) -> bool {
         self.heartbeat.is_none() && self.copies.borrow().are_up_to_date()

@@ -314,7 +314,7 @@ impl Standby {
                 self.unreadable.retain(|path| self.succession.has_file(path));
                 self.round.failure = None;
             }
-            StandbyResult::Mirror(Err(ResyncError::Copy(error))) => {
+            StandbyResult::Mirror(Err(ResyncError::Destination(error))) => {
                 self.mirror = Some(MirrorState { has_disk_failed: true, ..MirrorState::default() });
                 self.round.failure = Some(error.detail);
             }
@@ -328,7 +328,7 @@ impl Standby {
                 self.begin_round(cx)
             }
             StandbyResult::Survey(Err(error))
-            | StandbyResult::Mirror(Err(ResyncError::First(error)))
+            | StandbyResult::Mirror(Err(ResyncError::Source(error)))
             | StandbyResult::Claim(Err(error)) => {
                 self.situation.take_if(|situation| *situation == SurveyResult::Unused);
                 self.round.failure = Some(error.detail);

@@ -253,21 +253,21 @@ pub(super) async fn mirror(
     if found.first().is_none_or(|(copy, _)| *copy != HOME)
         || found.iter().any(|(_, it)| it.is_some_and(|it| it.has_messages()))
     {
-        return Err(ResyncError::Copy(IoError {
+        return Err(ResyncError::Destination(IoError {
             kind: IoErrorKind::Other,
             detail: "a directory could not be read".into(),
         }));
     }
-    set_aside::reuse_topics(&home, succession).await.map_err(ResyncError::Copy)?;
+    set_aside::reuse_topics(&home, succession).await.map_err(ResyncError::Destination)?;
     // The primary of a takeover makes its other copies anew, and must not heal from what it has given up.
     for (copy, _) in found.drain(1..).filter(|(_, it)| it.is_some()) {
-        files::remove_tree(&io.on_copy(copy), layout::TOPICS).await.map_err(ResyncError::Copy)?;
+        files::remove_tree(&io.on_copy(copy), layout::TOPICS).await.map_err(ResyncError::Destination)?;
     }
     let followed = succession.follow(&io.on_copy(store_of(given)), &home, set).await?;
     let mut settings = Vec::new();
     for path in followed.changed.into_iter().filter(|path| *path == layout::log_toml(layout::parent(path))) {
         let file = read_whole(&home, &layout::in_copy(layout::TOPICS_NEW, &path)).await;
-        let file = file.map_err(ResyncError::Copy)?.unwrap_or_default();
+        let file = file.map_err(ResyncError::Destination)?.unwrap_or_default();
         settings.push((path, matches!(TopicToml::parse(&file), Err(FileError::UnknownFormat(_)))));
     }
     Ok(MirrorResult { settings, lost: followed.lost })

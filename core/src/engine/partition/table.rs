@@ -261,7 +261,7 @@ impl Partitions {
         let mut paths: BTreeSet<String> = self.quarantined.keys().map(|name| layout::topic(name)).collect();
         for (partition, log) in self.all().flat_map(|partition| partition.logs().map(move |log| (partition, log))) {
             let dir = String::from(log.dir());
-            paths.extend(partition.small_files(log).iter().map(|file| file.path(&dir)));
+            paths.extend(partition.metadata_files(log).iter().map(|file| file.path(&dir)));
             paths.insert(dir);
         }
         paths

@@ -107,7 +107,7 @@ impl Partition {
     }
 
     /// The small files that one of its logs has.
-    pub(crate) fn small_files(&self, log: &LogHandle) -> Vec<MetadataFile> {
+    pub(crate) fn metadata_files(&self, log: &LogHandle) -> Vec<MetadataFile> {
         let groups = self.groups.by_name().iter().filter(|(_, group)| group.has_file() && log.key().is_of_topic());
         let groups = groups.map(|(name, _)| MetadataFile::Group(name.clone()));
         let producers = log.has_producers_file().then_some(MetadataFile::Producers);

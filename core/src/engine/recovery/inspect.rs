@@ -569,7 +569,8 @@ pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryInspect
         }
     }
     let at_once = io.scaled(READ_AT_ONCE) as usize;
-    let small = side_by_side(io, at_once, names, |io, name| async move { read_small_files(&io, config, &name).await });
+    let small =
+        side_by_side(io, at_once, names, |io, name| async move { read_metadata_files(&io, config, &name).await });
     let mut topics = small.await?;
     choose_what_to_read(&mut topics, config.check_before_ready_bytes);
     note_windows(&mut topics, config);
@@ -597,7 +598,7 @@ pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryInspect
 /// Reads one log again, without its work queues, because its last segment has changed.
 pub(super) async fn again(io: &Io, config: &Config, found: &mut LogInspection) -> Result<(), IoError> {
     let log = LogInspection::new(&found.name, found.group.as_deref(), config.index_stride_bytes);
-    let mut unread = read_small_files_of(io, log).await?;
+    let mut unread = read_metadata_files_of(io, log).await?;
     choose_what_to_read(core::slice::from_mut(&mut unread), config.check_before_ready_bytes);
     let mut redo = Redo::default();
     redo.keep(found.toml.log_id, mem::take(&mut found.pending));
@@ -686,9 +687,9 @@ fn choose_what_to_read(topics: &mut [UnreadLog], bytes_max: u64) {
     }
 }
 
-async fn read_small_files(io: &Io, config: &Config, name: &str) -> Result<UnreadLog, IoError> {
+async fn read_metadata_files(io: &Io, config: &Config, name: &str) -> Result<UnreadLog, IoError> {
     let begun = io.now().monotonic_ns;
-    let mut unread = read_small_files_of(io, LogInspection::new(name, None, config.index_stride_bytes)).await?;
+    let mut unread = read_metadata_files_of(io, LogInspection::new(name, None, config.index_stride_bytes)).await?;
     let dir = layout::queues(&unread.log.dir());
     let entries = if unread.log.has_queues_dir { list_or_nothing(io, &dir).await? } else { Vec::new() };
     for entry in entries {
@@ -697,7 +698,7 @@ async fn read_small_files(io: &Io, config: &Config, name: &str) -> Result<Unread
             unread.log.leftovers.push(path);
         } else if entry.is_dir && layout::is_group_name(&entry.name) {
             let queue = LogInspection::new(name, Some(&entry.name), config.index_stride_bytes);
-            unread.queues.push(read_small_files_of(io, queue).await?);
+            unread.queues.push(read_metadata_files_of(io, queue).await?);
         } else {
             unread.log.unknown.push(path);
         }
@@ -707,7 +708,7 @@ async fn read_small_files(io: &Io, config: &Config, name: &str) -> Result<Unread
 }
 
 /// The same for one log.
-async fn read_small_files_of(io: &Io, mut topic: LogInspection) -> Result<UnreadLog, IoError> {
+async fn read_metadata_files_of(io: &Io, mut topic: LogInspection) -> Result<UnreadLog, IoError> {
     let ended = |log: LogInspection| Ok(UnreadLog { log, segments: None, queues: Vec::new() });
     let dir = topic.dir();
     let entries = io.list(&dir).await?;

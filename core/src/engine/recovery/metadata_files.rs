@@ -18,16 +18,16 @@ impl LogFile {
     /// file.
     pub(crate) fn at(path: &str) -> Option<(&str, LogFile)> {
         let (dir, name) = path.rsplit_once('/')?;
-        let group = layout::parse_group_offset(name).map(|group| LogFile::Small(MetadataFile::Group(group.into())));
+        let group = layout::parse_group_offset(name).map(|group| LogFile::Metadata(MetadataFile::Group(group.into())));
         if let Some(target) = group.or(layout::parse_segment(name).map(LogFile::Segment)) {
             return Some((layout::parent(dir), target));
         }
-        MetadataFile::SINGLE.into_iter().find(|file| file.path(dir) == path).map(|file| (dir, LogFile::Small(file)))
+        MetadataFile::SINGLE.into_iter().find(|file| file.path(dir) == path).map(|file| (dir, LogFile::Metadata(file)))
     }
 
     pub(crate) fn path(&self, dir: &str) -> String {
         match self {
-            LogFile::Small(file) => file.path(dir),
+            LogFile::Metadata(file) => file.path(dir),
             LogFile::Segment(base) => layout::segment(dir, *base),
         }
     }

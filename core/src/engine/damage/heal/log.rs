@@ -84,7 +84,7 @@ pub(super) struct HealPlan<'a> {
     /// The first durable offset that is intact nowhere.
     pub(super) hole: Option<u64>,
     /// Whether a metadata file is damaged, and no current copy has it.
-    lacks_small: bool,
+    lacks_metadata: bool,
     /// The files of groups that have vanished, and that no current copy has. Recovery would take the groups for new.
     pub(super) missing_groups: Vec<String>,
     /// The files of groups that have vanished, and that are fetched from a copy.
@@ -106,7 +106,7 @@ struct NewSegment {
 impl HealPlan<'_> {
     /// Whether the log is intact once the plan is carried out.
     pub(super) fn is_complete(&self) -> bool {
-        self.hole.is_none() && !self.lacks_small && self.missing_groups.is_empty()
+        self.hole.is_none() && !self.lacks_metadata && self.missing_groups.is_empty()
     }
 
     /// The end offset of the last segment that the plan writes, or 0.
@@ -147,7 +147,7 @@ impl<'a> SuspectLog<'a> {
             start_in_copies: 0,
             evidence: slot.map_or(0, |slot| slot.durable).max(self.forced_end),
             hole: None,
-            lacks_small: false,
+            lacks_metadata: false,
             missing_groups: Vec::new(),
             vanished_groups: Vec::new(),
             has_failed: false,
@@ -182,7 +182,7 @@ impl<'a> SuspectLog<'a> {
                 (plan.slot, plan.slot_from) = (Some(Slot { durable, ..*other }), Some(*source));
             }
         }
-        plan.lacks_small = plan.slot.is_none();
+        plan.lacks_metadata = plan.slot.is_none();
         let mut leaders = self.plan_segments(&mut plan, self.check_from).await?;
         if plan.hole.is_some()
             && let Some(base) = self.missing_base(&plan).await
@@ -193,7 +193,7 @@ impl<'a> SuspectLog<'a> {
         if !leaders.is_empty() {
             self.plan_with_leaders(&mut plan, leaders).await?;
         }
-        self.plan_small(&mut plan, current.into_iter().map(|(_, source)| source).collect()).await?;
+        self.plan_metadata(&mut plan, current.into_iter().map(|(_, source)| source).collect()).await?;
         if self.is_takeover {
             self.plan_new_groups(&mut plan).await?;
         }
@@ -339,7 +339,7 @@ impl<'a> SuspectLog<'a> {
         kept
     }
 
-    async fn plan_small(&self, plan: &mut HealPlan<'a>, current: Vec<&'a HealSource>) -> Result<(), StorageError> {
+    async fn plan_metadata(&self, plan: &mut HealPlan<'a>, current: Vec<&'a HealSource>) -> Result<(), StorageError> {
         let SuspectLog { io, history, dir, id, .. } = *self;
         let own = MetadataFile::list(io, dir).await.map_err(StorageError::Halt)?;
         let mut all: BTreeSet<MetadataFile> = own.iter().cloned().chain([MetadataFile::Toml]).collect();
@@ -390,7 +390,7 @@ impl<'a> SuspectLog<'a> {
                 plan.small.push((file, TopicToml::new(id, io.now().wall_ms, Settings::NONE).render().into(), source));
                 continue;
             }
-            plan.lacks_small |= file == MetadataFile::Toml || own.contains(&file);
+            plan.lacks_metadata |= file == MetadataFile::Toml || own.contains(&file);
             if matches!(file, MetadataFile::Group(_)) && !own.contains(&file) {
                 plan.missing_groups.push(file.path(dir));
             }

@@ -224,7 +224,7 @@ impl CopyComparison<'_> {
                 let is_there = MetadataFile::list(&self.primary, dir).await?.contains(&file);
                 Some(match is_optional && !is_there && !self.expected.contains(&path) {
                     true => KeepReason::Differs(path),
-                    false => KeepReason::Lacks(dir.into(), Some(LogFile::Small(file))),
+                    false => KeepReason::Lacks(dir.into(), Some(LogFile::Metadata(file))),
                 })
             }
         })

@@ -132,7 +132,11 @@ impl<C: RunningCopies> FileHealer<C> {
 
     /// Heals a metadata file. Its content comes from the primary's file, from memory (`known`), or else from a copy
     /// that has caught up.
-    pub(crate) async fn small(&self, file: &MetadataFile, known: Option<String>) -> Result<HealResult, StorageError> {
+    pub(crate) async fn metadata_file(
+        &self,
+        file: &MetadataFile,
+        known: Option<String>,
+    ) -> Result<HealResult, StorageError> {
         let FileHealer { io, copies, log, .. } = self;
         let (dir, id, config) = (String::from(log.dir()), log.id(), log.config());
         let path = file.path(&dir);

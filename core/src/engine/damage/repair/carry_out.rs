@@ -76,7 +76,9 @@ async fn change(originals: &PreRepairView, plan: &RepairPlan, marker: &mut Repai
         let dir = layout::parent(&change.path);
         make_dirs(io, dir).await?;
         match &change.content {
-            FileContent::Small(bytes) => files::replace(io, dir, &change.path, Bytes::copy_from_slice(bytes)).await?,
+            FileContent::Metadata(bytes) => {
+                files::replace(io, dir, &change.path, Bytes::copy_from_slice(bytes)).await?
+            }
             FileContent::Nothing => files::remove(io, dir, &change.path).await?,
             FileContent::Segment(segment) => {
                 let tmp = layout::tmp(&change.path);

@@ -37,7 +37,7 @@ impl RecordReader {
             let originals = PreRepairView { io, kept_in: None, created: BTreeSet::new() };
             let is_expected = format_file::read(&originals).await.map_err(|error| error.to_string())?.had_commit_log;
             let found = CommitLog::read(&originals, is_expected, LogId::default()).await;
-            let Some((log, redo)) = found.map_err(RepairError::into_sentence)? else { return Ok(Records::default()) };
+            let Some((log, redo)) = found.map_err(RepairError::into_message)? else { return Ok(Records::default()) };
             let mut lost = log.plan().repair.hurts;
             lost.retain(|hurt| log.has_cost_records(hurt));
             Ok(Records { redo, lost })
@@ -94,7 +94,7 @@ impl CommitLog {
             if !is_expected && log.toml_damage.is_none() && !found.is_empty() {
                 return Ok(None);
             }
-            log.watermark_is_hurt = true;
+            log.is_watermark_damaged = true;
         }
         // No client was told of a record after a torn tail, and a start does not read it.
         let known = segments::evidence(&log, &found);
@@ -163,7 +163,7 @@ impl CommitLog {
         // that came first*).
         plan.rely_on(log);
         plan.remove_misplaced(log);
-        self.plan_small_files(&mut plan, end);
+        self.plan_metadata_files(&mut plan, end);
         for hurt in &mut plan.repair.hurts {
             hurt.topic = None;
             if hurt.lost.start < log.start().min(hurt.lost.end) {
@@ -176,25 +176,25 @@ impl CommitLog {
         plan
     }
 
-    fn plan_small_files(&self, plan: &mut RepairPlan, end: u64) {
+    fn plan_metadata_files(&self, plan: &mut RepairPlan, end: u64) {
         let log = &self.log;
-        if log.watermark_is_hurt {
+        if log.is_watermark_damaged {
             let path = layout::watermark(&log.dir);
             let sequence = log.slots.current().map_or(SEQUENCE_UNFINISHED, |slot| slot.sequence) + 1;
             let slot = Slot { log_id: log.toml.log_id, sequence, start: log.start(), durable: end, clean: false };
             let note =
                 if self.has_lost_its_start() { "nothing shows whether the newest records are missing" } else { "" };
-            plan.hurt_file(&log.name, &path, "watermark-unreadable", note.into());
+            plan.note_damaged_file(&log.name, &path, "watermark-unreadable", note.into());
             plan.write(path, watermark::new_file(&slot));
         }
         if log.toml_damage.is_some() || log.is_new_id {
             let path = layout::log_toml(&log.dir);
-            plan.hurt_file(&log.name, &path, "topic-unreadable", "it is written again".into());
+            plan.note_damaged_file(&log.name, &path, "topic-unreadable", "it is written again".into());
             plan.write(path, log.toml.render().into());
         }
         if self.found.is_empty() && self.has_lost_its_start() {
             plan.repair.hurts.clear();
-            plan.hurt_file(&log.name, &log.dir, MISSING_LOG, "an empty commit log takes its place".into());
+            plan.note_damaged_file(&log.name, &log.dir, MISSING_LOG, "an empty commit log takes its place".into());
         }
     }
 

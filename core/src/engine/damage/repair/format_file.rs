@@ -18,14 +18,14 @@ use alloc::vec::Vec;
 /// `plimsoll.toml` as the repair has found it.
 pub(super) struct FoundFormat {
     text: Vec<u8>,
-    is_hurt: bool,
+    is_damaged: bool,
     has_history: bool,
     /// The directory is known to have had a commit log, so a missing one is damage.
     pub(super) had_commit_log: bool,
 }
 
 pub(super) async fn read(originals: &PreRepairView) -> Result<FoundFormat, IoError> {
-    let (text, is_hurt) = originals.read(layout::FORMAT).await?.unwrap_or_default();
+    let (text, is_damaged) = originals.read(layout::FORMAT).await?.unwrap_or_default();
     // Take the features from the file even if it is damaged, because the frames do not show all of them.
     let corrected = correction::toml(&text).unwrap_or_else(|| text.clone());
     let features = FrameFeatures::listed_in(&corrected);
@@ -46,7 +46,7 @@ pub(super) async fn read(originals: &PreRepairView) -> Result<FoundFormat, IoErr
         has_staged_heal: false,
         features,
     };
-    Ok(FoundFormat { text, is_hurt, has_history, had_commit_log: directory.had_commit_log(&originals.io).await })
+    Ok(FoundFormat { text, is_damaged, has_history, had_commit_log: directory.had_commit_log(&originals.io).await })
 }
 
 impl FoundFormat {
@@ -77,7 +77,7 @@ impl FoundFormat {
     /// Plans to rewrite the file if it is damaged.
     pub(super) fn plan(&self, plan: &mut RepairPlan, has_commit_log: bool) {
         let damage = topic_file::check_data_format(&self.text).err();
-        if damage.is_some() || self.is_hurt {
+        if damage.is_some() || self.is_damaged {
             let note = damage.map(|error| error.to_string()).unwrap_or_default();
             plan.repair.hurts.push(DamagedRange {
                 file: layout::FORMAT.into(),
@@ -94,7 +94,7 @@ impl FoundFormat {
 /// topics that the repair has skipped, whose folders are `unread`, and adds the features of their frames.
 pub(super) async fn add_features(io: &Io, plan: &mut RepairPlan, unread: impl Iterator<Item = &String>) {
     let change = plan.changes.iter_mut().find(|change| change.path == layout::FORMAT);
-    let Some(FileContent::Small(text)) = change.map(|change| &mut change.content) else { return };
+    let Some(FileContent::Metadata(text)) = change.map(|change| &mut change.content) else { return };
     for dir in unread.map(|folder| layout::topic(folder)) {
         let Some(id) = metadata_files::log_id(io, &dir).await else { continue };
         let (mut records, mut offset) = (RecordCursor::open(io, &dir, id).await, 0);

@@ -39,7 +39,7 @@ pub(super) struct FoundLog {
     /// The valid watermark slots that have this log's id.
     pub(super) slots: Watermark,
     /// Whether the watermark file must be written again.
-    pub(super) watermark_is_hurt: bool,
+    pub(super) is_watermark_damaged: bool,
     /// The log's segments, by base offset.
     pub(super) segments: BTreeMap<u64, SegmentSource>,
     /// Segment files that have the name of another segment.
@@ -77,7 +77,7 @@ pub(super) enum RepairError {
 }
 
 impl RepairError {
-    pub(super) fn into_sentence(self) -> String {
+    pub(super) fn into_message(self) -> String {
         match self {
             RepairError::Newer(sentence) => sentence,
             RepairError::Io(error) => error.to_string(),
@@ -102,10 +102,10 @@ pub(super) async fn identify(
     let dir = name.dir();
     let path = layout::log_toml(&dir);
     let text = originals.read(&path).await?;
-    let is_hurt = text.as_ref().is_none_or(|(_, is_hurt)| *is_hurt);
+    let is_damaged = text.as_ref().is_none_or(|(_, is_damaged)| *is_damaged);
     let text = text.map(|(text, _)| text).unwrap_or_default();
     let (toml, mut toml_damage) = match TopicToml::parse(&text) {
-        Ok(toml) => (Some(toml), is_hurt.then(|| String::from("a part of it can't be read"))),
+        Ok(toml) => (Some(toml), is_damaged.then(|| String::from("a part of it can't be read"))),
         // The checksum covers the format number only in a file with features.
         Err(error @ FileError::UnknownFormat(_)) if settings::corrected_with_features(&text).is_none() => {
             return Err(RepairError::Newer(format!(
@@ -115,7 +115,7 @@ pub(super) async fn identify(
         Err(FileError::Damaged(_)) if text.is_empty() => (None, Some("the file is missing or empty".to_string())),
         Err(error) => (settings::corrected(&text), Some(error.to_string())),
     };
-    let (watermark, mut watermark_is_hurt) = originals.read(&layout::watermark(&dir)).await?.unwrap_or_default();
+    let (watermark, mut is_watermark_damaged) = originals.read(&layout::watermark(&dir)).await?.unwrap_or_default();
     let raw = Watermark::read(&watermark);
     let producers = originals.producers(&dir).await?.and_then(|(file, _)| producers::log_id(&file));
     let ids = toml.iter().map(|toml| toml.log_id).chain(raw.log_ids(&text)).chain(producers);
@@ -181,7 +181,7 @@ pub(super) async fn identify(
     };
     let ours = |slot: &Slot| slot.log_id == id && slot.start <= slot.durable;
     let slots = Watermark { running: raw.running.filter(ours), anchored: raw.anchored.filter(ours) };
-    watermark_is_hurt |= slots.current().is_none();
+    is_watermark_damaged |= slots.current().is_none();
     let pending = redo.take(&id);
     Ok(FoundLog {
         name,
@@ -191,7 +191,7 @@ pub(super) async fn identify(
         is_toml_whole,
         shows_pauses,
         slots,
-        watermark_is_hurt,
+        is_watermark_damaged,
         segments,
         misplaced,
         is_new_id,

@@ -60,7 +60,7 @@ impl KafkaCommits {
     pub(super) async fn unrepaired(originals: &PreRepairView, log: FoundLog) -> Result<KafkaCommits, IoError> {
         let (found, mut plan) = (segments::read(originals, &log, &mut |_| {}).await?, RepairPlan::default());
         let end = segments::plan(&mut plan, &log, &found, segments::needed(&log, &found, 0));
-        let is_writable = !log.watermark_is_hurt && plan.repair.hurts.iter().all(|hurt| hurt.lost.is_empty());
+        let is_writable = !log.is_watermark_damaged && plan.repair.hurts.iter().all(|hurt| hurt.lost.is_empty());
         Ok(KafkaCommits { log, end, is_writable })
     }
 
@@ -114,7 +114,7 @@ impl KafkaCommits {
             if commits && batch.count() > 0 {
                 let note =
                     format!("transactional id {id:?} gets its lost commit back, with the offsets that are known");
-                plan.hurt_file(&log.name, &layout::log(&log.dir), "commit-restored", note);
+                plan.note_damaged_file(&log.name, &layout::log(&log.dir), "commit-restored", note);
             }
             batches.extend((batch.count() > 0).then_some(batch));
         }

@@ -154,7 +154,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
     let commit_dir = layout::topic(layout::COMMIT_LOG);
     let is_expected = format.had_commit_log || missing.contains(&commit_dir);
     let new_id = survey::new_id(&io, &options, layout::COMMIT_LOG);
-    let found = CommitLog::read(&originals, is_expected, new_id).await.map_err(RepairError::into_sentence)?;
+    let found = CommitLog::read(&originals, is_expected, new_id).await.map_err(RepairError::into_message)?;
     let (commit_log, redo) = found.unzip();
     // Skip this check when resuming: the interrupted run has passed it, and the files that it kept look damaged.
     if options.topic.is_some()
@@ -198,7 +198,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
     }
     if knows_all_formats {
         let is_partial = options.topic.is_some() || !preview.files.is_empty();
-        survey.partitions(is_in_scope, is_partial).await.map_err(RepairError::into_sentence)?;
+        survey.partitions(is_in_scope, is_partial).await.map_err(RepairError::into_message)?;
     }
     if !would_be_whole(&commit_dir) {
         survey.commit_log();

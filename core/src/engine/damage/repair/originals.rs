@@ -58,17 +58,21 @@ impl PreRepairView {
         {
             // An earlier run kept the file because it must be rewritten. The kept file may not show why: a bad sector
             // of the original reads as zeros there.
-            kept.is_hurt = true;
+            kept.is_damaged = true;
             return Ok(Some(kept));
         }
         if self.created.contains(path) { Ok(None) } else { self.open_now(path.into()).await }
     }
 
     async fn open_now(&self, path: String) -> Result<Option<PreRepairFile>, IoError> {
-        Ok(OpenFile::open(&self.io, &path).await?.map(|(file, length)| PreRepairFile { file, length, is_hurt: false }))
+        Ok(OpenFile::open(&self.io, &path).await?.map(|(file, length)| PreRepairFile {
+            file,
+            length,
+            is_damaged: false,
+        }))
     }
 
-    /// Reads an entire file. The flag is [`PreRepairFile::is_hurt`]: the file must be rewritten. `None` if there is no
+    /// Reads an entire file. The flag is [`PreRepairFile::is_damaged`]: the file must be rewritten. `None` if there is no
     /// such file.
     pub(super) async fn read(&self, path: &str) -> Result<Option<(Vec<u8>, bool)>, IoError> {
         let Some(mut file) = self.open(path).await? else { return Ok(None) };
@@ -80,14 +84,14 @@ impl PreRepairView {
             }
             all.extend_from_slice(&bytes);
         }
-        Ok(Some((all, file.is_hurt)))
+        Ok(Some((all, file.is_damaged)))
     }
 
     /// Reads the `producers` file of the log in `dir` like [`PreRepairView::read`], and corrects one wrong byte if
     /// possible. A corrected file must be rewritten too.
     pub(super) async fn producers(&self, dir: &str) -> Result<Option<(Vec<u8>, bool)>, IoError> {
-        let Some((file, is_hurt)) = self.read(&layout::producers(dir)).await? else { return Ok(None) };
-        Ok(Some(correction::producers(&file).map_or((file, is_hurt), |corrected| (corrected, true))))
+        let Some((file, is_damaged)) = self.read(&layout::producers(dir)).await? else { return Ok(None) };
+        Ok(Some(correction::producers(&file).map_or((file, is_damaged), |corrected| (corrected, true))))
     }
 }
 
@@ -96,7 +100,7 @@ pub(super) struct PreRepairFile {
     file: OpenFile,
     pub(super) length: u64,
     /// The file must be rewritten: a part of it could not be read, or an earlier run has kept it.
-    pub(super) is_hurt: bool,
+    pub(super) is_damaged: bool,
 }
 
 impl PreRepairFile {
@@ -104,7 +108,7 @@ impl PreRepairFile {
     pub(super) async fn read(&mut self, position: u64, length: u64) -> Bytes {
         let end = self.length.min(position.saturating_add(length));
         let (bytes, has_failed) = self.file.read_around_errors(position..end).await;
-        self.is_hurt |= has_failed;
+        self.is_damaged |= has_failed;
         bytes
     }
 }

@@ -88,7 +88,7 @@ impl Survey<'_> {
                 let added = self.add_consumers(&name, &siblings).await?;
                 let note =
                     format!("it was made as another log; it becomes partition {index}, with its messages{added}");
-                self.plan.hurt_file(&name, &layout::log_toml(&name.dir()), FOREIGN_PARTITION, note);
+                self.plan.note_damaged_file(&name, &layout::log_toml(&name.dir()), FOREIGN_PARTITION, note);
                 self.write_toml(topic, index);
             } else if !self.surveyed[&name.topic].is_toml_whole {
                 let mut note = String::from("it gets the settings that the others have");
@@ -151,7 +151,7 @@ impl Survey<'_> {
         );
         let number = log_number(&self.surveyed[&name.topic].toml.log_id);
         self.transactions.new_partitions.insert((topic.name[..].into(), index), number);
-        self.plan.hurt_file(&name, &name.dir(), MISSING_LOG, note);
+        self.plan.note_damaged_file(&name, &name.dir(), MISSING_LOG, note);
         self.plan.repair.hurts.extend(of_files.into_iter().filter(|hurt| !hurt.lost.is_empty()));
         self.write_toml(topic, index);
         Ok(())

@@ -75,12 +75,12 @@ impl RepairPlan {
     }
 
     /// Reports damage that concerns a file or directory in general, without a byte range or lost offsets.
-    pub(super) fn hurt_file(&mut self, name: &LogName, file: &str, reason: &'static str, note: String) {
+    pub(super) fn note_damaged_file(&mut self, name: &LogName, file: &str, reason: &'static str, note: String) {
         self.hurt(name, DamagedRange { file: file.into(), reason, note, ..DamagedRange::default() });
     }
 
     pub(super) fn write(&mut self, path: String, bytes: Vec<u8>) {
-        self.changes.push(FileChange { path, content: FileContent::Small(bytes) });
+        self.changes.push(FileChange { path, content: FileContent::Metadata(bytes) });
     }
 
     /// Plans to write a file, and drops any change that was planned for it before.
@@ -111,7 +111,7 @@ impl RepairPlan {
         for path in &log.misplaced {
             if !self.changes.iter().any(|change| change.path == *path) {
                 let note = "the segment has the name of another one; it gets its own name".into();
-                self.hurt_file(&log.name, path, "misplaced-segment", note);
+                self.note_damaged_file(&log.name, path, "misplaced-segment", note);
                 self.remove(path.clone());
             }
         }
@@ -126,7 +126,7 @@ pub(super) struct FileChange {
 
 /// The new content of a file.
 pub(super) enum FileContent {
-    Small(Vec<u8>),
+    Metadata(Vec<u8>),
     Segment(NewSegment),
     /// The file is removed.
     Nothing,

@@ -244,7 +244,7 @@ async fn read_one(
         found.hurt = Some("misplaced-segment");
     } else if !found.corrected.is_empty() {
         found.hurt = Some(CORRECTED);
-    } else if file.is_hurt {
+    } else if file.is_damaged {
         found.hurt = Some("unreadable-sector");
     }
     Ok(found)
@@ -334,7 +334,7 @@ struct SegmentSurvey<'a> {
 impl SegmentSurvey<'_> {
     fn write_again(&mut self, segment: &SegmentContent, end: u64) {
         let path = &self.log.segments[&segment.base].path;
-        let hurts_before = self.plan.repair.hurts.len();
+        let damage_before = self.plan.repair.hurts.len();
         for gap in &segment.gaps {
             let lost = gap.from..gap.next.unwrap_or(end);
             self.hurt(path.clone(), gap.invalid.as_str(), gap.position..gap.position + gap.bytes, lost);
@@ -347,7 +347,7 @@ impl SegmentSurvey<'_> {
             self.hurt(path.clone(), reason, segment.length..segment.length, segment.end..end);
         }
         if let Some(reason) = segment.hurt
-            && self.plan.repair.hurts.len() == hurts_before
+            && self.plan.repair.hurts.len() == damage_before
         {
             self.hurt(path.clone(), reason, 0..0, end..end);
         }

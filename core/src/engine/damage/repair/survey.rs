@@ -97,10 +97,10 @@ impl Survey<'_> {
         let acknowledged = self.groups(&log, end.max(log.pending.end), written).await?;
         let known = segments::needed(&log, &found, delivered.max(acknowledged));
         let known = known.max(self.transactions.needed(&tracker, end));
-        let (changes_before, hurts_before) = (self.plan.changes.len(), self.plan.repair.hurts.len());
+        let (changes_before, damage_before) = (self.plan.changes.len(), self.plan.repair.hurts.len());
         let end = segments::plan(&mut self.plan, &log, &found, known);
         let is_changed = self.plan.changes.len() > changes_before;
-        let mut lost = self.plan.repair.hurts[hurts_before..].to_vec();
+        let mut lost = self.plan.repair.hurts[damage_before..].to_vec();
         lost.retain(|hurt| !hurt.lost.is_empty());
         self.transactions.add(tracker, &found, end, &lost);
         self.plan.remove_misplaced(&log);
@@ -134,7 +134,7 @@ impl Survey<'_> {
         for name in self.nameless.iter().filter(|_| is_left) {
             let note = "nothing shows which records of the commit log are for this log, so it gets none; the segments of the \
                         commit log are kept with the damaged files, and plimsoll dump shows them";
-            self.plan.hurt_file(name, &name.dir(), "log-id-lost", note.into());
+            self.plan.note_damaged_file(name, &name.dir(), "log-id-lost", note.into());
             own.repair.has_lost_records = true;
         }
         self.plan.repair.hurts.splice(..0, own.repair.hurts);
@@ -193,7 +193,7 @@ impl Survey<'_> {
             }
             if !is_readable && hurts.is_empty() {
                 let note = "a valid frame that is no operation; it is left out".into();
-                self.plan.hurt_file(&log.name, &layout::log(&log.dir), "operation-unreadable", note);
+                self.plan.note_damaged_file(&log.name, &layout::log(&log.dir), "operation-unreadable", note);
             }
             // A lost operation may have given a sequence number to a dead letter. If another dead letter got the same
             // number, it would count as already published, and would be lost.
@@ -254,11 +254,11 @@ impl Survey<'_> {
         for entry in self.originals.list(&layout::groups(&log.dir)).await? {
             let Some(group) = layout::parse_group_offset(&entry.name) else { continue };
             let path = layout::group_offset(&log.dir, group);
-            let (text, is_hurt) = self.originals.read(&path).await?.unwrap_or_default();
+            let (text, has_read_error) = self.originals.read(&path).await?.unwrap_or_default();
             let is_damaged = parse_offset(&text).is_none();
             let in_file = parse_offset(&text).or_else(|| correction::offset(&text));
             if let Some(offset) = in_file.filter(|_| is_damaged) {
-                self.plan.hurt_file(&log.name, &path, "group-unreadable", CORRECTED_NOTE.into());
+                self.plan.note_damaged_file(&log.name, &path, "group-unreadable", CORRECTED_NOTE.into());
                 self.plan.write(path.clone(), encode_offset(offset).into());
             }
             let recorded = self.recorded(log, group, in_file);
@@ -268,13 +268,13 @@ impl Survey<'_> {
             };
             if let (None, Some(offset)) = (in_file, committed) {
                 let note = format!("group {group} continues at offset {offset}, which the commit log has");
-                self.plan.hurt_file(&log.name, &path, "group-unreadable", note);
+                self.plan.note_damaged_file(&log.name, &path, "group-unreadable", note);
                 self.plan.write(path.clone(), encode_offset(offset).into());
             }
             match (committed, self.options.group_offset) {
                 (Some(offset), _) if offset <= end => {
-                    if is_hurt && !is_damaged {
-                        self.plan.hurt_file(&log.name, &path, "unreadable-sector", String::new());
+                    if has_read_error && !is_damaged {
+                        self.plan.note_damaged_file(&log.name, &path, "unreadable-sector", String::new());
                         self.plan.write(path, encode_offset(offset).into());
                     }
                 }
@@ -286,7 +286,7 @@ impl Survey<'_> {
                         "group {group} has acknowledged everything below {offset}, but the log ends at {end}; the \
                          messages in between count as lost; if the group's file is wrong, use --group-offset"
                     );
-                    self.plan.hurt_file(&log.name, &path, "below-group", note);
+                    self.plan.note_damaged_file(&log.name, &path, "below-group", note);
                 }
                 (committed, choice) => {
                     let reason = if committed.is_some() { "below-group" } else { "group-unreadable" };
@@ -314,7 +314,7 @@ impl Survey<'_> {
                             format!("nobody knows what group {group} has acknowledged")
                         }
                     };
-                    self.plan.hurt_file(&log.name, &path, reason, note);
+                    self.plan.note_damaged_file(&log.name, &path, reason, note);
                 }
             }
         }
@@ -332,14 +332,14 @@ impl Survey<'_> {
         let note = format!(
             "the commit log has offset {recorded} for group {group}, but a SEEK may have followed; the offset is not used"
         );
-        self.plan.hurt_file(&log.name, &layout::group_offset(&log.dir, group), "group-doubtful", note);
+        self.plan.note_damaged_file(&log.name, &layout::group_offset(&log.dir, group), "group-doubtful", note);
         None
     }
 
     /// Plans a new watermark file if the old one is damaged, or if the log start offset changes.
     fn watermark(&mut self, log: &FoundLog, start: u64, durable: u64) {
         let path = layout::watermark(&log.dir);
-        if log.watermark_is_hurt {
+        if log.is_watermark_damaged {
             let note = match log.slots.current() {
                 Some(_) => String::new(),
                 None => {
@@ -348,7 +348,7 @@ impl Survey<'_> {
                         .into()
                 }
             };
-            self.plan.hurt_file(&log.name, &path, "watermark-unreadable", note);
+            self.plan.note_damaged_file(&log.name, &path, "watermark-unreadable", note);
         } else if start == log.start() {
             return;
         }
@@ -369,7 +369,7 @@ impl Survey<'_> {
         };
         let note = format!("{reason}; {result}");
         let path = layout::log_toml(&log.dir);
-        self.plan.hurt_file(&log.name, &path, "topic-unreadable", note);
+        self.plan.note_damaged_file(&log.name, &path, "topic-unreadable", note);
         self.plan.write(path, log.toml.render().into());
     }
 
@@ -377,10 +377,10 @@ impl Survey<'_> {
     /// log loses messages.
     async fn producers(&mut self, log: &FoundLog, lost: &[DamagedRange]) -> Result<(), RepairError> {
         let path = layout::producers(&log.dir);
-        let Some((file, is_hurt)) = self.originals.producers(&log.dir).await? else { return Ok(()) };
+        let Some((file, has_read_error)) = self.originals.producers(&log.dir).await? else { return Ok(()) };
         let id = producers::log_id(&file).filter(|id| *id == log.toml.log_id || log.is_new_id);
         let parsed = id.and_then(|id| producers::parse_with_transactions(&file, &id));
-        let is_damaged = parsed.is_none() || is_hurt || log.is_new_id;
+        let is_damaged = parsed.is_none() || has_read_error || log.is_new_id;
         if is_damaged {
             let note = match parsed {
                 Some(_) => "it is written again, nothing is lost",
@@ -389,7 +389,7 @@ impl Survey<'_> {
                      its message is stored again"
                 }
             };
-            self.plan.hurt_file(&log.name, &path, PRODUCERS_UNREADABLE, note.into());
+            self.plan.note_damaged_file(&log.name, &path, PRODUCERS_UNREADABLE, note.into());
         }
         let (mut known, transactions) = parsed.unwrap_or_default();
         let count = known.publishes.len();

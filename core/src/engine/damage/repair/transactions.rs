@@ -360,7 +360,7 @@ impl TransactionSurvey {
                      groups, and nothing shows its outcome",
                     interrupted.id
                 );
-                plan.hurt_file(&name, &layout::log(&name.dir()), UNDECIDED, note);
+                plan.note_damaged_file(&name, &layout::log(&name.dir()), UNDECIDED, note);
                 undecided.insert(*transaction);
             }
         }
@@ -409,7 +409,7 @@ impl SurveyedLog {
                 "transaction {serial} of producer {producer_id} has records within offsets {first} to {last}, and no \
                  marker; {result}"
             );
-            plan.hurt_file(&self.name, &layout::log(&dir), reason, note);
+            plan.note_damaged_file(&self.name, &layout::log(&dir), reason, note);
         }
         for segment in core::mem::take(&mut self.segments) {
             let path = layout::segment(&dir, segment.offsets.start);
