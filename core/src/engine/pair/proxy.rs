@@ -37,14 +37,15 @@ struct ProxiedRequest {
 impl Proxy {
     /// Starts the new requests in `wanted`, and drops those that it no longer lists. `wanted` has all requests whose
     /// responses the standby lacks.
-    pub(super) fn take_in(&mut self, wanted: Vec<(u128, ForwardedRequest)>) {
+    pub(super) fn take_in(&mut self, mut wanted: Vec<(u128, ForwardedRequest)>) {
+        wanted.truncate(REQUESTS_MAX);
         self.requests.retain(|id, running| {
             let is_wanted = wanted.iter().any(|(other, _)| other == id);
             let abandoned = running.connection.filter(|_| !is_wanted);
             self.events.extend(abandoned.map(|connection| Event::Disconnected { connection }));
             is_wanted
         });
-        for (id, request) in wanted.into_iter().take(REQUESTS_MAX) {
+        for (id, request) in wanted {
             if self.is_offered && !self.requests.contains_key(&id) {
                 let running = self.begin(request);
                 self.requests.insert(id, running);
