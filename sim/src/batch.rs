@@ -33,7 +33,7 @@ pub struct SeedResult {
     pub verdict: Verdict,
     /// The hash of all steps.
     pub hash: u128,
-    /// The hash of the second run, if it is another one.
+    /// The hash of the second run, if it differs from `hash`.
     pub differs: Option<u128>,
     /// The number of steps.
     pub steps: u64,
@@ -66,15 +66,15 @@ pub fn explore_seed(seed: u64, preset: Preset, mutant: Option<Mutant>, twice: bo
     SeedResult { seed, verdict, hash, differs, steps, stats }
 }
 
-/// Runs one seed of [`Preset::ONE_DISK`], and records its tape and its trace in words.
+/// Runs one seed of [`Preset::ONE_DISK`], and records its tape and the text of its trace.
 pub fn record_seed(seed: u64, mutant: Option<Mutant>) -> Finished {
     let mut finished = explore::run(Decider::seeded(seed, true), Preset::ONE_DISK, mutant, true).finished;
-    describe(&mut finished, mutant);
+    annotate_tape(&mut finished, mutant);
     finished.tape.comments.insert(1, format!("from seed {seed}"));
     finished
 }
 
-/// Runs one seed of [`Preset::ONE_DISK`] with a leaning, and records its tape.
+/// Runs one seed of [`Preset::ONE_DISK`] with biased random decisions (`leaning`), and records its tape.
 /// No action begins after `steps_max` steps.
 pub fn record_leaning(seed: u64, leaning: &Leaning, mutant: Option<Mutant>, steps_max: u64) -> Finished {
     explore::run_for_steps(Decider::leaning(seed, true, leaning), mutant, steps_max).finished
@@ -83,14 +83,15 @@ pub fn record_leaning(seed: u64, leaning: &Leaning, mutant: Option<Mutant>, step
 /// Runs one seed of a preset, and records its tape.
 pub fn record(seed: u64, preset: Preset, mutant: Option<Mutant>) -> Finished {
     let mut finished = explore::run(Decider::seeded(seed, true), preset, mutant, false).finished;
-    describe(&mut finished, mutant);
+    annotate_tape(&mut finished, mutant);
     finished
 }
 
-/// Runs a tape. The decisions of a `tape 1` are those of an older world, and end up in [`Finished::unmet`].
+/// Replays a tape. With `keep_words`, the trace keeps its text.
+/// The decisions of a tape in the old format (`tape 1`) are ignored, and listed in [`Finished::unmet`].
 pub fn replay(tape: &Tape, mutant: Option<Mutant>, keep_words: bool) -> Finished {
     let mut finished = explore::run(Decider::replaying(tape), Preset::ANY, mutant, keep_words).finished;
-    describe(&mut finished, mutant);
+    annotate_tape(&mut finished, mutant);
     finished
 }
 
@@ -99,48 +100,49 @@ pub fn mutant_of(tape: &Tape) -> Option<Mutant> {
     tape.comments.iter().find_map(|comment| Mutant::named(comment.strip_prefix("mutant ")?))
 }
 
-/// Writes into the tape how its run has ended.
-fn describe(finished: &mut Finished, mutant: Option<Mutant>) {
+/// Adds the mutant and the verdict to the comments of the tape.
+fn annotate_tape(finished: &mut Finished, mutant: Option<Mutant>) {
     let comments = &mut finished.tape.comments;
     comments.extend(mutant.map(|mutant| format!("mutant {}", mutant.name())));
     comments.push(format!("{} after step {}", finished.verdict.promise(), finished.steps));
     comments.push(finished.verdict.words().replace('\n', " "));
 }
 
-/// Doesn't print the panics of the core: the run reports them as findings, with their place. Other panics are bugs of the
-/// simulator and are printed as usual.
+/// Installs a panic hook that doesn't print the panics of the core: the run reports them in its verdict, with file and
+/// line. Other panics are bugs of the simulator and are printed as usual.
 pub fn silence_panics() {
-    let before = panic::take_hook();
+    let previous_hook = panic::take_hook();
     panic::set_hook(Box::new(move |info| {
         if !panics::note(info) {
-            before(info);
+            previous_hook(info);
         }
     }));
 }
 
-/// Runs a batch and gives each result to `each`, in the order of the seeds. The batch ends early when `each` returns `false`.
+/// Runs a batch and gives each result to `each`, in the order of the seeds.
+/// The batch ends early when `each` returns `false`.
 pub fn run(batch: &Batch, each: &mut (dyn FnMut(SeedResult) -> bool + Send)) {
     in_order(batch, &|seed| run_seed(seed, batch.mutant, batch.twice), each);
 }
 
-/// Like [`run`], but calls `one` for each seed.
-pub fn in_order<T: Send>(batch: &Batch, one: &(dyn Fn(u64) -> T + Sync), each: &mut (dyn FnMut(T) -> bool + Send)) {
+/// Like [`run`], but `run_one` computes the result of each seed.
+pub fn in_order<T: Send>(batch: &Batch, run_one: &(dyn Fn(u64) -> T + Sync), each: &mut (dyn FnMut(T) -> bool + Send)) {
     // Some seeds take a hundred times as long as others, so each thread takes one seed at a time.
     let next = AtomicU64::new(0);
     let stop = AtomicBool::new(false);
-    let done: Mutex<Shown<'_, T>> = Mutex::new(Shown { at: 0, waiting: Default::default(), each });
+    let results = Mutex::new(ReorderBuffer { next_index: 0, waiting: Default::default(), each });
     thread::scope(|scope| {
         for _ in 0..batch.threads.max(1) {
             scope.spawn(|| {
                 while !stop.load(Ordering::Relaxed) {
-                    let at = next.fetch_add(1, Ordering::Relaxed);
-                    if at >= batch.count {
+                    let index = next.fetch_add(1, Ordering::Relaxed);
+                    if index >= batch.count {
                         break;
                     }
-                    let result = one(batch.first.wrapping_add(at));
-                    let mut shown = done.lock().expect("no thread panics while it holds the results");
-                    shown.waiting.insert(at, result);
-                    if !shown.show_due() {
+                    let result = run_one(batch.first.wrapping_add(index));
+                    let mut buffer = results.lock().expect("no thread panics while it holds the results");
+                    buffer.waiting.insert(index, result);
+                    if !buffer.deliver_ready() {
                         stop.store(true, Ordering::Relaxed);
                     }
                 }
@@ -149,19 +151,21 @@ pub fn in_order<T: Send>(batch: &Batch, one: &(dyn Fn(u64) -> T + Sync), each: &
     });
 }
 
-struct Shown<'a, T> {
-    at: u64,
+/// Holds each result until those of all earlier seeds have been passed to `each`.
+struct ReorderBuffer<'a, T> {
+    next_index: u64,
     waiting: std::collections::BTreeMap<u64, T>,
     each: &'a mut (dyn FnMut(T) -> bool + Send),
 }
 
-impl<T> Shown<'_, T> {
-    fn show_due(&mut self) -> bool {
-        while let Some(result) = self.waiting.remove(&self.at) {
-            self.at += 1;
+impl<T> ReorderBuffer<'_, T> {
+    /// Passes the results that are next in order to `each`. Returns `false` if `each` ends the batch.
+    fn deliver_ready(&mut self) -> bool {
+        while let Some(result) = self.waiting.remove(&self.next_index) {
+            self.next_index += 1;
             if !(self.each)(result) {
                 // Ignore the results that other threads still deliver.
-                self.at = u64::MAX;
+                self.next_index = u64::MAX;
                 return false;
             }
         }

@@ -15,20 +15,20 @@ use std::os::unix::fs::FileTypeExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Begins the address of a Unix socket. Its path follows.
+/// The prefix of a Unix socket's address, as in `unix:/path`.
 pub(super) const UNIX: &str = "unix:";
 
 /// Something that clients can connect to.
 pub(super) enum Listener {
     Tcp(TcpListener, SocketAddr),
-    /// The file is removed when this is dropped.
+    /// The socket file is removed when the listener is dropped.
     Unix(UnixListener, PathBuf),
 }
 
 /// A client that has connected.
 pub(super) struct NewClient {
     pub(super) socket: Socket,
-    /// Its address, for people.
+    /// The client's address for display: `ip:port`, or `uid=<uid>:<pid>` on a Unix socket.
     pub(super) peer: String,
     pub(super) identity: Identity,
 }
@@ -45,28 +45,30 @@ impl Listener {
         Ok(Listener::Tcp(listener, address))
     }
 
-    /// Listens on a socket in a directory. The path of the directory may be longer than that of a socket can be.
-    pub(super) fn bind_in(directory: &OwnedFd, shown: &Path, name: &str) -> io::Result<Listener> {
-        let short = format!("/proc/self/fd/{}/{name}", directory.as_raw_fd());
-        Listener::bind_unix(Path::new(&short), &shown.join(name))
+    /// Listens on the Unix socket `name` in `directory`. It binds through `/proc/self/fd`, so `directory_path` may
+    /// exceed the length limit of a socket address.
+    pub(super) fn bind_in(directory: &OwnedFd, directory_path: &Path, name: &str) -> io::Result<Listener> {
+        let bind_path = format!("/proc/self/fd/{}/{name}", directory.as_raw_fd());
+        Listener::bind_unix(Path::new(&bind_path), &directory_path.join(name))
     }
 
-    fn bind_unix(path: &Path, shown: &Path) -> io::Result<Listener> {
-        let is_left_over = || {
-            // A broker that was killed leaves its socket. Nobody answers there.
+    /// Binds to `path`, and replaces a stale socket there. `real_path` names the same file, for display and removal.
+    fn bind_unix(path: &Path, real_path: &Path) -> io::Result<Listener> {
+        let is_stale = || {
+            // A broker that was killed leaves its socket file behind, which refuses connections.
             let is_socket = fs::symlink_metadata(path).is_ok_and(|found| found.file_type().is_socket());
-            let answers = std::os::unix::net::UnixStream::connect(path).err().map(|error| error.kind());
-            is_socket && answers == Some(ErrorKind::ConnectionRefused)
+            let connect_error = std::os::unix::net::UnixStream::connect(path).err().map(|error| error.kind());
+            is_socket && connect_error == Some(ErrorKind::ConnectionRefused)
         };
         let listener = match UnixListener::bind(path) {
-            Err(error) if error.kind() == ErrorKind::AddrInUse && is_left_over() => {
+            Err(error) if error.kind() == ErrorKind::AddrInUse && is_stale() => {
                 fs::remove_file(path)?;
                 UnixListener::bind(path)?
             }
             bound => bound?,
         };
-        // The working directory does not change, but the descriptor of a directory ends before this is dropped.
-        Ok(Listener::Unix(listener, std::path::absolute(shown)?))
+        // `path` may go through a directory's descriptor, which is closed before the listener is dropped.
+        Ok(Listener::Unix(listener, std::path::absolute(real_path)?))
     }
 
     /// Whether only programs of this machine can connect.
@@ -97,7 +99,7 @@ impl Listener {
             }
             Listener::Unix(listener, _) => {
                 let (stream, _) = listener.accept()?;
-                let (peer, identity) = behind(&stream);
+                let (peer, identity) = identify_peer(&stream);
                 Ok(NewClient { socket: Socket::Unix(stream), peer, identity })
             }
         }
@@ -118,8 +120,8 @@ pub(super) fn resolve(address: &str) -> io::Result<SocketAddr> {
     resolved.next().ok_or_else(|| unusable("no such host".to_owned()))
 }
 
-/// The address and the identity of a client on a Unix socket, which the kernel tells.
-fn behind(stream: &UnixStream) -> (String, Identity) {
+/// The display address and the identity of a client on a Unix socket, from its peer credentials.
+fn identify_peer(stream: &UnixStream) -> (String, Identity) {
     // A client outside our PID namespace has the pid 0. Root of another container is not the operator.
     let Some(client) = peer_credentials(stream).filter(|client| client.pid != 0) else {
         return ("uid=unknown:0".to_owned(), Identity::Unknown);
@@ -129,7 +131,7 @@ fn behind(stream: &UnixStream) -> (String, Identity) {
     (format!("uid={}:{}", client.uid, client.pid), identity)
 }
 
-/// Not by rustix, which reads the pid into a type that must not be 0.
+/// Reads `SO_PEERCRED` with libc, because rustix stores the pid in a non-zero type, and the pid can be 0.
 fn peer_credentials(stream: &UnixStream) -> Option<libc::ucred> {
     let mut client = libc::ucred { pid: 0, uid: 0, gid: 0 };
     let mut length = size_of_val(&client) as libc::socklen_t;
@@ -147,7 +149,7 @@ fn peer_credentials(stream: &UnixStream) -> Option<libc::ucred> {
 }
 
 impl std::fmt::Display for Listener {
-    /// As clients name it.
+    /// Writes the address that clients connect to: `ip:port` or `unix:/path`.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Listener::Tcp(_, address) => write!(f, "{address}"),
@@ -166,7 +168,7 @@ impl AsFd for Listener {
 }
 
 impl Listener {
-    /// Lets the event loop know when clients wait.
+    /// Registers the listener with the event loop, which then wakes when a connection can be accepted.
     pub(super) fn register(&mut self, registry: &Registry, token: Token) -> io::Result<()> {
         match self {
             Listener::Tcp(listener, _) => listener.register(registry, token, Interest::READABLE),

@@ -1,30 +1,31 @@
 //! Counts work, so that no client waits long because of what another one asks for (P13).
 //!
-//! The broker shares its time in turns. A turn ends after [`TURN`], and whoever has work left goes to the end of a list:
-//! a client with more requests, or a task that reads many messages. One call of [`Broker::handle`] ends after [`EVENT`],
-//! even if work is left. So the event loop can receive from other clients in between.
+//! The broker schedules round-robin, in time slices called turns. A turn ends after [`TURN`] units of work. A client
+//! with more requests, or a task with more messages to read, then goes to the back of the queue. One call of
+//! [`Broker::handle`] starts no more turns after [`EVENT`] units, even if work is left. So the event loop can receive
+//! from other clients in between.
 //!
 //! Work is counted and not timed, because the core reads no clock (P17). One unit is roughly 50 ns.
 //!
 //! [`Broker::handle`]: crate::engine::broker::Broker::handle
 
-/// The work of one turn.
+/// The budget of one turn, in units of work.
 pub(crate) const TURN: u64 = 2048;
-/// The work of one call of `Broker::handle`. The turn that reaches it is finished.
+/// The budget of one call of `Broker::handle`. A turn that has begun may run past it.
 const EVENT: u64 = 4 * TURN;
 
-/// The work of a request, besides the following.
+/// The fixed cost of a request. The costs below are added to it.
 pub(crate) const REQUEST: u64 = 8;
-/// The work of looking at one topic for a list.
+/// The cost of visiting one topic or partition, or of a similar step, such as handling one committed offset.
 pub(crate) const TOPIC: u64 = 16;
-/// The work of measuring one topic for METRICS, besides that.
+/// The cost of collecting one topic's metrics for `METRICS`, in addition to [`TOPIC`].
 pub(crate) const MEASURES: u64 = 96;
-/// The work of looking at one message that was delivered and is not confirmed.
+/// The cost of visiting one small entry in memory, such as an unacknowledged message, a group member or an ACL.
 pub(crate) const PENDING: u64 = 1;
-/// The work of looking at one frame.
+/// The cost of visiting one frame.
 pub(crate) const FRAME: u64 = 1;
 
-/// The work of reading or copying this many bytes.
+/// The cost of reading or copying this many bytes.
 pub(crate) fn bytes(count: usize) -> u64 {
     count as u64 / 64
 }
@@ -54,7 +55,7 @@ impl Meter {
         self.done >= self.turn_end
     }
 
-    /// Lets no turn run in this event.
+    /// Uses up the budget of the current event, so that no more turns start in it.
     pub(crate) fn end_event(&mut self) {
         self.done = EVENT;
     }

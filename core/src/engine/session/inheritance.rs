@@ -1,5 +1,6 @@
-//! A standby that takes over passes its clients on to the broker that follows it in the process. Otherwise they would
-//! lose both brokers at once. Some of Kafka's then forget the standby, and wait for the machine that is lost.
+//! At a takeover, the standby hands its client connections to the new broker in the same process. Otherwise the
+//! clients would lose their connections to both brokers at once. Some Kafka clients then forget the standby's address,
+//! and wait for the failed primary.
 
 use super::Sessions;
 use super::connection::Session;
@@ -11,10 +12,10 @@ use alloc::collections::BTreeMap;
 use alloc::rc::Rc;
 use alloc::vec::Vec;
 
-/// Clients with their sign-in, and with the requests that have not begun.
+/// The sessions that a standby hands over, with their authentication state and the requests that have not started.
 pub struct InheritedClients {
     sessions: BTreeMap<ConnectionId, Box<Session>>,
-    /// With the users as whom they have signed in.
+    /// The standby's configuration, which has the users that these sessions were authenticated against.
     config: Rc<Config>,
 }
 
@@ -26,11 +27,12 @@ impl InheritedClients {
 }
 
 impl Sessions {
-    /// Whether a standby has to wait before it can pass all its clients on.
+    /// Whether any session is running a script. Such a session can't be handed over, so a standby delays its stop.
     pub(crate) fn have_scripts(&self) -> bool {
         self.by_id.values().any(|session| session.has_scripts())
     }
 
+    /// Removes all sessions, and returns those that are open and have no request in progress or unsent reply.
     pub(crate) fn bequeath(&mut self, cx: &Context) -> InheritedClients {
         let mut sessions = BTreeMap::new();
         for id in Vec::from_iter(self.by_id.values().map(|session| session.caller.connection())) {
@@ -39,13 +41,14 @@ impl Sessions {
         InheritedClients { sessions, config: cx.config.clone() }
     }
 
+    /// Adopts the standby's sessions, and sets their timers in this broker.
     pub(crate) fn inherit(&mut self, cx: &mut Context, InheritedClients { sessions, config }: InheritedClients) {
         for (id, mut session) in sessions {
             session.move_to(cx);
             session.arm(cx);
             self.by_id.insert(id, session);
         }
-        // The file of users was read again meanwhile.
+        // The users file has been reloaded since the standby read it, so apply any changes to these sessions.
         self.reconfigure(cx, config.users.as_ref());
     }
 }

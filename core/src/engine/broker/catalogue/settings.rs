@@ -1,7 +1,8 @@
 //! The settings of a topic with several partitions.
 //!
-//! The partitions follow partition 0 at once, and store their copies afterwards. A repair relies on those copies. So
-//! they are written again when a full disk has room, and by the next start if a crash comes between.
+//! Once partition 0 has stored new settings, the other partitions apply them in memory at once, and each writes its own
+//! copy of them afterwards. A repair relies on those copies. So a write that fails on a full disk is retried when space
+//! is freed, and one that a crash prevents is done at the next start.
 
 use super::{Catalogue, logs_at_once};
 use crate::engine::context::Context;
@@ -11,7 +12,8 @@ use crate::engine::partition::{Partition, Partitions};
 use alloc::string::String;
 
 impl Catalogue {
-    /// The partition in this folder has stored other settings. If they are those of a topic, its partitions follow.
+    /// The partition in `folder` has stored new settings. If its topic has several partitions, applies the settings to
+    /// all of them, and queues the writes of their copies.
     pub(in crate::engine::broker) fn settings_changed(
         &mut self,
         cx: &mut Context,
@@ -24,7 +26,8 @@ impl Catalogue {
         }
     }
 
-    /// Lets the next partition store its copy of the settings. Returns false if none can begin.
+    /// Starts the write of the next queued partition's copy of the settings, or skips the partition if it was deleted.
+    /// Returns false if the queue is empty, or the limit of concurrent writes is reached.
     pub(super) fn copy_next(&mut self, cx: &mut Context, partitions: &mut Partitions) -> bool {
         if self.copying >= logs_at_once(cx) {
             return false;
@@ -37,22 +40,23 @@ impl Catalogue {
         true
     }
 
-    /// [`Partition::store_copy_of_settings`] has ended.
+    /// Handles the completion of [`Partition::store_copy_of_settings`]. `is_stored` is false if the disk was full.
     pub(in crate::engine::broker) fn settings_copied(&mut self, id: PartitionId, is_stored: bool) {
         self.copying -= 1;
         if !is_stored {
-            // The others would find no room either.
+            // The queued writes would fail too, so defer them all until space is freed.
             self.to_copy_with_room.append(&mut self.to_copy);
             self.to_copy_with_room.insert(id);
         }
     }
 
-    /// The copies of settings that have found no room are tried again.
+    /// Requeues the writes of settings that were deferred because the disk was full.
     pub(in crate::engine::broker) fn space_freed(&mut self) {
         self.to_copy.append(&mut self.to_copy_with_room);
     }
 
-    /// [`Partition::store_settings`] has ended.
+    /// Handles the completion of [`Partition::store_settings`], which is a step either of adding partitions to a topic
+    /// or of changing its dead-letter logs.
     pub(in crate::engine::broker) fn settings_stored(
         &mut self,
         cx: &mut Context,
