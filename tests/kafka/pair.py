@@ -170,6 +170,7 @@ def test_admin() -> None:
     """Java sends many of these requests to any broker."""
     pair = Pair()
     client = Client(pair, "orders", commands()["franz-go"], pair.primary.address)
+    until("there is a group", lambda: client.consumed)
     # A group without a commit is gone after a switch-over, until its member has joined again.
     until("the group has a commit",
           lambda: any(it > 0 for it in committed(pair.primary.port, "orders", "orders", 2).values()))
