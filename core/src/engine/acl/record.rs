@@ -1,5 +1,5 @@
-//! The messages of the log [`KAFKA_ACCESS`](crate::engine::format::layout::KAFKA_ACCESS). Keys and values are words of text, and a null
-//! value removes its key.
+//! The messages of the log [`KAFKA_ACCESS`](crate::engine::format::layout::KAFKA_ACCESS). Keys and values are words of
+//! text, and a null value removes its key.
 //!
 //! | key | value |
 //! |---|---|

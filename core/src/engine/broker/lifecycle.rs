@@ -403,8 +403,8 @@ impl Broker {
     }
 }
 
-/// For [`DirectoryOrigin::next_repair`]. A repair by another user can leave a folder that the broker may never read, so a
-/// lasting error stands for the name. A passing one must not, because another name ends all memberships (P23).
+/// For [`DirectoryOrigin::next_repair`]. A repair by another user can leave a folder that the broker may never read, so
+/// a lasting error stands for the name. A passing one must not, because another name ends all memberships (P23).
 async fn next_repair(io: &Io) -> String {
     const RETRIES: usize = 3;
     for _ in 0..RETRIES {

@@ -108,7 +108,7 @@ impl Listing {
                     add_segments(scrub, &status);
                     list.add_topic(cx, partition, status);
                 }
-                cx.io.spend(names.len() as u64 * meter::MEASURES);
+                cx.io.spend(names.len() as u64 * meter::TOPIC_METRICS);
                 Reply::Metrics(list.take())
             }
             ListingContent::Scrub(scrub) => {

@@ -245,7 +245,7 @@ impl Broker {
 
     /// The clients of a standby that has ended with a decision.
     pub fn bequeath_clients(&mut self) -> InheritedClients {
-        self.sessions.bequeath(&self.cx)
+        self.sessions.take_for_successor(&self.cx)
     }
 
     /// Goes on with the clients of the standby before it. Call this before the first event.

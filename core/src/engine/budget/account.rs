@@ -1,5 +1,5 @@
-//! Accounts of what many owners use together, of memory or of disk space. Each owner has a [`Reservation`]. It leaves the account
-//! when it is dropped, so no owner can forget to.
+//! Accounts of what many owners use together, of memory or of disk space. Each owner has a [`Reservation`]. It leaves
+//! the account when it is dropped, so no owner can forget to.
 
 use alloc::rc::Rc;
 use core::cell::Cell;

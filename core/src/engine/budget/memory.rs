@@ -1,15 +1,16 @@
 //! The budget for memory, `--memory` (P13). It covers everything that clients can make grow.
 //!
-//! Whoever owns such memory has a [`Reservation`] of one of these accounts. Each account has a limit of its own. So a client that
-//! fills one of them does not stop what the others are for:
+//! Whoever owns such memory has a [`Reservation`] of one of these accounts. Each account has a limit of its own. So a
+//! client that fills one of them does not stop what the others are for:
 //!
-//! - [`MemoryCategory::State`] has half: topics, segments, groups, delivered messages of work queues, and remembered publishes.
-//!   At the limit, silent producers are forgotten, and what would add to it is refused unless `reserve.rs` has room.
-//! - [`MemoryCategory::Clients`] has a quarter: requests that have not arrived completely, and replies that were not taken.
-//!   Large ones take turns (`permits.rs`). At the limit, the client that uses the most is disconnected.
+//! - [`MemoryCategory::State`] has half: topics, segments, groups, delivered messages of work queues, and remembered
+//!   publishes. At the limit, silent producers are forgotten, and what would add to it is refused unless `reserve.rs`
+//!   has room.
+//! - [`MemoryCategory::Clients`] has a quarter: requests that have not arrived completely, and replies that were not
+//!   taken. Large ones take turns (`permits.rs`). At the limit, the client that uses the most is disconnected.
 //! - [`MemoryCategory::Messages`] has a quarter: messages that wait to be written. At the limit, publishes are refused.
-//! - [`MemoryCategory::Caches`] has what the others leave: the newest messages, indexes, and unpacked batches. At the limit, they
-//!   are emptied.
+//! - [`MemoryCategory::Caches`] has what the others leave: the newest messages, indexes, and unpacked batches. At the
+//!   limit, they are emptied.
 //!
 //! `broker/budget.rs` has what is done at a limit.
 

@@ -1,7 +1,8 @@
 //! Makes requests take turns that need much more memory than their own size (P13). If all of them ran at once, they
 //! would use up the share of the clients, and some would be disconnected.
 //!
-//! Each [`PermitLane`] has one permit, which is granted in the order of the requests. Its holder never waits for a client.
+//! Each [`PermitLane`] has one permit, which is granted in the order of the requests. Its holder never waits for a
+//! client.
 
 use crate::engine::effect::{ConnectionId, EffectId};
 use crate::engine::units::Instant;

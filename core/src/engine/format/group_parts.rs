@@ -220,7 +220,8 @@ mod tests {
     proptest! {
         #[test]
         fn roots_and_parts_come_back_and_are_no_commits(group: String, slot in 0..2usize, index: u32) {
-            for root in [MembersRoot::NoMembers, MembersRoot::Inline, MembersRoot::Parts { slot }, MembersRoot::Unstored { wait_ms: 9 }] {
+            let (parts, unstored) = (MembersRoot::Parts { slot }, MembersRoot::Unstored { wait_ms: 9 });
+            for root in [MembersRoot::NoMembers, MembersRoot::Inline, parts, unstored] {
                 let (key, mut batch) = (PartKey { slot, index }, Batch::default());
                 root.push_to(&mut batch, &group, b"text");
                 key.push_to(&mut batch, &group, b"text");

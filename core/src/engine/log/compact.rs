@@ -9,8 +9,8 @@
 //! - A pass [settles](super::pack) every frame of a transaction below its end, so the log can forget these aborts.
 //! - A tombstone, which is a message with a null value, goes in a later pass than the messages that it has replaced. Crash story: the
 //!   tombstone was removed, and the power failed before the older segment was rewritten. The deleted value was back.
-//! - The pass that has removed the older values gives the tombstone a [`TombstoneStamp`] in its segment. Its age counts from
-//!   then, also across restarts.
+//! - The pass that has removed the older values gives the tombstone a [`TombstoneStamp`] in its segment. Its age counts
+//!   from then, also across restarts.
 //! - A replaced value stays if the log would grow without it, because retention by size could then remove live keys.
 //!   But it [must go](CompactionKeys::must_remove) if its key has a tombstone, which would otherwise go first.
 //! - Messages without a key stay. So do those that work queues act on: a retry is older than its offset says, and a scheduled message

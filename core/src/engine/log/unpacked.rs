@@ -1,8 +1,8 @@
 //! The cache of compressed and of large plain batches, for all topics together. Without it, a consumer that takes one
 //! message at a time would read, verify and unpack a whole batch for each.
 //!
-//! A batch is cut into [`UnpackedPiece`]s with their own allocations. So a reader walks over few messages to find its own, and
-//! its reply keeps only those alive. The cache has *windows*: consecutive pieces of one batch.
+//! A batch is cut into [`UnpackedPiece`]s with their own allocations. So a reader walks over few messages to find its
+//! own, and its reply keeps only those alive. The cache has *windows*: consecutive pieces of one batch.
 //!
 //! A queue reads its partitions in turn, and their batches may not all fit. If the least recently used one were
 //! dropped, every read would miss. So a window is only halved, and keeps what its last reader needs next. The order

@@ -1,8 +1,8 @@
 //! Operations: what sessions and partitions exchange.
 //!
-//! A session turns a request on the wire into one or more operations. Each has an id, its [`OperationId`], and exactly one
-//! result. Whoever runs an operation either returns that result or leaves it in the [`Outbox`] later. The session puts
-//! the results in order.
+//! A session turns a request on the wire into one or more operations. Each has an id, its [`OperationId`], and exactly
+//! one result. Whoever runs an operation either returns that result or leaves it in the [`Outbox`] later. The session
+//! puts the results in order.
 
 mod caller;
 mod consumer;

@@ -33,7 +33,7 @@ impl Sessions {
     }
 
     /// Removes all sessions, and returns those that are open and have no request in progress or unsent reply.
-    pub(crate) fn bequeath(&mut self, cx: &Context) -> InheritedClients {
+    pub(crate) fn take_for_successor(&mut self, cx: &Context) -> InheritedClients {
         let mut sessions = BTreeMap::new();
         for id in Vec::from_iter(self.by_id.values().map(|session| session.caller.connection())) {
             sessions.extend(self.by_id.remove(&id).filter(|session| session.is_between_requests()).map(|it| (id, it)));

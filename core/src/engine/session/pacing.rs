@@ -15,8 +15,8 @@ const SMALL_REPLY_BYTES: u64 = 8 << 10;
 /// A larger one always does.
 const LARGE_REPLY_BYTES: u64 = 128 << 10;
 
-/// A session has this from the first [`MemoryNeed`] of a script until none of its scripts can go on. So a permit is never
-/// held across a wait.
+/// A session has this from the first [`MemoryNeed`] of a script until none of its scripts can go on. So a permit is
+/// never held across a wait.
 pub(super) struct Pacing {
     memory: Memory,
     connection: ConnectionId,

@@ -66,7 +66,7 @@ pub(super) struct Catalogue {
     to_copy: BTreeSet<PartitionId>,
     copying: usize,
     /// Those that have to do it when space is freed.
-    to_copy_with_room: BTreeSet<PartitionId>,
+    settings_awaiting_space: BTreeSet<PartitionId>,
     deleting: BTreeMap<String, Deletion>,
     /// The partitions in which a work queue is being deleted.
     deleting_queues: BTreeSet<PartitionId>,
@@ -101,7 +101,7 @@ impl Catalogue {
             dead_letter_changes: Vec::new(),
             to_copy: BTreeSet::new(),
             copying: 0,
-            to_copy_with_room: BTreeSet::new(),
+            settings_awaiting_space: BTreeSet::new(),
             deleting: BTreeMap::new(),
             deleting_queues: BTreeSet::new(),
             tasks: Tasks::new(TaskOwner::Catalogue),

@@ -658,7 +658,8 @@ impl DirectoryHealer {
                 && !self.is_being_deleted(source, dir).await
                 && (self.mode != HealMode::Start || !source.may_tear_transactions(history, dir).await)
                 // A work queue may belong to another topic of the same name.
-                && metadata_files::topic_of_queue(&self.io, &own_dir).await.zip(topic).is_none_or(|(own, other)| own == other)
+                && (metadata_files::topic_of_queue(&self.io, &own_dir).await.zip(topic))
+                    .is_none_or(|(own, other)| own == other)
             {
                 return Some(id);
             }

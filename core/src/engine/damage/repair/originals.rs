@@ -72,8 +72,8 @@ impl PreRepairView {
         }))
     }
 
-    /// Reads an entire file. The flag is [`PreRepairFile::is_damaged`]: the file must be rewritten. `None` if there is no
-    /// such file.
+    /// Reads an entire file. The flag is [`PreRepairFile::is_damaged`]: the file must be rewritten. `None` if there is
+    /// no such file.
     pub(super) async fn read(&self, path: &str) -> Result<Option<(Vec<u8>, bool)>, IoError> {
         let Some(mut file) = self.open(path).await? else { return Ok(None) };
         let mut all = Vec::new();

@@ -73,7 +73,8 @@ impl DiskState {
         error.kind == IoErrorKind::NoSpace && (self.has_ballast() || self.is_removing_ballast.get())
     }
 
-    /// Whether a step that has failed can find room in another attempt. It began at this count of [`DiskState::releases`].
+    /// Whether a step that has failed can find room in another attempt. It began at this count of
+    /// [`DiskState::releases`].
     pub(crate) fn helps_retry(&self, error: &IoError, releases_before: u64) -> bool {
         let has_missed_space = self.is_probing() || self.releases() != releases_before;
         self.can_release(error) || (error.kind == IoErrorKind::NoSpace && has_missed_space)

@@ -64,8 +64,8 @@ pub(super) struct Delivery {
     pub(super) size: u32,
 }
 
-/// What a CLAIM adds to [`LeaseState::Reading`]. Its lease begins at once, because the message was delivered before: whoever
-/// has processed it must be able to confirm it during the read.
+/// What a CLAIM adds to [`LeaseState::Reading`]. Its lease begins at once, because the message was delivered before:
+/// whoever has processed it must be able to confirm it during the read.
 #[derive(Clone, PartialEq, Eq, Debug)]
 struct Claimed {
     until: Instant,
@@ -555,7 +555,8 @@ impl LeaseTable {
     /// Whether the message is still being read for this operation. One that is claimed can be confirmed meanwhile, or lose
     /// its lease.
     pub(super) fn is_read_by(&self, offset: Offset, operation: OperationId) -> bool {
-        matches!(self.pending.get(&offset), Some(Pending { state: LeaseState::Reading { by, .. }, .. }) if *by == operation)
+        let state = self.pending.get(&offset).map(|pending| &pending.state);
+        matches!(state, Some(LeaseState::Reading { by, .. }) if *by == operation)
     }
 
     /// The message was read, and goes to its consumer. If it has no lease yet, it gets one of `lease_ms`.
@@ -804,7 +805,10 @@ impl LeaseTable {
         now: Instant,
         deliveries_max: Option<u64>,
     ) {
-        let is_being_read = |offset: &Offset| matches!(self.pending[offset].state, LeaseState::Reading { by, claim: None, .. } if by.connection == connection);
+        let is_being_read = |offset: &Offset| match self.pending[offset].state {
+            LeaseState::Reading { by, claim: None, .. } => by.connection == connection,
+            _ => false,
+        };
         for offset in self.owned.get(consumer).into_iter().flatten().copied().filter(is_being_read).collect::<Vec<_>>()
         {
             self.put_back(offset, Instant::ZERO, |_| true);
