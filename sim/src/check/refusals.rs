@@ -134,7 +134,8 @@ fn may_need_leader_lease(history: &History, disks: Disks<'_>, sent: &Sent, opera
             Operation::Log(log, LogOp::Read { from, .. }) => from > history.logs[log].durable_end(sent.moment),
             Operation::Log(_, LogOp::GetCommitted { .. }) => sent.call.requires_stable,
             Operation::Log(_, LogOp::Publish { batch, .. }) => {
-                history.batches[batch].follows.is_some() || history.batches[batch].transaction.is_some()
+                let batch = &history.batches[batch];
+                batch.follows.is_some() || batch.reuses_sequence || batch.transaction.is_some()
             }
             _ => false,
         }
