@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -200,6 +201,8 @@ func shareSessions() {
 	s.epoch = opening
 	s.fetchNothing("opens again", nil)
 	s.close("closes", span(1, 1, accept))
+	// Kafka can miss the released jobs in a fetch that comes at once.
+	time.Sleep(time.Second)
 	s = newShareSession("b", id)
 	s.fetch("+after a session was closed", nil)
 	s.connection.Close()
