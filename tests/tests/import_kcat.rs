@@ -6,7 +6,7 @@ use plimsoll_client::{Client, Delivered, Options};
 use plimsoll_tests::broker::Broker;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 use std::{fs, thread};
 use tempfile::TempDir;
 
@@ -188,6 +188,25 @@ fn the_rest_of_an_interrupted_import_brings_back_no_key_that_was_erased_meanwhil
     shop.change(0..0, &[1]);
     shop.import("", &dump_of("k0=1 k1=1 k0=2 k1=2 k2=2", 1000));
     assert_eq!(shop.state(), "k0=2 k2=2");
+}
+
+#[test]
+fn the_rest_of_an_interrupted_import_brings_back_no_key_whose_tombstone_was_purged() {
+    let just_now_ms = UNIX_EPOCH.elapsed().unwrap().as_millis() as i64 - 1000;
+    for time_ms in [1000, just_now_ms] {
+        let shop = Shop::new("--compact yes");
+        shop.import("", &dump_of("erased=1", time_ms));
+        let tombstone = json!({"key": "erased", "value": "", "nulls": {"value": true}});
+        shop.import("", format!("{tombstone}\n").as_bytes());
+        assert_eq!(shop.run("pub @shop --key live 1", b"").0, 0);
+        assert_eq!(shop.run("topic purge shop 2", b"").0, 0);
+        let dump = dump_of("erased=1 erased=2 new=2", time_ms);
+        let (_, _, summary) = shop.run("import @shop", &dump);
+        assert!(summary.contains("may have been deleted since: 2 (--overwrite stores them)"), "{summary}");
+        assert_eq!(shop.state(), "live=1 new=2");
+        shop.import("--overwrite", &dump);
+        assert_eq!(shop.state(), "erased=2 live=1 new=2");
+    }
 }
 
 #[test]

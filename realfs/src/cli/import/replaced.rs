@@ -27,7 +27,7 @@ pub(super) struct CompactedKeys {
     sequences: HashMap<u64, u32>,
     /// For each log that lines have come from: its highest offset of which the topic has an import.
     last_imported: HashMap<u64, Option<u64>>,
-    /// The keys that an earlier import has left with a value, and that somebody has erased since.
+    /// The keys that an earlier import has left with a value, and that somebody may have erased since.
     erased: HashSet<[u64; 2]>,
     /// The logs whose offsets have stood for other messages before, because their topic was created again. This
     /// shows in the topic, and keeps an old dump out. The ledger shows the same for a new dump, and lets that in.
@@ -83,7 +83,11 @@ impl CompactedKeys {
         let Some(last) = self.keys.get(&self.hash(key)).copied() else {
             return match own {
                 Some((partition, status)) => self.may_be_deleted(reader, partition, status, line),
-                None => Ok(self.erased.contains(&self.hash(key)) && !self.is_young(line.sent_ms)),
+                None => {
+                    // Retention and a purge remove tombstones of any age.
+                    let tombstone_may_be_gone = logs.iter().any(|log| log.start > 0) || !self.is_young(line.sent_ms);
+                    Ok(self.erased.contains(&self.hash(key)) && tombstone_may_be_gone)
+                }
             };
         };
         Ok(match (last.id.and_then(|id| Origin::of(origin.log, id)), own) {
@@ -111,9 +115,8 @@ impl CompactedKeys {
         let Some(key) = compaction_key(&line.content) else { return Ok(()) };
         self.scan_once(reader, logs)?;
         let hash = self.hash(key);
-        // Retention and a purge remove keys too.
-        let is_only_compacted = logs.iter().all(|log| log.start == 0);
-        if is_only_compacted && !line.content.nulls.value && !self.keys.contains_key(&hash) {
+        // Retention and a purge remove keys too, but nothing tells those from erased ones.
+        if !line.content.nulls.value && !self.keys.contains_key(&hash) {
             self.erased.insert(hash);
         } else {
             self.erased.remove(&hash);
