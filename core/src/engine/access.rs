@@ -4,9 +4,9 @@
 
 use crate::engine::format::names;
 use crate::engine::format::percent;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::scram::{Seed, Verifier};
 use crate::engine::secret::Secret;
-use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -164,9 +164,9 @@ pub fn is_user_name(name: &str) -> bool {
 /// All users, by name.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Users {
-    by_name: BTreeMap<String, Arc<User>>,
+    by_name: OrderedMap<String, Arc<User>>,
     /// For those who can sign in with SCRAM. [`User`] is closed (decision 21).
-    verifiers: BTreeMap<String, Arc<Verifier>>,
+    verifiers: OrderedMap<String, Arc<Verifier>>,
 }
 
 impl Users {

@@ -27,6 +27,7 @@ mod log;
 mod maintenance;
 pub mod metric;
 mod operation;
+mod ordered;
 pub mod pair;
 mod partition;
 pub mod queue_settings;

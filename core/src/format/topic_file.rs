@@ -36,6 +36,7 @@ impl TopicToml {
     pub fn render(&self) -> String {
         let TopicToml { log_id, created_ms, settings, paused, begins, name, queue } = self.clone();
         let new = engine::TopicToml::new(log_id, created_ms, settings.into());
+        let paused = paused.into_iter().collect();
         engine::TopicToml { paused, begins, name, queue: queue.into(), ..new }.render()
     }
 
@@ -50,6 +51,7 @@ impl TopicToml {
         // Callers take a folder with this setting for partition 0.
         settings.set(Setting::Partitions, toml.partitions_if_first());
         let engine::TopicToml { log_id, created_ms, paused, begins, name, queue, .. } = toml;
+        let paused = paused.into_iter().collect();
         Ok(TopicToml { log_id, created_ms, settings, paused, begins, name, queue: queue.into() })
     }
 }

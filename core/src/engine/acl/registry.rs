@@ -4,7 +4,7 @@ use super::{AccessChange, ProvisionedUser};
 use crate::engine::acl::record::AccessRecord;
 use crate::engine::budget::account::Reservation;
 use crate::engine::budget::memory::{Memory, MemoryCategory};
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::{OrderedMap, sort_by_key};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -18,7 +18,7 @@ const USER_BYTES: usize = 2048;
 /// The users that have an ACL or a credential. A clone shares them.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct UserRegistry {
-    users: BTreeMap<Arc<str>, Arc<ProvisionedUser>>,
+    users: OrderedMap<Arc<str>, Arc<ProvisionedUser>>,
     /// The sum of the hashes of all entries, so it does not depend on the order of the changes.
     digest: u128,
     entries: usize,
@@ -77,7 +77,7 @@ impl UserRegistry {
             AccessChange::SetCredential { credential, .. } => {
                 let replaced = take_credential(credential.algorithm);
                 user.credentials.push(credential.clone());
-                user.credentials.sort_by_key(|credential| credential.algorithm);
+                sort_by_key(&mut user.credentials, |credential| credential.algorithm);
                 (replaced, true)
             }
             AccessChange::AddAcl(acl) => (None, user.add(acl)),

@@ -2,8 +2,8 @@
 
 use super::{Acl, AclOperation, CLUSTER, Pattern, Permission, Resource, Rule, WILDCARD};
 use crate::engine::access::address_of;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::scram::{Algorithm, Credential};
-use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -44,7 +44,7 @@ impl RequiredOperations {
 }
 
 /// The sorted rules for each name.
-type RulesByName = BTreeMap<Arc<str>, Vec<Rule>>;
+type RulesByName = OrderedMap<Arc<str>, Vec<Rule>>;
 
 /// See the module.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -52,13 +52,13 @@ pub(crate) struct ProvisionedUser {
     pub(crate) name: Arc<str>,
     /// At most one for each algorithm.
     pub(crate) credentials: Vec<Credential>,
-    rules: BTreeMap<(Resource, Pattern), RulesByName>,
+    rules: OrderedMap<(Resource, Pattern), RulesByName>,
 }
 
 impl ProvisionedUser {
     /// It may do nothing, and can't sign in.
     pub(crate) fn new(name: Arc<str>) -> ProvisionedUser {
-        ProvisionedUser { name, credentials: Vec::new(), rules: BTreeMap::new() }
+        ProvisionedUser { name, credentials: Vec::new(), rules: OrderedMap::new() }
     }
 
     pub(super) fn is_empty(&self) -> bool {

@@ -3,6 +3,7 @@
 use crate::engine::config::Config;
 use crate::engine::kafka_configs::table::{self, ConfigValues};
 use crate::engine::kafka_configs::{BrokerDefaults, TopicConfig};
+use crate::engine::ordered::sort_by_key;
 use crate::engine::settings::{Origin, Setting};
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -49,7 +50,7 @@ pub(crate) fn broker_configs(config: &Config) -> Vec<BrokerConfig> {
         let origin = if value == default { Origin::Default } else { Origin::Broker };
         all.push(BrokerConfig { name, values, value, origin });
     }
-    all.sort_by_key(|config| config.name);
+    sort_by_key(&mut all, |config| config.name);
     all
 }
 

@@ -17,10 +17,10 @@ use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::Salt;
 use crate::engine::format::group_record::GroupRecord;
 use crate::engine::metric::Measured;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::queue_settings::QueueSettings;
 use crate::engine::scram::Challenge;
 use alloc::boxed::Box;
-use alloc::collections::BTreeSet;
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -233,7 +233,7 @@ pub(crate) enum Reply {
     /// `CONSUMER …` lines.
     Consumers(Vec<ConsumerStatus>),
     Reassigned(Vec<u64>),
-    Holding(Rc<BTreeSet<u64>>),
+    Holding(Rc<OrderedSet<u64>>),
     Member {
         was_listed: bool,
     },
@@ -255,7 +255,7 @@ pub(crate) enum Reply {
     },
     GroupReport(Box<GroupReport>),
     Commits(Box<GroupCommits>),
-    Subscribed(BTreeSet<Arc<str>>),
+    Subscribed(OrderedSet<Arc<str>>),
     GroupRecord(Box<GroupRecord>),
     ShareSession(SessionView),
     QueueProgress(Vec<Option<QueueProgress>>),

@@ -7,13 +7,13 @@ use crate::engine::effect::ConnectionId;
 use crate::engine::error::KafkaError;
 use crate::engine::maintenance::replication::Replication;
 use crate::engine::operation::{BlockReason, HandlerResult, Operation, Outcome, Wait, WakeCondition};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::partition::Partitions;
 use crate::engine::session::Sessions;
-use alloc::collections::BTreeMap;
 
 /// What each connection has published since it last waited for the store. Empty while the store keeps up.
 #[derive(Default)]
-pub(super) struct PublishedBytes(BTreeMap<ConnectionId, u64>);
+pub(super) struct PublishedBytes(OrderedMap<ConnectionId, u64>);
 
 impl PublishedBytes {
     pub(super) fn disconnected(&mut self, connection: ConnectionId) {

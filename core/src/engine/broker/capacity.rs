@@ -15,8 +15,8 @@ use crate::engine::log::LogHandle;
 use crate::engine::log::admit::Admission;
 use crate::engine::log::capacity::{self, OverTotal};
 use crate::engine::operation::{HandlerResult, Outcome, WakeCondition};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::partition::Partitions;
-use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 /// Handles a publish into this log that would exceed the total capacity: it waits until enough messages are removed, or
@@ -83,7 +83,7 @@ pub(super) fn can_make_room(partitions: &Partitions, over: &OverTotal) -> bool {
 fn choose_oldest(partitions: &Partitions, over: &OverTotal) -> Result<Vec<(LogHandle, usize)>, RequestError> {
     let bytes = over.bytes_too_many().ok_or_else(|| over.refusal())?;
     // For each topic: the oldest segment that would remain, and its size. Sorted by age.
-    let mut fronts = BTreeMap::new();
+    let mut fronts = OrderedMap::new();
     let front = |log: &LogHandle, at: usize| {
         let segment = log.droppable(at)?;
         Some(((segment.newest_ms, log.key(), at), (segment.bytes, log.clone())))

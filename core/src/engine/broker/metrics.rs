@@ -521,7 +521,7 @@ fn by_word(refused: &[u64]) -> Vec<(&'static str, u64)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use alloc::collections::BTreeSet;
+    use crate::engine::ordered::OrderedSet;
     use alloc::format;
 
     /// P13: a reply has a limited size, and says how much it leaves out.
@@ -537,7 +537,7 @@ mod tests {
     /// Prometheus's conventions, and one name for one metric.
     #[test]
     fn names_say_what_a_metric_is() {
-        let mut names = BTreeSet::new();
+        let mut names = OrderedSet::new();
         for scope in SCOPES {
             for Metric { name, kind, help } in (scope.metrics)() {
                 assert!(names.insert(format!("{}_{name}", scope.name)), "{name} is there twice");

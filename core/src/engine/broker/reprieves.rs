@@ -19,9 +19,9 @@ use crate::engine::io::LogKey;
 use crate::engine::log::LogHandle;
 use crate::engine::log::admit::frame_bytes;
 use crate::engine::operation::WakeCondition;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::partition::{Partition, Partitions};
 use crate::engine::units::Instant;
-use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 /// Time for two reprieves, and less than P22 allows.
@@ -112,7 +112,7 @@ fn bytes_for(partitions: &Partitions, log: &LogHandle, parked: &ParkedOperation)
 
 /// Begins the removals after which these needs fit into the capacities of their topics.
 fn ask_for_own_room(cx: &mut Context, needs: &[SpaceDemand<'_>]) {
-    let mut sums: BTreeMap<LogKey, (&LogHandle, u64)> = BTreeMap::new();
+    let mut sums: OrderedMap<LogKey, (&LogHandle, u64)> = OrderedMap::new();
     for need in needs.iter().filter(|need| !need.is_over_total) {
         // A larger one will be refused.
         if need.log.capacity_bytes().is_some_and(|capacity| need.bytes <= capacity) {
@@ -127,7 +127,7 @@ fn ask_for_own_room(cx: &mut Context, needs: &[SpaceDemand<'_>]) {
 
 /// Does the same for the capacity of all topics. Nothing is removed for needs that would not fit anyway.
 fn ask_for_total_room(cx: &mut Context, partitions: &Partitions, needs: &[SpaceDemand<'_>]) {
-    let mut sums: BTreeMap<LogKey, u64> = BTreeMap::new();
+    let mut sums: OrderedMap<LogKey, u64> = OrderedMap::new();
     let mut growth = 0;
     // Each entry is for one more need.
     let mut shortages = Vec::new();

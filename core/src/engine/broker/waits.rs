@@ -5,15 +5,16 @@ use crate::engine::api::{OperationId, Request};
 use crate::engine::context::Context;
 use crate::engine::context::timers::Timer;
 use crate::engine::operation::{Operation, Waiters, WakeCondition};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::partition::Partitions;
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 /// See the module.
 #[derive(Default)]
 pub(super) struct Waits {
-    parked: BTreeMap<OperationId, ParkedOperation>,
+    parked: OrderedMap<OperationId, ParkedOperation>,
     /// For the causes that belong to no partition.
     waiters: Waiters,
 }

@@ -3,7 +3,7 @@
 //! The disk does not say who has built which state. So nobody is charged for the share, and each user is charged for
 //! what it adds beyond it. An object counts with its largest size, so work that repeats is charged once.
 
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::OrderedMap;
 use alloc::string::{String, ToString};
 use core::fmt::Arguments;
 
@@ -24,7 +24,7 @@ pub(crate) struct StateGrowth<'a> {
 /// See the module.
 #[derive(Debug, Default)]
 pub(super) struct MemoryReserve {
-    by_user: BTreeMap<String, Charges>,
+    by_user: OrderedMap<String, Charges>,
     bytes: u64,
 }
 
@@ -32,7 +32,7 @@ pub(super) struct MemoryReserve {
 struct Charges {
     bytes: u64,
     /// The largest size that each object was allowed to reach.
-    peaks: BTreeMap<String, u64>,
+    peaks: OrderedMap<String, u64>,
 }
 
 impl MemoryReserve {

@@ -18,9 +18,9 @@ use crate::engine::log::admit::{Admission, frame_bytes};
 use crate::engine::log::capacity::OverTotal;
 use crate::engine::log::storage::Ack;
 use crate::engine::operation::{Consumer, Operation, Outcome, ReplyAt, WakeCondition};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::partition::{Confirmation, Partitions};
 use crate::engine::units::Offset;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 
 /// A record takes no more than this of the frames that came before the parts. The logs force the rest themselves.
@@ -56,7 +56,7 @@ struct LogDemand {
 #[derive(Default)]
 struct TransactionPlan<'a> {
     parts: Vec<CheckedPart<'a>>,
-    needs: BTreeMap<LogKey, LogDemand>,
+    needs: OrderedMap<LogKey, LogDemand>,
     /// The most bytes of its record.
     bytes: u64,
 }
@@ -195,7 +195,7 @@ impl<'a> TransactionPlan<'a> {
         op: &Operation,
         transaction: &'a Transaction,
     ) -> Result<TransactionPlan<'a>, NotBegun> {
-        let (mut plan, mut confirmed, mut acked) = (TransactionPlan::default(), BTreeSet::new(), BTreeMap::new());
+        let (mut plan, mut confirmed, mut acked) = (TransactionPlan::default(), OrderedSet::new(), OrderedMap::new());
         for (index, request) in transaction.parts.iter().enumerate() {
             let refused = |error| NotBegun::Refused(transaction.refusal(index, error));
             let partition = partitions.find(request.topic().unwrap_or_default()).map_err(refused)?;

@@ -28,8 +28,8 @@ use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::names;
 use crate::engine::io::{Io, LogKey, PartitionId, StartProgress, StorageError};
 use crate::engine::operation::{Operation, Outbox, ReplyAt};
+use crate::engine::ordered::OrderedSet;
 use crate::engine::units::Instant;
-use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -80,9 +80,9 @@ pub(crate) struct Context {
     /// Earlier ones. The next one is last.
     notices: Vec<Notice>,
     /// Logs that may have effects to emit.
-    to_pump: BTreeSet<LogKey>,
+    to_pump: OrderedSet<LogKey>,
     /// Partitions whose groups or work queues may have changed.
-    to_recount: BTreeSet<PartitionId>,
+    to_recount: OrderedSet<PartitionId>,
     phase: Phase,
     phase_began: Instant,
     /// Why the broker has halted, until the backend is told.
@@ -118,8 +118,8 @@ impl Context {
             outbox: Outbox::default(),
             new_notices: Vec::new(),
             notices: Vec::new(),
-            to_pump: BTreeSet::new(),
-            to_recount: BTreeSet::new(),
+            to_pump: OrderedSet::new(),
+            to_recount: OrderedSet::new(),
             phase: Phase::New,
             phase_began: Instant(0),
             halt: None,

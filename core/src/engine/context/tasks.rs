@@ -6,13 +6,13 @@ use crate::engine::budget::account::InUse;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::io::{EffectOwner, Io, Task, TaskId, TaskOwner, poll};
+use crate::engine::ordered::OrderedMap;
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
 
 /// Tasks that end with a `T`.
 pub(crate) struct Tasks<T> {
     home: TaskOwner,
-    running: BTreeMap<TaskId, SpawnedTask<T>>,
+    running: OrderedMap<TaskId, SpawnedTask<T>>,
 }
 
 struct SpawnedTask<T> {
@@ -32,7 +32,7 @@ enum TaskState<T> {
 impl<T: 'static> Tasks<T> {
     /// `home` tells the broker whom to pass the completions of these tasks.
     pub(crate) fn new(home: TaskOwner) -> Tasks<T> {
-        Tasks { home, running: BTreeMap::new() }
+        Tasks { home, running: OrderedMap::new() }
     }
 
     /// Starts a task, and runs it up to its first effect. So nothing comes between the caller's checks and that effect.

@@ -3,8 +3,8 @@
 use crate::engine::api::OperationId;
 use crate::engine::effect::ConnectionId;
 use crate::engine::io::{LogKey, PartitionId};
+use crate::engine::ordered::OrderedSet;
 use crate::engine::units::Instant;
-use alloc::collections::BTreeSet;
 
 /// What to do when the time has come.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -65,7 +65,7 @@ pub(crate) enum Timer {
 
 /// All timers, sorted by their time.
 #[derive(Default)]
-pub(crate) struct Timers(BTreeSet<(Instant, Timer)>);
+pub(crate) struct Timers(OrderedSet<(Instant, Timer)>);
 
 impl Timers {
     pub(crate) fn set(&mut self, at: Instant, timer: Timer) {

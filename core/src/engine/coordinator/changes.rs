@@ -1,7 +1,7 @@
 //! Which members and topics of a group differ from those that are stored.
 
 use crate::engine::api::AssignedPartitions;
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -9,7 +9,7 @@ use siphasher::sip::SipHasher24;
 
 /// The ids of the members that have joined, changed or left. The default stands for all.
 #[derive(Default)]
-pub(super) struct MemberChanges(Option<BTreeSet<String>>);
+pub(super) struct MemberChanges(Option<OrderedSet<String>>);
 
 impl MemberChanges {
     /// `members`: how many the group has. No more ids are kept, so the memory of the members covers them (P13).
@@ -21,14 +21,14 @@ impl MemberChanges {
     }
 
     /// The caller stores these members. `None`: all.
-    pub(super) fn take(&mut self) -> Option<BTreeSet<String>> {
-        self.0.replace(BTreeSet::new())
+    pub(super) fn take(&mut self) -> Option<OrderedSet<String>> {
+        self.0.replace(OrderedSet::new())
     }
 }
 
 /// For each topic of a classic group, a hash of the assigned partitions that are stored.
 #[derive(Default)]
-pub(super) struct StoredTopics(BTreeMap<Arc<str>, u64>);
+pub(super) struct StoredTopics(OrderedMap<Arc<str>, u64>);
 
 impl StoredTopics {
     /// The caller stores these. Returns the topics that have changed, and the names of those that are gone.

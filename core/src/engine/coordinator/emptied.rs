@@ -6,8 +6,8 @@ use crate::engine::budget::account::Reservation;
 use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::context::Context;
 use crate::engine::group_type::GroupType;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::units::Instant;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::sync::Arc;
 
@@ -19,8 +19,8 @@ const BYTES_MAX: u64 = 4 << 20;
 
 /// See the module.
 pub(super) struct EmptyGroups {
-    groups: BTreeMap<Arc<str>, EmptyGroup>,
-    by_deadline: BTreeSet<(Instant, Arc<str>)>,
+    groups: OrderedMap<Arc<str>, EmptyGroup>,
+    by_deadline: OrderedSet<(Instant, Arc<str>)>,
     memory: Reservation,
 }
 
@@ -35,8 +35,8 @@ pub(super) struct EmptyGroup {
 impl EmptyGroups {
     pub(super) fn new(cx: &Context) -> EmptyGroups {
         EmptyGroups {
-            groups: BTreeMap::new(),
-            by_deadline: BTreeSet::new(),
+            groups: OrderedMap::new(),
+            by_deadline: OrderedSet::new(),
             memory: cx.memory.part(MemoryCategory::State),
         }
     }

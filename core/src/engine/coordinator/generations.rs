@@ -26,9 +26,10 @@ use crate::engine::format::message::Batch;
 use crate::engine::log::LogHandle;
 use crate::engine::log::storage::DiskState;
 use crate::engine::operation::{Operation, WakeCondition};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::partition::Partitions;
 use crate::engine::units::{Instant, Offset};
-use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -41,14 +42,14 @@ const SLOW_MS: u64 = 2_000;
 pub(super) struct Generations {
     pub(super) lineage: u64,
     /// The groups that have members, or messages of members.
-    entries: BTreeMap<Arc<str>, GroupGeneration>,
+    entries: OrderedMap<Arc<str>, GroupGeneration>,
     last_version: u64,
     /// The groups whose last version is not appended.
-    due: BTreeSet<Arc<str>>,
+    due: OrderedSet<Arc<str>>,
     /// Those with work that needs a disk with room: unused parts, or members that are not stored.
-    postponed: BTreeSet<Arc<str>>,
+    postponed: OrderedSet<Arc<str>>,
     /// Step 4, with the end of each wait.
-    held: BTreeMap<Arc<str>, Instant>,
+    held: OrderedMap<Arc<str>, Instant>,
     /// The last group that began a write of several parts. Such writes take turns, so that a start has only one
     /// incomplete text in memory (P13).
     long_write: Option<Arc<str>>,
@@ -100,11 +101,11 @@ impl Generations {
     pub(super) fn new(cx: &Context) -> Generations {
         Generations {
             lineage: 0,
-            entries: BTreeMap::new(),
+            entries: OrderedMap::new(),
             last_version: 0,
-            due: BTreeSet::new(),
-            postponed: BTreeSet::new(),
-            held: BTreeMap::new(),
+            due: OrderedSet::new(),
+            postponed: OrderedSet::new(),
+            held: OrderedMap::new(),
             long_write: None,
             in_flight: VecDeque::new(),
             in_flight_bytes: 0,
@@ -200,7 +201,7 @@ impl Generations {
     /// Ends step 4 for the groups whose time is over.
     pub(super) fn release_held(&mut self, cx: &Context) {
         cx.io.spend(self.held.len() as u64 * meter::PENDING);
-        for (name, _) in Vec::from_iter(self.held.extract_if(.., |_, until| *until <= cx.now())) {
+        for (name, _) in Vec::from_iter(self.held.extract_if(|_, until| *until <= cx.now())) {
             self.changed(cx, &name, false);
         }
     }
@@ -428,7 +429,7 @@ impl Generations {
     }
 }
 
-fn set_listed(list: &mut BTreeSet<Arc<str>>, name: &Arc<str>, is_listed: bool) {
+fn set_listed(list: &mut OrderedSet<Arc<str>>, name: &Arc<str>, is_listed: bool) {
     if is_listed {
         list.insert(name.clone());
     } else {

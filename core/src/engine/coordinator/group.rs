@@ -23,9 +23,9 @@ use crate::engine::format::group_members::{StoredGeneration, StoredMember};
 use crate::engine::format::group_parts::Text;
 use crate::engine::log::create::new_log_id;
 use crate::engine::operation::Operation;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -51,11 +51,11 @@ pub(super) struct Group {
     kind: String,
     protocol: String,
     leader: String,
-    members: BTreeMap<String, Member>,
+    members: OrderedMap<String, Member>,
     /// The size of the last assignments. It counts during a rebalance too, so that the next ones find room.
     assignment_bytes: usize,
     /// The ids that were given to clients which have not joined with them yet, each with the end of its session.
-    expected: BTreeMap<String, Instant>,
+    expected: OrderedMap<String, Instant>,
     /// See [`Group::take_change`].
     has_changed: bool,
     changes: MemberChanges,
@@ -259,7 +259,7 @@ impl Group {
     pub(super) fn render_changes(&mut self, lineage: u64, topics: &AssignedPartitions) -> Option<Text> {
         let ids = self.changes.take()?;
         let stored = self.to_stored(ids.iter().filter_map(|id| self.members.get_key_value(id)));
-        let mut edited: BTreeMap<Edits, Vec<usize>> = BTreeMap::new();
+        let mut edited: OrderedMap<Edits, Vec<usize>> = OrderedMap::new();
         for (position, (id, member)) in self.members.iter_mut().enumerate() {
             let edits = core::mem::take(&mut member.edits);
             if !edits.as_bytes().is_empty() && !ids.contains(id) {
@@ -300,7 +300,7 @@ impl Group {
     /// Call [`Group::begin_sessions`] when it is served.
     pub(super) fn restore(stored: StoredGeneration) -> Group {
         let StoredGeneration { number, began_ms, kind, protocol, leader, .. } = stored;
-        let mut members = BTreeMap::new();
+        let mut members = OrderedMap::new();
         for member in stored.members {
             let StoredMember { id, host, assignment, replaced, .. } = member;
             let join = JoinGroup {
@@ -521,10 +521,10 @@ impl Group {
         let first =
             self.members.values().next().expect("somebody has joined").join.protocols.iter().map(|(name, _)| name);
         let common = first.filter(|name| self.members.values().all(|member| member.metadata(name).is_some()));
-        let mut votes: BTreeMap<&String, usize> = common.map(|name| (name, 0)).collect();
+        let mut votes: OrderedMap<&String, usize> = common.map(|name| (name, 0)).collect();
         for member in self.members.values() {
             let best = member.join.protocols.iter().map(|(name, _)| name).find(|name| votes.contains_key(name));
-            votes.entry(best.expect("it was let in with one that the others know")).and_modify(|count| *count += 1);
+            *votes.entry(best.expect("it was let in with one that the others know")).or_default() += 1;
         }
         votes.into_iter().max_by_key(|(_, count)| *count).expect("somebody has voted").0.clone()
     }
@@ -578,7 +578,7 @@ impl Group {
     fn assign(&mut self, assignments: &[(String, Bytes)]) {
         let count = self.members.len();
         let of_members = assignments.iter().filter(|(id, _)| self.members.contains_key(id));
-        let mut by_id = BTreeMap::new();
+        let mut by_id = OrderedMap::new();
         by_id.extend(of_members.map(|(id, assignment)| (id, assignment)));
         for (id, member) in &mut self.members {
             let assignment = by_id.get(id).copied().cloned().unwrap_or_default();
@@ -633,7 +633,7 @@ impl Group {
         let has_not_assigned = is_over && self.state == GroupState::Completing;
         self.expected.retain(|_, expires| *expires > now);
         let is_expired = |member: &Member| member.waiting.is_none() && (member.expires <= now || has_not_assigned);
-        for (id, _) in self.members.extract_if(.., |_, member| is_expired(member)) {
+        for (id, _) in self.members.extract_if(|_, member| is_expired(member)) {
             self.changes.note(&id, before);
         }
         if is_over && self.state == GroupState::Preparing {

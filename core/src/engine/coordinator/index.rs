@@ -2,7 +2,7 @@
 //! also has those of partitions that are set aside.
 
 use crate::engine::format::group_commit::CommitKey;
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::sync::Arc;
 
 /// The memory for a key, for a group in one topic, and for a group, each beside its name (P13).
@@ -13,10 +13,10 @@ const GROUP_BYTES: usize = 120;
 /// See the module.
 #[derive(Default)]
 pub(super) struct CommitIndex {
-    keys: BTreeSet<CommitKey>,
+    keys: OrderedSet<CommitKey>,
     /// Each group that has a key, with the time of its last activity by the wall clock.
-    active_ms: BTreeMap<Arc<str>, i64>,
-    by_activity: BTreeSet<(i64, Arc<str>)>,
+    active_ms: OrderedMap<Arc<str>, i64>,
+    by_activity: OrderedSet<(i64, Arc<str>)>,
     memory: usize,
 }
 

@@ -25,8 +25,8 @@ use crate::engine::format::transactional_id::{IdState, id_of};
 use crate::engine::io::{PartitionId, TaskId, TaskOwner};
 use crate::engine::log::LogHandle;
 use crate::engine::log::read::{self, Hint, ReadRequest, ReadResult};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::partition::Partitions;
-use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -40,7 +40,7 @@ pub(super) struct CommitLoader {
     /// Why the commits can't be read. None is skipped (P7), so no group is served.
     damage: Option<RequestError>,
     /// Where each log ended at the start. Every commit that is read was made before that.
-    ends: BTreeMap<PartitionId, u64>,
+    ends: OrderedMap<PartitionId, u64>,
     /// The offsets of the commit that the last registration has announced.
     announced: Range<u64>,
     /// Members that are stored below this offset must join again (`lineage.rs`).
@@ -48,8 +48,8 @@ pub(super) struct CommitLoader {
     /// The lost runs that no earlier start has acted on, each with whether it was announced.
     losses: Vec<(Range<u64>, bool)>,
     /// They had room in the memory when they were stored, and are counted again when all is read.
-    generations: BTreeMap<Arc<str>, FoundMembers>,
-    transactional_ids: BTreeMap<Arc<str>, LoadedId>,
+    generations: OrderedMap<Arc<str>, FoundMembers>,
+    transactional_ids: OrderedMap<Arc<str>, LoadedId>,
 }
 
 /// The last message of a transactional id.
@@ -66,12 +66,12 @@ impl CommitLoader {
         CommitLoader {
             tasks,
             damage: None,
-            ends: BTreeMap::new(),
+            ends: OrderedMap::new(),
             announced: 0..0,
             end_at_takeover: 0,
             losses: Vec::new(),
-            generations: BTreeMap::new(),
-            transactional_ids: BTreeMap::new(),
+            generations: OrderedMap::new(),
+            transactional_ids: OrderedMap::new(),
         }
     }
 
@@ -135,12 +135,12 @@ impl CommitLoader {
     }
 
     /// Call this when all is read.
-    pub(super) fn take_generations(&mut self) -> BTreeMap<Arc<str>, FoundMembers> {
+    pub(super) fn take_generations(&mut self) -> OrderedMap<Arc<str>, FoundMembers> {
         core::mem::take(&mut self.generations)
     }
 
     /// Call this when all is read.
-    pub(super) fn take_transactional_ids(&mut self) -> BTreeMap<Arc<str>, LoadedId> {
+    pub(super) fn take_transactional_ids(&mut self) -> OrderedMap<Arc<str>, LoadedId> {
         core::mem::take(&mut self.transactional_ids)
     }
 

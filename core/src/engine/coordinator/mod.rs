@@ -64,10 +64,10 @@ use crate::engine::format::names;
 use crate::engine::group_type::GroupType;
 use crate::engine::io::{LogKey, TaskId};
 use crate::engine::operation::{Caller, HandlerResult, Operation, Outcome, WakeCondition};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::partition::{NotPublished, Partitions};
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 use emptied::EmptyGroups;
 use generations::Generations;
@@ -87,8 +87,8 @@ const LOAD_WAIT_MS: u64 = 3_000;
 /// See the module.
 pub(crate) struct Coordinator {
     /// Those that have members, each with its entry in `deadlines` and its memory.
-    groups: BTreeMap<Arc<str>, (Members, Option<Instant>, u64)>,
-    deadlines: BTreeSet<(Instant, Arc<str>)>,
+    groups: OrderedMap<Arc<str>, (Members, Option<Instant>, u64)>,
+    deadlines: OrderedSet<(Instant, Arc<str>)>,
     timer: Option<Instant>,
     memory: Reservation,
     /// The part of that which share groups take.
@@ -113,8 +113,8 @@ pub(crate) struct Coordinator {
 impl Coordinator {
     pub(crate) fn new(cx: &Context) -> Coordinator {
         Coordinator {
-            groups: BTreeMap::new(),
-            deadlines: BTreeSet::new(),
+            groups: OrderedMap::new(),
+            deadlines: OrderedSet::new(),
             timer: None,
             memory: cx.memory.part(MemoryCategory::State),
             share_members_bytes: 0,
@@ -499,7 +499,7 @@ impl Coordinator {
         }
         if is_emptied {
             self.emptied.insert(cx, name, &group.view(false));
-            self.store.set_assigned(cx, partitions, name, BTreeMap::new());
+            self.store.set_assigned(cx, partitions, name, OrderedMap::new());
         }
         match *deadline {
             Some(at) => {
@@ -540,8 +540,8 @@ fn is_of_member(command: &KafkaGroupCommand) -> bool {
 }
 
 /// The topics of these partitions to which a member subscribes. A subscription that can't be read stands for all.
-fn subscribed_among(cx: &Context, members: &Members, places: &[TopicPartition]) -> BTreeSet<Arc<str>> {
-    let named: BTreeSet<Arc<str>> = places.iter().map(|place| place.topic.clone()).collect();
+fn subscribed_among(cx: &Context, members: &Members, places: &[TopicPartition]) -> OrderedSet<Arc<str>> {
+    let named: OrderedSet<Arc<str>> = places.iter().map(|place| place.topic.clone()).collect();
     let group = match members {
         Members::Classic(group) => group,
         Members::Modern(group) => {
@@ -552,7 +552,7 @@ fn subscribed_among(cx: &Context, members: &Members, places: &[TopicPartition]) 
             return named.into_iter().filter(is_subscribed).collect();
         }
     };
-    let mut subscribed = BTreeSet::new();
+    let mut subscribed = OrderedSet::new();
     for subscription in group.subscriptions() {
         let Some(topics) = subscribed_topics(subscription) else { return named };
         cx.io.spend(topics.len() as u64 * meter::TOPIC);

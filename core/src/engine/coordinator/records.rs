@@ -12,8 +12,8 @@ use crate::engine::context::Context;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::group_record::{GroupRecord, UsedQueue};
 use crate::engine::operation::{Operation, Outcome};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::partition::{NotPublished, Partitions};
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::sync::Arc;
 
@@ -23,18 +23,22 @@ const QUEUES_MAX: usize = 1000;
 const RECORD_BYTES: usize = 1536;
 const LINE_BYTES: usize = 128;
 
-static NO_RECORD: GroupRecord =
-    GroupRecord { configs: BTreeMap::new(), is_share_group: false, queues: BTreeMap::new(), awaited: BTreeSet::new() };
+static NO_RECORD: GroupRecord = GroupRecord {
+    configs: OrderedMap::new(),
+    is_share_group: false,
+    queues: OrderedMap::new(),
+    awaited: OrderedSet::new(),
+};
 
 /// See the module.
 pub(super) struct GroupRecords {
-    by_group: BTreeMap<Arc<str>, GroupRecord>,
+    by_group: OrderedMap<Arc<str>, GroupRecord>,
     memory: Reservation,
 }
 
 impl GroupRecords {
     pub(super) fn new(cx: &Context) -> GroupRecords {
-        GroupRecords { by_group: BTreeMap::new(), memory: cx.memory.part(MemoryCategory::State) }
+        GroupRecords { by_group: OrderedMap::new(), memory: cx.memory.part(MemoryCategory::State) }
     }
 
     pub(super) fn get(&self, group: &str) -> &GroupRecord {

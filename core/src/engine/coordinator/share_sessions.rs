@@ -23,10 +23,10 @@ use crate::engine::format::group_record::GroupRecord;
 use crate::engine::format::names;
 use crate::engine::io::LogKey;
 use crate::engine::operation::{Caller, Consumer, HandlerResult, Operation, Outcome, WakeCondition};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::partition::{Partition, Partitions, WorkerLoad};
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -48,24 +48,24 @@ type SessionKey = (Arc<str>, Consumer);
 /// See the module.
 #[derive(Default)]
 pub(super) struct ShareSessions {
-    sessions: BTreeMap<SessionKey, ShareSession>,
-    by_connection: BTreeMap<ConnectionId, BTreeSet<SessionKey>>,
+    sessions: OrderedMap<SessionKey, ShareSession>,
+    by_connection: OrderedMap<ConnectionId, OrderedSet<SessionKey>>,
     /// The closed connections whose sessions wait for their members, each with the time of its next check.
-    orphans: BTreeMap<ConnectionId, Instant>,
+    orphans: OrderedMap<ConnectionId, Instant>,
     /// The memory of the sessions of each user.
-    by_user: BTreeMap<String, Account>,
+    by_user: OrderedMap<String, Account>,
 }
 
 struct ShareSession {
     connection: ConnectionId,
     next_epoch: i32,
-    partitions: BTreeSet<TopicIdPartition>,
+    partitions: OrderedSet<TopicIdPartition>,
     /// The search for jobs begins here, so that no partition starves.
     next_partition: TopicIdPartition,
     /// What it has acquired last.
     acquired: WorkerLoad,
     /// The journals of the queues from which it has got jobs.
-    queues: BTreeSet<LogKey>,
+    queues: OrderedSet<LogKey>,
     /// Its last operation that has waited for jobs.
     waiting: Option<OperationId>,
     memory: Reservation,
@@ -124,7 +124,7 @@ impl ShareSessions {
     }
 
     pub(super) fn expire(&mut self, cx: &mut Context, partitions: &mut Partitions) {
-        for (connection, _) in Vec::from_iter(self.orphans.extract_if(.., |_, at| *at <= cx.now())) {
+        for (connection, _) in Vec::from_iter(self.orphans.extract_if(|_, at| *at <= cx.now())) {
             self.keep_if_working(cx, partitions, connection);
         }
     }
@@ -206,7 +206,7 @@ impl ShareSessions {
             (op.caller.principal(), (sessions * SESSION_BYTES + partitions * ENTRY_BYTES) as u64);
         let user = principal.name();
         let bytes = self.by_user.get(user).map_or(0, Account::bytes);
-        let of_connection = self.by_connection.get(&op.id.connection).map_or(0, BTreeSet::len);
+        let of_connection = self.by_connection.get(&op.id.connection).map_or(0, OrderedSet::len);
         let error = if of_connection + sessions > SESSIONS_PER_CONNECTION_MAX {
             format!("{} has {of_connection} share sessions, the most for a connection; close some", op.caller.peer())
         } else if principal.is_among_others(cx.config.users.as_ref())
@@ -232,7 +232,7 @@ impl ShareSessions {
         let session = ShareSession {
             connection,
             next_epoch: ShareCommand::FIRST_EPOCH,
-            partitions: BTreeSet::new(),
+            partitions: OrderedSet::new(),
             next_partition: TopicIdPartition { topic_id: 0, index: 0 },
             acquired: WorkerLoad::Nothing,
             queues: self.remove(cx, key).map(|before| before.queues).unwrap_or_default(),

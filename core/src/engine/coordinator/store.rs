@@ -34,11 +34,12 @@ use crate::engine::io::LogKey;
 use crate::engine::log::LogHandle;
 use crate::engine::log::commit::PendingReply;
 use crate::engine::operation::{LastBatchId, Operation, Outcome, Output, WakeCondition};
+use crate::engine::ordered::{OrderedMap, OrderedSet, sort_by_key};
 use crate::engine::partition::{NotPublished, Partition, Partitions, Publisher};
 use crate::engine::units::Offset;
 use alloc::borrow::Cow;
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::format;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -49,23 +50,23 @@ pub(super) struct CommitStore {
     /// The batches that are not durable yet, each with its log and the offset after it.
     pending: VecDeque<(LogHandle, Offset, Vec<GroupCommit>)>,
     /// The last value of each key in these batches, with the offset after its batch.
-    in_flight: BTreeMap<CommitKey, (Offset, Option<CommitValue>)>,
+    in_flight: OrderedMap<CommitKey, (Offset, Option<CommitValue>)>,
     /// The keys for which unfinished transactions have offsets, each with how many states hold it. They count the
     /// memory.
-    unstable: BTreeMap<CommitKey, u32>,
+    unstable: OrderedMap<CommitKey, u32>,
     /// The keys whose last message differs from what the broker goes by. `upkeep.rs` writes them again.
-    pub(super) outdated: BTreeSet<CommitKey>,
+    pub(super) outdated: OrderedSet<CommitKey>,
     /// The partitions that the members of each group have. The group holds retention in their topics before its first
     /// commit.
-    assigned: BTreeMap<Arc<str>, AssignedPartitions>,
+    assigned: OrderedMap<Arc<str>, AssignedPartitions>,
     assigned_bytes: usize,
     /// The groups in `assigned` that may lack a registration. Their entries there cover the memory.
-    unregistered: BTreeSet<Arc<str>>,
+    unregistered: OrderedSet<Arc<str>>,
     /// The entries of `assigned`, as group and topic, whose topic was deleted. If it is created again before the
     /// members notice, they read it without a rebalance.
-    dangling: BTreeSet<(Arc<str>, Arc<str>)>,
+    dangling: OrderedSet<(Arc<str>, Arc<str>)>,
     /// The topics that have got or lost a group, until all their partitions are told.
-    changed_topics: BTreeSet<Arc<str>>,
+    changed_topics: OrderedSet<Arc<str>>,
     memory: Reservation,
 }
 
@@ -89,14 +90,14 @@ impl CommitStore {
         CommitStore {
             index: CommitIndex::default(),
             pending: VecDeque::new(),
-            in_flight: BTreeMap::new(),
-            unstable: BTreeMap::new(),
-            outdated: BTreeSet::new(),
-            assigned: BTreeMap::new(),
+            in_flight: OrderedMap::new(),
+            unstable: OrderedMap::new(),
+            outdated: OrderedSet::new(),
+            assigned: OrderedMap::new(),
             assigned_bytes: 0,
-            unregistered: BTreeSet::new(),
-            dangling: BTreeSet::new(),
-            changed_topics: BTreeSet::new(),
+            unregistered: OrderedSet::new(),
+            dangling: OrderedSet::new(),
+            changed_topics: OrderedSet::new(),
             memory: cx.memory.part(MemoryCategory::State),
         }
     }
@@ -119,7 +120,7 @@ impl CommitStore {
         group: &Arc<str>,
         commits: &[Commit],
     ) -> Result<Outcome, NotPublished> {
-        let (mut batch, mut topics) = (CommitBatch::default(), BTreeSet::new());
+        let (mut batch, mut topics) = (CommitBatch::default(), OrderedSet::new());
         for commit in commits {
             let place = partitions.without_offsets_alias(&commit.place);
             let TopicPartition { topic, index } = &*place;
@@ -146,7 +147,7 @@ impl CommitStore {
         cx: &mut Context,
         partitions: &mut Partitions,
         group: &Arc<str>,
-        topics: BTreeSet<Arc<str>>,
+        topics: OrderedSet<Arc<str>>,
         announced: usize,
     ) -> Result<bool, RequestError> {
         let mut registrations = CommitBatch::default();
@@ -195,9 +196,9 @@ impl CommitStore {
     ) -> Result<Outcome, NotPublished> {
         // An empty topic with the name of the alias can have a commit of its own.
         let both_names = |place| [Cow::Borrowed(place), partitions.without_offsets_alias(place)];
-        let places: Option<BTreeSet<Cow<'_, TopicPartition>>> =
+        let places: Option<OrderedSet<Cow<'_, TopicPartition>>> =
             places.map(|places| places.iter().flat_map(both_names).collect());
-        let topics: Option<BTreeSet<&str>> = places.as_ref().map(|all| all.iter().map(|it| &*it.topic).collect());
+        let topics: Option<OrderedSet<&str>> = places.as_ref().map(|all| all.iter().map(|it| &*it.topic).collect());
         let is_named = |key: &CommitKey| match key.partition {
             Some(_) => places.as_ref().is_none_or(|places| places.contains(&place_of(key))),
             None => topics.as_ref().is_none_or(|topics| topics.contains(&*key.topic)),
@@ -210,7 +211,7 @@ impl CommitStore {
         cx.io.spend(self.index.of_group(group).count() as u64 * meter::TOPIC);
         let mut keys: Vec<&CommitKey> = self.index.of_group(group).filter(goes).collect();
         // Registrations first, because the client asks again only while commits are left.
-        keys.sort_by_key(|key| key.partition.is_some());
+        sort_by_key(&mut keys, |key| key.partition.is_some());
         let mut batch = CommitBatch::default();
         for key in keys {
             if batch.batch.size() < BATCH_BYTES_CEILING as usize {
@@ -319,9 +320,9 @@ impl CommitStore {
     }
 
     /// The topics that a group is known to read.
-    fn topics_of<'a>(&'a self, cx: &Context, group: &'a Arc<str>) -> BTreeSet<&'a Arc<str>> {
+    fn topics_of<'a>(&'a self, cx: &Context, group: &'a Arc<str>) -> OrderedSet<&'a Arc<str>> {
         let mut topics: Vec<&Arc<str>> = self.index.of_group(group).map(|key| &key.topic).collect();
-        topics.extend(self.assigned.get(group).into_iter().flat_map(BTreeMap::keys));
+        topics.extend(self.assigned.get(group).into_iter().flat_map(OrderedMap::keys));
         cx.io.spend(topics.len() as u64 * meter::TOPIC);
         topics.into_iter().collect()
     }
@@ -336,9 +337,9 @@ impl CommitStore {
         partitions: &mut Partitions,
         group: &Arc<str>,
         commits: &[Commit],
-    ) -> Result<Option<BTreeMap<CommitKey, CommitValue>>, RequestError> {
+    ) -> Result<Option<OrderedMap<CommitKey, CommitValue>>, RequestError> {
         cx.io.spend(commits.len() as u64 * meter::TOPIC);
-        let mut staged = BTreeMap::new();
+        let mut staged = OrderedMap::new();
         for commit in commits {
             let place = partitions.without_offsets_alias(&commit.place);
             let TopicPartition { topic, index } = &*place;

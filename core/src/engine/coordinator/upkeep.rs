@@ -13,9 +13,9 @@ use crate::engine::context::timers::Timer;
 use crate::engine::effect::FieldValue;
 use crate::engine::format::group_commit::{CommitKey, CommitValue, push_loss, shown_name};
 use crate::engine::format::layout::KAFKA_COMMITS;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::partition::Partitions;
 use crate::engine::units::{Instant, Offset};
-use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -72,7 +72,7 @@ impl Upkeep {
         cx: &mut Context,
         partitions: &mut Partitions,
         store: &mut CommitStore,
-        with_members: &BTreeMap<Arc<str>, T>,
+        with_members: &OrderedMap<Arc<str>, T>,
         generations: &Generations,
         is_deleting: bool,
     ) {
@@ -109,7 +109,7 @@ impl Upkeep {
     }
 
     /// Has a message written again for each group with members whose last one is a quarter of the expiry old.
-    fn refresh<T>(&mut self, cx: &Context, store: &mut CommitStore, with_members: &BTreeMap<Arc<str>, T>) {
+    fn refresh<T>(&mut self, cx: &Context, store: &mut CommitStore, with_members: &OrderedMap<Arc<str>, T>) {
         let (expiry_ms, now_ms) = (cx.config.kafka_group_expiry_ms, cx.io.now().wall_ms);
         if expiry_ms == 0 || cx.now().ms_since(self.refreshed) < look_ms(cx) {
             return;
@@ -130,7 +130,7 @@ impl Upkeep {
         &self,
         cx: &Context,
         store: &CommitStore,
-        with_members: &BTreeMap<Arc<str>, T>,
+        with_members: &OrderedMap<Arc<str>, T>,
         generations: &Generations,
     ) -> (CommitBatch, Vec<Arc<str>>) {
         let (expiry_ms, mut batch, mut groups) = (cx.config.kafka_group_expiry_ms, CommitBatch::default(), Vec::new());

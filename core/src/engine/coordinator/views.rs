@@ -8,8 +8,8 @@ use crate::engine::context::Context;
 use crate::engine::error::KafkaError;
 use crate::engine::group_type::GroupType;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
+use crate::engine::ordered::OrderedSet;
 use crate::engine::partition::Partitions;
-use alloc::collections::BTreeSet;
 
 impl Coordinator {
     pub(super) fn without_members(&self, name: &str) -> GroupView {
@@ -45,7 +45,7 @@ impl Coordinator {
         if !self.load.is_done(partitions)? {
             return Err(KafkaError::Loading.into());
         }
-        let mut names: BTreeSet<&str> = self.groups.keys().map(|name| &**name).collect();
+        let mut names: OrderedSet<&str> = self.groups.keys().map(|name| &**name).collect();
         names.extend(self.store.index.groups().chain(self.emptied.names()).map(|name| &**name));
         names.extend(self.records.groups());
         cx.io.spend(names.len() as u64 * meter::TOPIC);

@@ -20,7 +20,8 @@ use crate::engine::effect::{Effect, EffectId, FileId, IoError, IoErrorKind};
 use crate::engine::format::layout;
 use crate::engine::format::stamp::UploadStamp;
 use crate::engine::io::{Io, IoResult};
-use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
+use alloc::collections::VecDeque;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -63,19 +64,19 @@ pub(super) struct Follower {
     /// The files that the broker has open, with the paths that they have at the follower's position in the stream.
     names: FilePaths,
     /// The broker's open files that are open in the copy too.
-    open: BTreeSet<FileId>,
+    open: OrderedSet<FileId>,
     /// Files that are not copied yet.
     missing: FilePaths,
     /// The paths of the files that are being copied now.
-    filling: BTreeSet<String>,
+    filling: OrderedSet<String>,
     /// Effects that are deferred because their file is being copied.
     behind: VecDeque<StreamEntry>,
     queue: VecDeque<StreamEntry>,
-    running: BTreeMap<EffectId, EffectInFlight>,
+    running: OrderedMap<EffectId, EffectInFlight>,
     /// Forces that began before their stream position: maps the id in the primary to the id in the copy.
-    ahead: BTreeMap<EffectId, EffectId>,
+    ahead: OrderedMap<EffectId, EffectId>,
     /// The positions of the running effects.
-    running_at: BTreeSet<(u64, EffectId)>,
+    running_at: OrderedSet<(u64, EffectId)>,
     /// The last stream position that the follower has received.
     seen: u64,
     /// The copy is in an object store.
@@ -111,14 +112,14 @@ impl Follower {
             io,
             root: layout::TOPICS_NEW,
             names,
-            open: BTreeSet::new(),
+            open: OrderedSet::new(),
             missing: not_copied,
-            filling: BTreeSet::new(),
+            filling: OrderedSet::new(),
             behind: VecDeque::new(),
             queue: VecDeque::new(),
-            running: BTreeMap::new(),
-            ahead: BTreeMap::new(),
-            running_at: BTreeSet::new(),
+            running: OrderedMap::new(),
+            ahead: OrderedMap::new(),
+            running_at: OrderedSet::new(),
             seen: position,
             is_store,
             together: None,

@@ -4,15 +4,15 @@
 //! into the page cache. So it is no progress when later effects overtake one that the copy can't go on without.
 
 use crate::engine::effect::{Effect, EffectId};
-use alloc::collections::BTreeSet;
+use crate::engine::ordered::OrderedSet;
 
 #[derive(Default)]
 pub(super) struct InFlight {
-    all: BTreeSet<EffectId>,
+    all: OrderedSet<EffectId>,
     /// When an effect last ended, or began while no other was in flight.
     answered_ns: u64,
     /// The effects in flight that the copy can't go on without.
-    needed: BTreeSet<EffectId>,
+    needed: OrderedSet<EffectId>,
     /// Since when the oldest needed effect has waited. It may be queued after older effects, so the end of one of those
     /// counts as progress too.
     progress_ns: u64,

@@ -26,10 +26,10 @@ use crate::engine::io::opened::OpenFile;
 use crate::engine::io::reading::read_whole;
 use crate::engine::io::{Io, IoResult, StorageError, side_by_side};
 use crate::engine::log::{ballast, files};
+use crate::engine::ordered::OrderedSet;
 use crate::engine::recovery::data_format::write_format;
 use crate::engine::recovery::membership::{self, MembershipError};
 use crate::engine::recovery::metadata_files::LogFile;
-use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -42,7 +42,7 @@ pub(crate) async fn make_copy(
     follows: Io,
     copies: SharedCopies,
     id: CopyId,
-    expected: BTreeSet<String>,
+    expected: OrderedSet<String>,
     config: &Config,
     reserve_bytes: u64,
 ) -> Result<(), ResyncError> {
@@ -180,7 +180,7 @@ async fn begin_to_follow(
     follows: Io,
     copies: &SharedCopies,
     id: CopyId,
-) -> Result<BTreeSet<String>, ResyncError> {
+) -> Result<OrderedSet<String>, ResyncError> {
     copies.borrow_mut().hold_names(id, true);
     until(|| copies.borrow().stream.changes_of_names().is_empty()).await;
     let (dirs, paths) = list(first, layout::TOPICS).await.map_err(ResyncError::Source)?;
@@ -209,10 +209,10 @@ async fn copy_files(
     to: &Io,
     copies: &SharedCopies,
     id: CopyId,
-    closed: &BTreeSet<String>,
-) -> Result<BTreeSet<String>, ResyncError> {
+    closed: &OrderedSet<String>,
+) -> Result<OrderedSet<String>, ResyncError> {
     let is_store = copies.borrow_mut().get_mut(id).is_store;
-    let mut linked = BTreeSet::new();
+    let mut linked = OrderedSet::new();
     loop {
         let paths = copies.borrow_mut().making(id).begin_filling();
         if paths.is_empty() {
@@ -310,8 +310,8 @@ async fn let_old_files_go(
     first: &Io,
     copies: &SharedCopies,
     id: CopyId,
-    linked: &BTreeSet<String>,
-    expected: &BTreeSet<String>,
+    linked: &OrderedSet<String>,
+    expected: &OrderedSet<String>,
     config: &Config,
 ) -> Result<Vec<(String, Option<String>)>, ResyncError> {
     let (name, is_store) = copies.borrow_mut().get_mut(id).name_and_kind();

@@ -14,7 +14,7 @@ use crate::engine::format::layout;
 use crate::engine::format::stamp::UploadStamp;
 use crate::engine::io::opened::OpenFile;
 use crate::engine::io::{Io, side_by_side};
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::OrderedMap;
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -32,7 +32,7 @@ pub struct Succession(Rc<RefCell<StoreKnowledge>>);
 #[derive(Default)]
 pub(crate) struct StoreKnowledge {
     /// The mirrored files, by their paths in the store. Each was forced in the recorded version.
-    files: BTreeMap<String, MirroredFile>,
+    files: OrderedMap<String, MirroredFile>,
     /// A store with this id is known to descend from the mirror.
     pub(crate) mirrored_set: Option<LogId>,
     /// The standby takes over only from the directories with this id. `None`: it has not decided to.
@@ -171,7 +171,7 @@ impl Succession {
     /// version says nothing of damage on this disk.
     pub(super) async fn compare_again(&self, store: &Io, to: &Io, dirs: &[String]) -> Result<(), ResyncError> {
         let is_in_doubt = |path: &String, _: &mut MirroredFile| dirs.iter().any(|dir| layout::is_in(path, dir));
-        let paths: Vec<String> = self.known().files.extract_if(.., is_in_doubt).map(|(path, _)| path).collect();
+        let paths: Vec<String> = self.known().files.extract_if(is_in_doubt).map(|(path, _)| path).collect();
         for path in paths {
             self.update(store, to, &path, layout::TOPICS).await?;
         }

@@ -66,8 +66,9 @@ use crate::engine::format::stamp::UploadStamp;
 use crate::engine::io::{Io, IoResult, LogKey, TaskId};
 use crate::engine::log::history::HistoryRecorder;
 use crate::engine::operation::ReplyAt;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::recovery::metadata_files::LogFile;
-use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -160,7 +161,7 @@ pub(crate) struct Copy {
     awaits_heal: bool,
     /// Files in which the scrub has found damage. A store compares by the hashes of what was written, and would not see
     /// it.
-    damaged: BTreeSet<String>,
+    damaged: OrderedSet<String>,
 }
 
 impl Copy {
@@ -231,8 +232,8 @@ impl HeldEffects {
 #[derive(Default)]
 struct PendingMarks {
     /// Each new durable watermark, keyed by its log and by the stream position that the copies must reach for it.
-    by_position: BTreeMap<(u64, LogKey), u64>,
-    waiting: BTreeMap<LogKey, LogMarks>,
+    by_position: OrderedMap<(u64, LogKey), u64>,
+    waiting: OrderedMap<LogKey, LogMarks>,
     /// The stream position at which the last upload to the store ends. Later effects are gathered for the next one.
     uploaded_to: Option<u64>,
 }
@@ -294,7 +295,7 @@ struct HeldReply {
 pub(crate) struct Copies {
     /// The content of the primary's `copies.toml`.
     membership: Membership,
-    copies: BTreeMap<CopyId, Copy>,
+    copies: OrderedMap<CopyId, Copy>,
     stream: EffectStream,
     held: HeldEffects,
     marks: PendingMarks,
@@ -303,7 +304,7 @@ pub(crate) struct Copies {
     /// The replies that wait for the copies, ordered by stream position.
     replies: VecDeque<HeldReply>,
     /// The copy on which each effect in flight runs. Effects on the primary are not listed.
-    on_copy: BTreeMap<EffectId, CopyId>,
+    on_copy: OrderedMap<EffectId, CopyId>,
     /// A member was lost, and no new run has begun without it. Until one has, nothing is answered `REPLICATED`: the
     /// next start could take the lost copy for a current one.
     is_unsettled: bool,
@@ -367,7 +368,7 @@ impl Copies {
                 shares_segments: false,
                 is_replaced: false,
                 awaits_heal: false,
-                damaged: BTreeSet::new(),
+                damaged: OrderedSet::new(),
             };
             (start.copy, copy)
         });
@@ -395,7 +396,7 @@ impl Copies {
             marks: PendingMarks::default(),
             awaited: 0,
             replies: VecDeque::new(),
-            on_copy: BTreeMap::new(),
+            on_copy: OrderedMap::new(),
             is_unsettled: false,
             run_task: None,
             run_begun: (0, 0),

@@ -1,7 +1,7 @@
 //! The paths of files, each known by its id. It follows renames and removals, also those of directories.
 
 use crate::engine::effect::FileId;
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -9,8 +9,8 @@ use alloc::vec::Vec;
 /// Which file has which path. Several files can have the same one. A file that has lost its name is forgotten.
 #[derive(Clone, Debug, Default)]
 pub(super) struct FilePaths {
-    paths: BTreeMap<FileId, String>,
-    files: BTreeSet<(String, FileId)>,
+    paths: OrderedMap<FileId, String>,
+    files: OrderedSet<(String, FileId)>,
 }
 
 impl FilePaths {

@@ -16,7 +16,7 @@ use crate::engine::format::layout::{self, address_key};
 use crate::engine::io::Io;
 use crate::engine::io::opened::OpenFile;
 use crate::engine::io::reading::{list_or_nothing, read_whole};
-use alloc::collections::BTreeSet;
+use crate::engine::ordered::OrderedSet;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -38,7 +38,7 @@ pub(super) async fn find(
     omitted.retain(|address| locations.all.iter().all(|location| location.key() != address_key(address)));
     let omitted = remaining(io, omitted).await;
     // A new address that already has the data is an old copy that was moved, but it is unknown which one.
-    let known: BTreeSet<u64> = history.addresses.iter().map(|address| address_key(address)).collect();
+    let known: OrderedSet<u64> = history.addresses.iter().map(|address| address_key(address)).collect();
     let moved = with_data.iter().filter(|address| !known.contains(&address_key(address))).count();
     if moved >= omitted.len() { Vec::new() } else { omitted }
 }

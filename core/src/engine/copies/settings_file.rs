@@ -4,13 +4,13 @@
 //! nothing. An unknown line is passed over.
 
 use crate::engine::access::Users;
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
 /// Values of settings by their names. Each is one word.
-pub(crate) type SettingValues = BTreeMap<String, String>;
+pub(crate) type SettingValues = OrderedMap<String, String>;
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct SettingsFile {
@@ -19,9 +19,9 @@ pub(crate) struct SettingsFile {
     /// The values that are in effect.
     pub(crate) values: SettingValues,
     /// The settings whose values are a predecessor's.
-    pub(crate) held: BTreeSet<String>,
+    pub(crate) held: OrderedSet<String>,
     /// The differences that the operator has accepted: two values, sorted.
-    pub(crate) accepted: BTreeMap<String, [String; 2]>,
+    pub(crate) accepted: OrderedMap<String, [String; 2]>,
     /// The users, with their password hashes. For that reason no backup includes this file.
     pub(crate) users: Users,
     /// The link addresses of the writer's partner.

@@ -1,12 +1,12 @@
 //! Detects that the disk of the primary directory hangs. In a pair the standby then takes over.
 
 use crate::engine::effect::{Effect, EffectId};
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::OrderedMap;
 
 /// Tracks the changes of the primary's disk that are in flight.
 #[derive(Default)]
 pub(super) struct StallDetector {
-    changes: BTreeMap<EffectId, ChangeInFlight>,
+    changes: OrderedMap<EffectId, ChangeInFlight>,
     /// When the last force ended. One slow effect is no stall while others reach the device.
     forced_ns: u64,
 }

@@ -8,7 +8,7 @@
 use super::names::FilePaths;
 use crate::engine::effect::{Effect, EffectId, FileId, IoErrorKind};
 use crate::engine::format::layout;
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::vec::Vec;
 
 /// What a copy has to carry out.
@@ -39,9 +39,9 @@ pub(super) struct EffectStream {
     pub(super) position: u64,
     /// The stream position at the time when the last completed effect was emitted.
     pub(super) before_last: u64,
-    in_flight: BTreeMap<EffectId, (u64, Effect)>,
+    in_flight: OrderedMap<EffectId, (u64, Effect)>,
     /// Each force in flight that the copies can't begin yet, with the writes in flight that it has to cover.
-    forces: BTreeMap<EffectId, BTreeSet<EffectId>>,
+    forces: OrderedMap<EffectId, OrderedSet<EffectId>>,
     /// The entries that were not passed on to the copies yet.
     new: Vec<StreamEntry>,
     /// The files that the broker has open.
@@ -119,7 +119,7 @@ impl EffectStream {
     /// Adds an early entry for each force whose writes have completed, so that the copies can begin it.
     fn begin_forces(&mut self, now_ns: u64) {
         let (position, in_flight) = (self.position, &self.in_flight);
-        let ready = self.forces.extract_if(.., |_, covered| covered.is_empty()).map(|(id, _)| StreamEntry {
+        let ready = self.forces.extract_if(|_, covered| covered.is_empty()).map(|(id, _)| StreamEntry {
             id,
             position,
             after: 0,

@@ -5,7 +5,8 @@ use crate::engine::format::layout;
 use crate::engine::format::sidecar::{self, FILE_BYTES_MAX};
 use crate::engine::io::opened::OpenFile;
 use crate::engine::io::{Io, IoResult, StorageError, side_by_side};
-use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
+use alloc::collections::VecDeque;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -66,9 +67,9 @@ pub(crate) async fn list(first: &Io, root: &str) -> IoResult<(Vec<String>, Vec<S
 }
 
 /// All segments but the last one of each log.
-pub(super) fn closed_segments(paths: &[String]) -> BTreeSet<String> {
-    let mut last: BTreeMap<&str, &String> = BTreeMap::new();
-    let mut closed = BTreeSet::new();
+pub(super) fn closed_segments(paths: &[String]) -> OrderedSet<String> {
+    let mut last: OrderedMap<&str, &String> = OrderedMap::new();
+    let mut closed = OrderedSet::new();
     for path in paths.iter().filter(|path| path.ends_with(layout::LOG_SUFFIX)) {
         // Within a directory the paths are in order, and the names are numbers of the same length.
         if let Some(before) = last.insert(layout::parent(path), path) {
@@ -83,13 +84,13 @@ pub(super) fn closed_segments(paths: &[String]) -> BTreeSet<String> {
 ///
 /// Crash story: *the topic that had been deleted*. A standby had copied a topic. Then the topic was deleted, and the
 /// machine was lost. The takeover kept the files, and the topic was there again.
-pub(super) async fn keep_only(to: &Io, dirs: &[String], files: &[String]) -> IoResult<BTreeSet<String>> {
+pub(super) async fn keep_only(to: &Io, dirs: &[String], files: &[String]) -> IoResult<OrderedSet<String>> {
     let in_store = |path: &str| format!("{}{}", layout::TOPICS, &path[layout::TOPICS_NEW.len()..]);
     let (own_dirs, own_files) = match list(to, layout::TOPICS_NEW).await {
-        Err(error) if error.kind == IoErrorKind::NotFound => return Ok(BTreeSet::new()),
+        Err(error) if error.kind == IoErrorKind::NotFound => return Ok(OrderedSet::new()),
         listed => listed?,
     };
-    let mut left = BTreeSet::new();
+    let mut left = OrderedSet::new();
     for path in own_files {
         let name = in_store(&path);
         if files.binary_search(&name).is_ok() {
@@ -98,7 +99,7 @@ pub(super) async fn keep_only(to: &Io, dirs: &[String], files: &[String]) -> IoR
             to.remove(&path).await?;
         }
     }
-    let dirs: BTreeSet<&String> = dirs.iter().collect();
+    let dirs: OrderedSet<&String> = dirs.iter().collect();
     // Each directory is listed after its parent, so the reverse order removes children first.
     for dir in own_dirs.iter().rev().filter(|dir| !dirs.contains(&in_store(dir))) {
         to.call(Effect::RemoveDir { path: dir.clone() }).await?;

@@ -12,9 +12,10 @@ use crate::engine::format::{layout, message};
 use crate::engine::io::opened::OpenFile;
 use crate::engine::io::reading::list_with_retry;
 use crate::engine::io::{Io, IoResult};
+use crate::engine::ordered::OrderedSet;
 use crate::engine::recovery::redo::Redo;
 use alloc::borrow::ToOwned;
-use alloc::collections::{BTreeSet, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::cell::{OnceCell, RefCell};
@@ -133,7 +134,7 @@ pub(crate) struct RecordCursor {
     /// The records that follow after the segments.
     in_memory: VecDeque<IntactRecord>,
     /// The base offsets of the segments in which the cursor has skipped invalid bytes before a valid frame.
-    pub(crate) flawed: BTreeSet<u64>,
+    pub(crate) flawed: OrderedSet<u64>,
     /// An I/O operation has failed, so the cursor may have missed records.
     pub(crate) has_failed: bool,
 }
@@ -165,7 +166,7 @@ impl RecordCursor {
             reading: None,
             record: None,
             in_memory: VecDeque::new(),
-            flawed: BTreeSet::new(),
+            flawed: OrderedSet::new(),
         }
     }
 

@@ -1,7 +1,7 @@
 //! The file `alive` in an object store: the heartbeat. Its first line differs each time. The others are only there in a
 //! pair. Earlier releases compare the text and read nothing in it.
 
-use alloc::collections::BTreeSet;
+use crate::engine::ordered::OrderedSet;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -44,7 +44,7 @@ impl PairHeartbeat {
 
     /// Whether another machine than the one with these link addresses has written it. A port can change at a restart.
     pub(crate) fn is_from_other_host(&self, own_addresses: &[String]) -> bool {
-        let hosts = |addresses: &[String]| -> BTreeSet<String> {
+        let hosts = |addresses: &[String]| -> OrderedSet<String> {
             addresses.iter().filter_map(|address| Some(address.rsplit_once(':')?.0.into())).collect()
         };
         !self.link_addresses.is_empty() && hosts(&self.link_addresses).is_disjoint(&hosts(own_addresses))

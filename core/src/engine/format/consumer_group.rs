@@ -19,7 +19,7 @@
 //! A change is appended to the text: it repeats the first line, and has only the topics and members that differ.
 
 use super::group_parts::{Text, push_line, text};
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::sync::Arc;
@@ -35,7 +35,7 @@ pub(crate) struct TopicIdPartition {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub(crate) struct Subscription {
     /// Not escaped.
-    pub(crate) names: BTreeSet<String>,
+    pub(crate) names: OrderedSet<String>,
     /// Empty: it has none.
     pub(crate) pattern: String,
 }
@@ -48,7 +48,7 @@ pub(crate) struct SubscribedTopic {
 }
 
 /// By their ids.
-pub(crate) type SubscribedTopics = BTreeMap<u128, SubscribedTopic>;
+pub(crate) type SubscribedTopics = OrderedMap<u128, SubscribedTopic>;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) enum Assignor {
@@ -71,7 +71,7 @@ impl Assignor {
 }
 
 /// Partitions, each with the epoch in which its member got it.
-pub(crate) type OwnedPartitions = BTreeMap<TopicIdPartition, i32>;
+pub(crate) type OwnedPartitions = OrderedMap<TopicIdPartition, i32>;
 
 /// What a member has that survives a restart.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -87,7 +87,7 @@ pub(crate) struct MemberState {
     pub(crate) assignor: Option<Assignor>,
     pub(crate) subscription: Arc<Subscription>,
     /// The ids of the topics that match the subscription, and that the member may consume.
-    pub(crate) topics: Arc<BTreeSet<u128>>,
+    pub(crate) topics: Arc<OrderedSet<u128>>,
     pub(crate) assigned: OwnedPartitions,
     /// It was told to give these up, and has not said yet that it has.
     pub(crate) revoking: OwnedPartitions,
@@ -99,7 +99,7 @@ pub(crate) struct StoredConsumers {
     pub(crate) lineage: u64,
     pub(crate) epoch: i32,
     pub(crate) topics: SubscribedTopics,
-    pub(crate) members: BTreeMap<String, MemberState>,
+    pub(crate) members: OrderedMap<String, MemberState>,
 }
 
 /// Writes the members of a group, or a change to them.
@@ -185,7 +185,7 @@ impl ConsumersParser {
                     instance: Some(text(instance)?).filter(|it| !it.is_empty()),
                     rack: Some(text(rack)?).filter(|it| !it.is_empty()),
                     assignor: Assignor::named(assignor),
-                    subscription: Arc::new(Subscription { names: BTreeSet::new(), pattern: text(pattern)? }),
+                    subscription: Arc::new(Subscription { names: OrderedSet::new(), pattern: text(pattern)? }),
                     ..MemberState::default()
                 };
                 self.last_id = text(id)?;
@@ -221,14 +221,14 @@ impl ConsumersParser {
 }
 
 /// The topics to which these members subscribe, or of which they still have a partition.
-pub(crate) fn used_topics<'a>(members: impl Iterator<Item = &'a MemberState> + Clone) -> BTreeSet<u128> {
+pub(crate) fn used_topics<'a>(members: impl Iterator<Item = &'a MemberState> + Clone) -> OrderedSet<u128> {
     let subscribed = distinct(members.clone().map(|member| &member.topics)).flat_map(|topics| topics.iter().copied());
     subscribed.chain(members.flat_map(MemberState::owned).map(|partition| partition.topic_id)).collect()
 }
 
 /// Skips the values that share their memory with an earlier one, as the subscriptions of most members do.
 pub(crate) fn distinct<'a, T: 'a>(values: impl Iterator<Item = &'a Arc<T>>) -> impl Iterator<Item = &'a Arc<T>> {
-    let mut seen = BTreeSet::new();
+    let mut seen = OrderedSet::new();
     values.filter(move |value| seen.insert(Arc::as_ptr(value)))
 }
 
@@ -306,7 +306,7 @@ mod tests {
         let change = "consumers 7 5\nleft n\nmember 5 0 9 o      a.%20\nlike m%201\ntopics 12\nfor-all\n";
         let stored = parse(&format!("{STORED}{change}")).unwrap();
         assert!(stored.members.keys().eq(["m 1", "o"]));
-        assert_eq!((stored.epoch, &*stored.members["m 1"].topics), (5, &BTreeSet::from([12])));
+        assert_eq!((stored.epoch, &*stored.members["m 1"].topics), (5, &OrderedSet::from([12])));
     }
 
     #[test]

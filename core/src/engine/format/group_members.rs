@@ -19,7 +19,7 @@
 
 use super::group_edits::{Edit, Edits};
 use super::group_parts::{Text, bytes, push_line, text};
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::{String, ToString};
@@ -40,14 +40,14 @@ pub(crate) struct StoredGeneration {
     /// The members have to join again. The leader may have left, and new members may not know the protocol.
     pub(crate) is_rebalancing: bool,
     /// The assigned partitions that the leader had the right to consume, by the escaped names of their topics.
-    pub(crate) topics: BTreeMap<Arc<str>, BTreeSet<u32>>,
+    pub(crate) topics: OrderedMap<Arc<str>, OrderedSet<u32>>,
     pub(crate) members: Vec<StoredMember>,
     /// In a change, the ids of the members that are gone.
     pub(crate) left: Vec<String>,
     /// In a change, the topics that are no longer assigned.
     pub(crate) dropped_topics: Vec<Arc<str>>,
     /// In a change, the positions of the members that have these edits.
-    pub(crate) edited: BTreeMap<Edits, Vec<usize>>,
+    pub(crate) edited: OrderedMap<Edits, Vec<usize>>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -118,10 +118,10 @@ impl StoredGeneration {
 #[derive(Default)]
 pub(crate) struct GenerationParser {
     stored: StoredGeneration,
-    members: BTreeMap<String, StoredMember>,
+    members: OrderedMap<String, StoredMember>,
     last_id: String,
     /// Those of the last change, by the positions of their members.
-    edits: BTreeMap<usize, Rc<[Edit]>>,
+    edits: OrderedMap<usize, Rc<[Edit]>>,
 }
 
 impl GenerationParser {

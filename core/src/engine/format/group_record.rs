@@ -12,7 +12,7 @@
 
 use super::group_parts::{name_in_key, push_keyed, push_line, text};
 use super::message::{Batch, Message};
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -23,12 +23,12 @@ const KEY_PREFIX: &[u8] = b"group ";
 /// See the module.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct GroupRecord {
-    pub(crate) configs: BTreeMap<String, String>,
+    pub(crate) configs: OrderedMap<String, String>,
     pub(crate) is_share_group: bool,
     /// By the ids of their topics. A work queue of the same name in any other topic is not the group's.
-    pub(crate) queues: BTreeMap<u128, UsedQueue>,
+    pub(crate) queues: OrderedMap<u128, UsedQueue>,
     /// The escaped names of the topics to which it has subscribed before they existed, until they have their queues.
-    pub(crate) awaited: BTreeSet<Arc<str>>,
+    pub(crate) awaited: OrderedSet<Arc<str>>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -41,7 +41,7 @@ pub(crate) struct UsedQueue {
 
 impl GroupRecord {
     /// `None` deletes a config.
-    pub(crate) fn change_configs(&mut self, changes: &BTreeMap<&'static str, Option<String>>) {
+    pub(crate) fn change_configs(&mut self, changes: &OrderedMap<&'static str, Option<String>>) {
         for (&name, value) in changes {
             match value {
                 Some(value) => self.configs.insert(name.into(), value.clone()),

@@ -9,7 +9,7 @@
 
 use crate::engine::format::frame::LogId;
 use crate::engine::format::layout;
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -80,7 +80,7 @@ pub(crate) struct LogEpochs {
     /// Epoch numbers with their first offsets. Both ascend.
     starts: Vec<(u64, u64)>,
     /// The ordered groups that had a file at the last start, and were not deleted since.
-    pub(crate) groups: BTreeSet<String>,
+    pub(crate) groups: OrderedSet<String>,
 }
 
 /// A log that was deleted, or an ordered group of a log.
@@ -106,7 +106,7 @@ pub(crate) struct History {
     /// The oldest first.
     pub(crate) epochs: Vec<Epoch>,
     /// The logs that existed when the last epoch began.
-    pub(crate) logs: BTreeMap<LogId, LogEpochs>,
+    pub(crate) logs: OrderedMap<LogId, LogEpochs>,
     /// The oldest first, each with the number of its epoch.
     removals: Vec<(Removal, u64)>,
     /// All removals from this epoch on are listed.
@@ -114,9 +114,9 @@ pub(crate) struct History {
     /// The absolute paths of all directories, and the URL of the store, also those that the last start omitted.
     pub(crate) addresses: Vec<String>,
     /// The stores that have held this data, by [`layout::address_key`].
-    pub(crate) stores: BTreeSet<u64>,
+    pub(crate) stores: OrderedSet<u64>,
     /// Pairs of directories that were on different file systems, by the same key, the lower one first.
-    pub(crate) apart: BTreeSet<(u64, u64)>,
+    pub(crate) apart: OrderedSet<(u64, u64)>,
 }
 
 impl History {
@@ -173,12 +173,12 @@ impl History {
         self.epochs.push(Epoch { number, id, ..Epoch::default() });
         self.epochs.drain(..self.epochs.len().saturating_sub(EPOCHS_MAX));
         // A crash between the record of a removal and the removal leaves the log.
-        let served: BTreeSet<LogId> = logs.iter().map(|(id, ..)| *id).collect();
+        let served: OrderedSet<LogId> = logs.iter().map(|(id, ..)| *id).collect();
         self.removals.retain(|(removal, _)| removal.group.is_some() || !served.contains(&removal.log));
         for (removal, _) in self.removals.iter().filter(|(removal, _)| removal.group.is_none()) {
             self.logs.remove(&removal.log);
         }
-        let dirs: BTreeSet<&String> = logs.iter().map(|(_, dir, _)| dir).collect();
+        let dirs: OrderedSet<&String> = logs.iter().map(|(_, dir, _)| dir).collect();
         self.logs.retain(|id, log| served.contains(id) || !dirs.contains(&log.dir));
         for (id, dir, next) in logs {
             let log = self.logs.entry(id).or_default();
@@ -197,7 +197,7 @@ impl History {
     pub(crate) fn add_log(&mut self, id: LogId, dir: &str) {
         let starts = Vec::from([(self.epoch().number, 0)]);
         self.logs.retain(|_, log| log.dir != dir);
-        self.logs.insert(id, LogEpochs { dir: dir.into(), starts, groups: BTreeSet::new() });
+        self.logs.insert(id, LogEpochs { dir: dir.into(), starts, groups: OrderedSet::new() });
     }
 
     /// The first offset of a log that was used after this epoch. `None`: the log was not served since.
@@ -212,7 +212,7 @@ impl History {
     }
 
     /// Notes the groups that a start has found in a log of its epoch.
-    pub(crate) fn set_groups(&mut self, log: LogId, groups: BTreeSet<String>) {
+    pub(crate) fn set_groups(&mut self, log: LogId, groups: OrderedSet<String>) {
         self.removals.retain(|(it, _)| it.log != log || it.group.as_ref().is_none_or(|group| !groups.contains(group)));
         self.logs.get_mut(&log).expect("the epoch has begun").groups = groups;
     }
@@ -248,9 +248,9 @@ impl History {
     }
 
     /// The history of a backup with these logs. It has no copies.
-    pub(crate) fn for_backup(&self, logs: &BTreeSet<LogId>) -> History {
+    pub(crate) fn for_backup(&self, logs: &OrderedSet<LogId>) -> History {
         let mut history =
-            History { addresses: Vec::new(), stores: BTreeSet::new(), apart: BTreeSet::new(), ..self.clone() };
+            History { addresses: Vec::new(), stores: OrderedSet::new(), apart: OrderedSet::new(), ..self.clone() };
         history.logs.retain(|id, _| logs.contains(id));
         history.forget_runs();
         history
@@ -335,7 +335,7 @@ impl History {
                     let starts = starts.iter().map(start).collect::<Option<_>>()?;
                     history
                         .logs
-                        .insert(id(log)?, LogEpochs { dir: String::from(*dir), starts, groups: BTreeSet::new() });
+                        .insert(id(log)?, LogEpochs { dir: String::from(*dir), starts, groups: OrderedSet::new() });
                 }
                 ("groups", [log, names @ ..]) => {
                     history.logs.get_mut(&id(log)?)?.groups.extend(names.iter().map(|name| String::from(*name)))
@@ -377,7 +377,7 @@ mod tests {
         history.epochs[1].last_run = ([0xab; 16], 3);
         let (file, key) = (history.render(), "ab".repeat(16));
         assert!(file.contains(&key));
-        let of_snapshot = history.for_backup(&BTreeSet::from([LOG])).render();
+        let of_snapshot = history.for_backup(&OrderedSet::from([LOG])).render();
         assert_eq!(history_for_backup(file.as_bytes()), of_snapshot);
         assert!(!of_snapshot.contains(&key));
         assert!(History::parse(of_snapshot.as_bytes()).unwrap().epochs[1].is(&history.epochs[1]));

@@ -5,7 +5,7 @@
 use super::backlog::{BacklogIndex, Entry};
 use super::cancellations::{self, Cancellations};
 use super::journal::{self, JournalState, OffsetRun};
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::OrderedMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -116,7 +116,7 @@ impl<'a> Extension<'a> {
 }
 
 /// Why the last delivery of pending messages has failed, by their offsets.
-pub(crate) type Errors = BTreeMap<u64, String>;
+pub(crate) type Errors = OrderedMap<u64, String>;
 
 pub(crate) fn encode_checkpoint(state: &JournalState, backlog: &BacklogIndex) -> Vec<u8> {
     let checkpoint = journal::encode_checkpoint(state);
@@ -228,7 +228,7 @@ impl QueueState {
                 match &parsed {
                     journal::Operation::Confirm(runs) => {
                         for run in runs.iter().copied().map(journal::range) {
-                            self.errors.extract_if(run.clone(), |_, _| true).for_each(drop);
+                            self.errors.remove_range(run.clone());
                             if runs.last() == Some(&cancellations::MARK) {
                                 self.cancellations.insert(run.clone());
                             }

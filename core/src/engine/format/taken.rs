@@ -4,7 +4,7 @@
 //! releases write only the first, and pass over lines without a space.
 
 use super::frame::LogId;
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::OrderedMap;
 use alloc::format;
 use alloc::string::String;
 
@@ -13,7 +13,7 @@ pub(crate) fn render(name: &str, id: LogId, end: u64) -> String {
     format!("{end} {name}\n{:032x}={end}\n", u128::from_be_bytes(id))
 }
 
-pub(crate) fn ends_by_id(text: &str) -> BTreeMap<LogId, u64> {
+pub(crate) fn ends_by_id(text: &str) -> OrderedMap<LogId, u64> {
     let parse = |line: &str| {
         let (id, end) = line.split_once('=')?;
         Some((u128::from_str_radix(id, 16).ok()?.to_be_bytes(), end.parse().ok()?))

@@ -6,10 +6,10 @@ use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::{layout, names};
 use crate::engine::kafka_configs::KafkaConfigs;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::queue_settings::{QUEUE_SETTINGS, QueueSetting, QueueSettings};
 use crate::engine::setting_table::{SettingKey, SettingRow, SettingValues};
 use crate::engine::settings::{Change, SETTINGS, Setting, Settings};
-use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -77,7 +77,7 @@ pub struct TopicToml {
     /// The settings of the topic.
     pub settings: Settings,
     /// The groups and work queues that are paused.
-    pub paused: BTreeSet<String>,
+    pub(crate) paused: OrderedSet<String>,
     /// For a work queue: it never delivers messages below this offset. It stands here, and not in the journal, because
     /// this file is complete before the queue has its name. Otherwise a power loss could leave a queue that delivers
     /// everything, and the client would find that it is there.
@@ -93,7 +93,7 @@ pub struct TopicToml {
     /// If a crash has left a partition without it, its next use finishes the creation.
     pub(crate) topic_begins: Option<Arc<[u64]>>,
     /// For `orders.dead`: the names of its settings that the dead-letter logs of the partitions may not have yet.
-    pub(crate) pending_settings: BTreeSet<String>,
+    pub(crate) pending_settings: OrderedSet<String>,
     pub(crate) kafka_configs: KafkaConfigs,
 }
 
@@ -586,9 +586,9 @@ impl<'a> Keys<'a> {
     }
 
     /// An optional list of groups.
-    fn groups(&self, name: &str) -> Result<BTreeSet<String>, FileError> {
+    fn groups(&self, name: &str) -> Result<OrderedSet<String>, FileError> {
         let groups = match self.0.get(name).map(|value| value.get_ref()) {
-            None => return Ok(BTreeSet::new()),
+            None => return Ok(OrderedSet::new()),
             Some(DeValue::Array(items)) => items.iter().map(|item| match item.get_ref() {
                 DeValue::String(group) if layout::is_group_name(group) => Some(String::from(&**group)),
                 _ => None,
@@ -785,7 +785,7 @@ mod tests {
         assert_eq!(topic.settings.get(Setting::OnFull), Some(1));
         let text = format!("{text}paused = [\"billing\", \"mails\"]\n");
         let topic = TopicToml::parse(text.as_bytes()).expect("a topic");
-        assert_eq!(topic.paused, BTreeSet::from(["billing", "mails"].map(String::from)));
+        assert_eq!(topic.paused, OrderedSet::from(["billing", "mails"].map(String::from)));
         assert_eq!(TopicToml::parse(topic.render().as_bytes()), Ok(topic));
         let text = format!("{text}begins = 17\n");
         assert_eq!(TopicToml::parse(text.as_bytes()).map(|queue| queue.begins), Ok(17));
@@ -823,6 +823,7 @@ mod tests {
             for (row, value) in QUEUE_SETTINGS.iter().zip(values) {
                 queue.set(row.setting, value.map(|value| value % (row.max + 1)));
             }
+            let paused = paused.into_iter().collect();
             let topic = TopicToml { paused, begins, queue, ..TopicToml::new(log_id, created_ms, settings) };
             prop_assert_eq!(TopicToml::parse(topic.render().as_bytes()), Ok(topic));
         }

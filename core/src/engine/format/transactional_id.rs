@@ -19,7 +19,7 @@ use super::group_parts::{push_line, text};
 use super::message::{Batch, Head, Message, Nulls};
 use super::percent;
 use super::transaction::TransactionKey;
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::OrderedMap;
 use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::sync::Arc;
@@ -76,9 +76,9 @@ pub(crate) struct IdState {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct TransactionParts {
     /// By the escaped names of their topics. Each has its log's durable watermark from when it was added.
-    pub(crate) partitions: BTreeMap<Arc<str>, BTreeMap<u32, u64>>,
+    pub(crate) partitions: OrderedMap<Arc<str>, OrderedMap<u32, u64>>,
     /// Each with the offsets that it gets at the commit.
-    pub(crate) groups: BTreeMap<Arc<str>, BTreeMap<CommitKey, CommitValue>>,
+    pub(crate) groups: OrderedMap<Arc<str>, OrderedMap<CommitKey, CommitValue>>,
 }
 
 impl TransactionParts {
@@ -183,7 +183,7 @@ impl IdState {
                 }
                 ["group", name] => {
                     let group = last_group.insert(text(name)?.into());
-                    state.parts.groups.insert(group.clone(), BTreeMap::new());
+                    state.parts.groups.insert(group.clone(), OrderedMap::new());
                 }
                 ["offset", topic, index, offset, log, held_at, metadata] => {
                     let partition = Some(index.parse().ok()?);
@@ -260,7 +260,7 @@ mod tests {
         #[test]
         fn a_state_comes_back_and_is_no_commit(id: String, group: String, stage in 0..=STAGES.len()) {
             let mut state = IdState::parse(VALUE.as_bytes()).expect("it is valid");
-            state.parts.groups.insert(group.into(), BTreeMap::new());
+            state.parts.groups.insert(group.into(), OrderedMap::new());
             let state = STAGES.get(stage).map(|(stage, _)| IdState { stage: *stage, ..state });
             let mut batch = Batch::default();
             push_id(&mut batch, &id, state.as_ref());

@@ -10,6 +10,7 @@
 //! The watermark in a slot is only a lower bound, so it is safe to use an old slot.
 
 use crate::engine::format::frame::LogId;
+use crate::engine::ordered::sort_by_key;
 use alloc::vec;
 use alloc::vec::Vec;
 use core::array;
@@ -135,7 +136,7 @@ impl Watermark {
             memchr::memmem::find(toml, text.as_bytes()).is_some()
         };
         let mut ids = Vec::from_iter([self.anchored, self.running].into_iter().flatten().map(|slot| slot.log_id));
-        ids.sort_by_key(|id| !is_named(id));
+        sort_by_key(&mut ids, |id| !is_named(id));
         ids
     }
 

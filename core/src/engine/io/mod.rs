@@ -19,8 +19,9 @@ use crate::engine::event::Now;
 use crate::engine::format::compression::Decoders;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::{layout, names};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::rc::{Rc, Weak};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -140,7 +141,7 @@ struct IoState {
     /// See [`Io::count_buffer`].
     buffers: Account,
     /// Who waits for what was emitted.
-    waiting: BTreeMap<EffectId, AwaitedEffect>,
+    waiting: OrderedMap<EffectId, AwaitedEffect>,
     progress: StartProgress,
     meter: Meter,
     threshold_divisor: u64,
@@ -150,17 +151,17 @@ struct IoState {
     /// See [`Io::known_format`].
     format: Option<Bytes>,
     /// The closes in the data directory that have not completed, and for which nobody waits.
-    closes: BTreeSet<EffectId>,
+    closes: OrderedSet<EffectId>,
     /// Tasks that have given way, in the order in which they continue (see [`Io::give_way`]).
     gave_way: VecDeque<EffectId>,
     /// Effects that count as failed from a time on (see [`Io::with_timeout`]).
-    deadlines: BTreeMap<EffectId, (u64, Rc<Timeout>)>,
+    deadlines: OrderedMap<EffectId, (u64, Rc<Timeout>)>,
     /// The broker stops, so all of these fail at once.
     is_hurried: bool,
     features: FrameFeatures,
     enabled_features: FrameFeatures,
     /// See [`Io::lock`].
-    locked: BTreeSet<(Option<CopyId>, &'static str)>,
+    locked: OrderedSet<(Option<CopyId>, &'static str)>,
 }
 
 /// See [`Io::lock`].
@@ -180,7 +181,7 @@ impl Drop for FileLock<'_> {
 struct ReadsInFlight {
     /// How many bytes they may ask for together. A larger read runs alone.
     bytes_max: u64,
-    running: BTreeMap<EffectId, u32>,
+    running: OrderedMap<EffectId, u32>,
     /// The sum of the running ones.
     bytes: u64,
     /// Those that are not emitted yet, in order.
@@ -194,7 +195,7 @@ const OUTBOX_KEPT: usize = 64;
 
 impl Default for ReadsInFlight {
     fn default() -> ReadsInFlight {
-        ReadsInFlight { bytes_max: READ_BYTES_MAX, running: BTreeMap::new(), bytes: 0, waiting: VecDeque::new() }
+        ReadsInFlight { bytes_max: READ_BYTES_MAX, running: OrderedMap::new(), bytes: 0, waiting: VecDeque::new() }
     }
 }
 
@@ -225,7 +226,7 @@ impl IoState {
 
 /// The results that a task has not asked for yet. They belong to the task and end with it. So a task that ends early, or
 /// is dropped, leaves nothing in memory.
-type UnclaimedResults = RefCell<BTreeMap<EffectId, IoResult>>;
+type UnclaimedResults = RefCell<OrderedMap<EffectId, IoResult>>;
 
 /// How long each effect of an [`Io`] may take.
 #[derive(Default)]
@@ -859,7 +860,7 @@ pub(crate) async fn side_by_side<T, R, E, F: Future<Output = Result<R, E>>>(
     debug_assert!(io.lane.is_none(), "the future that contains this one would not be polled");
     let ready: Rc<RefCell<VecDeque<usize>>> = Rc::default();
     let mut items = items.into_iter().enumerate();
-    let mut running: BTreeMap<usize, Pin<Box<F>>> = BTreeMap::new();
+    let mut running: OrderedMap<usize, Pin<Box<F>>> = OrderedMap::new();
     let mut results: Vec<Option<R>> = Vec::with_capacity(items.size_hint().0);
     poll_fn(|context| {
         loop {

@@ -3,8 +3,8 @@
 use super::describe::{BrokerDefaults, TopicConfig};
 use super::stored::{BYTES_MAX, KafkaConfigs, definition, too_long};
 use super::table::{CONFIGS, ConfigDefinition, MAX_COMPACTION_LAG, MIN_COMPACTION_LAG, items, number, trim};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::settings::Change;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -21,7 +21,7 @@ pub(crate) enum Edit {
 
 /// Edits by the names of their configs.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct ConfigChange(BTreeMap<&'static str, Edit>);
+pub(crate) struct ConfigChange(OrderedMap<&'static str, Edit>);
 
 impl ConfigChange {
     /// Deletes every config that gets no other edit.
@@ -122,7 +122,7 @@ impl Edit {
             Edit::Append(list) => (&list[..], ""),
             Edit::Subtract(list) => ("", &list[..]),
         };
-        let mut excluded: BTreeSet<&str> = items(removed).collect();
+        let mut excluded: OrderedSet<&str> = items(removed).collect();
         let mut list = Vec::new();
         for item in items(current).chain(items(added)) {
             if excluded.insert(item) {

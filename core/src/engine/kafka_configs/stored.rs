@@ -1,8 +1,8 @@
 //! What a topic stores of Kafka's configs beside its settings.
 
 use super::table::{self, ConfigDefinition, number, quoted, trim};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::settings::{Change, Setting, Settings};
-use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -13,7 +13,7 @@ pub(super) const BYTES_MAX: usize = 3 << 10;
 const ENTRY_BYTES: usize = 128;
 
 /// Values by the names of their configs.
-pub(super) type Texts = BTreeMap<&'static str, String>;
+pub(super) type Texts = OrderedMap<&'static str, String>;
 
 /// The values that the settings of a topic can't reproduce, as they were set. All are valid. Its partitions share them.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

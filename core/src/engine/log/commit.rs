@@ -30,8 +30,9 @@ use crate::engine::log::recent::{RecentBatch, RecentBatches};
 use crate::engine::log::rules::Flush;
 use crate::engine::log::storage::Sharing;
 use crate::engine::log::{Log, LogHandle, Roll, SlotRole};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::units::Instant;
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use core::ops::Range;
@@ -155,7 +156,7 @@ pub(super) struct GroupCommitState {
     /// The requests that wait for the mark of a level.
     pub(super) waiting: ByLevel<VecDeque<MarkWaiter>>,
     /// Until when some of those for `REPLICATED` wait, by their offsets (`patience.rs`).
-    pub(super) patience: BTreeMap<u64, Instant>,
+    pub(super) patience: OrderedMap<u64, Instant>,
     /// The broker itself needs everything up to and including this offset to be forced.
     wanted_durable: Option<u64>,
     pub(super) gather: Gather,

@@ -30,6 +30,7 @@ use crate::engine::format::record_batch::producer_id_of;
 use crate::engine::format::transaction_index::TransactionIndex;
 use crate::engine::io::{Io, StorageError};
 use crate::engine::log::{Log, LogHandle, clean, files};
+use crate::engine::ordered::sort_by_key;
 use crate::engine::settings::{Policy, Setting};
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
@@ -439,7 +440,7 @@ impl Dedup {
             found.extend(firsts.map(|(sequence, first)| ((*producer, *sequence), *first)));
         }
         found.extend(self.texts.firsts.iter().filter(|(_, first)| first.offset < end).map(|(id, first)| (*id, *first)));
-        found.sort_unstable_by_key(|(_, first)| first.offset);
+        sort_by_key(&mut found, |(_, first)| first.offset);
         found
     }
 

@@ -4,8 +4,8 @@ use super::index::Index;
 use super::{Log, LogHandle, SegmentHealth};
 use crate::engine::effect::FileId;
 use crate::engine::format::log_file::LogFile;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::units::{Instant, Offset};
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::cell::Cell;
 
@@ -15,11 +15,11 @@ pub(super) struct HealingState {
     /// An offset that a reader could not read.
     pub(super) unreadable: Cell<Option<u64>>,
     /// The segments in which readers have met damage that no copy can heal, each with the last such offset.
-    met_by_readers: BTreeMap<FileId, Offset>,
+    met_by_readers: OrderedMap<FileId, Offset>,
     /// The base offset of the segment that is being healed. That segment is neither packed nor removed meanwhile.
     pub(super) segment: Option<u64>,
     /// The files that could not be healed, each with the time of the last attempt.
-    failed: BTreeMap<LogFile, Instant>,
+    failed: OrderedMap<LogFile, Instant>,
 }
 
 /// Whether a segment can be healed.
@@ -148,6 +148,6 @@ impl Log {
         let damaged =
             self.segments.iter().filter(|it| it.checked == SegmentHealth::Damaged || met.contains_key(&it.file));
         let files = damaged.map(|segment| LogFile::Segment(segment.base)).chain(self.unhealed_files().cloned());
-        files.collect::<BTreeSet<_>>().len() as u64
+        files.collect::<OrderedSet<_>>().len() as u64
     }
 }

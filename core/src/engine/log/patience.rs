@@ -11,8 +11,8 @@ use alloc::vec::Vec;
 impl LogHandle {
     pub(super) fn forget_patience_below(&self, mark: u64) {
         let patience = &mut self.borrow_mut().commit.patience;
-        while let Some(first) = patience.first_entry().filter(|first| *first.key() < mark) {
-            first.remove();
+        while patience.first_key_value().is_some_and(|(first, _)| *first < mark) {
+            patience.pop_first();
         }
     }
 

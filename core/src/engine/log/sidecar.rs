@@ -23,7 +23,7 @@ use crate::engine::io::Io;
 use crate::engine::log::check::{CheckProgress, SegmentCheck};
 use crate::engine::log::index::{Index, IndexEntries};
 use crate::engine::log::{LogHandle, Segment};
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::rc::Rc;
 use alloc::string::String;
 use bytes::Bytes;
@@ -42,10 +42,10 @@ struct CacheState {
     bytes: Reservation,
     uses: u64,
     /// For each segment, identified by its open file: when its index was last used, and the index.
-    kept: BTreeMap<FileId, (u64, CachedIndex)>,
-    by_use: BTreeMap<u64, FileId>,
+    kept: OrderedMap<FileId, (u64, CachedIndex)>,
+    by_use: OrderedMap<u64, FileId>,
     /// The segments whose sidecar is being written.
-    writing: BTreeSet<FileId>,
+    writing: OrderedSet<FileId>,
 }
 
 /// An index in memory.
@@ -81,9 +81,9 @@ impl IndexCache {
             bytes_max,
             bytes: part,
             uses: 0,
-            kept: BTreeMap::new(),
-            by_use: BTreeMap::new(),
-            writing: BTreeSet::new(),
+            kept: OrderedMap::new(),
+            by_use: OrderedMap::new(),
+            writing: OrderedSet::new(),
         })))
     }
 

@@ -14,8 +14,9 @@ use crate::engine::format::frame::Frame;
 use crate::engine::format::layout;
 use crate::engine::format::transaction::{Fate, Marker, TransactionKey};
 use crate::engine::format::transaction_index::{ABORTED_BYTES, Checkpoint, OpenTransaction, TransactionIndex};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::units::Offset;
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use core::ops::Range;
 
@@ -30,7 +31,7 @@ pub(super) struct Transactions {
     index: TransactionIndex,
     forced: Checkpoint,
     /// The transactions that may hold readers back: the offset of each one's marker, by its first offset.
-    unstable: BTreeMap<u64, u64>,
+    unstable: OrderedMap<u64, u64>,
     /// The first offsets of those with a marker, in the order of their markers.
     ending: VecDeque<u64>,
     /// The start has found markers below this offset that the store may lack. It does not know where their

@@ -5,6 +5,7 @@
 
 use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::context::Context;
+use crate::engine::ordered::sort_by_key;
 use crate::engine::partition::{Partition, Partitions};
 use alloc::vec::Vec;
 use core::cmp::Reverse;
@@ -23,6 +24,6 @@ pub(super) fn to_settle<'a>(cx: &Context, partitions: &'a Partitions) -> Vec<&'a
     let bytes_min = if is_over_share { LOG_BYTES_MIN } else { LOG_BYTES_MAX };
     let mut chosen =
         Vec::from_iter(partitions.iter().filter(|it| memory_of(it) >= bytes_min && !it.log().is_retired()));
-    chosen.sort_by_key(|partition| Reverse(memory_of(partition)));
+    sort_by_key(&mut chosen, |partition| Reverse(memory_of(partition)));
     chosen
 }

@@ -14,9 +14,9 @@ use crate::engine::io::{PartitionId, TaskId, TaskOwner};
 use crate::engine::log::LogHandle;
 use crate::engine::log::compact::{CompactionKeys, CompactionReader, ExpiredTombstones, KEY_BYTES};
 use crate::engine::log::pack::PackFilter;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::partition::{PackCandidate, Partition, Partitions};
 use crate::engine::units::{Instant, Offset};
-use alloc::collections::BTreeMap;
 use alloc::rc::Rc;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -35,7 +35,7 @@ type NextToCompact = (Rc<CompactionKeys>, Option<u64>);
 
 /// See the module.
 pub(super) struct Compaction {
-    topics: BTreeMap<PartitionId, CompactionProgress>,
+    topics: OrderedMap<PartitionId, CompactionProgress>,
     pass: Option<Pass>,
     is_merging: bool,
     /// The topic of the pass or the merge that runs, or else of the last one. Those behind it come first.
@@ -87,7 +87,7 @@ impl Compaction {
     pub(super) fn new() -> Compaction {
         let tasks = Tasks::new(TaskOwner::Maintenance);
         Compaction {
-            topics: BTreeMap::new(),
+            topics: OrderedMap::new(),
             pass: None,
             is_merging: false,
             last: PartitionId::default(),

@@ -13,10 +13,10 @@ use crate::engine::io::{Io, LogKey, StorageError, TaskId, TaskOwner};
 use crate::engine::log::LogHandle;
 use crate::engine::log::healing::Healable;
 use crate::engine::log::read::{self, ReadRequest};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::partition::Partitions;
 use crate::engine::recovery::metadata_files::{LogFile, MetadataFile};
 use crate::engine::units::Offset;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -30,9 +30,9 @@ pub(super) struct Healing {
     /// The copies to heal from. `None`: there are none.
     copies: Option<SharedCopies>,
     /// The damaged files that wait to be healed, each with the copies in which it is damaged. `None` is the primary.
-    waiting: BTreeMap<(LogKey, LogFile), BTreeSet<Option<CopyId>>>,
+    waiting: OrderedMap<(LogKey, LogFile), OrderedSet<Option<CopyId>>>,
     /// The files that could not be healed because the disk was full. They return to `waiting` once there is free space.
-    without_room: BTreeMap<(LogKey, LogFile), BTreeSet<Option<CopyId>>>,
+    without_room: OrderedMap<(LogKey, LogFile), OrderedSet<Option<CopyId>>>,
     /// The task that heals a file. This task and `scrubbing` can wait for the copies instead of for an effect of their
     /// own, so `copies_changed` resumes them.
     in_flight: Option<TaskId>,
@@ -58,8 +58,8 @@ impl Healing {
     pub(super) fn new() -> Healing {
         Healing {
             copies: None,
-            waiting: BTreeMap::new(),
-            without_room: BTreeMap::new(),
+            waiting: OrderedMap::new(),
+            without_room: OrderedMap::new(),
             in_flight: None,
             scrubbing: None,
             tasks: Tasks::new(TaskOwner::Maintenance),

@@ -12,9 +12,9 @@ use crate::engine::context::timers::Timer;
 use crate::engine::effect::FieldValue;
 use crate::engine::io::{LogKey, PartitionId, TaskId, TaskOwner};
 use crate::engine::log::pack::{self, PackFilter, PackResult};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::partition::{PackCandidate, Partition, Partitions};
 use crate::engine::units::{Instant, Offset};
-use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -29,7 +29,7 @@ const RETRY_MS: u64 = 30_000;
 /// The state of packing.
 pub(super) struct Packing {
     /// The partitions in which messages were confirmed since the last search, each with the earliest time for the next.
-    due: BTreeMap<PartitionId, Instant>,
+    due: OrderedMap<PartitionId, Instant>,
     /// It waits until the journals are forced.
     chosen: Option<(PartitionId, PackCandidate)>,
     /// At most one.
@@ -43,7 +43,7 @@ pub(super) struct Packing {
 impl Packing {
     pub(super) fn new() -> Packing {
         Packing {
-            due: BTreeMap::new(),
+            due: OrderedMap::new(),
             chosen: None,
             tasks: Tasks::new(TaskOwner::Maintenance),
             is_timer_set: false,

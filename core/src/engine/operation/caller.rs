@@ -8,8 +8,8 @@ use crate::engine::acl::ProvisionedUser;
 use crate::engine::api::OperationId;
 use crate::engine::effect::ConnectionId;
 use crate::engine::io::{LogKey, PartitionId};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::units::Offset;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -64,11 +64,11 @@ pub(crate) struct Usage {
     /// The last batch that it has put a message into, for group commit.
     pub(crate) batch: Option<LastBatchId>,
     /// Where it has published below the level `DURABLE`, each with the offset after its last message.
-    pub(crate) unforced: BTreeMap<PartitionId, Offset>,
+    pub(crate) unforced: OrderedMap<PartitionId, Offset>,
     /// The ordered groups that it holds, without those of a named consumer.
     pub(crate) groups: Vec<(PartitionId, String)>,
     /// The journals of the work queues from which it has reserved messages.
-    pub(crate) queues: BTreeSet<LogKey>,
+    pub(crate) queues: OrderedSet<LogKey>,
     /// The connections with the same number belong to one process, so one job can end them all.
     pub(crate) worker: Option<u64>,
     /// It has asked that lists tell how long jobs have run.
@@ -107,7 +107,7 @@ struct CallerState {
     has_ended: Cell<bool>,
     may_return: Cell<bool>,
     /// By the number of the operation, each with the memory that it takes.
-    blocks: RefCell<BTreeMap<u64, (BlockReason, u64)>>,
+    blocks: RefCell<OrderedMap<u64, (BlockReason, u64)>>,
     /// The part of that memory which a read has given back while it waits for its turn.
     unused_bytes: Cell<u64>,
     usage: RefCell<Usage>,

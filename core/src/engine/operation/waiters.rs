@@ -3,7 +3,8 @@
 use crate::engine::api::OperationId;
 use crate::engine::effect::ConnectionId;
 use crate::engine::io::{LogKey, PartitionId};
-use alloc::collections::{BTreeMap, VecDeque};
+use crate::engine::ordered::OrderedMap;
+use alloc::collections::VecDeque;
 use alloc::string::String;
 use alloc::sync::Arc;
 
@@ -87,7 +88,7 @@ impl WakeCondition {
 
 /// Waiting operations, in order of arrival. No list is empty.
 #[derive(Default)]
-pub(crate) struct Waiters(BTreeMap<WakeCondition, VecDeque<OperationId>>);
+pub(crate) struct Waiters(OrderedMap<WakeCondition, VecDeque<OperationId>>);
 
 impl Waiters {
     pub(crate) fn add(&mut self, cause: WakeCondition, operation: OperationId) {

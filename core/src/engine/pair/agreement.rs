@@ -9,7 +9,7 @@ use super::protection;
 use crate::engine::access::Users;
 use crate::engine::config::Config;
 use crate::engine::copies::settings_file::{SettingValues, SettingsFile};
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::OrderedMap;
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -22,7 +22,7 @@ pub(crate) struct Agreement {
     held: SettingValues,
     /// The predecessor's users. They are in effect while `held` contains [`USERS`].
     held_users: Users,
-    accepted: BTreeMap<String, [String; 2]>,
+    accepted: OrderedMap<String, [String; 2]>,
     /// The standby's settings, as it last reported them. Empty: the standby was not heard, or its version reports none.
     standby: SettingValues,
     /// See [`SettingsFile::partner`].

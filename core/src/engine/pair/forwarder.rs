@@ -6,8 +6,8 @@ use crate::engine::api::{OperationId, Reply};
 use crate::engine::context::Context;
 use crate::engine::log::create::new_log_id;
 use crate::engine::operation::{HandlerResult, Operation, Outcome, Principal, Wait, WakeCondition};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::units::Instant;
-use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -20,7 +20,7 @@ const FIND_PRIMARY_MS: u64 = 5_000;
 pub(crate) struct Forwarder {
     /// Whether the primary accepts forwarded requests, as it last reported. An earlier version does not.
     is_offered: bool,
-    open: BTreeMap<OperationId, OpenRequest>,
+    open: OrderedMap<OperationId, OpenRequest>,
 }
 
 struct OpenRequest {

@@ -8,7 +8,7 @@ use crate::engine::acl::UserRegistry;
 use crate::engine::acl::record::{self, AccessRecord};
 use crate::engine::api::TopicView;
 use crate::engine::format::stamp::UploadStamp;
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::OrderedMap;
 use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -92,7 +92,7 @@ pub(crate) struct TopicList {
     pub(crate) cluster_id: u128,
     pub(crate) leader_epoch: u32,
     /// The topics by their escaped names. `None`: the topic is damaged, and so not served.
-    pub(crate) rows: BTreeMap<Arc<str>, Option<TopicRow>>,
+    pub(crate) rows: OrderedMap<Arc<str>, Option<TopicRow>>,
     /// The provisioned users. The standby signs them in, and lists the topics that they may see.
     pub(crate) provisioned: UserRegistry,
 }

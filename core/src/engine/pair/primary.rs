@@ -19,8 +19,8 @@ use crate::engine::format::alive::{HeartbeatStage, PairHeartbeat};
 use crate::engine::format::frame::LogId;
 use crate::engine::io::{Io, IoResult, TaskId, TaskOwner};
 use crate::engine::operation::Operation;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::units::Instant;
-use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -50,7 +50,7 @@ pub(crate) struct Primary {
     /// How often the topics have changed.
     topic_changes: u32,
     /// The connections whose last Metadata named no standby.
-    told_alone: BTreeSet<ConnectionId>,
+    told_alone: OrderedSet<ConnectionId>,
     /// The task that counts the messages that are set aside.
     tasks: Tasks<IoResult<u64>>,
     has_counted: bool,
@@ -78,7 +78,7 @@ impl Primary {
             serves_since: None,
             health: PrimaryHealth::default(),
             topic_changes: 0,
-            told_alone: BTreeSet::new(),
+            told_alone: OrderedSet::new(),
             tasks: Tasks::new(TaskOwner::Pair),
             has_counted: false,
             reported: None,
@@ -158,8 +158,8 @@ impl Primary {
         health: PrimaryHealth,
         leader_epoch: u32,
         topics: impl FnOnce(&Context) -> TopicList,
-    ) -> BTreeSet<ConnectionId> {
-        let Some(standby) = self.link.take_in(cx.now(), event) else { return BTreeSet::new() };
+    ) -> OrderedSet<ConnectionId> {
+        let Some(standby) = self.link.take_in(cx.now(), event) else { return OrderedSet::new() };
         self.health = health;
         // A primary whose store or disk fails could not learn from the store that it is fenced, and its clients would
         // stay.
@@ -167,7 +167,7 @@ impl Primary {
             cx.halt_with(Halt { kind: HaltKind::Superseded, reason: "the standby takes over".into() });
         }
         if standby.state != PeerState::Standby || cx.has_ended() {
-            return BTreeSet::new();
+            return OrderedSet::new();
         }
         cx.leader_lease.extend(cx.now().after_ms(LINKED_MS));
         if let Some(keeper) = self.keeper.as_mut().filter(|_| cx.is_serving()) {
@@ -192,7 +192,7 @@ impl Primary {
         if cx.is_serving() {
             self.report(cx);
         }
-        if standby.address.is_empty() { BTreeSet::new() } else { mem::take(&mut self.told_alone) }
+        if standby.address.is_empty() { OrderedSet::new() } else { mem::take(&mut self.told_alone) }
     }
 
     /// Why no switch-over could happen now. Empty: it could.

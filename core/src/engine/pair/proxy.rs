@@ -5,8 +5,9 @@ use super::forwarded::{ForwardedRequest, REQUESTS_MAX};
 use crate::engine::access::Identity;
 use crate::engine::effect::{ConnectionId, Effect, EffectId, Effects, ReplyPart};
 use crate::engine::event::{Event, RECEIVED_BYTES_MAX};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::wire::{count_forwardable, count_responses};
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use bytes::Bytes;
 
@@ -19,7 +20,7 @@ const OUTPUT_BYTES_MAX: usize = 32 << 20;
 pub(crate) struct Proxy {
     /// Whether the proxy accepts requests. True once the broker has begun to serve.
     pub(super) is_offered: bool,
-    requests: BTreeMap<u128, ProxiedRequest>,
+    requests: OrderedMap<u128, ProxiedRequest>,
     connections: u64,
     /// The events of the proxy's connections that the broker has not handled yet.
     events: VecDeque<Event>,

@@ -25,16 +25,16 @@ use crate::engine::io::opened::OpenFile;
 use crate::engine::io::reading::{list_or_nothing, read_whole};
 use crate::engine::io::{Io, IoResult, StorageError};
 use crate::engine::log::{ballast, files, history};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::recovery::inspect::{Conclusion, Damage, DirectoryInspection, LogInspection, inspect};
 use crate::engine::recovery::{membership, metadata_files};
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
 /// What the store had when another broker took over from it.
 pub(super) struct StoreAtTakeover {
-    pub(super) ends: BTreeMap<LogId, u64>,
+    pub(super) ends: OrderedMap<LogId, u64>,
     /// The store's current epoch history. `None`: it is damaged.
     pub(super) history: Option<History>,
 }
@@ -54,10 +54,14 @@ impl StoreAtTakeover {
 
 /// Returns a lower bound for the end offset of each of `image`'s logs in the store. This is for an old image or mirror,
 /// whose end offsets no takeover has recorded.
-pub(super) async fn ends_in_store(store: &Io, image: &Io, history: Option<&History>) -> IoResult<BTreeMap<LogId, u64>> {
+pub(super) async fn ends_in_store(
+    store: &Io,
+    image: &Io,
+    history: Option<&History>,
+) -> IoResult<OrderedMap<LogId, u64>> {
     // While a file is open, the store shows one moment. Otherwise it would read its database again and again.
     let _moment = OpenFile::open(store, layout::COPIES).await?;
-    let mut ends = BTreeMap::new();
+    let mut ends = OrderedMap::new();
     for dir in metadata_files::topic_dirs(image).await? {
         let Some(id) = metadata_files::log_id(image, &dir).await else { continue };
         let is_deleted = history.is_some_and(|history| history.is_removed(&Removal::of_log(id)));
@@ -138,8 +142,12 @@ fn format_of_mirror() -> Vec<u8> {
 }
 
 /// The messages that the store lacked, and the files that an export of them needs.
-async fn find(io: &Io, origin: SetAsideSource, taken: &StoreAtTakeover) -> IoResult<(Vec<OnlyHere>, BTreeSet<String>)> {
-    let (mut only_here, mut paths) = (Vec::new(), BTreeSet::new());
+async fn find(
+    io: &Io,
+    origin: SetAsideSource,
+    taken: &StoreAtTakeover,
+) -> IoResult<(Vec<OnlyHere>, OrderedSet<String>)> {
+    let (mut only_here, mut paths) = (Vec::new(), OrderedSet::new());
     if list_or_nothing(io, layout::TOPICS).await?.is_empty() {
         return Ok((only_here, paths));
     }
@@ -239,13 +247,13 @@ pub(super) async fn reuse_topics(io: &Io, succession: &Succession) -> IoResult<(
 }
 
 /// The files in `topics` that may have a second name, under which they must not change.
-async fn linked_elsewhere(io: &Io) -> IoResult<BTreeSet<String>> {
+async fn linked_elsewhere(io: &Io) -> IoResult<OrderedSet<String>> {
     let mut folders = Vec::from([String::from(layout::SNAPSHOT)]);
     for parent in [layout::SET_ASIDE, layout::DAMAGED] {
         let entries = list_or_nothing(io, parent).await?;
         folders.extend(entries.iter().filter(|entry| entry.is_dir).map(|entry| format!("{parent}/{}", entry.name)));
     }
-    let mut linked = BTreeSet::new();
+    let mut linked = OrderedSet::new();
     for folder in folders {
         // The operator may be removing the folder just now.
         let (_, paths) = list(io, &folder).await.or_else(nothing_if_missing)?;

@@ -24,9 +24,9 @@ use crate::engine::format::topic_file;
 use crate::engine::io::{Io, IoResult, TaskId, TaskOwner};
 use crate::engine::log::ballast;
 use crate::engine::operation::{HandlerResult, Operation, Outcome, Wait, WakeCondition};
+use crate::engine::ordered::OrderedSet;
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
-use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -149,7 +149,7 @@ pub(crate) struct Standby {
     mirror: Option<MirrorState>,
     fitness: Fitness,
     /// The mirrored settings files that a later version has written. While there are any, the standby can't take over.
-    unreadable: BTreeSet<String>,
+    unreadable: OrderedSet<String>,
     /// When the last count of the messages that are set aside began. `None`: a count is due.
     counted: Option<Instant>,
     is_counting: bool,
@@ -192,7 +192,7 @@ impl Standby {
             pause_ms: PAUSE_MS.0,
             mirror: None,
             fitness: Fitness::default(),
-            unreadable: BTreeSet::new(),
+            unreadable: OrderedSet::new(),
             counted: None,
             is_counting: false,
             topics: None,

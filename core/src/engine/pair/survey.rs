@@ -14,6 +14,7 @@ use crate::engine::format::{layout, old_primary, taken};
 use crate::engine::io::reading::read_whole;
 use crate::engine::io::{Io, IoResult};
 use crate::engine::log::{files, history};
+use crate::engine::ordered::sort_by_key;
 use crate::engine::recovery::data_format::may_heal;
 use crate::engine::recovery::membership::{self, MembershipError};
 use alloc::format;
@@ -218,7 +219,7 @@ async fn retire(io: &Io, mut superseded: Vec<(CopyId, Membership)>, all_taken: &
         let origin = if *copy == HOME { SetAsideSource::Home } else { SetAsideSource::Copy };
         set_aside::keep(&io.on_copy(*copy), &io.on_copy(HOME), &folder, origin, taken).await?;
     }
-    superseded.sort_by_key(|(_, own)| own.first);
+    sort_by_key(&mut superseded, |(_, own)| own.first);
     for (copy, own) in superseded {
         set_aside::give_up_messages(&io.on_copy(copy), own.set).await?;
     }

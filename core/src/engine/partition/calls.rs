@@ -17,9 +17,9 @@ use crate::engine::log::dedup::LastBatch;
 use crate::engine::log::read::{self, ReadRequest};
 use crate::engine::log::sent;
 use crate::engine::operation::{HandlerResult, LastBatchId, Operation, Outcome, WakeCondition};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use siphasher::sip128::SipHasher24;
 
@@ -41,7 +41,7 @@ impl Partition {
 
     /// See the command `ListProducers`.
     pub(crate) fn producers(&self, cx: &Context) -> Vec<ProducerView> {
-        let (log, mut views) = (self.log(), BTreeMap::new());
+        let (log, mut views) = (self.log(), OrderedMap::new());
         for LastBatch { producer_id: id, producer_epoch: epoch, last_sequence, time_ms } in log.last_kafka_batches() {
             let producer = ProducerEpoch { id, epoch };
             views.insert(id, ProducerView { producer, last_sequence, last_ms: time_ms, open_from: None });

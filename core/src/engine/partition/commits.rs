@@ -13,9 +13,9 @@ use crate::engine::format::group_commit::{CommitValue, SHOWN_PREFIX, shown_name}
 use crate::engine::format::names;
 use crate::engine::log::LogHandle;
 use crate::engine::log::count::LastGap;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::topic::TopicGroups;
 use crate::engine::units::Offset;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::sync::Arc;
@@ -32,11 +32,11 @@ const UNKNOWN_GROUPS: &str = "(commits not loaded)";
 #[derive(Default)]
 pub(super) struct Commits {
     /// Each of these groups is in `of_topic` too.
-    by_group: BTreeMap<Arc<str>, CommitValue>,
-    by_position: BTreeSet<(u64, Arc<str>)>,
+    by_group: OrderedMap<Arc<str>, CommitValue>,
+    by_position: OrderedSet<(u64, Arc<str>)>,
     of_topic: TopicGroups,
     /// The groups of which a member has this partition. The coordinator counts their memory.
-    held: BTreeSet<Arc<str>>,
+    held: OrderedSet<Arc<str>>,
     pub(super) delivered: DeliveryCounter,
     /// For all groups, because a fetch names none.
     pub(super) last_gap: Rc<Cell<LastGap>>,

@@ -9,9 +9,9 @@ use crate::engine::io::LogKey;
 use crate::engine::log::storage::Ack;
 use crate::engine::log::{Boundary, LogProgress};
 use crate::engine::operation::{Operation, WakeCondition};
+use crate::engine::ordered::OrderedSet;
 use crate::engine::partition::queue::Confirmation;
 use crate::engine::units::Offset;
-use alloc::collections::BTreeSet;
 
 /// The result of checking a part of a transaction. The inner error is what it has to wait for.
 pub(crate) type CheckResult<T> = Result<Result<T, WakeCondition>, RequestError>;
@@ -70,7 +70,7 @@ impl Partition {
         op: &Operation,
         group: &str,
         offsets: (&[u64], bool),
-        confirmed: &mut BTreeSet<(LogKey, Offset)>,
+        confirmed: &mut OrderedSet<(LogKey, Offset)>,
     ) -> CheckResult<Confirmation> {
         self.queue(&folder(group))?.0.check_part(cx, op, offsets, confirmed)
     }

@@ -18,9 +18,9 @@ use crate::engine::io::{StorageError, TaskId, TaskOwner};
 use crate::engine::log::read::{self, ReadRequest, ReadResult};
 use crate::engine::log::storage::{Ack, Requester};
 use crate::engine::operation::{Caller, Consumer, HandlerResult, Operation, Outcome, ReplyAt, WakeCondition};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -31,13 +31,13 @@ const ATTEMPTS_MAX: u32 = 4;
 
 /// All ordered groups of a partition.
 pub(super) struct Groups {
-    by_name: BTreeMap<String, Group>,
+    by_name: OrderedMap<String, Group>,
     /// Those that named consumers hold, or have held until recently. While there are any, [`Timer::Holds`] is set.
-    held_by_name: BTreeSet<String>,
+    held_by_name: OrderedSet<String>,
     /// Commits that have found no room, and wait for space that the broker is about to free.
     awaiting_room: Vec<WriteAttempt>,
     /// Those whose files have to catch up with the commit log.
-    due: BTreeSet<String>,
+    due: OrderedSet<String>,
     tasks: Tasks<GroupTaskResult>,
 }
 
@@ -72,14 +72,14 @@ impl Groups {
     pub(super) fn new(topic: &PartitionState, committed: Vec<(String, u64)>) -> Groups {
         Groups {
             by_name: committed.into_iter().map(|(name, offset)| (name, Group::recovered(Offset(offset)))).collect(),
-            held_by_name: BTreeSet::new(),
+            held_by_name: OrderedSet::new(),
             awaiting_room: Vec::new(),
-            due: BTreeSet::new(),
+            due: OrderedSet::new(),
             tasks: Tasks::new(TaskOwner::Log(topic.log.key())),
         }
     }
 
-    pub(super) fn by_name(&self) -> &BTreeMap<String, Group> {
+    pub(super) fn by_name(&self) -> &OrderedMap<String, Group> {
         &self.by_name
     }
 

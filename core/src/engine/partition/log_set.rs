@@ -10,10 +10,10 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::format::{layout, names};
 use crate::engine::io::PartitionId;
 use crate::engine::operation::{HandlerResult, Operation, Outcome, WakeCondition};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::topic::Topic;
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -266,7 +266,7 @@ impl Partitions {
         let has_own_start = queue.extends && (queue.begins_at_end || !queue.offsets.is_empty());
         let creates = existing.is_none() || adds_partitions || marked.is_some() || set.is_of_dead_letters;
         let settings = existing.filter(|_| creates).unwrap_or(queue.settings);
-        let (mut logs, mut lacking) = (BTreeMap::new(), Vec::new());
+        let (mut logs, mut lacking) = (OrderedMap::new(), Vec::new());
         let mut all_begins = Vec::new();
         for member in &set.members {
             let partition = match &member.id {
@@ -304,7 +304,7 @@ impl Partitions {
         if let Some(wait) = self.pause_before_creation(cx, set, folder, &lacking)? {
             return Ok(wait);
         }
-        let mut new_logs = BTreeMap::new();
+        let mut new_logs = OrderedMap::new();
         all_begins.truncate(all_begins.iter().rposition(|offset| *offset > 0).map_or(0, |last| last + 1));
         let topic_begins = marked.or_else(|| (!set.is_of_dead_letters).then(|| all_begins.into()));
         for (id, begins) in lacking {

@@ -6,7 +6,7 @@
 use super::{Partition, Partitions};
 use crate::engine::context::Context;
 use crate::engine::io::PartitionId;
-use alloc::collections::BTreeSet;
+use crate::engine::ordered::OrderedSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -27,7 +27,7 @@ impl Partitions {
     }
 
     fn update_missing_queues(&mut self, cx: &mut Context, topic: &str) {
-        let mut of_topic = BTreeSet::new();
+        let mut of_topic = OrderedSet::new();
         for queue in self.of_topic(topic).flat_map(|partition| partition.queues.by_name()) {
             if queue.toml().topic_begins.is_some() {
                 of_topic.insert(String::from(queue.name()));

@@ -18,11 +18,11 @@ use crate::engine::io::{LogKey, StorageError, TaskId, TaskOwner};
 use crate::engine::log::create::{self, new_log_id};
 use crate::engine::log::{Driver, LogHandle, LogParts, LogProgress, read};
 use crate::engine::operation::{Operation, Outcome, WakeCondition};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::queue_settings::QueueSettings;
 use crate::engine::settings::Settings;
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -32,13 +32,13 @@ use alloc::vec::Vec;
 /// All work queues of a partition.
 pub(super) struct Queues {
     /// Also those that are being deleted, until their files are closed.
-    by_key: BTreeMap<LogKey, Queue>,
+    by_key: OrderedMap<LogKey, Queue>,
     /// Those that requests can find.
-    names: BTreeMap<String, LogKey>,
+    names: OrderedMap<String, LogKey>,
     /// The names of those that are being created, each with the address of the client that has asked for it.
-    creating: BTreeMap<String, String>,
+    creating: OrderedMap<String, String>,
     /// The names of those that are being deleted, each with its key and the operations that have asked for it.
-    deleting: BTreeMap<String, (LogKey, Vec<OperationId>)>,
+    deleting: OrderedMap<String, (LogKey, Vec<OperationId>)>,
     dir: Rc<QueuesDir>,
     tasks: Tasks<QueueTaskResult>,
 }
@@ -73,10 +73,10 @@ enum QueueTaskResult {
 impl Queues {
     pub(super) fn new(topic: &PartitionState) -> Queues {
         Queues {
-            by_key: BTreeMap::new(),
-            names: BTreeMap::new(),
-            creating: BTreeMap::new(),
-            deleting: BTreeMap::new(),
+            by_key: OrderedMap::new(),
+            names: OrderedMap::new(),
+            creating: OrderedMap::new(),
+            deleting: OrderedMap::new(),
             dir: Rc::new(QueuesDir::new(topic.toml.index() == 0)),
             tasks: Tasks::new(TaskOwner::Log(topic.log.key())),
         }

@@ -15,6 +15,7 @@ use crate::engine::log::LogHandle;
 use crate::engine::log::read::{self, Hint, ReadRequest};
 use crate::engine::log::sent::TimeBounds;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
+use crate::engine::ordered::sort_by_key;
 use crate::engine::units::Offset;
 use alloc::boxed::Box;
 use alloc::rc::Rc;
@@ -73,7 +74,7 @@ impl ReadyRead {
             order.rotate_left(self.from.iter().fold(0, hash) as usize % self.from.len());
             let waiting = |source: &ReadSource| source.log.stable().above(source.next.max(source.log.start()));
             if self.max >= order.len() as u64 {
-                order.sort_by_key(|index| waiting(&self.from[*index]).min(self.max));
+                sort_by_key(&mut order, |index| waiting(&self.from[*index]).min(self.max));
             }
         }
         order

@@ -9,11 +9,11 @@ use crate::engine::format::names::folder;
 use crate::engine::io::{LogKey, PartitionId};
 use crate::engine::log::{LogHandle, LogStorage};
 use crate::engine::operation::{Caller, Consumer};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::recovery::inspect::Damage;
 use crate::engine::sorted_map::{Key, SortedMap};
 use crate::engine::topic::Topics;
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -36,10 +36,10 @@ pub(crate) struct Partitions {
     /// The partition of the commit log. No request finds it, and it is no topic for lists and limits.
     commit_log: Option<PartitionId>,
     /// The topics that are not served, because they are damaged.
-    quarantined: BTreeMap<String, Damage>,
+    quarantined: OrderedMap<String, Damage>,
     /// The numbers of the logs that are not served, and that a later start may serve: they are damaged, or their
     /// deletion is not durable yet. `None` stands for those whose number can't be read.
-    absent_logs: BTreeSet<Option<u64>>,
+    absent_logs: OrderedSet<Option<u64>>,
     pub(super) topics: Topics,
     awaits_commits: bool,
     /// Counts the publishes that may go to any partition of their topic.
@@ -53,8 +53,8 @@ impl Partitions {
             by_id: SortedMap::default(),
             names: SortedMap::default(),
             commit_log: None,
-            absent_logs: BTreeSet::new(),
-            quarantined: BTreeMap::default(),
+            absent_logs: OrderedSet::new(),
+            quarantined: OrderedMap::default(),
             topics: Topics::default(),
             awaits_commits: false,
             turn: 0,
@@ -104,7 +104,7 @@ impl Partitions {
     }
 
     /// The numbers of all logs that a later start may serve. `None`: one of them can't be read.
-    pub(crate) fn log_numbers(&self) -> Option<BTreeSet<u64>> {
+    pub(crate) fn log_numbers(&self) -> Option<OrderedSet<u64>> {
         let present = self.iter().map(|partition| Some(partition.log_number()));
         present.chain(self.absent_logs.iter().copied()).collect()
     }
@@ -212,7 +212,7 @@ impl Partitions {
         RequestError::new(Code::Corrupt, message)
     }
 
-    pub(crate) fn quarantined(&self) -> &BTreeMap<String, Damage> {
+    pub(crate) fn quarantined(&self) -> &OrderedMap<String, Damage> {
         &self.quarantined
     }
 
@@ -239,9 +239,9 @@ impl Partitions {
     pub(crate) fn names_behind(&self, last: &str, count: usize) -> Vec<String> {
         let behind = (Bound::Excluded(last), Bound::Unbounded);
         let served = self.names.keys_behind(last).take(count);
-        let quarantined = self.quarantined.range::<str, _>(behind).take(count).map(|(name, _)| name);
+        let quarantined = self.quarantined.range::<str>(behind).take(count).map(|(name, _)| name);
         let mut names: Vec<String> = served.chain(quarantined).cloned().collect();
-        names.sort();
+        names.sort_unstable();
         names.truncate(count);
         names
     }
@@ -257,8 +257,8 @@ impl Partitions {
     }
 
     /// The directories of all logs, served or not, and their small files.
-    pub(crate) fn expected_paths(&self) -> BTreeSet<String> {
-        let mut paths: BTreeSet<String> = self.quarantined.keys().map(|name| layout::topic(name)).collect();
+    pub(crate) fn expected_paths(&self) -> OrderedSet<String> {
+        let mut paths: OrderedSet<String> = self.quarantined.keys().map(|name| layout::topic(name)).collect();
         for (partition, log) in self.all().flat_map(|partition| partition.logs().map(move |log| (partition, log))) {
             let dir = String::from(log.dir());
             paths.extend(partition.metadata_files(log).iter().map(|file| file.path(&dir)));

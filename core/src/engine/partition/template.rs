@@ -7,15 +7,15 @@ use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::format::names;
 use crate::engine::operation::{Outcome, WakeCondition};
+use crate::engine::ordered::OrderedSet;
 use crate::engine::topic::{QueueTemplate, Template};
-use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
 impl Partitions {
     /// What a new partition of this topic gets. Settings are those of the first partition that has the queue.
     pub(crate) fn template(&self, cx: &Context, topic: &str) -> Template {
         let all: Vec<&Partition> = self.of_topic(topic).collect();
-        let (mut template, mut taken) = (Template::default(), BTreeSet::new());
+        let (mut template, mut taken) = (Template::default(), OrderedSet::new());
         for queue in all.iter().flat_map(|partition| partition.queues.by_name()) {
             cx.io.spend(meter::TOPIC);
             let (name, toml) = (queue.name(), queue.toml());

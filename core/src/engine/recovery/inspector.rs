@@ -5,13 +5,13 @@ use crate::engine::format::history::{History, Removal};
 use crate::engine::format::layout;
 use crate::engine::io::Io;
 use crate::engine::log::history;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::recovery::data_format::{UNFINISHED_HEAL, check_format};
 use crate::engine::recovery::inspect::{
     Conclusion, DirectoryInspection, LogInspection, MISSING_GROUP, MISSING_LOG, inspect,
 };
 use crate::engine::recovery::partitions;
 use crate::engine::recovery::tool::Tool;
-use alloc::collections::BTreeMap;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
@@ -70,7 +70,7 @@ async fn look(io: Io, config: Config) -> Result<DirectoryInspection, String> {
 /// A directory with copies knows which logs and groups it had at its last start.
 fn note_missing(findings: &mut DirectoryInspection, history: &History) {
     let all = findings.topics.iter().chain(&findings.abandoned).flat_map(LogInspection::with_queues);
-    let found: BTreeMap<String, &LogInspection> =
+    let found: OrderedMap<String, &LogInspection> =
         all.filter(|log| !log.is_unfinished()).map(|log| (log.dir(), log)).collect();
     let mut missing = Vec::new();
     for (id, listed) in history.logs.iter().filter(|(id, _)| !history.is_removed(&Removal::of_log(**id))) {

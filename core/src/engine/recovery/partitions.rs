@@ -9,6 +9,7 @@ use crate::engine::format::{layout, names};
 use crate::engine::io::reading::list_with_retry;
 use crate::engine::io::{Io, IoResult, StorageError};
 use crate::engine::log::{create, files, history};
+use crate::engine::ordered::OrderedSet;
 use crate::engine::recovery::inspect::{Conclusion, DirectoryInspection, LogInspection, MISSING_LOG};
 use crate::engine::recovery::metadata_files;
 use crate::engine::recovery::room::RecoverySpace;
@@ -17,7 +18,6 @@ use crate::engine::recovery::tool::Tool;
 use crate::engine::settings::Settings;
 use crate::engine::topic::TopicDescription;
 use crate::engine::topic::assembly::{self, Assembly, Folder, Folders, FoundTopic};
-use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -85,7 +85,7 @@ fn update(findings: &mut DirectoryInspection, folder: &str, change: impl FnOnce(
 
 /// Looks for evidence of deletions, and decides.
 pub(crate) async fn assemble(io: &Io, folders: &Folders<'_>) -> Assembly {
-    let mut deleted = BTreeSet::new();
+    let mut deleted = OrderedSet::new();
     for (first, id) in assembly::without_first(folders) {
         if was_deleted(io, &first, id).await {
             deleted.insert(id);
@@ -116,7 +116,7 @@ async fn deleted_log(io: &Io, leftover: &str) -> Option<TopicToml> {
 }
 
 /// The folders that `--topic` stands for: those of all partitions of a topic, or that of one.
-pub(crate) async fn folders_of(io: &Io, given: &str) -> IoResult<BTreeSet<String>> {
+pub(crate) async fn folders_of(io: &Io, given: &str) -> IoResult<OrderedSet<String>> {
     let tomls = read_tomls(io, |_| true).await?;
     let folders = tomls.iter().map(|(name, toml)| (&name[..], Folder::unread(toml.as_ref()))).collect();
     for FoundTopic { description, .. } in assemble(io, &folders).await.topics {
@@ -124,10 +124,10 @@ pub(crate) async fn folders_of(io: &Io, given: &str) -> IoResult<BTreeSet<String
             return Ok((0..description.count()).map(|index| description.folder(index)).collect());
         }
         if names::folder(&names::partition(&description.name, 0)) == given {
-            return Ok(BTreeSet::from([description.folder(0)]));
+            return Ok(OrderedSet::from([description.folder(0)]));
         }
         if (1..description.count()).any(|index| description.folder(index) == given) {
-            return Ok(BTreeSet::from([given.into()]));
+            return Ok(OrderedSet::from([given.into()]));
         }
     }
     Ok(tomls.into_keys().filter(|name| name == given).collect())
@@ -212,7 +212,7 @@ async fn note_deletions(
     leftovers: &[String],
     abandoned: &[LogInspection],
 ) -> Result<Vec<String>, StorageError> {
-    let topic_ids = BTreeSet::from_iter(abandoned.iter().map(|partition| partition.toml.topic_id()));
+    let topic_ids = OrderedSet::from_iter(abandoned.iter().map(|partition| partition.toml.topic_id()));
     let mut notes = Vec::new();
     for leftover in leftovers.iter().filter(|path| !topic_ids.is_empty() && layout::left_behind(path).is_some()) {
         let Some(toml) = deleted_log(io, leftover).await else { continue };

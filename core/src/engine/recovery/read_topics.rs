@@ -6,13 +6,13 @@ use crate::engine::config::Config;
 use crate::engine::io::Io;
 use crate::engine::log::dedup::Dedup;
 use crate::engine::log::forget;
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::OrderedMap;
 use alloc::vec::Vec;
 use core::mem;
 
 /// See the module.
 pub(super) struct ReadTopics<T> {
-    by_index: BTreeMap<usize, T>,
+    by_index: OrderedMap<usize, T>,
     /// The remembered publishes of a topic, if they may be forgotten.
     forgettable: fn(&mut T) -> Option<&mut Dedup>,
     /// The memory of the publishes that may be forgotten.
@@ -26,7 +26,7 @@ impl<T> ReadTopics<T> {
         let memory = Memory::default();
         memory.set_budget(config.memory_bytes);
         ReadTopics {
-            by_index: BTreeMap::new(),
+            by_index: OrderedMap::new(),
             forgettable,
             bytes: 0,
             bytes_max: memory.limit(MemoryCategory::State),

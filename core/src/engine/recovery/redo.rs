@@ -11,7 +11,7 @@
 use crate::engine::format::commit_record::{self, Entry};
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::{self, Frame, Kind, LogId, Salt};
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::OrderedMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -20,7 +20,7 @@ const RECORD_BYTES: usize = 1 << 20;
 
 /// The records from the start of the commit log on, by the log that they are for.
 #[derive(Debug, Default)]
-pub(crate) struct Redo(BTreeMap<LogId, PendingRedo>);
+pub(crate) struct Redo(OrderedMap<LogId, PendingRedo>);
 
 /// What the commit log has for one log.
 #[derive(Debug, Default)]
@@ -30,7 +30,7 @@ pub(crate) struct PendingRedo {
     /// The offset behind the last frame. Everything below was durable.
     pub(crate) end: u64,
     /// The committed offsets of its groups.
-    pub(crate) groups: BTreeMap<String, u64>,
+    pub(crate) groups: OrderedMap<String, u64>,
 }
 
 impl Redo {

@@ -25,6 +25,7 @@ use crate::engine::format::layout;
 use crate::engine::io::reading::read_whole;
 use crate::engine::io::{Io, StorageError};
 use crate::engine::log::files;
+use crate::engine::ordered::OrderedSet;
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
@@ -87,7 +88,7 @@ impl RepairMarker {
     /// Writes a marker that keeps brokers from starting until a repair has decided the transactions of the logs in
     /// `dirs`, which come from stale copies. These logs look intact, so a start would abort committed records whose
     /// transaction markers the copy has missed (P24).
-    pub(crate) async fn write_outdated(io: &Io, dirs: &BTreeSet<String>) -> Result<(), StorageError> {
+    pub(crate) async fn write_outdated(io: &Io, dirs: &OrderedSet<String>) -> Result<(), StorageError> {
         let created = dirs.iter().map(|dir| format!("{dir}{OUTDATED}")).collect();
         let marker = RepairMarker {
             advice: "repeat plimsoll repair with --in-place".into(),
@@ -98,7 +99,7 @@ impl RepairMarker {
     }
 
     /// The directories that [`RepairMarker::write_outdated`] has listed.
-    pub(crate) fn outdated(&self) -> BTreeSet<String> {
+    pub(crate) fn outdated(&self) -> OrderedSet<String> {
         self.created.iter().filter_map(|path| path.strip_suffix(OUTDATED)).map(String::from).collect()
     }
 

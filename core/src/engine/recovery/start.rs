@@ -15,6 +15,7 @@ use crate::engine::format::{layout, names};
 use crate::engine::io::{EffectOwner, Io, IoResult, StorageError};
 use crate::engine::log::create::{self, new_log_id};
 use crate::engine::log::{LogHandle, LogParts, LogStorage, abort_room, files, history};
+use crate::engine::ordered::{OrderedMap, sort_by_key};
 use crate::engine::recovery::data_format::{FormatError, adopt_features, check_format, write_format};
 use crate::engine::recovery::inspect::{Conclusion, Damage, DirectoryInspection, LogInspection};
 use crate::engine::recovery::partitions;
@@ -23,7 +24,6 @@ use crate::engine::recovery::room::RecoverySpace;
 use crate::engine::settings::Settings;
 use crate::engine::topic::TopicDescription;
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -174,7 +174,7 @@ pub(crate) async fn start(
 /// Crash story: a repair, or the loss of a disk, set a journal back, but not its dead letters. The next letter got the
 /// id of an earlier one. It was taken for a duplicate, so its job was confirmed without being stored.
 fn skip_used_sequences(logs: &mut [StartedLog]) {
-    let (mut topics, mut next_sequences) = (Vec::new(), BTreeMap::new());
+    let (mut topics, mut next_sequences) = (Vec::new(), OrderedMap::new());
     for StartedLog { log, role, .. } in logs {
         match role {
             LogRole::Topic { .. } => topics.push(log.clone()),
@@ -257,7 +257,7 @@ async fn restore_all(
     }
     // The last records may be only in the page cache. If a topic got its part of one before that is forced, a power loss
     // could leave this part alone (crash story: *the part that came first*).
-    topics.sort_by_key(|(logs, _)| logs[0].name != layout::COMMIT_LOG);
+    sort_by_key(&mut topics, |(logs, _)| logs[0].name != layout::COMMIT_LOG);
     let first = topics.partition_point(|(logs, _)| logs[0].name == layout::COMMIT_LOG);
     for topics in <[_; 2]>::from(topics.split_at_mut(first)) {
         let restored = room.retry_each(io, topics, async |io, (logs, restored)| {

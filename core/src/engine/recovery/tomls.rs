@@ -4,9 +4,9 @@ use crate::engine::format::layout;
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::reading::{list_or_nothing, read_whole};
 use crate::engine::io::{Io, IoResult};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::settings::Settings;
 use crate::engine::topic::assembly;
-use alloc::collections::BTreeMap;
 use alloc::string::String;
 
 /// `None`: the directory has no `topic.toml` that can be read.
@@ -40,8 +40,8 @@ fn settings_for(index: u32, first: &TopicToml) -> Option<Settings> {
 pub(crate) async fn read_tomls(
     io: &Io,
     is_wanted: impl Fn(&str) -> bool,
-) -> IoResult<BTreeMap<String, Option<TopicToml>>> {
-    let mut tomls = BTreeMap::new();
+) -> IoResult<OrderedMap<String, Option<TopicToml>>> {
+    let mut tomls = OrderedMap::new();
     for entry in list_or_nothing(io, layout::TOPICS).await? {
         if entry.is_dir && layout::is_log_name(&entry.name) && is_wanted(&entry.name) {
             let toml = read_toml(io, &layout::topic(&entry.name)).await;

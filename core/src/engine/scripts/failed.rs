@@ -18,7 +18,7 @@ use crate::engine::api::{
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::message::Message;
 use crate::engine::format::{job, layout, names};
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -43,7 +43,7 @@ pub(crate) struct FailedJobsRequest {
     /// Offsets in the dead-letter topic.
     pub(crate) range: Range<u64>,
     /// Only these. Empty: all.
-    pub(crate) only: BTreeSet<u64>,
+    pub(crate) only: OrderedSet<u64>,
     pub(crate) key: Option<Vec<u8>>,
     /// A part of the value or of the error.
     pub(crate) text: Option<Vec<u8>>,
@@ -51,7 +51,7 @@ pub(crate) struct FailedJobsRequest {
     pub(crate) since_creation: bool,
     pub(crate) scope: DeadLetterScope,
     /// Only the jobs that had these partitions and offsets in the topic. Empty: all.
-    pub(crate) jobs: BTreeSet<(u32, u64)>,
+    pub(crate) jobs: OrderedSet<(u32, u64)>,
 }
 
 /// The dead-letter logs that a request covers.
@@ -98,7 +98,7 @@ struct RequestProgress {
 /// The work queues of the topic. A retry for one that is gone would reach nobody.
 struct Queues {
     /// The producer id of the letters of each, by its name.
-    producers: BTreeMap<Vec<u8>, u64>,
+    producers: OrderedMap<Vec<u8>, u64>,
     topic_created_ms: i64,
 }
 
@@ -329,7 +329,7 @@ impl FailedJobsRequest {
         &mut self,
         client: &Client,
         dead: &TopicRef,
-    ) -> Result<Option<(Messages, BTreeSet<u64>)>, RequestError> {
+    ) -> Result<Option<(Messages, OrderedSet<u64>)>, RequestError> {
         let from = self.only.range(self.range.start..).next().copied().unwrap_or(self.range.start);
         if from >= self.range.end {
             return Ok(None);
@@ -394,9 +394,9 @@ impl FailedJobsRequest {
 }
 
 /// The first offsets from `from` on that were not dealt with.
-async fn open_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTreeSet<u64>, RequestError> {
+async fn open_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<OrderedSet<u64>, RequestError> {
     let (topic, group, max) = (dead.clone(), String::from(REDRIVE_QUEUE), AT_ONCE);
-    let mut open = BTreeSet::new();
+    let mut open = OrderedSet::new();
     match client.call(command::Waiting { topic, group, kind: WaitingKind::All, from, max }).await {
         Ok(waiting) => open.extend(waiting.iter().map(|(offset, _)| offset)),
         Err(error) if !error.is(Code::NoGroup) => return Err(error),
@@ -406,7 +406,7 @@ async fn open_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTr
     Ok(open)
 }
 
-fn without_letter(offsets: &BTreeSet<u64>, letters: &Messages) -> Vec<u64> {
+fn without_letter(offsets: &OrderedSet<u64>, letters: &Messages) -> Vec<u64> {
     let mut left = offsets.clone();
     letters.for_each(|item| {
         if let Item::Message { offset, .. } = item {
@@ -473,7 +473,7 @@ async fn settle(
         retries.retain(|retry| held.contains(&retry.letter));
     }
     let mut result = Ok(());
-    let mut retried: BTreeMap<String, BTreeSet<u64>> = BTreeMap::new();
+    let mut retried: OrderedMap<String, OrderedSet<u64>> = OrderedMap::new();
     for Retry { letter, attempts, job } in retries {
         let stored = publish(client, attempts).await;
         if stored.is_ok() {

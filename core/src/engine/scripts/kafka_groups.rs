@@ -11,7 +11,7 @@ use crate::engine::budget::meter;
 use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::format::{group_commit, names};
 use crate::engine::group_type::GroupType;
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::OrderedMap;
 use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -35,7 +35,7 @@ pub(crate) enum GroupRequest {
 pub(crate) enum ResetTarget {
     All(SeekTo),
     /// Offsets by the indexes of their partitions.
-    Positions(BTreeMap<u32, u64>),
+    Positions(OrderedMap<u32, u64>),
 }
 
 /// A reply, or a part of one.
@@ -44,7 +44,7 @@ pub(crate) enum Response {
     /// Ends a list of so many groups.
     End(u64),
     /// The new offsets by the indexes of their partitions.
-    Reset(BTreeMap<u32, u64>),
+    Reset(OrderedMap<u32, u64>),
     Deleted,
     Refused(RequestError),
 }
@@ -57,7 +57,7 @@ pub(crate) struct GroupSummary {
     /// Sorted by partition.
     pub(crate) offsets: Vec<GroupOffset>,
     /// The index of the member that has a partition.
-    owners: BTreeMap<TopicPartition, usize>,
+    owners: OrderedMap<TopicPartition, usize>,
 }
 
 impl GroupSummary {
@@ -146,7 +146,7 @@ async fn describe_share(
         return Err(refusal(Code::NoGroup, format!("there is no share group {}", names::escape(group))));
     }
     let assigned = alloc::vec![Vec::new(); view.members.len()];
-    encode(out, &Response::Group(GroupSummary { view, assigned, offsets: Vec::new(), owners: BTreeMap::new() }));
+    encode(out, &Response::Group(GroupSummary { view, assigned, offsets: Vec::new(), owners: OrderedMap::new() }));
     Ok(Response::End(1))
 }
 
@@ -159,7 +159,7 @@ async fn report(
     let GroupReport { view, mut offsets } = ask_group(client, group, report).await?;
     offsets.retain(|offset| scope.is_none_or(|scope| scope.indexes.contains(&offset.place.index)));
     client.keep(size_of_val(&offsets[..]) + size_of_val(&view.members[..]));
-    let mut owners = BTreeMap::new();
+    let mut owners = OrderedMap::new();
     for (number, member) in view.members.iter().enumerate().filter(|_| view.kind == "consumer") {
         let assignment = match view.group_type {
             GroupType::Classic => Assignment::parse(&member.assignment),
@@ -200,7 +200,7 @@ async fn reset(client: &Client, name: &str, group: &Arc<str>, to: ResetTarget) -
         ResetTarget::All(to) => indexes.clone().map(|index| (index, to)).collect(),
         ResetTarget::Positions(all) => all.into_iter().map(|(index, offset)| (index, SeekTo::Offset(offset))).collect(),
     };
-    let (mut commits, mut offsets) = (Vec::new(), BTreeMap::new());
+    let (mut commits, mut offsets) = (Vec::new(), OrderedMap::new());
     for (index, to) in targets {
         if !indexes.contains(&index) {
             let (first, last) = (indexes.start, indexes.end - 1);

@@ -3,8 +3,8 @@
 use super::script::Client;
 use crate::engine::api::{NewQueue, QueueScope, command};
 use crate::engine::error::RequestError;
+use crate::engine::ordered::OrderedMap;
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
 
 /// Returns when the queue is durable in all logs of its scope.
 ///
@@ -13,7 +13,7 @@ use alloc::collections::BTreeMap;
 /// other partitions, nobody would add them later, and their jobs would never run (P15).
 pub(crate) async fn create_in_topic(client: &Client, topic: &str, queue: NewQueue) -> Result<QueueScope, RequestError> {
     let mut request = command::CreateQueue { topic: Some(topic.into()), queue: Box::new(queue) };
-    let mut created = BTreeMap::new();
+    let mut created = OrderedMap::new();
     loop {
         let scope = client.call(request.clone()).await?;
         if scope.new_logs.is_empty() {

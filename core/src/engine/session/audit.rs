@@ -14,8 +14,8 @@ use crate::engine::effect::FieldValue;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::{group_commit, layout, names};
 use crate::engine::operation::{Caller, Operation, Principal};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::topic::Topics;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -42,7 +42,7 @@ struct RefusalKind {
 /// How many refusals of each kind were not reported. So a client that repeats a refused request can't fill the operator's
 /// log.
 #[derive(Default)]
-pub(super) struct UnreportedRefusals(BTreeMap<RefusalKind, u64>);
+pub(super) struct UnreportedRefusals(OrderedMap<RefusalKind, u64>);
 
 impl UnreportedRefusals {
     /// Fails if the caller may not send this request to a broker with users.
@@ -280,7 +280,7 @@ pub(crate) fn audit_provisioning(cx: &Context, caller: &Caller, change: &AccessC
 pub(super) fn report_users(cx: &Context, before: Option<&Users>) {
     let nobody = Users::default();
     let (before, after) = (before.unwrap_or(&nobody), cx.config.users.as_ref().unwrap_or(&nobody));
-    let names: BTreeSet<&String> = before.iter().chain(after.iter()).map(|user| &user.name).collect();
+    let names: OrderedSet<&String> = before.iter().chain(after.iter()).map(|user| &user.name).collect();
     for name in names {
         let action = match (before.get(name), after.get(name)) {
             (was, is) if was == is && before.verifier(name) == after.verifier(name) => continue,

@@ -7,14 +7,14 @@ use super::connection::Session;
 use crate::engine::config::Config;
 use crate::engine::context::Context;
 use crate::engine::effect::ConnectionId;
+use crate::engine::ordered::OrderedMap;
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
 use alloc::rc::Rc;
 use alloc::vec::Vec;
 
 /// The sessions that a standby hands over, with their authentication state and the requests that have not started.
 pub struct InheritedClients {
-    sessions: BTreeMap<ConnectionId, Box<Session>>,
+    sessions: OrderedMap<ConnectionId, Box<Session>>,
     /// The standby's configuration, which has the users that these sessions were authenticated against.
     config: Rc<Config>,
 }
@@ -34,7 +34,7 @@ impl Sessions {
 
     /// Removes all sessions, and returns those that are open and have no request in progress or unsent reply.
     pub(crate) fn take_for_successor(&mut self, cx: &Context) -> InheritedClients {
-        let mut sessions = BTreeMap::new();
+        let mut sessions = OrderedMap::new();
         for id in Vec::from_iter(self.by_id.values().map(|session| session.caller.connection())) {
             sessions.extend(self.by_id.remove(&id).filter(|session| session.is_between_requests()).map(|it| (id, it)));
         }

@@ -6,8 +6,9 @@ mod changes;
 use crate::engine::api::{Level, PartitionLabel, Reply};
 use crate::engine::effect::{FileId, FileRange, ReplyPart};
 use crate::engine::error::RequestError;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::wire::{Codec, Form};
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use bytes::Bytes;
 
@@ -87,7 +88,7 @@ pub(super) struct Replies {
     slots: VecDeque<ReplySlot>,
     /// For operations without a result, by their numbers. They are not in the slots, so plain topics don't pay for
     /// them.
-    labels: BTreeMap<u64, PartitionLabel>,
+    labels: OrderedMap<u64, PartitionLabel>,
     changes: changes::HeldChanges,
     /// The number of the operation in the first slot.
     first: u64,

@@ -8,9 +8,10 @@ use crate::engine::effect::ConnectionId;
 use crate::engine::error::{ErrorKind, RequestError};
 use crate::engine::event::Now;
 use crate::engine::operation::Output;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::scripts::{MemoryNeed, Script, ScriptOrder, ScriptStep};
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use core::mem;
 
 /// The memory for the state of a script (P13).
@@ -33,7 +34,7 @@ pub(super) fn split(operation: u64) -> (u64, u32) {
 /// See the module.
 #[derive(Default)]
 pub(super) struct Scripts {
-    running: BTreeMap<u64, RunningScript>,
+    running: OrderedMap<u64, RunningScript>,
     /// Those that can go on.
     ready: VecDeque<u64>,
     /// The one with [`ScriptOrder::Alone`], if it has not begun.
@@ -54,9 +55,9 @@ pub(super) struct Scripts {
 struct RunningScript {
     script: Script,
     /// The results that are held or incomplete, by the indexes of their operations.
-    held: BTreeMap<u32, Reply>,
+    held: OrderedMap<u32, Reply>,
     /// The broker's times of the batches that have no result yet, by the indexes of their operations.
-    append_times_ms: BTreeMap<u32, i64>,
+    append_times_ms: OrderedMap<u32, i64>,
     is_ready: bool,
 }
 
@@ -105,7 +106,7 @@ impl Scripts {
         self.bytes += script.bytes();
         self.running.insert(
             number,
-            RunningScript { script, held: BTreeMap::new(), append_times_ms: BTreeMap::new(), is_ready },
+            RunningScript { script, held: OrderedMap::new(), append_times_ms: OrderedMap::new(), is_ready },
         );
     }
 

@@ -14,9 +14,10 @@ use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{Effect, FieldValue, Outcome};
 use crate::engine::io::{TaskId, TaskOwner};
 use crate::engine::operation::{Operation, Principal};
+use crate::engine::ordered::OrderedSet;
 use crate::engine::scram::{self, Algorithm, Challenge, Proof};
 use crate::engine::secret::Secret;
-use alloc::collections::{BTreeSet, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -49,7 +50,7 @@ pub(super) struct SignIns {
     last_host: String,
     tasks: Tasks<(SignIn, SignInEvidence)>,
     /// The users whose lack of a verifier was reported since the last reload.
-    warned: BTreeSet<String>,
+    warned: OrderedSet<String>,
 }
 
 /// An AUTH.
@@ -89,7 +90,7 @@ impl SignIns {
             waiting: VecDeque::new(),
             last_host: String::new(),
             tasks: Tasks::new(TaskOwner::Sessions),
-            warned: BTreeSet::new(),
+            warned: OrderedSet::new(),
         }
     }
 

@@ -3,8 +3,8 @@
 use crate::engine::context::Context;
 use crate::engine::effect::FieldValue;
 use crate::engine::operation::Caller;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::wire::UnservedRequest;
-use alloc::collections::BTreeSet;
 use alloc::format;
 
 /// No more are reported, in all and for one version of a request. Some clients have a new id for each connection (P13).
@@ -13,7 +13,7 @@ const CLIENTS_MAX: usize = 8;
 
 /// Those that were reported.
 #[derive(Default)]
-pub(super) struct UnservedRequests(BTreeSet<UnservedRequest>);
+pub(super) struct UnservedRequests(OrderedSet<UnservedRequest>);
 
 impl UnservedRequests {
     #[cold]

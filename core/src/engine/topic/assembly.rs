@@ -25,8 +25,8 @@ use super::TopicDescription;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::names;
 use crate::engine::format::topic_file::TopicToml;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::settings::{Setting, Settings};
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -49,7 +49,7 @@ impl<'a> Folder<'a> {
 }
 
 /// The folders by their names.
-pub(crate) type Folders<'a> = BTreeMap<&'a str, Folder<'a>>;
+pub(crate) type Folders<'a> = OrderedMap<&'a str, Folder<'a>>;
 
 /// A topic with several partitions, as it was found.
 #[derive(Debug)]
@@ -70,9 +70,9 @@ pub(crate) struct FoundTopic {
 pub(crate) struct Assembly {
     pub(crate) topics: Vec<FoundTopic>,
     /// What a deletion has left, or a creation or growth that was not committed.
-    pub(crate) abandoned: BTreeSet<String>,
+    pub(crate) abandoned: OrderedSet<String>,
     /// Made as partitions, but no topic has them. Each is served as a topic that keeps all its messages.
-    pub(crate) strays: BTreeSet<String>,
+    pub(crate) strays: OrderedSet<String>,
 }
 
 /// A folder that says that it is a partition other than the first.
@@ -91,8 +91,8 @@ impl Claim<'_> {
 }
 
 /// `deleted`: the ids of the topics for whose deletion there is evidence.
-pub(crate) fn assemble(folders: &Folders<'_>, deleted: &BTreeSet<LogId>) -> Assembly {
-    let (mut assembly, mut taken) = (Assembly::default(), BTreeSet::new());
+pub(crate) fn assemble(folders: &Folders<'_>, deleted: &OrderedSet<LogId>) -> Assembly {
+    let (mut assembly, mut taken) = (Assembly::default(), OrderedSet::new());
     // A topic is sorted before its partitions, so none of them becomes a topic with partitions of its own.
     for (name, mut claims) in claims_by_topic(folders) {
         let first = folders.get(&*names::folder(name));
@@ -122,8 +122,8 @@ pub(crate) fn assemble(folders: &Folders<'_>, deleted: &BTreeSet<LogId>) -> Asse
 }
 
 /// The partitions without a partition 0: the folder that it would have, and the id of their topic.
-pub(crate) fn without_first(folders: &Folders<'_>) -> BTreeSet<(String, LogId)> {
-    let mut topics = BTreeSet::new();
+pub(crate) fn without_first(folders: &Folders<'_>) -> OrderedSet<(String, LogId)> {
+    let mut topics = OrderedSet::new();
     for (name, claims) in claims_by_topic(folders) {
         let first = names::folder(name);
         if !folders.contains_key(&*first) {
@@ -144,8 +144,8 @@ pub(crate) fn address<'a>(folder: &'a str, toml: &'a TopicToml) -> Option<(&'a s
 }
 
 /// Has an entry for every name that may be that of a topic with several partitions.
-fn claims_by_topic<'a>(folders: &Folders<'a>) -> BTreeMap<&'a str, Vec<Claim<'a>>> {
-    let mut topics: BTreeMap<&str, Vec<Claim<'_>>> = BTreeMap::new();
+fn claims_by_topic<'a>(folders: &Folders<'a>) -> OrderedMap<&'a str, Vec<Claim<'a>>> {
+    let mut topics: OrderedMap<&str, Vec<Claim<'_>>> = OrderedMap::new();
     for (&name, &folder) in folders {
         let Some(toml) = folder.toml else { continue };
         if let Some((topic, index)) = address(name, toml).filter(|(_, index)| *index == toml.index()) {
@@ -204,7 +204,7 @@ fn describe(
         _ => newest?.toml,
     };
     let id = source.topic_id();
-    let ours: BTreeMap<u32, &Claim<'_>> =
+    let ours: OrderedMap<u32, &Claim<'_>> =
         claims.iter().filter(|claim| claim.toml.topic_id() == id).map(|claim| (claim.index, claim)).collect();
     let used_end = ours.values().rfind(|claim| claim.folder.is_used).map_or(0, |claim| claim.index + 1);
     let mut count = first.unwrap_or(source).settings.partitions().max(used_end);

@@ -1,7 +1,7 @@
 //! Which logs such as `orders#3.dead` exist. They outlive their topic, so its partitions don't tell.
 
 use crate::engine::format::{layout, names};
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::string::String;
 
 /// No topic has a partition with this index or a higher one.
@@ -9,13 +9,13 @@ const INDEX_END: u32 = 1024;
 
 /// By the escaped name that stands for all of one topic: `orders.dead`.
 #[derive(Default)]
-pub(crate) struct DeadLetterLogs(BTreeMap<String, Indexes>);
+pub(crate) struct DeadLetterLogs(OrderedMap<String, Indexes>);
 
 #[derive(Default)]
 struct Indexes {
-    logs: BTreeSet<u32>,
+    logs: OrderedSet<u32>,
     /// Where `orders#3` is a topic of its own. Its dead letters have other rights, and must not be reached.
-    foreign: BTreeSet<u32>,
+    foreign: OrderedSet<u32>,
 }
 
 impl DeadLetterLogs {

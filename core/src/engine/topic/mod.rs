@@ -17,8 +17,8 @@ use crate::engine::format::topic_file::{PartitionOf, TopicToml};
 use crate::engine::format::{layout, names};
 use crate::engine::io::PartitionId;
 use crate::engine::kafka_configs::KafkaConfigs;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::settings::Settings;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -28,7 +28,7 @@ use dead_letters::DeadLetterLogs;
 
 /// Kafka's groups that have a commit in any partition of a topic, are registered for it, or whose members have
 /// partitions of it. Its partitions share the set.
-pub(crate) type TopicGroups = Rc<RefCell<BTreeSet<Arc<str>>>>;
+pub(crate) type TopicGroups = Rc<RefCell<OrderedSet<Arc<str>>>>;
 
 /// What the files say about a topic.
 #[derive(Clone, PartialEq, Debug)]
@@ -143,7 +143,7 @@ impl Topic {
 /// The topics with several partitions, by their folders. Only this type reads an address such as `orders#3`.
 #[derive(Default)]
 pub(crate) struct Topics {
-    by_folder: BTreeMap<String, Topic>,
+    by_folder: OrderedMap<String, Topic>,
     pub(crate) dead_letter_logs: DeadLetterLogs,
 }
 

@@ -1,7 +1,7 @@
 //! The work queues and ordered groups that belong to a whole topic. A new partition has them before it gets a message.
 
+use crate::engine::ordered::OrderedSet;
 use crate::engine::queue_settings::QueueSettings;
-use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -12,7 +12,7 @@ pub(crate) struct Template {
     /// The folders of the ordered groups that get an offset file.
     pub(crate) groups: Vec<String>,
     /// The folders of the queues and groups that are paused.
-    pub(crate) paused: BTreeSet<String>,
+    pub(crate) paused: OrderedSet<String>,
 }
 
 /// A work queue that belongs to a whole topic.

@@ -2,8 +2,8 @@
 
 use crate::engine::api::{MemberDetails, TopicPartition};
 use crate::engine::group_type::GroupType;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -52,7 +52,7 @@ pub(crate) struct SyncResult {
 }
 
 /// The indexes of partitions, by the escaped names of their topics.
-pub(crate) type AssignedPartitions = BTreeMap<Arc<str>, BTreeSet<u32>>;
+pub(crate) type AssignedPartitions = OrderedMap<Arc<str>, OrderedSet<u32>>;
 
 /// Where a group goes on in a partition.
 #[derive(Clone, PartialEq, Eq, Debug)]

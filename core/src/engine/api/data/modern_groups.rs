@@ -4,7 +4,7 @@ use crate::engine::error::RequestError;
 use crate::engine::format::consumer_group::{Assignor, SubscribedTopics, Subscription, TopicIdPartition};
 use crate::engine::format::group_record::UsedQueue;
 use crate::engine::group_type::GroupType;
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -21,10 +21,10 @@ pub(crate) struct MemberHeartbeat {
     pub(crate) instance: Option<String>,
     pub(crate) rack: Option<String>,
     pub(crate) rebalance_ms: Option<u64>,
-    pub(crate) names: Option<BTreeSet<String>>,
+    pub(crate) names: Option<OrderedSet<String>>,
     pub(crate) pattern: Option<String>,
     pub(crate) assignor: Option<Assignor>,
-    pub(crate) owned: Option<BTreeSet<TopicIdPartition>>,
+    pub(crate) owned: Option<OrderedSet<TopicIdPartition>>,
     pub(crate) resolution: Option<ResolvedTopics>,
 }
 
@@ -97,16 +97,16 @@ pub(crate) struct MemberDetails {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum RecordChange {
     /// `None` deletes a config.
-    Configs(BTreeMap<&'static str, Option<String>>),
+    Configs(OrderedMap<&'static str, Option<String>>),
     /// Makes it a share group that uses these work queues too.
-    AddQueues(BTreeMap<u128, UsedQueue>),
+    AddQueues(OrderedMap<u128, UsedQueue>),
     RemoveQueue {
         topic_id: u128,
     },
     /// See [`GroupRecord::awaited`](crate::engine::format::group_record::GroupRecord::awaited).
     AwaitTopics {
-        added: BTreeSet<Arc<str>>,
-        removed: BTreeSet<Arc<str>>,
+        added: OrderedSet<Arc<str>>,
+        removed: OrderedSet<Arc<str>>,
     },
     /// Its configs stay, as in Kafka.
     DeleteShareGroup,

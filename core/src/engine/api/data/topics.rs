@@ -2,10 +2,10 @@
 
 use crate::engine::api::{AcquiredJobs, Messages, TopicStatus};
 use crate::engine::format::offset_tally::OffsetTally;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::queue_settings::QueueSettings;
 use crate::engine::settings::Origin;
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -16,7 +16,7 @@ pub(crate) struct NewQueue {
     pub(crate) name: String,
     pub(crate) settings: QueueSettings,
     /// Where it begins, by the name of the log.
-    pub(crate) offsets: BTreeMap<String, u64>,
+    pub(crate) offsets: OrderedMap<String, u64>,
     /// In every other log it begins at the end, and not at the start.
     pub(crate) begins_at_end: bool,
     /// It exists in some partitions, and the others get it too.
@@ -29,9 +29,9 @@ pub(crate) struct NewQueue {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct QueueScope {
     /// The logs that have the queue, each with the first offset that it has not looked at.
-    pub(crate) logs: BTreeMap<String, u64>,
+    pub(crate) logs: OrderedMap<String, u64>,
     /// The logs that create it for this request, each with the offset at which it begins there.
-    pub(crate) new_logs: BTreeMap<String, u64>,
+    pub(crate) new_logs: OrderedMap<String, u64>,
 }
 
 /// An escaped name, and the index of a partition.

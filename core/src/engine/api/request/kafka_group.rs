@@ -12,8 +12,8 @@ use crate::engine::api::{
 };
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::group_record::GroupRecord;
+use crate::engine::ordered::OrderedSet;
 use alloc::boxed::Box;
-use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -80,7 +80,7 @@ commands! {
     /// names.
     Forget { places: Option<Vec<TopicPartition>> }
         verb "KAFKADELETE", needs Manage, changes true,
-        returns Option<BTreeSet<Arc<str>>> {
+        returns Option<OrderedSet<Arc<str>>> {
             Reply::Subscribed(topics) => Some(topics),
             Reply::Published { .. } | Reply::Done => None,
         };

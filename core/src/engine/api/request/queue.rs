@@ -9,9 +9,9 @@ use crate::engine::api::{
     ConsumerStatus, JobInQueue, Level, Messages, PendingStatus, Publish, Reply, SeekTo, TopicRef, WaitingKind,
     WaitingState,
 };
+use crate::engine::ordered::OrderedSet;
 use crate::engine::queue_settings::{QueueChange, QueueSettings};
 use alloc::boxed::Box;
-use alloc::collections::BTreeSet;
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -77,8 +77,8 @@ commands! {
 
     /// Returns those of the messages that could be cancelled now. Until the script drops the result, no other
     /// connection can hold or cancel them.
-    Hold { offsets: BTreeSet<u64> }
-        verb "REDRIVE", needs Consume, returns Rc<BTreeSet<u64>> { Reply::Holding(offsets) => offsets };
+    Hold { offsets: OrderedSet<u64> }
+        verb "REDRIVE", needs Consume, returns Rc<OrderedSet<u64>> { Reply::Holding(offsets) => offsets };
 
     /// Takes a message from its consumer.
     Steal { offset: u64 } verb "STEAL", needs Manage;
@@ -122,5 +122,5 @@ commands! {
     Republish { publish: Publish } verb "PUB", needs Right::Publish;
 
     /// Notes that the retries of the jobs with these offsets are durable.
-    NoteRetried { queue: String, jobs: BTreeSet<u64> } verb "RETRY", needs Right::Publish;
+    NoteRetried { queue: String, jobs: OrderedSet<u64> } verb "RETRY", needs Right::Publish;
 }

@@ -9,9 +9,9 @@ use crate::engine::context::Context;
 use crate::engine::format::names;
 use crate::engine::log::defaults::LETTERS_KNOWN;
 use crate::engine::operation::{HandlerResult, Operation, Outcome};
+use crate::engine::ordered::OrderedSet;
 use crate::engine::partition::Partitions;
 use crate::engine::settings::{Setting, Settings};
-use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -46,7 +46,7 @@ impl Catalogue {
         if partitions.storage().disk.is_full() {
             return outcome;
         }
-        let mut topics = BTreeSet::from_iter(only);
+        let mut topics = OrderedSet::from_iter(only);
         if only.is_none() {
             topics.extend(partitions.topics().dead_letter_logs.names());
             topics.extend(

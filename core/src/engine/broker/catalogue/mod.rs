@@ -29,12 +29,12 @@ use crate::engine::log::create::{self, new_log_id};
 use crate::engine::log::memory::NEW_LOG_BYTES;
 use crate::engine::log::{LogHandle, LogParts};
 use crate::engine::operation::{HandlerResult, Operation, Outcome, WakeCondition};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::partition::{Partition, Partitions, RemovalResult, check_settings, not_created};
 use crate::engine::settings::{Change, Setting, Settings};
 use crate::engine::topic::TopicDescription;
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -55,21 +55,21 @@ fn logs_at_once(cx: &Context) -> usize {
 /// The changes to the table of partitions that are under way.
 pub(super) struct Catalogue {
     /// The topics that clients have created since the start, or are creating, each with the client's address.
-    makers: BTreeMap<String, String>,
+    makers: OrderedMap<String, String>,
     /// The folders of the logs that count for the limits, and are not in the table yet.
-    creating: BTreeSet<String>,
+    creating: OrderedSet<String>,
     /// The folders that a growth or a deletion needs, each with that of its topic.
-    reserved: BTreeMap<String, String>,
-    growths: BTreeMap<String, Growth>,
+    reserved: OrderedMap<String, String>,
+    growths: OrderedMap<String, Growth>,
     dead_letter_changes: Vec<DeadLetterChange>,
     /// The partitions that have to store the settings of their topic, and how many are doing that.
-    to_copy: BTreeSet<PartitionId>,
+    to_copy: OrderedSet<PartitionId>,
     copying: usize,
     /// Those that have to do it when space is freed.
-    settings_awaiting_space: BTreeSet<PartitionId>,
-    deleting: BTreeMap<String, Deletion>,
+    settings_awaiting_space: OrderedSet<PartitionId>,
+    deleting: OrderedMap<String, Deletion>,
     /// The partitions in which a work queue is being deleted.
-    deleting_queues: BTreeSet<PartitionId>,
+    deleting_queues: OrderedSet<PartitionId>,
     tasks: Tasks<CatalogueResult>,
     /// When the age of messages and segments is checked next.
     age_timer: Option<Instant>,
@@ -94,16 +94,16 @@ enum CatalogueResult {
 impl Catalogue {
     pub(super) fn new() -> Catalogue {
         Catalogue {
-            makers: BTreeMap::new(),
-            creating: BTreeSet::new(),
-            reserved: BTreeMap::new(),
-            growths: BTreeMap::new(),
+            makers: OrderedMap::new(),
+            creating: OrderedSet::new(),
+            reserved: OrderedMap::new(),
+            growths: OrderedMap::new(),
             dead_letter_changes: Vec::new(),
-            to_copy: BTreeSet::new(),
+            to_copy: OrderedSet::new(),
             copying: 0,
-            settings_awaiting_space: BTreeSet::new(),
-            deleting: BTreeMap::new(),
-            deleting_queues: BTreeSet::new(),
+            settings_awaiting_space: OrderedSet::new(),
+            deleting: OrderedMap::new(),
+            deleting_queues: OrderedSet::new(),
             tasks: Tasks::new(TaskOwner::Catalogue),
             age_timer: None,
         }

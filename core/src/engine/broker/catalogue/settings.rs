@@ -45,14 +45,14 @@ impl Catalogue {
         self.copying -= 1;
         if !is_stored {
             // The queued writes would fail too, so defer them all until space is freed.
-            self.settings_awaiting_space.append(&mut self.to_copy);
+            self.settings_awaiting_space.extend(core::mem::take(&mut self.to_copy));
             self.settings_awaiting_space.insert(id);
         }
     }
 
     /// Requeues the writes of settings that were deferred because the disk was full.
     pub(in crate::engine::broker) fn space_freed(&mut self) {
-        self.to_copy.append(&mut self.settings_awaiting_space);
+        self.to_copy.extend(core::mem::take(&mut self.settings_awaiting_space));
     }
 
     /// Handles the completion of [`Partition::store_settings`], which is a step either of adding partitions to a topic

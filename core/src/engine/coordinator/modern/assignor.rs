@@ -1,7 +1,7 @@
 //! Computes which member should have which partition.
 
 use crate::engine::format::consumer_group::{Assignor, SubscribedTopics, TopicIdPartition};
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet, sort_by_key};
 use alloc::vec;
 use alloc::vec::Vec;
 
@@ -10,20 +10,20 @@ const ROUNDS_MAX: usize = 16;
 
 /// A member, as the assignors see it.
 pub(super) struct Candidate<'a> {
-    pub(super) topics: &'a BTreeSet<u128>,
+    pub(super) topics: &'a OrderedSet<u128>,
     /// Its last target.
-    pub(super) before: &'a BTreeSet<TopicIdPartition>,
+    pub(super) before: &'a OrderedSet<TopicIdPartition>,
 }
 
 /// Lists of members, each with the topics that have exactly these subscribers.
-type TopicsBySubscribers = BTreeMap<Vec<usize>, Vec<u128>>;
+type TopicsBySubscribers = OrderedMap<Vec<usize>, Vec<u128>>;
 
 /// The target of each member. Every partition of a topic with a subscriber is in exactly one.
 pub(super) fn assign(
     assignor: Assignor,
     topics: &SubscribedTopics,
     members: &[Candidate<'_>],
-) -> Vec<BTreeSet<TopicIdPartition>> {
+) -> Vec<OrderedSet<TopicIdPartition>> {
     let subscribers = topics_by_subscribers(members);
     match assignor {
         Assignor::Uniform => uniform(topics, members, subscribers),
@@ -34,8 +34,8 @@ pub(super) fn assign(
 /// The members that share one set of topics form a *class*. So the work does not grow with members times topics.
 fn topics_by_subscribers(members: &[Candidate<'_>]) -> TopicsBySubscribers {
     let mut classes: Vec<Vec<usize>> = Vec::new();
-    let mut class_by_address = BTreeMap::new();
-    let mut classes_by_topic: BTreeMap<u128, Vec<usize>> = BTreeMap::new();
+    let mut class_by_address = OrderedMap::new();
+    let mut classes_by_topic: OrderedMap<u128, Vec<usize>> = OrderedMap::new();
     for (member, candidate) in members.iter().enumerate() {
         let class = *class_by_address.entry(core::ptr::from_ref(candidate.topics)).or_insert(classes.len());
         if class == classes.len() {
@@ -46,11 +46,11 @@ fn topics_by_subscribers(members: &[Candidate<'_>]) -> TopicsBySubscribers {
         }
         classes[class].push(member);
     }
-    let mut topics_by_classes: BTreeMap<Vec<usize>, Vec<u128>> = BTreeMap::new();
+    let mut topics_by_classes: OrderedMap<Vec<usize>, Vec<u128>> = OrderedMap::new();
     for (topic_id, of_topic) in classes_by_topic {
         topics_by_classes.entry(of_topic).or_default().push(topic_id);
     }
-    let mut by_subscribers = BTreeMap::new();
+    let mut by_subscribers = OrderedMap::new();
     for (of_topics, topic_ids) in topics_by_classes {
         let mut subscribers = Vec::from_iter(of_topics.iter().flat_map(|class| &classes[*class]).copied());
         subscribers.sort_unstable();
@@ -64,8 +64,8 @@ fn range(
     topics: &SubscribedTopics,
     members: usize,
     subscribers: TopicsBySubscribers,
-) -> Vec<BTreeSet<TopicIdPartition>> {
-    let mut targets = vec![BTreeSet::new(); members];
+) -> Vec<OrderedSet<TopicIdPartition>> {
+    let mut targets = vec![OrderedSet::new(); members];
     for (subscribers, topic_ids) in subscribers {
         for topic_id in topic_ids {
             let mut partitions = partitions_of(topics, topic_id);
@@ -83,8 +83,8 @@ fn uniform(
     topics: &SubscribedTopics,
     members: &[Candidate<'_>],
     subscribers: TopicsBySubscribers,
-) -> Vec<BTreeSet<TopicIdPartition>> {
-    let mut owners = BTreeMap::new();
+) -> Vec<OrderedSet<TopicIdPartition>> {
+    let mut owners = OrderedMap::new();
     for (member, candidate) in members.iter().enumerate() {
         owners.extend(candidate.before.iter().map(|partition| (*partition, member)));
     }
@@ -92,7 +92,7 @@ fn uniform(
     for (subscribers, topic_ids) in subscribers {
         let mut partitions = Vec::from_iter(topic_ids.into_iter().flat_map(|id| partitions_of(topics, id)));
         // So a member that gives up its last partitions gives up some of each topic.
-        partitions.sort_by_key(|partition| partition.index);
+        sort_by_key(&mut partitions, |partition| partition.index);
         let mut pool =
             PartitionPool { free: Vec::new(), held: subscribers.into_iter().map(|it| (it, Vec::new())).collect() };
         for partition in partitions {
@@ -106,7 +106,7 @@ fn uniform(
         pools.push(pool);
     }
     // Those with the fewest choices come first.
-    pools.sort_by_key(|pool| pool.held.len());
+    sort_by_key(&mut pools, |pool| pool.held.len());
     for pool in &mut pools {
         pool.deal_out(&mut loads);
     }
@@ -116,7 +116,7 @@ fn uniform(
             break;
         }
     }
-    let mut targets = vec![BTreeSet::new(); members.len()];
+    let mut targets = vec![OrderedSet::new(); members.len()];
     for (member, partitions) in pools.into_iter().flat_map(|pool| pool.held) {
         targets[member].extend(partitions);
     }
@@ -130,7 +130,7 @@ fn partitions_of(topics: &SubscribedTopics, topic_id: u128) -> impl ExactSizeIte
 /// The partitions of the topics that have the same subscribers. A member's *load* counts its partitions in all pools.
 struct PartitionPool {
     free: Vec<TopicIdPartition>,
-    held: BTreeMap<usize, Vec<TopicIdPartition>>,
+    held: OrderedMap<usize, Vec<TopicIdPartition>>,
 }
 
 impl PartitionPool {
@@ -140,7 +140,7 @@ impl PartitionPool {
     }
 
     /// Its subscribers as pairs of load and member.
-    fn by_load(&self, loads: &[usize]) -> BTreeSet<(usize, usize)> {
+    fn by_load(&self, loads: &[usize]) -> OrderedSet<(usize, usize)> {
         self.held.keys().map(|member| (loads[*member], *member)).collect()
     }
 
@@ -175,14 +175,14 @@ impl PartitionPool {
 mod tests {
     use super::*;
     use crate::engine::format::consumer_group::SubscribedTopic;
-    use proptest::collection::{btree_set, vec as vec_of};
+    use proptest::collection::vec as vec_of;
     use proptest::prelude::*;
 
-    type Targets = Vec<BTreeSet<TopicIdPartition>>;
+    type Targets = Vec<OrderedSet<TopicIdPartition>>;
 
-    fn run(assignor: Assignor, counts: &[u32], subscriptions: &[BTreeSet<u128>], before: &Targets) -> Targets {
+    fn run(assignor: Assignor, counts: &[u32], subscriptions: &[OrderedSet<u128>], before: &Targets) -> Targets {
         let topic = |partitions: &u32| SubscribedTopic { name: "t".into(), partitions: *partitions };
-        let none = BTreeSet::new();
+        let none = OrderedSet::new();
         let before = before.iter().chain(core::iter::repeat(&none));
         let members = subscriptions.iter().zip(before).map(|(topics, before)| Candidate { topics, before });
         assign(assignor, &(0..).zip(counts.iter().map(topic)).collect(), &Vec::from_iter(members))
@@ -192,8 +192,8 @@ mod tests {
         #[test]
         fn every_partition_goes_to_one_subscriber_and_stays_there(
             counts in vec_of(1..20u32, 4),
-            earlier in vec_of(btree_set(0..4u128, 0..4), 0..7),
-            subscriptions in vec_of(btree_set(0..4u128, 0..4), 0..7),
+            earlier in vec_of(vec_of(0..4u128, 0..4).prop_map(OrderedSet::from_iter), 0..7),
+            subscriptions in vec_of(vec_of(0..4u128, 0..4).prop_map(OrderedSet::from_iter), 0..7),
         ) {
             for assignor in [Assignor::Uniform, Assignor::Range] {
                 let targets = run(assignor, &counts, &subscriptions, &run(assignor, &counts, &earlier, &Vec::new()));
@@ -219,7 +219,7 @@ mod tests {
             counts in vec_of(1..20u32, 3),
             members in 1..9usize,
         ) {
-            let subscriptions = vec![BTreeSet::from([0, 1, 2]); members + 1];
+            let subscriptions = vec![OrderedSet::from([0, 1, 2]); members + 1];
             let before = run(Assignor::Uniform, &counts, &subscriptions[1..], &Vec::new());
             let joined = run(Assignor::Uniform, &counts, &subscriptions, &before);
             let left = run(Assignor::Uniform, &counts, &subscriptions[1..], &joined);
@@ -231,7 +231,7 @@ mod tests {
 
     #[test]
     fn range_splits_equal_topics_alike() {
-        let targets = run(Assignor::Range, &[5, 5], &vec![BTreeSet::from([0, 1]); 2], &Vec::new());
+        let targets = run(Assignor::Range, &[5, 5], &vec![OrderedSet::from([0, 1]); 2], &Vec::new());
         let indexes = |member: usize| Vec::from_iter(targets[member].iter().map(|partition| partition.index));
         assert_eq!((indexes(0), indexes(1)), (vec![0, 1, 2, 0, 1, 2], vec![3, 4, 3, 4]));
     }

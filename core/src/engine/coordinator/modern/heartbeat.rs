@@ -11,8 +11,8 @@ use crate::engine::error::KafkaError;
 use crate::engine::format::consumer_group::{Subscription, distinct};
 use crate::engine::group_type::GroupType;
 use crate::engine::operation::Operation;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -78,7 +78,7 @@ impl ModernGroup {
                 subscription,
                 version,
                 since_ms,
-                topics: BTreeMap::new(),
+                topics: OrderedMap::new(),
             }));
         }
 
@@ -200,7 +200,7 @@ impl ModernGroup {
                 has_changed = true;
             }
         }
-        let topics: Arc<BTreeSet<u128>> = Arc::new(resolution.topics.keys().copied().collect());
+        let topics: Arc<OrderedSet<u128>> = Arc::new(resolution.topics.keys().copied().collect());
         let topics = self.shared(topics, |member| &member.state.topics);
         let (user, subscription) = (self.members[id].user.clone(), self.members[id].state.subscription.clone());
         for (other, member) in &mut self.members {

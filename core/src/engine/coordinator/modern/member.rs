@@ -4,8 +4,8 @@ use crate::engine::api::MemberHeartbeat;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::KafkaError;
 use crate::engine::format::consumer_group::{MemberState, Subscription, TopicIdPartition};
+use crate::engine::ordered::OrderedSet;
 use crate::engine::units::Instant;
-use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::sync::Arc;
 
@@ -20,7 +20,7 @@ const LATE_REPORT_MS: u64 = 30_000;
 pub(super) struct Member {
     pub(super) state: MemberState,
     /// What the assignor wants it to have.
-    pub(super) target: BTreeSet<TopicIdPartition>,
+    pub(super) target: OrderedSet<TopicIdPartition>,
     /// When its session ends.
     pub(super) expires: Instant,
     /// Until when it may keep the partitions that it has to revoke.
@@ -86,7 +86,7 @@ impl Member {
 
     /// A client that has missed a response can go on, unless it uses a partition that it no longer has.
     pub(super) fn check_epoch(&self, heartbeat: &MemberHeartbeat) -> Result<(), KafkaError> {
-        let has_only_its_own = |owned: &BTreeSet<_>| owned.iter().all(|it| self.owned_since(it).is_some());
+        let has_only_its_own = |owned: &OrderedSet<_>| owned.iter().all(|it| self.owned_since(it).is_some());
         let has_missed_response = heartbeat.epoch == self.state.previous_epoch
             && !self.is_paused()
             && heartbeat.owned.as_ref().is_some_and(has_only_its_own);
@@ -120,13 +120,14 @@ impl Member {
     pub(super) fn reconcile(
         &mut self,
         now: Instant,
-        owned: Option<&BTreeSet<TopicIdPartition>>,
-        taken: &mut BTreeSet<TopicIdPartition>,
+        owned: Option<&OrderedSet<TopicIdPartition>>,
+        taken: &mut OrderedSet<TopicIdPartition>,
         next_epoch: i32,
         is_shared: bool,
     ) -> Reconciliation {
         // A client that never took them up sees no change, and so may never report one.
-        let last_report = self.report_counts_from.take_if(|at| owned.is_some() || *at <= now).map(|_| BTreeSet::new());
+        let last_report =
+            self.report_counts_from.take_if(|at| owned.is_some() || *at <= now).map(|_| OrderedSet::new());
         let has_released = self.release_if_revoked(owned.or(last_report.as_ref()), taken);
         let mut done = Reconciliation { needs_new_epoch: has_released, ..Reconciliation::default() };
         if !self.state.revoking.is_empty() {
@@ -155,20 +156,20 @@ impl Member {
     }
 
     /// For a member without a client: gives up at once what is not in its target. Returns whether it had any.
-    pub(super) fn release_surplus(&mut self, taken: &mut BTreeSet<TopicIdPartition>) -> bool {
+    pub(super) fn release_surplus(&mut self, taken: &mut OrderedSet<TopicIdPartition>) -> bool {
         self.begin_revoking();
-        self.release_if_revoked(Some(&BTreeSet::new()), taken)
+        self.release_if_revoked(Some(&OrderedSet::new()), taken)
     }
 
     fn begin_revoking(&mut self) {
-        let surplus = self.state.assigned.extract_if(.., |partition, _| !self.target.contains(partition));
+        let surplus = self.state.assigned.extract_if(|partition, _| !self.target.contains(partition));
         self.state.revoking.extend(surplus);
     }
 
     fn release_if_revoked(
         &mut self,
-        owned: Option<&BTreeSet<TopicIdPartition>>,
-        taken: &mut BTreeSet<TopicIdPartition>,
+        owned: Option<&OrderedSet<TopicIdPartition>>,
+        taken: &mut OrderedSet<TopicIdPartition>,
     ) -> bool {
         if self.state.revoking.is_empty() || !self.has_revoked(owned) {
             return false;
@@ -180,7 +181,7 @@ impl Member {
         true
     }
 
-    fn has_revoked(&self, owned: Option<&BTreeSet<TopicIdPartition>>) -> bool {
+    fn has_revoked(&self, owned: Option<&OrderedSet<TopicIdPartition>>) -> bool {
         owned.is_some_and(|owned| !self.state.revoking.keys().any(|it| owned.contains(it)))
     }
 

@@ -21,9 +21,9 @@ use crate::engine::context::Context;
 use crate::engine::error::KafkaError;
 use crate::engine::format::consumer_group::{Assignor, SubscribedTopics, TopicIdPartition, distinct, used_topics};
 use crate::engine::group_type::GroupType;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 use assignor::Candidate;
@@ -39,21 +39,21 @@ pub(super) struct ModernGroup {
     pub(super) group_type: GroupType,
     /// No member has a higher one.
     pub(super) epoch: i32,
-    members: BTreeMap<String, Box<Member>>,
+    members: OrderedMap<String, Box<Member>>,
     /// Those to which a member subscribes, or of which one had a partition when the targets were computed.
     topics: SubscribedTopics,
     /// Those to which a member subscribes.
-    subscribed: BTreeSet<u128>,
+    subscribed: OrderedSet<u128>,
     /// The memory for the topics and subscriptions.
     shared_bytes: usize,
     /// The partitions that have an owner.
-    taken: BTreeSet<TopicIdPartition>,
+    taken: OrderedSet<TopicIdPartition>,
     pub(super) session_ms: u64,
     /// What is stored is outdated.
     has_changed: bool,
     changes: MemberChanges,
     /// The topics that are new or have grown since the group was stored.
-    changed_topics: BTreeSet<u128>,
+    changed_topics: OrderedSet<u128>,
     /// See [`ModernGroup::take_subscribed_partitions`].
     has_other_partitions: bool,
 }
@@ -109,7 +109,7 @@ impl ModernGroup {
         if who.generation == member.state.epoch && !member.is_paused() {
             return Ok(());
         }
-        let ids: BTreeMap<&str, u128> = self.topics.iter().map(|(id, topic)| (&*topic.name, *id)).collect();
+        let ids: OrderedMap<&str, u128> = self.topics.iter().map(|(id, topic)| (&*topic.name, *id)).collect();
         let since = |Commit { place, .. }: &Commit| {
             member.owned_since(&TopicIdPartition { topic_id: *ids.get(&*place.topic)?, index: place.index })
         };

@@ -5,14 +5,14 @@ use super::member::Member;
 use crate::engine::format::consumer_group::{ConsumersWriter, StoredConsumers, Subscription, distinct};
 use crate::engine::format::group_parts::Text;
 use crate::engine::group_type::GroupType;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 /// Members with equal subscriptions and topics share them, so their addresses identify them.
-type Addresses = (*const Subscription, *const BTreeSet<u128>);
+type Addresses = (*const Subscription, *const OrderedSet<u128>);
 
 impl ModernGroup {
     /// Call [`ModernGroup::begin_sessions`] when it is served.
@@ -32,12 +32,12 @@ impl ModernGroup {
         self.changes.take();
         self.changed_topics = self.topics.keys().copied().collect();
         let ids = self.members.keys().cloned().collect();
-        self.render(lineage, &ids, &BTreeSet::new())
+        self.render(lineage, &ids, &OrderedSet::new())
     }
 
     pub(in crate::engine::coordinator) fn render_changes(&mut self, lineage: u64) -> Option<Text> {
         let mut ids = self.changes.take()?;
-        let mut for_all = BTreeSet::new();
+        let mut for_all = OrderedSet::new();
         // A new topic changes all members that subscribe to it. One can stand for all, unless their rights differ.
         let others = self.members.iter().filter(|(id, member)| member.has_new_topics && !ids.contains(*id));
         let subscriptions = Vec::from_iter(distinct(others.map(|(_, member)| &member.state.subscription)));
@@ -55,12 +55,12 @@ impl ModernGroup {
     }
 
     /// The changed topics, and these members. `for_all`: those among them that stand for their whole subscription.
-    fn render(&mut self, lineage: u64, ids: &BTreeSet<String>, for_all: &BTreeSet<String>) -> Text {
+    fn render(&mut self, lineage: u64, ids: &OrderedSet<String>, for_all: &OrderedSet<String>) -> Text {
         let mut writer = ConsumersWriter::new(lineage, self.epoch);
         for id in core::mem::take(&mut self.changed_topics) {
             writer.topic(id, &self.topics[&id]);
         }
-        let mut stored: BTreeMap<Addresses, &str> = BTreeMap::new();
+        let mut stored: OrderedMap<Addresses, &str> = OrderedMap::new();
         for (id, member) in self.members.iter().filter(|(id, member)| !member.has_new_topics && !ids.contains(*id)) {
             stored.insert(addresses(member), id);
         }
@@ -85,7 +85,7 @@ fn addresses(member: &Member) -> Addresses {
 }
 
 fn share_equal<'a, T: Ord + 'a>(values: impl Iterator<Item = &'a mut Arc<T>>) {
-    let mut known: BTreeSet<Arc<T>> = BTreeSet::new();
+    let mut known: OrderedSet<Arc<T>> = OrderedSet::new();
     for value in values {
         match known.get(&**value) {
             Some(equal) => *value = equal.clone(),

@@ -4,7 +4,7 @@ use super::ModernGroup;
 use super::member::Member;
 use crate::engine::api::{GroupState, GroupView, MemberDetails, MemberView, TopicAssignment, TopicIdPartition};
 use crate::engine::group_type::GroupType;
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -20,7 +20,7 @@ impl ModernGroup {
             ..GroupView::default()
         };
         // Each member of a share group has all partitions of its topics, so their lists are shared (P13).
-        let mut by_topics: BTreeMap<_, Arc<[TopicAssignment]>> = BTreeMap::new();
+        let mut by_topics: OrderedMap<_, Arc<[TopicAssignment]>> = OrderedMap::new();
         for (id, member) in self.members.iter().filter(|_| with_members) {
             let owned = || Arc::from(self.owned_by(member));
             let assigned = match self.group_type {
@@ -62,7 +62,7 @@ impl ModernGroup {
         if member.state.revoking.is_empty() {
             return self.assignment_of(member);
         }
-        self.by_topic(BTreeSet::from_iter(member.state.owned().copied()).into_iter())
+        self.by_topic(OrderedSet::from_iter(member.state.owned().copied()).into_iter())
     }
 
     fn by_topic(&self, sorted: impl Iterator<Item = TopicIdPartition>) -> Vec<TopicAssignment> {

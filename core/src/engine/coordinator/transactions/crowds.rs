@@ -4,19 +4,19 @@
 //! hexadecimal digits are one *family*. Users and families below half of the average are spared. That leaves at least a
 //! quarter of the memory to expire.
 
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::OrderedMap;
 use alloc::sync::Arc;
 
 /// The memory of all ids, by user.
 #[derive(Default)]
 pub(super) struct IdMemoryByUser {
-    by_user: BTreeMap<Arc<str>, IdFamilies>,
+    by_user: OrderedMap<Arc<str>, IdFamilies>,
     bytes: u64,
 }
 
 #[derive(Default)]
 struct IdFamilies {
-    by_hash: BTreeMap<u64, u64>,
+    by_hash: OrderedMap<u64, u64>,
     bytes: u64,
 }
 

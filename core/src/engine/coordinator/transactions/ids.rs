@@ -12,9 +12,9 @@ use crate::engine::io::LogKey;
 use crate::engine::log::abort_room::AbortFrames;
 use crate::engine::log::storage::Sharing;
 use crate::engine::operation::{LastBatchId, Operation};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::units::Instant;
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -28,12 +28,12 @@ const OFFSET_BYTES: usize = 320;
 /// See the module. To change an entry's state or times, [take](TransactionalIds::take) it and
 /// [put](TransactionalIds::put) it back.
 pub(super) struct TransactionalIds {
-    pub(super) entries: BTreeMap<Arc<str>, Box<IdEntry>>,
+    pub(super) entries: OrderedMap<Arc<str>, Box<IdEntry>>,
     /// Those whose transaction is open, or is ending.
-    pub(super) unfinished: BTreeSet<Arc<str>>,
+    pub(super) unfinished: OrderedSet<Arc<str>>,
     /// Each id that is not changing is in one of these: by its deadline, or else by the time of its last change.
-    pub(super) deadlines: BTreeSet<(Instant, Arc<str>)>,
-    pub(super) idle: BTreeSet<(i64, Arc<str>)>,
+    pub(super) deadlines: OrderedSet<(Instant, Arc<str>)>,
+    pub(super) idle: OrderedSet<(i64, Arc<str>)>,
     /// For all open transactions.
     pub(super) outcomes: AbortFrames,
     pub(super) crowds: IdMemoryByUser,
@@ -121,10 +121,10 @@ fn outcome_of(id: &str, state: &IdState) -> AbortFrames {
 impl TransactionalIds {
     pub(super) fn new(cx: &Context) -> TransactionalIds {
         TransactionalIds {
-            entries: BTreeMap::new(),
-            unfinished: BTreeSet::new(),
-            deadlines: BTreeSet::new(),
-            idle: BTreeSet::new(),
+            entries: OrderedMap::new(),
+            unfinished: OrderedSet::new(),
+            deadlines: OrderedSet::new(),
+            idle: OrderedSet::new(),
             outcomes: AbortFrames::default(),
             crowds: IdMemoryByUser::default(),
             memory: cx.memory.part(MemoryCategory::State),

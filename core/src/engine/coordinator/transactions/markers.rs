@@ -5,9 +5,10 @@ use crate::engine::commit_log::TransactionOutcome;
 use crate::engine::context::Context;
 use crate::engine::coordinator::Coordinator;
 use crate::engine::io::LogKey;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::partition::Partitions;
 use crate::engine::units::Offset;
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -20,7 +21,7 @@ pub(super) struct MarkerQueue {
     /// Those that wait for room.
     queued: VecDeque<PendingMarker>,
     /// The owners of those that are not durable yet, by log and offset.
-    in_flight: BTreeMap<(LogKey, Offset), Arc<str>>,
+    in_flight: OrderedMap<(LogKey, Offset), Arc<str>>,
 }
 
 /// A marker that is not appended yet.
@@ -104,8 +105,7 @@ impl Coordinator {
     pub(super) fn collect_markers(&mut self, cx: &mut Context, partitions: &Partitions, key: LogKey) {
         let durable = partitions.log(key).map(|log| log.durable());
         let range = (key, Offset(0))..(key, durable.unwrap_or(Offset(u64::MAX)));
-        let ended: Vec<_> = self.transactions.markers.in_flight.extract_if(range, |_, _| true).collect();
-        for (_, id) in ended {
+        for (_, id) in self.transactions.markers.in_flight.remove_range(range) {
             self.marker_ended(cx, &id, durable.is_some());
         }
     }

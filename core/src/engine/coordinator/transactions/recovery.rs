@@ -22,13 +22,13 @@ use crate::engine::coordinator::load::LoadedId;
 use crate::engine::format::layout::KAFKA_COMMITS;
 use crate::engine::format::transaction::TransactionKey;
 use crate::engine::io::LogKey;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::partition::Partitions;
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, btree_map};
 use alloc::vec::Vec;
 
 /// The logs in which each transaction has records and no marker, each with the producer's epoch.
-type LogsWithoutMarker = BTreeMap<TransactionKey, Vec<(LogKey, i16)>>;
+type LogsWithoutMarker = OrderedMap<TransactionKey, Vec<(LogKey, i16)>>;
 
 impl Coordinator {
     /// The topic of the commits was read to its end, or there is none.
@@ -54,10 +54,9 @@ impl Coordinator {
                         |it: &TopicPartition| parts.get(&it.topic).is_some_and(|added| added.contains_key(&it.index));
                     let own = TopicPartition { topic: partition.topic_name().into(), index: partition.index() };
                     let place = partitions.alias_for_kafka(&own.topic).filter(is_added).unwrap_or(own);
-                    if let btree_map::Entry::Vacant(forgotten) =
-                        parts.entry(place.topic).or_default().entry(place.index)
-                    {
-                        forgotten.insert(0);
+                    let of_topic = parts.entry(place.topic).or_default();
+                    if !of_topic.contains_key(&place.index) {
+                        of_topic.insert(place.index, 0);
                         entry.is_revoked = true;
                     }
                     entry.is_revoked |= partition.log().is_removing_records(transaction);

@@ -67,9 +67,9 @@ impl Coordinator {
         let (ids, range) =
             (&self.transactions.ids, (after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
         let rest: Box<dyn Iterator<Item = &Arc<str>> + '_> = if only_open {
-            Box::new(ids.unfinished.range::<str, _>(range))
+            Box::new(ids.unfinished.range::<str>(range))
         } else {
-            Box::new(ids.entries.range::<str, _>(range).map(|(id, _)| id))
+            Box::new(ids.entries.range::<str>(range).map(|(id, _)| id))
         };
         let (mut page, mut next, mut items) = (Vec::new(), None, 0);
         for id in rest {

@@ -16,9 +16,9 @@ use crate::engine::format::history::{History, Removal};
 use crate::engine::io::reading::list_or_nothing;
 use crate::engine::io::{Io, StorageError};
 use crate::engine::log::create;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::recovery::metadata_files;
 use crate::engine::recovery::tomls::read_toml;
-use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -32,8 +32,8 @@ pub(super) struct DeletedLog {
 
 /// Finds the logs that a copy of the primary's epoch has deleted. Searches the other copies as well as the primary, or
 /// a deleted log would be fetched from a copy that lags.
-pub(super) async fn find(primary: &Io, own: &History, sources: &[HealSource]) -> BTreeSet<DeletedLog> {
-    let mut deleted = BTreeSet::new();
+pub(super) async fn find(primary: &Io, own: &History, sources: &[HealSource]) -> OrderedSet<DeletedLog> {
+    let mut deleted = OrderedSet::new();
     for source in sources.iter().filter(|source| source.ancestor(own) == Some(own.epoch())) {
         let Some(history) = &source.history else { continue };
         if history.logs_removed_since(own.epoch().number).next().is_none() {
@@ -78,7 +78,7 @@ async fn lacks_log(copy: &Io, dir: &str, id: LogId) -> bool {
 }
 
 /// Step 2: renames the deleted logs of the primary to temporary names. Recovery removes these leftovers.
-pub(super) async fn unname(primary: &Io, deleted: BTreeSet<DeletedLog>) -> Result<(), StorageError> {
+pub(super) async fn unname(primary: &Io, deleted: OrderedSet<DeletedLog>) -> Result<(), StorageError> {
     for DeletedLog { dir, id, .. } in deleted {
         if metadata_files::log_id(primary, &dir).await == Some(id) {
             create::unname(primary, &dir).await?;

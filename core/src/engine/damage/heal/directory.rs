@@ -25,6 +25,7 @@ use crate::engine::io::{Io, IoResult, StorageError, side_by_side};
 use crate::engine::log::create::new_log_id;
 use crate::engine::log::files;
 use crate::engine::log::history::{self, StoredHistory};
+use crate::engine::ordered::{OrderedMap, OrderedSet, sort_by_key};
 use crate::engine::recovery::inspect::{
     Conclusion, DirectoryInspection, LogInspection, MISSING_GROUP, MISSING_LOG, PRODUCERS_UNREADABLE, inspect,
 };
@@ -34,7 +35,6 @@ use crate::engine::recovery::repair_marker::RepairMarker;
 use crate::engine::recovery::tomls::read_toml;
 use crate::engine::settings::Setting;
 use crate::engine::topic::assembly::address;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
@@ -69,7 +69,7 @@ pub(crate) struct DirectoryHealer {
     /// Whether the default topic must exist: the directory was served, and no history says which topics it had.
     needs_default: bool,
     /// If set, only the partitions in these directories are healed.
-    pub(crate) only: Option<BTreeSet<String>>,
+    pub(crate) only: Option<OrderedSet<String>>,
     /// Whether the directory was a copy until this start, so that other copies can be ahead of it.
     pub(crate) is_takeover: bool,
     /// Whether the directory was the primary. Then no other directory is ahead of it, so an unfinished copy has only
@@ -77,7 +77,7 @@ pub(crate) struct DirectoryHealer {
     was_primary: bool,
     /// By log directory: the offsets after the log's end that a copy has, and that were not fetched for lack of free
     /// space.
-    pub(crate) unfetched: BTreeMap<String, Range<u64>>,
+    pub(crate) unfetched: OrderedMap<String, Range<u64>>,
     aside: DamagedFolder,
     pub(crate) healed: Vec<HealedFile>,
     /// Whether a watermark may have been replaced, though nothing counts as healed. The last inspection still has the
@@ -86,9 +86,9 @@ pub(crate) struct DirectoryHealer {
     /// See [`DirectoryInspection::unsaved_history`].
     is_history_unsaved: bool,
     /// The directories of the logs that were taken entirely from a copy, and so may lack the markers of transactions.
-    pub(super) outdated: BTreeSet<String>,
+    pub(super) outdated: OrderedSet<String>,
     /// The logs that the last round has left damaged or missing, by their directories.
-    pub(crate) unhealed: BTreeMap<String, HealError>,
+    pub(crate) unhealed: OrderedMap<String, HealError>,
 }
 
 /// Why a log is still not intact after healing.
@@ -110,8 +110,8 @@ struct HealRound<'a> {
     /// The directories of the logs that may lack something, topic by topic.
     suspects: Vec<Vec<String>>,
     /// What recovery has found, by directory.
-    found: BTreeMap<String, &'a LogInspection>,
-    leftovers: BTreeSet<&'a String>,
+    found: OrderedMap<String, &'a LogInspection>,
+    leftovers: OrderedSet<&'a String>,
     /// Whether recovery could read everything. Then a log that it has not found is missing.
     is_inspected: bool,
 }
@@ -144,7 +144,7 @@ impl DirectoryHealer {
             only: None,
             is_takeover: false,
             was_primary: own.first,
-            unfetched: BTreeMap::new(),
+            unfetched: OrderedMap::new(),
             io: io.clone(),
             mode,
             sources,
@@ -153,8 +153,8 @@ impl DirectoryHealer {
             healed: Vec::new(),
             is_inspection_stale: false,
             is_history_unsaved: false,
-            outdated: BTreeSet::new(),
-            unhealed: BTreeMap::new(),
+            outdated: OrderedSet::new(),
+            unhealed: OrderedMap::new(),
         };
         if let Some(from) = from {
             // A full disk is no error here: a start writes the file again when its epoch begins, and can use the
@@ -300,23 +300,23 @@ impl DirectoryHealer {
     /// something. Then every log is read completely.
     async fn round(&mut self, config: &Config, findings: Option<&DirectoryInspection>) -> IoResult<()> {
         let all = findings.iter().flat_map(|found| &found.topics).flat_map(LogInspection::with_queues);
-        let found: BTreeMap<String, &LogInspection> = all.map(|log| (log.dir(), log)).collect();
-        let mut leftovers: BTreeSet<&String> = found.values().flat_map(|log| &log.leftovers).collect();
+        let found: OrderedMap<String, &LogInspection> = all.map(|log| (log.dir(), log)).collect();
+        let mut leftovers: OrderedSet<&String> = found.values().flat_map(|log| &log.leftovers).collect();
         leftovers.extend(findings.iter().flat_map(|found| &found.leftovers));
 
-        let mut topics: BTreeSet<String> = metadata_files::topic_dirs(&self.io).await?.into_iter().collect();
+        let mut topics: OrderedSet<String> = metadata_files::topic_dirs(&self.io).await?.into_iter().collect();
         topics.extend(self.history.logs.values().map(|log| log.dir.clone()).filter(|dir| !layout::is_queue(dir)));
         topics.extend(self.needs_default.then(|| layout::topic(layout::DEFAULT_TOPIC)));
         for source in &self.sources {
             topics.extend(metadata_files::topic_dirs(&source.io).await.unwrap_or_default());
         }
         topics.retain(|topic| self.only.as_ref().is_none_or(|only| only.contains(topic)));
-        let listed: BTreeSet<&String> = self.history.logs.values().map(|log| &log.dir).collect();
+        let listed: OrderedSet<&String> = self.history.logs.values().map(|log| &log.dir).collect();
         let compare = |lane: Io, topic| self.suspects(lane, topic, &listed, &found);
         let mut suspects = side_by_side(&self.io, COMPARED_AT_ONCE, topics, compare).await?;
         // Dead letters are healed first: a journal must not say that a message is a dead letter before that letter
         // exists.
-        suspects.sort_by_key(|dirs| dirs.first().map(|topic| !layout::is_of_dead_letters(topic)));
+        sort_by_key(&mut suspects, |dirs| dirs.first().map(|topic| !layout::is_of_dead_letters(topic)));
 
         let round = HealRound { suspects, found, leftovers, is_inspected: findings.is_some() };
         // If the force of a fetched name fails, only the stage tells the next start to renew that name.
@@ -393,7 +393,7 @@ impl DirectoryHealer {
     /// partition from a copy that was ahead, but not the new number of partitions. The partition became a topic of its
     /// own, and its name kept the topic from growing.
     async fn heal_growth(&mut self, findings: &DirectoryInspection) -> Result<(), StorageError> {
-        let folders: BTreeSet<&str> =
+        let folders: OrderedSet<&str> =
             findings.topics.iter().filter(|topic| !topic.is_unfinished()).map(|topic| &topic.name[..]).collect();
         for topic in findings.topics.iter().filter(|it| it.conclusion != Conclusion::Corrupt && it.toml.index() == 0) {
             let (dir, count) = (topic.dir(), topic.toml.settings.partitions());
@@ -437,12 +437,12 @@ impl DirectoryHealer {
         &self,
         lane: Io,
         topic: String,
-        listed: &BTreeSet<&String>,
-        found: &BTreeMap<String, &LogInspection>,
+        listed: &OrderedSet<&String>,
+        found: &OrderedMap<String, &LogInspection>,
     ) -> IoResult<Vec<String>> {
-        let mut queues: BTreeSet<String> = metadata_files::queue_dirs(&lane, &topic).await?.into_iter().collect();
+        let mut queues: OrderedSet<String> = metadata_files::queue_dirs(&lane, &topic).await?.into_iter().collect();
         let parent = layout::queues(&topic);
-        let inside = listed.range::<&String, _>(&parent..).take_while(|dir| layout::is_in(dir, &parent));
+        let inside = listed.range::<&String>(&parent..).take_while(|dir| layout::is_in(dir, &parent));
         queues.extend(inside.map(|dir| (*dir).clone()));
         for source in &self.sources {
             queues.extend(metadata_files::queue_dirs(&source.io.beside(&lane), &topic).await.unwrap_or_default());
@@ -461,7 +461,7 @@ impl DirectoryHealer {
 
     async fn is_suspect(&self, lane: &Io, log: Option<&LogInspection>) -> bool {
         let Some(log) = log.filter(|log| log.conclusion == Conclusion::Ok && !log.is_unfinished()) else { return true };
-        let groups: BTreeSet<&String> = log.groups.iter().map(|(group, _)| group).collect();
+        let groups: OrderedSet<&String> = log.groups.iter().map(|(group, _)| group).collect();
         let mut is_suspect = self.given_up_from(log).is_some()
             || self.history.groups_of(&log.toml.log_id).any(|it| !groups.contains(it));
         let unfinished = self.sources.iter().filter_map(|source| source.unfinished.as_deref());

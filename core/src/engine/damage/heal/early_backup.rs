@@ -9,13 +9,13 @@ use crate::engine::format::frame::LogId;
 use crate::engine::format::{layout, topic_file};
 use crate::engine::io::Io;
 use crate::engine::io::reading::read_whole;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::recovery::metadata_files;
-use alloc::collections::BTreeMap;
 
 /// For each log that both the primary and the backup have, the offset below which the backup's records may be fetched.
 /// Empty if the backup's format is unreadable, or says that it should have a history.
-pub(super) async fn shared_ends(primary: &Io, backup: &Io) -> BTreeMap<LogId, u64> {
-    let mut ends = BTreeMap::new();
+pub(super) async fn shared_ends(primary: &Io, backup: &Io) -> OrderedMap<LogId, u64> {
+    let mut ends = OrderedMap::new();
     let format = read_whole(backup, layout::FORMAT).await.unwrap_or_default().unwrap_or_default();
     if topic_file::check_data_format(&format).is_err() || topic_file::has_history(&format) {
         return ends;

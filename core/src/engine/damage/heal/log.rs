@@ -26,10 +26,10 @@ use crate::engine::io::reading::list_or_nothing;
 use crate::engine::io::{Io, StorageError};
 use crate::engine::log::files;
 use crate::engine::log::index::Index;
+use crate::engine::ordered::{OrderedSet, sort_by_key};
 use crate::engine::recovery::inspect::LogInspection;
 use crate::engine::recovery::metadata_files::{self, MetadataFile};
 use crate::engine::settings::Settings;
-use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
@@ -174,7 +174,7 @@ impl<'a> SuspectLog<'a> {
                 current.push((other, source));
             }
         }
-        current.sort_by_key(|(slot, _)| core::cmp::Reverse(slot.map(|slot| (slot.start, slot.sequence))));
+        sort_by_key(&mut current, |(slot, _)| core::cmp::Reverse(slot.map(|slot| (slot.start, slot.sequence))));
         if let Some((Some(other), source)) = current.first() {
             // A higher start is a recorded removal. What is below it may be gone from every copy.
             if slot.is_none_or(|own| self.end.is_none() && own.start < other.start) || self.ends_before(other.start) {
@@ -342,7 +342,7 @@ impl<'a> SuspectLog<'a> {
     async fn plan_metadata(&self, plan: &mut HealPlan<'a>, current: Vec<&'a HealSource>) -> Result<(), StorageError> {
         let SuspectLog { io, history, dir, id, .. } = *self;
         let own = MetadataFile::list(io, dir).await.map_err(StorageError::Halt)?;
-        let mut all: BTreeSet<MetadataFile> = own.iter().cloned().chain([MetadataFile::Toml]).collect();
+        let mut all: OrderedSet<MetadataFile> = own.iter().cloned().chain([MetadataFile::Toml]).collect();
         all.extend(history.groups_of(&id).cloned().map(MetadataFile::Group));
         // A copy that was lost since the last start can't supply a file's content, but shows that the file existed.
         let mut witnesses = current.clone();
@@ -407,7 +407,7 @@ impl<'a> SuspectLog<'a> {
             if metadata_files::log_id(&source.io, dir).await != Some(id) {
                 continue;
             }
-            let mut known = BTreeSet::from_iter(MetadataFile::list(io, dir).await.map_err(StorageError::Halt)?);
+            let mut known = OrderedSet::from_iter(MetadataFile::list(io, dir).await.map_err(StorageError::Halt)?);
             known.extend(history.groups_of(&id).cloned().map(MetadataFile::Group));
             known.extend(plan.small.iter().map(|(file, ..)| file.clone()));
             let usable_end = end.min(source.shared_end(history, &id));

@@ -29,8 +29,8 @@ use crate::engine::format::piece::BatchPiece;
 use crate::engine::format::transaction_index::TransactionIndex;
 use crate::engine::io::{Io, StorageError};
 use crate::engine::log::index::Index;
+use crate::engine::ordered::{OrderedMap, OrderedSet, sort_by_key};
 use crate::engine::recovery::metadata_files;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -43,7 +43,7 @@ const WRITE_BYTES: u64 = 256 << 10;
 pub(crate) const MERGES_WITH_LEADERS: usize = 2;
 
 /// The leaders, by their names.
-pub(crate) type Leaders = BTreeMap<String, Lead>;
+pub(crate) type Leaders = OrderedMap<String, Lead>;
 
 /// Up to which offsets the runs of a leader can be used.
 #[derive(Clone, Copy, PartialEq)]
@@ -146,7 +146,7 @@ pub(crate) struct MergeResult {
     /// The first offset that came from a copy.
     pub(crate) first_fetched: Option<u64>,
     /// The names of the donors other than the primary's segments that have supplied something.
-    pub(crate) sources: BTreeSet<String>,
+    pub(crate) sources: OrderedSet<String>,
     /// Whether the primary's file has bytes between its records that are no frame, or can't be read completely.
     pub(crate) is_flawed: bool,
     /// The records prove that everything below this offset was durable.
@@ -172,7 +172,7 @@ impl<'a> RecordMerger<'a> {
             }
         }
         // The newest copy knows best what was packed. Among equals the store stays last, because it is slow.
-        donors.sort_by_key(|donor| core::cmp::Reverse(donor.shared_end));
+        sort_by_key(&mut donors, |donor| core::cmp::Reverse(donor.shared_end));
         debug_assert!(donors[0].copy.is_none(), "the primary is the first donor");
         let unread = if dir == layout::topic(layout::COMMIT_LOG) { Vec::new() } else { sources.to_vec() };
         let removed_below = metadata_files::marks(io, dir, &id).await.0;
@@ -239,7 +239,7 @@ impl<'a> RecordMerger<'a> {
     pub(crate) fn bases(&self, start: u64) -> Vec<u64> {
         let ancestors = self.donors.iter().filter(|donor| donor.is_ancestor || donor.is_unfinished);
         let all = ancestors.flat_map(|donor| donor.records.bases.iter().filter(|base| **base < donor.shared_end));
-        let all: BTreeSet<u64> = all.copied().collect();
+        let all: OrderedSet<u64> = all.copied().collect();
         let first = all.range(..=start).next_back().copied().unwrap_or(start);
         [first].into_iter().chain(all.range(first + 1..).copied()).collect()
     }

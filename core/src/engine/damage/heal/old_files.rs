@@ -26,10 +26,10 @@ use crate::engine::format::{layout, packed};
 use crate::engine::io::reading::list_or_nothing;
 use crate::engine::io::{Io, IoResult, side_by_side};
 use crate::engine::log::history::HistoryRecorder;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::recovery::metadata_files::{self, LogFile, MetadataFile, marks};
 use crate::engine::recovery::redo::PendingRedo;
 use crate::engine::recovery::tomls::read_toml;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -64,9 +64,9 @@ pub(crate) struct CopyComparison<'a> {
     pub(crate) is_store: bool,
     pub(crate) recorder: &'a HistoryRecorder,
     /// The paths of the old files that are also among the new files, and so need no comparison.
-    pub(crate) linked: &'a BTreeSet<String>,
+    pub(crate) linked: &'a OrderedSet<String>,
     /// The log directories and metadata files that the broker knows to exist.
-    pub(crate) expected: &'a BTreeSet<String>,
+    pub(crate) expected: &'a OrderedSet<String>,
     pub(crate) config: &'a Config,
 }
 
@@ -105,7 +105,7 @@ impl CopyComparison<'_> {
             }
             Ok(compared)
         });
-        let mut compared: BTreeMap<LogId, FrameCoverage> = all.await?.into_iter().flatten().collect();
+        let mut compared: OrderedMap<LogId, FrameCoverage> = all.await?.into_iter().flatten().collect();
         // Records that could not be read may be intact, so a failed read counts as a difference.
         let (mut objections, mut differs) = (Vec::new(), *has_failed);
         let is_removed = |id: &LogId| self.recorder.get().is_removed(&Removal::of_log(*id));

@@ -25,8 +25,8 @@ use crate::engine::format::transaction_index::TransactionIndex;
 use crate::engine::format::{layout, producers};
 use crate::engine::io::Io;
 use crate::engine::io::reading::read_whole;
+use crate::engine::ordered::OrderedMap;
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 /// The most transaction outcomes that are remembered for one copy (P13).
@@ -155,7 +155,7 @@ pub(super) enum TransactionEnd {
 pub(super) struct MarkerReader {
     search: Option<Box<MarkerSearch>>,
     /// For each producer, the last transaction that was looked up. Its other frames need no new search.
-    answered: BTreeMap<i64, (TransactionKey, TransactionEnd)>,
+    answered: OrderedMap<i64, (TransactionKey, TransactionEnd)>,
 }
 
 struct MarkerSearch {
@@ -163,7 +163,7 @@ struct MarkerSearch {
     copy: RecordCursor,
     next: u64,
     /// The markers that the search has passed, and that no caller has requested yet.
-    passed: BTreeMap<TransactionKey, TransactionEnd>,
+    passed: OrderedMap<TransactionKey, TransactionEnd>,
     /// Whether a marker was dropped to limit memory. Then a transaction that `passed` lacks needs a new search.
     has_overflowed: bool,
     /// Below this offset the primary may have removed a marker that the copy lacks.
@@ -197,7 +197,7 @@ impl MarkerSearch {
     async fn begin(pair: &LogPair<'_>) -> MarkerSearch {
         let own = RecordCursor::open(pair.primary, pair.dir, pair.id).await;
         let copy = RecordCursor::open(pair.copy, pair.dir, pair.id).await;
-        MarkerSearch { own, copy, next: 0, passed: BTreeMap::new(), has_overflowed: false, unknown_end: 0 }
+        MarkerSearch { own, copy, next: 0, passed: OrderedMap::new(), has_overflowed: false, unknown_end: 0 }
     }
 
     async fn find(&mut self, pair: &LogPair<'_>, wanted: TransactionKey, from: u64) -> TransactionEnd {

@@ -18,9 +18,9 @@ use crate::engine::format::{layout, topic_file};
 use crate::engine::io::{Io, StorageError};
 use crate::engine::log::healing::NewSegment;
 use crate::engine::log::{LogHandle, clean, files};
+use crate::engine::ordered::OrderedSet;
 use crate::engine::recovery::data_format::write_format;
 use crate::engine::recovery::metadata_files::MetadataFile;
-use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -37,7 +37,7 @@ pub(crate) struct FileHealer<C> {
     pub(crate) copies: C,
     pub(crate) log: LogHandle,
     /// The copies in which the file was found damaged. `None` stands for the primary.
-    pub(crate) damaged_in: BTreeSet<Option<CopyId>>,
+    pub(crate) damaged_in: OrderedSet<Option<CopyId>>,
 }
 
 /// The result of healing one file.

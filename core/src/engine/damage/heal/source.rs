@@ -10,10 +10,10 @@ use crate::engine::format::history::{Epoch, History, Removal};
 use crate::engine::format::{layout, names};
 use crate::engine::io::Io;
 use crate::engine::log::history;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::recovery::inspect::LogInspection;
 use crate::engine::recovery::metadata_files;
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 use core::ops::Range;
@@ -27,7 +27,7 @@ pub(crate) struct HealSource {
     /// The copy's history. `None`: the copy is from before format 2, or the file is damaged.
     pub(crate) history: Option<History>,
     /// For some logs, the offset from which the copy's records are not used, although they are of shared history.
-    limits: BTreeMap<LogId, u64>,
+    limits: OrderedMap<LogId, u64>,
     /// See [`HealSource::relate_if_early_backup`].
     is_early_backup: bool,
     /// Whether the copy has only repeated the primary's changes, and so has not compacted or packed more.
@@ -39,12 +39,12 @@ pub(crate) struct HealSource {
     pub(super) is_commit_log_ahead: bool,
     /// The directories of the logs that the copy can't extend, mostly because they start in the copy after their end in
     /// the primary.
-    pub(super) unconnected: BTreeSet<String>,
+    pub(super) unconnected: OrderedSet<String>,
     /// See [`HealSource::limit_dead_letters`].
-    letters_without_journal: BTreeSet<String>,
+    letters_without_journal: OrderedSet<String>,
     /// The directories of the logs whose dead letters can't be fetched from the copy. See
     /// [`HealSource::limit_dead_letters`].
-    topics_without_letters: BTreeSet<String>,
+    topics_without_letters: OrderedSet<String>,
     /// See [`HealSource::open_unfinished`].
     pub(super) unfinished: Option<Box<HealSource>>,
 }
@@ -74,15 +74,15 @@ impl HealSource {
             io,
             membership,
             history,
-            limits: BTreeMap::new(),
+            limits: OrderedMap::new(),
             is_early_backup: false,
             has_only_followed: false,
             may_undo_deletion: false,
             is_far_ahead: false,
             is_commit_log_ahead: false,
-            unconnected: BTreeSet::new(),
-            letters_without_journal: BTreeSet::new(),
-            topics_without_letters: BTreeSet::new(),
+            unconnected: OrderedSet::new(),
+            letters_without_journal: OrderedSet::new(),
+            topics_without_letters: OrderedSet::new(),
             unfinished: None,
         }
     }
@@ -168,7 +168,7 @@ impl HealSource {
     /// None of this was answered `REPLICATED`, and the copy's files are kept aside when it is made again.
     pub(super) async fn limit_if_compacted(&mut self, own: &History, logs: &[&LogInspection]) {
         let Some(common) = self.common(own).filter(|_| self.ancestor(own).is_none()) else { return };
-        let (mut limits, mut has_gap) = (BTreeMap::new(), false);
+        let (mut limits, mut has_gap) = (OrderedMap::new(), false);
         for log in logs {
             let id = log.toml.log_id;
             // The limit must not exclude offsets that the primary has served since the common epoch.
@@ -218,7 +218,7 @@ impl HealSource {
         }
         // On a full disk the deletion is not recorded, and only a leftover shows it.
         let topic = layout::topic(&log.name);
-        for leftover in BTreeSet::from([layout::tmp(&dir), dir.replacen(&topic, &layout::tmp(&topic), 1)]) {
+        for leftover in OrderedSet::from([layout::tmp(&dir), dir.replacen(&topic, &layout::tmp(&topic), 1)]) {
             if metadata_files::is_finished(&self.io, &leftover, &id).await {
                 return true;
             }
@@ -234,9 +234,9 @@ impl HealSource {
     /// Crash story: a start fetched a dead letter, but not the journal that had given up its job. The job ran again,
     /// and got a second letter (P16).
     pub(super) async fn limit_dead_letters(&mut self, own: &History, logs: &[&LogInspection]) {
-        let dirs = BTreeSet::from_iter(metadata_files::topic_dirs(&self.io).await.unwrap_or_default());
-        let served_dirs = BTreeSet::from_iter(own.logs.values().map(|log| &log.dir));
-        let whole = BTreeMap::from_iter(logs.iter().map(|log| (log.dir(), *log)));
+        let dirs = OrderedSet::from_iter(metadata_files::topic_dirs(&self.io).await.unwrap_or_default());
+        let served_dirs = OrderedSet::from_iter(own.logs.values().map(|log| &log.dir));
+        let whole = OrderedMap::from_iter(logs.iter().map(|log| (log.dir(), *log)));
         for log in logs.iter().filter(|log| log.group.is_none()) {
             let (name, id) = (log.toml.name_in(&log.name), &log.toml.log_id);
             // The first partition has the folder of its topic.

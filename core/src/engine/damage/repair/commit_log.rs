@@ -12,10 +12,10 @@ use crate::engine::format::commit_record::{self, Entry};
 use crate::engine::format::frame::{self, Frame, Kind, LogId, PREFIX_BYTES, Salt};
 use crate::engine::format::layout::{self, LogName};
 use crate::engine::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::recovery::Tool;
 use crate::engine::recovery::inspect::MISSING_LOG;
 use crate::engine::recovery::redo::Redo;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
@@ -34,7 +34,7 @@ impl RecordReader {
     /// Creates a reader, which begins to work when it gets the event `Start`.
     pub fn of_commit_log() -> RecordReader {
         Tool::running(|io| async move {
-            let originals = PreRepairView { io, kept_in: None, created: BTreeSet::new() };
+            let originals = PreRepairView { io, kept_in: None, created: Default::default() };
             let is_expected = format_file::read(&originals).await.map_err(|error| error.to_string())?.had_commit_log;
             let found = CommitLog::read(&originals, is_expected, LogId::default()).await;
             let Some((log, redo)) = found.map_err(RepairError::into_message)? else { return Ok(Records::default()) };
@@ -65,7 +65,7 @@ pub(super) struct CommitLog {
     /// The records that a start reads after the repair, from the commit log's start offset on, as encoded frames.
     records: Vec<u8>,
     /// The groups whose acknowledgements the repair removes from the records.
-    withdrawn: BTreeSet<(LogId, String)>,
+    withdrawn: OrderedSet<(LogId, String)>,
 }
 
 impl CommitLog {
@@ -108,7 +108,7 @@ impl CommitLog {
             // A record that does not parse is ignored here, and `plan` drops it.
             redo.add(&record);
         }
-        Ok(Some((CommitLog { log, found, records, withdrawn: BTreeSet::new() }, redo)))
+        Ok(Some((CommitLog { log, found, records, withdrawn: OrderedSet::new() }, redo)))
     }
 
     /// Whether the commit log's start offset is lost, so that it is unknown which records a checkpoint has freed. A
@@ -131,7 +131,7 @@ impl CommitLog {
     /// Plans the repair of the commit log's own files.
     pub(super) fn plan(&self) -> RepairPlan {
         let (log, mut found, mut plan) = (&self.log, self.found.clone(), RepairPlan::default());
-        let mut replaced = BTreeMap::new();
+        let mut replaced = OrderedMap::new();
         for record in commit_record::frames(&self.records) {
             let at = found.partition_point(|segment| segment.base <= record.offset) - 1;
             let payload = match commit_record::parse(&record) {

@@ -16,8 +16,8 @@ use crate::engine::format::search::derive_salt;
 use crate::engine::format::topic_file::{FileError, TopicToml};
 use crate::engine::format::watermark::{Slot, Watermark};
 use crate::engine::log::history;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::recovery::redo::{PendingRedo, Redo};
-use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -41,7 +41,7 @@ pub(super) struct FoundLog {
     /// Whether the watermark file must be written again.
     pub(super) is_watermark_damaged: bool,
     /// The log's segments, by base offset.
-    pub(super) segments: BTreeMap<u64, SegmentSource>,
+    pub(super) segments: OrderedMap<u64, SegmentSource>,
     /// Segment files that have the name of another segment.
     pub(super) misplaced: Vec<String>,
     /// The log id is lost, so the segments are rewritten for a new one.
@@ -138,7 +138,7 @@ pub(super) async fn identify(
     if id.is_none() {
         id = id_in_commit_log(originals, &dir, &files, redo).await?;
     }
-    let mut segments = BTreeMap::new();
+    let mut segments = OrderedMap::new();
     let mut misplaced = Vec::new();
     if id.is_none() {
         let needed = if ids.is_empty() { 1 } else { 2 };
@@ -260,7 +260,7 @@ async fn true_base(originals: &PreRepairView, path: &str, id: &LogId) -> Result<
 /// The salt that most of the first frames of a segment have. `None` if fewer than `needed` frames have it.
 async fn salt_of(originals: &PreRepairView, path: &str, needed: usize) -> Result<Option<Salt>, IoError> {
     let Some(mut file) = originals.open(path).await? else { return Ok(None) };
-    let mut votes: BTreeMap<u32, usize> = BTreeMap::new();
+    let mut votes: OrderedMap<u32, usize> = OrderedMap::new();
     let mut position = 0;
     for _ in 0..WITNESSES {
         let header = file.read(position, HEADER_BYTES as u64).await;

@@ -15,13 +15,13 @@ use crate::engine::format::layout;
 use crate::engine::format::message::{Batch, Message};
 use crate::engine::format::transaction::TransactionKey;
 use crate::engine::format::transactional_id::{IdState, TransactionParts, TransactionStage, id_of, push_id};
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::format;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 /// The log numbers of the partitions that begin anew, by escaped topic name and partition index.
-pub(super) type NewPartitions = BTreeMap<(Arc<str>, u32), u64>;
+pub(super) type NewPartitions = OrderedMap<(Arc<str>, u32), u64>;
 
 /// The log of `__kafka_commits`.
 pub(super) struct KafkaCommits {
@@ -35,15 +35,15 @@ pub(super) struct KafkaCommits {
 /// The coordinator's state, as replayed from the messages of `__kafka_commits`.
 #[derive(Default)]
 pub(super) struct CoordinatorState {
-    wanted: BTreeSet<TransactionKey>,
+    wanted: OrderedSet<TransactionKey>,
     new_partitions: NewPartitions,
     /// Whether each of the wanted and interrupted transactions was committed, as far as it is known.
-    pub(super) outcomes: BTreeMap<TransactionKey, bool>,
+    pub(super) outcomes: OrderedMap<TransactionKey, bool>,
     /// The transactional ids whose last state is open, with no message lost after that state.
-    open: BTreeMap<Arc<str>, IdState>,
-    pub(super) interrupted: BTreeMap<TransactionKey, InterruptedTransaction>,
+    open: OrderedMap<Arc<str>, IdState>,
+    pub(super) interrupted: OrderedMap<TransactionKey, InterruptedTransaction>,
     /// The offset commits for partitions that begin anew, each with the partition's new log number.
-    stale_commits: BTreeMap<CommitKey, u64>,
+    stale_commits: OrderedMap<CommitKey, u64>,
 }
 
 /// A transaction that was open just before a range of lost messages, and so may have ended in that range.
@@ -69,7 +69,7 @@ impl KafkaCommits {
     pub(super) async fn replay(
         &self,
         originals: &PreRepairView,
-        wanted: BTreeSet<TransactionKey>,
+        wanted: OrderedSet<TransactionKey>,
         new_partitions: NewPartitions,
         may_be_short: bool,
     ) -> Result<CoordinatorState, IoError> {
@@ -100,7 +100,7 @@ impl KafkaCommits {
         &self,
         plan: &mut RepairPlan,
         replay: CoordinatorState,
-        left_open: &BTreeSet<TransactionKey>,
+        left_open: &OrderedSet<TransactionKey>,
         now_ms: i64,
     ) {
         if !self.is_writable {

@@ -10,7 +10,7 @@ use crate::engine::effect::IoError;
 use crate::engine::format::backlog::Entry;
 use crate::engine::format::frame::Frame;
 use crate::engine::format::queue_state::QueueState;
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::OrderedMap;
 use alloc::vec::Vec;
 
 /// Restores key order in `state`: at most the first job of each key stays pending, apart from jobs that are being
@@ -21,7 +21,7 @@ pub(super) async fn restore(
     state: &mut QueueState,
 ) -> Result<(), IoError> {
     let jobs = pending_with_keys(originals, topic, state).await?;
-    let mut first_of_key = BTreeMap::new();
+    let mut first_of_key = OrderedMap::new();
     for waiting in state.backlog.from(0).filter(|entry| !entry.is_scheduled()) {
         first_of_key.entry(waiting.key).or_insert(waiting.offset);
     }

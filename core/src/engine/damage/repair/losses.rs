@@ -3,7 +3,7 @@
 
 use crate::engine::format::transaction::TransactionKey;
 use crate::engine::format::transaction_index::TransactionIndex;
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::OrderedMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -21,7 +21,7 @@ pub struct Losses {
     /// A topic has lost its watermark, so nothing shows whether its newest messages are missing too.
     pub may_lack_newest: bool,
     /// The number of messages in each lost range, by the topic's folder and the range's first offset.
-    by_range: BTreeMap<(String, u64), u64>,
+    by_range: OrderedMap<(String, u64), u64>,
 }
 
 /// A damaged frame with a client's messages, whose checksum was enough to reconstruct its offsets and transaction.
@@ -67,7 +67,7 @@ impl Losses {
         &mut self,
         log: LossEvidence,
         has_transactions: bool,
-        outcomes: &BTreeMap<TransactionKey, bool>,
+        outcomes: &OrderedMap<TransactionKey, bool>,
         is_open: impl Fn(&TransactionKey) -> bool,
     ) {
         let mut markers = log.unmarked;

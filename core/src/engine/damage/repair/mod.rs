@@ -49,9 +49,9 @@ pub use survey::GroupOffset;
 use crate::engine::damage::aside::next_folder;
 use crate::engine::format::layout;
 use crate::engine::io::Io;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::recovery::partitions::folders_of;
 use crate::engine::recovery::{Tool, data_format, staged_heal};
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -134,7 +134,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
     }
     let scope = match &options.topic {
         Some(topic) => folders_of(&io, topic).await.map_err(told)?,
-        None => BTreeSet::new(),
+        None => OrderedSet::new(),
     };
     if let Some(topic) = &options.topic
         && scope.is_empty()
@@ -179,8 +179,8 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
         commit_log,
         redo,
         nameless: Vec::new(),
-        surveyed: BTreeMap::new(),
-        salvaged_queues: BTreeMap::new(),
+        surveyed: OrderedMap::new(),
+        salvaged_queues: OrderedMap::new(),
         transactions,
     };
     let is_in_scope =

@@ -12,8 +12,9 @@ use crate::engine::effect::IoError;
 use crate::engine::format::frame::{Frame, LogId};
 use crate::engine::format::layout::{self, LogName};
 use crate::engine::format::transaction::TransactionKey;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::recovery::redo::Redo;
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 
@@ -46,11 +47,11 @@ impl Decisions {
 #[derive(Default)]
 pub(super) struct KnownOutcomes {
     /// The transactions that have ended, each with whether it was committed.
-    pub(super) ended: BTreeMap<TransactionKey, bool>,
+    pub(super) ended: OrderedMap<TransactionKey, bool>,
     /// The transactions that were seen open. An entry in `ended` takes precedence.
-    pub(super) open: BTreeSet<TransactionKey>,
+    pub(super) open: OrderedSet<TransactionKey>,
     /// The transactions of which some log has records that need a marker.
-    pub(super) with_records: BTreeSet<TransactionKey>,
+    pub(super) with_records: OrderedSet<TransactionKey>,
 }
 
 impl KnownOutcomes {
@@ -75,7 +76,7 @@ impl KnownOutcomes {
     pub(super) async fn search(
         &mut self,
         originals: &PreRepairView,
-        mut wanted: BTreeSet<TransactionKey>,
+        mut wanted: OrderedSet<TransactionKey>,
     ) -> Result<(), IoError> {
         if wanted.is_empty() {
             return Ok(());

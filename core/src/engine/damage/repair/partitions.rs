@@ -11,13 +11,13 @@ use crate::engine::format::names;
 use crate::engine::format::offset_file::encode_offset;
 use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::recovery::inspect::MISSING_LOG;
 use crate::engine::recovery::partitions::{FOREIGN_PARTITION, assemble};
 use crate::engine::recovery::tomls::read_tomls;
 use crate::engine::settings::Setting;
 use crate::engine::topic::TopicDescription;
 use crate::engine::topic::assembly::{self, Folder, Folders, FoundTopic};
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -31,7 +31,7 @@ impl Survey<'_> {
         is_partial: bool,
     ) -> Result<(), RepairError> {
         let io = &self.originals.io;
-        let others = if is_partial { read_tomls(io, |folder| !is_in_scope(folder)).await? } else { BTreeMap::new() };
+        let others = if is_partial { read_tomls(io, |folder| !is_in_scope(folder)).await? } else { OrderedMap::new() };
         let mut folders: Folders<'_> =
             others.iter().map(|(name, toml)| (&name[..], Folder::unread(toml.as_ref()))).collect();
         for (name, SurveyedLog { toml, is_toml_whole, is_used, .. }) in &self.surveyed {
@@ -112,7 +112,7 @@ impl Survey<'_> {
 
     /// Finds the topics from before the feature `partitions` that have lost partition 0's `topic.toml`, the only file
     /// with their partition count.
-    fn legacy_topics(&self, folders: &Folders<'_>, strays: &BTreeSet<String>) -> Vec<TopicDescription> {
+    fn legacy_topics(&self, folders: &Folders<'_>, strays: &OrderedSet<String>) -> Vec<TopicDescription> {
         let mut topics = Vec::new();
         for stray in strays {
             let toml = folders[&stray[..]].toml.filter(|toml| assembly::is_legacy_partition(stray, toml));

@@ -5,7 +5,7 @@ use super::losses::Losses;
 use crate::engine::format::frame::{Frame, Salt};
 use crate::engine::format::layout::{self, LogName};
 use crate::engine::format::transaction::TransactionKey;
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -59,7 +59,7 @@ pub(super) struct RepairPlan {
     /// The directories of the logs that the repair creates.
     pub(super) new_dirs: Vec<String>,
     /// The offset of the first message that the repair appends to a log, by the log's directory.
-    pub(super) appended_from: BTreeMap<String, u64>,
+    pub(super) appended_from: OrderedMap<String, u64>,
     /// Files that the plan depends on, which are forced before anything changes. After a broker was killed, their last
     /// bytes may be only in the page cache.
     pub(super) relied_on: Vec<String>,
@@ -143,9 +143,9 @@ pub(super) struct NewSegment {
     /// Frames that fill gaps: those that the commit log has for these offsets, and those corrected by their checksum.
     pub(super) spare: Vec<u8>,
     /// New payloads for frames of the source, by offset. `None`: the frame is dropped.
-    pub(super) replaced: BTreeMap<u64, Option<Vec<u8>>>,
+    pub(super) replaced: OrderedMap<u64, Option<Vec<u8>>>,
     /// The committed transactions whose markers are lost. Their records are settled: rewritten to need no marker.
-    pub(super) committed: BTreeSet<TransactionKey>,
+    pub(super) committed: OrderedSet<TransactionKey>,
 }
 
 impl NewSegment {

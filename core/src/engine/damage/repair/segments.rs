@@ -26,7 +26,7 @@ use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::{self, Frame, HEADER_BYTES, Invalid, Kind, Salt};
 use crate::engine::format::layout::{self, LogName};
 use crate::engine::format::packed;
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet, sort_by_key};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -400,7 +400,7 @@ impl SegmentSurvey<'_> {
         all.extend(found.into_iter().flat_map(|found| commit_record::frames(&found.corrected)));
         // A corrected `RemovedRun` sorts before the commit log's frames that it has replaced, so that they stay
         // removed.
-        all.sort_by_key(|frame| (frame.offset, frame.kind != Kind::RemovedRun));
+        sort_by_key(&mut all, |frame| (frame.offset, frame.kind != Kind::RemovedRun));
         let mut frames = Vec::new();
         for frame in all {
             frame::seal(&mut frames, salt, frame.offset, frame.payload);
@@ -411,8 +411,8 @@ impl SegmentSurvey<'_> {
             source,
             next_base,
             spare: frames,
-            replaced: BTreeMap::new(),
-            committed: BTreeSet::new(),
+            replaced: OrderedMap::new(),
+            committed: OrderedSet::new(),
         };
         self.plan.changes.push(FileChange { path, content: FileContent::Segment(segment) });
     }

@@ -5,8 +5,8 @@ use super::settings;
 use crate::engine::effect::IoError;
 use crate::engine::format::layout;
 use crate::engine::format::topic_file::TopicToml;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::queue_settings::QueueSettings;
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -15,10 +15,10 @@ use alloc::vec::Vec;
 pub(super) struct Siblings {
     count: usize,
     /// For each queue, its `queue.toml` in each partition that has the queue. `None`: that file is damaged.
-    queues: BTreeMap<String, Vec<Option<TopicToml>>>,
-    groups: BTreeSet<String>,
+    queues: OrderedMap<String, Vec<Option<TopicToml>>>,
+    groups: OrderedSet<String>,
     /// The consumers that are paused in every partition with a readable `topic.toml`. `None`: there is no such file.
-    paused: Option<BTreeSet<String>>,
+    paused: Option<OrderedSet<String>>,
 }
 
 impl Siblings {

@@ -5,6 +5,7 @@ use crate::engine::format::frame::{self, Frame, Salt};
 use crate::engine::format::packed;
 use crate::engine::format::piece::BatchPiece;
 use crate::engine::io::Io;
+use crate::engine::ordered::sort_by_key;
 use crate::engine::recovery::redo::PendingRedo;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -21,7 +22,7 @@ impl<'a> CommitLogFrames<'a> {
     pub(super) fn within(&self, offsets: &Range<u64>, pieces: &'a [u8]) -> Vec<Frame<'a>> {
         let all = self.pending.frames().chain(commit_record::frames(pieces));
         let mut frames = Vec::from_iter(all.filter(|frame| self.is_usable(frame, offsets)));
-        frames.sort_by_key(|frame| frame.offset);
+        sort_by_key(&mut frames, |frame| frame.offset);
         frames
     }
 

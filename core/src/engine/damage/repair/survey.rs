@@ -22,10 +22,10 @@ use crate::engine::format::topic_file::TopicToml;
 use crate::engine::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
 use crate::engine::io::Io;
 use crate::engine::log::create::new_log_id;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::queue_settings::QueueSetting;
 use crate::engine::recovery::inspect::PRODUCERS_UNREADABLE;
 use crate::engine::recovery::redo::Redo;
-use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -52,9 +52,9 @@ pub(super) struct Survey<'a> {
     /// The logs that have lost their id and all frames, so that their records in the commit log can't be identified.
     pub(super) nameless: Vec<LogName>,
     /// The topics and partitions surveyed so far, by folder name.
-    pub(super) surveyed: BTreeMap<String, SurveyedLog>,
+    pub(super) surveyed: OrderedMap<String, SurveyedLog>,
     /// The new `queue.toml` of each work queue that has lost its settings, by topic folder and then by queue folder.
-    pub(super) salvaged_queues: BTreeMap<String, BTreeMap<String, TopicToml>>,
+    pub(super) salvaged_queues: OrderedMap<String, OrderedMap<String, TopicToml>>,
     pub(super) transactions: TransactionSurvey,
 }
 

@@ -26,9 +26,10 @@ use crate::engine::format::packed::RemovedRun;
 use crate::engine::format::producers;
 use crate::engine::format::transaction::{Fate, TransactionKey};
 use crate::engine::format::transaction_index::TransactionIndex;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::recovery::redo::Redo;
 use crate::engine::settings::Setting;
-use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -50,14 +51,14 @@ pub(super) struct TransactionSurvey {
     /// The commit log has lost records, which may have held the last markers of any log.
     has_lost_records: bool,
     /// The directories of the logs that were taken entirely from a stale copy.
-    outdated: BTreeSet<String>,
+    outdated: OrderedSet<String>,
 }
 
 /// A log that has had transactions.
 struct SurveyedLog {
     name: LogName,
     id: LogId,
-    unmarked: BTreeMap<TransactionKey, UnmarkedRecords>,
+    unmarked: OrderedMap<TransactionKey, UnmarkedRecords>,
     /// A marker below this offset may be lost.
     lost_end: u64,
     /// The end offset of the log's own files after the repair.
@@ -87,7 +88,7 @@ pub(super) struct TransactionTracker<'a> {
     next: u64,
     has_runs: bool,
     /// The transactions without a marker so far. This field and `lost_end` become those of [`SurveyedLog`].
-    unmarked: BTreeMap<TransactionKey, UnmarkedRecords>,
+    unmarked: OrderedMap<TransactionKey, UnmarkedRecords>,
     lost_end: u64,
 }
 
@@ -115,7 +116,7 @@ impl<'a> TransactionTracker<'a> {
             spare,
             next: log.start(),
             has_runs: false,
-            unmarked: BTreeMap::new(),
+            unmarked: OrderedMap::new(),
             lost_end: 0,
         })
     }
@@ -181,7 +182,7 @@ impl<'a> TransactionTracker<'a> {
 }
 
 impl TransactionSurvey {
-    pub(super) fn new(commit_log: Option<&CommitLog>, redo: &Redo, outdated: BTreeSet<String>) -> TransactionSurvey {
+    pub(super) fn new(commit_log: Option<&CommitLog>, redo: &Redo, outdated: OrderedSet<String>) -> TransactionSurvey {
         let has_lost_records = commit_log.is_some_and(|log| log.plan().repair.has_lost_records)
             || outdated.contains(&layout::topic(layout::COMMIT_LOG));
         TransactionSurvey {
@@ -232,8 +233,8 @@ impl TransactionSurvey {
                     source: log.segments.get(&segment.base).cloned(),
                     next_base: segment.next_base,
                     spare: Vec::new(),
-                    replaced: BTreeMap::new(),
-                    committed: BTreeSet::new(),
+                    replaced: OrderedMap::new(),
+                    committed: OrderedSet::new(),
                 });
             }
         }
@@ -266,7 +267,7 @@ impl TransactionSurvey {
         let undecided = self.ask_operator(plan, unmarked, &replay, decisions);
         let outcomes = &self.outcomes;
         if let Some(kafka_commits) = &self.kafka_commits {
-            replay.outcomes.extend(&outcomes.ended);
+            replay.outcomes.extend(outcomes.ended.clone());
             let left_open = outcomes.open.iter().filter(|it| outcomes.is_open(it)).copied().collect();
             kafka_commits.plan(plan, replay, &left_open, originals.io.now().wall_ms);
         }
@@ -289,8 +290,8 @@ impl TransactionSurvey {
 
     /// Keeps only the unmarked records whose marker may be lost in a log that the damage affects, and returns their
     /// transactions. A transaction that can't have lost its marker is noted as open.
-    fn keep_doubtful(&mut self, plan: &RepairPlan) -> BTreeSet<TransactionKey> {
-        let mut doubtful = BTreeSet::new();
+    fn keep_doubtful(&mut self, plan: &RepairPlan) -> OrderedSet<TransactionKey> {
+        let mut doubtful = OrderedSet::new();
         for log in &mut self.logs {
             let is_affected = log.is_changed(plan) || self.outdated.contains(&log.name.dir());
             for (transaction, records) in core::mem::take(&mut log.unmarked) {
@@ -314,7 +315,7 @@ impl TransactionSurvey {
         originals: &PreRepairView,
         plan: &mut RepairPlan,
         redo: &mut Redo,
-        wanted: &BTreeSet<TransactionKey>,
+        wanted: &OrderedSet<TransactionKey>,
     ) -> Result<CoordinatorState, IoError> {
         let name = LogName::topic(layout::KAFKA_COMMITS);
         let (dir, is_needed) = (name.dir(), !wanted.is_empty() || !self.new_partitions.is_empty());
@@ -340,10 +341,10 @@ impl TransactionSurvey {
     fn ask_operator(
         &mut self,
         plan: &mut RepairPlan,
-        mut undecided: BTreeSet<TransactionKey>,
+        mut undecided: OrderedSet<TransactionKey>,
         replay: &CoordinatorState,
         decisions: &Decisions,
-    ) -> BTreeSet<TransactionKey> {
+    ) -> OrderedSet<TransactionKey> {
         undecided.retain(|transaction| !self.outcomes.is_known(transaction));
         let is_writable = self.kafka_commits.as_ref().is_some_and(|log| log.is_writable);
         for (transaction, interrupted) in replay.interrupted.iter().filter(|_| is_writable) {
@@ -383,9 +384,9 @@ impl SurveyedLog {
         plan.changes.iter().any(|change| layout::is_in(&change.path, &segments) || small.contains(&change.path))
     }
 
-    fn plan(&mut self, plan: &mut RepairPlan, outcomes: &KnownOutcomes, undecided: &BTreeSet<TransactionKey>) {
+    fn plan(&mut self, plan: &mut RepairPlan, outcomes: &KnownOutcomes, undecided: &OrderedSet<TransactionKey>) {
         let dir = self.name.dir();
-        let mut committed = BTreeMap::new();
+        let mut committed = OrderedMap::new();
         for (transaction, UnmarkedRecords { offsets, count, stored }) in &self.unmarked {
             let (reason, result) = match stored.or(outcomes.ended.get(transaction).copied()) {
                 // Only the log's own files are written again.

@@ -6,8 +6,8 @@ use crate::engine::format::commit_record;
 use crate::engine::io::{LogKey, PartitionId};
 use crate::engine::log::gather::Gather;
 use crate::engine::operation::LastBatchId;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::units::Offset;
-use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
@@ -34,7 +34,7 @@ pub(crate) struct Sharing {
     /// The records below this offset are from before the start. Any group may have one there.
     inherited: Cell<Offset>,
     /// The partitions in which a SEEK or DELETE waits for a checkpoint.
-    awaiting_checkpoint: RefCell<BTreeSet<PartitionId>>,
+    awaiting_checkpoint: RefCell<OrderedSet<PartitionId>>,
     checkpoint_lacks_room: Cell<bool>,
     deletions: InUse,
 }
@@ -235,7 +235,7 @@ impl Sharing {
     }
 
     /// Returns the partitions that have waited for the checkpoint.
-    pub(crate) fn end_checkpoint(&self) -> BTreeSet<PartitionId> {
+    pub(crate) fn end_checkpoint(&self) -> OrderedSet<PartitionId> {
         self.awaiting_checkpoint.take()
     }
 

@@ -25,10 +25,10 @@ use crate::engine::format::{job, layout, names};
 use crate::engine::io::{TaskId, TaskOwner};
 use crate::engine::log::admit::JournalAppend;
 use crate::engine::log::read::{self, StoredMessage};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::partition::topic::{PartitionState, report_damage};
 use crate::engine::units::{Instant, Offset};
 use alloc::boxed::Box;
-use alloc::collections::btree_map::{BTreeMap, Entry};
 use alloc::format;
 use alloc::string::{String, ToString};
 
@@ -39,7 +39,7 @@ const RETRY_MS: u64 = 1_000;
 
 /// The messages of one queue that are on their way to the dead-letter topic.
 pub(super) struct DeadLetters {
-    moves: BTreeMap<Offset, DeadLetterStep>,
+    moves: OrderedMap<Offset, DeadLetterStep>,
     /// When to read the damaged ones again.
     retry: Option<Instant>,
     /// Where the journal ended when the last confirmation had to be forced. `None`: there is a newer one.
@@ -60,7 +60,7 @@ enum DeadLetterStep {
 impl DeadLetters {
     pub(super) fn new(journal: &Journal) -> DeadLetters {
         DeadLetters {
-            moves: BTreeMap::new(),
+            moves: OrderedMap::new(),
             retry: None,
             confirmed_below: Some(Offset(0)),
             tasks: Tasks::new(TaskOwner::Log(journal.log().key())),
@@ -84,11 +84,11 @@ impl DeadLetters {
             if self.moves.len() as u64 >= cx.io.scaled(MOVES_MAX) {
                 break;
             }
-            if let Entry::Vacant(entry) = self.moves.entry(offset) {
+            if !self.moves.contains_key(&offset) {
                 // If the journal has no space now, this is tried again when it has.
                 let JournalAppend::At(at) = journal.append(cx, &encode_dying(offset.0, dying)) else { break };
                 journal.log().want_durable(cx, Offset(at));
-                entry.insert(DeadLetterStep::Recorded(Offset(at)));
+                self.moves.insert(offset, DeadLetterStep::Recorded(Offset(at)));
             }
         }
         let retries = self.retry.take_if(|at| *at <= cx.now()).is_some();

@@ -5,18 +5,18 @@ use super::Queue;
 use crate::engine::api::Reply;
 use crate::engine::effect::ConnectionId;
 use crate::engine::operation::Operation;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::units::Offset;
-use alloc::collections::BTreeSet;
 use alloc::rc::{Rc, Weak};
 
 /// A connection has at most one that has not ended, because these scripts run alone (P13).
 pub(super) struct Hold {
     connection: ConnectionId,
-    offsets: Weak<BTreeSet<u64>>,
+    offsets: Weak<OrderedSet<u64>>,
 }
 
 impl Queue {
-    pub(in crate::engine::partition) fn hold(&mut self, op: &Operation, mut offsets: BTreeSet<u64>) -> Reply {
+    pub(in crate::engine::partition) fn hold(&mut self, op: &Operation, mut offsets: OrderedSet<u64>) -> Reply {
         self.holds.retain(|hold| hold.offsets.strong_count() > 0);
         let is_open = |offset| offset >= self.share.next() || self.share.can_cancel(offset);
         offsets.retain(|offset| is_open(Offset(*offset)) && !self.is_held_by_another(op, *offset));

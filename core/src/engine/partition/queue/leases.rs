@@ -17,9 +17,9 @@ use crate::engine::log::LogHandle;
 use crate::engine::log::admit::JournalAppend;
 use crate::engine::log::commit::PendingReply;
 use crate::engine::operation::{HandlerResult, Operation, Outcome, Output, WakeCondition};
+use crate::engine::ordered::OrderedSet;
 use crate::engine::partition::topic::PartitionState;
 use crate::engine::units::Offset;
-use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -115,7 +115,7 @@ impl Queue {
         cx: &mut Context,
         op: &Operation,
         (named, any): (&[u64], bool),
-        confirmed: &mut BTreeSet<(LogKey, Offset)>,
+        confirmed: &mut OrderedSet<(LogKey, Offset)>,
     ) -> Result<Result<Confirmation, WakeCondition>, RequestError> {
         let mut offsets: Vec<Offset> = named.iter().copied().map(Offset).collect();
         offsets.sort_unstable();

@@ -5,8 +5,8 @@ use crate::engine::api::ConsumerStatus;
 use crate::engine::budget::account::Reservation;
 use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::context::Context;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::units::Instant;
-use alloc::collections::BTreeMap;
 use alloc::rc::Rc;
 use alloc::vec::Vec;
 
@@ -16,13 +16,13 @@ const MEMBER_BYTES: u64 = 400;
 
 /// See the module.
 pub(super) struct Members {
-    seen: BTreeMap<Rc<str>, Instant>,
+    seen: OrderedMap<Rc<str>, Instant>,
     memory: Reservation,
 }
 
 impl Members {
     pub(super) fn new(cx: &Context) -> Members {
-        Members { seen: BTreeMap::new(), memory: cx.memory.part(MemoryCategory::State) }
+        Members { seen: OrderedMap::new(), memory: cx.memory.part(MemoryCategory::State) }
     }
 
     pub(super) fn has(&self, name: &str) -> bool {
@@ -48,7 +48,7 @@ impl Members {
 
     /// Adds those that are missing in a list of consumers with messages.
     pub(super) fn complete(&self, now: Instant, list: Vec<ConsumerStatus>) -> Vec<ConsumerStatus> {
-        let mut all: BTreeMap<_, _> = list.into_iter().map(|status| (status.name.clone(), status)).collect();
+        let mut all: OrderedMap<_, _> = list.into_iter().map(|status| (status.name.clone(), status)).collect();
         for (name, seen) in &self.seen {
             let name = alloc::string::String::from(&**name);
             let status = all.entry(name.clone()).or_insert(ConsumerStatus { name, ..ConsumerStatus::default() });

@@ -57,8 +57,8 @@ use crate::engine::format::topic_file::TopicToml;
 use crate::engine::io::{LogKey, StorageError, TaskId, TaskOwner};
 use crate::engine::log::{Driver, LogHandle, LogProgress};
 use crate::engine::operation::{Caller, Consumer, Operation, WakeCondition};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::units::{Instant, Offset};
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -99,10 +99,10 @@ pub(super) struct Queue {
     dead_letters: DeadLetters,
     members: Members,
     /// The open connections that have got messages.
-    callers: BTreeMap<ConnectionId, Caller>,
+    callers: OrderedMap<ConnectionId, Caller>,
     deliveries: Tasks<delivery::DeliveryResult>,
     /// See `throttle.rs`. The next RESERVE removes those that no consumer has any more.
-    lone_jobs: BTreeSet<Offset>,
+    lone_jobs: OrderedSet<Offset>,
     timer: Option<Instant>,
     /// When it has delivered last, among the partitions of its topic (`rotation.rs`).
     pub(super) last_turn: u64,
@@ -122,7 +122,7 @@ impl Queue {
         share.join(cx.memory.account(MemoryCategory::State));
         let journal = Journal::new(driver, share.floor());
         let (dead_letters, deliveries) = (DeadLetters::new(&journal), Tasks::new(TaskOwner::Log(journal.log().key())));
-        let (name, members, callers) = (names::folder(&full_name).into(), Members::new(cx), BTreeMap::new());
+        let (name, members, callers) = (names::folder(&full_name).into(), Members::new(cx), OrderedMap::new());
         let (alterations, look) =
             (Tasks::new(TaskOwner::Log(journal.log().key())), LookAhead::new(journal.log().key()));
         let mut queue = Queue {
@@ -140,7 +140,7 @@ impl Queue {
             members,
             callers,
             deliveries,
-            lone_jobs: BTreeSet::new(),
+            lone_jobs: OrderedSet::new(),
             timer: None,
             last_turn: 0,
             holds: Vec::new(),
@@ -459,7 +459,7 @@ impl Queue {
     fn idle_consumers(&self, cx: &Context) -> Vec<ConsumerStatus> {
         cx.io.spend(self.callers.len() as u64 * meter::PENDING);
         let mut idle = Vec::new();
-        for consumer in BTreeSet::from_iter(self.callers.values().map(Caller::consumer)) {
+        for consumer in OrderedSet::from_iter(self.callers.values().map(Caller::consumer)) {
             if self.share.reserved_by(&consumer) == 0 {
                 let (connection, name) = self.shown(&consumer);
                 idle.push(ConsumerStatus { name, connection, ..ConsumerStatus::default() });

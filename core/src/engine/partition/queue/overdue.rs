@@ -4,8 +4,8 @@
 //! job has begun, and the job would become a dead letter (P15).
 
 use crate::engine::operation::Consumer;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::units::Instant;
-use alloc::collections::BTreeMap;
 
 /// The most consumers that are remembered (P13).
 const CONSUMERS_MAX: usize = 256;
@@ -14,7 +14,7 @@ const LEASES_MAX: u64 = 16;
 
 /// See the module.
 #[derive(Debug, Default)]
-pub(super) struct Overdue(BTreeMap<Consumer, Batch>);
+pub(super) struct Overdue(OrderedMap<Consumer, Batch>);
 
 #[derive(Debug, Default)]
 struct Batch {

@@ -13,9 +13,9 @@ use crate::engine::format::cancellations;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::log::commit::PendingReply;
 use crate::engine::operation::{HandlerResult, Operation, Outcome, Output, WakeCondition};
+use crate::engine::ordered::OrderedSet;
 use crate::engine::partition::topic::PartitionState;
 use crate::engine::units::Offset;
-use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::vec::Vec;
 
@@ -92,7 +92,7 @@ impl Queue {
         cx: &mut Context,
         topic: &PartitionState,
         op: &Operation,
-        jobs: &BTreeSet<u64>,
+        jobs: &OrderedSet<u64>,
     ) -> HandlerResult {
         // Retries must not crowd out cancellations, because the queue would then refuse resets.
         let room = (cancellations_max(cx) / 2).saturating_sub(self.share.cancellations().ranges().len());

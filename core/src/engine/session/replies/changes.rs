@@ -10,9 +10,9 @@ use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::ConnectionId;
 use crate::engine::operation::{Output, ReplyAt};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::scripts::ScriptResult;
 use crate::engine::wire::Codec;
-use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::mem;
 
@@ -23,8 +23,8 @@ const CHANGE_BYTES: u64 = 256;
 #[derive(Default)]
 pub(super) struct HeldChanges {
     /// The copies were not asked for these yet.
-    running: BTreeMap<u64, UnreplicatedReply>,
-    waiting: BTreeMap<u64, UnreplicatedReply>,
+    running: OrderedMap<u64, UnreplicatedReply>,
+    waiting: OrderedMap<u64, UnreplicatedReply>,
     bytes: u64,
 }
 

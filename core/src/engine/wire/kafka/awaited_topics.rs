@@ -11,14 +11,14 @@ use super::prelude::*;
 use crate::engine::api::{RecordChange, command};
 use crate::engine::error::Code;
 use crate::engine::format::consumer_group::SubscribedTopics;
-use alloc::collections::BTreeSet;
+use crate::engine::ordered::OrderedSet;
 use alloc::sync::Arc;
 
 /// `missing`: the topics of a subscription that don't exist. `served`: those that have their queues.
 pub(super) async fn update(
     exchange: &Exchange,
     group: &str,
-    mut missing: BTreeSet<Arc<str>>,
+    mut missing: OrderedSet<Arc<str>>,
     served: &SubscribedTopics,
 ) -> Outcome {
     let awaited = record_of(exchange, group).await?.awaited;
@@ -35,16 +35,21 @@ pub(super) async fn forget_if_unwanted(exchange: &Exchange, group: &str) -> Outc
     {
         return Ok(());
     }
-    let mut removed = BTreeSet::new();
+    let mut removed = OrderedSet::new();
     for (name, view) in exchange.cluster(Some(awaited.into_iter().collect())).await?.topics {
         if view.is_err_and(|error| error.is(Code::NoTopic)) {
             removed.insert(name);
         }
     }
-    change(exchange, group, BTreeSet::new(), removed).await
+    change(exchange, group, OrderedSet::new(), removed).await
 }
 
-async fn change(exchange: &Exchange, group: &str, added: BTreeSet<Arc<str>>, removed: BTreeSet<Arc<str>>) -> Outcome {
+async fn change(
+    exchange: &Exchange,
+    group: &str,
+    added: OrderedSet<Arc<str>>,
+    removed: OrderedSet<Arc<str>>,
+) -> Outcome {
     if added.is_empty() && removed.is_empty() {
         return Ok(());
     }

@@ -6,7 +6,7 @@ use super::prelude::*;
 use crate::engine::acl::{AclOperation, Resource};
 use crate::engine::api::{Commit, GroupCommits, TopicPartition, TopicView, command};
 use crate::engine::format::names;
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::sync::Arc;
 
 const METADATA_BYTES_MAX: usize = 4096;
@@ -53,11 +53,11 @@ pub(super) fn new_commit(place: TopicPartition, offset: i64, leader_epoch: i32, 
 /// The commits of a group.
 pub(super) struct CommittedOffsets {
     /// By the names that clients use. `None`: there is a commit, but its partition is not served.
-    pub(super) topics: BTreeMap<String, BTreeMap<i32, Option<Commit>>>,
+    pub(super) topics: OrderedMap<String, OrderedMap<i32, Option<Commit>>>,
     /// The folders of the logs that are set aside.
-    set_aside: BTreeSet<String>,
+    set_aside: OrderedSet<String>,
     /// The partitions for which an unfinished transaction has an offset, by the escaped names of their topics.
-    unstable: BTreeMap<Arc<str>, BTreeSet<u32>>,
+    unstable: OrderedMap<Arc<str>, OrderedSet<u32>>,
     /// See [`GroupCommits::may_be_outdated`].
     may_be_outdated: bool,
 }
@@ -94,11 +94,11 @@ pub(super) async fn committed(exchange: &Exchange, group: &str) -> Outcome<Commi
     let GroupCommits { commits, unreadable, set_aside, unstable: pending, may_be_outdated } =
         group_command(exchange, command::ListCommits { group: group.into() }).await?;
     let readable = commits.into_iter().map(|commit| (commit.place.clone(), Some(commit)));
-    let mut topics: BTreeMap<String, BTreeMap<i32, Option<Commit>>> = BTreeMap::new();
+    let mut topics: OrderedMap<String, OrderedMap<i32, Option<Commit>>> = OrderedMap::new();
     for (place, commit) in readable.chain(unreadable.into_iter().map(|place| (place, None))) {
         topics.entry(names::unescape(&place.topic).into()).or_default().insert(place.index as i32, commit);
     }
-    let mut unstable: BTreeMap<Arc<str>, BTreeSet<u32>> = BTreeMap::new();
+    let mut unstable: OrderedMap<Arc<str>, OrderedSet<u32>> = OrderedMap::new();
     for place in pending {
         unstable.entry(place.topic).or_default().insert(place.index);
     }
@@ -110,9 +110,9 @@ pub(super) async fn forget(
     exchange: &Exchange,
     group: &str,
     mut places: Option<Vec<TopicPartition>>,
-) -> Outcome<BTreeSet<Arc<str>>> {
+) -> Outcome<OrderedSet<Arc<str>>> {
     group_command(exchange, command::Settle { group: group.into() }).await?;
-    let mut subscribed = BTreeSet::new();
+    let mut subscribed = OrderedSet::new();
     while let Some(topics) =
         group_command(exchange, command::Forget { group: group.into(), places: places.clone() }).await?
     {
@@ -120,12 +120,12 @@ pub(super) async fn forget(
         subscribed.extend(topics);
     }
     // One batch may have been too small for all of them.
-    let places = places.map(BTreeSet::from_iter);
+    let places = places.map(OrderedSet::from_iter);
     let left = committed(exchange, group)
         .await?
         .topics
         .into_values()
-        .flat_map(BTreeMap::into_values)
+        .flat_map(OrderedMap::into_values)
         .flatten()
         .any(|it| places.as_ref().is_none_or(|all| all.contains(&it.place)));
     if left { Err(Failure::new(COORDINATOR_LOAD_IN_PROGRESS, "")) } else { Ok(subscribed) }

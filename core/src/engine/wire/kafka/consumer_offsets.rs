@@ -13,7 +13,7 @@ use crate::engine::format::frame::{self, Salt};
 use crate::engine::format::group_commit::GroupCommit;
 use crate::engine::format::message::{Batch, Head, Nulls};
 use crate::engine::format::names;
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::OrderedMap;
 use alloc::sync::Arc;
 use bytes::{BufMut, Bytes};
 
@@ -37,7 +37,7 @@ struct StoredCommit {
 /// Replaces the messages of a slice of the log of commits, which was read `from` this offset. The client gets only the
 /// commits whose group and topic it may see.
 pub(super) async fn translate(exchange: &Exchange, slice: &mut Slice, from: u64) -> Outcome {
-    let (mut visible, read_bytes) = (BTreeMap::new(), slice.messages.stored_bytes());
+    let (mut visible, read_bytes) = (OrderedMap::new(), slice.messages.stored_bytes());
     slice.messages.clone().for_each(|item| {
         if let Some(stored) = StoredCommit::of(&item) {
             visible.extend(stored.resources().map(|resource| (resource, false)));

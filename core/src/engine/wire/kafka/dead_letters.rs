@@ -5,7 +5,7 @@ use super::exchange::topic;
 use super::prelude::*;
 use crate::engine::api::{Cluster, command};
 use crate::engine::format::{layout, names};
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::OrderedMap;
 
 /// Call this before a client learns the partitions of the topic with this unescaped name.
 pub(super) async fn complete(exchange: &Exchange, name: &str) {
@@ -21,7 +21,7 @@ pub(super) async fn complete(exchange: &Exchange, name: &str) {
 pub(super) async fn list_topics(exchange: &Exchange) -> Outcome<Cluster> {
     let _ = exchange.command(command::CompleteDeadLetters { topic: None }).await;
     let mut cluster = exchange.cluster(None).await?;
-    let mut sources = BTreeMap::new();
+    let mut sources = OrderedMap::new();
     for (name, view) in &cluster.topics {
         if let (Some(origin), Ok(view)) = (layout::origin_of_dead_letters(name), view) {
             sources.insert(String::from(origin), view.partitions - 1);

@@ -8,8 +8,8 @@ use crate::engine::api::{GroupState, GroupView, TopicAssignment, command};
 use crate::engine::error::KafkaError;
 use crate::engine::format::names;
 use crate::engine::group_type::GroupType;
+use crate::engine::ordered::OrderedSet;
 use alloc::borrow::Cow;
-use alloc::collections::BTreeSet;
 
 request! {
     struct DescribeRequest {
@@ -65,7 +65,7 @@ async fn view_of(exchange: &Exchange, group: &str, group_type: GroupType) -> Out
         return Err(Failure::of(KafkaError::OtherType(view.group_type)));
     }
     // An assignment tells that a topic exists (P14).
-    let mut topics = BTreeSet::new();
+    let mut topics = OrderedSet::new();
     for member in &view.members {
         let details = &member.details;
         topics.extend(details.assigned.iter().chain(&*details.target).map(|topic| &topic.name));

@@ -1,6 +1,7 @@
 //! Finds what a request names more than once. Such entries can contradict each other, so none of them is carried out.
 
 use super::failure::{Failure, INVALID_REQUEST, Outcome};
+use crate::engine::ordered::sort_by_key;
 use alloc::vec::Vec;
 use alloc::{format, vec};
 
@@ -25,7 +26,7 @@ impl Occurrence {
 /// The occurrence of each entry.
 pub(super) fn find<'a, T, K: Ord>(entries: &'a [T], key: impl Fn(&'a T) -> K) -> Vec<Occurrence> {
     let mut sorted: Vec<usize> = (0..entries.len()).collect();
-    sorted.sort_by_key(|index| key(&entries[*index]));
+    sort_by_key(&mut sorted, |index| key(&entries[*index]));
     let mut occurrences = vec![Occurrence::Later; entries.len()];
     for same in sorted.chunk_by(|a, b| key(&entries[*a]) == key(&entries[*b])) {
         occurrences[same[0]] = if same.len() == 1 { Occurrence::Only } else { Occurrence::First };

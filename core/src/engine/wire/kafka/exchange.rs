@@ -13,10 +13,10 @@ use crate::engine::effect::ConnectionId;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::kafka_fields::FieldReader;
 use crate::engine::format::names;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::scram::Algorithm;
 use crate::engine::scripts::script::Client;
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -69,17 +69,17 @@ pub(super) struct Connection {
     /// As whom it has signed in with SASL.
     pub(super) user: Option<String>,
     /// The topics that it has fetched by id.
-    topics: BTreeMap<u128, Arc<str>>,
+    topics: OrderedMap<u128, Arc<str>>,
     /// One of those may have been deleted.
     pub(super) has_outdated_topics: bool,
     pub(super) fetches: FetchSessions,
     /// The memory of `topics` and `sasl`.
     bytes: usize,
     /// By partition and producer. Later batches are on their way already.
-    pub(super) refused: BTreeMap<(TopicPartition, u64), RefusedBatches>,
+    pub(super) refused: OrderedMap<(TopicPartition, u64), RefusedBatches>,
     /// The sequence of the last batch that was refused because the broker did not serve yet. The producer may have sent
     /// that to the other broker of a pair since.
-    pub(super) redirected: BTreeMap<(TopicPartition, u64), u32>,
+    pub(super) redirected: OrderedMap<(TopicPartition, u64), u32>,
     /// By what its client has said in ApiVersions.
     pub(super) may_be_librdkafka: bool,
     pub(super) suspect: Option<SuspectedProducer>,
@@ -104,11 +104,11 @@ impl Connection {
         self.fetches.clear();
     }
 
-    pub(super) fn topics(&self) -> &BTreeMap<u128, Arc<str>> {
+    pub(super) fn topics(&self) -> &OrderedMap<u128, Arc<str>> {
         &self.topics
     }
 
-    pub(super) fn set_topics(&mut self, topics: BTreeMap<u128, Arc<str>>) {
+    pub(super) fn set_topics(&mut self, topics: OrderedMap<u128, Arc<str>>) {
         self.bytes = self.sasl.memory() + topics.values().map(|name| MAP_ENTRY_BYTES + name.len()).sum::<usize>();
         self.topics = topics;
         self.has_outdated_topics = false;
@@ -239,7 +239,7 @@ impl Exchange {
     }
 
     /// The escaped names of all topics, by their ids.
-    pub(super) async fn topics_by_id(&self) -> Outcome<BTreeMap<u128, Arc<str>>> {
+    pub(super) async fn topics_by_id(&self) -> Outcome<OrderedMap<u128, Arc<str>>> {
         Ok(self
             .cluster(None)
             .await?

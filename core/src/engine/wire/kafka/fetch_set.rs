@@ -4,7 +4,7 @@
 //! fetch does not ask the broker about those. All others are *active*.
 
 use crate::engine::api::{Isolation, Watch, Watcher};
-use alloc::collections::{BTreeMap, BTreeSet};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -76,8 +76,8 @@ pub(super) struct FetchSet {
     entries: Vec<Option<FetchEntry>>,
     free: Vec<Slot>,
     /// By topic and index. No topic is without partitions.
-    slots: BTreeMap<Rc<TopicKey>, BTreeMap<i32, Slot>>,
-    active: BTreeSet<Slot>,
+    slots: OrderedMap<Rc<TopicKey>, OrderedMap<i32, Slot>>,
+    active: OrderedSet<Slot>,
     watcher: Watcher,
     isolation: Isolation,
     last_named: Slot,
@@ -118,7 +118,7 @@ impl FetchSet {
         self.isolation
     }
 
-    pub(super) fn active(&self) -> &BTreeSet<Slot> {
+    pub(super) fn active(&self) -> &OrderedSet<Slot> {
         &self.active
     }
 

@@ -7,13 +7,13 @@ use crate::engine::access::Right;
 use crate::engine::api::{GroupConfig, RecordChange, command};
 use crate::engine::format::group_record::GroupRecord;
 use crate::engine::kafka_configs::Edit;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::queue_settings::{QueueChange, QueueSettings};
-use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::ToString;
 
 /// The values that were set. They include what `plimsoll queue alter` has set in the first of the group's queues.
-pub(super) async fn own_values(exchange: &Exchange, group: &str) -> Outcome<BTreeMap<String, String>> {
+pub(super) async fn own_values(exchange: &Exchange, group: &str) -> Outcome<OrderedMap<String, String>> {
     let mut record = record_of(exchange, group).await.map_err(|it| it.replacing(INVALID_GROUP_ID, INVALID_REQUEST))?;
     if let Some(settings) = settings_in_force(exchange, group, &record).await {
         for (config, setting) in GroupConfig::OF_QUEUES {
@@ -42,7 +42,7 @@ pub(super) async fn alter(
 ) -> Outcome {
     authorize_manager(exchange, group).await?;
     let mut record = record_of(exchange, group).await.map_err(|it| it.replacing(INVALID_GROUP_ID, INVALID_REQUEST))?;
-    let mut changes = BTreeMap::new();
+    let mut changes = OrderedMap::new();
     if replaces_all {
         changes.extend(record.configs.keys().filter_map(|name| Some((GroupConfig::named(name)?.name, None))));
     }

@@ -15,7 +15,7 @@ use crate::engine::error::Code;
 use crate::engine::format::consumer_group::{SubscribedTopic, SubscribedTopics, Subscription};
 use crate::engine::format::{layout, names};
 use crate::engine::group_type::GroupType;
-use alloc::collections::BTreeSet;
+use crate::engine::ordered::OrderedSet;
 use alloc::sync::Arc;
 
 /// The memory for a topic while a subscription is resolved, beside its name (P13).
@@ -99,7 +99,7 @@ async fn run(exchange: &mut Exchange, group: &str, mut heartbeat: MemberHeartbea
             }
             HeartbeatResult::Resolve(resolution) => resolution,
         };
-        let mut missing = BTreeSet::new();
+        let mut missing = OrderedSet::new();
         let topics = topics_of(exchange, &resolution.subscription, &mut missing).await;
         resolution.topics = topics.map_err(Failure::at_coordinator)?;
         if heartbeat.group_type == GroupType::Share {
@@ -128,7 +128,7 @@ async fn run(exchange: &mut Exchange, group: &str, mut heartbeat: MemberHeartbea
 async fn topics_of(
     exchange: &mut Exchange,
     subscription: &Subscription,
-    missing: &mut BTreeSet<Arc<str>>,
+    missing: &mut OrderedSet<Arc<str>>,
 ) -> Outcome<SubscribedTopics> {
     let mut topics = SubscribedTopics::new();
     for name in &subscription.names {

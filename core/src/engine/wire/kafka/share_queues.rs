@@ -15,9 +15,9 @@ use crate::engine::format::consumer_group::{SubscribedTopic, SubscribedTopics};
 use crate::engine::format::group_record::{GroupRecord, UsedQueue};
 use crate::engine::format::{layout, names};
 use crate::engine::group_type::GroupType;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::queue_settings::{QueueChange, QueueSetting, QueueSettings};
 use crate::engine::scripts::queue_creation::create_in_topic;
-use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::sync::Arc;
 
@@ -59,11 +59,11 @@ pub(super) async fn ensure(
     group: &str,
     topics: &SubscribedTopics,
     subscribed_ms: Option<i64>,
-) -> Outcome<BTreeMap<u128, Failure>> {
+) -> Outcome<OrderedMap<u128, Failure>> {
     let record = record_of(exchange, group).await?;
     // Another member may just have added a queue, and a crash can still undo that.
     group_command(exchange, command::Settle { group: group.into() }).await?;
-    let (mut added, mut lacking, mut failures) = (BTreeMap::new(), Vec::new(), BTreeMap::new());
+    let (mut added, mut lacking, mut failures) = (OrderedMap::new(), Vec::new(), OrderedMap::new());
     for (topic_id, topic) in topics {
         let is_known = record.queues.contains_key(topic_id);
         match inspect(exchange, group, &topic.name, (!is_known).then_some(&record)).await {
@@ -186,8 +186,8 @@ async fn create(
 }
 
 /// The first offset from this time on, by the name of each partition.
-async fn offsets_at(exchange: &Exchange, topic: &SubscribedTopic, time_ms: i64) -> Outcome<BTreeMap<String, u64>> {
-    let mut offsets = BTreeMap::new();
+async fn offsets_at(exchange: &Exchange, topic: &SubscribedTopic, time_ms: i64) -> Outcome<OrderedMap<String, u64>> {
+    let mut offsets = OrderedMap::new();
     for index in 0..topic.partitions {
         // The end comes first, so that a search that finds nothing skips no message that comes meanwhile.
         for query in [OffsetQuery::End, OffsetQuery::Time(time_ms)] {

@@ -7,7 +7,7 @@ use crate::engine::api::{
 };
 use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::format::names;
-use alloc::collections::BTreeMap;
+use crate::engine::ordered::OrderedMap;
 use alloc::sync::Arc;
 
 request! {
@@ -45,7 +45,7 @@ response! {
 }
 
 /// The batches of each partition that a request names.
-pub(super) type Batches = BTreeMap<TopicIdPartition, Vec<AcknowledgementBatch>>;
+pub(super) type Batches = OrderedMap<TopicIdPartition, Vec<AcknowledgementBatch>>;
 
 pub(super) fn batches_of(topics: Vec<ShareTopic>) -> Batches {
     let mut batches = Batches::new();

@@ -5,10 +5,10 @@ use super::publish::check_limits;
 use super::quote::quoted;
 use super::words::{Verb, Words, parse_position};
 use crate::engine::error::RequestError;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::scripts::failed::{AT_ONCE, Action, DeadLetterScope, FailedJobsRequest, Readers, Response};
 use crate::engine::wire::Limits;
 use crate::engine::wire::features::Features;
-use alloc::collections::BTreeSet;
 use alloc::rc::Rc;
 use alloc::vec::Vec;
 
@@ -49,7 +49,7 @@ fn words(mut words: Words<'_>, scope: DeadLetterScope, limits: Limits) -> Result
     let topic = words.topic()?;
     let is_redrive = words.verb.name == "REDRIVE";
     let group = if is_redrive || words.takes("*") { None } else { Some(words.group()?) };
-    let (range, only) = (0..u64::MAX, BTreeSet::new());
+    let (range, only) = (0..u64::MAX, OrderedSet::new());
     let mut failed = FailedJobsRequest {
         action: Action::Drop,
         readers: Readers::OwnQueue,
@@ -61,7 +61,7 @@ fn words(mut words: Words<'_>, scope: DeadLetterScope, limits: Limits) -> Result
         text: None,
         since_creation: false,
         scope,
-        jobs: BTreeSet::new(),
+        jobs: OrderedSet::new(),
     };
     if is_redrive {
         select_offsets(&mut words, &mut failed)?;

@@ -10,11 +10,11 @@ use crate::engine::api::{
     TopicCommand, TopicStatus, command,
 };
 use crate::engine::error::{Code, RequestError};
+use crate::engine::ordered::{OrderedSet, sort_by_key};
 use crate::engine::scripts::queue_creation::create_in_topic;
 use crate::engine::scripts::script::{Client, Script, ScriptOrder};
 use crate::engine::wire::Features;
 use alloc::boxed::Box;
-use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::ToString;
 use alloc::vec::Vec;
@@ -78,7 +78,7 @@ impl FanOut {
                     client.call(command::Partitions { topic: Some(self.topic().into()) }).await
                 && all.len() > logs.len()
             {
-                let visited = BTreeSet::from_iter(logs.iter().map(|log| &log.name));
+                let visited = OrderedSet::from_iter(logs.iter().map(|log| &log.name));
                 let added = Vec::from_iter(all.into_iter().filter(|log| !visited.contains(&log.name)));
                 logs.extend(added);
             }
@@ -101,7 +101,7 @@ impl FanOut {
         if let Reply::Deleted { topic, .. } = &mut reply {
             *topic = self.topic().into();
         }
-        offsets.sort_by_key(|(index, _)| *index);
+        sort_by_key(&mut offsets, |(index, _)| *index);
         encode_with_offsets(out, &reply, &Vec::from_iter(offsets.into_iter().map(|(_, offset)| offset)));
         Ok(())
     }

@@ -4,9 +4,9 @@ use super::encode::{self, encode_end, escaped, number, text};
 use super::quote::quoted;
 use super::words::{Verb, Words, parse_number};
 use crate::engine::error::{Code, RequestError};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::scripts::kafka_groups::{GroupRequest, GroupSummary, ResetTarget, Response};
 use crate::engine::wire::kafka::{GROUP_NAME_BYTES, state_name};
-use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -63,7 +63,7 @@ fn target(words: &mut Words<'_>) -> Result<ResetTarget, RequestError> {
     if !words.clone().next().is_some_and(|word| word.contains(&b':')) {
         return words.seek_to().map(ResetTarget::All);
     }
-    let mut offsets = BTreeMap::new();
+    let mut offsets = OrderedMap::new();
     while offsets.len() < POSITIONS_MAX
         && let Some(word) = words.next()
     {

@@ -4,11 +4,11 @@
 
 use crate::engine::api::{ProducerEpoch, TopicView, command};
 use crate::engine::format::layout;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::wire::kafka::commits::existing_partition;
 use crate::engine::wire::kafka::exchange::topic;
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::transactions::{authorized_id, code_or_close, coordinate};
-use alloc::collections::BTreeSet;
 use alloc::sync::Arc;
 
 pub(super) const API: Api =
@@ -70,7 +70,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 /// For each partition that it checks, `refusals` gets the code with which that one was refused.
 async fn add(exchange: &Exchange, request: &AddPartitionsToTxnRequest, refusals: &mut Vec<Option<i16>>) -> Outcome {
     let id = authorized_id(exchange, &request.v3_and_below_transactional_id).await?;
-    let mut places = BTreeSet::new();
+    let mut places = OrderedSet::new();
     for TopicRequest { name, partitions } in &request.v3_and_below_topics {
         let found = writable_topic(exchange, name).await.map_err(Failure::at_coordinator);
         for &index in partitions {

@@ -1,10 +1,10 @@
 //! AlterUserScramCredentials sets and deletes the credentials of provisioned users.
 
 use crate::engine::acl::{AccessChange, UserRegistry, user_of};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::scram::Credential;
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::provisioning::{Purpose, algorithm_of, authorize, check_user, list, store};
-use alloc::collections::BTreeMap;
 use alloc::format;
 use bytes::Bytes;
 
@@ -53,7 +53,7 @@ struct Alterations<'a> {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let AlterUserScramCredentialsRequest { deletions, upsertions } = exchange.request.read()?;
-    let mut by_user: BTreeMap<&str, Alterations<'_>> = BTreeMap::new();
+    let mut by_user: OrderedMap<&str, Alterations<'_>> = OrderedMap::new();
     exchange.kept_bytes += 2 * exchange.request.memory();
     for deletion in &deletions {
         exchange.next_entry().await;
@@ -79,7 +79,11 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 /// Returns the outcome for each user.
-async fn alter(exchange: &Exchange, by_user: &BTreeMap<&str, Alterations<'_>>, count: usize) -> Outcome<Vec<Outcome>> {
+async fn alter(
+    exchange: &Exchange,
+    by_user: &OrderedMap<&str, Alterations<'_>>,
+    count: usize,
+) -> Outcome<Vec<Outcome>> {
     authorize(exchange, count).await?;
     let registry = list(exchange, Purpose::Change).await?;
     let (mut outcomes, mut changes) = (Vec::new(), Vec::new());

@@ -3,10 +3,10 @@
 use crate::engine::api::{MemberHeartbeat, TopicIdPartition};
 use crate::engine::format::consumer_group::Assignor;
 use crate::engine::group_type::GroupType;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::wire::kafka::groups::check_id;
 use crate::engine::wire::kafka::heartbeats;
 use crate::engine::wire::kafka::prelude::*;
-use alloc::collections::BTreeSet;
 
 pub(super) const API: Api =
     Api { key: 68, versions: 0..=1, flexible_from: Some(0), handle: |exchange| Box::pin(handle(exchange)) };
@@ -67,7 +67,7 @@ impl ConsumerGroupHeartbeatRequest {
             instance: self.instance_id,
             rack: self.rack_id,
             rebalance_ms: self.rebalance_timeout_ms.try_into().ok(),
-            names: self.subscribed_topic_names.map(BTreeSet::from_iter),
+            names: self.subscribed_topic_names.map(OrderedSet::from_iter),
             pattern: self.subscribed_topic_regex,
             assignor: self.server_assignor.map(|name| Assignor::named(&name).ok_or_else(unknown)).transpose()?,
             owned: self.topic_partitions.map(partitions_of),
@@ -76,8 +76,8 @@ impl ConsumerGroupHeartbeatRequest {
     }
 }
 
-fn partitions_of(topics: Vec<OwnedTopic>) -> BTreeSet<TopicIdPartition> {
-    let mut owned = BTreeSet::new();
+fn partitions_of(topics: Vec<OwnedTopic>) -> OrderedSet<TopicIdPartition> {
+    let mut owned = OrderedSet::new();
     for OwnedTopic { topic_id, partitions } in topics {
         owned.extend(partitions.into_iter().map(|index| TopicIdPartition { topic_id, index: index as u32 }));
     }

@@ -3,11 +3,11 @@
 use super::changes;
 use crate::engine::api::{RecordChange, command};
 use crate::engine::group_type::GroupType;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::wire::kafka::commits::forget;
 use crate::engine::wire::kafka::groups::{authorize_manager, group_command, record_of};
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::share_queues;
-use alloc::collections::BTreeSet;
 
 pub(super) const API: Api = Api {
     key: 42,
@@ -36,7 +36,7 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: DeleteGroupsRequest = exchange.request.read()?;
-    let groups = BTreeSet::from_iter(request.groups_names);
+    let groups = OrderedSet::from_iter(request.groups_names);
     exchange.response.write(&DeleteGroupsResponse { results: Streamed::new(groups.len()), ..Default::default() });
     for group_id in &groups {
         let deleted = delete(exchange, group_id).await;

@@ -5,11 +5,11 @@ use crate::engine::acl::{AclOperation, Resource};
 use crate::engine::api::command;
 use crate::engine::budget::meter;
 use crate::engine::format::names;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::wire::kafka::authorized::check_acl;
 use crate::engine::wire::kafka::duplicates::{self, Occurrence};
 use crate::engine::wire::kafka::exchange::topic;
 use crate::engine::wire::kafka::prelude::*;
-use alloc::collections::BTreeMap;
 
 pub(super) const API: Api = Api {
     key: 20,
@@ -53,7 +53,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     let occurrences = duplicates::find(&topics, |topic| topic.name.as_ref().ok_or(topic.topic_id));
     let occurrences = duplicates::remove_later(&mut topics, occurrences);
     let has_ids = topics.iter().any(|topic| topic.name.is_none());
-    let by_id = if has_ids { exchange.topics_by_id().await } else { Ok(BTreeMap::new()) };
+    let by_id = if has_ids { exchange.topics_by_id().await } else { Ok(OrderedMap::new()) };
     exchange.response.write(&DeleteTopicsResponse { responses: Streamed::new(topics.len()), ..Default::default() });
     for (TopicRequest { name, topic_id }, occurrence) in topics.into_iter().zip(occurrences) {
         exchange.next_entry().await;

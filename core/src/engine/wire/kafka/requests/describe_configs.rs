@@ -4,11 +4,11 @@ use crate::engine::acl::AclOperation;
 use crate::engine::api::{BrokerConfig, GroupConfig, GroupValues, command};
 use crate::engine::format::kafka_fields::FieldReader;
 use crate::engine::kafka_configs::{ConfigValues, DescribedConfig};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::settings::Origin;
 use crate::engine::wire::kafka::authorized::check_cluster;
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::{configs, group_configs};
-use alloc::collections::BTreeMap;
 
 pub(super) const API: Api =
     Api { key: 32, versions: 1..=4, flexible_from: Some(4), handle: |exchange| Box::pin(handle(exchange)) };
@@ -150,7 +150,7 @@ fn type_of(values: ConfigValues) -> i8 {
     }
 }
 
-fn of_group(mut own_values: BTreeMap<String, String>) -> Vec<Entry> {
+fn of_group(mut own_values: OrderedMap<String, String>) -> Vec<Entry> {
     let mut entries = Vec::new();
     for config in GroupConfig::ALL {
         let config_type = match config.values {

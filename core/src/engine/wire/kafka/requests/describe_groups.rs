@@ -2,10 +2,10 @@
 
 use crate::engine::api::{GroupView, command};
 use crate::engine::group_type::GroupType;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::wire::kafka::authorized;
 use crate::engine::wire::kafka::groups::{group_command, state_name};
 use crate::engine::wire::kafka::prelude::*;
-use alloc::collections::BTreeSet;
 
 pub(super) const API: Api =
     Api { key: 15, versions: 0..=5, flexible_from: Some(5), handle: |exchange| Box::pin(handle(exchange)) };
@@ -45,7 +45,7 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: DescribeGroupsRequest = exchange.request.read()?;
-    let groups = BTreeSet::from_iter(request.groups);
+    let groups = OrderedSet::from_iter(request.groups);
     exchange.response.write(&DescribeGroupsResponse { groups: Streamed::new(groups.len()), ..Default::default() });
     for group_id in &groups {
         let described = group_command(exchange, command::DescribeGroup { group: group_id.as_str().into() }).await;

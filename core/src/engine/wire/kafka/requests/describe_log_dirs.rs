@@ -3,10 +3,10 @@
 use crate::engine::acl::AclOperation;
 use crate::engine::api::command;
 use crate::engine::format::names;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::wire::kafka::authorized::check_cluster;
 use crate::engine::wire::kafka::dead_letters;
 use crate::engine::wire::kafka::prelude::*;
-use alloc::collections::{BTreeMap, BTreeSet};
 
 pub(super) const API: Api =
     Api { key: 35, versions: 1..=2, flexible_from: Some(2), handle: |exchange| Box::pin(handle(exchange)) };
@@ -56,12 +56,12 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         return Some(());
     }
     let wants_all = request.topics.is_none();
-    let mut wanted: BTreeMap<String, BTreeSet<i32>> = BTreeMap::new();
+    let mut wanted: OrderedMap<String, OrderedSet<i32>> = OrderedMap::new();
     for topic in request.topics.unwrap_or_default() {
         wanted.entry(topic.topic).or_default().extend(topic.partitions);
     }
     let logs = exchange.command(command::Topics {}).await.ok()?;
-    let sizes: BTreeMap<String, u64> = logs.into_iter().map(|log| (log.topic, log.bytes)).collect();
+    let sizes: OrderedMap<String, u64> = logs.into_iter().map(|log| (log.topic, log.bytes)).collect();
     let mut topics = dead_letters::list_topics(exchange).await.ok()?.topics;
     topics.retain(|(escaped, view)| view.is_ok() && (wants_all || wanted.contains_key(&*names::unescape(escaped))));
 

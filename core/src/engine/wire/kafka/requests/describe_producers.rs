@@ -2,9 +2,9 @@
 
 use crate::engine::api::{ProducerView, TopicPartition, command};
 use crate::engine::budget::meter;
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::wire::kafka::exchange::{place, topic};
 use crate::engine::wire::kafka::prelude::*;
-use alloc::collections::{BTreeMap, BTreeSet};
 
 pub(super) const API: Api =
     Api { key: 61, versions: 0..=0, flexible_from: Some(0), handle: |exchange| Box::pin(handle(exchange)) };
@@ -52,7 +52,7 @@ response! {
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: DescribeProducersRequest = exchange.request.read()?;
     // A partition can have many producers, so it is described only once (P13).
-    let mut topics: BTreeMap<String, BTreeSet<i32>> = BTreeMap::new();
+    let mut topics: OrderedMap<String, OrderedSet<i32>> = OrderedMap::new();
     for TopicRequest { name, partition_indexes } in request.topics {
         exchange.next_entry().await;
         topics.entry(name).or_default().extend(partition_indexes);

@@ -3,10 +3,10 @@
 use crate::engine::api::QueueProgress;
 use crate::engine::format::group_record::GroupRecord;
 use crate::engine::format::names;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::wire::kafka::groups::record_of;
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::share_queues::progress;
-use alloc::collections::BTreeMap;
 
 pub(super) const API: Api =
     Api { key: 90, versions: 0..=1, flexible_from: Some(0), handle: |exchange| Box::pin(handle(exchange)) };
@@ -59,7 +59,7 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: DescribeShareGroupOffsetsRequest = exchange.request.read()?;
-    let groups = BTreeMap::from_iter(request.groups.into_iter().map(|group| (group.group_id, group.topics)));
+    let groups = OrderedMap::from_iter(request.groups.into_iter().map(|group| (group.group_id, group.topics)));
     let response = DescribeShareGroupOffsetsResponse { groups: Streamed::new(groups.len()), ..Default::default() };
     exchange.response.write(&response);
     for (group_id, wanted) in groups {

@@ -2,9 +2,9 @@
 
 use crate::engine::api::{TransactionView, command};
 use crate::engine::format::names;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::transactions::{coordinate, state_name, transactional_id};
-use alloc::collections::BTreeSet;
 
 pub(super) const API: Api =
     Api { key: 65, versions: 0..=0, flexible_from: Some(0), handle: |exchange| Box::pin(handle(exchange)) };
@@ -40,7 +40,7 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: DescribeTransactionsRequest = exchange.request.read()?;
-    let ids = BTreeSet::from_iter(request.transactional_ids);
+    let ids = OrderedSet::from_iter(request.transactional_ids);
     let transaction_states = Streamed::new(ids.len());
     exchange.response.write(&DescribeTransactionsResponse { transaction_states, ..Default::default() });
     for id in &ids {

@@ -1,9 +1,9 @@
 //! ListGroups lists the groups that the user may see.
 
 use crate::engine::api::GroupState;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::wire::kafka::groups::{all_groups, state_name};
 use crate::engine::wire::kafka::prelude::*;
-use alloc::collections::BTreeSet;
 
 pub(super) const API: Api =
     Api { key: 16, versions: 0..=5, flexible_from: Some(3), handle: |exchange| Box::pin(handle(exchange)) };
@@ -33,8 +33,8 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: ListGroupsRequest = exchange.request.read()?;
-    let states: BTreeSet<String> = request.states_filter.iter().map(|state| state.to_ascii_lowercase()).collect();
-    let types: BTreeSet<String> = request.types_filter.iter().map(|name| name.to_ascii_lowercase()).collect();
+    let states: OrderedSet<String> = request.states_filter.iter().map(|state| state.to_ascii_lowercase()).collect();
+    let types: OrderedSet<String> = request.types_filter.iter().map(|name| name.to_ascii_lowercase()).collect();
     let listed = all_groups(exchange).await;
     let mut groups = Vec::from_iter(listed.iter().flatten().filter(|group| group.state != GroupState::Dead));
     groups.retain(|group| types.is_empty() || types.contains(group.group_type.name()));

@@ -1,9 +1,9 @@
 //! ListTransactions lists the transactional ids that the user may see.
 
 use crate::engine::api::{TransactionPage, TransactionState, TransactionView, command};
+use crate::engine::ordered::OrderedSet;
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::transactions::{STATE_NAMES, coordinate, state_name};
-use alloc::collections::BTreeSet;
 use alloc::sync::Arc;
 
 pub(super) const API: Api =
@@ -36,8 +36,8 @@ response! {
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: ListTransactionsRequest = exchange.request.read()?;
     let filter = Filter {
-        states: BTreeSet::from_iter(request.state_filters),
-        producers: BTreeSet::from_iter(request.producer_id_filters),
+        states: OrderedSet::from_iter(request.state_filters),
+        producers: OrderedSet::from_iter(request.producer_id_filters),
         older_than_ms: request.duration_filter.try_into().ok(),
     };
     let listed = list(exchange, &filter).await;
@@ -61,8 +61,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 struct Filter {
-    states: BTreeSet<String>,
-    producers: BTreeSet<i64>,
+    states: OrderedSet<String>,
+    producers: OrderedSet<i64>,
     older_than_ms: Option<u64>,
 }
 

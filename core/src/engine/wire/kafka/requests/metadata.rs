@@ -2,12 +2,12 @@
 
 use crate::engine::api::{PARTITION_METADATA_BYTES, TopicView, command};
 use crate::engine::format::{layout, names};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::scripts::script::MemoryNeed;
 use crate::engine::wire::kafka::cluster::{Endpoint, cluster_id};
 use crate::engine::wire::kafka::exchange::new_topic;
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::{authorized, dead_letters, forward};
-use alloc::collections::{BTreeMap, BTreeSet};
 
 pub(super) const API: Api =
     Api { key: 3, versions: 0..=12, flexible_from: Some(9), handle: |exchange| Box::pin(handle(exchange)) };
@@ -133,13 +133,13 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 /// Each topic once: by its name and 0, or by an empty name and an id that no topic has.
-type Topics = BTreeMap<(String, u128), Outcome<TopicView>>;
+type Topics = OrderedMap<(String, u128), Outcome<TopicView>>;
 
 async fn find_all(exchange: &Exchange, wanted: Vec<TopicRequest>, creates: bool) -> Outcome<Topics> {
     let has_ids = wanted.iter().any(|topic| topic.topic_id != 0);
-    let by_id = if has_ids { exchange.topics_by_id().await? } else { BTreeMap::new() };
+    let by_id = if has_ids { exchange.topics_by_id().await? } else { OrderedMap::new() };
     let mut topics = Topics::new();
-    for (id, name) in BTreeSet::from_iter(wanted.into_iter().map(|topic| (topic.topic_id, topic.name))) {
+    for (id, name) in OrderedSet::from_iter(wanted.into_iter().map(|topic| (topic.topic_id, topic.name))) {
         exchange.next_entry().await;
         let name = by_id.get(&id).map_or(name, |escaped| names::unescape(escaped).into());
         if id != 0 && name.is_empty() {

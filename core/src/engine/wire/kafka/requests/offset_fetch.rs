@@ -5,10 +5,10 @@
 
 use crate::engine::access::Right;
 use crate::engine::api::{MemberIdentity, command};
+use crate::engine::ordered::{OrderedMap, OrderedSet};
 use crate::engine::wire::kafka::commits::{CommittedOffsets, committed};
 use crate::engine::wire::kafka::groups::group_command;
 use crate::engine::wire::kafka::prelude::*;
-use alloc::collections::{BTreeMap, BTreeSet};
 
 pub(super) const API: Api =
     Api { key: 9, versions: 1..=9, flexible_from: Some(6), handle: |exchange| Box::pin(handle(exchange)) };
@@ -66,7 +66,7 @@ response! {
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: OffsetFetchRequest = exchange.request.read()?;
     let has_groups = exchange.version >= 8;
-    let mut groups = BTreeMap::from_iter(request.groups.into_iter().map(|group| (group.group_id.clone(), group)));
+    let mut groups = OrderedMap::from_iter(request.groups.into_iter().map(|group| (group.group_id.clone(), group)));
     if has_groups {
         exchange.response.write(&OffsetFetchResponse { groups: Streamed::new(groups.len()), ..Default::default() });
     } else {
@@ -80,7 +80,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         if is_elsewhere && exchange.connection.borrow().may_be_librdkafka {
             return None;
         }
-        let mut partitions: BTreeMap<String, BTreeSet<i32>> = BTreeMap::new();
+        let mut partitions: OrderedMap<String, OrderedSet<i32>> = OrderedMap::new();
         match (&known, wanted) {
             // Version 1 can report an error only in the partitions.
             (_, Some(wanted)) if known.is_ok() || exchange.version < 2 => {

@@ -2,11 +2,11 @@
 
 use crate::engine::api::{ShareCommand, TopicIdPartition};
 use crate::engine::error::KafkaError;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::share_session::{
     LeaderIdAndEpoch, NodeEndpoint, SessionRequest, ShareTopic, batches_of, can_report,
 };
-use alloc::collections::BTreeMap;
 
 pub(super) const API: Api =
     Api { key: 79, versions: 1..=2, flexible_from: Some(0), handle: |exchange| Box::pin(handle(exchange)) };
@@ -45,7 +45,7 @@ response! {
 }
 
 /// By the ids of the topics and the indexes of their partitions.
-type Outcomes = BTreeMap<u128, BTreeMap<u32, Outcome>>;
+type Outcomes = OrderedMap<u128, OrderedMap<u32, Outcome>>;
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: ShareAcknowledgeRequest = exchange.request.read()?;

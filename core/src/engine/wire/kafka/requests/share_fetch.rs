@@ -2,12 +2,12 @@
 
 use crate::engine::api::{AcquireLimits, Level, Messages, PartitionLabel, ShareCommand, TopicIdPartition};
 use crate::engine::budget::meter;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::records;
 use crate::engine::wire::kafka::share_session::{
     LeaderIdAndEpoch, NodeEndpoint, SessionRequest, ShareTopic, batches_of, can_report, failures_in,
 };
-use alloc::collections::BTreeMap;
 
 pub(super) const API: Api =
     Api { key: 78, versions: 1..=2, flexible_from: Some(0), handle: |exchange| Box::pin(handle(exchange)) };
@@ -78,7 +78,7 @@ response! {
 
 /// What the response says, by the ids of the topics and the indexes of their partitions.
 #[derive(Default)]
-struct Results(BTreeMap<u128, BTreeMap<u32, PartitionResult>>);
+struct Results(OrderedMap<u128, OrderedMap<u32, PartitionResult>>);
 
 struct PartitionResult {
     read: Outcome,

@@ -1,11 +1,11 @@
 //! ShareGroupDescribe reports the state and the members of share groups.
 
 use crate::engine::group_type::GroupType;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::wire::kafka::descriptions::{
     Assignment, DescribeRequest, GroupDescription, assigned_topics, describe,
 };
 use crate::engine::wire::kafka::prelude::*;
-use alloc::collections::BTreeSet;
 
 pub(super) const API: Api =
     Api { key: 77, versions: 1..=1, flexible_from: Some(0), handle: |exchange| Box::pin(handle(exchange)) };
@@ -41,7 +41,7 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: DescribeRequest = exchange.request.read()?;
-    let groups = BTreeSet::from_iter(request.group_ids);
+    let groups = OrderedSet::from_iter(request.group_ids);
     exchange.response.write(&ShareGroupDescribeResponse { groups: Streamed::new(groups.len()), ..Default::default() });
     for group_id in &groups {
         let (outcome, GroupDescription { view, state, authorized_operations }) =

@@ -2,10 +2,10 @@
 
 use crate::engine::api::MemberHeartbeat;
 use crate::engine::group_type::GroupType;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::wire::kafka::groups::check_id;
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::{heartbeats, share_queues};
-use alloc::collections::BTreeSet;
 
 pub(super) const API: Api =
     Api { key: 76, versions: 1..=1, flexible_from: Some(0), handle: |exchange| Box::pin(handle(exchange)) };
@@ -27,8 +27,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         member: request.member_id,
         epoch: request.member_epoch,
         rack: request.rack_id,
-        names: request.subscribed_topic_names.map(BTreeSet::from_iter),
-        owned: Some(BTreeSet::new()),
+        names: request.subscribed_topic_names.map(OrderedSet::from_iter),
+        owned: Some(OrderedSet::new()),
         ..MemberHeartbeat::default()
     });
     heartbeats::respond(exchange, &request.group_id, heartbeat).await

@@ -9,12 +9,12 @@ use super::share_group_describe::ShareGroupDescribeResponse;
 use super::share_group_heartbeat::ShareGroupHeartbeatRequest;
 use super::*;
 use crate::engine::format::kafka_fields::{Decode, FieldReader};
+use crate::engine::ordered::OrderedMap;
 use crate::engine::wire::kafka::descriptions::DescribeRequest;
 use crate::engine::wire::kafka::encode::{Encode, Writer};
 use crate::engine::wire::kafka::heartbeats::HeartbeatResponse;
 use crate::engine::wire::kafka::message::response;
 use crate::engine::wire::kafka::sample::{Sample, Sampler};
-use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -217,13 +217,13 @@ fn compare(name: &str, sampler: Sampler, mut writer: Writer, read: Read) -> Resu
 }
 
 /// The values in the output of `{:#?}`, by their paths.
-fn values_in(printed: &str) -> BTreeMap<String, &str> {
+fn values_in(printed: &str) -> OrderedMap<String, &str> {
     struct Open {
         path: String,
         bracket: char,
         entries: usize,
     }
-    let mut values = BTreeMap::new();
+    let mut values = OrderedMap::new();
     let mut open = Vec::from([Open { path: String::new(), bracket: '(', entries: 0 }]);
     for line in printed.lines().map(|line| line.trim().trim_end_matches(',')) {
         if ["}", "]", ")"].contains(&line) {

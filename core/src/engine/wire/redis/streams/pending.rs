@@ -5,12 +5,12 @@ use super::words::{Group, Words};
 use super::{Parsed, RunningCommand, Setup, StreamForm, error_of_redis, in_form, refuse, script, script_keeping};
 use crate::engine::api::{AsConsumer, Claim, ConsumerStatus, PendingState, PendingStatus, command};
 use crate::engine::error::RequestError;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::queue_settings::QueueSetting;
 use crate::engine::wire::redis::arguments::answer;
 use crate::engine::wire::redis::encode::Write;
 use crate::engine::wire::redis::entries::Entries;
 use alloc::boxed::Box;
-use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -122,7 +122,7 @@ impl RunningCommand {
                 _ if entries.count() == count || self.is_full() => return Ok(()),
                 _ => {}
             }
-            let delivered: BTreeSet<u64> = entries.offsets().skip(count as usize).collect();
+            let delivered: OrderedSet<u64> = entries.offsets().skip(count as usize).collect();
             claim.only.retain(|offset| !delivered.contains(offset));
             // Such a queue chooses the size of a batch, so that one job does not fail others (P15).
             if claim.only.is_empty() || self.has_delivery_limit(of).await {

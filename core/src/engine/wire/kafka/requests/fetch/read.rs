@@ -3,11 +3,11 @@
 use super::messages::TOPIC_IDS_FROM;
 use crate::engine::api::{ExpectedLeader, Slice, SliceLimits, command};
 use crate::engine::format::layout;
+use crate::engine::ordered::OrderedSet;
 use crate::engine::wire::kafka::consumer_offsets;
 use crate::engine::wire::kafka::exchange::{place, topic};
 use crate::engine::wire::kafka::fetch_set::{FetchSet, Marks, Slot};
 use crate::engine::wire::kafka::prelude::*;
-use alloc::collections::BTreeSet;
 
 /// The first version whose clients know zstd (KIP-110).
 const ZSTD_FROM: i16 = 10;
@@ -25,7 +25,7 @@ pub(super) async fn resolve_topic_ids(exchange: &Exchange, set: &FetchSet) -> i1
         return UNKNOWN_TOPIC_ID;
     }
     let is_known = |id: &u128| exchange.connection.borrow().topics().contains_key(id);
-    let unknown = BTreeSet::from_iter(set.active().iter().map(|slot| set[*slot].topic.id).filter(|id| !is_known(id)));
+    let unknown = OrderedSet::from_iter(set.active().iter().map(|slot| set[*slot].topic.id).filter(|id| !is_known(id)));
     if !unknown.is_empty() || exchange.connection.borrow().has_outdated_topics {
         match exchange.topics_by_id().await {
             Ok(mut topics) => {

@@ -7,11 +7,11 @@ use super::read;
 use super::wait::{Shortfall, Tail};
 use crate::engine::api::{DeliveryCounter, Slice};
 use crate::engine::budget::meter;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::wire::kafka::encode::InPlace;
 use crate::engine::wire::kafka::fetch_set::{FetchEntry, FetchSet, Slot};
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::records::{self, EncodedSize, ResponseLimit};
-use alloc::collections::BTreeMap;
 use alloc::rc::Rc;
 use core::cell::Cell;
 
@@ -47,7 +47,7 @@ pub(super) async fn write(exchange: &mut Exchange, set: &mut FetchSet, plan: &Pl
         used: 0,
         has_batch: false,
         quiet: 0,
-        tails: Some(BTreeMap::new()),
+        tails: Some(OrderedMap::new()),
         reported: Vec::new(),
         deliveries: Vec::new(),
     };
@@ -85,7 +85,7 @@ struct Draft<'a> {
     /// How many quiet partitions it has.
     quiet: u64,
     /// `None`: it is to be sent now.
-    tails: Option<BTreeMap<Slot, Tail>>,
+    tails: Option<OrderedMap<Slot, Tail>>,
     /// The active partitions that it has.
     reported: Vec<Slot>,
     deliveries: Vec<Delivery>,

@@ -3,17 +3,17 @@
 use super::read;
 use crate::engine::api::command;
 use crate::engine::budget::meter;
+use crate::engine::ordered::OrderedMap;
 use crate::engine::wire::kafka::fetch_set::{FetchSet, Slot};
 use crate::engine::wire::kafka::prelude::*;
 use crate::engine::wire::kafka::records::{self, ResponseLimit};
-use alloc::collections::BTreeMap;
 
 /// A response would have too few bytes, although it has all records of its partitions, and no error.
 pub(super) struct Shortfall {
     pub(super) bytes: usize,
     pub(super) wanted_bytes: usize,
     /// For the partitions whose records are counted in `bytes`.
-    pub(super) tails: BTreeMap<Slot, Tail>,
+    pub(super) tails: OrderedMap<Slot, Tail>,
 }
 
 /// The end of what a partition has for a response.
