@@ -75,12 +75,12 @@ pub struct Lean {
 pub type Leaning = Vec<Lean>;
 
 /// Applies a leaning.
-struct Leaner {
+struct BiasedStream {
     leaning: Leaning,
     stream: Seeded,
 }
 
-impl Leaner {
+impl BiasedStream {
     /// The answer that the leaning asks for, if it does.
     fn lean(&mut self, n: usize, words: &str, answer: &dyn Fn(usize) -> String) -> Option<usize> {
         for lean in &self.leaning {
@@ -167,8 +167,8 @@ impl fmt::Display for Tape {
 
 /// Answers all questions of a run.
 pub struct Decider {
-    source: Source,
-    leaner: Option<Leaner>,
+    source: AnswerSource,
+    leaner: Option<BiasedStream>,
     record: bool,
     /// How often each question was asked, where words are needed. A repeated question gets a number, so that a tape can tell them
     /// apart.
@@ -176,12 +176,12 @@ pub struct Decider {
     taken: Vec<TapeLine>,
 }
 
-enum Source {
+enum AnswerSource {
     Seed(Box<[Seeded; CONCERNS]>),
-    Tape(BTreeMap<String, Written>),
+    Tape(BTreeMap<String, RecordedAnswer>),
 }
 
-struct Written {
+struct RecordedAnswer {
     answer: String,
     met: bool,
 }
@@ -190,21 +190,22 @@ impl Decider {
     /// Draws the answers from a seed. `record`: also writes a tape.
     pub fn seeded(seed: u64, record: bool) -> Decider {
         let streams = std::array::from_fn(|stream| Seeded::new(seed, stream as u64 + 1));
-        let source = Source::Seed(Box::new(streams));
+        let source = AnswerSource::Seed(Box::new(streams));
         Decider { source, leaner: None, record, asked: BTreeMap::new(), taken: Vec::new() }
     }
 
     /// Draws the answers from a seed and a leaning.
     pub fn leaning(seed: u64, record: bool, leaning: &Leaning) -> Decider {
         let stream = Seeded::new(seed, CONCERNS as u64 + 1);
-        let leaner = Some(Leaner { leaning: leaning.clone(), stream });
+        let leaner = Some(BiasedStream { leaning: leaning.clone(), stream });
         Decider { leaner, ..Decider::seeded(seed, record) }
     }
 
     /// Answers from a tape, and harmlessly where the tape has no line.
     pub fn replaying(tape: &Tape) -> Decider {
-        let written = |line: &TapeLine| (line.question.clone(), Written { answer: line.answer.clone(), met: false });
-        let source = Source::Tape(tape.lines.iter().map(written).collect());
+        let written =
+            |line: &TapeLine| (line.question.clone(), RecordedAnswer { answer: line.answer.clone(), met: false });
+        let source = AnswerSource::Tape(tape.lines.iter().map(written).collect());
         Decider { source, leaner: None, record: true, asked: BTreeMap::new(), taken: Vec::new() }
     }
 
@@ -290,8 +291,8 @@ impl Decider {
     /// The lines of the tape whose question wasn't asked, or didn't have this answer.
     pub fn unmet(&self) -> Vec<String> {
         match &self.source {
-            Source::Seed(_) => Vec::new(),
-            Source::Tape(written) => written
+            AnswerSource::Seed(_) => Vec::new(),
+            AnswerSource::Tape(written) => written
                 .iter()
                 .filter(|(_, written)| !written.met)
                 .map(|(question, written)| format!("{question}: {}", written.answer))
@@ -314,8 +315,8 @@ impl Decider {
             _ => None,
         };
         let picked = match &mut self.source {
-            Source::Seed(streams) => leant.unwrap_or_else(|| draw(&mut streams[concern as usize])),
-            Source::Tape(written) => match words.as_ref().and_then(|words| written.get_mut(words)) {
+            AnswerSource::Seed(streams) => leant.unwrap_or_else(|| draw(&mut streams[concern as usize])),
+            AnswerSource::Tape(written) => match words.as_ref().and_then(|words| written.get_mut(words)) {
                 None => 0,
                 Some(line) => {
                     let found = find_answer(&line.answer, n, answer);

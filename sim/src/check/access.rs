@@ -5,7 +5,7 @@
 use crate::excuse::Excuse;
 use crate::history::History;
 use crate::history::call::Moment;
-use crate::history::register::{Entry, NONE, YES};
+use crate::history::register::{AdminObject, NONE, YES};
 use crate::promise::{Check, broken};
 use plimsoll_core::engine::api::Level;
 
@@ -22,7 +22,7 @@ pub(super) fn started(history: &mut History, before: Moment, level: Option<Level
     if before == Moment::MAX {
         return;
     }
-    for entry in Entry::ALL {
+    for entry in AdminObject::ALL {
         let (mut values, in_copy) = (history.access.possible(entry, before), history.access.possible_in_copy(entry));
         if level == Some(Level::Replicated) {
             values.retain(|value| in_copy.contains(value));
@@ -36,7 +36,7 @@ pub(super) fn started(history: &mut History, before: Moment, level: Option<Level
 }
 
 /// The response to a Describe that was sent at this moment has these values.
-pub(crate) fn described(history: &mut History, values: &[(Entry, i64)], sent: Moment) -> Check {
+pub(crate) fn described(history: &mut History, values: &[(AdminObject, i64)], sent: Moment) -> Check {
     let now = history.tick();
     for (entry, value) in values.iter().copied() {
         let possible = history.access.possible(entry, sent);
@@ -52,7 +52,7 @@ pub(crate) fn described(history: &mut History, values: &[(Entry, i64)], sent: Mo
 /// Records of the log may be destroyed, and the broker shows no entry at all.
 pub(crate) fn all_are_lost(history: &mut History) {
     let now = history.tick();
-    for entry in Entry::ALL {
+    for entry in AdminObject::ALL {
         let was_certain = !history.access.possible(entry, now).contains(&NONE);
         history.excuses.waive(PROMISE, Excuse::DestroyedRecord, was_certain.into());
         history.access.may_be(entry, NONE, now);
@@ -61,7 +61,7 @@ pub(crate) fn all_are_lost(history: &mut History) {
 
 /// The broker has accepted or refused this password, or has kept or closed a connection that it had opened.
 pub(crate) fn authenticated(history: &History, password: i64, is_accepted: bool, sent: Moment) -> Check {
-    let possible = history.access.possible(Entry::Credential, sent);
+    let possible = history.access.possible(AdminObject::Credential, sent);
     history.excuses.check(PROMISE);
     if possible.iter().any(|value| (*value == password) == is_accepted) {
         return Ok(());
@@ -72,7 +72,7 @@ pub(crate) fn authenticated(history: &History, password: i64, is_accepted: bool,
 
 /// The broker has allowed or denied the user to describe the topic.
 pub(crate) fn authorized(history: &History, is_allowed: bool, sent: Moment) -> Check {
-    let [literal, prefixed, deny] = Entry::ACLS.map(|entry| history.access.possible(entry, sent));
+    let [literal, prefixed, deny] = AdminObject::ACLS.map(|entry| history.access.possible(entry, sent));
     let may_allow = (literal.contains(&YES) || prefixed.contains(&YES)) && deny.contains(&NONE);
     let may_deny = (literal.contains(&NONE) && prefixed.contains(&NONE)) || deny.contains(&YES);
     history.excuses.check(PROMISE);

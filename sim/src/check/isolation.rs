@@ -9,10 +9,10 @@ use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::history::call::Delivery;
 use crate::history::log::Retention;
-use crate::history::transactions::Fate;
-use crate::history::{History, Sent};
+use crate::history::transactions::TransactionOutcome;
+use crate::history::{History, OpenRequest};
 use crate::promise::{Broken, Check, broken};
-use crate::stored::image::{Ending, LogImage};
+use crate::stored::image::{LogImage, MarkerOutcome};
 use plimsoll_core::engine::api::Level;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -22,13 +22,13 @@ pub(super) fn decide(history: &mut History, number: usize, commits: bool, eviden
     let is_possible = if commits { history.may_be_committed(number) } else { history.may_be_aborted(number) };
     let transaction = &mut history.kafka.all[number];
     // Not even damage may commit what its producer has not asked to commit.
-    let excuse = Excuse::LostOutcome.when(transaction.fate == Fate::Damaged && is_possible);
+    let excuse = Excuse::LostOutcome.when(transaction.fate == TransactionOutcome::Damaged && is_possible);
     if history.excuses.must_check("P24", excuse) && !is_possible {
         let outcome = if commits { "committed" } else { "aborted" };
         return broken("P24", format!("{evidence}, but transaction {number} can't be {outcome}: {transaction:?}"));
     }
-    if transaction.fate == Fate::Unknown {
-        transaction.fate = if commits { Fate::Committed } else { Fate::Aborted };
+    if transaction.fate == TransactionOutcome::Unknown {
+        transaction.fate = if commits { TransactionOutcome::Committed } else { TransactionOutcome::Aborted };
     }
     Ok(())
 }
@@ -37,7 +37,7 @@ pub(super) fn decide(history: &mut History, number: usize, commits: bool, eviden
 pub(super) fn delivered(
     history: &mut History,
     disks: Disks<'_>,
-    sent: &Sent,
+    sent: &OpenRequest,
     (log, level): (usize, Level),
     delivery: &Delivery,
 ) -> Check {
@@ -111,7 +111,7 @@ pub(super) fn look_up(history: &mut History, log: usize, offset: u64, disk: &Sim
 pub(super) fn has_marker(history: &History, disks: Disks<'_>, claim: DurabilityClaim, number: usize) -> Check {
     let has_it = |disk: &SimDisk| {
         let image = LogImage::read(&history.logs[claim.log].folder(), disk);
-        !records_in(history, &image).iter().any(|it| it.transaction == number && it.ending == Ending::Missing)
+        !records_in(history, &image).iter().any(|it| it.transaction == number && it.ending == MarkerOutcome::Missing)
     };
     durability::verify(history, disks, claim, "P24", &has_it, &|| format!("the marker of transaction {number}"))
 }
@@ -124,10 +124,10 @@ pub(crate) fn read_outcomes(history: &mut History, log: usize, disk: &SimDisk) -
     }
     let (image, name) = (LogImage::read(&history.logs[log].folder(), disk), history.address(log));
     for StoredRecord { offset, transaction, ending } in records_in(history, &image) {
-        if ending == Ending::Missing {
+        if ending == MarkerOutcome::Missing {
             unmarked.insert(transaction);
         } else {
-            let commits = ending == Ending::Committed;
+            let commits = ending == MarkerOutcome::Committed;
             decide(history, transaction, commits, format_args!("offset {offset} of {name} is stored as {ending:?}"))?;
         }
     }
@@ -137,7 +137,7 @@ pub(crate) fn read_outcomes(history: &mut History, log: usize, disk: &SimDisk) -
 struct StoredRecord {
     offset: u64,
     transaction: usize,
-    ending: Ending,
+    ending: MarkerOutcome,
 }
 
 /// The records that were sent in transactions. One whose frame names none is committed for every reader.
@@ -146,7 +146,7 @@ fn records_in(history: &History, image: &LogImage) -> Vec<StoredRecord> {
     for (offset, content) in &image.messages {
         let message = History::number_in(content).filter(|message| *message < history.messages.len());
         if let Some(transaction) = message.and_then(|message| history.transaction_of(message)) {
-            let ending = image.endings.get(offset).copied().unwrap_or(Ending::Committed);
+            let ending = image.endings.get(offset).copied().unwrap_or(MarkerOutcome::Committed);
             records.push(StoredRecord { offset: *offset, transaction, ending });
         }
     }
@@ -158,7 +158,7 @@ pub(crate) fn none_is_open(history: &History, disk: &SimDisk) -> Check {
     for log in history.live_logs() {
         history.excuses.check("P24");
         let endings = LogImage::read(&history.logs[log].folder(), disk).endings;
-        if let Some((offset, _)) = endings.iter().find(|(_, ending)| **ending == Ending::Missing) {
+        if let Some((offset, _)) = endings.iter().find(|(_, ending)| **ending == MarkerOutcome::Missing) {
             return broken("P24", format!("offset {offset} of {} has no marker", history.address(log)));
         }
     }

@@ -6,14 +6,14 @@ use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::history::call::Moment;
 use crate::history::register::{Cell, NONE, YES};
-use crate::history::{History, Sent};
+use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
 
 /// An outcome has the index of its state.
 pub(crate) const STATES: [&str; 10] =
     ["skipped", "scheduled", "blocked", "ready", "running", "retrying", "done", "cancelled", "failed", "unknown"];
 
-pub(super) fn told(history: &mut History, sent: &Sent, job: Job, state: &str, disk: &SimDisk) -> Check {
+pub(super) fn told(history: &mut History, sent: &OpenRequest, job: Job, state: &str, disk: &SimDisk) -> Check {
     let Job { log, queue, offset } = job;
     history.count("states of jobs");
     let known = &history.logs[log];

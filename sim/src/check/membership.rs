@@ -4,10 +4,10 @@
 
 use super::ownership;
 use crate::history::call::{Membership, Outcome, Refusal, SESSION_MS};
-use crate::history::{History, Sent, SoleMember};
+use crate::history::{History, OpenRequest, SoleMember};
 use crate::promise::{Check, broken};
 
-pub(super) fn answered(history: &mut History, sent: &Sent, member: &Membership, outcome: &Outcome) -> Check {
+pub(super) fn answered(history: &mut History, sent: &OpenRequest, member: &Membership, outcome: &Outcome) -> Check {
     match outcome {
         Outcome::Joined { membership, members } => {
             if (membership.id == membership.generation.leader) != members.contains(&membership.id) {
@@ -40,7 +40,7 @@ pub(super) fn answered(history: &mut History, sent: &Sent, member: &Membership, 
     Ok(())
 }
 
-pub(super) fn committed(history: &mut History, sent: &Sent, member: &Membership, outcome: &Outcome) -> Check {
+pub(super) fn committed(history: &mut History, sent: &OpenRequest, member: &Membership, outcome: &Outcome) -> Check {
     let is_current = sent.generation.as_ref() == Some(&member.generation);
     if outcome.refusal().is_some() {
         if !is_current {

@@ -3,23 +3,28 @@
 use crate::feature::Feature;
 use crate::history::History;
 use crate::history::call::{Moment, Queue};
-use crate::history::log::Entry;
+use crate::history::log::LogEntry;
 use crate::promise::{Broken, Check, broken};
-use crate::stored::image::Content;
+use crate::stored::image::MessageContent;
 use plimsoll_core::engine::api::Level;
 
 /// The header of a retry.
 const QUEUE_HEADER: &str = "plimsoll-queue";
 
 /// A reader has got this message, or it is on the platter.
-pub(super) fn seen(history: &mut History, log: usize, offset: u64, content: &Content) -> Result<Entry, Broken> {
+pub(super) fn seen(
+    history: &mut History,
+    log: usize,
+    offset: u64,
+    content: &MessageContent,
+) -> Result<LogEntry, Broken> {
     history.excuses.check("P2");
     let Some(message) = identify(history, log, content) else {
         return broken("P2", format!("nobody has published offset {offset} of {}: {content:?}", history.address(log)));
     };
     let retry_for = content.header(QUEUE_HEADER).and_then(Queue::named);
     if retry_for.is_some() {
-        enter(history, log, offset, Entry { message, retry_for, level: Level::Durable, durable: Moment::MAX })?;
+        enter(history, log, offset, LogEntry { message, retry_for, level: Level::Durable, durable: Moment::MAX })?;
     } else {
         let batch = history.messages[message].batch;
         let Some(first) = offset.checked_sub((message - history.batches[batch].messages.start) as u64) else {
@@ -31,7 +36,7 @@ pub(super) fn seen(history: &mut History, log: usize, offset: u64, content: &Con
 }
 
 /// The message that was sent to this log with exactly this content.
-pub(super) fn identify(history: &History, log: usize, content: &Content) -> Option<usize> {
+pub(super) fn identify(history: &History, log: usize, content: &MessageContent) -> Option<usize> {
     let number = History::number_in(content)?;
     let message = history.messages.get(number)?;
     // The broker adds headers to dead letters and retries, and takes their schedule away.
@@ -60,7 +65,7 @@ pub(super) fn placed(history: &mut History, number: usize, offset: u64, level: L
     }
     history.batches[number].offset = Some(offset);
     for (at, message) in (offset..).zip(batch.messages) {
-        enter(history, batch.log, at, Entry { message, retry_for: None, level, durable: Moment::MAX })?;
+        enter(history, batch.log, at, LogEntry { message, retry_for: None, level, durable: Moment::MAX })?;
     }
     if history.logs[batch.log].index > 0 {
         history.acted(batch.log, Feature::Partitions);
@@ -68,7 +73,7 @@ pub(super) fn placed(history: &mut History, number: usize, offset: u64, level: L
     Ok(())
 }
 
-fn enter(history: &mut History, log: usize, offset: u64, new: Entry) -> Check {
+fn enter(history: &mut History, log: usize, offset: u64, new: LogEntry) -> Check {
     let now = history.tick();
     let entry = history.logs[log].entries.entry(offset).or_insert(new);
     if (entry.message, entry.retry_for) != (new.message, new.retry_for) {

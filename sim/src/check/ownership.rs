@@ -5,8 +5,8 @@
 
 use crate::feature::Feature;
 use crate::history::call::{Heartbeat, Membership, Moment, Outcome, Partitions, Refusal};
-use crate::history::members::{JOINS, Owner};
-use crate::history::{History, Sent};
+use crate::history::members::{JOINS, PartitionOwner};
+use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
 
 pub(super) fn sent(history: &mut History, heartbeat: &Heartbeat) {
@@ -30,7 +30,7 @@ pub(super) fn sent(history: &mut History, heartbeat: &Heartbeat) {
     }
 }
 
-pub(super) fn answered(history: &mut History, sent: &Sent, heartbeat: &Heartbeat, outcome: &Outcome) -> Check {
+pub(super) fn answered(history: &mut History, sent: &OpenRequest, heartbeat: &Heartbeat, outcome: &Outcome) -> Check {
     let member = &heartbeat.member;
     match outcome {
         Outcome::Heard { .. } if heartbeat.is_wrong => broken("P25", format!("{member:?} is taken for a member")),
@@ -63,7 +63,7 @@ pub(super) fn answered(history: &mut History, sent: &Sent, heartbeat: &Heartbeat
 /// The outcome of a commit, or of an offset in a transaction.
 pub(super) fn committed(
     history: &mut History,
-    sent: &Sent,
+    sent: &OpenRequest,
     member: &Membership,
     log: usize,
     outcome: &Outcome,
@@ -83,7 +83,7 @@ pub(super) fn committed(
 }
 
 /// The broker has done what only a group without such members allows.
-pub(super) fn was_empty(history: &History, sent: &Sent) -> Check {
+pub(super) fn was_empty(history: &History, sent: &OpenRequest) -> Check {
     match history.members.alive(history.now_ns).find(|(_, owner)| owner.joined < sent.moment) {
         Some((id, _)) => broken("P25", format!("{:?} succeeds while {id} is a member", sent.call.operations)),
         None => Ok(()),
@@ -96,14 +96,14 @@ pub(super) fn has_owner(history: &History, log: usize, since: Moment) -> bool {
     grants.any(|granted| (history.process.started..since).contains(granted))
 }
 
-fn alive<'a>(history: &'a History, member: &Membership) -> Option<&'a Owner> {
+fn alive<'a>(history: &'a History, member: &Membership) -> Option<&'a PartitionOwner> {
     history.members.alive(history.now_ns).find(|(id, _)| **id == member.id).map(|(_, owner)| owner)
 }
 
-fn heard(history: &mut History, sent: &Sent, heartbeat: &Heartbeat, assignment: Option<&Partitions>) {
+fn heard(history: &mut History, sent: &OpenRequest, heartbeat: &Heartbeat, assignment: Option<&Partitions>) {
     let (now, member) = (history.tick(), &heartbeat.member);
     if member.epoch() == JOINS {
-        let owner = Owner { joined: now, rebalance_ms: heartbeat.rebalance_ms, ..Owner::default() };
+        let owner = PartitionOwner { joined: now, rebalance_ms: heartbeat.rebalance_ms, ..PartitionOwner::default() };
         history.members.by_id.insert(member.id.clone(), owner);
         if history.generation.is_some() {
             history.count("joins after a change of protocol");

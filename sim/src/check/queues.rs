@@ -9,9 +9,9 @@ use crate::feature::Feature;
 use crate::history::call::{Delivery, LogOp, Moment, Operation, Outcome, Queue, QueueOp, ShareOp};
 use crate::history::log::{Deliveries, Lease, Retention};
 use crate::history::register::{Cell, NONE, YES};
-use crate::history::{History, Sent};
+use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
-use crate::stored::image::{Content, LogImage};
+use crate::stored::image::{LogImage, MessageContent};
 use crate::stored::{Layer, StoredLog};
 use plimsoll_core::engine::format::{layout, names};
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,7 +24,7 @@ pub(super) struct Job {
     pub(super) offset: u64,
 }
 
-pub(super) fn delivered(history: &mut History, sent: &Sent, op: QueueOp, job: Job, disk: &SimDisk) -> Check {
+pub(super) fn delivered(history: &mut History, sent: &OpenRequest, op: QueueOp, job: Job, disk: &SimDisk) -> Check {
     history.excuses.check("P15");
     if let Some(why) = objection(history, sent, op, job, disk) {
         let (queue, name) = (job.queue.name(), history.address(job.log));
@@ -73,7 +73,7 @@ pub(super) fn may_be_created_again(history: &mut History, log: usize, queue: Que
             true
         }
         QueueOp::Delete => {
-            history.process.has_lost_replies || history.open.values().flat_map(Sent::on_logs).any(reserves)
+            history.process.has_lost_replies || history.open.values().flat_map(OpenRequest::on_logs).any(reserves)
         }
         _ => !history.is_set(log, Cell::QueueExists(queue)),
     };
@@ -84,7 +84,12 @@ pub(super) fn may_be_created_again(history: &mut History, log: usize, queue: Que
 }
 
 /// Checks the delivery counts in a whole reply, which can have jobs of several partitions.
-pub(super) fn count_deliveries(history: &mut History, sent: &Sent, outcomes: &[Outcome], disk: &SimDisk) -> Check {
+pub(super) fn count_deliveries(
+    history: &mut History,
+    sent: &OpenRequest,
+    outcomes: &[Outcome],
+    disk: &SimDisk,
+) -> Check {
     let mut jobs = Vec::new();
     for (operation, outcome) in sent.call.operations.iter().zip(outcomes) {
         if let (&Operation::Log(log, LogOp::Queue(queue, _)), Outcome::Delivered(delivery)) = (operation, outcome) {
@@ -156,7 +161,7 @@ pub(super) fn lease(history: &History, Job { log, queue, offset }: Job, since: M
 }
 
 /// Whether a client certainly has a job, which nothing has removed or finished.
-pub(super) fn is_held(history: &History, sent: &Sent, job: Job) -> bool {
+pub(super) fn is_held(history: &History, sent: &OpenRequest, job: Job) -> bool {
     lease(history, job, sent.moment).is_some_and(|lease| lease.client == sent.client) && is_still_there(history, job)
 }
 
@@ -168,7 +173,7 @@ pub(super) fn is_still_there(history: &History, Job { log, queue, offset }: Job)
 }
 
 /// A consumer has finished a job, so no other one had it.
-pub(super) fn had_lease(history: &History, sent: &Sent, op: &LogOp, job: Job) -> Check {
+pub(super) fn had_lease(history: &History, sent: &OpenRequest, op: &LogOp, job: Job) -> Check {
     match lease(history, job, sent.moment) {
         Some(lease) if sent.call.needs_lease && lease.client != sent.client => {
             broken("P15", format!("{op:?} succeeds, while client {} has the job", lease.client))
@@ -205,7 +210,7 @@ pub(crate) fn withholds_nothing(
     Ok(())
 }
 
-fn objection(history: &History, sent: &Sent, op: QueueOp, job: Job, disk: &SimDisk) -> Option<String> {
+fn objection(history: &History, sent: &OpenRequest, op: QueueOp, job: Job, disk: &SimDisk) -> Option<String> {
     let Job { log, queue, offset } = job;
     let known = &history.logs[log];
     let entry = known.entries[&offset];
@@ -317,7 +322,7 @@ pub(super) fn letters_delivered(
 }
 
 /// The queue and the offset from which a dead letter has come. `None`: from an earlier topic of the same name.
-fn origin(history: &History, log: usize, letter: &Content) -> Option<(Queue, u64)> {
+fn origin(history: &History, log: usize, letter: &MessageContent) -> Option<(Queue, u64)> {
     offsets::identify(history, log, letter)?;
     Some((Queue::named(letter.header("dead-group")?)?, letter.header("dead-offset")?.parse().ok()?))
 }

@@ -8,7 +8,7 @@ use crate::excuse::Excuse;
 use crate::history::call::{Delivery, Group, LogOp, QueueOp};
 use crate::history::log::RecordRule;
 use crate::history::register::{Cell, NONE, YES};
-use crate::history::{History, Sent};
+use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
 use plimsoll_core::engine::api::Level;
 use std::ops::Range;
@@ -16,7 +16,7 @@ use std::ops::Range;
 pub(super) fn delivered(
     history: &mut History,
     disks: Disks<'_>,
-    sent: &Sent,
+    sent: &OpenRequest,
     (log, op): (usize, &LogOp),
     delivery: &Delivery,
 ) -> Check {
@@ -104,7 +104,7 @@ fn has_its_time(history: &mut History, log: usize, offset: u64, time: i64) -> Ch
 }
 
 /// A session may omit a log only if its reader knows where that ends.
-fn has_no_news(history: &mut History, sent: &Sent, log: usize, assumed_end: u64) -> Check {
+fn has_no_news(history: &mut History, sent: &OpenRequest, log: usize, assumed_end: u64) -> Check {
     history.count("partitions omitted by sessions");
     let end = history.logs[log].durable_end(sent.moment);
     if history.is_live(log) && assumed_end < end_to_get(history, sent, log, assumed_end..end) {
@@ -115,7 +115,7 @@ fn has_no_news(history: &mut History, sent: &Sent, log: usize, assumed_end: u64)
 }
 
 /// With a store, Kafka's readers of committed messages get nothing that a takeover could lack (P24).
-fn waits_for_store(history: &History, sent: &Sent, delivery: &Delivery) -> bool {
+fn waits_for_store(history: &History, sent: &OpenRequest, delivery: &Delivery) -> bool {
     history.has_store && is_of_kafka(delivery) && !sent.call.reads_uncommitted
 }
 
@@ -125,13 +125,20 @@ fn is_of_kafka(delivery: &Delivery) -> bool {
 }
 
 /// How far a reader has to get these durable offsets.
-fn end_to_get(history: &History, sent: &Sent, log: usize, offsets: Range<u64>) -> u64 {
+fn end_to_get(history: &History, sent: &OpenRequest, log: usize, offsets: Range<u64>) -> u64 {
     let visible_end = history.visible_end(log, sent.moment).max(offsets.start);
     let must_get_all = history.excuses.must_check("P6", Excuse::NotVisible.when(visible_end < offsets.end));
     if must_get_all { offsets.end } else { visible_end }
 }
 
-fn in_order(history: &mut History, sent: &Sent, log: usize, from: u64, delivery: &Delivery, disk: &SimDisk) -> Check {
+fn in_order(
+    history: &mut History,
+    sent: &OpenRequest,
+    log: usize,
+    from: u64,
+    delivery: &Delivery,
+    disk: &SimDisk,
+) -> Check {
     let Some(span) = delivery.span() else {
         // Its reader takes the empty reply for the end of the log.
         let is_poll = sent.call.wait_ms == 0 && !is_of_kafka(delivery);
@@ -172,7 +179,7 @@ fn in_order(history: &mut History, sent: &Sent, log: usize, from: u64, delivery:
 }
 
 /// The ordered group goes on at its committed offset, or after its last delivery to this client.
-fn fetched(history: &mut History, sent: &Sent, log: usize, delivery: &Delivery, disk: &SimDisk) -> Check {
+fn fetched(history: &mut History, sent: &OpenRequest, log: usize, delivery: &Delivery, disk: &SimDisk) -> Check {
     let known = &mut history.logs[log];
     let committed = known.cells.possible(Cell::Committed(Group::Ordered), sent.moment);
     let Some(span) = delivery.span() else {

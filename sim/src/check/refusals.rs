@@ -7,13 +7,13 @@ use crate::excuse::Excuse;
 use crate::history::call::{Group, LATE_COMMIT, LogOp, Moment, Operation, Outcome, Queue, QueueOp, Refusal, TopicOp};
 use crate::history::log::{Log, Retention};
 use crate::history::register::{Cell, NONE};
-use crate::history::{Batch, History, Sent};
+use crate::history::{Batch, History, OpenRequest};
 use crate::promise::{Check, broken};
 
 pub(super) fn judge(
     history: &mut History,
     disks: Disks<'_>,
-    sent: &Sent,
+    sent: &OpenRequest,
     operation: &Operation,
     outcome: &Outcome,
 ) -> Check {
@@ -77,7 +77,13 @@ fn judge_retry(history: &mut History, client: usize, log: usize, batch: usize, o
     Ok(())
 }
 
-fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &Operation, refusal: &Refusal) -> bool {
+fn has_cause(
+    history: &mut History,
+    disks: Disks<'_>,
+    sent: &OpenRequest,
+    operation: &Operation,
+    refusal: &Refusal,
+) -> bool {
     let (config, process) = (disks.config, history.process);
     match refusal {
         _ if sent.has_rights && transactions::explains(history, sent, operation, refusal) => true,
@@ -127,7 +133,7 @@ fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &O
 }
 
 /// Whether the primary of a pair answers this only while it knows that it has no successor.
-fn may_need_leader_lease(history: &History, disks: Disks<'_>, sent: &Sent, operation: &Operation) -> bool {
+fn may_need_leader_lease(history: &History, disks: Disks<'_>, sent: &OpenRequest, operation: &Operation) -> bool {
     let is_in_pair = disks.machine.is_some_and(|machine| machine.pair.is_some());
     is_in_pair
         && match *operation {
@@ -160,7 +166,7 @@ fn may_mean_over_capacity(refusal: &Refusal) -> bool {
 }
 
 /// Whether it needs room, and may have waited too long for the readers of aborted transactions (retention.md).
-fn has_waited_for_reprieves(history: &History, sent: &Sent, operation: &Operation) -> bool {
+fn has_waited_for_reprieves(history: &History, sent: &OpenRequest, operation: &Operation) -> bool {
     const WAIT_NS: u64 = 4_500_000_000;
     let needs_room = matches!(
         operation,
@@ -188,7 +194,7 @@ fn acknowledges(operation: &Operation) -> bool {
 fn has_cause_in_log(
     history: &mut History,
     disks: Disks<'_>,
-    sent: &Sent,
+    sent: &OpenRequest,
     log: usize,
     op: &LogOp,
     refusal: &Refusal,
@@ -239,7 +245,7 @@ fn has_cause_in_log(
 }
 
 /// Whether another consumer can have the group or the job, or there may be nothing to do.
-fn may_conflict(history: &History, sent: &Sent, log: usize, op: &LogOp) -> bool {
+fn may_conflict(history: &History, sent: &OpenRequest, log: usize, op: &LogOp) -> bool {
     let known = &history.logs[log];
     let may_lack = |cell| known.cells.may_be(cell, NONE, sent.moment);
     // A move goes on after its connection has ended, also if that was an earlier one of this client.

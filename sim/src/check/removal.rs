@@ -8,7 +8,7 @@ use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::feature::Feature;
 use crate::history::call::{Group, Moment, Queue};
-use crate::history::log::{CAPACITY_BYTES, Entry, RETAIN_BYTES, RETAIN_MS, RecordRule, Retention};
+use crate::history::log::{CAPACITY_BYTES, LogEntry, RETAIN_BYTES, RETAIN_MS, RecordRule, Retention};
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, Message, SoleMember};
 use crate::paths;
@@ -113,7 +113,7 @@ pub(super) fn may_be_compacted(history: &History, log: usize, offset: u64) -> bo
 /// Whether only packing can have removed this offset from the middle of its log.
 pub(crate) fn is_packed(history: &History, log: usize, offset: u64) -> bool {
     let (plan, known) = (history.plan_of(log), &history.logs[log]);
-    let is_compactable = |entry: &Entry| plan.compacts && compaction_key(history, *entry).is_some();
+    let is_compactable = |entry: &LogEntry| plan.compacts && compaction_key(history, *entry).is_some();
     let is_candidate =
         known.entries.get(&offset).is_some_and(|entry| !is_compactable(entry) && history.is_committed(entry.message));
     plan.retention == Retention::Unconsumed && is_candidate && !known.destroyed.contains(&offset)
@@ -162,7 +162,7 @@ pub(super) fn was_removed_by_retention(history: &History, log: usize, offset: u6
 }
 
 /// Why retention must keep a message.
-fn protector(history: &History, log: usize, offset: u64, entry: Entry, disk: &SimDisk) -> Option<String> {
+fn protector(history: &History, log: usize, offset: u64, entry: LogEntry, disk: &SimDisk) -> Option<String> {
     let batch = &history.batches[history.messages[entry.message].batch];
     match history.plan_of(log).retention {
         Retention::Everything | Retention::Reject => Some("no policy removes it".into()),
@@ -177,7 +177,7 @@ fn protector(history: &History, log: usize, offset: u64, entry: Entry, disk: &Si
 }
 
 /// Who has existed since before the message was published, and has not got it.
-fn waiting_consumer(history: &History, log: usize, offset: u64, entry: Entry, disk: &SimDisk) -> Option<String> {
+fn waiting_consumer(history: &History, log: usize, offset: u64, entry: LogEntry, disk: &SimDisk) -> Option<String> {
     let since = history.batches[history.messages[entry.message].batch].made;
     let (known, first) = (&history.logs[log], &history.logs[history.topic_of(log).logs[0]]);
     let is_assigned = |it: &SoleMember| it.logs.contains(&log) && it.assigned < since && history.now_ns < it.until_ns;
@@ -247,15 +247,15 @@ fn key_of<'a>(history: &History, message: &'a Message) -> Option<&'a str> {
 }
 
 /// Scheduled messages, retries, and open and aborted records take no part in compaction.
-pub(super) fn compaction_key(history: &History, entry: Entry) -> Option<&str> {
+pub(super) fn compaction_key(history: &History, entry: LogEntry) -> Option<&str> {
     key_of(history, &history.messages[entry.message]).filter(|_| entry.retry_for.is_none())
 }
 
-fn is_tombstone(history: &History, entry: Entry) -> bool {
+fn is_tombstone(history: &History, entry: LogEntry) -> bool {
     compaction_key(history, entry).is_some() && history.messages[entry.message].content.value.is_empty()
 }
 
-fn is_replaced(history: &History, log: usize, offset: u64, entry: Entry) -> bool {
+fn is_replaced(history: &History, log: usize, offset: u64, entry: LogEntry) -> bool {
     let Some(key) = compaction_key(history, entry) else { return false };
     history.logs[log].entries.range(offset + 1..).any(|(_, later)| compaction_key(history, *later) == Some(key))
         || history.unplaced(log).any(|message| key_of(history, message) == Some(key))

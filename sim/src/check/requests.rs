@@ -15,7 +15,7 @@ use crate::history::call::{
 };
 use crate::history::log::Replicated;
 use crate::history::register::{Cell, NONE, YES};
-use crate::history::{History, Sent};
+use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
 use plimsoll_core::engine::api::Level;
 
@@ -24,7 +24,7 @@ pub(crate) fn sent(history: &mut History, client: usize, has_rights: bool, call:
     let moment = history.tick();
     let (at_ns, generation) = (history.now_ns, history.generation.clone());
     let is_contested = history.open.values().any(|other| ends_leases(other, client));
-    let sent = Sent {
+    let sent = OpenRequest {
         operations_sent: call.operations.len(),
         client,
         has_rights,
@@ -105,7 +105,7 @@ pub(crate) fn disconnected(history: &mut History, client: usize) {
 }
 
 /// The reply has an outcome for each operation.
-pub(crate) fn answered(history: &mut History, disks: Disks<'_>, sent: &Sent, outcomes: &[Outcome]) -> Check {
+pub(crate) fn answered(history: &mut History, disks: Disks<'_>, sent: &OpenRequest, outcomes: &[Outcome]) -> Check {
     history.count("replies");
     history.excuses.check("P14");
     if sent.call.is_for_topic && outcomes.len() > 1 {
@@ -201,7 +201,7 @@ fn writes(history: &History, operation: &Operation) -> Vec<CellWrite> {
 }
 
 /// Whether a request can end a lease that this client gets at the same time.
-fn ends_leases(sent: &Sent, client: usize) -> bool {
+fn ends_leases(sent: &OpenRequest, client: usize) -> bool {
     sent.on_logs().any(|(_, op)| match op {
         LogOp::Queue(_, QueueOp::Claim { .. } | QueueOp::Rewind | QueueOp::Delete) => true,
         LogOp::Queue(_, QueueOp::Fail { .. } | QueueOp::Reject { .. }) => sent.client == client,
@@ -269,7 +269,7 @@ fn may_be_done(history: &mut History, operation: &Operation) {
 fn answered_one(
     history: &mut History,
     disks: Disks<'_>,
-    sent: &Sent,
+    sent: &OpenRequest,
     operation: &Operation,
     outcome: &Outcome,
 ) -> Check {
@@ -331,7 +331,7 @@ fn answered_one(
 fn answered_on_log(
     history: &mut History,
     disks: Disks<'_>,
-    sent: &Sent,
+    sent: &OpenRequest,
     log: usize,
     op: &LogOp,
     outcome: &Outcome,
@@ -442,7 +442,13 @@ fn published(history: &mut History, disks: Disks<'_>, claim: DurabilityClaim, nu
     durability::message(history, disks, claim, end - 1, "P3")
 }
 
-fn note_features(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &Operation, outcome: &Outcome) {
+fn note_features(
+    history: &mut History,
+    disks: Disks<'_>,
+    sent: &OpenRequest,
+    operation: &Operation,
+    outcome: &Outcome,
+) {
     let Some(topic) = history.topic_in(operation) else { return };
     let mut features = Vec::new();
     match outcome {

@@ -9,13 +9,13 @@ use crate::feature::Feature;
 use crate::history::call::{LogOp, Moment, Operation, Outcome, Queue, QueueOp, Refusal, ShareOp};
 use crate::history::members::JOINS;
 use crate::history::register::{Cell, NONE, YES};
-use crate::history::{History, Sent};
+use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
 use crate::stored::Layer;
 use crate::stored::image::LogImage;
 
 /// Notes what an operation allows the broker to do from now on.
-pub(super) fn sent(history: &mut History, sent: &Sent, operation: &Operation) {
+pub(super) fn sent(history: &mut History, sent: &OpenRequest, operation: &Operation) {
     if let Some(share) = sent.call.share.as_ref().filter(|share| share.epoch <= 0) {
         for log in &mut history.logs {
             log.leases.retain(|(queue, _), lease| *queue != share.queue || lease.client != sent.client);
@@ -55,7 +55,7 @@ pub(super) fn sent(history: &mut History, sent: &Sent, operation: &Operation) {
 pub(super) fn answered(
     history: &mut History,
     disks: Disks<'_>,
-    sent: &Sent,
+    sent: &OpenRequest,
     operation: &Operation,
     outcome: &Outcome,
 ) -> Check {
@@ -89,7 +89,7 @@ pub(super) fn answered(
 }
 
 /// A queue that another worker has created in only some partitions keeps that scope.
-fn assigned(history: &mut History, disks: Disks<'_>, sent: &Sent, queue: Queue, logs: Vec<usize>) -> Check {
+fn assigned(history: &mut History, disks: Disks<'_>, sent: &OpenRequest, queue: Queue, logs: Vec<usize>) -> Check {
     let (cell, now) = (Cell::QueueExists(queue), history.tick());
     for log in logs {
         history.attached.entry((queue, log)).or_insert(now);
@@ -112,7 +112,7 @@ fn assigned(history: &mut History, disks: Disks<'_>, sent: &Sent, queue: Queue, 
 fn acknowledged(
     history: &mut History,
     disks: Disks<'_>,
-    sent: &Sent,
+    sent: &OpenRequest,
     op: QueueOp,
     job: Job,
     outcome: &Outcome,
@@ -159,7 +159,7 @@ fn acknowledged(
 }
 
 /// `first`: where the queue is to go on.
-fn reset(history: &mut History, disks: Disks<'_>, sent: &Sent, first: Job, outcome: &Outcome) -> Check {
+fn reset(history: &mut History, disks: Disks<'_>, sent: &OpenRequest, first: Job, outcome: &Outcome) -> Check {
     let Job { log, queue, offset: to } = first;
     if let Outcome::Unknown(_) = outcome {
         return Ok(());
@@ -190,7 +190,7 @@ fn reset(history: &mut History, disks: Disks<'_>, sent: &Sent, first: Job, outco
     is_stored(history, disks, sent, first)
 }
 
-fn is_stored(history: &History, disks: Disks<'_>, sent: &Sent, first: Job) -> Check {
+fn is_stored(history: &History, disks: Disks<'_>, sent: &OpenRequest, first: Job) -> Check {
     let Job { log, queue, offset: to } = first;
     let (known, disk) = (&history.logs[log], disks.primary);
     if !history.is_live(log) || !history.excuses.must_check("P15", history.unhealed_damage(log)) {

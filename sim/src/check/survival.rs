@@ -8,7 +8,7 @@ use crate::excuse::Excuse;
 use crate::feature::Feature;
 use crate::history::History;
 use crate::history::call::{Group, Moment, Queue};
-use crate::history::log::Entry;
+use crate::history::log::LogEntry;
 use crate::history::register::{Cell, NONE, YES};
 use crate::promise::{Broken, Check, broken};
 use crate::stored::image::LogImage;
@@ -42,7 +42,7 @@ impl Survival {
         }
     }
 
-    fn covers(self, entry: Entry) -> bool {
+    fn covers(self, entry: LogEntry) -> bool {
         entry.durable < self.before || self.level.is_some_and(|level| entry.level >= level)
     }
 }

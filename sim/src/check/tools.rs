@@ -14,12 +14,12 @@ use plimsoll_core::engine::format::layout;
 use plimsoll_core::engine::recovery::{Inspector, Tool};
 
 /// What the tools run with.
-pub(crate) struct Tools<'a> {
+pub(crate) struct ToolSetup<'a> {
     pub(crate) config: &'a Config,
     pub(crate) now: Now,
 }
 
-impl Tools<'_> {
+impl ToolSetup<'_> {
     /// On copies of the disk: `verify` accepts it as it is, and refuses it with a flipped bit in the oldest closed
     /// segment of a topic. Returns the last copy that was damaged so.
     pub(crate) fn verify_finds_old_damage(&self, disk: &SimDisk, topics: &[String]) -> Result<Option<SimDisk>, Broken> {

@@ -7,7 +7,7 @@ use crate::excuse::Excuse;
 use crate::history::call::{Group, LogOp, Moment, Outcome};
 use crate::history::log::Retention;
 use crate::history::register::{Cell, NONE, YES};
-use crate::history::{History, Sent};
+use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
 use plimsoll_core::engine::format::layout;
 
@@ -31,7 +31,7 @@ pub(super) fn may_be_stored(history: &mut History, log: usize) {
 
 pub(super) fn answered(
     history: &mut History,
-    sent: &Sent,
+    sent: &OpenRequest,
     (log, op): (usize, &LogOp),
     outcome: &Outcome,
     disk: &SimDisk,
@@ -76,7 +76,7 @@ fn may_be_paused_everywhere(history: &History, log: usize, since: Moment) -> boo
 }
 
 /// A member of a Kafka group has got these logs. Retention waits for its group from now on, with or without members.
-pub(super) fn assigned(history: &mut History, sent: &Sent, logs: &[usize]) {
+pub(super) fn assigned(history: &mut History, sent: &OpenRequest, logs: &[usize]) {
     let excuse = history.excuses.covering(Excuse::UsedUpBallast, sent.moment);
     for log in logs.iter().copied() {
         if history.is_live(log)

@@ -9,10 +9,12 @@ use super::{atomicity, isolation};
 use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::feature::Feature;
-use crate::history::call::{Group, LogOp, Moment, Operation, Outcome, Refusal, StagedOffset, Step, TransactionOp};
+use crate::history::call::{
+    Group, LogOp, Moment, Operation, Outcome, Refusal, StagedOffset, TransactionOp, TransactionStep,
+};
 use crate::history::register::{Cell, YES};
-use crate::history::transactions::{Fate, Fence, Grant};
-use crate::history::{History, Sent};
+use crate::history::transactions::{FencingRequest, Grant, TransactionOutcome};
+use crate::history::{History, OpenRequest};
 use crate::promise::{Check, broken};
 use crate::stored::image::LogImage;
 use plimsoll_core::engine::api::Level;
@@ -23,29 +25,29 @@ pub(super) fn sent(history: &mut History, op: &TransactionOp, sent: Moment) {
     match *op {
         TransactionOp::Init { producer, .. } => {
             let name = history.kafka.producers[producer].name;
-            history.kafka.fences.push(Fence { name, sent, ended: Moment::MAX });
+            history.kafka.fences.push(FencingRequest { name, sent, ended: Moment::MAX });
         }
-        TransactionOp::Abort { name } => history.kafka.fences.push(Fence { name, sent, ended: Moment::MAX }),
-        TransactionOp::Step(number, Step::Stage(offset, _)) => {
+        TransactionOp::Abort { name } => history.kafka.fences.push(FencingRequest { name, sent, ended: Moment::MAX }),
+        TransactionOp::Step(number, TransactionStep::Stage(offset, _)) => {
             history.kafka.all[number].offset = Some(offset);
             if let Some(first) = history.topic_of(offset.log).logs.first().copied() {
                 history.logs[first].cells.begin(Cell::Subscribed(offset.group), YES, sent);
             }
         }
-        TransactionOp::Step(number, Step::Commit) => {
+        TransactionOp::Step(number, TransactionStep::Commit) => {
             history.kafka.all[number].commit_sent.get_or_insert(sent);
             if let Some(StagedOffset { log, group, next }) = history.kafka.all[number].offset {
                 history.logs[log].cells.begin(Cell::Committed(group), next as i64, sent);
                 history.logs[log].note_consumed(group, next);
             }
         }
-        TransactionOp::Step(number, Step::Abort) => history.kafka.all[number].is_abort_sent = true,
-        TransactionOp::Step(_, Step::AddLog(_) | Step::AddGroup(_)) => {}
+        TransactionOp::Step(number, TransactionStep::Abort) => history.kafka.all[number].is_abort_sent = true,
+        TransactionOp::Step(_, TransactionStep::AddLog(_) | TransactionStep::AddGroup(_)) => {}
     }
 }
 
 /// Whether a refusal has a cause that only transactions know.
-pub(super) fn explains(history: &History, sent: &Sent, operation: &Operation, refusal: &Refusal) -> bool {
+pub(super) fn explains(history: &History, sent: &OpenRequest, operation: &Operation, refusal: &Refusal) -> bool {
     let has_lost_log = |number| history.logs_of_transaction(number).into_iter().any(|log| !history.is_live(log));
     match (operation, refusal) {
         (Operation::Transaction(TransactionOp::Init { current: Some(_), .. }), Refusal::Fenced) => true,
@@ -85,7 +87,7 @@ fn may_be_unstable(history: &History, log: usize, group: Group, since: Moment) -
 pub(super) fn answered(
     history: &mut History,
     disks: Disks<'_>,
-    sent: &Sent,
+    sent: &OpenRequest,
     operation: &Operation,
     outcome: &Outcome,
 ) -> Check {
@@ -149,7 +151,7 @@ fn fence(history: &mut History, name: &str, before: Moment) {
         for transaction in history.kafka.all.iter_mut().filter(|transaction| transaction.producer == number) {
             transaction.ended.get_or_insert(now);
             if transaction.commit_sent.is_none() {
-                transaction.fate = Fate::Aborted;
+                transaction.fate = TransactionOutcome::Aborted;
             }
             // No reply waits for the markers of an abort that an earlier process has decided.
             if transaction.began > history.process.started {
@@ -172,7 +174,13 @@ fn is_stable(history: &History, log: usize, group: Group, since: Moment) -> Chec
     Ok(())
 }
 
-fn step_is_done(history: &mut History, disks: Disks<'_>, sent: &Sent, number: usize, operation: &Operation) -> Check {
+fn step_is_done(
+    history: &mut History,
+    disks: Disks<'_>,
+    sent: &OpenRequest,
+    number: usize,
+    operation: &Operation,
+) -> Check {
     history.excuses.check("P24");
     if history.kafka.producer_of(number).fenced.is_some_and(|fenced| fenced < sent.moment) {
         return broken("P24", format!("a fenced producer may do {operation:?}"));
@@ -184,20 +192,22 @@ fn step_is_done(history: &mut History, disks: Disks<'_>, sent: &Sent, number: us
         return Ok(());
     };
     match step {
-        Step::AddLog(_) | Step::AddGroup(_) => Ok(()),
-        Step::Stage(offset, Some(member)) if member.has_epoch => {
+        TransactionStep::AddLog(_) | TransactionStep::AddGroup(_) => Ok(()),
+        TransactionStep::Stage(offset, Some(member)) if member.has_epoch => {
             transaction.offset_acknowledged = Some(now);
             history.count("offsets with an epoch in transactions");
             super::ownership::committed(history, sent, member, offset.log, &Outcome::DONE)
         }
-        Step::Stage(_, Some(member)) if sent.generation.as_ref().is_some_and(|it| *it != member.generation) => {
+        TransactionStep::Stage(_, Some(member))
+            if sent.generation.as_ref().is_some_and(|it| *it != member.generation) =>
+        {
             broken("P24", format!("{member:?} adds an offset, and the group is at {:?}", sent.generation))
         }
-        Step::Stage(..) => {
+        TransactionStep::Stage(..) => {
             transaction.offset_acknowledged = Some(now);
             Ok(())
         }
-        Step::Abort => {
+        TransactionStep::Abort => {
             transaction.ended.get_or_insert(now);
             if transaction.began > history.process.started {
                 transaction.released.get_or_insert(now);
@@ -205,7 +215,7 @@ fn step_is_done(history: &mut History, disks: Disks<'_>, sent: &Sent, number: us
             history.count("transactions aborted");
             isolation::decide(history, number, false, format_args!("an abort is answered"))
         }
-        Step::Commit => {
+        TransactionStep::Commit => {
             transaction.ended.get_or_insert(now);
             isolation::decide(history, number, true, format_args!("a commit is answered"))?;
             committed(history, disks, sent, number)
@@ -213,9 +223,9 @@ fn step_is_done(history: &mut History, disks: Disks<'_>, sent: &Sent, number: us
     }
 }
 
-fn committed(history: &mut History, disks: Disks<'_>, sent: &Sent, number: usize) -> Check {
+fn committed(history: &mut History, disks: Disks<'_>, sent: &OpenRequest, number: usize) -> Check {
     let (transaction, now) = (history.kafka.all[number].clone(), history.tick());
-    if !history.excuses.must_check("P24", Excuse::LostOutcome.when(transaction.fate == Fate::Damaged)) {
+    if !history.excuses.must_check("P24", Excuse::LostOutcome.when(transaction.fate == TransactionOutcome::Damaged)) {
         return Ok(());
     }
     history.count("transactions committed");
@@ -270,8 +280,8 @@ pub(super) fn go_back(history: &mut History, before: Moment, level: Option<Level
     for transaction in &mut history.kafka.all {
         if transaction.ended.is_none_or(|ended| ended >= before && level.is_none()) {
             (transaction.ended, transaction.released, transaction.has_all_markers) = (None, None, false);
-            if transaction.fate != Fate::Damaged {
-                transaction.fate = Fate::Unknown;
+            if transaction.fate != TransactionOutcome::Damaged {
+                transaction.fate = TransactionOutcome::Unknown;
             }
         }
     }
@@ -292,7 +302,7 @@ pub(super) fn started(history: &mut History, disk: &SimDisk, now: Moment) -> Che
         let transaction = &mut history.kafka.all[number];
         let is_marked = !unmarked.contains(&number) && (transaction.has_all_markers || !may_be_cut);
         transaction.released = (transaction.ended.is_some() && is_marked).then_some(now);
-        if transaction.fate != Fate::Committed {
+        if transaction.fate != TransactionOutcome::Committed {
             continue;
         }
         if !transaction.has_all_markers {
@@ -323,14 +333,14 @@ pub(super) fn are_whole(history: &mut History, disk: &SimDisk) -> Check {
         let transaction = &history.kafka.all[number];
         let mut acknowledged = transaction.batches.iter().copied().take(transaction.acknowledged);
         let publish = |batch: usize| Operation::Log(history.batches[batch].log, LogOp::publish(batch));
-        if transaction.fate == Fate::Committed
+        if transaction.fate == TransactionOutcome::Committed
             && let Some(batch) = acknowledged.find(|batch| atomicity::is_missing(history, &publish(*batch), disk))
         {
             return broken("P24", format!("transaction {number} is committed without its batch {batch}"));
         }
-        let is_open = transaction.fate == Fate::Unknown && transaction.commit_sent.is_none();
+        let is_open = transaction.fate == TransactionOutcome::Unknown && transaction.commit_sent.is_none();
         if is_open && history.has_lost_data && acknowledged.any(|batch| is_lost(history, batch, disk)) {
-            history.kafka.all[number].fate = Fate::Aborted;
+            history.kafka.all[number].fate = TransactionOutcome::Aborted;
         }
     }
     Ok(())

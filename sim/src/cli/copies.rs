@@ -1,12 +1,12 @@
 //! `copies`: runs seeds in which disks are lost, and reports the broken promises.
 
 use super::Exit;
-use super::preset::{Figures, Seeds};
+use super::preset::{SummaryFields, Seeds};
 use plimsoll_sim::explore::Preset;
 
 pub(crate) const ABOUT: &str = "Run the broker with copies on several disks, and lose disks (P18)";
 
-const FIGURES: Figures = &[
+const FIGURES: SummaryFields = &[
     ("starts", "starts"),
     ("refused", "refused starts"),
     ("replicated", "replicated"),
@@ -15,7 +15,7 @@ const FIGURES: Figures = &[
     ("copiedAhead", "files copied ahead"),
 ];
 
-const OF_PAIR: Figures = &[
+const OF_PAIR: SummaryFields = &[
     ("pairs", "pairs"),
     ("switchOvers", "switch-overs"),
     ("takeovers", "takeovers in a pair"),
@@ -24,7 +24,7 @@ const OF_PAIR: Figures = &[
     ("setAside", "messages set aside"),
 ];
 
-const OF_DAMAGE: Figures = &[
+const OF_DAMAGE: SummaryFields = &[
     ("damaged", "files damaged"),
     ("healed", "files healed"),
     ("roundsHealed", "rounds healed"),

@@ -1,7 +1,7 @@
 //! `coverage`: counts which features met, and which effects met which faults in which phases.
 
 use super::Exit;
-use super::meetings::{IMPOSSIBLE_PAIRS, Table};
+use super::meetings::{IMPOSSIBLE_PAIRS, MeetingTable};
 use super::obligations;
 use super::run::cores;
 use plimsoll_sim::batch::{self, Batch};
@@ -46,7 +46,7 @@ pub(crate) struct Args {
 }
 
 /// Combinations that can't happen.
-struct Impossible {
+struct ImpossibleCombinations {
     kinds: &'static [EffectKind],
     /// Empty: all fates.
     fates: &'static [EffectFate],
@@ -59,77 +59,77 @@ const LINKED: &str = "files are linked only into a snapshot or damaged/, and tha
 const DROPPED: &str = "only the scrub and a recovery drop cached pages";
 
 /// Why some combinations can't happen. The first entry that matches gives the reason.
-const IMPOSSIBLE: &[Impossible] = &[
-    Impossible { kinds: &[Link], fates: &[], phase: Some(Phase::FirstStart), reason: LINKED },
-    Impossible { kinds: &[Link], fates: &[], phase: Some(Phase::Recovery), reason: LINKED },
-    Impossible { kinds: &[Link], fates: &[], phase: Some(Phase::RecoveryOfRecovery), reason: LINKED },
-    Impossible { kinds: &[Link], fates: &[], phase: Some(Phase::Roll), reason: LINKED },
-    Impossible { kinds: &[Link], fates: &[], phase: Some(Phase::Retention), reason: LINKED },
-    Impossible { kinds: &[Link], fates: &[], phase: Some(Phase::Shutdown), reason: LINKED },
-    Impossible { kinds: &[Link], fates: &[], phase: Some(Phase::WorkQueue), reason: LINKED },
-    Impossible { kinds: &[Link], fates: &[], phase: Some(Phase::Packing), reason: LINKED },
-    Impossible {
+const IMPOSSIBLE: &[ImpossibleCombinations] = &[
+    ImpossibleCombinations { kinds: &[Link], fates: &[], phase: Some(Phase::FirstStart), reason: LINKED },
+    ImpossibleCombinations { kinds: &[Link], fates: &[], phase: Some(Phase::Recovery), reason: LINKED },
+    ImpossibleCombinations { kinds: &[Link], fates: &[], phase: Some(Phase::RecoveryOfRecovery), reason: LINKED },
+    ImpossibleCombinations { kinds: &[Link], fates: &[], phase: Some(Phase::Roll), reason: LINKED },
+    ImpossibleCombinations { kinds: &[Link], fates: &[], phase: Some(Phase::Retention), reason: LINKED },
+    ImpossibleCombinations { kinds: &[Link], fates: &[], phase: Some(Phase::Shutdown), reason: LINKED },
+    ImpossibleCombinations { kinds: &[Link], fates: &[], phase: Some(Phase::WorkQueue), reason: LINKED },
+    ImpossibleCombinations { kinds: &[Link], fates: &[], phase: Some(Phase::Packing), reason: LINKED },
+    ImpossibleCombinations {
         kinds: &[Close],
         fates: &[Failed, NoSpace, TooManyFiles],
         phase: None,
         reason: "the broker ignores whether closing a file failed",
     },
-    Impossible {
+    ImpossibleCombinations {
         kinds: &[List, Open, Read, Truncate, Force, ForceDir, Rename, Remove, RemoveDir],
         fates: &[NoSpace],
         phase: None,
         reason: "it needs no new space",
     },
-    Impossible {
+    ImpossibleCombinations {
         kinds: &[List, MakeDir, Read, Write, Reserve, Truncate, Force, ForceDir, Rename, Link, Remove, RemoveDir],
         fates: &[TooManyFiles],
         phase: None,
         reason: "it opens no file (the backend opens directories one at a time)",
     },
-    Impossible {
+    ImpossibleCombinations {
         kinds: &[List, MakeDir, Open, Read, Reserve, Rename, RemoveDir],
         fates: &[],
         phase: Some(Phase::Roll),
         reason: "a roll truncates, forces, writes slots, creates a segment and forces the directory; retention may close and remove \
                  files at the same time",
     },
-    Impossible {
+    ImpossibleCombinations {
         kinds: &[List, MakeDir, Create, Open, Read, Reserve, Truncate, Rename, RemoveDir],
         fates: &[],
         phase: Some(Phase::Retention),
         reason: "retention anchors the new start, closes and removes segments, and forces the directory",
     },
-    Impossible {
+    ImpossibleCombinations {
         kinds: &[List, MakeDir, Create, Open, Close, Read, Reserve, Truncate, ForceDir, Rename, Remove, RemoveDir],
         fates: &[],
         phase: Some(Phase::Shutdown),
         reason: "a shutdown writes, forces and anchors; all other effects belong to earlier requests",
     },
-    Impossible {
+    ImpossibleCombinations {
         kinds: &[Truncate],
         fates: &[],
         phase: Some(Phase::WorkQueue),
         reason: "only a roll truncates a journal",
     },
-    Impossible {
+    ImpossibleCombinations {
         kinds: &[List, MakeDir, Open, Read, Truncate, RemoveDir],
         fates: &[],
         phase: Some(Phase::Packing),
         reason: "packing creates, reserves, writes, forces and renames a new file, closes and removes one that failed, \
                  and forces the directory; it reads the old file like any reader",
     },
-    Impossible {
+    ImpossibleCombinations {
         kinds: &[Truncate],
         fates: &[],
         phase: Some(Phase::FirstStart),
         reason: "before the first start there is no file to truncate",
     },
-    Impossible { kinds: &[DropCache], fates: &[], phase: Some(Phase::FirstStart), reason: DROPPED },
-    Impossible { kinds: &[DropCache], fates: &[], phase: Some(Phase::Roll), reason: DROPPED },
-    Impossible { kinds: &[DropCache], fates: &[], phase: Some(Phase::Shutdown), reason: DROPPED },
-    Impossible { kinds: &[DropCache], fates: &[], phase: Some(Phase::Retention), reason: DROPPED },
-    Impossible { kinds: &[DropCache], fates: &[], phase: Some(Phase::Packing), reason: DROPPED },
-    Impossible {
+    ImpossibleCombinations { kinds: &[DropCache], fates: &[], phase: Some(Phase::FirstStart), reason: DROPPED },
+    ImpossibleCombinations { kinds: &[DropCache], fates: &[], phase: Some(Phase::Roll), reason: DROPPED },
+    ImpossibleCombinations { kinds: &[DropCache], fates: &[], phase: Some(Phase::Shutdown), reason: DROPPED },
+    ImpossibleCombinations { kinds: &[DropCache], fates: &[], phase: Some(Phase::Retention), reason: DROPPED },
+    ImpossibleCombinations { kinds: &[DropCache], fates: &[], phase: Some(Phase::Packing), reason: DROPPED },
+    ImpossibleCombinations {
         kinds: &[DropCache],
         fates: &[NoSpace, TooManyFiles],
         phase: None,
@@ -138,7 +138,7 @@ const IMPOSSIBLE: &[Impossible] = &[
 ];
 
 fn impossible(kind: EffectKind, fate: EffectFate, phase: Phase) -> Option<&'static str> {
-    let applies = |rule: &&Impossible| {
+    let applies = |rule: &&ImpossibleCombinations| {
         rule.kinds.contains(&kind)
             && (rule.fates.is_empty() || rule.fates.contains(&fate))
             && rule.phase.is_none_or(|of| of == phase)
@@ -150,7 +150,7 @@ fn impossible(kind: EffectKind, fate: EffectFate, phase: Phase) -> Option<&'stat
 pub(crate) fn run(args: Args) -> Result<Exit, String> {
     batch::silence_panics();
     if args.reasons {
-        for Impossible { kinds, fates, phase, reason } in IMPOSSIBLE {
+        for ImpossibleCombinations { kinds, fates, phase, reason } in IMPOSSIBLE {
             let kinds: Vec<&str> = kinds.iter().map(|kind| kind.as_str()).collect();
             let fates: Vec<&str> = fates.iter().map(|fate| fate.as_str()).collect();
             let fates = if fates.is_empty() { "any".to_owned() } else { fates.join(", ") };
@@ -165,7 +165,7 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     let mut result = serde_json::json!({ "seeds": args.count });
     let mut exit_of_features = Exit::Clean;
     if !args.effects {
-        let table = Table::count(&batch);
+        let table = MeetingTable::count(&batch);
         exit_of_features = report_features(&table, &args, &mut result);
         if args.json && args.features {
             println!("{result}");
@@ -243,7 +243,7 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
 }
 
 /// Prints the first two tables, or adds them to `json`.
-fn report_features(table: &Table, args: &Args, json: &mut serde_json::Value) -> Exit {
+fn report_features(table: &MeetingTable, args: &Args, json: &mut serde_json::Value) -> Exit {
     let pairs = table.cells();
     let mut unmet: Vec<&String> = pairs.iter().filter(|(_, count)| *count == 0).map(|(pair, _)| pair).collect();
     unmet.retain(|pair| IMPOSSIBLE_PAIRS.iter().all(|(other, _)| other != pair));

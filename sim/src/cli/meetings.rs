@@ -11,7 +11,7 @@ use plimsoll_sim::world::Verdict;
 /// Pairs that can't meet, each with the reason. Today all can.
 pub(super) const IMPOSSIBLE_PAIRS: &[(&str, &str)] = &[];
 
-pub(super) struct Table {
+pub(super) struct MeetingTable {
     /// For each feature: a cell for each feature, and then one for each fault.
     rows: Vec<Vec<u64>>,
     pub(super) obligations: Obligations,
@@ -23,9 +23,9 @@ fn columns() -> impl Iterator<Item = &'static str> {
     Feature::ALL.iter().map(|feature| feature.name()).chain(Hazard::ALL.iter().map(|hazard| hazard.name()))
 }
 
-impl Table {
-    pub(super) fn count(batch: &Batch) -> Table {
-        let mut table = Table {
+impl MeetingTable {
+    pub(super) fn count(batch: &Batch) -> MeetingTable {
+        let mut table = MeetingTable {
             rows: vec![vec![0; columns().count()]; Feature::ALL.len()],
             obligations: Obligations::default(),
             failure: None,

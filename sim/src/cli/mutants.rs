@@ -46,7 +46,7 @@ pub(crate) struct Args {
 }
 
 /// How a mutant was caught.
-struct Row {
+struct MutantResult {
     mutant: Mutant,
     /// For each round the broken promise and the number of seeds. `None`: the mutant survived.
     rounds: Vec<Option<(&'static str, u64)>>,
@@ -66,7 +66,7 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     let started = Instant::now();
     let mut rows = Vec::new();
     for mutant in Mutant::all().filter(|mutant| only.is_none_or(|only| only == *mutant)) {
-        let mut row = Row { mutant, rounds: Vec::new() };
+        let mut row = MutantResult { mutant, rounds: Vec::new() };
         row.hunt_until(if args.once { 1 } else { args.rounds }, args.seeds_max, threads);
         if !args.json {
             println!("{}", row.text());
@@ -109,7 +109,7 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
         }
     }
     if args.json {
-        println!("{}", Value::from_iter(rows.iter().map(Row::json)));
+        println!("{}", Value::from_iter(rows.iter().map(MutantResult::json)));
     } else {
         println!(
             "mutants={} survived={survivors} promisesWithout={unguarded} notEquivalent={not_equivalent} elapsed={:.1}s",
@@ -131,7 +131,7 @@ fn promises() -> impl Iterator<Item = &'static str> {
 }
 
 /// The mutants that the check of this promise was the first to catch in most rounds.
-fn caught_by(rows: &[Row], promise: &str) -> Vec<String> {
+fn caught_by(rows: &[MutantResult], promise: &str) -> Vec<String> {
     let caught = rows.iter().filter(|row| row.promises().first().is_some_and(|(first, _)| *first == promise));
     caught.map(|row| row.mutant.name()).collect()
 }
@@ -158,7 +158,7 @@ fn hunt(mutant: Mutant, round: u64, seeds_max: u64, threads: usize) -> Option<(&
     caught
 }
 
-impl Row {
+impl MutantResult {
     /// Adds rounds until there are this many.
     fn hunt_until(&mut self, rounds: u64, seeds_max: u64, threads: usize) {
         for round in self.rounds.len() as u64..rounds {

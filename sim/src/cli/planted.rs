@@ -120,7 +120,7 @@ mod hunt {
         [parts.concat(), vec![lean("plan, actions", "30", 60)]].concat()
     }
 
-    struct Row {
+    struct PlantedBugResult {
         bug: String,
         expected: &'static str,
         /// The broken promise, the number of seeds and the shortest tape. `None`: the bug survived.
@@ -157,14 +157,14 @@ mod hunt {
             }
             survived += u64::from(caught.is_none());
             long += u64::from(caught.as_ref().is_some_and(|(_, _, tape)| tape.lines.len() > args.decisions_max));
-            let row = Row { bug: name, expected, caught };
+            let row = PlantedBugResult { bug: name, expected, caught };
             if !args.json {
                 println!("{}", row.text());
             }
             rows.push(row);
         }
         if args.json {
-            println!("{}", Value::from_iter(rows.iter().map(Row::json)));
+            println!("{}", Value::from_iter(rows.iter().map(PlantedBugResult::json)));
         } else {
             let elapsed = began.elapsed().as_secs_f64();
             println!("bugs={} survived={survived} longTapes={long} elapsed={elapsed:.1}s", rows.len());
@@ -258,9 +258,9 @@ mod hunt {
         })
     }
 
-    impl Row {
+    impl PlantedBugResult {
         fn text(&self) -> String {
-            let Row { bug, expected, caught } = self;
+            let PlantedBugResult { bug, expected, caught } = self;
             match caught {
                 None => format!("{bug:<26} {expected:<4} SURVIVED"),
                 Some((promise, seeds, tape)) => format!(

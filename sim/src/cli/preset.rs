@@ -10,9 +10,9 @@ use plimsoll_sim::world::Verdict;
 use std::path::PathBuf;
 
 /// Fields of the last line, each with the entry of the census that it adds up.
-pub(super) type Figures = &'static [(&'static str, &'static str)];
+pub(super) type SummaryFields = &'static [(&'static str, &'static str)];
 
-pub(super) const OF_CLIENTS: Figures =
+pub(super) const OF_CLIENTS: SummaryFields =
     &[("replies", "replies"), ("delivered", "delivered"), ("interrupted", "requests interrupted")];
 
 #[derive(clap::Args)]
@@ -54,7 +54,7 @@ struct Totals {
 
 impl Seeds {
     /// `command`: the one that runs this preset.
-    pub(super) fn run(&self, command: &str, preset: Preset, figures: Figures) -> Result<Exit, String> {
+    pub(super) fn run(&self, command: &str, preset: Preset, figures: SummaryFields) -> Result<Exit, String> {
         let batch = self.batch()?;
         let preset = if self.users { preset.with_users() } else { preset };
         let (mut totals, mut sums, mut written) = (Totals::default(), vec![0; figures.len()], Ok(()));

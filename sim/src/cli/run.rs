@@ -70,7 +70,7 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     batch::silence_panics();
     let mutant = parse_mutant(args.mutant.as_deref())?;
     let threads = args.threads.map_or_else(cores, usize::from);
-    let mut sum = Sum::default();
+    let mut sum = RunTotals::default();
     let started = Instant::now();
     if let Some(file) = &args.continue_from {
         loop {
@@ -154,7 +154,7 @@ pub(crate) fn progress(seeds: u64) -> ProgressBar {
     ProgressBar::new(seeds).with_style(style.expect("the template is valid"))
 }
 
-fn run_batch(batch: &Batch, args: &Args, sum: &mut Sum) -> Result<(), String> {
+fn run_batch(batch: &Batch, args: &Args, sum: &mut RunTotals) -> Result<(), String> {
     let bar = progress(batch.count);
     let mut failed = None;
     let one = |seed| batch::explore_seed(seed, preset_of(args.one_disk, batch.mutant), batch.mutant, batch.twice);
@@ -225,7 +225,7 @@ pub(crate) fn write_tape(dir: &Path, seed: u64, tape: &Tape) -> Result<(), Strin
 
 /// The sum of all results.
 #[derive(Default)]
-struct Sum {
+struct RunTotals {
     seeds: u64,
     failures: u64,
     steps: u64,
@@ -236,7 +236,7 @@ struct Sum {
     exit: Exit,
 }
 
-impl Sum {
+impl RunTotals {
     fn add(&mut self, result: &SeedResult) {
         let stats = &result.stats;
         self.seeds += 1;

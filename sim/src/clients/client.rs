@@ -44,7 +44,7 @@ pub(super) struct Stream {
 #[derive(Default)]
 pub(crate) struct Consumer {
     /// By group and log.
-    pub(super) positions: BTreeMap<(Group, usize), Position>,
+    pub(super) positions: BTreeMap<(Group, usize), ReadPosition>,
     /// By log: where its last read without a group has ended.
     pub(super) read_until: BTreeMap<usize, u64>,
     /// By log: the next dead letter.
@@ -53,21 +53,21 @@ pub(crate) struct Consumer {
     pub(super) held: BTreeSet<(usize, Queue, u64)>,
     pub(super) membership: Membership,
     pub(super) earlier_membership: Option<Membership>,
-    pub(super) phase: Phase,
+    pub(super) phase: ClientPhase,
     /// As a member of the group of [`Queue::Shared`].
     pub(super) share_epoch: i64,
     pub(super) share_sessions: BTreeMap<Queue, ShareSession>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Position {
+pub(super) enum ReadPosition {
     At(u64),
     /// It has no commit, or one outside the log.
     Reset,
 }
 
 #[derive(Clone, Default)]
-pub(super) enum Phase {
+pub(super) enum ClientPhase {
     #[default]
     Outside,
     /// With all members, if it is the leader.
@@ -97,8 +97,8 @@ impl Client {
     /// Where it would go on reading for a group.
     pub(crate) fn position(&self, group: Group, log: usize) -> Option<u64> {
         match self.consumer.positions.get(&(group, log))? {
-            Position::At(offset) => Some(*offset),
-            Position::Reset => None,
+            ReadPosition::At(offset) => Some(*offset),
+            ReadPosition::Reset => None,
         }
     }
 
@@ -146,22 +146,22 @@ impl Consumer {
         let position = match (op, outcome) {
             (LogOp::Fetch { .. } | LogOp::Read { reader: Reader::Of(_), .. }, Outcome::Delivered(delivery)) => {
                 let Some(span) = delivery.span() else { return };
-                Position::At(span.end)
+                ReadPosition::At(span.end)
             }
-            (LogOp::Read { reader: Reader::Of(_), .. }, Outcome::Refused(Refusal::OutOfRange)) => Position::Reset,
+            (LogOp::Read { reader: Reader::Of(_), .. }, Outcome::Refused(Refusal::OutOfRange)) => ReadPosition::Reset,
             (LogOp::GetCommitted { .. }, Outcome::Done { value: Some(offset), .. }) => {
                 if self.positions.contains_key(&(group, log)) {
                     return;
                 }
-                u64::try_from(*offset).map_or(Position::Reset, Position::At)
+                u64::try_from(*offset).map_or(ReadPosition::Reset, ReadPosition::At)
             }
             (LogOp::ReadLetters { .. }, Outcome::Delivered(delivery)) => {
                 return self.letters_read.extend(delivery.span().map(|span| (log, span.end)));
             }
             (LogOp::GetStart, Outcome::Done { value: Some(start), .. }) => {
                 for ((_, of), position) in &mut self.positions {
-                    if *of == log && *position == Position::Reset {
-                        *position = Position::At(*start as u64);
+                    if *of == log && *position == ReadPosition::Reset {
+                        *position = ReadPosition::At(*start as u64);
                     }
                 }
                 return;
@@ -182,15 +182,15 @@ impl Consumer {
                 }
                 self.membership = membership.clone();
                 self.positions.retain(|(group, _), _| *group != Group::Members);
-                Phase::Joined(members.clone())
+                ClientPhase::Joined(members.clone())
             }
-            (_, Outcome::Assigned(logs)) => Phase::Assigned(logs.clone()),
+            (_, Outcome::Assigned(logs)) => ClientPhase::Assigned(logs.clone()),
             (_, Outcome::Refused(Refusal::JoinAs(id))) => {
                 self.membership = Membership { id: id.clone(), ..Membership::default() };
-                Phase::Outside
+                ClientPhase::Outside
             }
             (MemberOp::Heartbeat, Outcome::Done { .. }) => return,
-            _ => Phase::Outside,
+            _ => ClientPhase::Outside,
         };
     }
 }

@@ -2,11 +2,11 @@
 
 use crate::feature::Feature;
 use crate::history::call::{LogOp, Operation, Outcome, QueueOp, Refusal, TopicOp};
-use crate::history::{History, Sent};
+use crate::history::{History, OpenRequest};
 use plimsoll_core::engine::api::Level;
 
 /// An outcome for each operation. The error says why a client could not use the reply.
-pub(crate) type Decoded = Result<Vec<Outcome>, String>;
+pub(crate) type DecodedReply = Result<Vec<Outcome>, String>;
 
 pub(crate) trait Codec: Sync {
     fn protocol(&self) -> Feature;
@@ -20,14 +20,14 @@ pub(crate) trait Codec: Sync {
     fn greeting(&self, user: Option<&str>) -> Vec<u8>;
 
     /// Panics if the protocol has no such request.
-    fn encode(&self, sent: &Sent, history: &History) -> Vec<u8>;
+    fn encode(&self, sent: &OpenRequest, history: &History) -> Vec<u8>;
 
     /// Takes the reply off the front, if all of it is there.
-    fn decode(&self, sent: &Sent, history: &History, received: &mut Vec<u8>) -> Option<Decoded>;
+    fn decode(&self, sent: &OpenRequest, history: &History, received: &mut Vec<u8>) -> Option<DecodedReply>;
 }
 
 /// In a pair, an administrative change that is answered as done is replicated, though its reply names no level (P19).
-pub(super) fn with_implied_level(sent: &Sent, history: &History, mut outcomes: Vec<Outcome>) -> Vec<Outcome> {
+pub(super) fn with_implied_level(sent: &OpenRequest, history: &History, mut outcomes: Vec<Outcome>) -> Vec<Outcome> {
     for (operation, outcome) in sent.call.operations.iter().zip(&mut outcomes) {
         if let Outcome::Done { level, .. } = outcome
             && history.is_in_pair
@@ -64,7 +64,7 @@ pub(crate) fn is_change(operation: &Operation) -> bool {
 }
 
 /// The outcomes of a request that is answered with one of the broker's own error codes.
-pub(super) fn refused(sent: &Sent, code: &str) -> Option<Vec<Outcome>> {
+pub(super) fn refused(sent: &OpenRequest, code: &str) -> Option<Vec<Outcome>> {
     let refusal = match code {
         "HALTED" => return Some(vec![Outcome::Unknown(Refusal::Ending); sent.call.operations.len()]),
         "NOT_REPLICATED" => return Some(vec![Outcome::Unknown(Refusal::TooFewCopies); sent.call.operations.len()]),

@@ -1,7 +1,7 @@
 //! The actions of readers, consumers and workers.
 
 use super::actions::Actor;
-use super::client::{Phase, Position};
+use super::client::{ClientPhase, ReadPosition};
 use super::fetch_session::FetchSession;
 use crate::feature::Feature;
 use crate::history::call::{Call, Group, LATE_COMMIT, LogOp, MemberOp, Membership, Operation, Queue, QueueOp, Reader};
@@ -69,7 +69,7 @@ impl Actor<'_> {
                 "too far" => LogOp::Commit { group, next: LATE_COMMIT, member: None },
                 "seek" => LogOp::Seek { to: self.offset(log) },
                 "delete" => LogOp::DeleteGroup,
-                "next" if let Some(Position::At(next)) = self.client.consumer.positions.remove(&(group, log)) => {
+                "next" if let Some(ReadPosition::At(next)) = self.client.consumer.positions.remove(&(group, log)) => {
                     let commit = LogOp::Commit { group, next, member: None };
                     return Some(Call { level: self.safe_level(), ..Call::on_log(log, commit) });
                 }
@@ -116,7 +116,7 @@ impl Actor<'_> {
     /// A Kafka consumer finds its positions, and then reads and commits.
     pub(super) fn consume(&mut self, group: Group, logs: &[usize], member: Option<Membership>) -> Option<Call> {
         let positions = &self.client.consumer.positions;
-        for (state, op) in [(None, LogOp::GetCommitted { group }), (Some(&Position::Reset), LogOp::GetStart)] {
+        for (state, op) in [(None, LogOp::GetCommitted { group }), (Some(&ReadPosition::Reset), LogOp::GetStart)] {
             let unknown = logs.iter().filter(|log| positions.get(&(group, **log)) == state);
             let asks: Vec<Operation> = unknown.map(|log| Operation::Log(*log, op.clone())).collect();
             if !asks.is_empty() {
@@ -143,12 +143,12 @@ impl Actor<'_> {
         let member = self.client.consumer.membership.clone();
         let steps = [("next", 40), ("heartbeat", 16), ("old generation", 8), ("rejoin", 4), ("leave", 1)];
         let op = match (self.client.consumer.phase.clone(), self.dice.weighted("step", &steps)) {
-            (Phase::Outside, _) | (_, "rejoin") => {
+            (ClientPhase::Outside, _) | (_, "rejoin") => {
                 MemberOp::Join { metadata: self.dice.pick("metadata", &[0, 0, 0, 1]) }
             }
             (_, "leave") => MemberOp::Leave,
-            (Phase::Joined(members), _) => MemberOp::Sync { plan: self.assign(&member, members) },
-            (Phase::Assigned(mut logs), step) => {
+            (ClientPhase::Joined(members), _) => MemberOp::Sync { plan: self.assign(&member, members) },
+            (ClientPhase::Assigned(mut logs), step) => {
                 logs.retain(|log| self.history.is_live(*log));
                 if step == "heartbeat" || logs.is_empty() {
                     return Some(Operation::Member(member, MemberOp::Heartbeat).into());
@@ -157,7 +157,7 @@ impl Actor<'_> {
                 return self.consume(Group::Members, &logs, earlier.or(Some(member)));
             }
         };
-        self.client.consumer.phase = Phase::Outside;
+        self.client.consumer.phase = ClientPhase::Outside;
         Some(Operation::Member(member, op).into())
     }
 

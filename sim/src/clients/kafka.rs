@@ -1,21 +1,21 @@
 //! Kafka's requests, in every version that can say the same.
 
-use super::codec::{Codec, Decoded};
+use super::codec::{Codec, DecodedReply};
 use super::kafka_groups;
 use super::kafka_outcomes::{content_of, failure};
 use crate::feature::Feature;
 use crate::history::call::{
     Delivery, Generation, Group, LogOp, MemberOp, Membership, Operation, Outcome, QueueOp, Reader, Refusal, SESSION_MS,
-    ShareOp, Step, TopicOp, TransactionOp,
+    ShareOp, TopicOp, TransactionOp, TransactionStep,
 };
 use crate::history::log::RecordRule;
-use crate::history::{History, PublishId, Sent};
+use crate::history::{History, OpenRequest, PublishId};
 use crate::kafka::codes::*;
 use crate::kafka::compression::{NONE, ZSTD};
 use crate::kafka::records::{self, Record};
 use crate::kafka::transactions::Producer;
 use crate::kafka::wire::{self, Parts};
-use crate::stored::image::Content;
+use crate::stored::image::MessageContent;
 use plimsoll_core::engine::api::Level;
 use serde_json::{Value, json};
 
@@ -39,19 +39,19 @@ impl Codec for Kafka {
         [handshake, wire::request(wire::api("SaslAuthenticate"), 1, 0, &secret)].concat()
     }
 
-    fn encode(&self, sent: &Sent, history: &History) -> Vec<u8> {
+    fn encode(&self, sent: &OpenRequest, history: &History) -> Vec<u8> {
         let (name, body) = request(sent, history);
         wire::request(wire::api(name), version(name, sent, history), sent.moment as u16, &body)
     }
 
-    fn decode(&self, sent: &Sent, history: &History, received: &mut Vec<u8>) -> Option<Decoded> {
+    fn decode(&self, sent: &OpenRequest, history: &History, received: &mut Vec<u8>) -> Option<DecodedReply> {
         let (number, reply) = wire::take(received)?;
         let outcomes = outcomes(sent, history, &reply).filter(|_| number == sent.moment as u16 && !reply.is_null());
         Some(outcomes.map(|it| super::codec::with_implied_level(sent, history, it)).ok_or_else(|| reply.to_string()))
     }
 }
 
-fn version(name: &str, sent: &Sent, history: &History) -> i16 {
+fn version(name: &str, sent: &OpenRequest, history: &History) -> i16 {
     let has_zstd = |op: &LogOp| matches!(op, LogOp::Publish { batch, .. } if history.batches[*batch].codec == ZSTD);
     let first = &sent.call.operations[0];
     let versions = match (name, sent.on_logs().next()) {
@@ -81,7 +81,7 @@ fn version(name: &str, sent: &Sent, history: &History) -> i16 {
     versions.start() + (sent.moment % versions.len() as u64) as i16
 }
 
-fn request(sent: &Sent, history: &History) -> (&'static str, Value) {
+fn request(sent: &OpenRequest, history: &History) -> (&'static str, Value) {
     if let Some(share) = &sent.call.share {
         return kafka_groups::in_session(sent, share, history);
     }
@@ -187,7 +187,7 @@ pub(crate) fn records_of(batch: usize, history: &History) -> Vec<u8> {
     let batch = &history.batches[batch];
     let mut all = Vec::new();
     for number in batch.messages.clone() {
-        let Content { key, value, headers } = history.messages[number].content.clone();
+        let MessageContent { key, value, headers } = history.messages[number].content.clone();
         all.push(Record {
             time: number as i64,
             key: key.map(Vec::from),
@@ -212,13 +212,13 @@ pub(crate) fn producer_of(history: &History, number: usize) -> Producer {
     Producer::new(history.kafka.producer_of(number).name, grant.id, grant.epoch)
 }
 
-fn of_transaction(number: usize, step: &Step, history: &History) -> (&'static str, Value) {
+fn of_transaction(number: usize, step: &TransactionStep, history: &History) -> (&'static str, Value) {
     let producer = producer_of(history, number);
     let partition = |log: usize| (history.topic_of(log).name.as_str(), history.logs[log].index as u32);
     match step {
-        Step::AddLog(log) => ("AddPartitionsToTxn", producer.add_partitions(&[partition(*log)])),
-        Step::AddGroup(group) => ("AddOffsetsToTxn", producer.add_offsets(group.name())),
-        Step::Stage(offset, member) => {
+        TransactionStep::AddLog(log) => ("AddPartitionsToTxn", producer.add_partitions(&[partition(*log)])),
+        TransactionStep::AddGroup(group) => ("AddOffsetsToTxn", producer.add_offsets(group.name())),
+        TransactionStep::Stage(offset, member) => {
             let mut body = producer.commit_offset(offset.group.name(), partition(offset.log), offset.next as i64);
             if let Some(member) = member {
                 body["generation"] = member.generation.number.into();
@@ -226,7 +226,7 @@ fn of_transaction(number: usize, step: &Step, history: &History) -> (&'static st
             }
             ("TxnOffsetCommit", body)
         }
-        Step::Commit | Step::Abort => ("EndTxn", producer.end(*step == Step::Commit)),
+        TransactionStep::Commit | TransactionStep::Abort => ("EndTxn", producer.end(*step == TransactionStep::Commit)),
     }
 }
 
@@ -271,7 +271,7 @@ fn assignment(logs: &[usize], history: &History) -> Value {
     wire::from_bytes(&bytes)
 }
 
-fn outcomes(sent: &Sent, history: &History, reply: &Value) -> Option<Vec<Outcome>> {
+fn outcomes(sent: &OpenRequest, history: &History, reply: &Value) -> Option<Vec<Outcome>> {
     let operations = &sent.call.operations;
     let wholes = [reply]
         .into_iter()
@@ -316,7 +316,7 @@ fn outcomes(sent: &Sent, history: &History, reply: &Value) -> Option<Vec<Outcome
     Some(vec![outcome])
 }
 
-fn outcomes_of_fetch(sent: &Sent, history: &History, reply: &Value) -> Option<Vec<Outcome>> {
+fn outcomes_of_fetch(sent: &OpenRequest, history: &History, reply: &Value) -> Option<Vec<Outcome>> {
     let knows_zstd = version("Fetch", sent, history) >= ZSTD_FETCH_VERSION;
     let (mut outcomes, mut parts_wanted) = (Vec::new(), 0);
     for (log, op) in sent.on_logs() {
@@ -341,7 +341,7 @@ fn part_for<'a>(log: usize, history: &History, reply: &'a Value) -> Option<&'a V
     topics.flat_map(|topic| topic.list("partitions")).find(|part| part.int("index") == history.logs[log].index as i64)
 }
 
-fn on_log(sent: &Sent, op: &LogOp, part: &Value, reply: &Value) -> Option<Outcome> {
+fn on_log(sent: &OpenRequest, op: &LogOp, part: &Value, reply: &Value) -> Option<Outcome> {
     if let LogOp::Queue(..) = op {
         return kafka_groups::changed(sent, part.int("error"), reply);
     }

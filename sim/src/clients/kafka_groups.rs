@@ -6,7 +6,7 @@ use crate::history::call::{
     SESSION_MS, ShareOp, ShareRequest,
 };
 use crate::history::members::JOINS;
-use crate::history::{History, Sent};
+use crate::history::{History, OpenRequest};
 use crate::kafka::codes::KAFKA_STORAGE_ERROR;
 use crate::kafka::records;
 use crate::kafka::wire::{self, Parts};
@@ -64,7 +64,7 @@ pub(super) fn heard(reply: &Value) -> Option<Outcome> {
     Some(Outcome::Heard { epoch: reply.int("epoch"), assignment })
 }
 
-pub(super) fn in_session(sent: &Sent, share: &ShareRequest, history: &History) -> (&'static str, Value) {
+pub(super) fn in_session(sent: &OpenRequest, share: &ShareRequest, history: &History) -> (&'static str, Value) {
     let mut named: BTreeMap<PartitionId, Vec<Value>> = BTreeMap::new();
     for (log, op) in sent.on_logs().filter(|(log, op)| !op.consumes() || !share.unchanged.contains(log)) {
         let batches = named.entry(history.id_of(log)).or_default();
@@ -92,11 +92,11 @@ pub(super) fn in_session(sent: &Sent, share: &ShareRequest, history: &History) -
     (if max.is_some() { "ShareFetch" } else { "ShareAcknowledge" }, body)
 }
 
-pub(super) fn renews(sent: &Sent) -> bool {
+pub(super) fn renews(sent: &OpenRequest) -> bool {
     sent.on_logs().any(|(_, op)| matches!(op, LogOp::Queue(_, QueueOp::Renew { .. })))
 }
 
-pub(super) fn outcomes_in_session(sent: &Sent, history: &History, reply: &Value) -> Option<Vec<Outcome>> {
+pub(super) fn outcomes_in_session(sent: &OpenRequest, history: &History, reply: &Value) -> Option<Vec<Outcome>> {
     let mut parts = BTreeMap::new();
     for topic in reply.list("topics") {
         for part in topic.list("partitions") {
@@ -122,7 +122,7 @@ pub(super) fn outcomes_in_session(sent: &Sent, history: &History, reply: &Value)
 }
 
 /// The outcome of an acknowledgement or a reset.
-pub(super) fn changed(sent: &Sent, error: i64, reply: &Value) -> Option<Outcome> {
+pub(super) fn changed(sent: &OpenRequest, error: i64, reply: &Value) -> Option<Outcome> {
     use Refusal::{AnyOf, DiskFull, NoTopic, OverMemory, TooFewCopies};
     match error {
         0 => Some(Outcome::Done { level: sent.call.level, value: None }),
@@ -163,7 +163,7 @@ fn acknowledgement(op: &LogOp) -> Option<(u64, i8)> {
 }
 
 /// `None`: it only acknowledges.
-fn records_max(sent: &Sent) -> Option<u64> {
+fn records_max(sent: &OpenRequest) -> Option<u64> {
     sent.on_logs().find_map(|(_, op)| match op {
         LogOp::Queue(_, QueueOp::Reserve { max, .. }) => Some(*max),
         _ => None,

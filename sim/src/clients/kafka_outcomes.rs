@@ -4,14 +4,14 @@ use crate::history::call::{Outcome, Refusal};
 use crate::kafka::codes::*;
 use crate::kafka::records::Record;
 use crate::kafka::wire::Parts;
-use crate::stored::image::{Content, text};
+use crate::stored::image::{MessageContent, text};
 use serde_json::Value;
 
-pub(super) fn content_of(Record { key, value, headers, .. }: Record) -> Option<Content> {
+pub(super) fn content_of(Record { key, value, headers, .. }: Record) -> Option<MessageContent> {
     let headers = headers.into_iter().map(|(name, value)| (text(&name), text(&value.unwrap_or_default())));
     // Only tombstones have no bytes, and they must stay null.
     let value = value.map_or(Some(String::new()), |value| (!value.is_empty()).then(|| text(&value)))?;
-    Some(Content { key: key.as_deref().map(text), value, headers: headers.collect() })
+    Some(MessageContent { key: key.as_deref().map(text), value, headers: headers.collect() })
 }
 
 pub(super) fn failure(error: i64, reply: &Value) -> Option<Outcome> {

@@ -1,6 +1,6 @@
 //! The line protocol, by docs/protocol.md.
 
-use super::codec::{self, Codec, Decoded};
+use super::codec::{self, Codec, DecodedReply};
 use crate::check::job_states::STATES;
 use crate::feature::Feature;
 use crate::history::call::{
@@ -8,8 +8,8 @@ use crate::history::call::{
 };
 use crate::history::log::{CAPACITY_BYTES, RETAIN_BYTES, RETAIN_MS, Retention, TopicPlan};
 use crate::history::register::Cell;
-use crate::history::{History, PublishId, Sent};
-use crate::stored::image::{Content, text};
+use crate::history::{History, OpenRequest, PublishId};
+use crate::stored::image::{MessageContent, text};
 use percent_encoding::percent_decode_str;
 use plimsoll_core::engine::api::Level;
 use plimsoll_core::engine::format::names::escape;
@@ -33,7 +33,7 @@ impl Codec for Line {
         format!("{sign_in}ENABLE transactions\n{partitions}").into()
     }
 
-    fn encode(&self, sent: &Sent, history: &History) -> Vec<u8> {
+    fn encode(&self, sent: &OpenRequest, history: &History) -> Vec<u8> {
         let call = &sent.call;
         let operations = if call.is_for_topic { &call.operations[..1] } else { &call.operations[..] };
         let mut bytes = Vec::new();
@@ -65,7 +65,7 @@ impl Codec for Line {
         [format!("TX {} {}\n", call.level.as_str(), bytes.len()).as_bytes(), &bytes, b"\n"].concat()
     }
 
-    fn decode(&self, sent: &Sent, history: &History, received: &mut Vec<u8>) -> Option<Decoded> {
+    fn decode(&self, sent: &OpenRequest, history: &History, received: &mut Vec<u8>) -> Option<DecodedReply> {
         // No value has a line break, or begins as the end of a list does.
         let is_list = ["MSGX ", "GAP ", "FROM ", "JOB "].iter().any(|word| received.starts_with(word.as_bytes()));
         let mut length = 0;
@@ -117,7 +117,7 @@ fn publish(topic: &str, number: usize, level: Level, history: &History) -> Vec<u
     [format!("PUBB @{topic} {level} {} {}{id} META\n", messages.len(), body.len()).into(), body].concat()
 }
 
-fn attributes(content: &Content) -> String {
+fn attributes(content: &MessageContent) -> String {
     let mut words = content.key.as_ref().map(|key| format!(" key={key}")).unwrap_or_default();
     for (name, value) in &content.headers {
         match name.strip_prefix("plimsoll-") {
@@ -207,7 +207,7 @@ fn on_topic(topic: &str, plan: TopicPlan, op: TopicOp) -> String {
     }
 }
 
-fn outcomes(sent: &Sent, reply: &str) -> Option<Vec<Outcome>> {
+fn outcomes(sent: &OpenRequest, reply: &str) -> Option<Vec<Outcome>> {
     let words: Vec<&str> = reply.lines().next()?.split(' ').collect();
     let level = words.iter().find_map(|word| Level::parse(word.as_bytes())).unwrap_or(Level::Durable);
     let numbered = |word: &&str| Some(Outcome::Done { level, value: Some(word.parse().ok()?) });
@@ -271,7 +271,7 @@ fn delivery(reply: &str) -> Option<Delivery> {
             ["FROM", ..] => {}
             ["GAP", first, next] => delivery.gaps.push(first.parse().ok()?..next.parse().ok()?),
             ["MSGX", offset, _, ref fields @ ..] => {
-                let mut content = Content { value: lines.next()?.into(), ..Content::default() };
+                let mut content = MessageContent { value: lines.next()?.into(), ..MessageContent::default() };
                 for field in fields {
                     let (name, value) = field.split_once('=')?;
                     let value = percent_decode_str(value).decode_utf8().ok()?.into_owned();

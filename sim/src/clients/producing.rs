@@ -8,7 +8,7 @@ use crate::history::call::{Call, Group, LogOp, Operation, QueueOp};
 use crate::history::log::{PARTITIONS_MAX, Retention};
 use crate::history::{NUMBER_HEADER, PublishId};
 use crate::kafka::compression::{GZIP, LZ4, NONE, SNAPPY, ZSTD};
-use crate::stored::image::Content;
+use crate::stored::image::MessageContent;
 use plimsoll_core::engine::api::Level;
 
 /// Keys, each with the hash that Kafka's Java client gives it.
@@ -164,12 +164,12 @@ impl Actor<'_> {
     }
 
     /// The content of a message, and when it is due.
-    fn message(&mut self, log: usize, number: usize) -> (Content, Option<i64>) {
+    fn message(&mut self, log: usize, number: usize) -> (MessageContent, Option<i64>) {
         let plan = self.history.plan_of(log);
         // The values of the rare keys lie far behind their tombstones.
         let key =
             self.dice.weighted("key", &[("none", 4), (KEYS[0].0, 6), (KEYS[1].0, 4), (KEYS[2].0, 2), ("rare", 1)]);
-        let mut content = Content { key: (key != "none").then(|| key.into()), ..Content::default() };
+        let mut content = MessageContent { key: (key != "none").then(|| key.into()), ..MessageContent::default() };
         let may_delete = content.key.is_some() && !self.speaks(Feature::Redis);
         if may_delete && self.dice.percent("tombstone", if plan.compacts { 25 } else { 2 }) {
             content.headers.push((NUMBER_HEADER.into(), number.to_string()));

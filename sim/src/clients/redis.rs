@@ -1,12 +1,12 @@
 //! The commands of Redis for streams. Whether a reply is that of Redis is not checked here: a real Redis does that
 //! in `tests/tests/like_redis.rs`.
 
-use super::codec::{self, Codec, Decoded};
+use super::codec::{self, Codec, DecodedReply};
 use super::resp::{self, Reply};
 use crate::feature::Feature;
 use crate::history::call::{Delivery, LogOp, Operation, Outcome, QueueOp, Refusal, TopicOp};
-use crate::history::{History, Sent};
-use crate::stored::image::Content;
+use crate::history::{History, OpenRequest};
+use crate::stored::image::MessageContent;
 
 pub(super) struct Redis;
 
@@ -19,7 +19,7 @@ impl Codec for Redis {
         user.map(|user| array(&["AUTH", user, "secret"])).unwrap_or_default().into()
     }
 
-    fn encode(&self, sent: &Sent, history: &History) -> Vec<u8> {
+    fn encode(&self, sent: &OpenRequest, history: &History) -> Vec<u8> {
         let commands: String = sent.call.operations.iter().map(|operation| command(operation, sent, history)).collect();
         match sent.call.is_transaction {
             true => [array(&["MULTI"]), commands, array(&["EXEC"])].concat().into(),
@@ -27,7 +27,7 @@ impl Codec for Redis {
         }
     }
 
-    fn decode(&self, sent: &Sent, history: &History, received: &mut Vec<u8>) -> Option<Decoded> {
+    fn decode(&self, sent: &OpenRequest, history: &History, received: &mut Vec<u8>) -> Option<DecodedReply> {
         let count = if sent.call.is_transaction { sent.call.operations.len() + 2 } else { 1 };
         let replies = resp::take(received, count)?;
         let outcomes = outcomes(sent, &replies).map(|it| codec::with_implied_level(sent, history, it));
@@ -40,7 +40,7 @@ fn array(strings: &[&str]) -> String {
     format!("*{}\r\n{body}", strings.len())
 }
 
-fn command(operation: &Operation, sent: &Sent, history: &History) -> String {
+fn command(operation: &Operation, sent: &OpenRequest, history: &History) -> String {
     let (log, op) = match operation {
         Operation::Log(log, op) => (*log, op),
         Operation::Topic(topic, TopicOp::Delete) => return array(&["DEL", &history.topics[*topic].name]),
@@ -96,7 +96,7 @@ fn command(operation: &Operation, sent: &Sent, history: &History) -> String {
     }
 }
 
-fn outcomes(sent: &Sent, replies: &[Reply]) -> Option<Vec<Outcome>> {
+fn outcomes(sent: &OpenRequest, replies: &[Reply]) -> Option<Vec<Outcome>> {
     if let Some(error @ Reply::Line(line)) = replies.iter().find(|reply| reply.is("-")) {
         if error.is("-BUSYGROUP ") {
             return Some(vec![Outcome::DONE]);
@@ -118,7 +118,7 @@ fn outcomes(sent: &Sent, replies: &[Reply]) -> Option<Vec<Outcome>> {
     sent.call.operations.iter().zip(results).map(|(operation, reply)| outcome(operation, sent, reply)).collect()
 }
 
-fn outcome(operation: &Operation, sent: &Sent, reply: &Reply) -> Option<Outcome> {
+fn outcome(operation: &Operation, sent: &OpenRequest, reply: &Reply) -> Option<Outcome> {
     let Operation::Log(_, op) = operation else {
         return Some(if reply.is(":1") { Outcome::DONE } else { Outcome::Refused(Refusal::NoTopic) });
     };
@@ -138,11 +138,11 @@ fn outcome(operation: &Operation, sent: &Sent, reply: &Reply) -> Option<Outcome>
     })
 }
 
-fn entries(list: &Reply) -> Option<Vec<(u64, Content)>> {
+fn entries(list: &Reply) -> Option<Vec<(u64, MessageContent)>> {
     let mut messages = Vec::new();
     for entry in list.items() {
         let [id, fields] = entry.items() else { return None };
-        let mut content = Content::default();
+        let mut content = MessageContent::default();
         for field in fields.items().chunks(2) {
             let [Reply::Bulk(name), Reply::Bulk(value)] = field else { return None };
             match name.as_str() {

@@ -1,10 +1,10 @@
 //! The actions of Kafka's transactional producers, and of the operator who aborts their transactions.
 
 use super::actions::Actor;
-use super::client::Phase;
+use super::client::ClientPhase;
 use super::transactor::Transactor;
 use crate::feature::Feature;
-use crate::history::call::{Call, Group, LogOp, Operation, Reader, StagedOffset, Step, TransactionOp};
+use crate::history::call::{Call, Group, LogOp, Operation, Reader, StagedOffset, TransactionOp, TransactionStep};
 
 /// A client's transactional id is its name, unless it takes another one's.
 const NAMES: [&str; 3] = ["kafka-1", "kafka-2", "kafka-3"];
@@ -58,8 +58,8 @@ impl Actor<'_> {
         match self.dice.weighted("step", &steps) {
             "produce" => self.plan_batch(producer)?,
             "offset" => self.plan_offset(producer)?,
-            "commit" => self.plan(open?, Step::Commit),
-            _ => self.plan(open?, Step::Abort),
+            "commit" => self.plan(open?, TransactionStep::Commit),
+            _ => self.plan(open?, TransactionStep::Abort),
         }
         Some(())
     }
@@ -68,7 +68,7 @@ impl Actor<'_> {
         let log = self.log()?;
         let transaction = self.open_transaction(producer);
         if !self.history.logs_of_transaction(transaction).contains(&log) {
-            self.plan(transaction, Step::AddLog(log));
+            self.plan(transaction, TransactionStep::AddLog(log));
         }
         let batch = match self.take_sequence_back(producer, transaction, log) {
             Some(batch) => batch,
@@ -104,14 +104,14 @@ impl Actor<'_> {
         if self.history.kafka.all[transaction].offset.is_some() {
             return None;
         }
-        let is_member = matches!(&self.client.consumer.phase, Phase::Assigned(logs) if logs.contains(&log));
+        let is_member = matches!(&self.client.consumer.phase, ClientPhase::Assigned(logs) if logs.contains(&log));
         let member = is_member.then(|| self.client.consumer.membership.clone());
         let owns = self.client.member.owned.contains(&self.history.id_of(log));
         let member = owns.then(|| self.client.member.membership.clone()).or(member);
         let group = if member.is_some() { Group::Members } else { Group::Assigned };
         let next = self.client.position(group, log).unwrap_or_else(|| self.offset(log));
-        self.plan(transaction, Step::AddGroup(group));
-        self.plan(transaction, Step::Stage(StagedOffset { log, group, next }, member));
+        self.plan(transaction, TransactionStep::AddGroup(group));
+        self.plan(transaction, TransactionStep::Stage(StagedOffset { log, group, next }, member));
         Some(())
     }
 
@@ -119,7 +119,7 @@ impl Actor<'_> {
         *self.client.transactor.transaction.get_or_insert_with(|| self.history.begin_transaction(producer))
     }
 
-    fn plan(&mut self, transaction: usize, step: Step) {
+    fn plan(&mut self, transaction: usize, step: TransactionStep) {
         self.client.transactor.planned.push_back(Operation::Transaction(TransactionOp::Step(transaction, step)));
     }
 

@@ -1,7 +1,7 @@
 //! What a transactional producer remembers. Like Kafka's clients it sends one step at a time, and repeats that until it
 //! succeeds, also on a new connection or to a new broker. It learns only from a refusal that it is a zombie.
 
-use crate::history::call::{LogOp, Operation, Outcome, Refusal, Step, TransactionOp};
+use crate::history::call::{LogOp, Operation, Outcome, Refusal, TransactionOp, TransactionStep};
 use crate::history::{History, PublishId};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -35,7 +35,10 @@ impl Transactor {
         match outcome.refusal() {
             None => match self.planned.pop_front() {
                 Some(Operation::Transaction(TransactionOp::Init { producer, .. })) => self.producer = Some(producer),
-                Some(Operation::Transaction(TransactionOp::Step(_, Step::Commit | Step::Abort))) => {
+                Some(Operation::Transaction(TransactionOp::Step(
+                    _,
+                    TransactionStep::Commit | TransactionStep::Abort,
+                ))) => {
                     self.transaction = None;
                 }
                 _ => {}

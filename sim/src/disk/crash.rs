@@ -3,7 +3,7 @@
 
 use super::choices::{Choices, Decision, Enumerator, Recorder, Replay, pick};
 use super::file::{File, LengthOption, Sector, SectorFate, SectorOption};
-use super::names::{Change, Dir, Ino, NameOp, Status};
+use super::names::{Dir, Ino, NameChange, NameDurability, NameOp};
 use super::profile::Names;
 use super::{REMOVED_MAX, ROOT, SimDisk};
 use std::collections::btree_map::Entry;
@@ -54,7 +54,7 @@ pub struct CrashState {
 /// The states are numbered, so that several threads can share them.
 pub struct CrashStates {
     disk: SimDisk,
-    namings: Vec<Naming>,
+    namings: Vec<NameSurvival>,
     /// The ways in which each file may survive, by the file and the change before which its length can't be older.
     fates: BTreeMap<(Ino, u64), Vec<FileFate>>,
     total: u64,
@@ -62,7 +62,7 @@ pub struct CrashStates {
 }
 
 /// One way in which the names survive.
-struct Naming {
+struct NameSurvival {
     picks: Vec<usize>,
     names: SurvivingNames,
     /// The number of its first state.
@@ -148,7 +148,7 @@ impl SimDisk {
                     };
                     product = product.saturating_mul(of_file.len() as u64);
                 }
-                namings.push(Naming { picks: enumerator.picks(), names, first: total });
+                namings.push(NameSurvival { picks: enumerator.picks(), names, first: total });
                 total = total.saturating_add(product);
             }
             if total > bound {
@@ -259,16 +259,16 @@ impl SimDisk {
                 let styles = ["all kept", "each by itself", "all lost"];
                 let asked = format_args!("{} unforced operations on names", journal.len());
                 match pick(choices, styles.len(), asked, &|picked| styles[picked].to_owned()) {
-                    0 => Keep::Until(u64::MAX),
-                    1 => Keep::Each,
-                    _ => Keep::Until(0),
+                    0 => SurvivingOperations::Until(u64::MAX),
+                    1 => SurvivingOperations::Each,
+                    _ => SurvivingOperations::Until(0),
                 }
             }
-            Names::Independent => Keep::Each,
+            Names::Independent => SurvivingOperations::Each,
             Names::Queue | Names::QueueByInode => {
                 let asked = format_args!("the journal of {} operations on names", journal.len());
                 let lost = pick(choices, journal.len() + 1, asked, &|lost| format!("the last {lost} lost"));
-                Keep::Until((journal.len() - lost).checked_sub(1).map_or(0, |last| journal[last]))
+                SurvivingOperations::Until((journal.len() - lost).checked_sub(1).map_or(0, |last| journal[last]))
             }
         };
         let mut walk = NamesWalk { disk: self, choices, keep, names, files: BTreeSet::new(), floors: BTreeMap::new() };
@@ -283,7 +283,7 @@ impl SimDisk {
     /// The numbers of the pending operations on names, in order.
     fn unforced_names(&self) -> Vec<u64> {
         let journals = self.dirty_dirs.iter().flat_map(|ino| self.dirs[ino].journal());
-        let pending = journals.filter(|op| op.status == Status::Pending);
+        let pending = journals.filter(|op| op.status == NameDurability::Pending);
         let mut numbers: Vec<u64> = pending.map(|op| op.seq).collect();
         numbers.sort_unstable();
         numbers
@@ -349,7 +349,7 @@ impl SimDisk {
 }
 
 /// Which pending operations on names survive.
-enum Keep {
+enum SurvivingOperations {
     Each,
     Until(u64),
 }
@@ -396,7 +396,7 @@ impl SurvivingNames {
 struct NamesWalk<'a, 'c> {
     disk: &'a SimDisk,
     choices: &'c mut dyn Choices,
-    keep: Keep,
+    keep: SurvivingOperations,
     names: SurvivingNames,
     /// The files that were found. A file with several names is decided once.
     files: BTreeSet<Ino>,
@@ -421,7 +421,9 @@ impl NamesWalk<'_, '_> {
         let keeps_length = self.disk.options.profile.replace_keeps_length;
         let entries = dir.survive(|op| {
             let kept = match self.keep {
-                Keep::Until(last) if op.status == Status::Pending && !(op.seq > last && self.is_logged(op)) => {
+                SurvivingOperations::Until(last)
+                    if op.status == NameDurability::Pending && !(op.seq > last && self.is_logged(op)) =>
+                {
                     op.seq <= last
                 }
                 _ => {
@@ -430,7 +432,7 @@ impl NamesWalk<'_, '_> {
                     pick(self.choices, 2, asked, &|picked| ["kept", "lost"][picked].to_owned()) == 0
                 }
             };
-            if kept && keeps_length && matches!(op.change, Change::Rename { replaces: true, .. }) {
+            if kept && keeps_length && matches!(op.change, NameChange::Rename { replaces: true, .. }) {
                 self.floors.insert(op.change.ino(), op.seq);
             }
             kept
@@ -441,7 +443,8 @@ impl NamesWalk<'_, '_> {
     /// Whether this operation may survive although earlier ones are lost.
     fn is_logged(&self, op: &NameOp) -> bool {
         let names = self.disk.options.profile.names;
-        let of_old = !matches!(op.change, Change::Create { .. }) && self.disk.newly_created(op.change.ino()).is_none();
+        let of_old =
+            !matches!(op.change, NameChange::Create { .. }) && self.disk.newly_created(op.change.ino()).is_none();
         names == Names::QueueByInode && of_old
     }
 }
@@ -526,7 +529,7 @@ impl fmt::Display for LazyPath<'_> {
 
 struct LazyChange<'a> {
     dir: LazyPath<'a>,
-    change: &'a Change,
+    change: &'a NameChange,
 }
 
 impl fmt::Display for LazyChange<'_> {

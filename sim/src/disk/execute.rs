@@ -1,9 +1,9 @@
 //! Which effects may run next, and what each does to the page cache, to the names, and to what is durable.
 
 use super::file::File;
-use super::names::{Change, Dir, Ino, NameOp, Status};
+use super::names::{Dir, Ino, NameChange, NameDurability, NameOp};
 use super::profile::{FailedForce, Names};
-use super::{Fault, Handle, REMOVED_MAX, ROOT, SimDisk, base_name, error, not_open, parent};
+use super::{Fault, OpenFile, REMOVED_MAX, ROOT, SimDisk, base_name, error, not_open, parent};
 use plimsoll_core::engine::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -115,13 +115,13 @@ impl SimDisk {
                 let (dir, name) = self.free_name(path)?;
                 let ino = self.new_ino();
                 self.dirs.insert(ino, Arc::new(Dir::default()));
-                self.rename_in(dir, seq, Change::Create { name, ino });
+                self.rename_in(dir, seq, NameChange::Create { name, ino });
             }
             Effect::Create { file, path } => {
                 let (dir, name) = self.free_name(path)?;
                 let ino = self.new_ino();
                 self.files.insert(ino, Arc::new(File::default()));
-                self.rename_in(dir, seq, Change::Create { name, ino });
+                self.rename_in(dir, seq, NameChange::Create { name, ino });
                 self.open(*file, ino, path);
             }
             Effect::Rename { from, to } => self.rename(seq, from, to)?,
@@ -131,7 +131,7 @@ impl SimDisk {
                     return Err(error(IoErrorKind::Other, "is a directory", from));
                 }
                 let (dir, name) = self.free_name(to)?;
-                self.rename_in(dir, seq, Change::Link { name, ino });
+                self.rename_in(dir, seq, NameChange::Link { name, ino });
             }
             Effect::Remove { path } => {
                 let ino = self.find(path)?;
@@ -272,7 +272,8 @@ impl SimDisk {
     pub(super) fn newly_created(&self, ino: Ino) -> Option<u64> {
         let mut ops = self.dirty_dirs.iter().flat_map(|dir| self.dirs[dir].journal());
         let created = ops.find(|op| {
-            op.status == Status::Pending && matches!(op.change, Change::Create { ino: created, .. } if created == ino)
+            op.status == NameDurability::Pending
+                && matches!(op.change, NameChange::Create { ino: created, .. } if created == ino)
         });
         created.map(|op| op.seq)
     }
@@ -294,7 +295,8 @@ impl SimDisk {
                     Names::QueueByInode => self.commit_names_of(ino, covers),
                     Names::Independent => self.commit_names(|of, _| covers(of)),
                     Names::Queue => {
-                        let pending = self.dirs[&ino].journal().iter().filter(|op| op.status == Status::Pending);
+                        let pending =
+                            self.dirs[&ino].journal().iter().filter(|op| op.status == NameDurability::Pending);
                         let last = pending.map(|op| op.seq).max().max(self.newly_created(ino));
                         self.commit_names(|of, op| covers(of) && last.is_some_and(|last| op.seq <= last));
                     }
@@ -313,7 +315,7 @@ impl SimDisk {
                     .collect();
                 for of in self.dirty_dirs.iter().copied().filter(|of| covers(*of) && !others.contains(of)) {
                     let dir = self.dirs.get_mut(&of).expect("a dirty directory");
-                    Arc::make_mut(dir).mark(Status::Soft, |_| true);
+                    Arc::make_mut(dir).mark(NameDurability::Soft, |_| true);
                 }
                 return Err(error(kind.into(), "injected failure of a directory force of", dir));
             }
@@ -328,15 +330,15 @@ impl SimDisk {
         for of in self.dirty_dirs.clone() {
             let dir = Arc::make_mut(self.dirs.get_mut(&of).expect("a dirty directory"));
             if profile.replace_keeps_length {
-                for op in dir.journal().iter().filter(|op| op.status == Status::Pending && which(of, op)) {
-                    if let Change::Rename { ino, replaces: true, .. } = op.change
+                for op in dir.journal().iter().filter(|op| op.status == NameDurability::Pending && which(of, op)) {
+                    if let NameChange::Rename { ino, replaces: true, .. } = op.change
                         && let Some(file) = self.files.get_mut(&ino)
                     {
                         Arc::make_mut(file).force_length(op.seq);
                     }
                 }
             }
-            dir.mark(Status::Committed, |op| which(of, op));
+            dir.mark(NameDurability::Committed, |op| which(of, op));
         }
         // The name of the root is in the same journal.
         self.root_is_durable |= profile.names != Names::Independent;
@@ -360,18 +362,18 @@ impl SimDisk {
             }
         }
         let (from, to) = (base_name(from).to_owned(), name.to_owned());
-        self.rename_in(dir, seq, Change::Rename { from, to, ino, replaces: target.is_some() });
+        self.rename_in(dir, seq, NameChange::Rename { from, to, ino, replaces: target.is_some() });
         Ok(())
     }
 
     fn unlink(&mut self, seq: u64, path: &str, ino: Ino) -> Result<(), IoError> {
         let (dir, name) = self.parent_of(path)?;
         let name = name.to_owned();
-        self.rename_in(dir, seq, Change::Unlink { name, ino });
+        self.rename_in(dir, seq, NameChange::Unlink { name, ino });
         Ok(())
     }
 
-    fn rename_in(&mut self, dir: Ino, seq: u64, change: Change) {
+    fn rename_in(&mut self, dir: Ino, seq: u64, change: NameChange) {
         Arc::make_mut(self.dirs.get_mut(&dir).expect("a directory")).change(seq, change);
         self.dirty_dirs.insert(dir);
     }
@@ -415,11 +417,11 @@ impl SimDisk {
     }
 
     fn open(&mut self, file: FileId, ino: Ino, path: &str) {
-        let before = self.handles.insert(file, Handle { ino, path: path.into(), failed_writes: BTreeSet::new() });
+        let before = self.handles.insert(file, OpenFile { ino, path: path.into(), failed_writes: BTreeSet::new() });
         assert!(before.is_none(), "the contract: {file:?} is used twice");
     }
 
-    fn handle_mut(&mut self, file: FileId) -> Result<&mut Handle, IoError> {
+    fn handle_mut(&mut self, file: FileId) -> Result<&mut OpenFile, IoError> {
         self.handles.get_mut(&file).ok_or_else(|| not_open(file))
     }
 

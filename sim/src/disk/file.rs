@@ -20,12 +20,12 @@ const BLOCK_BYTES: u64 = 4096;
 
 /// Missing sectors are holes and read as zeros.
 #[derive(Clone, Default)]
-pub(super) struct Content {
+pub(super) struct FileSectors {
     pub(super) sectors: BTreeMap<u64, Sector>,
     pub(super) length: u64,
 }
 
-impl Content {
+impl FileSectors {
     fn read(&self, unit: u64, position: u64, length: u64) -> Vec<u8> {
         let end = self.length.min(position.saturating_add(length));
         let mut bytes = vec![0; end.saturating_sub(position) as usize];
@@ -61,8 +61,8 @@ struct LengthChange {
 
 #[derive(Clone, Default)]
 pub(super) struct File {
-    pub(super) cached: Content,
-    pub(super) durable: Content,
+    pub(super) cached: FileSectors,
+    pub(super) durable: FileSectors,
     versions: BTreeMap<u64, Vec<Version>>,
     lengths: Vec<LengthChange>,
     /// What was there before the durable content. A torn write may bring it back.
@@ -82,7 +82,7 @@ pub(super) struct File {
 
 /// What a force made durable.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Forced {
+pub(super) struct ForcedState {
     pub(super) data: bool,
     /// The last change of metadata among them: a new length, a truncation, or blocks that were not durable before.
     pub(super) metadata: Option<u64>,
@@ -132,7 +132,7 @@ pub(super) struct SectorOption {
 }
 
 /// The page cache shows again what the device has of a sector.
-fn drop_page(cached: &mut Content, durable: &Content, index: u64, versions: &mut Vec<Version>) {
+fn drop_page(cached: &mut FileSectors, durable: &FileSectors, index: u64, versions: &mut Vec<Version>) {
     versions.retain(|version| version.by_cut);
     match versions.last().map_or(durable.sectors.get(&index), |cut| cut.content.as_ref()) {
         Some(sector) => cached.sectors.insert(index, sector.clone()),
@@ -142,7 +142,7 @@ fn drop_page(cached: &mut Content, durable: &Content, index: u64, versions: &mut
 
 impl File {
     /// A file with this content, all of it durable, and no older content.
-    pub(super) fn settled(content: Content) -> File {
+    pub(super) fn settled(content: FileSectors) -> File {
         File { cached: content.clone(), durable: content, ..File::default() }
     }
 
@@ -233,9 +233,9 @@ impl File {
 
     /// Makes durable what was done before `seq`, except sectors that a failed force has marked clean. That is the danger of a
     /// failed force.
-    pub(super) fn force(&mut self, seq: u64) -> Forced {
+    pub(super) fn force(&mut self, seq: u64) -> ForcedState {
         self.hash.take();
-        let mut forced = Forced::default();
+        let mut forced = ForcedState::default();
         let (durable, ancestors) = (&mut self.durable, &mut self.ancestors);
         self.versions.retain(|index, versions| {
             let Some(last) = versions.iter().rposition(|version| version.seq < seq && !version.clean) else {

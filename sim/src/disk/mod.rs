@@ -185,9 +185,9 @@ pub struct SimDisk {
     /// Directories with operations that are not durable.
     dirty_dirs: BTreeSet<Ino>,
     root_is_durable: bool,
-    handles: BTreeMap<FileId, Handle>,
+    handles: BTreeMap<FileId, OpenFile>,
     /// In the order of submission.
-    pending: Vec<Pending>,
+    pending: Vec<QueuedEffect>,
     /// The number of the last submission. A force covers the effects with lower numbers.
     seq: u64,
     ino_next: Ino,
@@ -198,7 +198,7 @@ pub struct SimDisk {
 }
 
 #[derive(Clone)]
-struct Handle {
+struct OpenFile {
     ino: Ino,
     /// The name under which it was opened.
     path: Arc<str>,
@@ -207,7 +207,7 @@ struct Handle {
 }
 
 #[derive(Clone)]
-struct Pending {
+struct QueuedEffect {
     id: EffectId,
     seq: u64,
     effect: Effect,
@@ -249,7 +249,7 @@ impl SimDisk {
     pub(crate) fn enqueue(&mut self, id: EffectId, effect: Effect) {
         assert!(EffectKind::for_effect(&effect).is_some(), "not an effect on the disk: {effect:?}");
         self.seq += 1;
-        self.pending.push(Pending { id, seq: self.seq, effect, released: OnceLock::new() });
+        self.pending.push(QueuedEffect { id, seq: self.seq, effect, released: OnceLock::new() });
     }
 
     /// [`SimDisk::pending`] with the engine's types.
@@ -289,7 +289,7 @@ impl SimDisk {
     /// page cache stays.
     pub fn kill(&mut self, choices: &mut dyn Choices) {
         for at in self.runnable_places() {
-            let Pending { seq, ref effect, .. } = self.pending[at];
+            let QueuedEffect { seq, ref effect, .. } = self.pending[at];
             let (file, position, bytes) = match effect {
                 Effect::Write { file, position, bytes } => (*file, *position, bytes.clone()),
                 Effect::Reserve { file, position, length } => (*file, *position, vec![0; *length as usize].into()),
@@ -367,7 +367,7 @@ impl SimDisk {
 
     /// The current path of an open file. `None`: it has no name.
     pub fn path_of(&self, file: FileId) -> Option<String> {
-        let Handle { ino, path, .. } = self.handles.get(&file)?;
+        let OpenFile { ino, path, .. } = self.handles.get(&file)?;
         // Every effect of a seed asks for this, and few files are renamed while they are open.
         if self.find(path).is_ok_and(|found| found == *ino) {
             return Some(String::from(&**path));
@@ -504,7 +504,7 @@ impl SimDisk {
         Ok(bytes)
     }
 
-    fn handle(&self, file: FileId) -> Result<&Handle, IoError> {
+    fn handle(&self, file: FileId) -> Result<&OpenFile, IoError> {
         self.handles.get(&file).ok_or_else(|| not_open(file))
     }
 

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 pub(super) type Ino = u64;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) enum Change {
+pub(super) enum NameChange {
     /// `Create` or `MakeDir`.
     Create { name: String, ino: Ino },
     /// `Link`: the file has another name already.
@@ -18,29 +18,29 @@ pub(super) enum Change {
     Rename { from: String, to: String, ino: Ino, replaces: bool },
 }
 
-impl Change {
+impl NameChange {
     /// The file or directory whose name changes.
     pub(super) fn ino(&self) -> Ino {
         match self {
-            Change::Create { ino, .. }
-            | Change::Link { ino, .. }
-            | Change::Unlink { ino, .. }
-            | Change::Rename { ino, .. } => *ino,
+            NameChange::Create { ino, .. }
+            | NameChange::Link { ino, .. }
+            | NameChange::Unlink { ino, .. }
+            | NameChange::Rename { ino, .. } => *ino,
         }
     }
 
     /// Whether it gives a name to the file, instead of taking one away.
     pub(super) fn names(&self) -> bool {
-        !matches!(self, Change::Unlink { .. })
+        !matches!(self, NameChange::Unlink { .. })
     }
 
     pub(super) fn describe(&self, dir: &str) -> String {
         let slash = if dir.is_empty() { "" } else { "/" };
         match self {
-            Change::Create { name, .. } => format!("creation of {dir}{slash}{name}"),
-            Change::Link { name, .. } => format!("link {dir}{slash}{name}"),
-            Change::Unlink { name, .. } => format!("removal of {dir}{slash}{name}"),
-            Change::Rename { from, to, .. } => format!("rename of {dir}{slash}{from} to {to}"),
+            NameChange::Create { name, .. } => format!("creation of {dir}{slash}{name}"),
+            NameChange::Link { name, .. } => format!("link {dir}{slash}{name}"),
+            NameChange::Unlink { name, .. } => format!("removal of {dir}{slash}{name}"),
+            NameChange::Rename { from, to, .. } => format!("rename of {dir}{slash}{from} to {to}"),
         }
     }
 
@@ -53,18 +53,21 @@ impl Change {
             }
         };
         match self {
-            Change::Create { .. } | Change::Link { .. } => {}
-            Change::Unlink { name, ino } => unlink(name, ino),
-            Change::Rename { from, ino, .. } => unlink(from, ino),
+            NameChange::Create { .. } | NameChange::Link { .. } => {}
+            NameChange::Unlink { name, ino } => unlink(name, ino),
+            NameChange::Rename { from, ino, .. } => unlink(from, ino),
         }
-        if let Change::Create { name, ino } | Change::Link { name, ino } | Change::Rename { to: name, ino, .. } = self {
+        if let NameChange::Create { name, ino }
+        | NameChange::Link { name, ino }
+        | NameChange::Rename { to: name, ino, .. } = self
+        {
             entries.insert(name.clone(), *ino);
         }
     }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Status {
+pub(super) enum NameDurability {
     /// A power loss may keep or lose it.
     Pending,
     /// Durable, though earlier operations may still be pending.
@@ -76,8 +79,8 @@ pub(super) enum Status {
 #[derive(Clone, Debug)]
 pub(super) struct NameOp {
     pub(super) seq: u64,
-    pub(super) status: Status,
-    pub(super) change: Change,
+    pub(super) status: NameDurability,
+    pub(super) change: NameChange,
 }
 
 #[derive(Clone, Default)]
@@ -103,19 +106,19 @@ impl Dir {
         &self.journal
     }
 
-    pub(super) fn change(&mut self, seq: u64, change: Change) {
+    pub(super) fn change(&mut self, seq: u64, change: NameChange) {
         change.apply(&mut self.cached);
-        self.journal.push(NameOp { seq, status: Status::Pending, change });
+        self.journal.push(NameOp { seq, status: NameDurability::Pending, change });
     }
 
     /// Sets the status of the pending operations that `which` selects.
-    pub(super) fn mark(&mut self, status: Status, which: impl Fn(&NameOp) -> bool) {
+    pub(super) fn mark(&mut self, status: NameDurability, which: impl Fn(&NameOp) -> bool) {
         for op in &mut self.journal {
-            if op.status == Status::Pending && which(op) {
+            if op.status == NameDurability::Pending && which(op) {
                 op.status = status;
             }
         }
-        let settled = self.journal.iter().take_while(|op| op.status == Status::Committed).count();
+        let settled = self.journal.iter().take_while(|op| op.status == NameDurability::Committed).count();
         for op in self.journal.drain(..settled) {
             op.change.apply(&mut self.base);
         }
@@ -125,7 +128,7 @@ impl Dir {
     pub(super) fn survive(&self, mut keep: impl FnMut(&NameOp) -> bool) -> BTreeMap<String, Ino> {
         let mut entries = self.base.clone();
         for op in &self.journal {
-            if op.status == Status::Committed || keep(op) {
+            if op.status == NameDurability::Committed || keep(op) {
                 op.change.apply(&mut entries);
             }
         }

@@ -11,7 +11,7 @@ use crate::disk::{SimDisk, StateHash};
 use crate::excuse::Excuse;
 use crate::history::call::{Call, Moment, Outcome, Refusal};
 use crate::history::log::{RETAIN_MS, Retention};
-use crate::history::{Circumstances, History};
+use crate::history::{History, ProcessConditions};
 use crate::promise::{Broken, Check, broken};
 use plimsoll_core::engine::api::Level;
 use plimsoll_core::engine::config::Config;
@@ -104,7 +104,7 @@ impl Clients {
         for client in 0..=KAFKA {
             requests::disconnected(&mut history, client);
         }
-        history.process = Circumstances { started: history.tick(), ..Circumstances::default() };
+        history.process = ProcessConditions { started: history.tick(), ..ProcessConditions::default() };
         let (transactor, has_page_cache) = (self.transactor.clone(), self.has_page_cache && !power_lost);
         Clients { history, transactor, has_page_cache, ..Clients::default() }
     }

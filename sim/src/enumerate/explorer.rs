@@ -3,7 +3,7 @@
 use super::clients::Clients;
 use super::crash::{BitFlip, Crash, ProcessEnd};
 use super::machine::{Machine, Observer};
-use super::{Depth, Item, Search};
+use super::{DepthResult, Search, WorkItem};
 use crate::check::recovery::Recovered;
 use crate::disk::{Enumerator, SimDisk, StateHash};
 use crate::promise::Broken;
@@ -23,7 +23,7 @@ pub(super) struct Explorer<'s, 'a> {
     before: Option<&'s Crash<'s>>,
     run: usize,
     /// Where the states go. `None`: each is recovered at once.
-    items: Option<&'s mut Vec<Item>>,
+    items: Option<&'s mut Vec<WorkItem>>,
     /// The number of the current moment.
     point: u64,
     /// Moments of this run that were explored.
@@ -32,7 +32,7 @@ pub(super) struct Explorer<'s, 'a> {
 
 impl<'s, 'a> Explorer<'s, 'a> {
     /// Collects the states that the crashes of a workload leave.
-    pub(super) fn of_workload(search: &'s Search<'a>, run: usize, items: &'s mut Vec<Item>) -> Explorer<'s, 'a> {
+    pub(super) fn of_workload(search: &'s Search<'a>, run: usize, items: &'s mut Vec<WorkItem>) -> Explorer<'s, 'a> {
         let (items, seen) = (Some(items), BTreeSet::new());
         Explorer { search, depth: 1, recovery: None, before: None, run, items, point: 0, seen }
     }
@@ -118,7 +118,7 @@ impl<'s, 'a> Explorer<'s, 'a> {
             Some(items) => {
                 let Crash { run, point, subset, end, picks, rot, .. } = *crash;
                 let (at, clients, picks, rot) = (at.clone(), clients.clone(), picks.to_vec(), rot.cloned());
-                items.push(Item { run, point, subset, end, picks, rot, at, left, clients, key });
+                items.push(WorkItem { run, point, subset, end, picks, rot, at, left, clients, key });
             }
             None => self.search.state(&left, clients, expected, self.depth, key, crash),
         }
@@ -144,7 +144,7 @@ impl<'s, 'a> Explorer<'s, 'a> {
         }
     }
 
-    fn counters(&self) -> &'s Depth {
+    fn counters(&self) -> &'s DepthResult {
         &self.search.depths[self.depth - 1]
     }
 }
@@ -200,17 +200,17 @@ fn key_of(disk: &SimDisk, promised: u128) -> u128 {
 }
 
 /// A map with hashes as keys, which several threads fill.
-pub(super) struct Seen<V> {
+pub(super) struct SeenStates<V> {
     shards: Vec<Mutex<BTreeMap<u128, V>>>,
 }
 
-impl<V> Default for Seen<V> {
-    fn default() -> Seen<V> {
-        Seen { shards: (0..64).map(|_| Mutex::default()).collect() }
+impl<V> Default for SeenStates<V> {
+    fn default() -> SeenStates<V> {
+        SeenStates { shards: (0..64).map(|_| Mutex::default()).collect() }
     }
 }
 
-impl<V: Copy> Seen<V> {
+impl<V: Copy> SeenStates<V> {
     /// Adds an entry. Returns whether it is new.
     fn insert(&self, key: u128, value: V) -> bool {
         self.shard(key).lock().expect("no thread panics").insert(key, value).is_none()

@@ -38,7 +38,7 @@ use crate::promise::{Broken, broken};
 use crate::stored::image::LogImage;
 use clients::Clients;
 use crash::{BitFlip, Crash, CrashFinder, ProcessEnd};
-use explorer::{Explorer, Seen};
+use explorer::{Explorer, SeenStates};
 use machine::{FailingEffects, Machine, NoObserver, Observer};
 use plimsoll_core::config::Config as ReleasedConfig;
 use plimsoll_core::effect::IoErrorKind;
@@ -48,7 +48,7 @@ use std::hash::Hash;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
-use workload::{ClientId, Fails, KAFKA, OPERATOR, Step};
+use workload::{ClientId, FailureSelection, KAFKA, OPERATOR, WorkloadStep};
 
 /// Stands in the place of the promise if something panicked.
 pub const PANIC: &str = "PANIC";
@@ -164,7 +164,7 @@ impl Finding {
 }
 
 /// A state of the first depth. Threads share these out.
-struct Item {
+struct WorkItem {
     run: usize,
     point: u64,
     subset: usize,
@@ -184,7 +184,7 @@ struct Search<'a> {
     workload: &'static Workload,
     settings: &'a Settings,
     config: Config,
-    depths: Vec<Depth>,
+    depths: Vec<DepthResult>,
     broken: Mutex<Option<Finding>>,
     too_many: Mutex<Option<String>>,
     stop: AtomicBool,
@@ -192,10 +192,10 @@ struct Search<'a> {
 
 /// What was seen and counted at one depth.
 #[derive(Default)]
-struct Depth {
-    states_seen: Seen<()>,
+struct DepthResult {
+    states_seen: SeenStates<()>,
     /// Moments that were explored, each with its number of states.
-    points_seen: Seen<u64>,
+    points_seen: SeenStates<u64>,
     ops: AtomicU64,
     crash_points: AtomicU64,
     states: AtomicU64,
@@ -204,7 +204,7 @@ struct Depth {
     hash: Mutex<u128>,
 }
 
-impl Depth {
+impl DepthResult {
     fn tally(&self) -> Tally {
         Tally {
             ops: self.ops.load(Relaxed),
@@ -229,7 +229,7 @@ impl<'a> Search<'a> {
             workload,
             settings,
             config,
-            depths: (0..settings.depth.unwrap_or(workload.depth)).map(|_| Depth::default()).collect(),
+            depths: (0..settings.depth.unwrap_or(workload.depth)).map(|_| DepthResult::default()).collect(),
             broken: Mutex::new(None),
             too_many: Mutex::new(None),
             stop: AtomicBool::new(false),
@@ -282,7 +282,7 @@ impl<'a> Search<'a> {
             return Err(format!("workload {}: {sentence}", self.workload.name));
         }
         Ok(Findings {
-            tallies: self.depths.iter().map(Depth::tally).collect(),
+            tallies: self.depths.iter().map(DepthResult::tally).collect(),
             broken: self.broken.lock().expect("no thread panics").take(),
         })
     }
@@ -304,19 +304,20 @@ impl<'a> Search<'a> {
         }
         let before = machine.ops;
         let ways: Vec<Fault> = match workload.fails {
-            Fails::Nothing if run > 0 => return Ok(false),
-            Fails::Nothing => {
+            FailureSelection::Nothing if run > 0 => return Ok(false),
+            FailureSelection::Nothing => {
                 self.steps(workload.steps, &mut machine, &mut clients, observer)?;
                 self.count_ops(0, machine.ops - before);
                 return Ok(true);
             }
-            Fails::Forces => workload.profile.failed_force.iter().map(|way| Fault::Force(*way)).collect(),
-            Fails::Packing => {
+            FailureSelection::Forces => workload.profile.failed_force.iter().map(|way| Fault::Force(*way)).collect(),
+            FailureSelection::Packing => {
                 let half_written = Fault::Partial { kind: IoErrorKind::NoSpace, bytes: 100 };
                 vec![Fault::Error(IoErrorKind::NoSpace), Fault::Error(IoErrorKind::Other), half_written]
             }
         };
-        let aim = if workload.fails == Fails::Forces { FailingEffects::Force } else { FailingEffects::Packing };
+        let aim =
+            if workload.fails == FailureSelection::Forces { FailingEffects::Force } else { FailingEffects::Packing };
         machine.fault = Some((aim, (run / ways.len()) as u64, ways[run % ways.len()]));
         self.steps(workload.steps, &mut machine, &mut clients, &mut AfterFault(observer))?;
         self.count_ops(0, machine.ops - before);
@@ -331,47 +332,47 @@ impl<'a> Search<'a> {
 
     fn steps(
         &self,
-        steps: &[Step],
+        steps: &[WorkloadStep],
         machine: &mut Machine,
         clients: &mut Clients,
         observer: &mut dyn Observer,
     ) -> Result<(), Broken> {
         let mut boots = 0;
         for step in steps {
-            if machine.process.is_over() && !matches!(step, Step::Restart | Step::Reboot) {
+            if machine.process.is_over() && !matches!(step, WorkloadStep::Restart | WorkloadStep::Reboot) {
                 continue;
             }
             match *step {
-                Step::Send(client, requests) => send(client, requests, machine, clients),
-                Step::Prepare(request) => {
+                WorkloadStep::Send(client, requests) => send(client, requests, machine, clients),
+                WorkloadStep::Prepare(request) => {
                     machine.send(OPERATOR, request.as_bytes());
                     machine.run(clients, observer, usize::MAX)?;
                 }
-                Step::Kafka(requests) => {
+                WorkloadStep::Kafka(requests) => {
                     for request in requests.lines() {
                         send(KAFKA, request, machine, clients);
                         machine.run_until_answered(clients, observer)?;
                     }
                 }
-                Step::WithoutRoom(request) => {
+                WorkloadStep::WithoutRoom(request) => {
                     let used_bytes = machine.process.disk.used_bytes();
                     machine.process.disk.set_capacity(Some(used_bytes));
                     clients.history.process.was_full = true;
-                    self.steps(&[Step::Kafka(request)], machine, clients, observer)?;
+                    self.steps(&[WorkloadStep::Kafka(request)], machine, clients, observer)?;
                     machine.process.disk.set_capacity(None);
                 }
-                Step::Effects(n) => machine.run(clients, observer, n)?,
-                Step::Quiet => machine.run(clients, observer, usize::MAX)?,
-                Step::Ms(ms) => machine.advance(ms, clients, observer)?,
-                Step::Stop => {
+                WorkloadStep::Effects(n) => machine.run(clients, observer, n)?,
+                WorkloadStep::Quiet => machine.run(clients, observer, usize::MAX)?,
+                WorkloadStep::Ms(ms) => machine.advance(ms, clients, observer)?,
+                WorkloadStep::Stop => {
                     clients.history.process.is_stopping = true;
                     machine.stop();
                 }
-                Step::Restart | Step::Reboot => {
+                WorkloadStep::Restart | WorkloadStep::Reboot => {
                     boots += 1;
                     let mut disk = machine.process.disk.clone();
                     disk.kill(&mut Replay::new([]));
-                    if let Step::Reboot = step {
+                    if let WorkloadStep::Reboot = step {
                         disk.crash(&mut Replay::new([]));
                     }
                     let (ops, fault) = (machine.ops, machine.fault);
@@ -379,7 +380,7 @@ impl<'a> Search<'a> {
                     (machine.ops, machine.fault) = (ops, fault);
                     *clients = clients.restarted(false);
                 }
-                Step::Has(offsets) => {
+                WorkloadStep::Has(offsets) => {
                     let left = LogImage::read(self.workload.topic, &machine.process.disk).messages;
                     if !left.keys().eq(offsets) {
                         return broken("P12", format!("the offsets {:?} are left instead of {offsets:?}", left.keys()));

@@ -11,11 +11,11 @@ use super::workload::LATER_MS;
 use crate::clients::LONG_TIMEOUT_MS;
 use crate::clients::transactor::Transactor;
 use crate::history::call::{
-    Call, Group, LogOp, Operation, Queue, QueueOp, Reader, StagedOffset, Step, TopicOp, TransactionOp,
+    Call, Group, LogOp, Operation, Queue, QueueOp, Reader, StagedOffset, TopicOp, TransactionOp, TransactionStep,
 };
 use crate::history::{NUMBER_HEADER, PublishId};
 use crate::kafka::compression::LZ4;
-use crate::stored::image::Content;
+use crate::stored::image::MessageContent;
 use plimsoll_core::engine::api::Level;
 use std::str::FromStr;
 
@@ -74,7 +74,8 @@ impl Clients {
         for (at, word) in (self.history.messages.len()..).zip(words) {
             let (key, rest) = word.split_once('/').map_or((None, *word), |(key, rest)| (Some(key.into()), rest));
             let (name, bytes) = rest.split_once('*').map_or((rest, 0), |(name, bytes)| (name, number(bytes)));
-            let mut content = Content { key, value: format!("{:-<bytes$}", format!("{at}.")), headers: Vec::new() };
+            let mut content =
+                MessageContent { key, value: format!("{:-<bytes$}", format!("{at}.")), headers: Vec::new() };
             let due_ms = name.starts_with("later").then_some(self.history.wall_ms + LATER_MS);
             content.headers.extend(due_ms.map(|_| ("plimsoll-delay".into(), LATER_MS.to_string())));
             if name == "null" {
@@ -110,11 +111,11 @@ impl Clients {
                     let batch = self.new_batch(log, &["record"]);
                     self.transactor.add_batch(&mut self.history, transaction, batch)
                 }
-                "add" => of(Step::AddLog(log)),
-                "group" => of(Step::AddGroup(Group::Assigned)),
-                "offset" => of(Step::Stage(StagedOffset { log, group: Group::Assigned, next: 1 }, None)),
-                "commit" => of(Step::Commit),
-                "abort" => of(Step::Abort),
+                "add" => of(TransactionStep::AddLog(log)),
+                "group" => of(TransactionStep::AddGroup(Group::Assigned)),
+                "offset" => of(TransactionStep::Stage(StagedOffset { log, group: Group::Assigned, next: 1 }, None)),
+                "commit" => of(TransactionStep::Commit),
+                "abort" => of(TransactionStep::Abort),
                 _ => panic!("a transaction has no step {step}"),
             }
         };

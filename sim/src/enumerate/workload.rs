@@ -13,7 +13,7 @@ pub(super) type ClientId = usize;
 
 /// One step of a workload.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Step {
+pub(super) enum WorkloadStep {
     /// A client sends requests, one a line, as `script.rs` explains. One that begins with `!` must be refused.
     Send(ClientId, &'static str),
     /// The operator sends a line that the history does not know, and waits for the reply.
@@ -40,7 +40,7 @@ pub(super) enum Step {
 
 /// Which effects fail. Each of them fails once, in every possible way, in a run of its own.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Fails {
+pub(super) enum FailureSelection {
     /// Nothing.
     Nothing,
     /// Forces.
@@ -62,8 +62,8 @@ pub struct Workload {
     pub(super) sector_bytes: u32,
     pub(super) config: fn() -> Config,
     /// Steps without a crash, before those that are explored. `None`: the first start is explored, too.
-    pub(super) before: Option<&'static [Step]>,
-    pub(super) steps: &'static [Step],
+    pub(super) before: Option<&'static [WorkloadStep]>,
+    pub(super) steps: &'static [WorkloadStep],
     /// The topic that clients read back after a crash, and publish to.
     pub(super) topic: &'static str,
     /// A second topic, which is read back as well and keeps everything.
@@ -73,7 +73,7 @@ pub struct Workload {
     /// The wall time between the starts of two processes, in milliseconds.
     pub(super) restart_ms: i64,
     /// What fails.
-    pub(super) fails: Fails,
+    pub(super) fails: FailureSelection,
     /// After crashes without pending effects, a bit of each byte on the disk flips in turn.
     pub(super) rots: bool,
 }
@@ -86,7 +86,7 @@ impl Workload {
 
     /// Whether its client speaks the protocol of Kafka.
     pub(super) fn uses_kafka(&self) -> bool {
-        self.steps.iter().any(|step| matches!(step, Step::Kafka(_)))
+        self.steps.iter().any(|step| matches!(step, WorkloadStep::Kafka(_)))
     }
 }
 

@@ -1,7 +1,7 @@
 //! The workloads, and the configurations that they need.
 
-use super::workload::Step::{Effects, Has, Kafka, Ms, Prepare, Quiet, Reboot, Restart, Send, Stop};
-use super::workload::{BESIDE, COMPACTED_MS, Fails, KEEPS_ALL, LATER_MS, Step, Workload};
+use super::workload::WorkloadStep::{Effects, Has, Kafka, Ms, Prepare, Quiet, Reboot, Restart, Send, Stop};
+use super::workload::{BESIDE, COMPACTED_MS, FailureSelection, KEEPS_ALL, LATER_MS, Workload, WorkloadStep};
 use crate::disk::{BTRFS, EXT4, POSIX, POSIX_TORN};
 use crate::history::log::{CAPACITY_BYTES, RETAIN_MS, Retention, TopicPlan};
 use plimsoll_core::engine::config::Config;
@@ -20,7 +20,7 @@ const PLAIN: Workload = Workload {
     beside: None,
     plan: KEEPS_ALL,
     restart_ms: 60_000,
-    fails: Fails::Nothing,
+    fails: FailureSelection::Nothing,
     rots: false,
 };
 
@@ -117,13 +117,14 @@ fn padded() -> Config {
     Config { pad_forces: 512, ..roomy() }
 }
 
-const CHANGES: &[Step] = &[Send(0, "ALTER 100001\n"), Effects(3), Send(1, "ALTER 100002\nPUB DURABLE m1\n"), Quiet];
+const CHANGES: &[WorkloadStep] =
+    &[Send(0, "ALTER 100001\n"), Effects(3), Send(1, "ALTER 100002\nPUB DURABLE m1\n"), Quiet];
 
 /// Eight operations for a journal.
 const AGAIN: &str = "ABORT jobs 1\nRESERVE jobs 1 0 1000\nABORT jobs 1\nRESERVE jobs 1 0 1000\n";
 
 /// Three messages in a closed segment and one in the next, all reserved by one consumer.
-const STUCK: &[Step] = &[
+const STUCK: &[WorkloadStep] = &[
     Send(0, "OPEN stream\n"),
     Quiet,
     Send(0, "PUB DURABLE m0*140\nPUB DURABLE m1*140\nPUB DURABLE m2*140\nPUB DURABLE m3*140\n"),
@@ -135,11 +136,11 @@ const STUCK: &[Step] = &[
 ];
 
 /// The second message is confirmed only later.
-const PACKED: &[Step] =
+const PACKED: &[WorkloadStep] =
     &[Send(1, "CONFIRM stream 0\nCONFIRM stream 2\n"), Quiet, Ms(1_500), Quiet, Send(1, "CONFIRM stream 1\n"), Quiet];
 
 /// Three closed segments, in which only the messages 0 and 6 are not confirmed.
-const THINNED: &[Step] = &[
+const THINNED: &[WorkloadStep] = &[
     Send(0, "OPEN stream\n"),
     Quiet,
     Send(0, "PUB DURABLE m0*20\nPUB DURABLE m1*200\nPUB DURABLE m2*200\nPUB DURABLE m3*200\nPUB DURABLE m4*200\n"),
@@ -175,7 +176,7 @@ fn sharing_padded() -> Config {
 }
 
 /// Two topics, a group with a file, and a commit log without records.
-const SHARING: &[Step] = &[
+const SHARING: &[WorkloadStep] = &[
     Send(BESIDE, "CREATE @b\n"),
     Send(0, "TX PUB DURABLE m0\n"),
     Quiet,
@@ -198,14 +199,14 @@ const fn retaining(retention: Retention) -> TopicPlan {
 }
 
 /// Two more messages of this size fit into the capacity.
-const ALMOST_FULL: &[Step] = &[
+const ALMOST_FULL: &[WorkloadStep] = &[
     Send(0, "PUB DURABLE m0*150\nPUB DURABLE m1*150\nPUB DURABLE m2*150\n"),
     Send(0, "PUB DURABLE m3*150\nPUB DURABLE m4*150\nPUB DURABLE m5*150\n"),
     Quiet,
 ];
 
 /// The first of two jobs has failed once, and client 1 has it again.
-const LAST_DELIVERY: &[Step] = &[
+const LAST_DELIVERY: &[WorkloadStep] = &[
     Prepare("CREATE @default.dead\n"),
     Send(0, "OPEN jobs\nPUB DURABLE m0\nPUB DURABLE m1\n"),
     Quiet,
@@ -373,7 +374,7 @@ static ALL: &[Workload] = &[
         name: "settings-failed-force",
         about: "the same, and each force fails once in each way",
         steps: CHANGES,
-        fails: Fails::Forces,
+        fails: FailureSelection::Forces,
         ..PLAIN
     },
     Workload {
@@ -473,7 +474,7 @@ static ALL: &[Workload] = &[
         sector_bytes: 4096,
         before: Some(&[Send(0, "PUB DURABLE m0*300\nPUB DURABLE m1*300\n"), Quiet, Send(0, "PURGE 1\n"), Effects(1)]),
         steps: &[Restart, Quiet, Restart, Quiet],
-        fails: Fails::Forces,
+        fails: FailureSelection::Forces,
         ..PLAIN
     },
     Workload {
@@ -848,7 +849,7 @@ static ALL: &[Workload] = &[
             Quiet,
         ],
         plan: retaining(Retention::Unconsumed),
-        fails: Fails::Packing,
+        fails: FailureSelection::Packing,
         ..PLAIN
     },
     Workload {
@@ -873,7 +874,7 @@ static ALL: &[Workload] = &[
             Send(1, "PUB DURABLE m2*60\n"),
             Quiet,
         ],
-        fails: Fails::Forces,
+        fails: FailureSelection::Forces,
         ..PLAIN
     },
     Workload {
@@ -913,7 +914,7 @@ static ALL: &[Workload] = &[
         about: "each force of a round and of the checkpoint of a stop fails",
         depth: 1,
         steps: &[Send(2, "FETCH 9\nACK 2\n"), Send(0, "TX PUB DURABLE t1; PUB @b DURABLE t2\n"), Quiet, Stop, Quiet],
-        fails: Fails::Forces,
+        fails: FailureSelection::Forces,
         ..SHARED
     },
     Workload {
@@ -1139,7 +1140,7 @@ static ALL: &[Workload] = &[
             Quiet,
             Reboot,
             Quiet,
-            Step::WithoutRoom("!CONFIG 100000"),
+            WorkloadStep::WithoutRoom("!CONFIG 100000"),
         ]),
         steps: &[Kafka("TXN commit")],
         ..IN_TRANSACTION

@@ -2,7 +2,7 @@
 
 use crate::check::access::PROMISE;
 use crate::history::call::Moment;
-use crate::history::register::{Entry, NONE, YES};
+use crate::history::register::{AdminObject, NONE, YES};
 use crate::kafka::acls;
 use crate::kafka::wire::Parts;
 use crate::promise::{Broken, broken};
@@ -17,7 +17,7 @@ pub(super) const TOPIC: &str = "default";
 #[derive(Default)]
 pub(super) struct Provisioning {
     /// Each administrator has at most one request without a response.
-    pub(super) open: [Option<Open>; 2],
+    pub(super) open: [Option<OpenAdminRequest>; 2],
     /// The error in the last response to one of them.
     pub(super) last_error: Option<i64>,
     /// The user's connection, with the password that has opened it.
@@ -27,7 +27,7 @@ pub(super) struct Provisioning {
 }
 
 #[derive(Clone, Copy)]
-pub(super) struct Open {
+pub(super) struct OpenAdminRequest {
     pub(super) connection: ConnectionId,
     pub(super) request: Request,
     pub(super) sent: Moment,
@@ -37,8 +37,8 @@ pub(super) struct Open {
 pub(super) enum Request {
     DescribeAcls,
     DescribeCredentials,
-    Create(Entry),
-    Delete(Entry),
+    Create(AdminObject),
+    Delete(AdminObject),
     DeleteAllAcls,
     SetPassword(i64),
 }
@@ -49,7 +49,7 @@ impl Request {
             Request::DescribeAcls => acls::describe(),
             Request::DescribeCredentials => acls::describe_credentials(),
             Request::Create(entry) => acls::create(&[acl_of(entry)]),
-            Request::Delete(Entry::Credential) => acls::delete_password(USER),
+            Request::Delete(AdminObject::Credential) => acls::delete_password(USER),
             Request::Delete(entry) => acls::delete(&[acl_of(entry)]),
             Request::DeleteAllAcls => acls::delete(&[acls::any()]),
             // Describe shows only the iterations, so they tell the passwords apart.
@@ -57,29 +57,29 @@ impl Request {
         }
     }
 
-    pub(super) fn writes(self) -> Vec<(Entry, i64)> {
+    pub(super) fn writes(self) -> Vec<(AdminObject, i64)> {
         match self {
             Request::DescribeAcls | Request::DescribeCredentials => Vec::new(),
             Request::Create(entry) => vec![(entry, YES)],
             Request::Delete(entry) => vec![(entry, NONE)],
-            Request::DeleteAllAcls => Entry::ACLS.map(|entry| (entry, NONE)).into(),
-            Request::SetPassword(value) => vec![(Entry::Credential, value)],
+            Request::DeleteAllAcls => AdminObject::ACLS.map(|entry| (entry, NONE)).into(),
+            Request::SetPassword(value) => vec![(AdminObject::Credential, value)],
         }
     }
 
     /// The values that a response without an error describes.
-    pub(super) fn values_in(self, response: &Value) -> Result<Vec<(Entry, i64)>, Broken> {
+    pub(super) fn values_in(self, response: &Value) -> Result<Vec<(AdminObject, i64)>, Broken> {
         let (values, count) = match self {
             Request::DescribeAcls => {
                 let listed = acls::described(response);
                 let value = |entry| if listed.contains(&acl_of(entry)) { YES } else { NONE };
-                (Entry::ACLS.map(|entry| (entry, value(entry))).to_vec(), listed.len())
+                (AdminObject::ACLS.map(|entry| (entry, value(entry))).to_vec(), listed.len())
             }
             Request::DescribeCredentials => {
                 let own = response.list("results").iter().filter(|result| result.text("user") == USER);
                 let listed = Vec::from_iter(own.flat_map(|result| result.list("credentials")));
                 let value = listed.first().map_or(NONE, |it| it.int("iterations") - acls::ITERATIONS_MIN);
-                (vec![(Entry::Credential, value)], listed.len())
+                (vec![(AdminObject::Credential, value)], listed.len())
             }
             _ => return Ok(Vec::new()),
         };
@@ -90,11 +90,11 @@ impl Request {
     }
 }
 
-fn acl_of(entry: Entry) -> Value {
+fn acl_of(entry: AdminObject) -> Value {
     match entry {
-        Entry::AllowLiteral => acls::acl(USER, acls::ALLOW, acls::DESCRIBE, acls::LITERAL, TOPIC),
-        Entry::AllowPrefixed => acls::acl(USER, acls::ALLOW, acls::READ, acls::PREFIXED, &TOPIC[..3]),
-        Entry::Deny => acls::acl(USER, acls::DENY, acls::ALL, acls::PREFIXED, &TOPIC[..1]),
-        Entry::Credential => unreachable!("a credential is no ACL"),
+        AdminObject::AllowLiteral => acls::acl(USER, acls::ALLOW, acls::DESCRIBE, acls::LITERAL, TOPIC),
+        AdminObject::AllowPrefixed => acls::acl(USER, acls::ALLOW, acls::READ, acls::PREFIXED, &TOPIC[..3]),
+        AdminObject::Deny => acls::acl(USER, acls::DENY, acls::ALL, acls::PREFIXED, &TOPIC[..1]),
+        AdminObject::Credential => unreachable!("a credential is no ACL"),
     }
 }

@@ -18,16 +18,16 @@ const VISITORS: usize = 6;
 const WEEKS: usize = 6;
 
 #[derive(Clone, Copy, Debug, Default)]
-struct Usage {
+struct ResourceUsage {
     memory_bytes: u64,
     files: u64,
     disk_bytes: u64,
 }
 
-impl Usage {
-    fn peak(all: &[Usage]) -> Usage {
-        let highest = |amount: fn(&Usage) -> u64| all.iter().map(amount).max().unwrap_or(0);
-        Usage {
+impl ResourceUsage {
+    fn peak(all: &[ResourceUsage]) -> ResourceUsage {
+        let highest = |amount: fn(&ResourceUsage) -> u64| all.iter().map(amount).max().unwrap_or(0);
+        ResourceUsage {
             memory_bytes: highest(|usage| usage.memory_bytes),
             files: highest(|usage| usage.files),
             disk_bytes: highest(|usage| usage.disk_bytes),
@@ -35,7 +35,7 @@ impl Usage {
     }
 
     /// The slack is less than what 28 days would leak at one item a day.
-    fn exceeds(self, earlier: Usage) -> bool {
+    fn exceeds(self, earlier: ResourceUsage) -> bool {
         self.memory_bytes > earlier.memory_bytes + 4096
             || self.files > earlier.files + 20
             || self.disk_bytes > earlier.disk_bytes + 12_000
@@ -82,7 +82,7 @@ impl World {
             for week in WEEKS..2 * WEEKS {
                 weeks.push(self.live_a_week(week, has_transactions, has_members)?);
             }
-            if Usage::peak(&weeks[WEEKS..]).exceeds(Usage::peak(&weeks[1..WEEKS])) {
+            if ResourceUsage::peak(&weeks[WEEKS..]).exceeds(ResourceUsage::peak(&weeks[1..WEEKS])) {
                 return fail("P22", format!("the same things are alive, and the broker grows: {weeks:?}"));
             }
         }
@@ -91,7 +91,7 @@ impl World {
     }
 
     /// Returns the peak of its days.
-    fn live_a_week(&mut self, week: usize, has_transactions: bool, has_members: bool) -> Flow<Usage> {
+    fn live_a_week(&mut self, week: usize, has_transactions: bool, has_members: bool) -> Flow<ResourceUsage> {
         let mut days = Vec::new();
         for day in 7 * week..7 * (week + 1) {
             if has_transactions {
@@ -102,7 +102,7 @@ impl World {
             }
             self.live_a_day(day)?;
             let disk = self.disk();
-            days.push(Usage {
+            days.push(ResourceUsage {
                 memory_bytes: self.machine.broker().map_or(0, |broker| broker.memory_bytes()),
                 files: disk.tree().len() as u64,
                 disk_bytes: disk.used_bytes() - bytes_of_deletions(disk),
@@ -110,7 +110,7 @@ impl World {
         }
         let files = self.disk().tree().into_iter().filter_map(|(path, file)| Some((path, file?.len())));
         self.note(format_args!("the files after a week: {:?}", Vec::from_iter(files)));
-        Ok(Usage::peak(&days))
+        Ok(ResourceUsage::peak(&days))
     }
 
     fn live_a_day(&mut self, day: usize) -> Flow {

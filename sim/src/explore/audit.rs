@@ -2,7 +2,7 @@
 
 use super::state::{Flow, World, fail};
 use crate::check::recovery::Recovered;
-use crate::check::tools::Tools;
+use crate::check::tools::ToolSetup;
 use crate::disk::Replay;
 use crate::machine::Machine;
 use plimsoll_core::engine::effect::CopyId;
@@ -10,7 +10,7 @@ use plimsoll_core::engine::effect::CopyId;
 impl World {
     /// `verify` accepts the directory and finds old damage, and a repair that is killed many times removes that (P7).
     pub(super) fn audit_tools(&self) -> Flow {
-        let tools = Tools { config: &self.machine.config, now: self.machine.now };
+        let tools = ToolSetup { config: &self.machine.config, now: self.machine.now };
         let folders = Vec::from_iter(self.history.live_logs().into_iter().map(|log| self.history.logs[log].folder()));
         self.history.excuses.check("P7");
         if let Some(damaged) = tools.verify_finds_old_damage(self.disk(), &folders)? {

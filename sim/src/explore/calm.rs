@@ -11,7 +11,7 @@ use crate::history::call::{Call, Group, LogOp, Operation, Outcome, Queue, QueueO
 use crate::history::log::Retention;
 use crate::history::register::{Cell, NONE};
 use crate::kafka::wire;
-use crate::stored::image::{Content, LogImage};
+use crate::stored::image::{LogImage, MessageContent};
 use plimsoll_core::engine::api::Level;
 use plimsoll_core::engine::copies::Needed;
 use plimsoll_core::engine::format::layout;
@@ -209,7 +209,8 @@ impl World {
     }
 
     pub(super) fn plain_publish(&mut self, log: usize, level: Level) -> Call {
-        let content = Content { value: format!("{}.", self.history.messages.len()), ..Content::default() };
+        let content =
+            MessageContent { value: format!("{}.", self.history.messages.len()), ..MessageContent::default() };
         let batch = self.history.add_batch(log, vec![(content, None)]);
         Call { level, ..Call::on_log(log, LogOp::publish(batch)) }
     }

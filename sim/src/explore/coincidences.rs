@@ -8,7 +8,7 @@ use crate::history::NUMBER_HEADER;
 use crate::history::call::{Call, LogOp};
 use crate::kafka::compression::NONE;
 use crate::machine::Condition;
-use crate::stored::image::{Content, LogImage};
+use crate::stored::image::{LogImage, MessageContent};
 use crate::stored::{Layer, StoredLog};
 use plimsoll_core::engine::api::Level;
 use plimsoll_core::engine::copies::Needed;
@@ -246,7 +246,7 @@ impl World {
     /// Returns the offset of the tombstone. The log doubles behind it, so that a pass is due.
     fn delete_key(&mut self, key: &Key) -> Flow<Option<u64>> {
         let headers = vec![(NUMBER_HEADER.to_owned(), self.history.messages.len().to_string())];
-        let tombstone = Content { key: Some(key.name.clone()), value: String::new(), headers };
+        let tombstone = MessageContent { key: Some(key.name.clone()), value: String::new(), headers };
         let batch = self.history.add_batch(key.log, vec![(tombstone, None)]);
         let offset = self.offset_of(Call::on_log(key.log, LogOp::publish(batch)))?;
         let count = self.image_of(key.log).messages.len() + self.fillers_per_segment();
@@ -270,7 +270,7 @@ impl World {
 
     fn publish_of(&mut self, log: usize, key: Option<&str>, bytes: usize) -> Call {
         let value = format!("{}.{}", self.history.messages.len(), "-".repeat(bytes));
-        let content = Content { key: key.map(String::from), value, headers: Vec::new() };
+        let content = MessageContent { key: key.map(String::from), value, headers: Vec::new() };
         Call::on_log(log, LogOp::publish(self.history.add_batch(log, vec![(content, None)])))
     }
 
@@ -279,7 +279,7 @@ impl World {
         let mut messages = Vec::new();
         for (number, key) in (self.history.messages.len()..).zip([Some(key.to_owned()), None, None]) {
             let value = format!("{number}.{}", "-".repeat(FILLER_BYTES));
-            messages.push((Content { key, value, headers: Vec::new() }, None));
+            messages.push((MessageContent { key, value, headers: Vec::new() }, None));
         }
         let batch = self.history.add_batch(log, messages);
         self.history.set_codec(batch, codec);

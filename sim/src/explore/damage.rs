@@ -20,7 +20,7 @@ use serde_json::json;
 
 /// A kind of file of one log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Victim {
+enum DamageTarget {
     Segment,
     KafkaCommits,
     KafkaAccess,
@@ -100,7 +100,7 @@ impl World {
         let now = self.history.tick();
         let known = &mut self.history.logs[log];
         match victim {
-            Victim::Segment => {
+            DamageTarget::Segment => {
                 // The decoder stops at the damaged frame, which has at most one batch.
                 let first = LogImage::read(&known.folder(), self.machine.disk(CopyId(self.copies.primary))).end;
                 let number = before.messages.range(first..).next().and_then(|(_, content)| History::number_in(content));
@@ -117,7 +117,7 @@ impl World {
             }
             // The checksum shows which bit it is.
             _ if is_one_bit => {}
-            Victim::KafkaCommits => {
+            DamageTarget::KafkaCommits => {
                 for known in &mut self.history.logs {
                     for cell in [Group::Members, Group::Assigned].map(Cell::Committed) {
                         self.history.excuses.waive("P5", Excuse::DestroyedRecord, known.cells.was_set(cell).into());
@@ -126,18 +126,18 @@ impl World {
                 }
                 self.history.may_lose_outcomes(|history, number| !history.kafka.all[number].has_all_markers);
             }
-            Victim::GroupOffset => {
+            DamageTarget::GroupOffset => {
                 self.history.excuses.waive("P5", Excuse::DestroyedRecord, 1);
                 known.cells.begin(Cell::Committed(Group::Ordered), before.start as i64, now);
             }
-            Victim::Journal(queue) => {
+            DamageTarget::Journal(queue) => {
                 self.history.excuses.waive("P15", Excuse::DestroyedRecord, known.cells.done_from(queue, 0).len());
                 known.cells.begin(Cell::AllDone(queue), NONE, now);
                 known.may_lose_verdicts(queue, 0);
                 known.repaired_journals.insert(queue, before.end);
                 known.deliveries.values_mut().for_each(|deliveries| deliveries.answered = 0);
             }
-            Victim::SettingsOfQueue => {
+            DamageTarget::SettingsOfQueue => {
                 self.history.excuses.waive("P3", Excuse::DestroyedRecord, 1);
                 // A repair trusts the whole files of the other partitions more than the lines of a damaged one.
                 let setting = Cell::QueueSetting(Queue::ByKey);
@@ -149,11 +149,11 @@ impl World {
                     }
                 }
             }
-            Victim::SettingsOfTopic | Victim::SettingsOfCommits | Victim::KafkaAccess => {}
+            DamageTarget::SettingsOfTopic | DamageTarget::SettingsOfCommits | DamageTarget::KafkaAccess => {}
         }
         self.heal_or_repair(log)?;
-        self.check_access_after_damage(victim == Victim::KafkaAccess && !is_one_bit)?;
-        if victim == Victim::SettingsOfTopic && !is_one_bit {
+        self.check_access_after_damage(victim == DamageTarget::KafkaAccess && !is_one_bit)?;
+        if victim == DamageTarget::SettingsOfTopic && !is_one_bit {
             self.set_retention_again(log, &toml)?;
         }
         Ok(())
@@ -259,16 +259,28 @@ impl World {
         });
     }
 
-    fn draw_victim(&mut self) -> Victim {
-        let rare = [Victim::GroupOffset, Victim::SettingsOfCommits, Victim::SettingsOfQueue, Victim::SettingsOfTopic];
-        let usual = [Victim::Segment, Victim::Segment, Victim::Segment, Victim::KafkaCommits, Victim::KafkaCommits];
+    fn draw_victim(&mut self) -> DamageTarget {
+        let rare = [
+            DamageTarget::GroupOffset,
+            DamageTarget::SettingsOfCommits,
+            DamageTarget::SettingsOfQueue,
+            DamageTarget::SettingsOfTopic,
+        ];
+        let usual = [
+            DamageTarget::Segment,
+            DamageTarget::Segment,
+            DamageTarget::Segment,
+            DamageTarget::KafkaCommits,
+            DamageTarget::KafkaCommits,
+        ];
         let queues = Queue::ALL.into_iter().filter(|queue| *queue != Queue::Shared || self.history.has_share_members);
-        let access = vec![Victim::KafkaAccess; if self.history.access.is_used { 8 } else { 0 }];
-        self.dice.pick("file", &[&usual[..], &rare, &Vec::from_iter(queues.map(Victim::Journal)), &access].concat())
+        let access = vec![DamageTarget::KafkaAccess; if self.history.access.is_used { 8 } else { 0 }];
+        self.dice
+            .pick("file", &[&usual[..], &rare, &Vec::from_iter(queues.map(DamageTarget::Journal)), &access].concat())
     }
 
     /// Flips one bit, or two in different bytes of one frame or file. `None`: the primary has no such file.
-    fn flip_bits(&mut self, log: usize, victim: Victim, is_one_bit: bool) -> Option<()> {
+    fn flip_bits(&mut self, log: usize, victim: DamageTarget, is_one_bit: bool) -> Option<()> {
         let place = self.primary();
         let (disk, known) = (self.machine.content_of(place), &self.history.logs[log]);
         let mut segment = |folder: &str| {
@@ -277,21 +289,21 @@ impl World {
             Some(layout::segment(&layout::topic(folder), *base))
         };
         let path = match victim {
-            Victim::Segment => segment(&known.folder())?,
-            Victim::KafkaCommits => segment(layout::KAFKA_COMMITS)?,
-            Victim::KafkaAccess => segment(layout::KAFKA_ACCESS)?,
-            Victim::Journal(queue) => segment(&layout::queue(&known.folder(), &queue.escaped()))?,
-            Victim::GroupOffset => layout::group_offset(&known.dir(), Group::Ordered.name()),
-            Victim::SettingsOfTopic => layout::log_toml(&known.dir()),
-            Victim::SettingsOfCommits => layout::log_toml(&layout::topic(layout::KAFKA_COMMITS)),
-            Victim::SettingsOfQueue => layout::log_toml(&layout::queue(&known.dir(), &Queue::ByKey.escaped())),
+            DamageTarget::Segment => segment(&known.folder())?,
+            DamageTarget::KafkaCommits => segment(layout::KAFKA_COMMITS)?,
+            DamageTarget::KafkaAccess => segment(layout::KAFKA_ACCESS)?,
+            DamageTarget::Journal(queue) => segment(&layout::queue(&known.folder(), &queue.escaped()))?,
+            DamageTarget::GroupOffset => layout::group_offset(&known.dir(), Group::Ordered.name()),
+            DamageTarget::SettingsOfTopic => layout::log_toml(&known.dir()),
+            DamageTarget::SettingsOfCommits => layout::log_toml(&layout::topic(layout::KAFKA_COMMITS)),
+            DamageTarget::SettingsOfQueue => layout::log_toml(&layout::queue(&known.dir(), &Queue::ByKey.escaped())),
         };
         let file = disk.read_file(&path)?;
         // A file can end in zeros.
         let used: Vec<usize> = (0..file.len()).filter(|at| file[*at] != 0).collect();
         let position = match victim {
             // All settings can still be read then, so a repair has to keep those that remove nothing.
-            Victim::SettingsOfQueue | Victim::SettingsOfTopic if !is_one_bit => {
+            DamageTarget::SettingsOfQueue | DamageTarget::SettingsOfTopic if !is_one_bit => {
                 file.windows(7).position(|word| word == b"created")?
             }
             _ => *used.get(used.len() * self.dice.below("percent into it", 100) / 100)?,

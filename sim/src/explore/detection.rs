@@ -4,7 +4,7 @@
 
 use super::state::{Flow, World, fail};
 use crate::check::survival::{self, Survival};
-use crate::check::tools::Tools;
+use crate::check::tools::ToolSetup;
 use crate::disk::{SimDisk, Vandal};
 use crate::history::call::Group;
 use crate::machine::Machine;
@@ -38,7 +38,7 @@ impl World {
         if machine.disk(CopyId(0)).tree() != disk.tree() {
             return fail("P7", format!("{damage}, and the start that is refused changes files: {:?}", machine.ended));
         }
-        Ok(Tools { config: &self.machine.config, now: machine.now }.repair_leaves_no_damage(disk)?)
+        Ok(ToolSetup { config: &self.machine.config, now: machine.now }.repair_leaves_no_damage(disk)?)
     }
 
     /// Returns what it has done.

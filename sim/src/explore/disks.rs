@@ -2,7 +2,7 @@
 
 use super::havoc::is_kept_aside;
 use super::provisioning;
-use super::state::{Copies, EarlyEnd, Flow, MILLIS, Order, World, fail};
+use super::state::{Copies, EarlyEnd, EffectOrder, Flow, MILLIS, World, fail};
 use crate::check::format;
 use crate::check::survival::{self, Survival};
 use crate::disk::{Replay, SimDisk};
@@ -185,7 +185,7 @@ impl World {
     /// All faults end. Then every request is answered, and every copy becomes complete (P22).
     pub(super) fn recover_fully(&mut self) -> Flow {
         let was_calm = std::mem::replace(&mut self.is_calm, true);
-        (self.trigger, self.order) = (None, Order::OldestFirst);
+        (self.trigger, self.order) = (None, EffectOrder::OldestFirst);
         self.make_room();
         self.mend_copies();
         self.run_until(10, |world| world.machine.delayed.is_empty())?;

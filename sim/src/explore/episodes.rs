@@ -8,7 +8,7 @@ use crate::feature::Feature;
 use crate::history::call::{Call, LogOp, Outcome, Queue, QueueOp};
 use crate::history::register::Cell;
 use crate::kafka::wire::{self, Parts};
-use crate::stored::image::{Content, text};
+use crate::stored::image::{MessageContent, text};
 use plimsoll_core::engine::access::Identity;
 use serde_json::json;
 
@@ -29,7 +29,8 @@ impl World {
         }
         for _ in 0..3 {
             let value = format!("{}.{}", self.history.messages.len(), "-".repeat(200));
-            let batch = self.history.add_batch(log, vec![(Content { value, ..Content::default() }, None)]);
+            let batch =
+                self.history.add_batch(log, vec![(MessageContent { value, ..MessageContent::default() }, None)]);
             self.send(LINE, Call::on_log(log, LogOp::publish(batch)))?;
         }
         self.wait(3)?;

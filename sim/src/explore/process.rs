@@ -1,11 +1,11 @@
 //! How a process starts and ends, and what it must have when it is ready.
 
 use super::coverage::Phase;
-use super::state::{EarlyEnd, Flow, Process, World, fail};
+use super::state::{EarlyEnd, Flow, ProcessState, World, fail};
 use crate::check::survival::{self, DroppedMessage, Survival};
 use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
-use crate::history::Circumstances;
+use crate::history::ProcessConditions;
 use crate::history::call::Moment;
 use crate::machine::{Condition, Ended};
 use crate::trace::Lane;
@@ -126,8 +126,8 @@ impl World {
             (None, Phase::FirstStart) => Phase::FirstStart,
             (None, _) => Phase::RecoveryOfRecovery,
         };
-        self.process = Process::default();
-        self.history.process = Circumstances { started: self.history.tick(), ..Circumstances::default() };
+        self.process = ProcessState::default();
+        self.history.process = ProcessConditions { started: self.history.tick(), ..ProcessConditions::default() };
         self.history.process.fenced_before = self.history.generations_told.values().copied().max().unwrap_or(0);
         (self.history.generation, self.history.sole_member) = (None, None);
         self.note_lost_history();

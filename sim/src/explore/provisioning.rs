@@ -1,13 +1,13 @@
 //! Two administrators change and describe the ACLs and the credential of a user, who tries what it may do.
 
-use super::administrators::{Open, Request, TOPIC, USER};
+use super::administrators::{OpenAdminRequest, Request, TOPIC, USER};
 use super::state::{Flow, World, fail};
 use crate::check::access::{self, PROMISE};
 use crate::excuse::Excuse;
 use crate::feature::Hazard;
 use crate::history::History;
 use crate::history::call::Moment;
-use crate::history::register::{Entry, NONE};
+use crate::history::register::{AdminObject, NONE};
 use crate::kafka::acls;
 use crate::kafka::codes::{KAFKA_STORAGE_ERROR, REQUEST_TIMED_OUT, RESOURCE_NOT_FOUND, TOPIC_AUTHORIZATION_FAILED};
 use crate::kafka::scram::{self, Failure};
@@ -19,7 +19,7 @@ use plimsoll_core::engine::effect::ConnectionId;
 use plimsoll_core::engine::format::layout;
 use serde_json::{Value, json};
 
-/// The values of [`Entry::Credential`].
+/// The values of [`AdminObject::Credential`].
 const PASSWORDS: [i64; 2] = [1, 2];
 /// After a wrong password the broker lets everybody wait, and the other clients expect to be signed in at once.
 const SIGN_IN_PAUSE_MS: u64 = 51;
@@ -29,29 +29,32 @@ const DESCRIBES: [Request; 2] = [Request::DescribeAcls, Request::DescribeCredent
 const REQUESTS: [(Request, u32); 12] = [
     (Request::DescribeAcls, 3),
     (Request::DescribeCredentials, 2),
-    (Request::Create(Entry::AllowLiteral), 3),
-    (Request::Create(Entry::AllowPrefixed), 2),
-    (Request::Create(Entry::Deny), 2),
-    (Request::Delete(Entry::AllowLiteral), 2),
-    (Request::Delete(Entry::AllowPrefixed), 2),
-    (Request::Delete(Entry::Deny), 3),
-    (Request::Delete(Entry::Credential), 1),
+    (Request::Create(AdminObject::AllowLiteral), 3),
+    (Request::Create(AdminObject::AllowPrefixed), 2),
+    (Request::Create(AdminObject::Deny), 2),
+    (Request::Delete(AdminObject::AllowLiteral), 2),
+    (Request::Delete(AdminObject::AllowPrefixed), 2),
+    (Request::Delete(AdminObject::Deny), 3),
+    (Request::Delete(AdminObject::Credential), 1),
     (Request::DeleteAllAcls, 1),
     (Request::SetPassword(PASSWORDS[0]), 4),
     (Request::SetPassword(PASSWORDS[1]), 1),
 ];
 
 const REVOCATIONS: [Request; 5] = [
-    Request::Delete(Entry::AllowLiteral),
-    Request::Create(Entry::Deny),
-    Request::Delete(Entry::Credential),
+    Request::Delete(AdminObject::AllowLiteral),
+    Request::Create(AdminObject::Deny),
+    Request::Delete(AdminObject::Credential),
     Request::SetPassword(PASSWORDS[1]),
     Request::DeleteAllAcls,
 ];
 
 /// After these the user may describe the topic.
-const GRANTS: [Request; 3] =
-    [Request::SetPassword(PASSWORDS[0]), Request::Create(Entry::AllowLiteral), Request::Delete(Entry::Deny)];
+const GRANTS: [Request; 3] = [
+    Request::SetPassword(PASSWORDS[0]),
+    Request::Create(AdminObject::AllowLiteral),
+    Request::Delete(AdminObject::Deny),
+];
 
 impl World {
     pub(super) fn administrator_acts(&mut self) -> Flow {
@@ -121,7 +124,7 @@ impl World {
         if !self.history.access.is_used {
             return Ok(());
         }
-        for request in DESCRIBES.into_iter().chain(GRANTS).chain([Request::Create(Entry::Deny)]) {
+        for request in DESCRIBES.into_iter().chain(GRANTS).chain([Request::Create(AdminObject::Deny)]) {
             self.eventually(|world| {
                 let error = world.administer_and_wait(request)?;
                 Ok((error != Some(0)).then(|| format!("{request:?} is answered {error:?}")))
@@ -201,7 +204,7 @@ impl World {
         for (entry, value) in request.writes() {
             self.history.access.begin(entry, value, sent);
         }
-        self.provisioning.open[number] = Some(Open { connection, request, sent });
+        self.provisioning.open[number] = Some(OpenAdminRequest { connection, request, sent });
         self.machine.send_bytes(connection, &request.encode());
         self.observe()
     }
@@ -216,11 +219,11 @@ impl World {
         Ok(self.provisioning.last_error)
     }
 
-    fn judge_response(&mut self, Open { request, sent, .. }: Open, response: &Value) -> Flow {
+    fn judge_response(&mut self, OpenAdminRequest { request, sent, .. }: OpenAdminRequest, response: &Value) -> Flow {
         self.note(format_args!("{request:?} is answered {response}"));
         let error = match acls::error(response) {
             _ if response.is_null() => return fail("P14", format!("the response to {request:?} is malformed")),
-            RESOURCE_NOT_FOUND if request == Request::Delete(Entry::Credential) => 0,
+            RESOURCE_NOT_FOUND if request == Request::Delete(AdminObject::Credential) => 0,
             error => error,
         };
         self.provisioning.last_error = Some(error);

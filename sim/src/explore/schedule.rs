@@ -1,6 +1,6 @@
 //! When effects run, and how time passes.
 
-use super::state::{Flow, MILLIS, Order, PROGRESS_MS, World, fail};
+use super::state::{EffectOrder, Flow, MILLIS, PROGRESS_MS, World, fail};
 use crate::disk::{EffectKind, Seeded};
 use plimsoll_core::effect::EffectId;
 use plimsoll_core::engine::effect::CopyId;
@@ -33,9 +33,9 @@ const STORE_TURNS_MAX: u64 = 1_000;
 impl World {
     pub(super) fn pause(&mut self) -> Flow {
         self.order = match self.dice.below("order of effects", 5) {
-            0 => Order::OldestFirst,
-            4 => Order::NewestFirst,
-            seed => Order::Shuffled(Seeded::new(seed as u64, 0)),
+            0 => EffectOrder::OldestFirst,
+            4 => EffectOrder::NewestFirst,
+            seed => EffectOrder::Shuffled(Seeded::new(seed as u64, 0)),
         };
         self.reordered = 0;
         let pauses = [
@@ -170,13 +170,13 @@ impl World {
             runnable.retain(|(place, _)| *place != store);
         }
         self.reordered += 1;
-        if self.reordered > REORDERED_MAX && matches!(self.order, Order::NewestFirst) {
-            self.order = Order::OldestFirst;
+        if self.reordered > REORDERED_MAX && matches!(self.order, EffectOrder::NewestFirst) {
+            self.order = EffectOrder::OldestFirst;
         }
         let effect = match &mut self.order {
-            Order::NewestFirst => *runnable.iter().max_by_key(|(_, id)| *id).expect("there is one"),
-            Order::Shuffled(shuffle) => runnable[shuffle.below(runnable.len() as u64) as usize],
-            Order::OldestFirst => *runnable.iter().min_by_key(|(_, id)| *id).expect("there is one"),
+            EffectOrder::NewestFirst => *runnable.iter().max_by_key(|(_, id)| *id).expect("there is one"),
+            EffectOrder::Shuffled(shuffle) => runnable[shuffle.below(runnable.len() as u64) as usize],
+            EffectOrder::OldestFirst => *runnable.iter().min_by_key(|(_, id)| *id).expect("there is one"),
         };
         if !is_turn_of_disks {
             self.store_turns = if effect.0 == store { self.store_turns % STORE_TURNS_MAX + 1 } else { 0 };

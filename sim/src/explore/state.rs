@@ -2,7 +2,7 @@
 
 use super::administrators::Provisioning;
 use super::coverage::{Phase, Sequences};
-use super::havoc::Extent;
+use super::havoc::DamageExtent;
 use super::plan::{Plan, Preset};
 use crate::check::survival::{DroppedMessage, Survival};
 use crate::clients::{self, client::Client};
@@ -71,7 +71,7 @@ pub(super) struct World {
     pub(super) backup: Option<Backup>,
     pub(super) resident: Option<Resident>,
     pub(super) provisioning: Provisioning,
-    pub(super) process: Process,
+    pub(super) process: ProcessState,
     pub(super) copies: Copies,
     /// What the next process must have, if that does not follow from its directory.
     pub(super) expected: Option<Survival>,
@@ -85,13 +85,13 @@ pub(super) struct World {
     /// The next start may be refused for damage.
     pub(super) may_need_repair: bool,
     /// While a round of damage lasts, the disks can't be compared with the history.
-    pub(super) havoc: Option<Extent>,
+    pub(super) havoc: Option<DamageExtent>,
     pub(super) trigger: Option<Trigger>,
     /// That of the next start, or of the one that runs.
     pub(super) phase_of_start: Phase,
     /// No action begins after so many steps.
     pub(super) steps_max: u64,
-    pub(super) order: Order,
+    pub(super) order: EffectOrder,
     /// How many effects have run in that order.
     pub(super) reordered: u64,
     /// How many effects of the store have run in a row.
@@ -102,7 +102,7 @@ pub(super) struct World {
 
 /// What is known of the process that runs.
 #[derive(Default)]
-pub(super) struct Process {
+pub(super) struct ProcessState {
     pub(super) ready: Option<Moment>,
     /// The names of the copies that count for `REPLICATED`.
     pub(super) counted: BTreeSet<String>,
@@ -162,7 +162,7 @@ pub(super) struct Copies {
 }
 
 /// Which of the effects that can run is the next.
-pub(super) enum Order {
+pub(super) enum EffectOrder {
     OldestFirst,
     NewestFirst,
     Shuffled(Seeded),
@@ -262,7 +262,7 @@ impl World {
             backup: None,
             resident: None,
             provisioning: Provisioning::default(),
-            process: Process::default(),
+            process: ProcessState::default(),
             copies: Copies::default(),
             expected: Some(Survival::DURABLE),
             has_page_cache: true,
@@ -274,7 +274,7 @@ impl World {
             trigger: None,
             phase_of_start: Phase::FirstStart,
             steps_max: u64::MAX,
-            order: Order::OldestFirst,
+            order: EffectOrder::OldestFirst,
             reordered: 0,
             store_turns: 0,
             trace: Trace::new(keep_words),

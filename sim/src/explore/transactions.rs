@@ -6,7 +6,7 @@ use crate::clients::{KAFKA, LINE, LONG_TIMEOUT_MS, producer_of};
 use crate::excuse::Excuse;
 use crate::feature::{Feature, Hazard};
 use crate::history::History;
-use crate::history::call::{Call, LogOp, Operation, Outcome, Reader, Step, TransactionOp};
+use crate::history::call::{Call, LogOp, Operation, Outcome, Reader, TransactionOp, TransactionStep};
 use crate::kafka::compression::NONE;
 use crate::kafka::records::Record;
 use crate::kafka::wire::{self, Parts};
@@ -71,7 +71,7 @@ impl World {
     }
 
     /// Makes this the first producer's next step, and returns its request.
-    fn plan_end(&mut self, number: usize, step: Step) -> Call {
+    fn plan_end(&mut self, number: usize, step: TransactionStep) -> Call {
         let end = Operation::Transaction(TransactionOp::Step(number, step));
         self.clients[KAFKA].transactor.planned.push_back(end.clone());
         Call { level: self.level_max(), ..Call::from(end) }
@@ -99,7 +99,11 @@ impl World {
                 self.until_quiet(None)?;
             }
         }
-        let step = if has_ballast && self.dice.percent("it commits", 50) { Step::Commit } else { Step::Abort };
+        let step = if has_ballast && self.dice.percent("it commits", 50) {
+            TransactionStep::Commit
+        } else {
+            TransactionStep::Abort
+        };
         let call = self.plan_end(number, step);
         if self.dice.percent("the power fails", self.plan.against(Hazard::PowerLoss, 30).min(30)) {
             self.arm(Hazard::PowerLoss, 2);
@@ -166,7 +170,7 @@ impl World {
     /// The first producer aborts a transaction, and opens another in the same epoch.
     fn open_after_abort(&mut self) -> Flow<Option<usize>> {
         let Some(aborted) = self.open_new_transaction()? else { return Ok(None) };
-        self.plan_end(aborted, Step::Abort);
+        self.plan_end(aborted, TransactionStep::Abort);
         let next = self.open_new_transaction()?;
         Ok(next.filter(|next| self.history.kafka.all[*next].producer == self.history.kafka.all[aborted].producer))
     }
@@ -197,7 +201,7 @@ impl World {
     }
 
     pub(super) fn send_commit(&mut self, number: usize) -> Flow {
-        let commit = self.plan_end(number, Step::Commit);
+        let commit = self.plan_end(number, TransactionStep::Commit);
         self.send(KAFKA, commit).map(drop)
     }
 

@@ -11,14 +11,14 @@ pub struct NaiveDisk {
     inodes: BTreeMap<u64, Vec<u8>>,
     files: BTreeMap<String, u64>,
     dirs: BTreeSet<String>,
-    handles: BTreeMap<FileId, Handle>,
+    handles: BTreeMap<FileId, OpenFile>,
     inode_next: u64,
     /// How many bytes fit on it. `None`: it is never full.
     capacity: Option<u64>,
 }
 
 #[derive(Clone)]
-struct Handle {
+struct OpenFile {
     inode: u64,
     open: bool,
     write_failed: bool,
@@ -228,11 +228,11 @@ impl NaiveDisk {
     }
 
     fn open(&mut self, file: FileId, inode: u64) {
-        let before = self.handles.insert(file, Handle { inode, open: true, write_failed: false });
+        let before = self.handles.insert(file, OpenFile { inode, open: true, write_failed: false });
         assert!(before.is_none(), "the contract: {file:?} is used twice");
     }
 
-    fn handle(&mut self, file: FileId) -> Result<&mut Handle, IoError> {
+    fn handle(&mut self, file: FileId) -> Result<&mut OpenFile, IoError> {
         let handle = self.handles.get_mut(&file).filter(|handle| handle.open);
         handle.ok_or_else(|| error(IoErrorKind::Other, "not an open file", &format!("{file:?}")))
     }

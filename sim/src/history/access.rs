@@ -1,11 +1,11 @@
 //! The ACLs and the credential of the one user that is not in the file. Each is a [cell](super::register).
 
 use super::call::Moment;
-use super::register::{Cell, Cells, Entry};
+use super::register::{AdminObject, Cell, Cells};
 use std::collections::BTreeSet;
 
 #[derive(Clone, Default)]
-pub(crate) struct Access {
+pub(crate) struct AccessHistory {
     /// Somebody has sent a change.
     pub(crate) is_used: bool,
     /// Only answered changes are certain here. They are replicated if the broker has copies.
@@ -14,44 +14,44 @@ pub(crate) struct Access {
     durable: Cells,
 }
 
-impl Access {
+impl AccessHistory {
     /// The values that a request may meet which was sent at this moment.
-    pub(crate) fn possible(&self, entry: Entry, since: Moment) -> BTreeSet<i64> {
+    pub(crate) fn possible(&self, entry: AdminObject, since: Moment) -> BTreeSet<i64> {
         self.durable.possible(Cell::Access(entry), since)
     }
 
     /// The values that a copy may have, which has every answered change.
-    pub(crate) fn possible_in_copy(&self, entry: Entry) -> BTreeSet<i64> {
+    pub(crate) fn possible_in_copy(&self, entry: AdminObject) -> BTreeSet<i64> {
         self.answered.possible(Cell::Access(entry), Moment::MAX)
     }
 
-    pub(crate) fn begin(&mut self, entry: Entry, value: i64, sent: Moment) {
+    pub(crate) fn begin(&mut self, entry: AdminObject, value: i64, sent: Moment) {
         self.is_used = true;
         for cells in [&mut self.answered, &mut self.durable] {
             cells.begin(Cell::Access(entry), value, sent);
         }
     }
 
-    pub(crate) fn succeed(&mut self, entry: Entry, value: i64, sent: Moment, now: Moment) {
+    pub(crate) fn succeed(&mut self, entry: AdminObject, value: i64, sent: Moment, now: Moment) {
         for cells in [&mut self.answered, &mut self.durable] {
             cells.settle(Cell::Access(entry), value, sent, now);
         }
     }
 
     /// The change may have happened, but can't happen later.
-    pub(crate) fn fail(&mut self, entry: Entry, value: i64, sent: Moment, now: Moment) {
+    pub(crate) fn fail(&mut self, entry: AdminObject, value: i64, sent: Moment, now: Moment) {
         for cells in [&mut self.answered, &mut self.durable] {
             cells.withdraw(Cell::Access(entry), sent);
         }
         self.may_be(entry, value, now);
     }
 
-    pub(crate) fn described(&mut self, entry: Entry, value: i64, sent: Moment, now: Moment) {
+    pub(crate) fn described(&mut self, entry: AdminObject, value: i64, sent: Moment, now: Moment) {
         self.durable.settle(Cell::Access(entry), value, sent, now);
     }
 
     /// The entry may have this value until a request that is sent after `now` decides.
-    pub(crate) fn may_be(&mut self, entry: Entry, value: i64, now: Moment) {
+    pub(crate) fn may_be(&mut self, entry: AdminObject, value: i64, now: Moment) {
         for cells in [&mut self.answered, &mut self.durable] {
             cells.add_intermediate(Cell::Access(entry), value, now);
         }

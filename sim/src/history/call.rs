@@ -1,6 +1,6 @@
 //! What a client asks and is told, in words that belong to no protocol.
 
-use crate::stored::image::Content;
+use crate::stored::image::MessageContent;
 use plimsoll_core::engine::api::Level;
 use plimsoll_core::engine::format::names;
 use std::collections::{BTreeMap, BTreeSet};
@@ -208,7 +208,7 @@ pub(crate) enum TransactionOp {
     /// `current`: the producer that the client has been so far.
     Init { producer: usize, current: Option<usize> },
     /// With the number of the transaction.
-    Step(usize, Step),
+    Step(usize, TransactionStep),
     /// The operator aborts the open transaction of an id.
     Abort { name: &'static str },
 }
@@ -216,14 +216,17 @@ pub(crate) enum TransactionOp {
 impl TransactionOp {
     pub(crate) fn log(&self) -> Option<usize> {
         match self {
-            TransactionOp::Step(_, Step::AddLog(log) | Step::Stage(StagedOffset { log, .. }, _)) => Some(*log),
+            TransactionOp::Step(
+                _,
+                TransactionStep::AddLog(log) | TransactionStep::Stage(StagedOffset { log, .. }, _),
+            ) => Some(*log),
             _ => None,
         }
     }
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Step {
+pub(crate) enum TransactionStep {
     AddLog(usize),
     AddGroup(Group),
     Stage(StagedOffset, Option<Membership>),
@@ -495,7 +498,7 @@ impl Outcome {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Delivery {
-    pub(crate) messages: Vec<(u64, Content)>,
+    pub(crate) messages: Vec<(u64, MessageContent)>,
     /// The offsets that the reader has passed without a message.
     pub(crate) gaps: Vec<Range<u64>>,
     /// The reply itself has these gaps. Markers and aborted records need not be in them.
@@ -517,7 +520,7 @@ pub(crate) struct Delivery {
 
 impl Delivery {
     /// For a protocol that does not name gaps. The reader began at `from`, and goes on at `next` or later.
-    pub(crate) fn with_silent_gaps(messages: Vec<(u64, Content)>, from: u64, next: u64) -> Delivery {
+    pub(crate) fn with_silent_gaps(messages: Vec<(u64, MessageContent)>, from: u64, next: u64) -> Delivery {
         let (mut gaps, mut expected) = (Vec::new(), from);
         for offset in messages.iter().map(|(offset, _)| *offset).chain([next]) {
             if offset > expected {

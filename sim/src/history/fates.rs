@@ -3,7 +3,7 @@
 use super::History;
 use super::call::Moment;
 use super::log::{Replicated, Retention};
-use super::transactions::{Fate, Fence, Transaction};
+use super::transactions::{FencingRequest, Transaction, TransactionOutcome};
 use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::stored::image::LogImage;
@@ -48,18 +48,18 @@ impl History {
 
     /// Whether a message is of no transaction, or of one that is known to be committed.
     pub(crate) fn is_committed(&self, message: usize) -> bool {
-        self.transaction_of(message).is_none_or(|number| self.kafka.all[number].fate == Fate::Committed)
+        self.transaction_of(message).is_none_or(|number| self.kafka.all[number].fate == TransactionOutcome::Committed)
     }
 
     pub(crate) fn may_be_committed(&self, number: usize) -> bool {
         let transaction = &self.kafka.all[number];
-        transaction.commit_sent.is_some() && transaction.fate != Fate::Aborted
+        transaction.commit_sent.is_some() && transaction.fate != TransactionOutcome::Aborted
     }
 
     pub(crate) fn may_be_aborted(&self, number: usize) -> bool {
         match self.kafka.all[number].fate {
-            Fate::Unknown => self.kafka.all[number].is_abort_sent || self.may_be_fenced(number),
-            fate => fate != Fate::Committed,
+            TransactionOutcome::Unknown => self.kafka.all[number].is_abort_sent || self.may_be_fenced(number),
+            fate => fate != TransactionOutcome::Committed,
         }
     }
 
@@ -73,7 +73,8 @@ impl History {
         const ROUNDING_MS: i64 = 2;
         let (transaction, producer) = (&self.kafka.all[number], self.kafka.producer_of(number));
         let granted = self.kafka.grant_of(number).sent;
-        let is_rival = |fence: &Fence| fence.name == producer.name && fence.sent != granted && fence.ended > granted;
+        let is_rival =
+            |fence: &FencingRequest| fence.name == producer.name && fence.sent != granted && fence.ended > granted;
         let age_max_ms = self.wall_max_ms + self.set_back_ms + ROUNDING_MS - transaction.began_ms;
         self.kafka.fences.iter().any(is_rival)
             || age_max_ms >= producer.timeout_ms
@@ -193,7 +194,7 @@ impl History {
     pub(crate) fn may_lose_outcomes(&mut self, is_hit: impl Fn(&History, usize) -> bool) {
         for number in 0..self.kafka.all.len() {
             if self.may_be_committed(number) && is_hit(self, number) {
-                self.kafka.all[number].fate = Fate::Damaged;
+                self.kafka.all[number].fate = TransactionOutcome::Damaged;
             }
         }
     }

@@ -66,7 +66,7 @@ impl Topic {
 
 /// The message at an offset.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Entry {
+pub(crate) struct LogEntry {
     pub(crate) message: usize,
     /// It is the retry of a dead letter of this queue.
     pub(crate) retry_for: Option<Queue>,
@@ -139,7 +139,7 @@ pub(crate) struct Log {
     pub(crate) damaged_below: u64,
     /// For each queue whose journal has lost records: where the log ended then.
     pub(crate) repaired_journals: BTreeMap<Queue, u64>,
-    pub(crate) entries: BTreeMap<u64, Entry>,
+    pub(crate) entries: BTreeMap<u64, LogEntry>,
     /// Offsets that were seen to be removed, each since when.
     pub(crate) gone: BTreeMap<u64, Moment>,
     /// The same, also if a crash or a copy has brought them back. A queue may have skipped them.

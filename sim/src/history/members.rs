@@ -12,7 +12,7 @@ pub(crate) const LONG_REBALANCE_MS: u64 = 30_000;
 
 #[derive(Clone, Default)]
 pub(crate) struct Members {
-    pub(crate) by_id: BTreeMap<String, Owner>,
+    pub(crate) by_id: BTreeMap<String, PartitionOwner>,
     /// Who has had a partition in which epoch, and since when another has had it. `Moment::MAX`: nobody is known to.
     pub(crate) tenures: BTreeMap<(Membership, PartitionId), Moment>,
     /// Those that have not joined again since the last restore or takeover.
@@ -26,7 +26,7 @@ pub(crate) struct Members {
 }
 
 #[derive(Clone, Default)]
-pub(crate) struct Owner {
+pub(crate) struct PartitionOwner {
     pub(crate) joined: Moment,
     pub(crate) assignment: Partitions,
     /// What it has got and not released, each since when.
@@ -42,7 +42,7 @@ pub(crate) struct Owner {
 
 impl Members {
     /// Those that the broker can't have evicted yet.
-    pub(crate) fn alive(&self, now_ns: u64) -> impl Iterator<Item = (&String, &Owner)> {
+    pub(crate) fn alive(&self, now_ns: u64) -> impl Iterator<Item = (&String, &PartitionOwner)> {
         self.by_id.iter().filter(move |(_, owner)| {
             let timeout_ms = if self.may_have_short_sessions { SESSION_MS } else { owner.rebalance_ms };
             now_ns < owner.heard_ns + timeout_ms * 1_000_000

@@ -12,7 +12,7 @@ pub(crate) mod transactions;
 
 use crate::excuse::Excuse;
 use crate::feature::{Feature, Meetings};
-use crate::stored::image::Content;
+use crate::stored::image::MessageContent;
 use call::{
     Call, Generation, LogOp, Membership, Moment, Operation, PartitionId, Queue, TopicOp, TopicPartition, TransactionOp,
 };
@@ -41,7 +41,7 @@ pub(crate) struct History {
     pub(crate) messages: Vec<Message>,
     pub(crate) batches: Vec<Batch>,
     /// The requests without a reply, by the moment at which they were sent.
-    pub(crate) open: BTreeMap<Moment, Sent>,
+    pub(crate) open: BTreeMap<Moment, OpenRequest>,
     /// The transactions that were not refused.
     pub(crate) transactions: Vec<Call>,
     pub(crate) kafka: KafkaTransactions,
@@ -56,12 +56,12 @@ pub(crate) struct History {
     /// What the leaders have given to each member.
     pub(crate) assignments: BTreeMap<Membership, Vec<usize>>,
     pub(crate) members: Members,
-    pub(crate) access: access::Access,
+    pub(crate) access: access::AccessHistory,
     /// A share consumer has tried to join the group of [`Queue::Shared`], which can then create that in any topic.
     pub(crate) has_share_members: bool,
     /// The logs that were assigned to a member of a share group, each since when. Its sessions can read these.
     pub(crate) attached: BTreeMap<(Queue, usize), Moment>,
-    pub(crate) process: Circumstances,
+    pub(crate) process: ProcessConditions,
     /// The setting `--xadd-level`.
     pub(crate) xadd_replicated: bool,
     /// Kafka's readers of committed messages, and all outcomes of transactions, wait for the store.
@@ -100,7 +100,7 @@ pub(crate) struct SoleMember {
 
 /// What has happened to the running process that allows refusals.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Circumstances {
+pub(crate) struct ProcessConditions {
     /// Its start has been judged.
     pub(crate) is_ready: bool,
     pub(crate) was_full: bool,
@@ -130,7 +130,7 @@ pub(crate) struct Circumstances {
 #[derive(Clone, Debug)]
 pub(crate) struct Message {
     pub(crate) batch: usize,
-    pub(crate) content: Content,
+    pub(crate) content: MessageContent,
     /// It is not due before this time.
     pub(crate) due_ms: Option<i64>,
 }
@@ -176,7 +176,7 @@ pub(crate) enum PublishId {
 
 /// A request without a reply.
 #[derive(Clone, Debug)]
-pub(crate) struct Sent {
+pub(crate) struct OpenRequest {
     pub(crate) client: usize,
     pub(crate) has_rights: bool,
     pub(crate) call: Call,
@@ -190,7 +190,7 @@ pub(crate) struct Sent {
     pub(crate) operations_sent: usize,
 }
 
-impl Sent {
+impl OpenRequest {
     pub(crate) fn on_logs(&self) -> impl Iterator<Item = (usize, &LogOp)> {
         self.call.operations.iter().filter_map(|operation| match operation {
             Operation::Log(log, op) => Some((*log, op)),
@@ -232,7 +232,7 @@ impl History {
     }
 
     /// A client makes a batch. Each message comes with the time at which it is due.
-    pub(crate) fn add_batch(&mut self, log: usize, messages: Vec<(Content, Option<i64>)>) -> usize {
+    pub(crate) fn add_batch(&mut self, log: usize, messages: Vec<(MessageContent, Option<i64>)>) -> usize {
         let (batch, first, made) = (self.batches.len(), self.messages.len(), self.tick());
         self.messages.extend(messages.into_iter().map(|(content, due_ms)| Message { batch, content, due_ms }));
         let (messages, offset_min) = (first..self.messages.len(), self.logs[log].durable_end(made));
@@ -250,7 +250,8 @@ impl History {
     /// Somebody publishes a message, and does not read the reply. Returns its value.
     pub(crate) fn add_unanswered(&mut self, log: usize) -> String {
         let value = format!("{}.", self.messages.len());
-        let batch = self.add_batch(log, vec![(Content { value: value.clone(), ..Content::default() }, None)]);
+        let batch =
+            self.add_batch(log, vec![(MessageContent { value: value.clone(), ..MessageContent::default() }, None)]);
         self.batches[batch].attempts = 1;
         value
     }
@@ -315,7 +316,7 @@ impl History {
     }
 
     /// Whether the clients know all that this process has done, and nothing has happened since this request.
-    pub(crate) fn is_undisturbed(&self, sent: &Sent) -> bool {
+    pub(crate) fn is_undisturbed(&self, sent: &OpenRequest) -> bool {
         self.open.is_empty() && self.moment == sent.moment && !self.process.has_lost_replies
     }
 
@@ -325,7 +326,7 @@ impl History {
     }
 
     /// Which message this claims to be.
-    pub(crate) fn number_in(content: &Content) -> Option<usize> {
+    pub(crate) fn number_in(content: &MessageContent) -> Option<usize> {
         content.header(NUMBER_HEADER).or(content.value.split('.').next())?.parse().ok()
     }
 

@@ -31,12 +31,12 @@ pub(crate) enum Cell {
     /// A write to this counts as one to each `Done` of the queue.
     AllDone(Queue),
     /// An ACL or a credential. It belongs to no log.
-    Access(Entry),
+    Access(AdminObject),
 }
 
 /// What an administrator creates and deletes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
-pub(crate) enum Entry {
+pub(crate) enum AdminObject {
     /// Allows Describe on one topic.
     AllowLiteral,
     /// Allows Read, and so Describe, on a prefix of its name.
@@ -47,9 +47,11 @@ pub(crate) enum Entry {
     Credential,
 }
 
-impl Entry {
-    pub(crate) const ACLS: [Entry; 3] = [Entry::AllowLiteral, Entry::AllowPrefixed, Entry::Deny];
-    pub(crate) const ALL: [Entry; 4] = [Entry::AllowLiteral, Entry::AllowPrefixed, Entry::Deny, Entry::Credential];
+impl AdminObject {
+    pub(crate) const ACLS: [AdminObject; 3] =
+        [AdminObject::AllowLiteral, AdminObject::AllowPrefixed, AdminObject::Deny];
+    pub(crate) const ALL: [AdminObject; 4] =
+        [AdminObject::AllowLiteral, AdminObject::AllowPrefixed, AdminObject::Deny, AdminObject::Credential];
 }
 
 impl Cell {
@@ -58,7 +60,7 @@ impl Cell {
 }
 
 #[derive(Clone, Debug)]
-struct Write {
+struct RegisterWrite {
     value: i64,
     sent: Moment,
     /// After this it can't take effect any more.
@@ -69,7 +71,7 @@ struct Write {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cells {
-    writes: BTreeMap<Cell, Vec<Write>>,
+    writes: BTreeMap<Cell, Vec<RegisterWrite>>,
     /// Somebody has tried to fetch. That stores the ordered group at offset 0 whenever there is none.
     pub(crate) was_fetched: bool,
 }
@@ -139,14 +141,19 @@ impl Cells {
         self.writes.range(Cell::Done(queue, offset)..Cell::Done(queue, u64::MAX)).map(|(cell, _)| *cell).collect()
     }
 
-    fn writes(&self, cell: Cell) -> impl Iterator<Item = &Write> + Clone {
+    fn writes(&self, cell: Cell) -> impl Iterator<Item = &RegisterWrite> + Clone {
         let shared = if let Cell::Done(queue, _) = cell { self.writes.get(&Cell::AllDone(queue)) } else { None };
         self.writes.get(&cell).into_iter().chain(shared).flatten()
     }
 
     /// A request is under way. The moment at which it was sent names its write.
     pub(crate) fn begin(&mut self, cell: Cell, value: i64, sent: Moment) {
-        self.writes.entry(cell).or_default().push(Write { value, sent, ended: Moment::MAX, certain: Moment::MAX });
+        self.writes.entry(cell).or_default().push(RegisterWrite {
+            value,
+            sent,
+            ended: Moment::MAX,
+            certain: Moment::MAX,
+        });
     }
 
     pub(crate) fn withdraw(&mut self, cell: Cell, sent: Moment) {
@@ -156,12 +163,12 @@ impl Cells {
     /// The cell had this value at some time between these moments.
     pub(crate) fn settle(&mut self, cell: Cell, value: i64, sent: Moment, ended: Moment) {
         self.withdraw(cell, sent);
-        self.writes.entry(cell).or_default().push(Write { value, sent, ended, certain: ended });
+        self.writes.entry(cell).or_default().push(RegisterWrite { value, sent, ended, certain: ended });
     }
 
     /// A request that is settled may have written this value first. Whoever must see its result can't see this one.
     pub(crate) fn add_intermediate(&mut self, cell: Cell, value: i64, sent: Moment) {
-        self.writes.entry(cell).or_default().push(Write { value, sent, ended: sent - 1, certain: Moment::MAX });
+        self.writes.entry(cell).or_default().push(RegisterWrite { value, sent, ended: sent - 1, certain: Moment::MAX });
     }
 
     /// The process has ended, so no request can take effect any more.

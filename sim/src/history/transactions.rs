@@ -8,7 +8,7 @@ use super::call::{Moment, StagedOffset};
 pub(crate) struct KafkaTransactions {
     pub(crate) producers: Vec<Producer>,
     pub(crate) all: Vec<Transaction>,
-    pub(crate) fences: Vec<Fence>,
+    pub(crate) fences: Vec<FencingRequest>,
     /// The last restore, repair, or loss of what was replicated. Any earlier producer may be fenced.
     pub(crate) last_break: Moment,
     /// When a start may last have lost the file `.history`, unless all copies have got a new one since.
@@ -36,14 +36,14 @@ pub(crate) struct Grant {
 
 /// A request that can fence the producers of an id between these moments.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Fence {
+pub(crate) struct FencingRequest {
     pub(crate) name: &'static str,
     pub(crate) sent: Moment,
     pub(crate) ended: Moment,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) enum Fate {
+pub(crate) enum TransactionOutcome {
     /// It is open, or nobody has seen its end.
     #[default]
     Unknown,
@@ -71,7 +71,7 @@ pub(crate) struct Transaction {
     pub(crate) is_abort_sent: bool,
     /// The broker may not know any more whether it has all its records.
     pub(crate) may_seem_cut: bool,
-    pub(crate) fate: Fate,
+    pub(crate) fate: TransactionOutcome,
     /// A reply has said that it is over, or that its producer is fenced.
     pub(crate) ended: Option<Moment>,
     /// Its commit was answered while all its logs existed.

@@ -35,7 +35,7 @@ pub struct Field {
 
 /// All requests that the broker serves.
 pub static APIS: LazyLock<Vec<Api>> = LazyLock::new(|| {
-    let api = |&(name, key, first, last, flexible_from, request, response): &Row| Api {
+    let api = |&(name, key, first, last, flexible_from, request, response): &ApiSchema| Api {
         name,
         key,
         versions: first..=last,
@@ -59,14 +59,14 @@ fn fields(words: &mut dyn Iterator<Item = &'static str>) -> Vec<Field> {
 }
 
 /// The name, the key, the first, the last and the first flexible version, the request, and the response.
-type Row = (&'static str, i16, i16, i16, i16, &'static str, &'static str);
+type ApiSchema = (&'static str, i16, i16, i16, i16, &'static str, &'static str);
 
 const ALTERED: &str = "throttle:i32 resources:[ error:i16 message:str? kind:i8 name:str ]";
 const ASSIGNED: &str = "throttle:i32 error:i16 message:str? member:str? epoch:i32 interval:i32
     assignment:{? topics:[ id:uuid partitions:*i32 ] }";
 
 #[rustfmt::skip]
-static TABLE: [Row; 58] = [
+static TABLE: [ApiSchema; 58] = [
     ("Produce", 0, 0, 9, 9,
         "transaction@3:str? acks:i16- timeout:i32 topics:[ name:str partitions:[ index:i32 records:bytes ] ]",
         "topics:[ name:str partitions:[ index:i32 error:i16 offset:i64 time@2:i64 start@5:i64 errors@8:[ index:i32 message:str? ]

@@ -13,7 +13,7 @@ pub fn api(name: &str) -> &'static Api {
 
 /// The bytes of a request. A field that `body` lacks is 0, empty, or what the table says.
 pub fn request(api: &Api, version: i16, number: u16, body: &Value) -> Vec<u8> {
-    let form = Form { version, is_flexible: version >= api.flexible_from };
+    let form = WireVersion { version, is_flexible: version >= api.flexible_from };
     let mut out = [api.key.to_be_bytes(), version.to_be_bytes()].concat();
     // A response names neither its kind nor its version, so its correlation id does.
     out.extend(number.to_be_bytes().into_iter().chain([api.key as u8, version as u8]));
@@ -90,7 +90,7 @@ pub(super) fn number(rest: &mut &[u8], bytes: usize) -> Option<i64> {
 fn response(mut rest: &[u8]) -> Option<(u16, Value)> {
     let (of_request, key, version) = (number(&mut rest, 2)?, number(&mut rest, 1)?, number(&mut rest, 1)? as i16);
     let api = APIS.iter().find(|api| i64::from(api.key) == key)?;
-    let form = Form { version, is_flexible: version >= api.flexible_from };
+    let form = WireVersion { version, is_flexible: version >= api.flexible_from };
     if api.name != "ApiVersions" {
         form.no_tags(&mut rest)?;
     }
@@ -104,12 +104,12 @@ fn width(kind: &str) -> Option<usize> {
 }
 
 #[derive(Clone, Copy)]
-struct Form {
+struct WireVersion {
     version: i16,
     is_flexible: bool,
 }
 
-impl Form {
+impl WireVersion {
     fn put_fields(self, out: &mut Vec<u8>, fields: &[Field], body: &Value) {
         for field in fields.iter().filter(|field| field.versions.contains(&self.version)) {
             self.put(out, field.kind, &field.fields, body.get(field.name));

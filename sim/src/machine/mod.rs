@@ -32,7 +32,7 @@ use plimsoll_core::engine::recovery::Tool;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
-use store::Access;
+use store::StoreSession;
 
 /// How long an effect takes.
 const EFFECT_NS: u64 = 20_000;
@@ -71,7 +71,7 @@ pub struct Reach {
     pub(crate) delay_ns: u64,
     pub(crate) next_delay_ns: Option<u64>,
     store: Rc<RefCell<Store>>,
-    access: Access,
+    access: StoreSession,
     choices: Seeded,
 }
 
@@ -86,7 +86,7 @@ impl Reach {
             delay_ns: 0,
             next_delay_ns: None,
             store: store.clone(),
-            access: Access::new(store),
+            access: StoreSession::new(store),
             choices,
         }
     }
@@ -107,7 +107,7 @@ impl Reach {
     }
 
     fn begin_process(&mut self) {
-        std::mem::replace(&mut self.access, Access::new(&self.store)).end();
+        std::mem::replace(&mut self.access, StoreSession::new(&self.store)).end();
     }
 }
 
@@ -122,7 +122,7 @@ pub enum Ended {
     Stopped,
 }
 
-enum Process {
+enum ProcessStage {
     Off,
     /// A standby copies what does not change any more.
     CopyingAhead(Box<Tool<u64>>),
@@ -175,7 +175,7 @@ pub struct Machine {
     pub(crate) delayed: BTreeMap<(u64, EffectId), Event>,
     /// `None`: its processes are started without `--pair`.
     pub(crate) pair: Option<PairState>,
-    process: Process,
+    process: ProcessStage,
     events: VecDeque<Event>,
     pub(crate) now: Now,
     starts: u32,
@@ -218,7 +218,7 @@ impl Machine {
             last_words: None,
             needed,
             pair: None,
-            process: Process::Off,
+            process: ProcessStage::Off,
             events: VecDeque::new(),
             now: START_TIME,
             starts: 0,
@@ -238,7 +238,7 @@ impl Machine {
         if self.pair.is_some() {
             self.begin_in_pair();
         } else {
-            self.process = Process::Choosing(Box::new(Chooser::new(self.given())));
+            self.process = ProcessStage::Choosing(Box::new(Chooser::new(self.given())));
             self.events.push_back(Event::Start);
         }
         self.handle_events();
@@ -264,7 +264,7 @@ impl Machine {
 
     /// A standby on this machine copies ahead, until it is done or fails. Returns how many files it has copied.
     pub fn copy_ahead(&mut self) -> u64 {
-        self.process = Process::CopyingAhead(Box::new(Standby::copy_ahead(self.store_id())));
+        self.process = ProcessStage::CopyingAhead(Box::new(Standby::copy_ahead(self.store_id())));
         self.copied_ahead = 0;
         self.events.push_back(Event::Start);
         self.handle_events();
@@ -274,7 +274,7 @@ impl Machine {
 
     /// The process is killed.
     pub fn kill(&mut self, choices: &mut dyn Choices) {
-        self.process = Process::Off;
+        self.process = ProcessStage::Off;
         self.events.clear();
         self.delayed.clear();
         self.clients.clear();
@@ -305,13 +305,13 @@ impl Machine {
 
     /// Whether a process runs.
     pub fn is_running(&self) -> bool {
-        !matches!(self.process, Process::Off)
+        !matches!(self.process, ProcessStage::Off)
     }
 
     /// The directory from which the broker serves.
     pub fn first(&self) -> Option<CopyId> {
         match &self.process {
-            Process::Serving { first, .. } => Some(*first),
+            ProcessStage::Serving { first, .. } => Some(*first),
             _ => None,
         }
     }
@@ -319,7 +319,7 @@ impl Machine {
     /// The broker, once a directory has been chosen.
     pub(crate) fn broker(&self) -> Option<&Broker> {
         match &self.process {
-            Process::Serving { broker, .. } => Some(broker),
+            ProcessStage::Serving { broker, .. } => Some(broker),
             _ => None,
         }
     }
@@ -361,7 +361,7 @@ impl Machine {
         }
         // A start does not wait for ever.
         if let Some(store) = &self.store
-            && (store.condition != Condition::Hangs || !matches!(self.process, Process::Serving { .. }))
+            && (store.condition != Condition::Hangs || !matches!(self.process, ProcessStage::Serving { .. }))
             && let Some(id) = store.access.next()
         {
             runnable.push((self.store_id(), id));
@@ -450,7 +450,7 @@ impl Machine {
     /// When the process wants to be woken.
     pub(crate) fn next_wake(&self) -> Option<u64> {
         match &self.process {
-            Process::Serving { broker, .. } | Process::StandingBy(broker) => broker.next_wake(),
+            ProcessStage::Serving { broker, .. } | ProcessStage::StandingBy(broker) => broker.next_wake(),
             _ => None,
         }
     }
@@ -596,24 +596,24 @@ impl Machine {
         };
         let mut emitted: Vec<(EffectId, Effect)> = Vec::new();
         let first = match &mut self.process {
-            Process::Off => return,
-            Process::Serving { broker, first } => {
+            ProcessStage::Off => return,
+            ProcessStage::Serving { broker, first } => {
                 broker.handle(self.now, event, &mut emitted);
                 Some(*first)
             }
-            Process::StandingBy(broker) => {
+            ProcessStage::StandingBy(broker) => {
                 broker.handle(self.now, event, &mut emitted);
                 None
             }
-            Process::CopyingAhead(tool) => {
+            ProcessStage::CopyingAhead(tool) => {
                 if let Some(ended) = tool.handle(self.now, event, &mut emitted) {
                     self.copied_ahead = ended.unwrap_or(0);
-                    self.process = Process::Off;
+                    self.process = ProcessStage::Off;
                     self.events.clear();
                 }
                 None
             }
-            Process::Choosing(chooser) => {
+            ProcessStage::Choosing(chooser) => {
                 #[cfg(feature = "planted")]
                 let _switched = plimsoll_core::planted::switch_on(self.config.planted);
                 match chooser.handle(self.now, event, &mut emitted) {
@@ -690,7 +690,7 @@ impl Machine {
         };
         broker.locate_copies(self.places().into_iter().map(locate).collect());
         self.pair.iter_mut().for_each(|pair| pair.serve(&mut broker, &choice));
-        self.process = Process::Serving { broker: Box::new(broker), first: choice.first };
+        self.process = ProcessStage::Serving { broker: Box::new(broker), first: choice.first };
         let disk = self.directories[choice.first.0 as usize].disk.clone();
         self.chosen = Some((choice, disk));
         self.events.push_back(Event::Start);
@@ -702,7 +702,7 @@ impl Machine {
             self.unread.extend(std::mem::take(&mut self.clients).into_iter().map(|(id, it)| (id, it.received)));
         }
         self.ended = Some(ended);
-        self.process = Process::Off;
+        self.process = ProcessStage::Off;
         self.events.clear();
     }
 
@@ -723,7 +723,7 @@ impl Machine {
                 self.halt = Some(halt.kind);
                 self.end(Ended::Halted(halt.reason));
             }
-            Effect::Stopped if matches!(self.process, Process::StandingBy(_)) => self.end_standing_by(),
+            Effect::Stopped if matches!(self.process, ProcessStage::StandingBy(_)) => self.end_standing_by(),
             Effect::Stopped => self.end(Ended::Stopped),
             other => unreachable!("a disk carries out {other:?}"),
         }

@@ -1,6 +1,6 @@
 //! A machine of a pair: the steps of its process, as in `realfs/src/server/pair.rs`, and the link to the other one.
 
-use super::{Ended, Machine, Process, Reach};
+use super::{Ended, Machine, ProcessStage, Reach};
 use crate::disk::{Replay, SimDisk};
 use plimsoll_core::engine::broker::Broker;
 use plimsoll_core::engine::config::TAKEOVER_AFTER_MS_MIN;
@@ -74,18 +74,18 @@ impl Machine {
         let mut broker = Broker::new(self.config.clone()).expect("a valid configuration");
         broker.stand_by(given, self.paired().succession.clone(), TAKEOVER_AFTER_MS_MIN, false);
         self.paired().begin_broker();
-        self.begin_step(Process::StandingBy(Box::new(broker)));
+        self.begin_step(ProcessStage::StandingBy(Box::new(broker)));
     }
 
     pub(super) fn end_standing_by(&mut self) {
-        let Process::StandingBy(broker) = &self.process else { unreachable!("it stands by") };
+        let ProcessStage::StandingBy(broker) = &self.process else { unreachable!("it stands by") };
         match broker.decision().cloned() {
             None => self.end(Ended::Stopped),
             Some(Decision::Refuse(sentence)) => self.end(Ended::Refused(sentence)),
             Some(decision) => {
                 self.paired().has_decided_to_serve = decision == Decision::Serve;
                 let chooser = Chooser::in_pair(self.given(), self.paired().succession.clone());
-                self.begin_step(Process::Choosing(Box::new(chooser)));
+                self.begin_step(ProcessStage::Choosing(Box::new(chooser)));
             }
         }
     }
@@ -100,7 +100,7 @@ impl Machine {
     }
 
     /// Each step opens the directories and the store anew.
-    fn begin_step(&mut self, process: Process) {
+    fn begin_step(&mut self, process: ProcessStage) {
         self.directories.iter_mut().for_each(|of| of.disk.kill(&mut Replay::default()));
         self.store.iter_mut().for_each(Reach::begin_process);
         self.events.clear();
@@ -111,7 +111,9 @@ impl Machine {
 
     /// Call this after each event. The last message of a broker is still sent after its end.
     pub(super) fn note_link(&mut self) {
-        let (Process::Serving { broker, .. } | Process::StandingBy(broker)) = &mut self.process else { return };
+        let (ProcessStage::Serving { broker, .. } | ProcessStage::StandingBy(broker)) = &mut self.process else {
+            return;
+        };
         let Some(pair) = &mut self.pair else { return };
         let (target, message) = broker.link();
         if pair.target.as_ref() != target {
@@ -128,13 +130,15 @@ impl Machine {
 
     /// `None`: no broker runs.
     pub(crate) fn pair_status(&self) -> Option<PairStatus> {
-        let (Process::Serving { broker, .. } | Process::StandingBy(broker)) = &self.process else { return None };
+        let (ProcessStage::Serving { broker, .. } | ProcessStage::StandingBy(broker)) = &self.process else {
+            return None;
+        };
         broker.pair_status()
     }
 
     /// Which broker of which machine this is, and what it wants of the link.
     fn link_end(&self) -> Option<(LinkEnd, &LinkTarget)> {
-        let has_broker = matches!(self.process, Process::Serving { .. } | Process::StandingBy(_));
+        let has_broker = matches!(self.process, ProcessStage::Serving { .. } | ProcessStage::StandingBy(_));
         let pair = self.pair.as_ref().filter(|_| has_broker)?;
         Some((LinkEnd { machine: self.random, broker: pair.brokers }, pair.target.as_ref()?))
     }

@@ -91,7 +91,7 @@ impl Store {
 }
 
 /// The store as one process uses it.
-pub(super) struct Access {
+pub(super) struct StoreSession {
     store: Rc<RefCell<Store>>,
     /// How many claims there had been when this process has read from the store.
     known: Option<u64>,
@@ -107,12 +107,12 @@ pub(super) struct Access {
     has_unstored: bool,
 }
 
-impl Access {
+impl StoreSession {
     /// The access of a process that begins.
-    pub(super) fn new(store: &Rc<RefCell<Store>>) -> Access {
+    pub(super) fn new(store: &Rc<RefCell<Store>>) -> StoreSession {
         let seen = store.borrow().stored.clone();
         let (open, queue) = Default::default();
-        Access {
+        StoreSession {
             store: store.clone(),
             known: None,
             claim: None,

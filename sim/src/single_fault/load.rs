@@ -28,14 +28,17 @@ pub(super) struct StoredPublish {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Role {
+enum ClientRole {
     Publisher(&'static str),
     Administrator,
 }
 
 /// With the pause after each reply.
-const ROLES: [(Role, u64); 3] =
-    [(Role::Publisher("REPLICATED"), 300), (Role::Publisher("DURABLE"), 300), (Role::Administrator, 2_000)];
+const ROLES: [(ClientRole, u64); 3] = [
+    (ClientRole::Publisher("REPLICATED"), 300),
+    (ClientRole::Publisher("DURABLE"), 300),
+    (ClientRole::Administrator, 2_000),
+];
 
 #[derive(Default)]
 struct Client {
@@ -102,7 +105,7 @@ impl Load {
         }
     }
 
-    fn send(&mut self, machine: &mut Machine, client: &mut Client, role: Role) {
+    fn send(&mut self, machine: &mut Machine, client: &mut Client, role: ClientRole) {
         let is_new = client.connection.is_none();
         let connection = *client.connection.get_or_insert_with(|| machine.connect());
         let is_burst = role == ROLES[0].0 && std::mem::take(&mut self.is_burst_due);
@@ -112,13 +115,13 @@ impl Load {
             let number = self.last_number;
             client.unanswered.push_back(number);
             match role {
-                Role::Publisher(level) => {
+                ClientRole::Publisher(level) => {
                     self.published.push(number);
                     machine.send(connection, &format!("PUB {level} {number:.<bytes$}\n"));
                 }
                 // Its next change would hide that one is lost.
-                Role::Administrator if is_new => machine.send(connection, "SETTINGS\n"),
-                Role::Administrator => machine.send(connection, &format!("ALTER @default {SETTING}={number}\n")),
+                ClientRole::Administrator if is_new => machine.send(connection, "SETTINGS\n"),
+                ClientRole::Administrator => machine.send(connection, &format!("ALTER @default {SETTING}={number}\n")),
             }
         }
     }

@@ -44,7 +44,7 @@ pub(super) struct Node {
 }
 
 /// The disks of both machines and the store at one time.
-pub(super) struct Images {
+pub(super) struct DiskImages {
     at_ms: u64,
     pub(super) disks: [SimDisk; 2],
     pub(super) store: SimDisk,
@@ -65,7 +65,7 @@ pub(super) struct Site {
     pub(super) store_lost_at_ms: Option<u64>,
     pub(super) choices: Seeded,
     pub(super) trace: Vec<String>,
-    images: VecDeque<Images>,
+    images: VecDeque<DiskImages>,
     now_ns: u64,
 }
 
@@ -158,7 +158,7 @@ impl Site {
         format!("{}; {}", describe(0), describe(1))
     }
 
-    pub(super) fn old_images(&self) -> &Images {
+    pub(super) fn old_images(&self) -> &DiskImages {
         self.images.front().expect("the pair has run for a while")
     }
 
@@ -330,7 +330,7 @@ impl Site {
             return;
         }
         let disks = self.nodes.each_ref().map(|node| node.machine.disk(HOME).clone());
-        self.images.push_back(Images { at_ms, disks, store: self.store.borrow().image() });
+        self.images.push_back(DiskImages { at_ms, disks, store: self.store.borrow().image() });
         if self.images.get(1).is_some_and(|next| next.at_ms + IMAGE_AGE_MS <= at_ms) {
             self.images.pop_front();
         }

@@ -11,17 +11,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// What a message consists of. Simulated clients publish only text.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Hash)]
-pub(crate) struct Content {
+pub(crate) struct MessageContent {
     pub(crate) key: Option<String>,
     /// Empty for a tombstone.
     pub(crate) value: String,
     pub(crate) headers: Vec<(String, String)>,
 }
 
-impl Content {
-    fn of(message: &Message<'_>) -> Content {
+impl MessageContent {
+    fn of(message: &Message<'_>) -> MessageContent {
         let headers = message.headers().map(|(name, value)| (text(name), text(value))).collect();
-        Content { key: message.key.map(text), value: text(message.value), headers }
+        MessageContent { key: message.key.map(text), value: text(message.value), headers }
     }
 
     pub(crate) fn header(&self, name: &str) -> Option<&str> {
@@ -40,29 +40,29 @@ pub(crate) struct LogImage {
     pub(crate) start: u64,
     pub(crate) end: u64,
     /// From `start` on, with the records of open and aborted transactions.
-    pub(crate) messages: BTreeMap<u64, Content>,
+    pub(crate) messages: BTreeMap<u64, MessageContent>,
     /// For those whose frames name a transaction.
-    pub(crate) endings: BTreeMap<u64, Ending>,
+    pub(crate) endings: BTreeMap<u64, MarkerOutcome>,
     pub(crate) markers: BTreeSet<u64>,
 }
 
 /// What the next marker of a record's transaction says.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub(crate) enum Ending {
+pub(crate) enum MarkerOutcome {
     Committed,
     Aborted,
     Missing,
 }
 
 enum Item {
-    Record(Content, Option<TransactionKey>),
+    Record(MessageContent, Option<TransactionKey>),
     Marker(Marker),
 }
 
 fn items_in(frame: &Frame<'_>) -> Vec<(u64, Item)> {
     match frame.marker() {
         Some(marker) => vec![(frame.offset, Item::Marker(marker))],
-        None => messages_in(frame, |message| Item::Record(Content::of(message), frame.transaction())),
+        None => messages_in(frame, |message| Item::Record(MessageContent::of(message), frame.transaction())),
     }
 }
 
@@ -76,12 +76,17 @@ impl LogImage {
         for (offset, item) in items.into_iter().rev().filter(|(offset, _)| *offset >= start) {
             match item {
                 Item::Marker(marker) => {
-                    ended.insert(marker.transaction, if marker.commits { Ending::Committed } else { Ending::Aborted });
+                    ended.insert(
+                        marker.transaction,
+                        if marker.commits { MarkerOutcome::Committed } else { MarkerOutcome::Aborted },
+                    );
                     image.markers.insert(offset);
                 }
                 Item::Record(content, transaction) => {
                     if let Some(transaction) = transaction {
-                        image.endings.insert(offset, ended.get(&transaction).copied().unwrap_or(Ending::Missing));
+                        image
+                            .endings
+                            .insert(offset, ended.get(&transaction).copied().unwrap_or(MarkerOutcome::Missing));
                     }
                     image.messages.insert(offset, content);
                 }

@@ -150,7 +150,7 @@ impl Provisioning<'_> {
             return Ok(Outcome::wait([WakeCondition::Durable(partition.id())]));
         }
         let registry = self.cx.provisioned.registry();
-        self.cx.io.spend(registry.entries() as u64 * meter::PENDING);
+        self.cx.io.spend(registry.entries() as u64 * meter::ENTRY);
         Ok(Outcome::Done(Reply::Provisioned(Box::new(registry.clone()))))
     }
 
@@ -175,7 +175,7 @@ impl Provisioning<'_> {
         };
 
         let (mut registry, mut batch) = (cx.provisioned.registry().clone(), Batch::default());
-        cx.io.spend(registry.entries() as u64 * meter::PENDING + changes.len() as u64 * meter::TOPIC);
+        cx.io.spend(registry.entries() as u64 * meter::ENTRY + changes.len() as u64 * meter::TOPIC);
         if cx.provisioned.standing() == RegistryState::Incomplete {
             AccessRecord::reset().push_to(&mut batch);
         }

@@ -131,7 +131,8 @@ impl Broker {
                         return instead;
                     }
                     let appended = self.kafka().run_in_partition(op, place, command);
-                    let outcome = appended.map_err(|refusal| self.cx.leader_lease.qualify(self.cx.now(), refusal))?;
+                    let outcome =
+                        appended.map_err(|refusal| self.cx.leader_lease.refusal_or_retry(self.cx.now(), refusal))?;
                     self.backpressure().batch_stored(op, place, publish, options.wait_ms);
                     Ok(outcome)
                 }
@@ -144,7 +145,7 @@ impl Broker {
             }
             Request::KafkaTransaction { id, command } => {
                 let result = self.kafka().run_for_transaction(op, id, command);
-                result.map_err(|refusal| self.cx.leader_lease.qualify(self.cx.now(), refusal))
+                result.map_err(|refusal| self.cx.leader_lease.refusal_or_retry(self.cx.now(), refusal))
             }
             Request::At { indexes, request } => {
                 let request = partitioned::at_positions(partitions, indexes, request)?;

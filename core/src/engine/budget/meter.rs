@@ -21,7 +21,7 @@ pub(crate) const TOPIC: u64 = 16;
 /// The cost of collecting one topic's metrics for `METRICS`, in addition to [`TOPIC`].
 pub(crate) const TOPIC_METRICS: u64 = 96;
 /// The cost of visiting one small entry in memory, such as an unacknowledged message, a group member or an ACL.
-pub(crate) const PENDING: u64 = 1;
+pub(crate) const ENTRY: u64 = 1;
 /// The cost of visiting one frame.
 pub(crate) const FRAME: u64 = 1;
 

@@ -31,9 +31,10 @@ impl LeaderLease {
         if self.has_expired(now) { Err(may_be_superseded()) } else { Ok(()) }
     }
 
-    /// For the refusal of a Kafka producer, whose sequence, epoch or transaction can be right at a successor.
+    /// Replaces the error for a Kafka producer by "try again" if the lease has expired: its sequence, epoch or
+    /// transaction can be right at a successor.
     #[cold]
-    pub(crate) fn qualify(&self, now: Instant, refusal: RequestError) -> RequestError {
+    pub(crate) fn refusal_or_retry(&self, now: Instant, refusal: RequestError) -> RequestError {
         if refusal.for_kafka().is_some() && self.has_expired(now) { may_be_superseded() } else { refusal }
     }
 }

@@ -200,7 +200,7 @@ impl Generations {
 
     /// Ends step 4 for the groups whose time is over.
     pub(super) fn release_held(&mut self, cx: &Context) {
-        cx.io.spend(self.held.len() as u64 * meter::PENDING);
+        cx.io.spend(self.held.len() as u64 * meter::ENTRY);
         for (name, _) in Vec::from_iter(self.held.extract_if(|_, until| *until <= cx.now())) {
             self.changed(cx, &name, false);
         }

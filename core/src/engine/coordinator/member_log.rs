@@ -103,7 +103,7 @@ impl MemberLog {
             let slot = usize::from(self.root == MembersRoot::Parts { slot: 0 });
             (if is_short { TextKind::Root } else { TextKind::Snapshot(PartKey { slot, index: 0 }) }, text)
         });
-        cx.io.spend(group.len() as u64 * meter::PENDING + meter::bytes(rest.memory()));
+        cx.io.spend(group.len() as u64 * meter::ENTRY + meter::bytes(rest.memory()));
         let mut memory = cx.memory.part(MemoryCategory::State);
         let next_part = rest.take(part_bytes(cx));
         memory.set((next_part.len() + rest.memory()) as u64);

@@ -160,7 +160,7 @@ impl Coordinator {
     #[inline]
     pub(crate) fn durable_moved(&mut self, cx: &mut Context, partitions: &mut Partitions, log: LogKey) {
         if self.store.durable_moved(cx, partitions, log) {
-            self.upkeep.arm(cx, &self.store);
+            self.upkeep.set_timer(cx, &self.store);
         }
         self.continue_changes(cx, partitions, log);
     }
@@ -169,7 +169,7 @@ impl Coordinator {
     pub(crate) fn topic_deleted(&mut self, cx: &mut Context, topic: &Arc<str>, groups: &[Arc<str>]) {
         self.version += 1;
         self.store.topic_deleted(cx, topic, groups);
-        self.upkeep.arm(cx, &self.store);
+        self.upkeep.set_timer(cx, &self.store);
     }
 
     /// Some topic may be new.
@@ -217,8 +217,8 @@ impl Coordinator {
 
     /// The broker has new settings.
     pub(crate) fn reconfigure(&mut self, cx: &mut Context) {
-        self.transactions.arm(cx);
-        self.upkeep.arm(cx, &self.store);
+        self.transactions.set_timer(cx);
+        self.upkeep.set_timer(cx, &self.store);
     }
 
     /// `is_deleting`: the deletion of some topic is not durable yet.
@@ -479,7 +479,7 @@ impl Coordinator {
             self.share_members_bytes -= *memory;
         }
         let result = change(group, cx);
-        cx.io.spend(group.len() as u64 * meter::PENDING);
+        cx.io.spend(group.len() as u64 * meter::ENTRY);
         if let Some(before) = core::mem::replace(deadline, group.deadline()) {
             self.deadlines.remove(&(before, name.clone()));
         }
@@ -545,7 +545,7 @@ fn subscribed_among(cx: &Context, members: &Members, places: &[TopicPartition]) 
     let group = match members {
         Members::Classic(group) => group,
         Members::Modern(group) => {
-            cx.io.spend((named.len() * group.len()) as u64 * meter::PENDING);
+            cx.io.spend((named.len() * group.len()) as u64 * meter::ENTRY);
             let matched = group.subscribed_partitions();
             let is_subscribed =
                 |topic: &Arc<str>| matched.contains_key(topic) || group.names_topic(&names::unescape(topic));

@@ -63,7 +63,7 @@ impl Coordinator {
         self.store.index.touch(name, cx.io.now().wall_ms);
         if cx.config.kafka_group_expiry_ms > 0 {
             self.store.outdated.extend(self.store.index.of_group(name).next().cloned());
-            self.upkeep.arm(cx, &self.store);
+            self.upkeep.set_timer(cx, &self.store);
         }
     }
 

@@ -674,7 +674,7 @@ pub(super) fn memory_of(group: &str, assigned: &AssignedPartitions) -> usize {
 
 fn set_held(cx: &Context, partitions: &mut Partitions, group: &Arc<str>, assigned: &AssignedPartitions, is_held: bool) {
     for (topic, indexes) in assigned {
-        cx.io.spend(indexes.len() as u64 * meter::PENDING);
+        cx.io.spend(indexes.len() as u64 * meter::ENTRY);
         for &index in indexes {
             if let Ok(partition) = partitions.at(&TopicPartition { topic: topic.clone(), index }) {
                 partition.set_held(group, is_held);

@@ -48,11 +48,11 @@ pub(super) struct Upkeep {
 impl Upkeep {
     pub(super) fn loaded(&mut self, cx: &mut Context, store: &CommitStore, losses: Vec<Range<u64>>) {
         (self.is_loading, self.loaded, self.losses) = (false, cx.now(), losses);
-        self.arm(cx, store);
+        self.set_timer(cx, store);
     }
 
     /// Sets the timer, if there is work or groups can expire.
-    pub(super) fn arm(&mut self, cx: &mut Context, store: &CommitStore) {
+    pub(super) fn set_timer(&mut self, cx: &mut Context, store: &CommitStore) {
         if !store.outdated.is_empty() || !self.losses.is_empty() {
             self.arm_in(cx, PAUSE_MS);
         } else if cx.config.kafka_group_expiry_ms > 0 && store.index.groups().next().is_some() {
@@ -95,7 +95,7 @@ impl Upkeep {
             (batch, expired) = self.expired(cx, store, with_members, generations);
         }
         if batch.batch.count() == 0 {
-            return self.arm(cx, store);
+            return self.set_timer(cx, store);
         }
         let appended = store.append_unawaited(cx, partitions, batch);
         if appended == Ok(true) {
@@ -115,7 +115,7 @@ impl Upkeep {
             return;
         }
         self.refreshed = cx.now();
-        cx.io.spend(with_members.len() as u64 * meter::PENDING);
+        cx.io.spend(with_members.len() as u64 * meter::ENTRY);
         let old_ms = now_ms.saturating_sub_unsigned(expiry_ms / 4);
         for group in with_members.keys() {
             if store.index.active_ms(group).is_some_and(|active_ms| active_ms <= old_ms) {

@@ -187,7 +187,7 @@ impl<C: RunningCopies> DirectoryScrub<'_, C> {
     }
 
     fn found(&mut self, log: &LogHandle, target: LogFile) {
-        if self.counts() && !log.is_retired() {
+        if self.counts() && !log.is_deleted() {
             match self.copies {
                 Some(copies) => copies.found_damage(log.dir().into(), target, self.place),
                 None => self.damaged.push((log.clone(), target)),

@@ -18,7 +18,7 @@ enum ActivityStage {
     /// The broker stops.
     WindingDown,
     /// The log was deleted. Its files are removed when the current work has ended.
-    Retired,
+    Deleted,
 }
 
 impl Activity {
@@ -26,8 +26,8 @@ impl Activity {
         self.stage = self.stage.max(ActivityStage::WindingDown);
     }
 
-    pub(super) fn retire(&mut self) {
-        self.stage = ActivityStage::Retired;
+    pub(super) fn mark_deleted(&mut self) {
+        self.stage = ActivityStage::Deleted;
     }
 
     /// Whether the broker stops, or the log was deleted.
@@ -36,8 +36,8 @@ impl Activity {
     }
 
     #[inline]
-    pub(super) fn is_retired(&self) -> bool {
-        self.stage == ActivityStage::Retired
+    pub(super) fn is_deleted(&self) -> bool {
+        self.stage == ActivityStage::Deleted
     }
 
     /// A message was published, or something else in the log's directory is changed.

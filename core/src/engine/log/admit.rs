@@ -287,7 +287,7 @@ impl Log {
         self.activity.note_change(now.monotonic_ns);
         self.retention.active_since_ns.get_or_insert(now.monotonic_ns);
         // A log that is being deleted does not wait for its flush policy.
-        self.commit.flush_now = self.activity.is_retired();
+        self.commit.flush_now = self.activity.is_deleted();
         self.reserve_ahead();
         offset
     }

@@ -129,7 +129,7 @@ impl LogHandle {
     pub(crate) fn going(&self) -> (u64, usize) {
         let log = self.borrow();
         let wanted = log.retention.wanted().max(log.start());
-        if log.activity.is_retired() {
+        if log.activity.is_deleted() {
             return (log.size.disk.bytes(), log.segments.len());
         }
         if wanted >= log.next() {

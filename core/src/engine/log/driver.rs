@@ -303,7 +303,7 @@ impl Driver {
     }
 
     fn arm_idle(&mut self, cx: &mut Context) {
-        if !self.is_idle_timer_set && !self.log.borrow().activity.is_retired() && !self.is_anchored_and_clean() {
+        if !self.is_idle_timer_set && !self.log.borrow().activity.is_deleted() && !self.is_anchored_and_clean() {
             self.is_idle_timer_set = true;
             cx.timers.set(next_idle_check(cx, &self.log.storage().disk), Timer::Idle(self.log.key()));
         }
@@ -313,7 +313,7 @@ impl Driver {
     /// group, in the log's directory.
     pub(crate) fn idle(&mut self, cx: &mut Context, is_altering: bool, is_committing: bool) {
         self.is_idle_timer_set = false;
-        if cx.phase() != Phase::Serving || self.log.is_retired() {
+        if cx.phase() != Phase::Serving || self.log.is_deleted() {
             return;
         }
         // The timer can have been set while the mark was being written.

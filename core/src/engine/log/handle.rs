@@ -363,7 +363,7 @@ impl LogHandle {
         log.abort_room.has_asked = false;
         log.regain_abort_room();
         // If everything was purged, the space of the active segment is freed by a roll. That may have failed too.
-        if cx.is_serving() && !log.activity.is_retired() {
+        if cx.is_serving() && !log.activity.is_deleted() {
             let wanted = log.retention.wanted();
             log.want_start(wanted);
         }
@@ -393,12 +393,12 @@ impl LogHandle {
 
     /// The log is deleted. It finishes its work, and begins none.
     pub(crate) fn retire(&self, cx: &mut Context) {
-        self.borrow_mut().activity.retire();
+        self.borrow_mut().activity.mark_deleted();
         self.wind_down(cx);
     }
 
-    pub(crate) fn is_retired(&self) -> bool {
-        self.borrow().activity.is_retired()
+    pub(crate) fn is_deleted(&self) -> bool {
+        self.borrow().activity.is_deleted()
     }
 
     /// Whether its files can be removed. Writes that wait for disk space don't count: perhaps only the removal frees it.

@@ -88,7 +88,7 @@ impl PackFilter {
 
 /// A file that has replaced that of a segment.
 #[derive(Debug)]
-pub(crate) struct NewFile {
+pub(crate) struct PackedFile {
     file: FileId,
     /// Where its frames end.
     end: u64,
@@ -101,7 +101,7 @@ pub(crate) struct NewFile {
 #[derive(Debug)]
 pub(crate) enum PackResult {
     /// The new file has replaced the old one.
-    Done { new: NewFile, live: u64 },
+    Done { new: PackedFile, live: u64 },
     /// The log uses the merged file. These are the old ones.
     Merged(Vec<FileId>),
     /// The log uses a copy of a segment whose name was unsafe. This is the old file.
@@ -207,7 +207,7 @@ impl LogHandle {
         &self,
         base: u64,
         live: u64,
-        NewFile { file, end, index, removed }: NewFile,
+        PackedFile { file, end, index, removed }: PackedFile,
     ) -> Option<FileId> {
         let log = &mut *self.borrow_mut();
         let at = log.segments.iter().position(|segment| segment.base == base)?;
@@ -330,7 +330,7 @@ async fn write(
     offsets: Range<u64>,
     keep: &PackFilter,
     file: FileId,
-) -> Result<Result<NewFile, PackResult>, IoError> {
+) -> Result<Result<PackedFile, PackResult>, IoError> {
     let (salt, index) = (Salt::new(&log.id(), offsets.start), log.storage().indexes.new_index());
     let mut out = PackOutput::new(salt, index, io.now().wall_ms);
     let (mut base, mut written, mut forced) = (offsets.start, 0, 0);
@@ -420,7 +420,7 @@ async fn write(
     let PackOutput { position, mut index, removed, .. } = out;
     io.force(file).await?;
     index.close();
-    Ok(Ok(NewFile { file, end: position, index, removed }))
+    Ok(Ok(PackedFile { file, end: position, index, removed }))
 }
 
 async fn flush(io: &Io, file: FileId, out: &mut PackOutput, written: u64) -> Result<u64, IoError> {

@@ -183,7 +183,7 @@ impl LogHandle {
         let roll_ns = log.rules.roll_ms.map(|ms| ms.saturating_mul(1_000_000));
         let since_ns = log.retention.active_since_ns.unwrap_or(now.monotonic_ns);
         let is_due = roll_ns.is_some_and(|roll_ns| now.monotonic_ns - since_ns >= roll_ns);
-        if !is_empty && !log.activity.is_retired() && (is_due || is_old || is_stuck) {
+        if !is_empty && !log.activity.is_deleted() && (is_due || is_old || is_stuck) {
             log.want_roll();
         }
     }
@@ -313,7 +313,7 @@ impl Log {
 
     /// The next step that can begin now. It counts as begun.
     pub(super) fn begin_retention(&mut self) -> Option<RetentionStep> {
-        if self.activity.is_retired() {
+        if self.activity.is_deleted() {
             return None;
         }
         if mem::take(&mut self.retention.due) || self.retention.allowed > self.start() {

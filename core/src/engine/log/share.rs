@@ -165,7 +165,7 @@ impl Log {
     /// If the disk is too full to write a slot, a checkpoint goes on without: it is what makes room.
     pub(super) fn owes_anchor(&self) -> bool {
         let is_stuck = self.retention.blocked || self.commit.slot_failed;
-        self.watermark.anchored() < self.commit.coverage.anchor_wanted && !is_stuck && !self.activity.is_retired()
+        self.watermark.anchored() < self.commit.coverage.anchor_wanted && !is_stuck && !self.activity.is_deleted()
     }
 
     /// Whether frames that the commit log covers, or is about to, may stay in memory.

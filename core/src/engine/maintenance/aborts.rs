@@ -23,7 +23,7 @@ pub(super) fn to_settle<'a>(cx: &Context, partitions: &'a Partitions) -> Vec<&'a
     let is_over_share = partitions.iter().map(memory_of).sum::<u64>() > cx.memory.limit(MemoryCategory::State) / SHARE;
     let bytes_min = if is_over_share { LOG_BYTES_MIN } else { LOG_BYTES_MAX };
     let mut chosen =
-        Vec::from_iter(partitions.iter().filter(|it| memory_of(it) >= bytes_min && !it.log().is_retired()));
+        Vec::from_iter(partitions.iter().filter(|it| memory_of(it) >= bytes_min && !it.log().is_deleted()));
     sort_by_key(&mut chosen, |partition| Reverse(memory_of(partition)));
     chosen
 }

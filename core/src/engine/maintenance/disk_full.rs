@@ -67,7 +67,7 @@ impl DiskFull {
         }
         if self.storage.disk.mark_full() {
             cx.report("DISK_FULL", [("reason", FieldValue::Text(error.detail.clone()))]);
-            arm(cx);
+            set_timer(cx);
         }
         // Stop publishing in all topics, because they share the disk. The space of the ballast is only for messages
         // that already have an offset, and for ACKs. Confirmations and the commits of Kafka's groups are ACKs too.
@@ -115,7 +115,7 @@ impl DiskFull {
             return;
         }
         if !self.resizing.is_empty() {
-            return arm(cx);
+            return set_timer(cx);
         }
         self.storage.disk.begin_probe();
         let sizes = self.sizes(cx);
@@ -151,7 +151,7 @@ impl DiskFull {
                 partitions.logs().for_each(|log| log.set_full(false));
             }
             Ok(()) => {}
-            Err(StorageError::Full(_)) if was_probe => arm(cx),
+            Err(StorageError::Full(_)) if was_probe => set_timer(cx),
             Err(StorageError::Full(error)) => cx.notify(Notice::DiskFull(error, None)),
             Err(StorageError::Halt(error)) => {
                 return cx.halt(if was_probe { "making the ballast" } else { "making the ballast larger" }, &error);
@@ -183,7 +183,7 @@ fn space_released(cx: &mut Context, partitions: &mut Partitions) {
     partitions.all_mut().for_each(|partition| partition.probe_ended(cx));
 }
 
-fn arm(cx: &mut Context) {
+fn set_timer(cx: &mut Context) {
     cx.timers.set(cx.now().after_ms(cx.config.disk_full_retry_ms), Timer::Full);
 }
 

@@ -146,7 +146,7 @@ impl Healing {
 
     fn begin(&mut self, cx: &mut Context, partitions: &Partitions, file: &(LogKey, LogFile)) -> bool {
         let (key, target) = file.clone();
-        let (Some(log), Some(copies)) = (partitions.log(key).filter(|log| !log.is_retired()), self.copies.clone())
+        let (Some(log), Some(copies)) = (partitions.log(key).filter(|log| !log.is_deleted()), self.copies.clone())
         else {
             return self.waiting.remove(file).is_some();
         };
@@ -239,7 +239,7 @@ impl Healing {
         for (path, _) in findings.in_root {
             report_damage(cx, path.into());
         }
-        for (log, file) in findings.in_logs.into_iter().filter(|(log, _)| !log.is_retired()) {
+        for (log, file) in findings.in_logs.into_iter().filter(|(log, _)| !log.is_deleted()) {
             let path = file.path(log.dir());
             if file == LogFile::Metadata(MetadataFile::Watermark) {
                 log.renew_watermark();

@@ -221,7 +221,7 @@ impl Maintenance {
 
     /// There is a new closed segment to check.
     pub(crate) fn rolled(&mut self, cx: &mut Context, partitions: &Partitions) {
-        self.scrub.arm(cx, partitions);
+        self.scrub.set_timer(cx, partitions);
         self.packing.look_for_compaction(cx, partitions);
     }
 

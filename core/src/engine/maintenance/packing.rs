@@ -56,11 +56,11 @@ impl Packing {
     pub(super) fn confirmed(&mut self, cx: &mut Context, partitions: &Partitions, id: PartitionId) {
         if partitions.get(id).is_some_and(|partition| partition.packs_below().is_some()) {
             self.due.entry(id).or_default();
-            self.arm(cx);
+            self.set_timer(cx);
         }
     }
 
-    fn arm(&mut self, cx: &mut Context) {
+    fn set_timer(&mut self, cx: &mut Context) {
         if !self.due.is_empty() && cx.is_serving() && !mem::replace(&mut self.is_timer_set, true) {
             cx.timers.set(cx.now().after_ms(LOOK_MS), Timer::Pack);
         }
@@ -111,7 +111,7 @@ impl Packing {
                 self.choose_merge(partition, offsets);
             }
         }
-        self.arm(cx);
+        self.set_timer(cx);
     }
 
     /// Starts to pack the chosen segment, if the journals are forced far enough and the log start is not being moved.
@@ -128,7 +128,7 @@ impl Packing {
         let partition = partitions.get(id).filter(|partition| match &keep {
             PackFilter::Unconfirmed { .. } => partition.packs_below().is_some(),
             PackFilter::Latest(keys) if keys.compacts => partition.compaction().is_some(),
-            PackFilter::Latest(_) | PackFilter::All { .. } => !partition.log().is_retired(),
+            PackFilter::Latest(_) | PackFilter::All { .. } => !partition.log().is_deleted(),
         });
         let log = partition.map(|partition| partition.log().clone()).filter(|log| !log.is_packing_cancelled());
         // That segment comes first. The chosen one is found again later.

@@ -99,11 +99,11 @@ impl Scrub {
         if partitions.iter().any(|partition| partition.log().unchecked_bytes() > 0) {
             self.begin_round(cx, partitions, healing, true);
         }
-        self.arm(cx, partitions);
+        self.set_timer(cx, partitions);
     }
 
     /// Sets the timer, if there is something to check now or later.
-    pub(super) fn arm(&mut self, cx: &mut Context, partitions: &Partitions) {
+    pub(super) fn set_timer(&mut self, cx: &mut Context, partitions: &Partitions) {
         let is_idle = self.timer.is_none() && self.pieces.is_empty();
         let has_closed = || partitions.iter().any(|partition| partition.log().has_closed_segments());
         if is_idle && cx.config.scrub_rate > 0 && cx.is_serving() && (cx.has_copies || has_closed()) {
@@ -116,7 +116,7 @@ impl Scrub {
             healing.stop_scrubbing_files();
         }
         cx.timers.reset(&mut self.timer, None, Timer::Scrub);
-        self.arm(cx, partitions);
+        self.set_timer(cx, partitions);
     }
 
     /// Begins a full round, unless one is running.
@@ -196,7 +196,7 @@ impl Scrub {
         if self.round.is_none() && cx.now() >= self.next_round(cx) {
             self.begin_round(cx, partitions, healing, false);
         }
-        let Some(round) = &mut self.round else { return self.arm(cx, partitions) };
+        let Some(round) = &mut self.round else { return self.set_timer(cx, partitions) };
         let Some((log, mut check)) = round.next_check(partitions) else {
             return self.end_round(cx, partitions, healing, cx.config.scrub_rate / slowdown(cx, activity));
         };
@@ -276,7 +276,7 @@ impl Scrub {
             cx.report("SCRUBBED", fields);
         }
         self.round = None;
-        self.arm(cx, partitions);
+        self.set_timer(cx, partitions);
     }
 }
 

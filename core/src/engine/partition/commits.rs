@@ -182,7 +182,7 @@ impl Partition {
         let log = self.log();
         let of_kafka = self.commits.furthest_behind(log, cx.config.groups_max as usize);
         let left_out = self.commits.len().saturating_sub(of_kafka.len());
-        cx.io.spend(of_kafka.len() as u64 * meter::TOPIC + left_out as u64 * meter::PENDING);
+        cx.io.spend(of_kafka.len() as u64 * meter::TOPIC + left_out as u64 * meter::ENTRY);
         let mut groups = self.groups.status(&self.topic);
         groups.extend(of_kafka);
         if self.awaits_commits && log.retains_consumed() {

@@ -482,7 +482,7 @@ impl Partition {
         }
         self.log().set_rules(cx, Rules::of_named(self.name(), &self.topic.policy, &cx.config));
         self.log().check_retention(cx);
-        if self.log().retains_consumed() && cx.is_serving() && !self.log().is_retired() {
+        if self.log().retains_consumed() && cx.is_serving() && !self.log().is_deleted() {
             self.groups.store_held(cx, &self.topic);
         }
         for queue in self.queues.all_mut() {

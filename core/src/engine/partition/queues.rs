@@ -275,7 +275,7 @@ impl Queues {
                 let next = toml.begins;
                 self.add(cx, topic, name.clone(), log, (*toml, QueueState::at(next)));
                 // Its topic was deleted meanwhile, and that waits until this journal is at rest too.
-                if topic.log.is_retired() {
+                if topic.log.is_deleted() {
                     let gone = no_topic(&topic.name);
                     self.retire_all(cx, topic, &gone);
                 }

@@ -35,11 +35,11 @@ impl Partition {
     /// A probe for free space has ended, or the ballast was removed.
     pub(crate) fn probe_ended(&mut self, cx: &mut Context) {
         self.groups.retry_commits(cx, &self.topic);
-        if !self.log().storage().disk.is_full() && cx.is_serving() && !self.log().is_retired() {
+        if !self.log().storage().disk.is_full() && cx.is_serving() && !self.log().is_deleted() {
             self.groups.store_kept(cx, &self.topic);
         }
         // No request repeats what a queue records by itself: what it has looked at, dying messages, and checkpoints.
-        let is_open_journal = |log: &LogHandle| !log.key().is_of_topic() && !log.is_retired() && cx.is_serving();
+        let is_open_journal = |log: &LogHandle| !log.key().is_of_topic() && !log.is_deleted() && cx.is_serving();
         let waited: Vec<LogKey> =
             self.logs().filter(|log| log.probe_ended() || is_open_journal(log)).map(LogHandle::key).collect();
         for key in waited {
@@ -64,14 +64,14 @@ impl Partition {
         // a topic that is read by work queues only: an ordered group could still read them.
         let policy = &self.topic.policy;
         let has_only_queues = self.groups.by_name().is_empty() && self.commits.len() == 0 && self.queues.len() > 0;
-        let may = policy.get(Setting::RetainConsumed) == 1 && has_only_queues && !self.log().is_retired();
+        let may = policy.get(Setting::RetainConsumed) == 1 && has_only_queues && !self.log().is_deleted();
         policy.bound(Setting::PackBelow).filter(|_| may)
     }
 
     /// Its `compact-lag-ms` and its `tombstone-ms`. `None`: it is not compacted.
     pub(crate) fn compaction(&self) -> Option<(u64, u64)> {
         let policy = &self.topic.policy;
-        policy.bound(Setting::Compact).filter(|_| !self.log().is_retired())?;
+        policy.bound(Setting::Compact).filter(|_| !self.log().is_deleted())?;
         Some((policy.get(Setting::CompactLagMs), policy.get(Setting::TombstoneMs)))
     }
 

@@ -167,7 +167,7 @@ async fn report(
         };
         client.keep(assignment.memory);
         for (topic, indexes) in assignment.topics {
-            client.pause(meter::REQUEST + indexes.len() as u64 * meter::PENDING).await;
+            client.pause(meter::REQUEST + indexes.len() as u64 * meter::ENTRY).await;
             let topic: Arc<str> = names::escape(&topic).into();
             for index in indexes {
                 let place = TopicPartition { topic: topic.clone(), index };

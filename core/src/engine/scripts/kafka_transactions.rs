@@ -71,7 +71,7 @@ async fn list(client: &Client, out: &mut Vec<u8>, encode: &Encode) -> Result<Res
                 let message = "the list of Kafka's open transactions is too long; name a transactional id";
                 return Err(RequestError::new(Code::TooLarge, message));
             }
-            client.pause(meter::REQUEST + view.partitions.len() as u64 * meter::PENDING).await;
+            client.pause(meter::REQUEST + view.partitions.len() as u64 * meter::ENTRY).await;
             encode(out, &Response::Transaction(view));
             client.set_memory_usage(out.capacity());
             count += 1;

@@ -568,7 +568,7 @@ impl Session {
     }
 
     /// Sets the timer to its next deadline, unless it fires earlier anyway.
-    pub(super) fn arm(&mut self, cx: &mut Context) {
+    pub(super) fn set_timer(&mut self, cx: &mut Context) {
         let deadlines = self.deadline(&cx.config).map(|(at, _)| at).into_iter().chain(self.suspected_at());
         if let Some(at) = deadlines.min().filter(|_| !cx.has_ended()) {
             cx.timers.advance(&mut self.timer, at, Timer::Session(self.caller.connection()));
@@ -622,7 +622,7 @@ impl Session {
                 self.close_with(cx, RequestError::new(Code::BadRequest, message));
             }
         }
-        self.arm(cx);
+        self.set_timer(cx);
     }
 
     /// When the client has to be disconnected if it does nothing more, and why.

@@ -45,7 +45,7 @@ impl Sessions {
     pub(crate) fn inherit(&mut self, cx: &mut Context, InheritedClients { sessions, config }: InheritedClients) {
         for (id, mut session) in sessions {
             session.move_to(cx);
-            session.arm(cx);
+            session.set_timer(cx);
             self.by_id.insert(id, session);
         }
         // The users file has been reloaded since the standby read it, so apply any changes to these sessions.

@@ -144,7 +144,7 @@ impl Sessions {
         caller.set_reached(reached);
         let mut session = Session::new(cx, caller, identity);
         session.proofs.certified = certified;
-        session.arm(cx);
+        session.set_timer(cx);
         self.by_id.insert(connection, Box::new(session));
     }
 
@@ -338,7 +338,7 @@ impl Sessions {
                         self.turns.add_again(session);
                     }
                     session.flow(cx, true);
-                    session.arm(cx);
+                    session.set_timer(cx);
                     break;
                 }
             }

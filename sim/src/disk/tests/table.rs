@@ -29,7 +29,7 @@ pub(super) fn describe(found: Option<&[u8]>, old: &[u8], new: &[u8]) -> &'static
 
 /// A row of the table: a sequence of effects, and for each profile (posix, posix-torn, ext4, ext4-writeback, xfs, btrfs) exactly
 /// the words that describe `A` after a power loss. They must include the measured ones, which real file systems have left.
-struct Row {
+struct CrashCase {
     sequence: &'static str,
     run: fn(&mut Process),
     old: fn() -> Vec<u8>,
@@ -54,8 +54,8 @@ fn appended() -> Vec<u8> {
     [old_data(), data(2, 700)].concat()
 }
 
-const TABLE: &[Row] = &[
-    Row {
+const TABLE: &[CrashCase] = &[
+    CrashCase {
         sequence: "append, no force",
         run: |p| {
             let a = p.durable("A", &old_data());
@@ -80,7 +80,7 @@ const TABLE: &[Row] = &[
             "old new mixed",
         ],
     },
-    Row {
+    CrashCase {
         sequence: "append, fdatasync",
         run: |p| {
             let a = p.durable("A", &old_data());
@@ -92,7 +92,7 @@ const TABLE: &[Row] = &[
         allowed: ["new"; 6],
         measured: ["new"; 6],
     },
-    Row {
+    CrashCase {
         sequence: "create, write, force file, directory not forced",
         run: |p| {
             let a = p.create("A");
@@ -104,7 +104,7 @@ const TABLE: &[Row] = &[
         allowed: ["absent new", "absent new", "new", "new", "new", "new"],
         measured: ["absent new", "", "new", "new", "new", "new"],
     },
-    Row {
+    CrashCase {
         sequence: "create A, write, no force; force another new file",
         run: |p| {
             let a = p.create("A");
@@ -125,7 +125,7 @@ const TABLE: &[Row] = &[
         ],
         measured: ["absent empty new zeros garbage", "", "empty", "empty", "empty", "absent"],
     },
-    Row {
+    CrashCase {
         sequence: "write tmp without force, rename over target, force directory",
         run: |p| {
             p.durable("A", &old_data());
@@ -146,7 +146,7 @@ const TABLE: &[Row] = &[
         ],
         measured: ["empty new zeros garbage", "", "new zeros", "new zeros", "empty", "empty new"],
     },
-    Row {
+    CrashCase {
         sequence: "the same without an earlier target",
         run: |p| {
             let tmp = p.create("A.tmp");
@@ -166,7 +166,7 @@ const TABLE: &[Row] = &[
         ],
         measured: ["empty new zeros garbage", "", "empty", "empty", "empty", "empty"],
     },
-    Row {
+    CrashCase {
         sequence: "force tmp, rename, directory not forced",
         run: |p| {
             p.durable("A", &old_data());
@@ -180,7 +180,7 @@ const TABLE: &[Row] = &[
         allowed: ["old new"; 6],
         measured: ["old new"; 6],
     },
-    Row {
+    CrashCase {
         sequence: "the same, then force directory",
         run: |p| {
             p.durable("A", &old_data());
@@ -195,7 +195,7 @@ const TABLE: &[Row] = &[
         allowed: ["new"; 6],
         measured: ["new"; 6],
     },
-    Row {
+    CrashCase {
         sequence: "unlink A; then append and force B",
         run: |p| {
             p.durable("A", &old_data());
@@ -209,7 +209,7 @@ const TABLE: &[Row] = &[
         allowed: ["absent old", "absent old", "absent", "absent", "absent", "absent old"],
         measured: ["absent old", "", "absent", "absent", "absent", "old"],
     },
-    Row {
+    CrashCase {
         sequence: "unlink A; then overwrite B in place and force it",
         run: |p| {
             p.durable("A", &old_data());
@@ -223,7 +223,7 @@ const TABLE: &[Row] = &[
         allowed: ["absent old"; 6],
         measured: ["absent old", "", "absent old", "absent old", "absent old", "old"],
     },
-    Row {
+    CrashCase {
         sequence: "unlink, force directory",
         run: |p| {
             p.durable("A", &old_data());
@@ -235,7 +235,7 @@ const TABLE: &[Row] = &[
         allowed: ["absent"; 6],
         measured: ["absent"; 6],
     },
-    Row {
+    CrashCase {
         sequence: "ftruncate smaller, no force",
         run: |p| {
             let a = p.durable("A", &data(1, 1400));
@@ -253,7 +253,7 @@ const TABLE: &[Row] = &[
         ],
         measured: ["old new other-size", "", "old new mixed", "old new mixed", "old new mixed", "old new"],
     },
-    Row {
+    CrashCase {
         sequence: "ftruncate larger, write, no force",
         run: |p| {
             let a = p.durable("A", &old_data());
@@ -272,7 +272,7 @@ const TABLE: &[Row] = &[
         ],
         measured: ["old new other-size mixed garbage", "", "mixed", "mixed", "new", "old"],
     },
-    Row {
+    CrashCase {
         sequence: "reserve and force, then write, no force",
         run: |p| {
             let a = p.create("A");
@@ -293,7 +293,7 @@ const TABLE: &[Row] = &[
         ],
         measured: ["old new mixed", "", "old", "old", "old", "old"],
     },
-    Row {
+    CrashCase {
         sequence: "the last, then fdatasync",
         run: |p| {
             let a = p.create("A");
@@ -308,7 +308,7 @@ const TABLE: &[Row] = &[
         allowed: ["new"; 6],
         measured: ["new"; 6],
     },
-    Row {
+    CrashCase {
         sequence: "overwrite in place, no force",
         run: |p| {
             let a = p.durable("A", &data(1, 1024));

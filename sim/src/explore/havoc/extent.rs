@@ -9,7 +9,7 @@ use plimsoll_core::engine::format::layout;
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Default)]
-pub(crate) struct Extent {
+pub(crate) struct DamageExtent {
     /// The copies that were behind when a process ended or a file was damaged.
     pub(crate) stale: BTreeSet<CopyId>,
     pub(super) census: Census,
@@ -31,8 +31,8 @@ pub(crate) struct Extent {
     pub(super) in_transit: BTreeSet<Record>,
 }
 
-impl Extent {
-    pub(super) fn before(history: &History, primary: &SimDisk, stale: BTreeSet<CopyId>) -> Extent {
+impl DamageExtent {
+    pub(super) fn before(history: &History, primary: &SimDisk, stale: BTreeSet<CopyId>) -> DamageExtent {
         let mut owed = Vec::new();
         for log in history.live_logs() {
             let known = &history.logs[log];
@@ -42,7 +42,7 @@ impl Extent {
                 }
             }
         }
-        Extent { stale, owed, first_new_message: history.messages.len(), ..Extent::default() }
+        DamageExtent { stale, owed, first_new_message: history.messages.len(), ..DamageExtent::default() }
     }
 
     pub(crate) fn note_end_of_process(&mut self, store: CopyId) {

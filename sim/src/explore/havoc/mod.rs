@@ -14,7 +14,7 @@ mod torn;
 mod vandal;
 
 pub(super) use census::is_kept_aside;
-pub(super) use extent::Extent;
+pub(super) use extent::DamageExtent;
 
 use super::state::{EarlyEnd, Flow, World, fail};
 use crate::check::survival::{self, Survival};
@@ -46,7 +46,7 @@ impl World {
         self.wait(1100)?;
         self.until_quiet(None)?;
         self.mend_copies();
-        self.havoc = Some(Extent::before(&self.history, self.disk(), stale));
+        self.havoc = Some(DamageExtent::before(&self.history, self.disk(), stale));
 
         self.damage_several_times()?;
         if self.dice.percent("the operator repairs at once", 5) {
@@ -95,7 +95,7 @@ impl World {
         }
     }
 
-    fn extent(&mut self) -> &mut Extent {
+    fn extent(&mut self) -> &mut DamageExtent {
         self.havoc.as_mut().expect("a round has begun")
     }
 

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 /// What a reader is told whose offset and leader epoch are beyond those of the broker.
 #[derive(PartialEq, Debug)]
-struct Answers {
+struct ReaderAnswers {
     read: String,
     fetch: i64,
     end_of_epoch: i64,
@@ -18,12 +18,18 @@ struct Answers {
     stable_commit: i64,
 }
 
-fn with_lease() -> Answers {
-    Answers { read: "OUT_OF_RANGE".into(), fetch: OFFSET_OUT_OF_RANGE, end_of_epoch: 0, commit: 0, stable_commit: 0 }
+fn with_lease() -> ReaderAnswers {
+    ReaderAnswers {
+        read: "OUT_OF_RANGE".into(),
+        fetch: OFFSET_OUT_OF_RANGE,
+        end_of_epoch: 0,
+        commit: 0,
+        stable_commit: 0,
+    }
 }
 
-fn without_lease() -> Answers {
-    Answers {
+fn without_lease() -> ReaderAnswers {
+    ReaderAnswers {
         read: "STARTING".into(),
         fetch: NOT_LEADER_OR_FOLLOWER,
         end_of_epoch: NOT_LEADER_OR_FOLLOWER,
@@ -53,13 +59,13 @@ impl Site {
         panic!("no response to {name}");
     }
 
-    fn answers(&mut self) -> Answers {
+    fn answers(&mut self) -> ReaderAnswers {
         let mut error = |name, version, partition: Value, stable: i8| {
             let body =
                 json!({"group": "g", "stable": stable, "topics": [{"name": "default", "partitions": [partition]}]});
             self.call(name, version, &body).partitions().next().unwrap().int("error")
         };
-        Answers {
+        ReaderAnswers {
             fetch: error("Fetch", 12, json!({"offset": 2, "max": 1000}), 0),
             end_of_epoch: error("OffsetForLeaderEpoch", 4, json!({"sought": i32::MAX}), 0),
             commit: error("OffsetFetch", 7, json!(0), 0),
@@ -104,7 +110,7 @@ fn without_transactions_a_consumer_gets_its_commit_from_a_primary_that_is_alone(
     site.kill(1);
     site.set_store_of_primary(Condition::Hangs);
     site.run_for_a_while();
-    assert_eq!(site.answers(), Answers { stable_commit: 0, ..without_lease() });
+    assert_eq!(site.answers(), ReaderAnswers { stable_commit: 0, ..without_lease() });
 }
 
 #[test]

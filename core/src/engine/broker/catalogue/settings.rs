@@ -33,7 +33,7 @@ impl Catalogue {
             return false;
         }
         let Some(id) = self.to_copy.pop_first() else { return false };
-        if let Some(partition) = partitions.get_mut(id).filter(|it| !it.log().is_retired()) {
+        if let Some(partition) = partitions.get_mut(id).filter(|it| !it.log().is_deleted()) {
             self.copying += 1;
             partition.store_copy_of_settings(cx);
         }

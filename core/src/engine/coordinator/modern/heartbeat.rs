@@ -225,7 +225,7 @@ impl ModernGroup {
         conditions: HeartbeatSettings,
     ) -> MemberAssignment {
         let member = self.members.get_mut(&id).expect("it has sent the heartbeat");
-        cx.io.spend(member.target.len() as u64 * meter::PENDING);
+        cx.io.spend(member.target.len() as u64 * meter::ENTRY);
         let next_epoch = self.epoch.max(member.state.epoch.saturating_add(1));
         let is_share = self.group_type == GroupType::Share;
         let reconciled = member.reconcile(cx.now(), heartbeat.owned.as_ref(), &mut self.taken, next_epoch, is_share);

@@ -268,7 +268,7 @@ impl Coordinator {
             answer(cx, operation, result);
         }
         cx.notify(Notice::Wake(WakeCondition::Transaction(id.clone())));
-        self.transactions.arm(cx);
+        self.transactions.set_timer(cx);
     }
 }
 

@@ -53,7 +53,7 @@ impl Coordinator {
             }
             return;
         }
-        let Some(log) = partitions.log(key).filter(|log| !log.is_retired()) else {
+        let Some(log) = partitions.log(key).filter(|log| !log.is_deleted()) else {
             if let Some(id) = marker.owner {
                 self.marker_ended(cx, &id, false);
             }
@@ -70,7 +70,7 @@ impl Coordinator {
                 self.transactions.markers.in_flight.insert((key, offset), id);
             }
         }
-        self.transactions.arm(cx);
+        self.transactions.set_timer(cx);
     }
 
     /// Some log may take more than before.
@@ -81,7 +81,7 @@ impl Coordinator {
         }
         if self.transactions.waits_for_room {
             self.transactions.waits_for_room = false;
-            self.transactions.arm(cx);
+            self.transactions.set_timer(cx);
         }
     }
 

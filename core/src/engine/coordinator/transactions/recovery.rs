@@ -94,7 +94,7 @@ impl Coordinator {
         for marker in markers {
             self.write_marker(cx, partitions, marker);
         }
-        self.transactions.arm(cx);
+        self.transactions.set_timer(cx);
     }
 }
 

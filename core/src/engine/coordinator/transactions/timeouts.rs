@@ -23,7 +23,7 @@ const PAUSE_MS: u64 = 50;
 
 impl Transactions {
     /// Sets the timer for the next thing to do.
-    pub(in crate::engine::coordinator) fn arm(&mut self, cx: &mut Context) {
+    pub(in crate::engine::coordinator) fn set_timer(&mut self, cx: &mut Context) {
         self.arm_not_before(cx, cx.now());
     }
 
@@ -52,7 +52,7 @@ impl Coordinator {
                 ids.put(&id, entry);
             }
         }
-        self.transactions.arm(cx);
+        self.transactions.set_timer(cx);
     }
 
     /// Whether a transaction that may be this producer's lacks the offsets that were announced.

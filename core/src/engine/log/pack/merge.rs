@@ -14,7 +14,7 @@
 //! showed that. The merged segment was compacted, and a power loss brought the old one back into its middle. So step 2
 //! renames each segment to one temporary name, and a start that finds this file takes the name away once more.
 
-use super::{NewFile, PackFilter, PackResult, rewrite};
+use super::{PackFilter, PackResult, PackedFile, rewrite};
 use crate::engine::effect::FileId;
 use crate::engine::format::frame::HEADER_BYTES;
 use crate::engine::format::log_file::LogFile;
@@ -87,7 +87,7 @@ impl Log {
     }
 
     /// Uses a rewritten file for all segments with these offsets. Returns their base offsets and their files.
-    fn use_merged(&mut self, offsets: &Range<u64>, new: NewFile) -> Vec<(u64, FileId)> {
+    fn use_merged(&mut self, offsets: &Range<u64>, new: PackedFile) -> Vec<(u64, FileId)> {
         let place = |offset| self.segments.partition_point(|segment| segment.base < offset);
         let (first, end) = (place(offsets.start), place(offsets.end));
         let old = Vec::from_iter(self.segments.range(first..end).map(|segment| (segment.base, segment.file)));

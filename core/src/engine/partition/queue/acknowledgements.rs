@@ -63,7 +63,7 @@ impl Queue {
                 }
                 list.push(offset);
             }
-            cx.io.spend((offsets.end - offsets.start) * meter::PENDING);
+            cx.io.spend((offsets.end - offsets.start) * meter::ENTRY);
         }
         if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
             return Ok(Some(wait));

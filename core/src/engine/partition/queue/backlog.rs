@@ -84,11 +84,11 @@ impl Backlog {
     pub(super) fn counts(&self, io: &Io, start: Offset) -> Counts {
         let now_ms = io.now().wall_ms;
         let due = self.index.due(now_ms);
-        io.spend(due * meter::PENDING);
+        io.spend(due * meter::ENTRY);
         let mut counts =
             Counts { scheduled: self.index.scheduled() - due, blocked: self.blocked(), ready: self.ready() + due };
         for removed in self.index.from(0).take_while(|entry| entry.offset < start.0) {
-            io.spend(meter::PENDING);
+            io.spend(meter::ENTRY);
             match self.state(&removed, now_ms) {
                 Some(WaitingState::Scheduled { .. }) => counts.scheduled -= 1,
                 Some(WaitingState::Blocked) => counts.blocked -= 1,

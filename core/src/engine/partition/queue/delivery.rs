@@ -268,7 +268,7 @@ impl Queue {
         op: &Operation,
         claiming: ClaimRequest,
     ) -> Option<Outcome> {
-        cx.io.spend(self.share.pending() * meter::PENDING);
+        cx.io.spend(self.share.pending() * meter::ENTRY);
         let reader = Reader { consumer: &op.caller.consumer(), by: op.id };
         let (deliveries_max, lease) = (self.deliveries_max(topic), cx.now()..claiming.until);
         let taken = self.share.claim(&claiming.claim, deliveries_max, claiming.shares_reply, reader, lease);
@@ -317,12 +317,12 @@ impl Queue {
         let has_cancelled = cancellations.end() > 0 && taken.iter().any(|it| cancellations.contains(it.offset.0));
         let needs_screening =
             read.has_job_header || has_cancelled || self.toml.queue.get_or_default(QueueSetting::ExpireMs) > 0;
-        if needs_screening && !self.log().is_retired() {
+        if needs_screening && !self.log().is_deleted() {
             let out = self.screen(cx, topic, op.id, &mut read.messages);
             read.offsets.retain(|offset| out.binary_search(&offset.0).is_err());
             is_screened = !out.is_empty() && cx.is_serving();
         }
-        if !read.hidden.is_empty() && !self.log().is_retired() {
+        if !read.hidden.is_empty() && !self.log().is_deleted() {
             self.drop_hidden(&read.hidden, op.id);
             is_screened = cx.is_serving();
         }
@@ -334,12 +334,12 @@ impl Queue {
         match purpose {
             _ if !op.caller.is_connected() => self.put_back(cx, &op, &taken, &[], cx.now()),
             // Nobody could confirm the messages.
-            _ if self.log().is_retired() && !topic.log.is_retired() => {
+            _ if self.log().is_deleted() && !topic.log.is_deleted() => {
                 self.put_back(cx, &op, &taken, &[], cx.now());
                 cx.outbox.refuse(op.id, RequestError::new(Code::NoGroup, "the work queue was deleted meanwhile"));
             }
             // Some may not be due, or be the retries of another queue (P15).
-            _ if self.log().is_retired() && needs_screening => {
+            _ if self.log().is_deleted() && needs_screening => {
                 self.put_back(cx, &op, &taken, &[], cx.now());
                 cx.outbox.refuse(op.id, no_topic(topic.full_name()));
             }

@@ -174,7 +174,7 @@ impl Journal {
     #[inline]
     pub(super) fn write_page(&mut self, cx: &mut Context, share: &LeaseTable) {
         let Checkpoint::Paging { base, from } = self.checkpoint else { return };
-        if self.is_behind() || !self.log().has_space() || !cx.is_serving() || self.log().is_retired() {
+        if self.is_behind() || !self.log().has_space() || !cx.is_serving() || self.log().is_deleted() {
             return;
         }
         let (page, next) = match from {

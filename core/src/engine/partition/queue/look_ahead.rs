@@ -215,7 +215,7 @@ impl Queue {
     }
 
     fn is_open(&self, cx: &Context) -> bool {
-        cx.is_serving() && !self.log().is_retired()
+        cx.is_serving() && !self.log().is_deleted()
     }
 
     fn has_room_for_due(&self, cx: &Context) -> bool {
@@ -325,7 +325,7 @@ impl Queue {
         let record = Extension::Notes { page: 0..0, entries: entries.into(), errors: Vec::new() };
         let appended = self.journal.append(cx, &record.encode());
         if let JournalAppend::At(_) = appended {
-            cx.io.spend(entries.len() as u64 * meter::PENDING);
+            cx.io.spend(entries.len() as u64 * meter::ENTRY);
             entries.iter().for_each(|entry| self.share.defer(*entry));
         }
         appended

@@ -413,7 +413,7 @@ impl Queue {
 
     pub(super) fn report(&self, cx: &Context, topic: &PartitionState) -> QueueReport {
         let (status, dead_letters) = (self.status(cx, topic), self.share.died());
-        cx.io.spend(status.reserved * meter::PENDING);
+        cx.io.spend(status.reserved * meter::ENTRY);
         let mut report = QueueReport { status, dead_letters, ..QueueReport::default() };
         for run in self.share.running(cx.now()) {
             report.longest_ms = report.longest_ms.max(run.ms);
@@ -430,7 +430,7 @@ impl Queue {
         (from, max): (Offset, u64),
         filter: (u64, Option<&Consumer>),
     ) -> Vec<PendingJob> {
-        cx.io.spend(self.share.pending() * meter::PENDING);
+        cx.io.spend(self.share.pending() * meter::ENTRY);
         let shown = |consumer: &Consumer| {
             let (connection, mut name) = self.shown(consumer);
             if op.is_for_streams {
@@ -444,7 +444,7 @@ impl Queue {
     }
 
     pub(super) fn consumers(&self, cx: &Context, op: &Operation) -> Vec<ConsumerStatus> {
-        cx.io.spend(self.share.pending() * meter::PENDING);
+        cx.io.spend(self.share.pending() * meter::ENTRY);
         let mut list = self.share.consumers(cx.now(), |consumer| self.shown(consumer));
         if op.is_for_streams {
             list = self.members.complete(cx.now(), list);
@@ -457,7 +457,7 @@ impl Queue {
 
     /// Those that are connected, and have finished all jobs that they got from this queue.
     fn idle_consumers(&self, cx: &Context) -> Vec<ConsumerStatus> {
-        cx.io.spend(self.callers.len() as u64 * meter::PENDING);
+        cx.io.spend(self.callers.len() as u64 * meter::ENTRY);
         let mut idle = Vec::new();
         for consumer in OrderedSet::from_iter(self.callers.values().map(Caller::consumer)) {
             if self.share.reserved_by(&consumer) == 0 {

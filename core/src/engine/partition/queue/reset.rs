@@ -123,7 +123,7 @@ impl Queue {
     pub(super) fn trim_cancellations(&mut self, cx: &Context, topic: &PartitionState) {
         self.share.change_cancellations(|cancellations| cancellations.trim(topic.log.start().0));
         while self.has_too_many_cancellations(cx) {
-            cx.io.spend(meter::PENDING);
+            cx.io.spend(meter::ENTRY);
             self.share.change_cancellations(|cancellations| cancellations.forget_oldest());
         }
     }

@@ -71,7 +71,7 @@ impl Queue {
             }
             self.share.change_cancellations(|cancellations| *cancellations = noted);
         }
-        cx.io.spend(self.share.pending() * meter::PENDING);
+        cx.io.spend(self.share.pending() * meter::ENTRY);
         let mut state = self.share.checkpoint(cx.io.now());
         state.pending.retain(|offset, _| *offset < kept_below.0);
         state.next = to.0;

@@ -80,7 +80,7 @@ impl Queue {
             Some(_) => WorkerLoad::Jobs,
         };
         let Some(worker) = caller.usage().worker else { return of(caller) };
-        cx.io.spend(self.callers.len() as u64 * meter::PENDING);
+        cx.io.spend(self.callers.len() as u64 * meter::ENTRY);
         let is_of_worker = |other: &&Caller| {
             other.usage().worker == Some(worker) && other.principal().name() == caller.principal().name()
         };

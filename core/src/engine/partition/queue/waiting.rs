@@ -27,7 +27,7 @@ impl Queue {
         (from, max): (u64, u64),
     ) -> (Vec<(u64, WaitingState)>, Range<u64>) {
         let (backlog, now_ms, start) = (&self.share.backlog, cx.io.now().wall_ms, topic.log.start().0);
-        let entries = backlog.index().from(from.max(start)).inspect(|_| _ = cx.io.spend(meter::PENDING));
+        let entries = backlog.index().from(from.max(start)).inspect(|_| _ = cx.io.spend(meter::ENTRY));
         let seen = entries.filter_map(|entry| Some((entry.offset, backlog.state(&entry, now_ms)?)));
         let is_meant = |(_, state): &(u64, WaitingState)| {
             kind == WaitingKind::All

@@ -75,7 +75,7 @@ async fn delete(exchange: &mut Exchange, filters: &[AclFilter]) -> Outcome<Vec<O
     let acls = list_acls(exchange, Purpose::Change).await?;
     let (mut results, mut changes) = (Vec::new(), Vec::new());
     for filter in filters {
-        exchange.client.pause(meter::REQUEST + acls.len() as u64 * meter::PENDING).await;
+        exchange.client.pause(meter::REQUEST + acls.len() as u64 * meter::ENTRY).await;
         let matched = filter.check().map(|()| Vec::from_iter(acls.iter().filter(|acl| filter.matches(acl)).cloned()));
         changes.extend(matched.iter().flatten().cloned().map(AccessChange::RemoveAcl));
         if changes.len() > ENTRIES_MAX {

@@ -67,7 +67,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             let found = producers_in(exchange, place(&escaped, partition_index)).await;
             let count = write_partition(exchange, partition_index, found);
             exchange.client.set_memory_usage(exchange.memory());
-            exchange.client.pause(count as u64 * meter::PENDING).await;
+            exchange.client.pause(count as u64 * meter::ENTRY).await;
         }
     }
     Some(())

@@ -87,7 +87,7 @@ async fn assigned_topics(exchange: &mut Exchange, assignments: &[(String, Bytes)
         let assignment = Assignment::parse(bytes);
         exchange.kept_bytes += assignment.memory;
         for (name, indexes) in assignment.topics {
-            exchange.steps.update(|steps| steps + indexes.len() as u64 * meter::PENDING / meter::REQUEST);
+            exchange.steps.update(|steps| steps + indexes.len() as u64 * meter::ENTRY / meter::REQUEST);
             exchange.next_entry().await;
             if let Ok(name) = topic(&name) {
                 topics.entry(name).or_default().extend(indexes);
