@@ -154,7 +154,7 @@ pub(crate) fn stored_value(history: &History, number: usize, cell: Cell, disk: &
         }
         Cell::Paused(queue) => {
             let name = queue.map_or(Group::Ordered.name(), Queue::name);
-            of_topic().filter(|toml| toml.paused.iter().any(|paused| paused == name)).map(|_| YES)
+            of_topic().filter(|toml| toml.is_paused(name)).map(|_| YES)
         }
         Cell::QueueExists(queue) => of_queue(queue).map(|_| YES),
         // It follows the configs of its group, which are no cell.

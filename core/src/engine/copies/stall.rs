@@ -17,7 +17,7 @@ struct ChangeInFlight {
 }
 
 impl StallDetector {
-    /// Tracks an effect if it changes the disk. The change with the lowest id counts as the oldest.
+    /// Tracks an effect if it changes the disk.
     pub(super) fn begin(&mut self, now_ns: u64, id: EffectId, effect: &Effect) {
         let is_force = matches!(effect, Effect::Force { .. } | Effect::ForceDir { .. });
         let is_write = matches!(effect, Effect::Write { .. } | Effect::Reserve { .. } | Effect::Truncate { .. });
@@ -34,6 +34,8 @@ impl StallDetector {
 
     /// For how long a change has waited without any progress.
     pub(super) fn duration_ns(&self, now_ns: u64) -> u64 {
-        self.changes.first_key_value().map_or(0, |(_, oldest)| now_ns - oldest.begun_ns.max(self.forced_ns))
+        // An effect that was held back can begin after one with a higher id.
+        let oldest_ns = self.changes.values().map(|change| change.begun_ns).min();
+        oldest_ns.map_or(0, |oldest_ns| now_ns - oldest_ns.max(self.forced_ns))
     }
 }

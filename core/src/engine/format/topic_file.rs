@@ -109,7 +109,12 @@ impl TopicToml {
         TopicToml { log_id, created_ms, settings, ..TopicToml::default() }
     }
 
-    /// The same for a topic or work queue with this escaped name.
+    /// Whether the group or work queue with this name is paused.
+    pub fn is_paused(&self, group: &str) -> bool {
+        self.paused.contains(group)
+    }
+
+    /// As [`TopicToml::new`], for a topic or work queue with this escaped name.
     pub(crate) fn named(self, name: &str) -> TopicToml {
         TopicToml { name: (names::folder(name) != name).then(|| name.into()), ..self }
     }

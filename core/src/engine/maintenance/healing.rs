@@ -49,7 +49,7 @@ enum HealingResult {
     File(LogHandle, LogFile, Result<HealResult, StorageError>),
     Scrub(ScrubResult),
     /// The result of healing the files that belong to no log.
-    Root(Result<(), StorageError>),
+    Root(Result<u64, StorageError>),
     /// The offsets that readers could not read have been tried again.
     Reread,
 }
@@ -219,12 +219,13 @@ impl Healing {
                 let Some(copies) = self.copies.clone() else { return self.count_damage(cx, findings) };
                 // The damaged files that belong to no log are rewritten from memory.
                 let (damaged, config) = (findings.in_root, cx.config.clone());
-                self.healed += damaged.len() as u64;
                 self.tasks.spawn(cx, None, |io| async move {
                     HealingResult::Root(heal_root_files(io, copies, config, damaged).await)
                 });
             }
-            Some(HealingResult::Root(result)) => cx.halt_if_failed("writing the history of the directory", result),
+            Some(HealingResult::Root(result)) => {
+                cx.halt_if_failed("writing the history of the directory", result.map(|healed| self.healed += healed))
+            }
         }
     }
 

@@ -1,18 +1,18 @@
 //! Files in memory. Every effect on them succeeds at once. `tests/instructions` uses them too.
 
 use super::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome};
-use crate::engine::ordered::OrderedMap;
 use bytes::Bytes;
+use std::collections::BTreeMap;
 use std::{borrow::ToOwned, format, string::String, vec, vec::Vec};
 
 /// A directory has no content.
-type Names = OrderedMap<String, Option<usize>>;
+type Names = BTreeMap<String, Option<usize>>;
 
 #[derive(Default)]
 pub(crate) struct Files {
     names: Names,
     contents: Vec<Vec<u8>>,
-    open: OrderedMap<FileId, usize>,
+    open: BTreeMap<FileId, usize>,
 }
 
 impl Files {

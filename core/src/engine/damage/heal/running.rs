@@ -203,14 +203,14 @@ impl<C: RunningCopies> FileHealer<C> {
     }
 }
 
-/// Heals the files that belong to no log. The broker has their content in memory.
+/// Heals the files that belong to no log. The broker has their content in memory. Returns how many it has healed.
 pub(crate) async fn heal_root_files(
     io: Io,
     copies: impl RunningCopies,
     config: Rc<Config>,
     damaged: Vec<RootDamage>,
-) -> Result<(), StorageError> {
-    let recorder = copies.recorder();
+) -> Result<u64, StorageError> {
+    let (recorder, mut healed) = (copies.recorder(), 0);
     for (path, place) in damaged {
         let on = place.map_or_else(|| io.clone(), |copy| reader(&io, copy, &config));
         let (name, is_store) = place.map(|copy| (copies.name(copy), copies.is_store(copy))).unzip();
@@ -228,8 +228,9 @@ pub(crate) async fn heal_root_files(
             _ => copies.rewrite_membership(),
         }
         tell(&io, path, Vec::from([(name, kept)]), "memory");
+        healed += 1;
     }
-    Ok(())
+    Ok(healed)
 }
 
 fn no_copy(hole: u64, merger: &RecordMerger<'_>) -> HealResult {
