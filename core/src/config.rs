@@ -165,6 +165,7 @@ released_config! {
         transactional_id_expiry_ms: u64 = "transactional-id-expiry",
         xadd_replicated: bool = "xadd-level",
         store_interval_ms: u64 = "store-interval",
+        replicates_directly: bool = "replicate",
         #[cfg(test)]
         test_ms: u64 = "test-time",
     }

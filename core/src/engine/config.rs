@@ -214,6 +214,10 @@ settings! {
         /// Minimum time between two uploads to an object store, unless 4 MiB are waiting. It saves requests, and delays
         /// REPLICATED by about that time.
         store_interval_ms: u64 = 0, "store-interval", Or("off", &Milliseconds), 0..=1000, Applied;
+        /// How a pair replicates. `direct`: every durable reply waits for the standby or the store, whichever is first,
+        /// and survives the loss of any one of primary, standby and store. `store`: only REPLICATED waits, for the
+        /// store, and survives the loss of both machines.
+        replicates_directly: bool = false, "replicate", Words(&["store", "direct"]), 0..=1, Applied;
     }
     "Start and checks" {
         /// How much of the closed segments a start reads before the broker is ready: the newest ones of all topics. The

@@ -137,6 +137,11 @@ impl RequestError {
         self.code() == code
     }
 
+    /// Every other error means that nothing of the request was done.
+    pub(crate) fn may_have_taken_effect(&self) -> bool {
+        self.is(Code::Halted) || self.kind == ErrorKind::NotReplicated
+    }
+
     pub(crate) fn for_kafka(&self) -> Option<KafkaError> {
         if let ErrorKind::Kafka(error) = self.kind { Some(error) } else { None }
     }

@@ -49,6 +49,8 @@ pub enum Event {
     },
     /// Something has happened on the link to the other broker of a pair.
     Link(LinkEvent),
+    /// Something has happened on the connection for direct replication.
+    Relay(RelayEvent),
     /// A client has connected.
     Connected {
         /// The id of the new connection.
@@ -118,4 +120,15 @@ pub enum LinkEvent {
         /// Whether a process of a pair listens at one of them.
         is_running: bool,
     },
+}
+
+/// See [`Event::Relay`]. Unlike the link, that connection loses no byte until it is closed.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum RelayEvent {
+    /// The other broker has proved that it has the link's key. This connection replaces any earlier one.
+    Connected,
+    /// Bytes have arrived. They can be split at any place.
+    Received(Bytes),
+    /// The other side or the network has closed the connection.
+    Closed,
 }

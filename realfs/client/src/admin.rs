@@ -253,6 +253,11 @@ requests! {
         ask("ACCEPTSETTINGS", None, &[], "FORCED ", |level| crate::wire::parse_level(level, Level::Replicated))
     }
 
+    /// Lets the primary of a pair with direct replication answer without it, until it can replicate again.
+    fn serve_alone() -> () {
+        ask("SERVEALONE", None, &[], "FORCED ", |_| Some(()))
+    }
+
     /// Checks that the broker answers.
     fn ping() -> () {
         ask("PING", None, &[], "PONG", is(String::new()))

@@ -133,6 +133,11 @@ impl BrokerError {
         self.known_cause() == Some(Cause::Fenced)
     }
 
+    /// Whether the request can have been carried out all the same: after [`Code::Halted`] and [`Code::NotReplicated`].
+    pub fn may_have_taken_effect(&self) -> bool {
+        matches!(self.known(), Some(Code::Halted | Code::NotReplicated))
+    }
+
     /// The code, if this client knows it.
     pub fn known(&self) -> Option<Code> {
         Code::ALL.iter().copied().find(|code| code.as_str() == self.bare_code())
@@ -240,9 +245,10 @@ codes! {
     OverMemory = "OVER_MEMORY",
     /// The user may not do this, or the client has not signed in. The answer is the same whether the topic exists or not.
     Denied = "DENIED",
-    /// The publish asks for [`Level::Replicated`], and the broker has no copies. Nothing was stored.
+    /// The publish asks for [`Level::Replicated`], and the broker has no copies. Or it is the primary of a pair with
+    /// `--replicate direct`, and can't replicate. Nothing was stored.
     NoCopies = "NO_COPIES",
-    /// A change such as a deletion has taken effect on the primary of a pair, and a takeover can still undo it.
-    /// Send it again until the answer is another one.
+    /// The request has taken effect on the primary of a pair, and a takeover can still undo it. Send it again until
+    /// the answer is another one. A publish then needs an id, or it can be stored twice.
     NotReplicated = "NOT_REPLICATED",
 }

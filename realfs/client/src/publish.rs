@@ -14,7 +14,7 @@ pub enum Outcome {
         /// How safe it is. **This can be less than was asked for:** with too few copies, [`Level::Replicated`] is answered [`Level::Durable`].
         level: Level,
     },
-    /// The broker refused it. Nothing was stored, except perhaps with [`Code::Halted`](crate::Code::Halted).
+    /// The broker refused it. Nothing was stored, unless [`BrokerError::may_have_taken_effect`].
     Refused(BrokerError),
     /// The connection was lost before the reply came ([`Client::loss`](crate::Client::loss) says why). The message was stored once and
     /// completely, or not at all.

@@ -390,7 +390,7 @@ impl Publisher {
                 summary.level = Some(summary.level.map_or(level, |least| least.min(level)));
                 Ok(())
             }
-            Outcome::Refused(error) if is_repeated || error.known() == Some(Code::Halted) => {
+            Outcome::Refused(error) if is_repeated || error.may_have_taken_effect() => {
                 summary.unknown += count;
                 Err(Error::Broker(error))
             }

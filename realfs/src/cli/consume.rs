@@ -195,7 +195,7 @@ fn consume(args: &Args, mut sink: impl Sink) -> Result<(), Failure> {
             // The broker is starting or ending. Or another consumer has the group, which can be our own lost connection.
             Err(Failure::Client(error))
                 if args.follow
-                    && [Code::GroupBusy, Code::Starting, Code::Stopping, Code::Halted]
+                    && [Code::GroupBusy, Code::Starting, Code::Stopping, Code::Halted, Code::NotReplicated]
                         .iter()
                         .any(|code| error.is(*code)) =>
             {

@@ -156,7 +156,7 @@ fn import(args: &Args) -> Result<i32, Failure> {
             Failure::Usage(format!("line {line}: {sentence}"))
         }
         Failure::Refused(sentence) => Failure::Refused(format!("line {line}: {sentence}")),
-        Failure::Client(Error::Broker(error)) if error.known() != Some(Code::Halted) => {
+        Failure::Client(Error::Broker(error)) if !error.may_have_taken_effect() => {
             Failure::Refused(format!("line {}: {error}", summary.refused_label.unwrap_or(line)))
         }
         failure => failure,

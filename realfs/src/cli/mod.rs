@@ -23,7 +23,7 @@ mod hints;
 mod import;
 mod job;
 mod pair;
-mod pair_accept;
+mod pair_command;
 mod partitions;
 mod place;
 mod positions;
@@ -107,7 +107,7 @@ enum Command {
     Manual(generate::ManualArgs),
     Copy(copy::Args),
     SwitchOver(switch_over::Args),
-    Pair(pair_accept::Args),
+    Pair(pair_command::Args),
     SetAside(set_aside::Args),
     Backup(backup::Args),
     Restore(restore::Args),
@@ -199,7 +199,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> i32 {
         Command::Manual(args) => generate::manual(args, command()),
         Command::Copy(args) => copy::run(args),
         Command::SwitchOver(args) => switch_over::run(args),
-        Command::Pair(args) => pair_accept::run(args),
+        Command::Pair(args) => pair_command::run(args),
         Command::SetAside(args) => set_aside::run(args),
         Command::Backup(args) => backup::run(args),
         Command::Restore(args) => restore::run(args),

@@ -2,6 +2,7 @@
 
 use crate::ages::{number, value};
 use plimsoll_client::{Client, Code, Error, Measured, Options, addresses};
+use plimsoll_core::engine::copies::PairPromise;
 use plimsoll_core::engine::pair::{Difference, PairStatus};
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -17,6 +18,10 @@ pub(super) fn status_in(all: &[Measured]) -> Option<PairStatus> {
         set_aside: number(pair, "set_aside_messages")?,
         partner_set_aside: number(pair, "partner_set_aside_messages")?,
         differences: all.iter().filter(|of| of.scope == "pair_difference").filter_map(difference).collect(),
+        promise: all
+            .iter()
+            .find(|of| of.scope == "pair_promise")
+            .and_then(|of| PairPromise::of_word(value(of, "state")?)),
     })
 }
 

@@ -19,7 +19,7 @@ use memchr::memchr;
 use once::StoredLines;
 use outlet::Outlet;
 use plimsoll_client::wire::PAYLOAD_BYTES_CEILING;
-use plimsoll_client::{Client, Error, Hello, Level, Options, Publication, Publisher, Summary};
+use plimsoll_client::{Client, Code, Error, Hello, Level, Options, Publication, Publisher, Summary};
 use plimsoll_core::engine::format::layout::DEFAULT_TOPIC;
 use plimsoll_core::engine::settings::{SETTINGS, Setting};
 use report::Report;
@@ -345,7 +345,7 @@ impl Lines {
             _ => rest,
         };
         match failure {
-            Failure::Client(Error::Broker(error)) => {
+            Failure::Client(Error::Broker(error)) if error.known() != Some(Code::NotReplicated) => {
                 let line = summary.refused_label.unwrap_or(self.done);
                 Failure::Refused(format!("{error}; this is about line {line}{rest}"))
             }

@@ -164,6 +164,7 @@ fn describe_pair(pair: &PairStatus) -> Vec<String> {
         obstacle => format!("not ready: {obstacle}"),
     };
     let mut lines = vec![format!("this is the {own} of a pair; {partner}; {readiness}")];
+    lines.extend(pair.promise.map(|promise| promise.description().to_owned()));
     for (side, count) in [(own, pair.set_aside), (other, pair.partner_set_aside)] {
         if count > 0 {
             lines.push(format!(

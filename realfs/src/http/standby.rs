@@ -85,6 +85,7 @@ async fn page(State((status, _)): Standby) -> Response {
         row("Messages set aside here", &set_aside(pair.set_aside), pair.set_aside > 0),
         row("Messages set aside on the primary", &set_aside(pair.partner_set_aside), pair.partner_set_aside > 0),
     ];
+    rows.extend(pair.promise.map(|promise| row("Promise", promise.description(), promise.needs_attention())));
     for difference in &pair.differences {
         let name = if difference.is_accepted { "Accepted difference" } else { "Difference" };
         rows.push(row(name, &difference.description, !difference.is_accepted));

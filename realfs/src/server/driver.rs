@@ -27,6 +27,7 @@ use super::options::{ProcessOptions, ReloadedSettings, SettingsLoader};
 use super::partner_probe::PartnerProbe;
 use super::passwords::Passwords;
 use super::polling::{POLL_NS, Polling};
+use super::relay::RelayConnection;
 use super::secure::{self, ServerTls};
 use super::signals::Signals;
 use super::socket::Socket;
@@ -37,7 +38,7 @@ use mio::{Events, Interest, Poll, Token, Waker};
 use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::broker::Broker;
 use plimsoll_core::engine::effect::{ConnectionId, FieldValue, Outcome, Report};
-use plimsoll_core::engine::event::{Event, LinkEvent};
+use plimsoll_core::engine::event::{Event, LinkEvent, RelayEvent};
 use rustix::fd::{AsRawFd, OwnedFd};
 use rustix::time::{Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec};
 use std::collections::{BTreeMap, VecDeque};
@@ -50,7 +51,8 @@ use std::time::Duration;
 const WAKER: Token = Token(0);
 const TIMER: Token = Token(1);
 const SIGNALS: Token = Token(2);
-const FIRST_LISTENER: usize = 3;
+const RELAY: Token = Token(3);
+const FIRST_LISTENER: usize = 4;
 /// The token of a connection is its id plus this.
 const FIRST_CONNECTION: usize = 1 << 16;
 
@@ -112,6 +114,8 @@ pub(super) struct Driver<'a> {
     signals: &'a mut Signals,
     reload: &'a mut SettingsLoader,
     pairing: Option<Pairing<'a>>,
+    /// The connection for direct replication.
+    relay: Option<RelayConnection>,
     partner_probe: PartnerProbe,
     /// The broker was told to stop.
     stopping: bool,
@@ -201,6 +205,7 @@ impl<'a> Driver<'a> {
             signals,
             reload,
             pairing,
+            relay: None,
             partner_probe,
             stopping: false,
             listeners,
@@ -258,6 +263,7 @@ impl<'a> Driver<'a> {
         }
         self.tell(Event::Start);
         loop {
+            self.receive_relayed();
             self.complete();
             self.accept();
             self.receive();
@@ -379,6 +385,7 @@ impl<'a> Driver<'a> {
         }
         let (target, message) = self.broker.link();
         link.carry_out(target, message);
+        self.send_relayed(link);
         if let Some(Pairing { status: Some(status), .. }) = &self.pairing {
             let state = match self.broker.silent_ms() {
                 _ if self.broker.decision().is_some() => StandbyState::TakingOver,
@@ -387,6 +394,39 @@ impl<'a> Driver<'a> {
             };
             status.set_in_pair(state, self.broker.pair_status());
         }
+    }
+
+    fn receive_relayed(&mut self) {
+        let Some(relay) = self.relay.as_mut().filter(|relay| relay.is_readable) else { return };
+        let mut bytes = Vec::new();
+        let received = relay.receive(&mut bytes);
+        if !bytes.is_empty() {
+            self.tell(Event::Relay(RelayEvent::Received(bytes.into())));
+        }
+        if received.is_err() {
+            self.lose_relay();
+        }
+    }
+
+    /// Does what [`Broker::take_relay_output`] says, and takes a new connection from the link.
+    fn send_relayed(&mut self, link: &Link) {
+        loop {
+            let output = self.broker.take_relay_output();
+            self.relay.take_if(|_| output.must_close);
+            if self.relay.as_mut().is_some_and(|relay| relay.send(output.outbox).is_err()) {
+                self.lose_relay();
+            }
+            let Some(mut relay) = link.take_relay(output.is_wanted && self.relay.is_none()) else { return };
+            if relay.register(self.poll.registry(), RELAY).is_ok() {
+                self.relay = Some(relay);
+                self.tell(Event::Relay(RelayEvent::Connected));
+            }
+        }
+    }
+
+    fn lose_relay(&mut self) {
+        self.relay = None;
+        self.tell(Event::Relay(RelayEvent::Closed));
     }
 
     /// Where the clients of the other broker reach this one. `link_ip`: where that broker itself does.
@@ -660,6 +700,7 @@ impl<'a> Driver<'a> {
         let idle = self.backend.to_receive.is_empty()
             && self.backend.to_flush.is_empty()
             && !self.backend.copies.has_completions()
+            && !self.relay.as_ref().is_some_and(|relay| relay.is_readable)
             && !(self.accept && !self.stopping && self.accept_after_ns <= now_ns)
             && !self.polling.is_on(now_ns)
             // Waking up so soon would take longer than to stay awake.
@@ -683,6 +724,7 @@ impl<'a> Driver<'a> {
                     self.alarm = None;
                 }
                 SIGNALS => self.signalled(),
+                RELAY => self.relay.iter_mut().for_each(|relay| relay.is_readable = true),
                 Token(listener) if listener < FIRST_CONNECTION => self.accept = true,
                 token => self.notice(token, event),
             }

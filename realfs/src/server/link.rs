@@ -2,13 +2,16 @@
 //!
 //! It has threads of its own, so the event loop never waits for the other machine. But every message comes from the
 //! loop, so a broker that hangs is silent.
+//!
+//! These threads also open the connection for direct replication (`relay.rs`), and hand it to the event loop.
 
-use super::sealed::{self, EncryptedStream};
+use super::relay::{self, RelayConnection};
+use super::sealed::{self, EncryptedStream, Greetings};
 use mio::Waker;
 use plimsoll_core::engine::pair::LinkTarget;
 use std::collections::VecDeque;
-use std::io::{self, ErrorKind};
-use std::net::{IpAddr, Shutdown, TcpListener, TcpStream, ToSocketAddrs};
+use std::io::{self, ErrorKind, Write};
+use std::net::{IpAddr, Shutdown, SocketAddr, TcpListener, TcpStream, ToSocketAddrs};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
@@ -54,6 +57,10 @@ struct State {
     is_sending: bool,
     heard: VecDeque<LinkNews>,
     waker: Option<Arc<Waker>>,
+    /// The connection for direct replication that the event loop has not taken yet.
+    relay: Option<RelayConnection>,
+    /// A thread opens such a connection.
+    is_dialling_relay: bool,
 }
 
 impl Link {
@@ -89,6 +96,22 @@ impl Link {
         self.0.state().heard.pop_front()
     }
 
+    /// Returns a new connection for direct replication. If there is none and one `is_wanted`, begins to open it.
+    pub(super) fn take_relay(&self, is_wanted: bool) -> Option<RelayConnection> {
+        let mut state = self.0.state();
+        if is_wanted
+            && state.relay.is_none()
+            && !state.is_dialling_relay
+            && let (Some(target), Some((_, link))) = (state.target.clone(), &state.connection)
+            && let Ok(primary) = link.peer_addr()
+        {
+            let shared = self.0.clone();
+            let dial = move || shared.dial_relay(primary, &target);
+            state.is_dialling_relay = thread::Builder::new().name("link-relay".into()).spawn(dial).is_ok();
+        }
+        state.relay.take()
+    }
+
     /// Waits until the last message is sent, and ends the connection.
     pub(super) fn detach(&self) {
         let is_busy = |state: &mut State| state.connection.is_some() && (state.outbox.is_some() || state.is_sending);
@@ -103,7 +126,7 @@ impl Link {
 impl State {
     fn forget(&mut self) {
         self.connection.take().into_iter().for_each(|(_, stream)| drop(stream.shutdown(Shutdown::Both)));
-        (self.target, self.reached, self.outbox) = (None, None, None);
+        (self.target, self.reached, self.outbox, self.relay) = (None, None, None, None);
         self.heard.clear();
     }
 
@@ -117,6 +140,17 @@ impl State {
             self.heard.remove(oldest.unwrap_or(0));
         }
         self.heard.push_back(heard);
+        self.wake();
+    }
+
+    fn hand_over(&mut self, relay: RelayConnection, target: &LinkTarget) {
+        if self.target.as_ref().is_some_and(|now| now.key == target.key) {
+            self.relay = Some(relay);
+            self.wake();
+        }
+    }
+
+    fn wake(&self) {
         // If this fails, the loop sees it when it wakes up for another reason.
         self.waker.iter().for_each(|waker| drop(waker.wake()));
     }
@@ -139,9 +173,13 @@ impl Shared {
             let Some(target) = target.filter(|_| state.handshakes < HANDSHAKES_MAX) else { continue };
             let shared = self.clone();
             let serve = move || {
-                let opened = open(stream, &target, false);
+                let opened = open_accepted(stream, &target);
                 shared.state().handshakes -= 1;
-                opened.into_iter().for_each(|opened| shared.serve(opened, &target, None));
+                match opened {
+                    Ok(Incoming::Link(opened)) => shared.serve(*opened, &target, None),
+                    Ok(Incoming::Relay(relay)) => shared.state().hand_over(*relay, &target),
+                    Err(_) => {}
+                }
             };
             state.handshakes += usize::from(thread::Builder::new().name("link".into()).spawn(serve).is_ok());
         }
@@ -164,10 +202,25 @@ impl Shared {
         }
     }
 
+    fn dial_relay(&self, primary: SocketAddr, target: &LinkTarget) {
+        let open = || {
+            let mut stream = TcpStream::connect_timeout(&primary, CONNECT)?;
+            prepare(&stream)?;
+            stream.write_all(relay::GREETING)?;
+            sealed::skip_greeting(&mut stream)?;
+            RelayConnection::open(stream, &target.key, true)
+        };
+        match open() {
+            Ok(relay) => self.state().hand_over(relay, target),
+            Err(_) => thread::sleep(REDIAL),
+        }
+        self.state().is_dialling_relay = false;
+    }
+
     /// Returns whether there was a connection, when that has ended.
     fn try_address(self: &Arc<Shared>, address: &str, target: &LinkTarget) -> bool {
         for resolved in address.to_socket_addrs().into_iter().flatten() {
-            match TcpStream::connect_timeout(&resolved, CONNECT).and_then(|stream| open(stream, target, true)) {
+            match TcpStream::connect_timeout(&resolved, CONNECT).and_then(|stream| open_dialled(stream, target)) {
                 Ok(opened) => {
                     self.serve(opened, target, Some(address));
                     return true;
@@ -238,10 +291,33 @@ struct OpenLink {
     receiving: EncryptedStream,
 }
 
-fn open(stream: TcpStream, target: &LinkTarget, has_dialled: bool) -> io::Result<OpenLink> {
+enum Incoming {
+    Link(Box<OpenLink>),
+    Relay(Box<RelayConnection>),
+}
+
+fn prepare(stream: &TcpStream) -> io::Result<()> {
     stream.set_nodelay(true)?;
     stream.set_read_timeout(Some(SILENCE))?;
-    stream.set_write_timeout(Some(SILENCE))?;
-    let (sending, receiving) = sealed::handshake(stream.try_clone()?, &target.key, has_dialled)?;
+    stream.set_write_timeout(Some(SILENCE))
+}
+
+fn open_accepted(mut stream: TcpStream, target: &LinkTarget) -> io::Result<Incoming> {
+    prepare(&stream)?;
+    let greetings = sealed::greet(&mut stream)?;
+    Ok(match &greetings.other {
+        relay::GREETING => Incoming::Relay(Box::new(RelayConnection::open(stream, &target.key, false)?)),
+        _ => Incoming::Link(Box::new(open(stream, &greetings, target, false)?)),
+    })
+}
+
+fn open_dialled(mut stream: TcpStream, target: &LinkTarget) -> io::Result<OpenLink> {
+    prepare(&stream)?;
+    let greetings = sealed::greet(&mut stream)?;
+    open(stream, &greetings, target, true)
+}
+
+fn open(stream: TcpStream, greetings: &Greetings, target: &LinkTarget, has_dialled: bool) -> io::Result<OpenLink> {
+    let (sending, receiving) = sealed::handshake(stream.try_clone()?, greetings, &target.key, has_dialled)?;
     Ok(OpenLink { own_ip: stream.local_addr()?.ip().to_canonical(), stream, sending, receiving })
 }

@@ -32,6 +32,7 @@ mod plaintext;
 mod polling;
 mod preflight;
 mod process;
+mod relay;
 mod report;
 mod sealed;
 mod secure;

@@ -131,6 +131,9 @@ impl ProcessOptions {
         if config.xadd_replicated && !has_copies {
             return Err("xadd-level replicated needs copies; add one with --copy, or set it to durable".into());
         }
+        if config.replicates_directly && self.pair.is_none() {
+            return Err("--replicate direct needs a pair; add --pair URL, or leave the setting out".into());
+        }
         match config.topic_defaults.get(Setting::Visible) {
             Some(1) if !has_copies => Err("--visible must be durable if there are no copies (--copy)".into()),
             _ => Ok(()),

@@ -24,19 +24,39 @@ pub(super) struct EncryptedStream {
     count: u64,
 }
 
+/// The beginning of a handshake.
+pub(super) struct Greetings {
+    own_random: [u8; RANDOM_BYTES],
+    /// The other side's greeting, which tells what the connection is for.
+    pub(super) other: [u8; GREETING.len()],
+}
+
+pub(super) fn greet(stream: &mut TcpStream) -> io::Result<Greetings> {
+    let mut greetings = Greetings { own_random: [0; RANDOM_BYTES], other: [0; GREETING.len()] };
+    SystemRandom::new().fill(&mut greetings.own_random).map_err(|_| io::Error::other("no random bytes"))?;
+    stream.write_all(&[&GREETING[..], &greetings.own_random].concat())?;
+    stream.read_exact(&mut greetings.other)?;
+    Ok(greetings)
+}
+
+/// For a connection with another purpose: takes what [`greet`] has sent.
+pub(super) fn skip_greeting(stream: &mut TcpStream) -> io::Result<()> {
+    stream.read_exact(&mut [0; GREETING.len() + RANDOM_BYTES])
+}
+
 /// Returns the halves for sending and for receiving. `has_dialled` must differ on the two sides.
 pub(super) fn handshake(
     mut stream: TcpStream,
+    greetings: &Greetings,
     secret: &[u8],
     has_dialled: bool,
 ) -> io::Result<(EncryptedStream, EncryptedStream)> {
-    let mut own = [0; RANDOM_BYTES];
-    SystemRandom::new().fill(&mut own).map_err(|_| io::Error::other("no random bytes"))?;
-    stream.write_all(&[&GREETING[..], &own].concat())?;
-    let mut greeting = [0; GREETING.len() + RANDOM_BYTES];
-    stream.read_exact(&mut greeting)?;
-    let other = greeting.strip_prefix(GREETING).ok_or_else(forged)?;
-    let salt = if has_dialled { [&own[..], other] } else { [other, &own[..]] }.concat();
+    if greetings.other != *GREETING {
+        return Err(forged());
+    }
+    let (own, mut other) = (greetings.own_random, [0; RANDOM_BYTES]);
+    stream.read_exact(&mut other)?;
+    let salt = if has_dialled { [own, other] } else { [other, own] }.concat();
     let secret = Salt::new(HKDF_SHA256, &salt).extract(secret);
     let half = |stream, from_dialler: bool| {
         let direction = [&[u8::from(from_dialler)][..]];
@@ -95,8 +115,12 @@ mod tests {
     fn connect(secret: &'static [u8]) -> [io::Result<(EncryptedStream, EncryptedStream)>; 2] {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let stream = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
-        let accepting = std::thread::spawn(move || handshake(listener.accept().unwrap().0, b"secret", false));
-        [handshake(stream, secret, true), accepting.join().unwrap()]
+        let open = |mut stream, secret, has_dialled| {
+            let greetings = greet(&mut stream)?;
+            handshake(stream, &greetings, secret, has_dialled)
+        };
+        let accepting = std::thread::spawn(move || open(listener.accept().unwrap().0, &b"secret"[..], false));
+        [open(stream, secret, true), accepting.join().unwrap()]
     }
 
     #[test]

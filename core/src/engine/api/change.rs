@@ -6,7 +6,7 @@
 //! A command is a change if its row says so. A script is one if it calls [`Client::tells_of_change`], also if it has
 //! found nothing to do. Its reply waits once, after all its steps.
 //!
-//! These are no changes:
+//! These are no changes, although with direct replication their replies wait too, except for the trimming:
 //!
 //! - Creating a topic or a work queue, and the trimming of an `XADD`. Producers and workers do that as they go.
 //! - What a consumer says of its own messages, such as `ACK`, `CONFIRM`, `ABORT` and `REJECT`, and `STEAL`. If a

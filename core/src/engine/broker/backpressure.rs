@@ -87,7 +87,7 @@ impl Backpressure<'_> {
     /// Call this when such a batch is stored. Without an id it waits for the store for as long as its producer allows.
     pub(super) fn batch_stored(&mut self, op: &Operation, place: &TopicPartition, batch: &Publish, timeout_ms: u64) {
         if batch.id.is_none()
-            && self.partitions.storage().has_store.get()
+            && self.partitions.storage().awaits_store.get()
             && let Ok(partition) = self.partitions.at(place)
         {
             partition.log().keep_waiting(op.id, op.received.after_ms(timeout_ms));

@@ -80,6 +80,7 @@ impl Broker {
             BrokerCommand::Provision { changes } => self.provisioning().provision(op, changes),
             BrokerCommand::SwitchOver => self.paired().switch_over(),
             BrokerCommand::AcceptSettings => self.paired().accept_settings(op).inspect(|_| self.go_by_agreement()),
+            BrokerCommand::ServeAlone => self.paired().serve_alone(op),
             // The standby has taken over since the request came.
             BrokerCommand::Forward { .. } => Err(RequestError::new(Code::Starting, "this is no standby any more")),
             BrokerCommand::CompleteDeadLetters { topic } => {

@@ -4,9 +4,9 @@ use super::metrics::StartResult;
 use super::provisioning::{self, LoadResult};
 use super::{Broker, BrokerTaskResult, paired};
 use crate::engine::config::{Config, Reload};
-use crate::engine::context::Phase;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
+use crate::engine::context::{PairMode, Phase};
 use crate::engine::coordinator::DirectoryOrigin;
 use crate::engine::copies::handover::Handover;
 use crate::engine::copies::start::start;
@@ -16,6 +16,7 @@ use crate::engine::format::copies_file::Membership;
 use crate::engine::io::{Io, StartProgress};
 use crate::engine::log::history::HistoryRecorder;
 use crate::engine::maintenance::replication::Replication;
+use crate::engine::operation::WakeCondition;
 use crate::engine::pair::{Agreement, Pair, store_at_start};
 use crate::engine::partition::Partition;
 use crate::engine::recovery::start::{LogRole, RecoveredDirectory, StartedLog, halt};
@@ -167,6 +168,7 @@ impl Broker {
         };
         if let (Some(primary), Some(agreement)) = (paired::primary(&mut self.pair), agreement) {
             cx.config = Rc::new(agreement.config());
+            replication.iter_mut().for_each(|replication| replication.begin_mode(cx));
             // Clients may have connected during the start.
             self.sessions.update_traits(cx);
             primary.started(cx, agreement);
@@ -271,6 +273,14 @@ impl Broker {
         if let Some(config) = paired::primary(&mut self.pair).and_then(|it| it.keeper.as_mut()?.take_config()) {
             self.go_by(config);
         }
+    }
+
+    pub(super) fn pair_mode_changed(&mut self) {
+        let Broker { cx, sessions, partitions, .. } = self;
+        partitions.storage().awaits_store.set(cx.pair_mode != Some(PairMode::Alone));
+        sessions.update_traits(cx);
+        partitions.all_mut().for_each(|partition| partition.reconfigure(cx));
+        cx.notify(Notice::Wake(WakeCondition::Copies));
     }
 
     fn go_by(&mut self, config: Config) {

@@ -8,6 +8,7 @@ use crate::engine::context::Context;
 use crate::engine::context::limits::Limit;
 use crate::engine::coordinator::TransactionStatus;
 use crate::engine::copies::CopyStatus;
+use crate::engine::copies::PairPromise;
 use crate::engine::error::Code;
 use crate::engine::format::names::unescape;
 use crate::engine::log::storage::DiskState;
@@ -81,6 +82,7 @@ pub const SCOPES: &[Scope] = &[
     LIMIT_SCOPE,
     TRANSACTION_SCOPE,
     PAIR_SCOPE,
+    PROMISE_SCOPE,
     DIFFERENCE_SCOPE,
 ];
 
@@ -98,6 +100,8 @@ const TRANSACTION_SCOPE: Scope =
     Scope { name: "oldest_kafka_transaction", labels: &["id"], metrics: || metrics_of(&TRANSACTION) };
 
 const PAIR_SCOPE: Scope = Scope { name: "pair", labels: &["partner", "obstacle"], metrics: || metrics_of(&PAIR) };
+const PROMISE_SCOPE: Scope =
+    Scope { name: "pair_promise", labels: &["state", "description"], metrics: || metrics_of(&PROMISE) };
 const DIFFERENCE_SCOPE: Scope =
     Scope { name: "pair_difference", labels: &["setting", "description"], metrics: || metrics_of(&DIFFERENCE) };
 
@@ -271,6 +275,11 @@ static PAIR: [MetricRow<PairStatus>; 6] = [
     }),
 ];
 
+static PROMISE: [MetricRow<PairPromise>; 1] =
+    [row("covers_durable", Gauge, "1 if what is answered DURABLE now survives a takeover, else 0", |of| {
+        number(of.covers_durable())
+    })];
+
 static DIFFERENCE: [MetricRow<Difference>; 1] =
     [row("accepted", Gauge, "1 if this difference is accepted, else 0", |of| number(of.is_accepted))];
 
@@ -283,6 +292,9 @@ pub fn of_pair(status: &PairStatus) -> Vec<Measured> {
 
 fn add_pair(list: &mut MetricCollector, status: &PairStatus) {
     list.add(&PAIR_SCOPE, &[&status.partner, &status.obstacle], &PAIR, status);
+    if let Some(promise) = &status.promise {
+        list.add(&PROMISE_SCOPE, &[promise.word(), promise.description()], &PROMISE, promise);
+    }
     for difference in &status.differences {
         list.add(&DIFFERENCE_SCOPE, &[&difference.setting, &difference.description], &DIFFERENCE, difference);
     }

@@ -28,11 +28,11 @@ mod waits;
 
 use crate::engine::commit_log::CommitLog;
 use crate::engine::config::Config;
-use crate::engine::context::Context;
 use crate::engine::context::tasks::Tasks;
+use crate::engine::context::{Context, PairMode};
 use crate::engine::coordinator::Coordinator;
 use crate::engine::copies::handover::Handover;
-use crate::engine::copies::{Choice, Given, Location, Succession};
+use crate::engine::copies::{Choice, Given, Location, RelayChannel, Succession};
 use crate::engine::effect::{ConnectionId, CopyId, Effect, Effects, FieldValue, IoError, Outcome};
 use crate::engine::event::{Event, Now};
 use crate::engine::format::compression::Decoders;
@@ -138,7 +138,7 @@ impl Broker {
         self.lifecycle.handover = Handover::new(choice);
         self.lifecycle.address = choice.name.clone();
         if choice.copies.iter().any(|copy| copy.is_store) {
-            self.partitions.storage().has_store.set(true);
+            self.partitions.storage().awaits_store.set(true);
             self.sessions.has_store = true;
         }
         self.replication = Replication::new(&mut self.cx, choice);
@@ -186,7 +186,7 @@ impl Broker {
     /// Makes this the primary of a pair. Call this after [`Broker::serve_from`].
     pub fn serve_in_pair(&mut self, choice: &Choice, succession: &Succession) {
         let (storage, is_same_as_store) = (self.partitions.storage(), succession.known().is_same_as_store);
-        self.cx.holds_changes = true;
+        self.cx.pair_mode = Some(PairMode::Store);
         storage.starts_as_store.set(is_same_as_store);
         self.replication.as_mut().expect("a pair has a store").join_pair(is_same_as_store);
         let home = Some(CopyId(0)).filter(|home| *home != choice.first);
@@ -198,6 +198,15 @@ impl Broker {
     pub fn link(&mut self) -> (Option<&LinkTarget>, Option<Vec<u8>>) {
         let Some(link) = self.pair.as_mut().map(Pair::link) else { return (None, None) };
         (link.target.as_ref(), link.outbox.take())
+    }
+
+    /// Lets the backend take what it is to do with the connection for direct replication. Ask after events.
+    pub fn take_relay_output(&mut self) -> RelayChannel {
+        match (&mut self.pair, &self.replication) {
+            (Some(Pair::Standby(standby)), _) => standby.relay_channel().take(),
+            (Some(Pair::Primary(_)), Some(replication)) => replication.take_relay_output(),
+            _ => RelayChannel::default(),
+        }
     }
 
     /// Whether the file of users or Kafka's tools have a user of this name.
@@ -223,7 +232,9 @@ impl Broker {
 
     /// `None`: the broker is in no pair.
     pub fn pair_status(&self) -> Option<PairStatus> {
-        self.pair.as_ref().map(|pair| pair.status(&self.cx))
+        let status = self.pair.as_ref()?.status(&self.cx);
+        let own_promise = self.replication.as_ref().map(|replication| replication.promise(&self.cx));
+        Some(PairStatus { promise: own_promise.or(status.promise), ..status })
     }
 
     /// For how long a standby has seen no write of the primary. `None`: it has no store from which to take over.
@@ -345,6 +356,7 @@ impl Broker {
                 self.paired().link_event(event);
                 self.go_by_agreement();
             }
+            Event::Relay(event) => self.paired().relay_event(event),
             Event::Connected { connection, peer, identity } => sessions.connected(cx, connection, peer, identity),
             Event::Reached { connection, address } => sessions.reached(connection, address),
             Event::Identified { connection, name } => sessions.identified(cx, connection, &name),

@@ -1,13 +1,14 @@
 //! Connects the broker's side of a pair (`pair/`) with its sessions, its topics and its copies.
 
 use super::kafka;
-use crate::engine::api::{BrokerCommand, Reply, TransactionPage};
+use crate::engine::api::{BrokerCommand, Level, Reply, TransactionPage};
 use crate::engine::context::notice::Notice;
-use crate::engine::context::{Context, Phase};
+use crate::engine::context::timers::Timer;
+use crate::engine::context::{Context, PairMode, Phase};
 use crate::engine::coordinator::Coordinator;
 use crate::engine::effect::FieldValue;
 use crate::engine::error::{Code, RequestError};
-use crate::engine::event::LinkEvent;
+use crate::engine::event::{LinkEvent, RelayEvent};
 use crate::engine::maintenance::replication::Replication;
 use crate::engine::operation::{HandlerResult, Operation, Outcome, Wait, WakeCondition};
 use crate::engine::pair::{Pair, Primary, TopicList};
@@ -66,6 +67,14 @@ impl PairOwners<'_> {
         }
     }
 
+    pub(super) fn relay_event(self, event: RelayEvent) {
+        match (self.pair, self.replication) {
+            (Some(Pair::Standby(standby)), _) => standby.relay_event(self.cx, event),
+            (Some(Pair::Primary(_)), Some(replication)) => replication.relay_event(self.cx, event),
+            _ => {}
+        }
+    }
+
     /// Call this before each heartbeat into the store.
     pub(super) fn prepare_heartbeat(self) {
         if let (Some(Pair::Primary(primary)), Some(replication)) = (self.pair, self.replication) {
@@ -104,6 +113,24 @@ impl PairOwners<'_> {
         };
         primary.accept(self.cx, op);
         Ok(Outcome::Pending)
+    }
+
+    pub(super) fn serve_alone(self, op: &Operation) -> HandlerResult {
+        let refusal = |reason: &str| RequestError::new(Code::BadRequest, format!("{reason}; nothing has changed"));
+        match (self.cx.pair_mode, self.replication) {
+            (Some(PairMode::Alone), _) => Ok(Outcome::Done(Reply::Forced { level: Level::Durable })),
+            (Some(PairMode::Direct), Some(replication)) if !replication.has_enough_copies() => {
+                if replication.serve_alone() {
+                    let (principal, peer) = (op.caller.principal().clone(), op.caller.peer());
+                    let fields = [("action", "SERVEALONE"), ("user", principal.name()), ("peer", peer)];
+                    self.cx.report("AUDIT", fields.map(|(name, text)| (name, FieldValue::Text(text.into()))));
+                    self.cx.timers.set(self.cx.now(), Timer::Changes);
+                }
+                Ok(Outcome::wait([WakeCondition::Copies]))
+            }
+            (Some(PairMode::Direct), _) => Err(refusal("the primary can replicate, so it need not serve alone")),
+            _ => Err(refusal("only the primary of a pair with --replicate direct can be told to serve alone")),
+        }
     }
 
     /// What a standby answers in place of a broker that serves. `None`: the usual handler is right.

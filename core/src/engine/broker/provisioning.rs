@@ -189,7 +189,7 @@ impl Provisioning<'_> {
         AccessRecord::digest(registry.digest()).push_to(&mut batch);
         check_room(cx, &registry)?;
 
-        let level = if cx.has_copies { Level::Replicated } else { Level::Durable };
+        let level = if cx.awaits_copies() { Level::Replicated } else { Level::Durable };
         let publish = Publish { topic: None, level, id: None, content: Content::Batch(batch) };
         let (id, appended) = (partition.id(), partition.append(cx, op, &publish, Publisher::Broker));
         let outcome = appended.or_else(|why| not_published(cx, partitions, id, why))?;

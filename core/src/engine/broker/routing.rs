@@ -29,6 +29,12 @@ use alloc::format;
 
 const WITHOUT_STORE: &str = "this broker was started without its object store, and another one may serve, so nothing \
                              is stored; restart it with the store, or give that up with plimsoll copy forget";
+const TOO_FEW_FOR_XADD: &str = "there are too few copies for --xadd-level replicated, so nothing is stored; try again \
+                                later, or bring a copy back";
+const TOO_FEW_FOR_KAFKA: &str = "there are too few copies, so nothing is stored for Kafka's producers with acks=all; \
+                                 bring a copy back, or lower --copies-needed";
+const CANNOT_REPLICATE: &str = "the primary can't replicate, so nothing is stored; try again later; plimsoll status \
+                                says why, and plimsoll pair alone lets it serve without replication";
 
 impl Broker {
     /// Runs an operation, for the first time or after a wait.
@@ -121,7 +127,9 @@ impl Broker {
                     cx.limits.refused(&cx.io, Limit::Copies, WITHOUT_STORE);
                     Err(KafkaError::TooFewCopies.into())
                 }
-                PartitionCommand::Append { publish, options } if publish.level.definition().needs_copies => {
+                PartitionCommand::Append { publish, options }
+                    if cx.awaited_level(publish.level).definition().needs_copies =>
+                {
                     self.backpressure().pace(op, frame_bytes(publish));
                     if self.lacks_copies_for(place, publish)? {
                         let wait_ms = self.backpressure().wait_ms_for(publish, options.wait_ms);
@@ -253,7 +261,7 @@ impl Broker {
         if self.cx.lacks_store {
             self.admit_without_store(op, publish.level)?;
         }
-        if publish.level.definition().needs_copies {
+        if self.cx.awaited_level(publish.level).definition().needs_copies {
             self.backpressure().pace(op, frame_bytes(publish));
             if let Some(wait) = self.admit_replicated(op, publish.level)? {
                 return Ok(wait);
@@ -292,14 +300,15 @@ impl Broker {
         Err(RequestError::new(Code::NoCopies, WITHOUT_STORE))
     }
 
-    /// Returns the wait of an XADD or EXEC that must not be stored while there are too few copies. It would fail, and
-    /// each repetition would store it once more. They share one deadline, or a pipeline would wait once for each.
+    /// Returns the wait of a request that must not be stored while there are too few copies: an XADD or EXEC, and with
+    /// direct replication any durable publish. It would fail, and each repetition would store it once more. They share
+    /// one deadline, or a pipeline would wait once for each.
     #[inline(never)]
     fn admit_replicated(&mut self, op: &Operation, level: Level) -> Result<Option<Outcome>, RequestError> {
         let Broker { cx, replication, .. } = self;
         cx.can_reach(level)?;
         let since = replication.as_ref().and_then(|replication| replication.lacks_copies_since(cx));
-        let Some(since) = since.filter(|_| op.is_for_streams) else { return Ok(None) };
+        let Some(since) = since.filter(|_| op.is_for_streams || cx.is_direct()) else { return Ok(None) };
         let deadline = since.after_ms(cx.config.replicated_wait_ms);
         if cx.now() < deadline && !op.caller.has_ended() {
             return Ok(Some(Outcome::Wait(Wait {
@@ -308,15 +317,13 @@ impl Broker {
                 request: None,
             })));
         }
-        let sentence = "there are too few copies for --xadd-level replicated, so nothing is stored; try again later, \
-                        or bring a copy back";
+        let sentence = if cx.is_direct() { CANNOT_REPLICATE } else { TOO_FEW_FOR_XADD };
         cx.limits.refused(&cx.io, Limit::Copies, sentence);
         Err(RequestError::new(Code::NoCopies, sentence))
     }
 
     fn await_copies(&mut self, op: &Operation, wait_ms: u64) -> HandlerResult {
-        let error = "there are too few copies, so nothing is stored for Kafka's producers with acks=all; bring a \
-                     copy back, or lower --copies-needed";
+        let error = if self.cx.is_direct() { CANNOT_REPLICATE } else { TOO_FEW_FOR_KAFKA };
         // That is so for a moment after every takeover.
         const USUAL_IN_PAIR_MS: u64 = 2_000;
         let since = self.replication.as_ref().and_then(|replication| replication.lacks_copies_since(&self.cx));
@@ -334,7 +341,7 @@ impl Broker {
     /// each attempt would store it once more. One that is stored already must not be said to be refused.
     fn lacks_copies_for(&mut self, place: &TopicPartition, batch: &Publish) -> Result<bool, RequestError> {
         let is_short = self.replication.as_ref().is_some_and(|replication| !replication.has_enough_copies());
-        if !is_short || !batch.level.definition().needs_copies {
+        if !is_short {
             return Ok(false);
         }
         Ok(self.partitions.at(place)?.log().known(batch).is_none())
@@ -362,7 +369,8 @@ impl Broker {
         if self.cx.lacks_store {
             self.admit_without_store(op, transaction.level)?;
         }
-        if transaction.level.definition().needs_copies {
+        // A transaction is answered as durable, whichever level it names.
+        if transaction.level.definition().needs_copies || self.cx.is_direct() {
             self.backpressure().pace(op, transaction.publishes().map(frame_bytes).sum());
             if let Some(wait) = self.admit_replicated(op, transaction.level)? {
                 return Ok(wait);

@@ -51,6 +51,17 @@ pub(crate) enum Phase {
     Halted,
 }
 
+/// Which replies of a pair's primary wait for replication.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum PairMode {
+    /// Those at `REPLICATED`, and those to [changes](crate::engine::api::change).
+    Store,
+    /// All that are durable (`--replicate direct`). Consumers get only replicated messages.
+    Direct,
+    /// Only those that name `REPLICATED`: the operator has let the primary serve alone.
+    Alone,
+}
+
 /// See the module.
 pub(crate) struct Context {
     pub(crate) io: Io,
@@ -65,8 +76,8 @@ pub(crate) struct Context {
     pub(crate) leader_lease: LeaderLease,
     /// It is a standby, and its primary has other users.
     pub(crate) may_lack_users: bool,
-    /// The broker is the primary of a pair, so the replies to [changes](crate::engine::api::change) wait.
-    pub(crate) holds_changes: bool,
+    /// `None`: the broker is not the primary of a pair.
+    pub(crate) pair_mode: Option<PairMode>,
     /// The largest message that any topic takes. Connections read no larger one.
     pub(crate) message_bytes_max: u32,
     /// A stop waits for scripts, at most until then. New requests wait too, and are refused when it begins.
@@ -110,7 +121,7 @@ impl Context {
             former_partner: FormerPartner::default(),
             leader_lease: LeaderLease::default(),
             may_lack_users: false,
-            holds_changes: false,
+            pair_mode: None,
             draining_until: None,
             statistics: Statistics::default(),
             limits: Limits::default(),
@@ -253,10 +264,35 @@ impl Context {
         if !level.definition().needs_copies || self.has_copies { Ok(()) } else { Err(no_copies(level)) }
     }
 
+    /// Whether every durable reply waits for replication.
+    #[inline]
+    pub(crate) fn is_direct(&self) -> bool {
+        self.pair_mode == Some(PairMode::Direct)
+    }
+
+    /// Whether the replies to [changes](crate::engine::api::change) wait for replication.
+    #[inline]
+    pub(crate) fn holds_changes(&self) -> bool {
+        matches!(self.pair_mode, Some(PairMode::Store | PairMode::Direct))
+    }
+
+    /// Whether the requests that can't name a level, such as Kafka's commits, wait for the copies.
+    pub(crate) fn awaits_copies(&self) -> bool {
+        self.has_copies && self.pair_mode != Some(PairMode::Alone)
+    }
+
+    /// The level for which a request waits that has asked for this one.
+    #[inline]
+    pub(crate) fn awaited_level(&self, asked: Level) -> Level {
+        if self.is_direct() && asked == Level::Durable { Level::Replicated } else { asked }
+    }
+
     /// Answers an operation whose result is durable, as soon as it has the level that the request has named.
     pub(crate) fn answer_at(&mut self, level: Option<Level>, reply: ReplyAt) {
         if level.is_some_and(|level| level.definition().needs_copies) {
             self.notify(Notice::Replicate(reply));
+        } else if self.is_direct() {
+            self.notify(Notice::Replicate(reply.naming(level.map(|_| Level::Durable))));
         } else {
             reply.answer(&mut self.outbox, level.map(|_| Level::Durable));
         }

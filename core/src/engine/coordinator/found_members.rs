@@ -88,6 +88,7 @@ struct MemberTextReader {
     line: Vec<u8>,
 }
 
+#[expect(clippy::large_enum_variant, reason = "its one owner is in a box")]
 enum Parser {
     Consumers(ConsumersParser),
     Generation(GenerationParser),

@@ -407,7 +407,7 @@ impl CommitStore {
             return Ok(Outcome::Done(Reply::Done));
         }
         cx.io.spend(u64::from(batch.count()) * meter::TOPIC);
-        let level = if cx.has_copies && !op.is_held_change { Level::Replicated } else { Level::Durable };
+        let level = if cx.awaits_copies() && !op.is_held_change { Level::Replicated } else { Level::Durable };
         let publish = Publish { topic: None, level, id: None, content: Content::Batch(batch) };
         let partition = own_partition(partitions);
         let outcome = partition.append(cx, op, &publish, Publisher::Broker)?;

@@ -14,10 +14,11 @@
 //! segment or before a new one.
 
 use super::names::FilePaths;
-use super::stream::StreamEntry;
+use super::stream::{StreamEntry, changes_names};
 use crate::engine::budget::account::Reservation;
 use crate::engine::effect::{Effect, EffectId, FileId, IoError, IoErrorKind};
 use crate::engine::format::layout;
+use crate::engine::format::relay::Record;
 use crate::engine::format::stamp::UploadStamp;
 use crate::engine::io::{Io, IoResult};
 use crate::engine::ordered::{OrderedMap, OrderedSet};
@@ -40,8 +41,26 @@ pub(super) struct StoreBatching {
     pub(super) awaited: u64,
     /// The setting `--store-interval`.
     pub(super) interval_ns: u64,
+    /// How long effects are gathered that nobody waits for.
+    pub(super) unawaited_ns: u64,
     /// The copy is given up if its queued effects take more memory than this.
     pub(super) bytes_max: u64,
+}
+
+impl StoreBatching {
+    pub(super) fn new(awaited: u64, interval_ns: u64, bytes_max: u64) -> StoreBatching {
+        StoreBatching { awaited, interval_ns, unawaited_ns: TOGETHER_NS, bytes_max }
+    }
+}
+
+/// The record of a relay log, which the follower of a store keeps in step with its effects (`relay_record.rs`).
+struct FollowedRecord {
+    file: FileId,
+    record: Record,
+    /// Effects were emitted since the record was last forced.
+    is_due: bool,
+    /// The position in the last record that the store has kept.
+    confirmed: u64,
 }
 
 /// An effect on the copy that has not ended.
@@ -53,6 +72,8 @@ struct EffectInFlight {
     may_be_missing: bool,
     /// The file, if this is a force on a disk.
     forced: Option<FileId>,
+    /// The position in the record, if this batch forces one. Otherwise 0.
+    recorded: u64,
 }
 
 /// Repeats the primary's effects in one copy.
@@ -93,6 +114,9 @@ pub(super) struct Follower {
     /// The stamp file of a store that is complete. Effects after `stamped_to` wait for the next stamp (`stamps.rs`).
     stamp_file: Option<FileId>,
     stamped_to: u64,
+    /// The position of the last entry that was begun, and when that completed in the primary.
+    begun: (u64, u64),
+    record: Option<FollowedRecord>,
 }
 
 impl Follower {
@@ -129,6 +153,8 @@ impl Follower {
             running_bytes: 0,
             stamp_file: None,
             stamped_to: u64::MAX,
+            begun: (position, 0),
+            record: None,
         }
     }
 
@@ -175,11 +201,11 @@ impl Follower {
     pub(super) fn can_wait(
         &self,
         now_ns: u64,
-        StoreBatching { awaited, interval_ns, bytes_max }: StoreBatching,
+        StoreBatching { awaited, interval_ns, unawaited_ns, bytes_max }: StoreBatching,
     ) -> bool {
         let Some(first) = self.queue.front() else { return false };
         let has_room = self.waiting_bytes() - self.running_bytes < TOGETHER_BYTES.min(bytes_max / 4);
-        let is_early = first.position > awaited && now_ns < first.completed_ns + TOGETHER_NS;
+        let is_early = first.position > awaited && now_ns < first.completed_ns + unawaited_ns;
         has_room && (is_early || now_ns < self.carried_out_ns + interval_ns)
     }
 
@@ -208,8 +234,55 @@ impl Follower {
             self.carried_out_ns = now_ns;
         }
         self.begin_queued();
+        self.force_record();
         self.emit_together();
     }
+
+    // ---- the record of a relay log ----
+
+    /// The position up to which effects were emitted on a complete store.
+    pub(super) fn begun(&self) -> u64 {
+        self.begun.0
+    }
+
+    /// From now on the follower updates the record in this file.
+    pub(super) fn begin_record(&mut self, file: FileId, record: Record) {
+        debug_assert!(self.is_store && self.missing.is_empty(), "only a complete store has a record");
+        self.end_record();
+        self.record = Some(FollowedRecord { file, record, is_due: false, confirmed: 0 });
+    }
+
+    pub(super) fn end_record(&mut self) {
+        self.record.take().into_iter().for_each(|followed| self.io.close(followed.file));
+    }
+
+    pub(super) fn note_acknowledged(&mut self, position: u64) {
+        self.record.iter_mut().for_each(|followed| followed.record.acknowledged = position);
+    }
+
+    /// The position in the last record that the store has kept. 0: there is none.
+    pub(super) fn confirmed(&self) -> u64 {
+        self.record.as_ref().map_or(0, |followed| followed.confirmed)
+    }
+
+    /// Adds a write of the record to the batch. `at`: the stream entry that it belongs to.
+    fn write_record(&mut self, at: (u64, u64)) {
+        let Some(FollowedRecord { file, record, .. }) = &mut self.record else { return };
+        record.position = self.begun.0;
+        let write = Effect::Write { file: *file, position: 0, bytes: record.render().into() };
+        self.emit_at(at, 0, write, false);
+    }
+
+    /// Ends a batch with the record and its force, so that the batch's completion confirms the record.
+    fn force_record(&mut self) {
+        let Some(file) = self.record.as_ref().filter(|followed| followed.is_due).map(|it| it.file) else { return };
+        self.write_record(self.begun);
+        self.emit_at(self.begun, 0, Effect::Force { file }, false);
+        self.together.iter_mut().for_each(|(batch, _)| batch.recorded = self.begun.0);
+        self.record.iter_mut().for_each(|followed| followed.is_due = false);
+    }
+
+    // ---- effects ----
 
     fn begin_queued(&mut self) {
         while !self.is_paused
@@ -218,9 +291,23 @@ impl Follower {
             let is_too_early = self.running_at.first().is_some_and(|(position, _)| *position <= entry.after);
             if entry.is_ahead {
                 self.force_ahead(&entry);
-            } else if (is_too_early && !self.is_store) || !self.begin(&entry) {
+                continue;
+            }
+            // A replay can repeat writes, but no more than one change of a name (`replay.rs`).
+            let at = (entry.position, entry.completed_ns);
+            let is_recorded_alone = self.record.is_some()
+                && changes_names(&entry.effect)
+                && !matches!(entry.effect, Effect::ForceDir { .. });
+            if is_recorded_alone {
+                self.write_record(at);
+            }
+            if (is_too_early && !self.is_store) || !self.begin(&entry) {
                 self.queue.push_front(entry);
                 return;
+            }
+            self.begun = self.begun.max(at);
+            if is_recorded_alone {
+                self.write_record(at);
             }
         }
     }
@@ -236,8 +323,14 @@ impl Follower {
         {
             let id = self.io.start(entry.effect.clone());
             let completed_ns = entry.completed_ns;
-            let running =
-                EffectInFlight { position: 0, completed_ns, memory: 0, may_be_missing: false, forced: Some(file) };
+            let running = EffectInFlight {
+                position: 0,
+                completed_ns,
+                memory: 0,
+                may_be_missing: false,
+                forced: Some(file),
+                recorded: 0,
+            };
             self.running.insert(id, running);
             self.ahead.insert(entry.id, id);
         }
@@ -348,12 +441,16 @@ impl Follower {
     }
 
     fn emit(&mut self, entry: &StreamEntry, memory: u64, effect: Effect, may_be_missing: bool) {
-        let StreamEntry { position, completed_ns, .. } = *entry;
+        self.record.iter_mut().for_each(|followed| followed.is_due = true);
+        self.emit_at((entry.position, entry.completed_ns), memory, effect, may_be_missing);
+    }
+
+    fn emit_at(&mut self, (position, completed_ns): (u64, u64), memory: u64, effect: Effect, may_be_missing: bool) {
         let forced = match effect {
             Effect::Force { file } if !self.is_store => Some(file),
             _ => None,
         };
-        let running = EffectInFlight { position, completed_ns, memory, may_be_missing, forced };
+        let running = EffectInFlight { position, completed_ns, memory, may_be_missing, forced, recorded: 0 };
         if !self.is_store || may_be_missing || !self.missing.is_empty() {
             self.emit_together();
             return self.start(effect, running);
@@ -383,7 +480,8 @@ impl Follower {
 
     /// Called when an effect on the copy has ended. After an error the copy can't be used any more.
     pub(super) fn ended(&mut self, id: EffectId, result: IoResult<()>) -> Result<(), IoError> {
-        let Some(EffectInFlight { position, memory, may_be_missing, forced, .. }) = self.running.remove(&id) else {
+        let Some(EffectInFlight { position, memory, may_be_missing, forced, recorded, .. }) = self.running.remove(&id)
+        else {
             return Ok(());
         };
         self.running_at.remove(&(position, id));
@@ -398,7 +496,10 @@ impl Follower {
         let may_be_missing = may_be_missing || forced.is_some_and(|file| self.names.path(file).is_none());
         match result {
             Err(error) if !(may_be_missing && error.kind == IoErrorKind::NotFound) => Err(error),
-            _ => Ok(()),
+            _ => {
+                self.record.iter_mut().for_each(|followed| followed.confirmed = followed.confirmed.max(recorded));
+                Ok(())
+            }
         }
     }
 
@@ -449,6 +550,7 @@ impl Follower {
 
     /// Closes all files, because the copy is not used any more.
     pub(super) fn close(&mut self) {
+        self.end_record();
         self.open.extend(self.stamp_file.take());
         core::mem::take(&mut self.open).into_iter().for_each(|file| self.io.close(file));
     }

@@ -15,7 +15,7 @@ use alloc::vec::Vec;
 impl RunningCopies for SharedCopies {
     async fn caught_up(&self) -> Vec<CopyId> {
         let position = self.borrow().stream.position;
-        self.borrow_mut().hurry();
+        self.borrow_mut().hurry_store();
         let is_behind = |copy: &Copy| copy.follower.as_ref().is_some_and(|follower| follower.applied() < position);
         let is_awaited = |copy: &Copy| copy.state == CopyState::Member && !copy.is_silent && is_behind(copy);
         until(|| !self.borrow().copies.values().any(is_awaited)).await;

@@ -14,7 +14,7 @@ use super::transfer::{
     ResyncError, closed_segments, copy, copy_failed, copy_unforced, finish_exchange, force_names, link, link_by_index,
     list,
 };
-use super::{Copies, HELD_NS, SharedCopies, stamps, store, until};
+use super::{Copies, HELD_NS, SharedCopies, relay_record, stamps, store, until};
 use crate::engine::config::Config;
 use crate::engine::damage::aside::{DamagedFolder, report};
 use crate::engine::damage::heal::old_files::{CopyComparison, KeepReason};
@@ -52,6 +52,10 @@ pub(crate) async fn make_copy(
         return stamps::begin(&first, &copies, id).await;
     }
     admit(&first, &copies, id).await.map_err(ResyncError::Destination)?;
+    if copies.borrow_mut().get_mut(id).is_store {
+        let has_record = relay_record::check_before_rebuild(&to, &copies).await.map_err(ResyncError::Destination)?;
+        copies.borrow_mut().get_mut(id).has_old_record = has_record;
+    }
     prepare(&to, &copies, id).await.map_err(copy_failed)?;
     if !copies.borrow_mut().get_mut(id).is_store {
         ballast::make_reserve(&to, reserve_bytes).await.map_err(copy_failed)?;
@@ -95,6 +99,10 @@ async fn admit(first: &Io, copies: &SharedCopies, id: CopyId) -> IoResult<()> {
     let (name, is_store) = copies.borrow_mut().get_mut(id).name_and_kind();
     let hold = async |objection: &str| {
         copies.borrow_mut().get_mut(id).pause_ns = HELD_NS;
+        // The relay log is of no use without the store that it continues.
+        if is_store {
+            copies.borrow_mut().close_relay();
+        }
         locations.hold(first, id, objection).await
     };
     if copies.borrow_mut().get_mut(id).is_replaced {
@@ -212,6 +220,7 @@ async fn copy_files(
     closed: &OrderedSet<String>,
 ) -> Result<OrderedSet<String>, ResyncError> {
     let is_store = copies.borrow_mut().get_mut(id).is_store;
+    let may_share = is_store && !copies.borrow_mut().get_mut(id).has_old_record;
     let mut linked = OrderedSet::new();
     loop {
         let paths = copies.borrow_mut().making(id).begin_filling();
@@ -220,7 +229,7 @@ async fn copy_files(
         }
         let one = async |io: Io, path: &String| {
             let to = io.on_copy(id);
-            let may_link = (closed.contains(path) || (is_store && may_be_shared(copies, path)))
+            let may_link = (closed.contains(path) || (may_share && may_be_shared(copies, path)))
                 && !copies.borrow_mut().get_mut(id).damaged.contains(path);
             let transferred = async {
                 let trusts_index = is_store && closed.contains(path) && copies.borrow().is_in_pair();
@@ -390,9 +399,11 @@ async fn take_the_place(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<()
     until(|| copies.borrow_mut().making(id).applied() >= position).await;
     copies.borrow_mut().making(id).is_paused = true;
     until(|| copies.borrow_mut().making(id).is_idle()).await;
-    if !copies.borrow_mut().get_mut(id).is_store {
+    let is_store = copies.borrow_mut().get_mut(id).is_store;
+    if !is_store {
         force_names(to, layout::TOPICS_NEW).await.map_err(StorageError::Halt)?;
     }
+    let has_record = is_store && relay_record::add_to_new_topics(to, copies, id).await.map_err(StorageError::Halt)?;
     write_format(to, topic_file::render_format_with_history()).await?;
     files::remove_tree(to, layout::TOPICS_OLD).await.map_err(StorageError::Halt)?;
     match to.rename(layout::TOPICS, layout::TOPICS_OLD).await {
@@ -406,6 +417,10 @@ async fn take_the_place(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<()
         let follower = copies.making(id);
         debug_assert!(follower.is_paused && follower.is_idle(), "no effect runs while the copy's topics are renamed");
         (follower.root, follower.is_paused) = (layout::TOPICS, false);
+        if is_store && !has_record {
+            copies.relay.forget();
+            to.list_relay_log(false);
+        }
     }
     files::remove_tree(to, layout::TOPICS_OLD).await.map_err(StorageError::Halt)
 }

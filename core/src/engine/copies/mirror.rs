@@ -5,6 +5,7 @@
 //!
 //! What is on disk if this is interrupted: `topics.new`, which no start serves.
 
+use super::replay::RelayEnd;
 use super::transfer::{ReadMode, ResyncError, bring, common_length, copy_range, keep_only, list, make_dirs};
 use crate::engine::effect::{Effect, IoError, IoErrorKind, Version};
 use crate::engine::format::alive::{HeartbeatStage, PairHeartbeat};
@@ -63,6 +64,12 @@ pub(crate) struct StoreKnowledge {
     pub(super) salvaged: Vec<String>,
     /// The takeover has left the same bytes here as in the store.
     pub(crate) is_same_as_store: bool,
+    /// The previous primary has said on the link that its durable replies wait for replication.
+    pub(crate) was_direct: bool,
+    /// How far this process has acknowledged its last relay log.
+    pub(crate) relay_end: Option<RelayEnd>,
+    /// The last takeover was refused, because this machine lacks the relay log that the store names.
+    pub(crate) lacks_relay_log: bool,
 }
 
 /// A state that the store is known to have reached.

@@ -17,6 +17,8 @@
 //!   `backlog.rs` and `stall.rs`.
 //! - `omitted.rs` remembers the copies that a start was not given.
 //! - `store_lag.rs`: how far a store may fall behind.
+//! - `relay.rs`: direct replication to the standby of a pair. `relay_record.rs` names its log in the store,
+//!   `direct.rs` shares the work between the two, `replay.rs` is for the takeover, and `promise.rs` for the status.
 //! - `run.rs` begins a new run when the members change.
 //!
 //! `maintenance/replication.rs` connects this with the rest of the broker.
@@ -24,6 +26,7 @@
 mod ahead;
 mod backlog;
 mod choose;
+mod direct;
 mod follower;
 mod for_healing;
 pub(crate) mod handover;
@@ -33,6 +36,10 @@ mod make;
 mod mirror;
 mod names;
 pub(crate) mod omitted;
+mod promise;
+mod relay;
+pub(crate) mod relay_record;
+mod replay;
 mod run;
 pub mod settings_file;
 mod stall;
@@ -48,10 +55,15 @@ mod transfer;
 
 pub(crate) use choose::look_at_directory;
 pub use choose::{Choice, Chooser, Given, GivenDirectory, GivenStore, Needed, StartOfCopy};
+pub(crate) use direct::RecordWork;
 pub use location::Location;
 pub(crate) use make::make_copy;
 pub(crate) use mirror::ConfirmedState;
 pub use mirror::Succession;
+pub use promise::PairPromise;
+pub use relay::RelayChannel;
+pub(crate) use relay::RelayState;
+pub(crate) use replay::RelayEnd;
 pub(crate) use run::{NotBegun, begin_run, end_run};
 pub use standby::Standby;
 pub use standby_schedule::{CopyAheadSchedule, StandbyAction, TakeoverSchedule};
@@ -76,9 +88,10 @@ use backlog::Backlog;
 use core::cell::RefCell;
 use core::future::poll_fn;
 use core::task::Poll;
-use follower::{Follower, StoreBatching};
+use follower::Follower;
 use in_flight::{InFlight, only_reads};
 use location::Locations;
+use relay::Relay;
 use stall::StallDetector;
 use stamps::Stamps;
 use stream::{EffectStream, changes_names, changes_open_file};
@@ -155,6 +168,8 @@ pub(crate) struct Copy {
     /// The copy is a store that is being rebuilt, and its old and new topics share active segments. So writes to these
     /// show in the old topics too (see `make.rs`).
     shares_segments: bool,
+    /// The copy is a store that is being rebuilt, and its old topics go with a relay log. They must stay as they are.
+    has_old_record: bool,
     /// Another directory has appeared at the copy's path, and the broker has not checked its content yet.
     is_replaced: bool,
     /// The copy can't be rebuilt until the primary is healed.
@@ -210,6 +225,8 @@ pub(crate) struct PrimaryHealth {
     pub(crate) store_run: u64,
     /// The store has kept this stamp, or a later one.
     pub(crate) stored: Option<UploadStamp>,
+    pub(crate) relay: RelayState,
+    pub(crate) promise: PairPromise,
 }
 
 /// Effects on the primary that are held back.
@@ -301,6 +318,11 @@ pub(crate) struct Copies {
     marks: PendingMarks,
     /// Somebody waits until the copies have everything up to this position.
     awaited: u64,
+    /// The same for somebody to whom the relay log is of no use.
+    store_awaited: u64,
+    pub(crate) relay: Relay,
+    /// Replies may go before the store has their changes (`direct.rs`).
+    relay_may_lead: bool,
     /// The replies that wait for the copies, ordered by stream position.
     replies: VecDeque<HeldReply>,
     /// The copy on which each effect in flight runs. Effects on the primary are not listed.
@@ -366,6 +388,7 @@ impl Copies {
                 lost_because: String::new(),
                 is_claimed: false,
                 shares_segments: false,
+                has_old_record: false,
                 is_replaced: false,
                 awaits_heal: false,
                 damaged: OrderedSet::new(),
@@ -395,6 +418,9 @@ impl Copies {
             held: HeldEffects::default(),
             marks: PendingMarks::default(),
             awaited: 0,
+            store_awaited: 0,
+            relay: Relay::new(memory.part(MemoryCategory::Messages)),
+            relay_may_lead: true,
             replies: VecDeque::new(),
             on_copy: OrderedMap::new(),
             is_unsettled: false,
@@ -427,16 +453,17 @@ impl Copies {
         let stalled_ms = self.stall.as_ref().map_or(0, |stall| stall.duration_ns(now_ns) / 1_000_000);
         PrimaryHealth {
             stalled_ms: if stalled_ms < 1_000 { 0 } else { stalled_ms },
-            is_store_complete: !self.is_detached(),
+            is_store_complete: !self.is_store_away(),
             uploaded_bytes: self.uploaded_bytes,
             store_run: self.store_run,
             stored: self.stamps.stored,
+            ..PrimaryHealth::default()
         }
     }
 
     /// The tasks that may wait for something else than an effect of their own.
     pub(crate) fn tasks(&self) -> Vec<TaskId> {
-        self.copies.values().filter_map(|copy| copy.task).chain(self.run_task).collect()
+        self.copies.values().filter_map(|copy| copy.task).chain(self.run_task).chain(self.relay.task).collect()
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = (CopyId, &Copy)> {
@@ -551,6 +578,10 @@ impl Copies {
                 false => self.emit(now_ns, id, effect, to),
             }
         }
+        self.relay.features = io.features();
+        if self.relay.stage().is_some() {
+            self.relay.send(now_ns, self.store_follower().map_or(0, Follower::confirmed));
+        }
     }
 
     /// Called when any effect has ended. A change of the primary's topics is then passed on to the followers.
@@ -564,9 +595,10 @@ impl Copies {
         }
     }
 
-    /// Passes the new stream entries to every follower and to the backlog.
+    /// Passes the new stream entries to every follower, to the relay log and to the backlog.
     fn pass_on(&mut self) {
         for entry in self.stream.take_new() {
+            self.relay.push(&entry, &self.stream.names);
             self.copies
                 .values_mut()
                 .filter_map(|copy| copy.follower.as_mut())
@@ -585,18 +617,15 @@ impl Copies {
     /// rebuilt from the files.
     pub(crate) fn go_on(&mut self, now_ns: u64, store_interval_ns: u64) -> Option<CopyId> {
         self.note_lag(now_ns);
+        self.pace_relay(now_ns);
         let waiting = |copy: &Copy| copy.follower.as_ref().map_or(0, Follower::waiting_bytes);
-        let lag_bytes =
-            self.copies.values().filter(|copy| self.sets_pace(copy, now_ns)).map(waiting).max().unwrap_or(0);
+        let pacing = self.copies.values().filter(|copy| self.sets_pace(copy, now_ns));
+        let lag_bytes = pacing.map(waiting).fold(self.relay.waiting_bytes(), u64::max);
+        let gathering = self.store_batching(now_ns, store_interval_ns);
         self.held.all = lag_bytes > if self.held.all { self.waiting_bytes_max / 2 } else { self.waiting_bytes_max };
         for copy in self.copies.values_mut() {
             let Some(follower) = &mut copy.follower else { continue };
             let may_gather = copy.is_store && copy.state == CopyState::Member && self.awaited < u64::MAX;
-            let gathering = StoreBatching {
-                awaited: self.awaited,
-                interval_ns: store_interval_ns,
-                bytes_max: self.waiting_bytes_max,
-            };
             if may_gather && follower.can_wait(now_ns, gathering) {
                 continue;
             }
@@ -620,6 +649,12 @@ impl Copies {
         self.awaited = self.awaited.max(self.stream.position);
     }
 
+    /// As [`Copies::hurry`], for somebody who needs the store itself.
+    pub(crate) fn hurry_store(&mut self) {
+        self.hurry();
+        self.store_awaited = self.stream.position;
+    }
+
     /// Called when the broker stops, and so waits for the copies. A store gathers no effects from now on.
     pub(crate) fn hurry_from_now_on(&mut self) {
         self.awaited = u64::MAX;
@@ -636,6 +671,7 @@ impl Copies {
     /// forced, so the loss of a machine can take it anyway, and recovery finds the messages without it.
     pub(crate) fn durable_moved(&mut self, key: LogKey, mark: u64) {
         self.marks.add(self.stream.before_last, key, mark);
+        self.relay.need(self.stream.before_last);
     }
 
     /// Holds a reply back until enough copies have everything that is durable now.
@@ -643,6 +679,7 @@ impl Copies {
         self.hurry();
         self.want_store(now_ns);
         let position = self.stream.position;
+        self.relay.need(position);
         debug_assert!(
             self.replies.back().is_none_or(|last| last.position <= position),
             "held replies are ordered by stream position"
@@ -669,23 +706,27 @@ impl Copies {
 
     /// The stream position up to which the broker may answer `REPLICATED`. `None`: it may answer nothing now.
     fn answered_for(&self, now_ns: u64) -> Option<u64> {
-        if self.has_old_run(now_ns, RUN_NS_MAX) { None } else { self.replicated() }
+        // While the store has a record, an old image of the primary leaves the place to the standby.
+        if self.has_old_run(now_ns, RUN_NS_MAX) && !self.relay.counts() { None } else { self.replicated() }
     }
 
     /// The stream position that enough copies have reached. `None`: there are too few members, or a member was lost and
     /// no new run has begun.
     fn replicated(&self) -> Option<u64> {
         let members = || self.copies.values().filter(|copy| copy.state == CopyState::Member);
-        let has_enough = members().filter(|copy| !copy.is_store).count() as u64 + 1 >= self.membership.needed
-            && self.copies.values().all(|copy| !copy.is_store || copy.state == CopyState::Member);
-        if self.is_unsettled || !has_enough {
+        let directories = members().filter(|copy| !copy.is_store).count() as u64 + 1;
+        if self.is_unsettled || directories < self.membership.needed {
             return None;
         }
+        let end = self.stream.position;
+        let in_store = if self.has_store() { self.store_follower().map(Follower::applied) } else { Some(end) };
+        let relayed = self.relay.position(end).filter(|_| self.relay_may_lead || in_store.is_none());
+        let elsewhere = in_store.max(relayed)?;
         // A copy that is about to join is waited for too: the next start may find that it is the only one in the new
         // run.
         let joining = self.copies.values().filter(|copy| copy.state == CopyState::Whole && self.run_task.is_some());
-        let applied = members().chain(joining).filter_map(|copy| copy.follower.as_ref()).map(Follower::applied);
-        Some(applied.min().unwrap_or(self.stream.position))
+        let followers = members().chain(joining).filter(|copy| !copy.is_store).filter_map(|it| it.follower.as_ref());
+        Some(followers.map(Follower::applied).fold(elsewhere, u64::min))
     }
 
     /// Whether the run has enough members for `REPLICATED`, and has lost none.
@@ -703,8 +744,13 @@ impl Copies {
         self.iter().find(|(_, copy)| copy.is_claimed).map(|(id, _)| id)
     }
 
-    /// Whether there is a store that is silent or is not a member. Then another broker can take over unnoticed.
+    /// Whether another broker can take over unnoticed. While the relay log counts, only its standby can.
     pub(crate) fn is_detached(&self) -> bool {
+        self.is_store_away() && !self.relay.counts()
+    }
+
+    /// Whether there is a store that is silent or is not a member.
+    fn is_store_away(&self) -> bool {
         self.copies.values().any(|copy| copy.is_store && (copy.is_silent || copy.state != CopyState::Member))
     }
 
@@ -723,6 +769,8 @@ impl Copies {
     pub(crate) fn are_up_to_date(&self) -> bool {
         let members = self.copies.values().filter(|copy| copy.state == CopyState::Member);
         self.run_task.is_none()
+            && self.relay.task.is_none()
+            && self.record_work().is_none()
             && members
                 .filter_map(|copy| copy.follower.as_ref())
                 .all(|follower| follower.applied() == self.stream.position)
@@ -756,8 +804,12 @@ impl Copies {
         has_store && position < self.stream.position && begun_ns + age_ns <= now_ns
     }
 
-    /// Marks a copy as lost and schedules its rebuild. Returns the task that was building it, for the caller to cancel.
+    /// Marks a copy as lost and schedules its rebuild. Returns the task that was working on it, for the caller to cancel.
     pub(crate) fn lose(&mut self, id: CopyId, now_ns: u64) -> Option<TaskId> {
+        let is_store = self.copies[&id].is_store;
+        if is_store && !self.relay.counts() {
+            self.close_relay();
+        }
         let copy = self.copies.get_mut(&id).expect("a copy that was configured");
         let was_following = matches!(copy.state, CopyState::Member | CopyState::Whole);
         self.is_unsettled |=
@@ -770,7 +822,7 @@ impl Copies {
         if let Some(mut follower) = copy.follower.take() {
             follower.close();
         }
-        let task = copy.task.take();
+        let task = copy.task.take().or(self.relay.task.take_if(|_| is_store));
         (copy.is_claimed, copy.shares_segments) = (false, false);
         // If no new run can begin, the lost copy keeps the current run's number while it falls behind.
         let run = self.membership.run;
@@ -825,14 +877,13 @@ impl Copies {
         silent.map(|(id, _, limit_ms)| (id, limit_ms)).collect()
     }
 
-    /// Updates and returns whether the store has been silent for `timeout_ms`. Also returns the store's name if it has
-    /// only now become silent.
-    pub(crate) fn silent_store(&mut self, now_ns: u64, timeout_ms: u64) -> (bool, Option<String>) {
-        let Some(store) = self.copies.values_mut().find(|copy| copy.is_store) else { return (false, None) };
+    /// Notes whether the store has been silent for `timeout_ms`. Returns its name if it has only now become silent.
+    pub(crate) fn note_silent_store(&mut self, now_ns: u64, timeout_ms: u64) -> Option<String> {
+        let store = self.copies.values_mut().find(|copy| copy.is_store)?;
         let is_silent = store.is_silent_for(now_ns, timeout_ms * 1_000_000);
         let is_news = is_silent && !store.is_silent;
         store.is_silent = is_silent;
-        (is_silent, is_news.then(|| store.name.clone()))
+        is_news.then(|| store.name.clone())
     }
 
     /// A store whose old topics would get parts of transactions without the rest. Its rebuild has to start over.

@@ -11,16 +11,22 @@
 //!
 //! The directory also notes a count that the store has kept. A store with a lower one was put back.
 //!
+//! With direct replication it notes too that the store or the relay log has all that was answered as durable. Then a
+//! takeover leaves nothing to set aside.
+//!
 //! A file that is missing, torn or damaged shows nothing. So if the directory can't write it, as on a full disk, it is
 //! removed. The number of the run then still shows an image that is a minute old (`RUN_NS_MAX`).
 
-use super::{ResyncError, SharedCopies};
+use super::{Copies, ResyncError, SharedCopies};
 use crate::engine::effect::{CopyId, Effect, FileId};
+use crate::engine::format::frame::LogId;
 use crate::engine::format::layout;
 use crate::engine::format::stamp::UploadStamp;
 use crate::engine::io::opened::OpenFile;
+use crate::engine::io::reading::read_whole;
 use crate::engine::io::{Io, IoResult, StorageError};
 use crate::engine::log::files;
+use alloc::vec::Vec;
 use bytes::Bytes;
 
 /// The stamps of one process.
@@ -36,6 +42,10 @@ pub(crate) struct Stamps {
     pub(crate) sent: Option<UploadStamp>,
     /// The last stamp that the store is known to have, because a later heartbeat has succeeded.
     pub(crate) stored: Option<UploadStamp>,
+    /// From this stream position on, durable replies have waited for replication. `None`: they don't wait.
+    pub(crate) direct_since: Option<u64>,
+    /// The file may say that all durable replies have waited.
+    pub(crate) says_direct: bool,
 }
 
 /// Writes the first stamp to a store that was just built. From now on the store's effects wait for stamps.
@@ -68,6 +78,34 @@ pub(crate) async fn upload_next(first: Io, copies: SharedCopies) -> IoResult<()>
     Ok(())
 }
 
+/// At a start with direct replication: if the stamp says that all earlier durable replies have waited, extends that
+/// to this epoch. A failure only means that a takeover may set aside what nobody was answered.
+pub(crate) async fn extend_direct(first: Io, copies: SharedCopies) -> IoResult<()> {
+    let _lock = first.lock(layout::STAMP).await;
+    let (since, recorder) = (copies.borrow().stamps.direct_since, copies.borrow().recorder());
+    let epochs: Vec<LogId> = recorder.get().epochs.iter().rev().take(2).map(|epoch| epoch.id).collect();
+    let ([own, previous], Some(file)) = (&epochs[..], read_whole(&first, layout::STAMP).await?) else { return Ok(()) };
+    if !UploadStamp::is_direct_in(&file, *previous) || copies.borrow().stamps.direct_since != since {
+        return Ok(());
+    }
+    copies.borrow_mut().stamps.says_direct = true;
+    let Some((opened, _)) = OpenFile::open(&first, layout::STAMP).await? else { return Ok(()) };
+    let (position, line) = UploadStamp::extension(*own);
+    first.write(opened.file, position, line.into()).await?;
+    first.force(opened.file).await
+}
+
+/// Makes the primary's stamp say durably that replies need not wait for replication. Call this before the first such
+/// reply, with `direct_since` cleared.
+pub(crate) async fn end_direct(first: Io, copies: SharedCopies) -> IoResult<()> {
+    // See `UploadStamp::is_direct_in`.
+    for _ in 0..2 {
+        force_next(&first, &copies).await?;
+    }
+    copies.borrow_mut().stamps.says_direct = false;
+    Ok(())
+}
+
 /// Whether an effect may be part of forcing a stamp (step 1). The store can't catch up without such an effect, so the
 /// effect must not wait for the store.
 pub(super) fn is_for_stamp(effect: &Effect, stamp_file: Option<FileId>) -> bool {
@@ -82,12 +120,16 @@ pub(super) fn is_for_stamp(effect: &Effect, stamp_file: Option<FileId>) -> bool 
 /// Writes and forces the next stamp in the primary (step 1). Removes the file if it can't be written.
 async fn force_next(first: &Io, copies: &SharedCopies) -> IoResult<UploadStamp> {
     let _lock = first.lock(layout::STAMP).await;
-    let (stamp, stored, kept) = {
+    let (stamp, stored, kept, is_direct) = {
         let mut copies = copies.borrow_mut();
         copies.stamps.count += 1;
         let epoch = copies.recorder().get().epoch().id;
-        (UploadStamp { epoch, count: copies.stamps.count }, copies.stamps.stored, copies.stamps.file.take())
+        let is_direct = is_direct(&copies);
+        copies.stamps.says_direct |= is_direct;
+        (UploadStamp { epoch, count: copies.stamps.count }, copies.stamps.stored, copies.stamps.file.take(), is_direct)
     };
+    let mut lines = stamp.render() + &stored.unwrap_or_default().render();
+    lines.extend(is_direct.then(|| stamp.render()));
     let is_new = kept.is_none();
     let written = async {
         let opened = match kept {
@@ -95,7 +137,7 @@ async fn force_next(first: &Io, copies: &SharedCopies) -> IoResult<UploadStamp> 
             None => open_or_create(first).await?,
         };
         copies.borrow_mut().stream.ignored = Some(opened.file);
-        first.write(opened.file, 0, Bytes::from(stamp.render() + &stored.unwrap_or_default().render())).await?;
+        first.write(opened.file, 0, Bytes::from(lines)).await?;
         // At first the spare lines may have the last stamp of the epoch before, which the store still has.
         if !is_new {
             first.write(opened.file, stamp.spare_position(), stamp.render().into()).await?;
@@ -112,6 +154,14 @@ async fn force_next(first: &Io, copies: &SharedCopies) -> IoResult<UploadStamp> 
         Err(_) => files::remove(first, layout::DATA, layout::STAMP).await.map_err(StorageError::into_error)?,
     }
     Ok(stamp)
+}
+
+/// Whether durable replies wait for replication, and the store has what was answered before they did.
+fn is_direct(copies: &Copies) -> bool {
+    let Some(since) = copies.stamps.direct_since else { return false };
+    let stores = copies.copies.values().filter(|copy| copy.is_store).filter_map(|copy| copy.follower.as_ref());
+    let has_earlier = stores.filter(|store| store.root == layout::TOPICS).any(|store| store.applied() >= since);
+    copies.stamps.says_direct || has_earlier
 }
 
 async fn open_or_create(io: &Io) -> IoResult<OpenFile> {

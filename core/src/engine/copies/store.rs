@@ -19,8 +19,8 @@
 
 use crate::engine::effect::{Effect, IoError, IoErrorKind};
 use crate::engine::format::copies_file::Membership;
-use crate::engine::format::layout;
 use crate::engine::format::stamp::UploadStamp;
+use crate::engine::format::{layout, taken};
 use crate::engine::io::reading::read_whole;
 use crate::engine::io::{Io, IoResult};
 use crate::engine::log::history;
@@ -59,16 +59,25 @@ pub(super) async fn read_stamp(io: &Io) -> IoResult<Option<UploadStamp>> {
 /// Whether a store was restored to an earlier state: it lacks an upload that it once had from this directory, which has
 /// the same id. Then it may lack a takeover too.
 pub(crate) async fn is_put_back(directory: &Io, store: &Io) -> IoResult<bool> {
-    let text = read_text(directory, layout::STAMP).await.unwrap_or_default().unwrap_or_default();
-    let Some(kept) = text.lines().nth(1).and_then(UploadStamp::parse).filter(|kept| kept.count > 0) else {
-        return Ok(false);
-    };
+    let file = read_whole(directory, layout::STAMP).await.unwrap_or_default().unwrap_or_default();
+    let Some(kept) = UploadStamp::kept_in(&file).filter(|kept| kept.count > 0) else { return Ok(false) };
     let Some(stored) = read_stamp(store).await? else { return Ok(false) };
     if stored.epoch == kept.epoch {
         return Ok(stored.is_before(kept));
     }
     let epochs = history::read(directory).await.unwrap_or_default().unwrap_or_default().epochs;
     Ok(epochs.iter().skip_while(|epoch| epoch.id != stored.epoch).any(|epoch| epoch.id == kept.epoch))
+}
+
+/// Whether a successor has all that was answered as durable from a directory. `taken`: its file in `taken/`.
+pub(crate) async fn has_all_answered(directory: &Io, taken: &str) -> IoResult<bool> {
+    let Some(stored) = taken::complete_at(taken) else { return Ok(false) };
+    let file = read_whole(directory, layout::STAMP).await.unwrap_or_default().unwrap_or_default();
+    let (Some(own), Some(kept)) = (UploadStamp::of_file(&file), UploadStamp::kept_in(&file)) else { return Ok(false) };
+    // A later start may have served without stamps, or without the store.
+    let history = history::read(directory).await?;
+    let is_direct = history.is_some_and(|history| UploadStamp::is_direct_in(&file, history.epoch().id));
+    Ok(is_direct && stored.epoch == own.epoch && !stored.is_before(kept))
 }
 
 /// Claims the store for a directory, if the directory may go on with it. `there`: the store's `copies.toml`, just read.

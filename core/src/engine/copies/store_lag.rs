@@ -29,13 +29,12 @@ impl Copies {
 
     /// Whether the primary waits for this copy when the copy lags too far.
     pub(super) fn sets_pace(&self, copy: &Copy, now_ns: u64) -> bool {
-        !copy.is_store || (now_ns < self.store_wanted_until_ns && !copy.is_silent)
+        !copy.is_store || (now_ns < self.store_wanted_until_ns && !copy.is_silent && !self.is_bypassed(copy, now_ns))
     }
 
     /// Notes whether the store is so far behind that producers have to be slowed down.
     pub(super) fn note_lag(&mut self, now_ns: u64) {
-        let follower = self.store().and_then(|store| self.copies[&store].follower.as_ref());
-        if follower.is_some_and(|follower| follower.waiting_bytes() > self.waiting_bytes_max / 8) {
+        if self.store_follower().is_some_and(|follower| follower.waiting_bytes() > self.waiting_bytes_max / 8) {
             self.store_behind_until_ns = now_ns + BEHIND_NS;
         }
     }
@@ -45,9 +44,9 @@ impl Copies {
         (now_ns < self.store_behind_until_ns).then_some(self.waiting_bytes_max / 4)
     }
 
-    /// Since when the store has made no progress, if that is at least [`LATE_NS`] ago.
+    /// Since when the store has made no progress, if that is at least [`LATE_NS`] ago and replies wait for it.
     pub(crate) fn store_late_since_ns(&self, now_ns: u64) -> Option<u64> {
         let since_ns = self.copies[&self.store()?].in_flight.stalled_since_ns()?;
-        (since_ns + LATE_NS <= now_ns).then_some(since_ns)
+        (since_ns + LATE_NS <= now_ns && !self.relay.counts()).then_some(since_ns)
     }
 }

@@ -1,12 +1,13 @@
 //! Takes over from another broker, which has a copy in an object store. `store.rs` says what that broker does then.
 
 use super::mirror::{ConfirmedState, Succession};
+use super::replay;
 use super::store::{read_stamp, read_text};
 use super::transfer::{
     ResyncError, bring, closed_segments, copy, copy_failed, finish_exchange, force_names, keep_only, list, make_dirs,
 };
 use crate::engine::config::Config;
-use crate::engine::effect::{CopyId, Effect, IoError, IoErrorKind};
+use crate::engine::effect::{CopyId, Effect, FieldValue, IoError, IoErrorKind, Report};
 use crate::engine::format::alive::PairHeartbeat;
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::frame::LogId;
@@ -71,6 +72,8 @@ pub(super) async fn take_over(
         check_not_put_back(&store, before, pair).await.map_err(ResyncError::Source)?;
         to.remove(layout::ROOM_PROBE).await.map_err(ResyncError::Destination)?;
     }
+    let relay_end = pair.and_then(|pair| pair.known().relay_end);
+    accept_loss(replay::objection(&store, &to, relay_end).await?, pair)?;
     // A stamp left by an image would mark the directory as old. The next step makes the removal durable.
     to.remove(layout::STAMP).await.map_err(ResyncError::Destination)?;
     membership::write(&to, unfinished).await.map_err(copy_failed)?;
@@ -94,6 +97,53 @@ pub(super) async fn take_over(
     taken
 }
 
+/// Fails with the objection to a takeover without the whole relay log, unless the operator has ordered the takeover.
+fn accept_loss(objection: Option<IoError>, pair: Option<&Succession>) -> Result<(), ResyncError> {
+    pair.into_iter().for_each(|pair| pair.known().lacks_relay_log = objection.is_some());
+    match objection {
+        Some(error) if !pair.is_some_and(|pair| pair.known().is_ordered) => Err(ResyncError::Source(error)),
+        _ => Ok(()),
+    }
+}
+
+/// Brings the store up to date from the relay log, if it names one. Returns whether that has lost nothing.
+async fn replay_relay_log(
+    store: &Io,
+    to: &Io,
+    unfinished: Membership,
+    pair: Option<&Succession>,
+) -> Result<bool, ResyncError> {
+    if !store.has_seen_relay_log() {
+        return Ok(true);
+    }
+    finish_exchange(store).await.map_err(ResyncError::Source)?;
+    let (features, relay_end) = (to.features(), pair.and_then(|pair| pair.known().relay_end));
+    let objection = replay::replay(store, to, relay_end).await?;
+    let is_whole = objection.is_none();
+    if let Some(error) = objection.as_ref().filter(|_| pair.is_some_and(|pair| pair.known().is_ordered)) {
+        let message = format!("the takeover goes on as ordered, and may lack the last answered messages: {error}");
+        to.report(Report { name: "WARN", fields: Vec::from([("message", FieldValue::Text(message))]) });
+    }
+    accept_loss(objection, pair)?;
+    if to.features() != features {
+        membership::write(to, unfinished).await.map_err(copy_failed)?;
+    }
+    Ok(is_whole)
+}
+
+/// The line with which the old primary needs to set nothing aside. `None`: it has not used direct replication, or an
+/// earlier attempt has lost something.
+async fn complete_line(store: &Io, old_set: LogId, pair: Option<&Succession>) -> IoResult<Option<String>> {
+    if !store.has_seen_relay_log() && !pair.is_some_and(|pair| pair.known().was_direct) {
+        return Ok(None);
+    }
+    let earlier = read_text(store, &layout::taken(&old_set)).await?;
+    if earlier.is_some_and(|text| taken::complete_at(&text).is_none()) {
+        return Ok(None);
+    }
+    Ok(read_stamp(store).await?.map(taken::render_complete))
+}
+
 /// The steps of a takeover that follow the claim on the store.
 async fn take_claimed(
     io: &Io,
@@ -110,21 +160,37 @@ async fn take_claimed(
     // This heartbeat shows other standbys that a takeover has begun.
     let alive = pair.map(Succession::taking_over);
     show_life(store.clone(), alive.clone()).await.map_err(ResyncError::Source)?;
+    let had_relay_log = store.has_seen_relay_log();
+    let has_whole_log = with_heartbeats(&store, &alive, replay_relay_log(&store, &to, unfinished, pair)).await?;
     with_heartbeats(&store, &alive, bring_topics(io, id, unfinished, pair)).await?;
+    if store.has_seen_relay_log() != had_relay_log {
+        let detail = "a relay log was begun just before the claim; try again".into();
+        return Err(ResyncError::Source(IoError { kind: IoErrorKind::Other, detail }));
+    }
 
     write_format(&to, topic_file::render_format_with_history()).await.map_err(copy_failed)?;
-    let taken = with_heartbeats(&store, &alive, check_logs(&store, &to, pair)).await?;
+    let CheckedLogs { mut ends, are_intact } = with_heartbeats(&store, &alive, check_logs(&store, &to, pair)).await?;
+    if has_whole_log && are_intact {
+        ends.extend(complete_line(&store, before.set, pair).await.map_err(ResyncError::Source)?);
+    }
     if let Some(pair) = pair {
         prepare_start(&to, before.set, pair).await.map_err(ResyncError::Destination)?;
     }
 
     let run = before.run.max(before.tried) + 1;
     store.make_dir(layout::TAKEN).await.map_err(ResyncError::Source)?;
-    replace(&store, &layout::taken(&before.set), Bytes::from(taken)).await.map_err(ResyncError::Source)?;
+    replace(&store, &layout::taken(&before.set), Bytes::from(ends)).await.map_err(ResyncError::Source)?;
+    // The record goes only now, so that another attempt finds in `taken/` whether this one has lost something.
+    if had_relay_log {
+        store.remove(layout::RELAY_RECORD).await.map_err(ResyncError::Source)?;
+    }
     let owned = Membership { set, run, tried: run, ..before };
     replace(&store, layout::COPIES, Bytes::from(owned.render_with(io.features())))
         .await
         .map_err(ResyncError::Source)?;
+    if had_relay_log || pair.is_some_and(|pair| pair.known().relay_end.is_some()) {
+        files::remove_tree(&to, layout::RELAY).await.map_err(ResyncError::Destination)?;
+    }
 
     let complete =
         Membership { run, tried: run, first: true, alone: true, stored: run, directories: 1, needed: 1, ..unfinished };
@@ -231,12 +297,19 @@ async fn with_heartbeats<T>(
     .await
 }
 
+struct CheckedLogs {
+    /// The lines for `taken/`.
+    ends: String,
+    /// No damage was found.
+    are_intact: bool,
+}
+
 /// Returns where each topic ends. In a pair, first heals damage of the mirror from the store, and fails if the start
 /// would be refused, so that the old primary keeps its role. Outside a pair, damage is left to the start: then the
 /// operator has a directory that can be repaired.
-async fn check_logs(store: &Io, to: &Io, pair: Option<&Succession>) -> Result<String, ResyncError> {
+async fn check_logs(store: &Io, to: &Io, pair: Option<&Succession>) -> Result<CheckedLogs, ResyncError> {
     let mut found = inspect_ends(to).await?;
-    let Some(pair) = pair else { return Ok(ends(&found, &[])) };
+    let Some(pair) = pair else { return Ok(CheckedLogs { ends: ends(&found, &[]), are_intact: false }) };
     let salvaged = mem::take(&mut pair.known().salvaged);
     let logs = found.topics.iter().flat_map(LogInspection::with_queues);
     let in_doubt: Vec<String> = logs.filter(|log| log.conclusion != Conclusion::Ok).map(LogInspection::dir).collect();
@@ -246,12 +319,13 @@ async fn check_logs(store: &Io, to: &Io, pair: Option<&Succession>) -> Result<St
     }
     let takes_damage = pair.known().is_ordered || pair.known().serves_healthy;
     let mut logs = found.topics.iter().flat_map(LogInspection::with_queues);
-    if let Some(log) = logs.find(|log| log.conclusion == Conclusion::Corrupt && !takes_damage) {
+    let damaged = logs.find(|log| log.conclusion == Conclusion::Corrupt);
+    if let Some(log) = damaged.filter(|_| !takes_damage) {
         let detail =
             format!("{} is damaged there; start the primary, or send the signal USR1 and repair it", log.dir());
         return Err(ResyncError::Source(IoError { kind: IoErrorKind::Other, detail }));
     }
-    Ok(ends(&found, &salvaged))
+    Ok(CheckedLogs { ends: ends(&found, &salvaged), are_intact: damaged.is_none() && salvaged.is_empty() })
 }
 
 /// Fails if this machine would begin with a full disk. Notes how to reach the old primary without the store.

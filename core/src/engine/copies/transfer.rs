@@ -47,7 +47,7 @@ pub(super) fn copy_failed(error: StorageError) -> ResyncError {
     ResyncError::Destination(error.into_error())
 }
 
-/// Lists `root` recursively. Returns all directories, each after its parent, and all files.
+/// Lists `root` recursively. Returns all directories, each after its parent, and all files but a store's record.
 pub(crate) async fn list(first: &Io, root: &str) -> IoResult<(Vec<String>, Vec<String>)> {
     let (mut dirs, mut paths) = (Vec::new(), Vec::new());
     let mut level = Vec::from([String::from(root)]);
@@ -57,7 +57,9 @@ pub(crate) async fn list(first: &Io, root: &str) -> IoResult<(Vec<String>, Vec<S
         for (dir, entries) in level.iter().zip(listed) {
             for entry in entries {
                 let path = format!("{dir}/{}", entry.name);
-                if entry.is_dir { &mut below } else { &mut paths }.push(path);
+                if path != layout::RELAY_RECORD {
+                    if entry.is_dir { &mut below } else { &mut paths }.push(path);
+                }
             }
         }
         dirs.append(&mut level);

@@ -5,7 +5,7 @@
 
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::LogId;
-use crate::engine::format::topic_file::{FileError, Keys, render_with_features};
+use crate::engine::format::topic_file::{FileError, Keys, render_with_features, render_with_relay_log};
 use alloc::format;
 use alloc::string::String;
 
@@ -37,6 +37,7 @@ pub struct Membership {
     pub needed: u64,
 }
 
+const NOTE: &str = "# This directory is one of several copies. Do not edit.\n";
 const KEYS: [&str; 10] = ["set", "run", "begun", "tried", "first", "clean", "alone", "stored", "directories", "needed"];
 
 impl Membership {
@@ -88,13 +89,22 @@ impl Membership {
     }
 
     pub(crate) fn render_with(&self, features: FrameFeatures) -> String {
+        render_with_features(NOTE, &self.lines(), features)
+    }
+
+    /// The file of a store that names a relay log. An earlier release would take over without that log, so it refuses.
+    pub(crate) fn render_with_relay_log(&self, features: FrameFeatures) -> String {
+        render_with_relay_log(NOTE, &self.lines(), features)
+    }
+
+    fn lines(&self) -> String {
         let Membership { set, run, begun, tried, first, clean, alone, stored, directories, needed } = *self;
         let numbers = [run, begun, tried, first.into(), clean.into(), alone.into(), stored, directories, needed];
         let mut lines = format!("{} = \"{:032x}\"\n", KEYS[0], u128::from_be_bytes(set));
         for (key, number) in KEYS[1..].iter().zip(numbers) {
             lines.push_str(&format!("{key} = {number}\n"));
         }
-        render_with_features("# This directory is one of several copies. Do not edit.\n", &lines, features)
+        lines
     }
 
     /// Parses the complete file.

@@ -62,6 +62,11 @@ impl FrameFeatures {
         listed
     }
 
+    /// `None`: this version does not have that feature.
+    pub(crate) fn named(name: &str) -> Option<FrameFeatures> {
+        NAMES.into_iter().find(|(_, other)| *other == name).map(|(feature, _)| feature)
+    }
+
     pub(crate) fn all() -> FrameFeatures {
         NAMES.into_iter().fold(FrameFeatures::NONE, |all, (feature, _)| all.union(feature))
     }

@@ -59,6 +59,10 @@ pub(crate) const HELD: &str = "held";
 pub(crate) const STAMP: &str = "stamp";
 /// How to reach the machine from which this one has last taken over.
 pub(crate) const OLD_PRIMARY: &str = "old-primary";
+/// On the standby of a pair with direct replication: the directory of its relay logs.
+pub const RELAY: &str = "relay";
+/// Only in a store: the record that names a relay log.
+pub const RELAY_RECORD: &str = "topics/.relay";
 /// With this file a standby finds out whether it has room for a takeover.
 pub(crate) const ROOM_PROBE: &str = "reserve.tmp";
 /// In an object store: the sign of life of the broker that uses it.
@@ -128,7 +132,7 @@ impl fmt::Display for LogName {
 /// Whether the data directory may hold an entry of this name.
 pub fn is_data_entry(name: &str) -> bool {
     [LOCK, SOCKET, FORMAT, BALLAST, RESERVE, SNAPSHOT, TOPICS, DAMAGED, REPAIRING].contains(&name)
-        || [TOPICS_NEW, TOPICS_OLD, COPIES, COPIES_SPARE, HELD, SET_ASIDE, STAMP, OLD_PRIMARY].contains(&name)
+        || [TOPICS_NEW, TOPICS_OLD, COPIES, COPIES_SPARE, HELD, SET_ASIDE, STAMP, OLD_PRIMARY, RELAY].contains(&name)
         || FOREIGN_ALLOWED.contains(&name)
 }
 

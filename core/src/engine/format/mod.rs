@@ -42,6 +42,7 @@ pub(crate) mod piece;
 pub mod producers;
 pub mod queue_state;
 pub mod record_batch;
+pub mod relay;
 pub mod scan;
 pub mod set_aside;
 pub mod sidecar;

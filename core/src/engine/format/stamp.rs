@@ -3,6 +3,10 @@
 //! It is a line of a fixed length, so it can be overwritten in place. In the directory a second one follows: the last
 //! stamp that the store is known to have kept, or zeros. Two spare lines in sectors of their own take the stamps in
 //! turn, because a torn sector can show a valid earlier one.
+//!
+//! With direct replication a third line repeats the first. It says that every durable reply so far has waited for the
+//! standby or the store. A later start with direct replication extends that to its own epoch in a fourth line, because
+//! it can answer before it has a stamp.
 
 use super::frame::LogId;
 use alloc::format;
@@ -49,6 +53,32 @@ impl UploadStamp {
         Some(latest)
     }
 
+    /// The second line of a directory's file: the last stamp that the store is known to have kept.
+    pub(crate) fn kept_in(file: &[u8]) -> Option<UploadStamp> {
+        UploadStamp::in_line(file, 1)
+    }
+
+    /// Whether a directory's file says that all durable replies have waited for replication, up to the end of this
+    /// epoch. A power loss can leave the third line one stamp behind a spare line, so it takes two stamps to end that.
+    pub(crate) fn is_direct_in(file: &[u8], epoch: LogId) -> bool {
+        let (Some(latest), Some(direct)) = (UploadStamp::of_file(file), UploadStamp::in_line(file, 2)) else {
+            return false;
+        };
+        let is_current = latest.epoch == direct.epoch && latest.count <= direct.count.saturating_add(1);
+        is_current && (direct.epoch == epoch || UploadStamp::in_line(file, 3).is_some_and(|it| it.epoch == epoch))
+    }
+
+    /// The position and the text of the fourth line.
+    pub(crate) fn extension(epoch: LogId) -> (u64, String) {
+        let line = UploadStamp { epoch, count: 0 }.render();
+        (3 * line.len() as u64, line)
+    }
+
+    fn in_line(file: &[u8], index: usize) -> Option<UploadStamp> {
+        let length = UploadStamp::default().render().len();
+        UploadStamp::parse(str::from_utf8(file.get(index * length..(index + 1) * length)?).ok()?)
+    }
+
     /// `None`: it is torn or damaged.
     pub(crate) fn parse(text: &str) -> Option<UploadStamp> {
         let mut words = text.split(' ');
@@ -72,6 +102,19 @@ mod tests {
             file.extend(spare.render().bytes());
         }
         assert_eq!(UploadStamp::of_file(&file), Some(stamp(1, 16)));
+    }
+
+    #[test]
+    fn p19_direct_replication_is_claimed_only_for_its_epochs_and_until_two_stamps_lack_it() {
+        let stamp = |epoch, count| UploadStamp { epoch: [epoch; 16], count };
+        let file = |lines: &[UploadStamp]| String::from_iter(lines.iter().map(|line| line.render())).into_bytes();
+        let is_direct = |lines: &[UploadStamp], epoch| UploadStamp::is_direct_in(&file(lines), [epoch; 16]);
+        let (kept, direct) = (stamp(1, 2), stamp(1, 5));
+        assert!(!is_direct(&[direct, kept], 1));
+        assert!(is_direct(&[direct, kept, direct], 1) && !is_direct(&[direct, kept, direct], 2));
+        assert!(is_direct(&[stamp(1, 6), kept, direct], 1) && !is_direct(&[stamp(1, 7), kept, direct], 1));
+        assert!(is_direct(&[direct, kept, direct, stamp(2, 0)], 2));
+        assert!(!is_direct(&[stamp(2, 1), kept, direct, stamp(2, 0)], 2));
     }
 
     #[test]

@@ -2,6 +2,7 @@
 //!
 //! A reader refuses an unknown format and an unknown key, because either can change the meaning of the other data.
 
+use super::relay;
 use crate::engine::format::features::FrameFeatures;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::{layout, names};
@@ -339,6 +340,16 @@ pub(super) fn render_with_features(note: &str, lines: &str, features: FrameFeatu
     render_listing(note, lines, &Vec::from_iter(KNOWN.into_iter().chain(features.names())))
 }
 
+/// As [`render_with_features`], for the `copies.toml` of a store that names a relay log.
+pub(super) fn render_with_relay_log(note: &str, lines: &str, features: FrameFeatures) -> String {
+    render_listing(note, lines, &Vec::from_iter(KNOWN.into_iter().chain(features.names()).chain([relay::FEATURE])))
+}
+
+/// Whether the store with this `copies.toml` can have a record that names a relay log.
+pub(crate) fn names_relay_log(file: &[u8]) -> bool {
+    names(file, relay::FEATURE)
+}
+
 fn render_listing(note: &str, lines: &str, features: &[&str]) -> String {
     let lines = format!("{lines}{FEATURES} = {features:?}\nformat = {FORMAT_WITH_FEATURES}\n");
     format!("{note}{CHECKSUM} = \"{:08x}\"\n{lines}", crc32c::crc32c(lines.as_bytes()))
@@ -365,13 +376,15 @@ fn names(file: &[u8], feature: &str) -> bool {
 
 /// The features of directories and of their files that this version knows, beside those of settings.
 pub(crate) fn known_features() -> impl Iterator<Item = &'static str> {
-    KNOWN.into_iter().chain(FrameFeatures::all_names()).chain([PARTITIONS, KAFKA_CONFIGS_FEATURE])
+    KNOWN.into_iter().chain(FrameFeatures::all_names()).chain([PARTITIONS, KAFKA_CONFIGS_FEATURE, relay::FEATURE])
 }
 
 /// Says what this version lacks for a `plimsoll.toml` or `copies.toml` of an unknown format.
 pub(crate) fn what_is_unknown(file: &[u8], format: i64) -> String {
     let features = Keys::parse(file).and_then(|keys| keys.groups(FEATURES)).unwrap_or_default();
-    let is_known = |name: &str| WHILE_STAGED.contains(&name) || FrameFeatures::all_names().contains(&name);
+    let is_known = |name: &str| {
+        WHILE_STAGED.contains(&name) || FrameFeatures::all_names().contains(&name) || name == relay::FEATURE
+    };
     match features.iter().find(|feature| !is_known(feature)) {
         Some(feature) => format!("needs the feature {feature}, which this version does not have"),
         None => format!(
@@ -417,7 +430,9 @@ impl<'a> Keys<'a> {
         if keys.integer("format")? != FORMAT_WITH_FEATURES || !(keys.has(FEATURES) || keys.has(CHECKSUM)) {
             return keys.of_first_format(file, known);
         }
-        let keys = keys.with_features(file, known, &KNOWN, &FrameFeatures::all_names())?;
+        let mut optional = FrameFeatures::all_names().to_vec();
+        optional.extend(names_relay_log(file).then_some(relay::FEATURE));
+        let keys = keys.with_features(file, known, &KNOWN, &optional)?;
         keys.get(CHECKSUM)?;
         Ok(keys)
     }

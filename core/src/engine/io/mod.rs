@@ -160,6 +160,8 @@ struct IoState {
     is_hurried: bool,
     features: FrameFeatures,
     enabled_features: FrameFeatures,
+    has_seen_relay_log: bool,
+    lists_relay_log: bool,
     /// See [`Io::lock`].
     locked: OrderedSet<(Option<CopyId>, &'static str)>,
 }
@@ -562,6 +564,25 @@ impl Io {
     pub(crate) fn enable_features(&self, features: FrameFeatures) {
         let mut shared = self.shared.borrow_mut();
         shared.enabled_features = shared.enabled_features.union(features);
+    }
+
+    /// Whether this process has read a store's `copies.toml` that lists the feature `relay-log`. If not, the store
+    /// has no record to read.
+    pub(crate) fn has_seen_relay_log(&self) -> bool {
+        self.shared.borrow().has_seen_relay_log
+    }
+
+    pub(crate) fn note_relay_log(&self) {
+        self.shared.borrow_mut().has_seen_relay_log = true;
+    }
+
+    /// Whether this process lists the feature `relay-log` when it writes the store's `copies.toml`.
+    pub(crate) fn lists_relay_log(&self) -> bool {
+        self.shared.borrow().lists_relay_log
+    }
+
+    pub(crate) fn list_relay_log(&self, on: bool) {
+        self.shared.borrow_mut().lists_relay_log = on;
     }
 
     /// Waits until no other task replaces this file: both would use the same temporary name.

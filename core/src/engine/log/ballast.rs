@@ -10,6 +10,7 @@
 //! (crash story: *the ballast that was spent*). It has room for the largest file that recovery replaces.
 
 use crate::engine::config::Config;
+use crate::engine::effect::ZEROED_BYTES_MAX;
 use crate::engine::effect::{Effect, FileId, IoErrorKind, Outcome};
 use crate::engine::format::layout;
 use crate::engine::io::opened::OpenFile;
@@ -118,10 +119,10 @@ pub(crate) async fn probe_room(io: &Io, bytes: u64) -> IoResult<()> {
     taken.and(io.remove(layout::ROOM_PROBE).await)
 }
 
-/// The room that a start takes for both files, at least.
+/// The room that a start takes for both files, and before them for small files and one log's space ahead.
 pub(crate) fn start_bytes(io: &Io, config: &Config) -> u64 {
     let BallastSizes { ballast, reserve } = BallastSizes::new(io, config, 0, 0);
-    ballast + reserve
+    ballast + reserve + io.scaled(SLACK_BYTES + ZEROED_BYTES_MAX)
 }
 
 /// Removes both files, for a start that finds the disk full.

@@ -120,6 +120,8 @@ pub(crate) enum PendingReply {
         batch: Option<u32>,
         /// When the request came.
         since: Instant,
+        /// The reply names no higher level. With direct replication it can wait for a higher one.
+        asked: Level,
     },
     /// So many messages of a work queue are confirmed. The reply waits for the copies too.
     Confirmed { count: u64 },

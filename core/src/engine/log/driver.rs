@@ -4,6 +4,7 @@ use super::commit::{MarkWaiter, PendingReply};
 use super::index::IndexEntries;
 use super::retention::{self, RetentionStep};
 use super::{LogHandle, Roll, SlotRole, anchor, clean, dedup, roll, sidecar};
+use crate::engine::api::not_replicated;
 use crate::engine::api::{Level, Reply};
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
@@ -196,18 +197,44 @@ impl Driver {
     /// Answers the operations that wait for this level, as far as their messages are below `mark` (P3).
     pub(crate) fn answer_below(&self, cx: &mut Context, level: Level, mark: Offset) {
         let now = cx.now();
+        if level == Level::Durable && cx.is_direct() {
+            return self.pass_on_to_copies(cx, mark);
+        }
         // A batch is one frame, so all its messages pass the mark together.
         while let Some(waiter) = self.log.pop_waiter(level, mark) {
             answer(cx, now, waiter, level);
         }
     }
 
+    /// With direct replication, the operations that have waited for a force wait for the copies next.
+    #[inline(never)]
+    fn pass_on_to_copies(&self, cx: &mut Context, mark: Offset) {
+        while let Some(waiter) = self.log.pop_waiter(Level::Durable, mark) {
+            match waiter.answer {
+                // It came before the mode changed.
+                PendingReply::Published { .. } => {
+                    self.log.wait(Level::Replicated, Offset(waiter.offset), waiter.ticket, waiter.answer);
+                }
+                // In a topic's log, a held reply waits for the commits of others, and confirms nothing.
+                PendingReply::Held if !self.log.key().is_of_topic() => {
+                    cx.notify(Notice::Replicate(ReplyAt::change(waiter.ticket)));
+                }
+                PendingReply::Held | PendingReply::Confirmed { .. } => answer(cx, cx.now(), waiter, Level::Durable),
+            }
+        }
+    }
+
     /// There are too few copies: a publish that has waited for them since `latest` or longer is answered `DURABLE`.
+    /// With direct replication that would be a false promise, so it gets an error.
     pub(crate) fn stop_waiting_for_copies(&self, cx: &mut Context, latest: Instant) {
         // Nobody is patient with a broker that stops, or a topic that is deleted.
         let patience_end = if cx.is_serving() { cx.now().max(latest) } else { Instant::NEVER };
         for waiter in self.log.take_late_waiters(latest, patience_end) {
-            answer(cx, cx.now(), waiter, Level::Durable);
+            if cx.is_direct() {
+                cx.outbox.refuse(waiter.ticket, not_replicated());
+            } else {
+                answer(cx, cx.now(), waiter, Level::Durable);
+            }
         }
     }
 
@@ -370,7 +397,8 @@ impl Driver {
 #[inline(always)]
 fn answer(cx: &mut Context, now: Instant, waiter: MarkWaiter, level: Level) {
     match waiter.answer {
-        PendingReply::Published { batch, since } => {
+        PendingReply::Published { batch, since, asked } => {
+            let level = level.min(asked);
             cx.statistics.acknowledged(level, now.ns_since(since));
             cx.outbox.push(waiter.ticket, Output::Published { offset: Offset(waiter.offset), level, batch });
         }

@@ -144,11 +144,12 @@ impl Log {
     #[inline]
     fn has_unconfirmed_markers(&self) -> bool {
         self.transactions.unconfirmed_end > self.marks.end(Level::Replicated).max(self.start())
+            && self.storage.awaits_store.get()
     }
 
     /// Only the broker reads the log of Kafka's commits.
     fn waits_for_store(&self) -> bool {
-        self.storage.has_store.get() && !self.identity.dir.rsplit('/').next().is_some_and(layout::has_brokers_state)
+        self.storage.awaits_store.get() && !self.identity.dir.rsplit('/').next().is_some_and(layout::has_brokers_state)
     }
 
     /// Whether readers wait until the store has a marker.

@@ -3,6 +3,8 @@
 //!
 //! Architecture invariant: nothing here knows a session or the broker. It gets the partitions as an argument.
 
+mod direct;
+
 use crate::engine::api::Level;
 use crate::engine::config::TAKEOVER_AFTER_MS_MIN;
 use crate::engine::context::notice::Notice;
@@ -31,6 +33,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::cell::RefCell;
 use core::mem;
+use direct::DirectState;
 
 /// How often the broker checks whether the copies answer.
 const LOOK_MS: u64 = 100;
@@ -58,6 +61,7 @@ pub(crate) struct Replication {
     alive: Option<PairHeartbeat>,
     /// The store says that this broker has handed over.
     has_released: bool,
+    direct: DirectState,
 }
 
 /// The result of a task.
@@ -71,6 +75,11 @@ enum ReplicationResult {
         written: IoResult<()>,
     },
     Stamp(IoResult<()>),
+    ExtensionOfDirect,
+    /// The stamp no longer says that durable replies wait for replication.
+    EndOfDirect(IoResult<()>),
+    /// The record of a relay log was written or removed.
+    Record(CopyId, IoResult<()>),
     Release(IoResult<()>),
     Making(CopyId, Result<(), ResyncError>),
     /// A run was to begin, or the last one to end.
@@ -104,6 +113,7 @@ impl Replication {
             doubt_began: None,
             alive: None,
             has_released: false,
+            direct: DirectState::default(),
         })
     }
 
@@ -144,7 +154,9 @@ impl Replication {
     }
 
     pub(crate) fn health(&self, cx: &Context) -> PrimaryHealth {
-        self.copies.borrow().health(cx.now().0)
+        let copies = self.copies.borrow();
+        let (relay, promise) = (copies.relay_state(Replication::wants_relay(cx)), self.promise(cx));
+        PrimaryHealth { relay, promise, ..copies.health(cx.now().0) }
     }
 
     /// Takes effect with the next heartbeat, unless the broker hands over.
@@ -218,7 +230,7 @@ impl Replication {
     /// Continues one of its tasks.
     pub(crate) fn resume(&mut self, cx: &mut Context, partitions: &Partitions, task: TaskId) {
         match self.tasks.resume(task) {
-            None => {}
+            None | Some(ReplicationResult::ExtensionOfDirect) => {}
             Some(ReplicationResult::Listing(copy, Ok(entries))) if !entries.iter().any(|entry| entry.is_dir) => {
                 self.lose(cx, copy, "its topics have vanished");
             }
@@ -236,7 +248,14 @@ impl Replication {
                 }
             }
             Some(ReplicationResult::Stamp(Ok(()))) => self.copies.borrow_mut().stamps.is_writing = false,
-            Some(ReplicationResult::Stamp(Err(error))) => cx.halt("counting the uploads to the store", &error),
+            Some(ReplicationResult::EndOfDirect(Ok(()))) => self.direct.is_ending = false,
+            Some(ReplicationResult::Stamp(Err(error)) | ReplicationResult::EndOfDirect(Err(error))) => {
+                cx.halt("counting the uploads to the store", &error)
+            }
+            Some(ReplicationResult::Record(store, done)) => {
+                self.copies.borrow_mut().relay.task = None;
+                done.err().into_iter().for_each(|error| self.failed(cx, partitions, store, &error));
+            }
             Some(ReplicationResult::Release(written)) => self.has_released = written.is_ok(),
             Some(ReplicationResult::Making(id, Ok(()))) => {
                 self.save_history(cx);
@@ -266,6 +285,9 @@ impl Replication {
             if cx.has_ended() {
                 return;
             }
+        }
+        if cx.pair_mode.is_some() {
+            self.advance_direct(cx, partitions);
         }
         if mem::take(&mut self.copies.borrow_mut().is_heartbeat_due) {
             self.write_heartbeat(cx);
@@ -361,7 +383,7 @@ impl Replication {
                 .for_each(|partition| partition.replicated(cx, key, Offset(mark)));
         }
         while let Some(reply) = copies.next_reply(now.0) {
-            reply.answer(&mut cx.outbox, Some(Level::Replicated));
+            reply.answer_replicated(&mut cx.outbox);
         }
         if cx.is_serving() && copies.needs_run(now.0) {
             drop(copies);
@@ -375,9 +397,15 @@ impl Replication {
     /// There are too few copies. Whoever has waited too long gets the level that was reached.
     fn stop_waiting(&mut self, cx: &mut Context, partitions: &Partitions) {
         let latest = cx.now().before_ms(if cx.is_serving() { cx.config.replicated_wait_ms } else { 0 });
+        self.answer_unreplicated(cx, partitions, latest);
+    }
+
+    /// Ends the waits for the copies that have begun at `latest` or before.
+    fn answer_unreplicated(&mut self, cx: &mut Context, partitions: &Partitions, latest: Instant) {
         partitions.iter().for_each(|partition| partition.stop_waiting_for_copies(cx, latest));
+        let is_direct = cx.is_direct();
         while let Some(reply) = self.copies.borrow_mut().next_late_reply(latest.0) {
-            reply.answer(&mut cx.outbox, Some(Level::Durable));
+            reply.answer_unreplicated(&mut cx.outbox, is_direct);
         }
     }
 
@@ -391,7 +419,8 @@ impl Replication {
         for (copy, silence_ms) in too_silent {
             self.lose(cx, copy, &format!("it has not answered for {silence_ms} ms"));
         }
-        let (is_store_silent, news) = self.copies.borrow_mut().silent_store(now.0, timeout_ms);
+        self.close_silent_relay(cx);
+        let news = self.copies.borrow_mut().note_silent_store(now.0, timeout_ms);
         if let Some(name) = news {
             let reason = format!("the store has not answered for {timeout_ms} ms; nobody waits for it until it does");
             report_copy(cx, "COPY_SILENT", &name, &reason);
@@ -410,7 +439,7 @@ impl Replication {
             let task = self.tasks.spawn(cx, None, make);
             self.copies.borrow_mut().get_mut(id).task = Some(task);
         }
-        if is_store_silent || !self.copies.borrow().is_replicating() {
+        if !self.has_enough_copies() {
             self.stop_waiting(cx, partitions);
         }
         self.wake_if_enough_copies(cx);
@@ -424,6 +453,10 @@ impl Replication {
         self.write_heartbeat(cx);
         if !cx.is_serving() {
             return;
+        }
+        self.close_silent_relay(cx);
+        if cx.serving_since() < Some(cx.now()) {
+            self.report_promise(cx);
         }
         // Otherwise only the next force would show that a directory was emptied, and an idle broker has none.
         let members = self.copies.borrow().member_directories();
@@ -556,6 +589,7 @@ impl Replication {
     /// A copy that is not complete is made again by the next start.
     pub(crate) fn stop(&mut self, cx: &Context) {
         self.copies.borrow_mut().hurry_from_now_on();
+        self.copies.borrow_mut().close_relay();
         cx.io.hurry();
         let making: Vec<CopyId> =
             self.copies.borrow().iter().filter(|(_, copy)| copy.state == CopyState::Making).map(|(id, _)| id).collect();

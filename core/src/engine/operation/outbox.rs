@@ -84,6 +84,8 @@ impl Outbox {
 pub(crate) struct ReplyAt {
     operation: OperationId,
     result: ReplyKind,
+    /// The level that the reply names once it is replicated.
+    named: Option<Level>,
 }
 
 #[derive(Debug)]
@@ -97,31 +99,54 @@ enum ReplyKind {
 }
 
 impl ReplyAt {
+    fn new(operation: OperationId, result: ReplyKind) -> ReplyAt {
+        ReplyAt { operation, result, named: Some(Level::Replicated) }
+    }
+
+    /// For a request that waits for replication although it has named a lower level, or none.
+    pub(crate) fn naming(self, named: Option<Level>) -> ReplyAt {
+        ReplyAt { named, ..self }
+    }
+
     pub(crate) fn acked(operation: OperationId, committed: Offset) -> ReplyAt {
-        ReplyAt { operation, result: ReplyKind::Acked(committed) }
+        ReplyAt::new(operation, ReplyKind::Acked(committed))
     }
 
     pub(crate) fn confirmed(operation: OperationId, count: u64) -> ReplyAt {
-        ReplyAt { operation, result: ReplyKind::Confirmed(count) }
+        ReplyAt::new(operation, ReplyKind::Confirmed(count))
     }
 
     pub(crate) fn forced(operation: OperationId) -> ReplyAt {
-        ReplyAt { operation, result: ReplyKind::Forced }
+        ReplyAt::new(operation, ReplyKind::Forced)
     }
 
     /// `results`: see [`Reply::Committed`].
     pub(crate) fn committed(operation: OperationId, results: Option<Vec<u64>>) -> ReplyAt {
-        ReplyAt { operation, result: ReplyKind::Committed(results) }
+        ReplyAt::new(operation, ReplyKind::Committed(results))
     }
 
     /// For a client that can't be told of a lower level. It gets [`KafkaError::NotReplicated`] instead.
     pub(crate) fn if_replicated(operation: OperationId, result: Result<Reply, RequestError>) -> ReplyAt {
-        ReplyAt { operation, result: ReplyKind::IfReplicated(Box::new(result)) }
+        ReplyAt::new(operation, ReplyKind::IfReplicated(Box::new(result)))
     }
 
     /// For the reply to a change in a pair, which its session holds. That gets [`Output::Release`], or an error.
     pub(crate) fn change(operation: OperationId) -> ReplyAt {
-        ReplyAt { operation, result: ReplyKind::Change }
+        ReplyAt::new(operation, ReplyKind::Change)
+    }
+
+    pub(crate) fn answer_replicated(self, outbox: &mut Outbox) {
+        let level = self.named;
+        self.answer(outbox, level);
+    }
+
+    /// The result has not been replicated in time. `is_direct`: then it must not be called durable either.
+    pub(crate) fn answer_unreplicated(self, outbox: &mut Outbox, is_direct: bool) {
+        if is_direct && !matches!(self.result, ReplyKind::IfReplicated(_)) {
+            return outbox.refuse(self.operation, not_replicated());
+        }
+        let level = self.named.map(|_| Level::Durable);
+        self.answer(outbox, level);
     }
 
     /// `level`: `None` if the request has named none.

@@ -8,6 +8,7 @@ use super::message::{LinkMessage, PeerState};
 use super::proxy::Proxy;
 use crate::engine::access::Users;
 use crate::engine::context::Context;
+use crate::engine::copies::PairPromise;
 use crate::engine::copies::settings_file::SettingValues;
 use crate::engine::effect::FieldValue;
 use crate::engine::event::LinkEvent;
@@ -50,6 +51,8 @@ pub struct PairStatus {
     pub partner_set_aside: u64,
     /// The settings in which the two machines differ, or in which the primary holds its predecessor's value.
     pub differences: Vec<Difference>,
+    /// What the primary's replies mean now. `None`: this standby does not hear a primary that says so.
+    pub promise: Option<PairPromise>,
 }
 
 #[derive(Default)]
@@ -218,6 +221,7 @@ impl Link {
             set_aside: self.set_aside,
             partner_set_aside: self.last().map_or(0, |message| message.set_aside),
             differences: self.differences.clone(),
+            promise: self.partner(now).and_then(|primary| primary.promise),
         }
     }
 }

@@ -7,6 +7,8 @@ use crate::engine::access::Users;
 use crate::engine::acl::UserRegistry;
 use crate::engine::acl::record::{self, AccessRecord};
 use crate::engine::api::TopicView;
+use crate::engine::copies::{PairPromise, RelayState};
+use crate::engine::format::relay;
 use crate::engine::format::stamp::UploadStamp;
 use crate::engine::ordered::OrderedMap;
 use alloc::format;
@@ -68,6 +70,10 @@ pub(super) struct LinkMessage {
     pub(super) store_run: Option<u64>,
     /// From the primary: the store has kept this stamp.
     pub(super) stored: Option<UploadStamp>,
+    /// From the primary: which relay logs it needs.
+    pub(super) relay: RelayState,
+    /// From the primary. `None`: it does not serve, or is of another release.
+    pub(super) promise: Option<PairPromise>,
     /// From the standby: the files that its last update of the mirror has found to have lost parts in the store.
     pub(super) lost: Vec<String>,
     /// From the standby: it will not take over now, so a primary that has handed over is to go on.
@@ -121,6 +127,14 @@ impl LinkMessage {
         text.extend(self.uploaded_bytes.map(|bytes| format!("uploaded-bytes {bytes}\n")));
         text.extend(self.store_run.map(|run| format!("store-run {run}\n")));
         text.extend(self.stored.map(|stamp| format!("stored {}", stamp.render())));
+        text += &match self.relay {
+            RelayState::Unknown => String::new(),
+            RelayState::Unneeded => "relay unneeded\n".into(),
+            RelayState::Wanted => "relay wanted\n".into(),
+            RelayState::Opening(id) => format!("relay opening {}\n", relay::render_id(id)),
+            RelayState::Open(id) => format!("relay open {}\n", relay::render_id(id)),
+        };
+        text.extend(self.promise.map(|promise| format!("promise {}\n", promise.word())));
         text.extend(self.lost.iter().map(|path| format!("lost {path}\n")));
         text += &format!("declines {}\n", self.declines);
         text += &format!("settings {}\n", self.settings);
@@ -169,6 +183,16 @@ impl LinkMessage {
                 "uploaded-bytes" => message.uploaded_bytes = Some(value.parse().ok()?),
                 "store-run" => message.store_run = Some(value.parse().ok()?),
                 "stored" => message.stored = Some(UploadStamp::parse(value)?),
+                "relay" => {
+                    message.relay = match (words.next()?, words.next().and_then(relay::parse_id)) {
+                        ("unneeded", _) => RelayState::Unneeded,
+                        ("wanted", _) => RelayState::Wanted,
+                        ("opening", Some(id)) => RelayState::Opening(id),
+                        ("open", Some(id)) => RelayState::Open(id),
+                        _ => RelayState::Unknown,
+                    }
+                }
+                "promise" => message.promise = PairPromise::of_word(value),
                 "lost" => message.lost.push(value.into()),
                 "declines" => message.declines = value.parse().ok()?,
                 "settings" => message.settings = value.into(),
@@ -233,6 +257,8 @@ mod tests {
             takeovers: 6,
             store_run: Some(9),
             stored: Some(UploadStamp { epoch: [1; 16], count: 10 }),
+            relay: RelayState::Open([2; 16]),
+            promise: Some(PairPromise::WithoutStore),
             lost: Vec::from(["one/file".into(), "another".into()]),
             declines: true,
             settings: "a=1 b=2".into(),

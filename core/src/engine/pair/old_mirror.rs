@@ -38,7 +38,7 @@ pub(super) async fn set_aside_if_foreign(home: &Io, store: &Io, succession: &Suc
                 home,
                 &folder,
                 SetAsideSource::Mirror,
-                &StoreAtTakeover { ends, history: Some(stored) },
+                &StoreAtTakeover { ends, history: Some(stored), has_all_answered: false },
             )
             .await?;
         }

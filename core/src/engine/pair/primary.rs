@@ -185,6 +185,8 @@ impl Primary {
             takeovers: self.takeovers,
             store_run: Some(if health.is_store_complete { health.store_run } else { 0 }),
             stored: health.stored,
+            relay: health.relay,
+            promise: has_started.then_some(health.promise),
             holds_users: self.keeper.as_ref().is_some_and(SettingsKeeper::holds_users),
             topics: (has_started && standby.topics_version != topics_version).then(|| topics(cx)),
             ..LinkMessage::default()

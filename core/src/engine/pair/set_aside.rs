@@ -37,6 +37,8 @@ pub(super) struct StoreAtTakeover {
     pub(super) ends: OrderedMap<LogId, u64>,
     /// The store's current epoch history. `None`: it is damaged.
     pub(super) history: Option<History>,
+    /// What it lacked was never answered as durable, so nobody has to import it.
+    pub(super) has_all_answered: bool,
 }
 
 impl StoreAtTakeover {
@@ -91,6 +93,9 @@ pub(super) async fn keep(
     origin: SetAsideSource,
     taken: &StoreAtTakeover,
 ) -> IoResult<()> {
+    if taken.has_all_answered {
+        return Ok(());
+    }
     let (only_here, mut paths) = find(from, origin, taken).await?;
     if only_here.is_empty() {
         return Ok(());

@@ -3,6 +3,7 @@
 use super::fitness::Fitness;
 use super::link::{Link, LinkTarget, PairStatus, STILL_COPYING, node_of, other_node};
 use super::message::{LinkMessage, PeerState, TopicList};
+use super::relay_log::RelayLog;
 use super::set_aside;
 use super::survey::{self, HOME, MirrorResult, SurveyResult, store_of};
 use super::watch::{FailureDetector, TakeoverReason};
@@ -13,10 +14,10 @@ use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::context::timers::Timer;
-use crate::engine::copies::{ConfirmedState, Given, ResyncError, Succession};
+use crate::engine::copies::{ConfirmedState, Given, PairPromise, RelayChannel, ResyncError, Succession};
 use crate::engine::effect::{Effect, FieldValue, IoErrorKind};
 use crate::engine::error::{Code, RequestError};
-use crate::engine::event::LinkEvent;
+use crate::engine::event::{LinkEvent, RelayEvent};
 use crate::engine::format::alive::{HeartbeatStage, PairHeartbeat};
 use crate::engine::format::frame::LogId;
 use crate::engine::format::stamp::UploadStamp;
@@ -123,6 +124,7 @@ struct MirrorState {
 
 pub(crate) struct Standby {
     pub(super) link: Link,
+    relay_log: RelayLog,
     given: Rc<Given>,
     takeover_after_ms: u64,
     requires_data: bool,
@@ -175,6 +177,7 @@ impl Standby {
         }
         Standby {
             link,
+            relay_log: RelayLog::new(succession.clone()),
             given: Rc::new(settings.given),
             takeover_after_ms: settings.takeover_after_ms,
             requires_data: settings.requires_data,
@@ -221,6 +224,7 @@ impl Standby {
     /// Cancels all tasks. That is safe at any step, because a crash could interrupt them there too.
     pub(crate) fn stop(&mut self) {
         self.tasks = Tasks::new(TaskOwner::Pair);
+        self.relay_log.stop();
         self.is_stopped = true;
         // Otherwise the primary would consider this standby ready a little longer, and hand over to nobody.
         if self.decision.is_none() && self.own_set.is_none() {
@@ -240,7 +244,21 @@ impl Standby {
         cx.timers.set(cx.now().after_ms(TICK_MS), Timer::Pair);
         self.aim_as_owner(cx.now());
         self.speak(cx.now());
+        self.relay_log.tick();
         self.advance(cx);
+    }
+
+    pub(crate) fn relay_channel(&mut self) -> &mut RelayChannel {
+        &mut self.relay_log.channel
+    }
+
+    pub(crate) fn relay_event(&mut self, cx: &mut Context, event: RelayEvent) {
+        self.relay_log.event(cx, event, self.keeps_relay_log());
+    }
+
+    /// Only a machine that has given up its own messages writes into its directory.
+    fn keeps_relay_log(&self) -> bool {
+        !self.is_stopped && self.own_set.is_none() && matches!(self.situation, Some(SurveyResult::Behind { .. }))
     }
 
     /// Sets the link's target on a machine with messages, which normally listens for its standby. Without the store,
@@ -264,6 +282,9 @@ impl Standby {
         if let Some(message) = self.link.take_in(cx.now(), event).filter(|_| self.own_set.is_none()) {
             self.watch.heard(message.state);
             self.note_primary(&message);
+            if self.keeps_relay_log() {
+                self.relay_log.heard(cx, &message);
+            }
             if let Some(mut topics) = message.topics {
                 cx.provisioned.set(Ok(core::mem::take(&mut topics.provisioned)));
                 self.topics = Some((message.topics_version, topics));
@@ -280,6 +301,7 @@ impl Standby {
         let mut known = self.succession.known();
         if primary.state == PeerState::Serving {
             known.failures = 0;
+            known.was_direct = primary.promise.is_some_and(PairPromise::covers_durable);
         }
         if let (Some(target), Some(run @ 1..), Some(stamp)) = (&self.link.target, primary.store_run, primary.stored) {
             known.confirmed = Some(ConfirmedState { set: target.key, run, stamp });
@@ -287,7 +309,7 @@ impl Standby {
     }
 
     pub(crate) fn resume(&mut self, cx: &mut Context, task: TaskId) {
-        let Some(ended) = self.tasks.resume(task) else { return };
+        let Some(ended) = self.tasks.resume(task) else { return self.relay_log.resume(cx, task) };
         self.reader.take_if(|reader| *reader == task);
         match ended {
             StandbyResult::Directories(own_set, old_primary) => {
@@ -499,6 +521,12 @@ impl Standby {
                 "the store has lost a part of a file, which the primary has to upload again; if the primary is gone \
                  for good, send the standby the signal USR1",
             ),
+            _ if failures > 0 && now.ms_since(self.begun) < backoff_ms && self.succession.known().lacks_relay_log => {
+                Some(
+                    "this machine lacks the relay log with the last messages; start the primary or its standby; if \
+                     both are gone for good, send this machine the signal USR1, which loses those messages",
+                )
+            }
             _ if failures > 0 && now.ms_since(self.begun) < backoff_ms => {
                 Some("the standby's last takeover has failed; see its output")
             }

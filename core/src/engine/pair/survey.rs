@@ -3,6 +3,7 @@
 use super::link::LinkTarget;
 use super::old_mirror;
 use super::set_aside::{self, SetAsideSource, StoreAtTakeover, ends_in_store};
+use crate::engine::copies::relay_record::{self, StoredRecord};
 use crate::engine::copies::{Given, ResyncError, Succession, look_at_directory, show_life, store};
 use crate::engine::effect::{CopyId, Effect, IoError, IoErrorKind};
 use crate::engine::format::alive::{HeartbeatStage, PairHeartbeat};
@@ -107,7 +108,7 @@ pub(super) async fn survey(io: &Io, given: &Given, succession: &Succession) -> I
             [] => SurveyResult::Unused,
         });
     };
-    let alive = PairHeartbeat::parse(&store::read_text(&store, layout::ALIVE).await?.unwrap_or_default());
+    let mut alive = PairHeartbeat::parse(&store::read_text(&store, layout::ALIVE).await?.unwrap_or_default());
     let is_whole_machine = found.len() == given.directories.len();
     let newest = with_messages.iter().max_by_key(|(_, it)| (it.run, it.first)).copied();
     let (mut own_set, mut is_old_image, mut is_put_back) = (there.set, false, false);
@@ -147,6 +148,12 @@ pub(super) async fn survey(io: &Io, given: &Given, succession: &Succession) -> I
         old_mirror::set_aside_if_foreign(&io.on_copy(HOME), &store, succession, there.set).await?;
         succession.known().mirrored_set = Some(there.set);
     }
+    // This directory may be an old image, and the standby's relay log has what it lacks. So the standby goes first.
+    let has_served = !own.is_empty() && own_set == there.set && !is_put_back && alive.stage == HeartbeatStage::Serving;
+    if has_served && relay_record::read(&store).await? != StoredRecord::None {
+        let is_own_heartbeat = !alive.is_from_other_host(&succession.known().link_addresses);
+        alive.stage = if is_own_heartbeat { HeartbeatStage::Released } else { alive.stage };
+    }
     let is_from_other_host = alive.is_from_other_host(&succession.known().link_addresses);
     let may_be_image = is_from_other_host && own.iter().all(|(_, it)| !it.clean);
     Ok(match (own.is_empty(), alive.stage) {
@@ -183,8 +190,12 @@ async fn find_taken(
         let directory = &given.directories[copy.0 as usize].name;
         let history = history::read(&store).await?;
         let from = io.on_copy(*copy);
+        let mut has_all_answered = false;
         let ends = match store::read_text(&store, &layout::taken(&own.set)).await? {
-            Some(text) if own.set != set_in_store => Some(taken::ends_by_id(&text)),
+            Some(text) if own.set != set_in_store => {
+                has_all_answered = store::has_all_answered(&from, &text).await?;
+                Some(taken::ends_by_id(&text))
+            }
             // A store that was emptied or put back has lost that file.
             _ if own.set == set_in_store || has_gone_on_from(history.as_ref(), &from).await? => {
                 Some(ends_in_store(&store, &from, history.as_ref()).await?)
@@ -204,7 +215,7 @@ async fn find_taken(
                 "{directory} has an unfinished repair, or is of a later version; finish that, or use that version"
             )));
         }
-        all_taken.push(StoreAtTakeover { ends, history });
+        all_taken.push(StoreAtTakeover { ends, history, has_all_answered });
     }
     Ok(Ok(all_taken))
 }

@@ -96,7 +96,7 @@ impl Partition {
         let (log, leader_epoch) = (self.log().clone(), self.log().storage().leader_epoch());
         let rules = self.topic.kafka_configs().record_rules();
         // A transaction could commit the results of a record that a takeover then replaces by another one.
-        if isolation == Isolation::Committed && log.storage().has_store.get() {
+        if isolation == Isolation::Committed && log.storage().awaits_store.get() {
             limit = limit.min(log.mark(Level::Replicated));
         }
         // The marks include what waits for copies after a start. Otherwise a consumer would believe to be at the end.

@@ -72,6 +72,7 @@ use crate::engine::context::notice::Notice;
 use crate::engine::context::{Context, Phase};
 use crate::engine::effect::{ConnectionId, EffectId};
 use crate::engine::error::RequestError;
+use crate::engine::format::layout;
 use crate::engine::format::names;
 use crate::engine::format::queue_state::QueueState;
 use crate::engine::format::topic_file::TopicToml;
@@ -79,6 +80,7 @@ use crate::engine::io::{IoResult, LogKey, LogWork, PartitionId, TaskId, TaskOwne
 use crate::engine::log::rules::Rules;
 use crate::engine::log::{Driver, LogHandle, LogProgress, defaults};
 use crate::engine::operation::{Caller, HandlerResult, Operation, Outcome, Waiters, WakeCondition};
+use crate::engine::settings::Policy;
 use crate::engine::settings::Setting;
 use crate::engine::units::{Instant, Offset};
 use alloc::string::String;
@@ -130,7 +132,7 @@ impl Partition {
             (Driver::new(cx, key, log), defaults::policy(&name, &toml.settings_in_force(), &cx.config));
         let (log, waiters) = (driver.log().clone(), Waiters::default());
         // The broker's settings may have been reloaded while the log was created.
-        log.set_rules(cx, Rules::of_named(&name, &policy, &cx.config));
+        log.set_rules(cx, rules_of(cx, &name, &policy));
         let topic = PartitionState {
             name,
             log,
@@ -408,7 +410,9 @@ impl Partition {
             self.topic.wake(cx, &WakeCondition::Durable(key.partition));
         }
         // Only now do readers see the messages (P4).
-        if level == self.log().visible_level() || (level == Level::Replicated && self.log().storage().has_store.get()) {
+        if level == self.log().visible_level()
+            || (level == Level::Replicated && self.log().storage().awaits_store.get())
+        {
             self.wake_consumers(cx);
         }
     }
@@ -480,7 +484,7 @@ impl Partition {
         if self.compaction().is_some() && !was_compacted {
             self.log().cancel_packing();
         }
-        self.log().set_rules(cx, Rules::of_named(self.name(), &self.topic.policy, &cx.config));
+        self.log().set_rules(cx, rules_of(cx, self.name(), &self.topic.policy));
         self.log().check_retention(cx);
         if self.log().retains_consumed() && cx.is_serving() && !self.log().is_deleted() {
             self.groups.store_held(cx, &self.topic);
@@ -607,4 +611,13 @@ fn status(cx: &Context, topic: &PartitionState, groups: &Groups, queues: &Queues
         damaged_segments: own.damaged_segments + in_journals,
         ..own
     }
+}
+
+/// With direct replication, consumers get only what a takeover would keep, whatever the topic's setting `visible`.
+fn rules_of(cx: &Context, name: &str, policy: &Policy) -> Rules {
+    let mut rules = Rules::of_named(name, policy, &cx.config);
+    if cx.is_direct() && !layout::has_brokers_state(name) {
+        rules.visible = Level::Replicated;
+    }
+    rules
 }

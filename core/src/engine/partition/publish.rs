@@ -80,22 +80,23 @@ impl Partition {
             Admission::OverTotal(over) => return Err(NotPublished::OverTotal(over)),
             Admission::Refused(error) => return Err(NotPublished::Refused(error)),
         };
+        let awaited = cx.awaited_level(level);
         if !matches!(publisher, Publisher::Broker) {
-            self.count_publish(level);
+            self.count_publish(awaited);
         }
         if level < Level::Durable {
             // That may include messages of others.
             usage.unforced.insert(log.key().partition, log.next());
-        } else if level.definition().needs_copies {
+        } else if awaited.definition().needs_copies {
             // It can be durable already, if it is a repeated one.
             cx.notify(Notice::AwaitCopies);
         }
-        let is_reached = offset < log.mark(level);
+        let is_reached = offset < log.mark(awaited);
         if is_reached {
             cx.statistics.acknowledged(level, cx.now().ns_since(op.received));
             cx.outbox.push(op.id, Output::Published { offset, level, batch });
         } else {
-            log.wait(level, offset, op.id, PendingReply::Published { batch, since: op.received });
+            log.wait(awaited, offset, op.id, PendingReply::Published { batch, since: op.received, asked: level });
         }
         Ok(Outcome::Pending)
     }

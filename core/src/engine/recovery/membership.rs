@@ -27,6 +27,9 @@ pub(crate) enum MembershipError {
 pub(crate) async fn read_file(io: &Io, path: &str) -> Result<Option<Membership>, MembershipError> {
     let Some(file) = read_whole(io, path).await.map_err(MembershipError::Io)? else { return Ok(None) };
     io.add_features(FrameFeatures::listed_in(&file));
+    if topic_file::names_relay_log(&file) {
+        io.note_relay_log();
+    }
     Membership::parse(&file).map(Some).map_err(|error| match error {
         FileError::Damaged(reason) => MembershipError::Damaged(reason),
         FileError::UnknownFormat(format) => MembershipError::Newer(topic_file::what_is_unknown(&file, format)),
@@ -75,7 +78,10 @@ pub(crate) async fn list_features(io: &Io, is_store: bool) -> Result<(), Storage
 
 /// Replaces the spare and then `copies.toml`. On a full disk, removes the spare to free space for `copies.toml` (P11).
 async fn replace_files(io: &Io, is_store: bool, membership: Membership) -> Result<(), StorageError> {
-    let text = Bytes::from(membership.render_with(io.features()));
+    let text = Bytes::from(match is_store && io.lists_relay_log() {
+        true => membership.render_with_relay_log(io.features()),
+        false => membership.render_with(io.features()),
+    });
     let replace = async |path| files::replace(io, layout::DATA, path, text.clone()).await;
     if is_store {
         return replace(layout::COPIES).await;

@@ -15,7 +15,7 @@ use crate::engine::api::{
     Attributes, Body, Content, Item, Level, LogContents, Messages, PartitionList, PartitionName, PendingStatus,
     Publish, ReadFrom, Reply, Request, SeekTo, TopicRef, WaitingKind, command, name_of,
 };
-use crate::engine::error::{Code, RequestError};
+use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::format::message::Message;
 use crate::engine::format::{job, layout, names};
 use crate::engine::ordered::{OrderedMap, OrderedSet};
@@ -476,7 +476,7 @@ async fn settle(
     let mut retried: OrderedMap<String, OrderedSet<u64>> = OrderedMap::new();
     for Retry { letter, attempts, job } in retries {
         let stored = publish(client, attempts).await;
-        if stored.is_ok() {
+        if stored.as_ref().err().is_none_or(|error| error.kind == ErrorKind::NotReplicated) {
             offsets.push(letter);
         }
         if request.is_redrive() {

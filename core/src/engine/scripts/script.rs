@@ -53,6 +53,8 @@ pub(crate) struct ScriptResult {
     pub(crate) reply: Vec<u8>,
     /// `None`: the reply tells of no [change].
     pub(crate) fallback: Option<UnreplicatedReply>,
+    /// That change is a creation, which waits only with direct replication.
+    pub(crate) is_creation: bool,
 }
 
 /// Why a script is about to take much more memory than its request has (P13).
@@ -81,6 +83,7 @@ struct Exchange {
     bytes: Cell<u64>,
     delays_stop: Cell<bool>,
     is_in_pair: Cell<bool>,
+    is_creation: Cell<bool>,
     fallback: Cell<Option<UnreplicatedReply>>,
 }
 
@@ -175,6 +178,11 @@ impl Client {
         self.0.delays_stop.set(true);
     }
 
+    /// See [`ScriptResult::is_creation`].
+    pub(crate) fn mark_creation(&self) {
+        self.0.is_creation.set(true);
+    }
+
     /// The script is a [change], and replies with this result.
     pub(crate) fn tells_of_change<T>(&self, result: &Result<T, RequestError>) {
         if result.as_ref().err().is_none_or(change::may_mean_done) {
@@ -264,7 +272,11 @@ impl Script {
     pub(crate) fn advance(&mut self, now: Now) -> ScriptStep {
         self.client.0.now.set(now);
         match self.future.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
-            Poll::Ready(reply) => ScriptStep::Done(ScriptResult { reply, fallback: self.client.0.fallback.take() }),
+            Poll::Ready(reply) => ScriptStep::Done(ScriptResult {
+                reply,
+                fallback: self.client.0.fallback.take(),
+                is_creation: self.client.0.is_creation.get(),
+            }),
             Poll::Pending => self.client.0.step.take().unwrap_or(ScriptStep::Wait),
         }
     }

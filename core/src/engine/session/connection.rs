@@ -8,6 +8,7 @@ use crate::engine::api::{FanOut, Input, OperationId, Request, SuspectedProducer}
 use crate::engine::budget::account::Reservation;
 use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::config::Config;
+use crate::engine::context::PairMode;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::timers::Timer;
 use crate::engine::context::{Context, Phase};
@@ -652,9 +653,9 @@ fn too_large_before_sign_in() -> RequestError {
 
 fn traits(cx: &Context) -> Traits {
     Traits {
-        has_copies: cx.has_copies,
+        has_copies: cx.awaits_copies(),
         message_bytes_max: cx.config.payload_bytes_max,
-        xadd_replicated: cx.config.xadd_replicated,
+        xadd_replicated: cx.config.xadd_replicated && cx.pair_mode != Some(PairMode::Alone),
         is_standby: cx.phase() == Phase::StandingBy,
     }
 }

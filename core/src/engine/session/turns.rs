@@ -136,7 +136,7 @@ impl Turn {
             Next::InForm(_, form) => session.open(Some(form.clone())),
             Next::Script(_) => {
                 if let Next::Script(script) = mem::replace(&mut self.next, Next::NeedMore) {
-                    session.open_script(script.in_pair(cx.holds_changes));
+                    session.open_script(script.in_pair(cx.holds_changes()));
                 }
                 return NextInput::Answered;
             }
@@ -166,7 +166,8 @@ impl Turn {
                 Request::Session { .. } => cx.phase() == Phase::Starting,
                 _ => false,
             };
-        if cx.holds_changes && may_run && self.request().is_change() {
+        let is_held = |request: &Request| request.is_change() || (cx.is_direct() && request.is_creation());
+        if cx.holds_changes() && may_run && is_held(self.request()) {
             return NextInput::Run(session.change(id, is_for_streams));
         }
         if may_run {

@@ -105,9 +105,10 @@ pub(crate) struct UnservedRequest {
     pub(crate) served: Option<(i16, i16)>,
 }
 
-/// What a codec may need to know of its broker, beside the [`Limits`]. It does not change while the broker runs.
+/// What a codec may need to know of its broker, beside the [`Limits`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Traits {
+    /// Requests that can't name a level wait for the copies.
     pub(crate) has_copies: bool,
     /// The largest message of a topic without a limit of its own.
     pub(crate) message_bytes_max: u32,

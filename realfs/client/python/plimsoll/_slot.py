@@ -49,7 +49,8 @@ MISTAKES = frozenset({"BAD_NAME", "BAD_REQUEST", "DENIED", "NO_TOPIC", "WRONG_KI
 UNREADABLE = frozenset({"CORRUPT", "NO_TOPIC"})
 """A topic, or only one of its partitions, is damaged or missing."""
 FULL = frozenset({"DISK_FULL", "OVER_CAPACITY", "OVER_MEMORY", "QUEUE_FULL"})
-NOT_ABOUT_RESULTS = FULL | {"HALTED", "NOT_RESERVED", "STARTING", "STOPPING", "TOO_MANY_CONNECTIONS"}
+UNREPLICATED = frozenset({"NO_COPIES", "NOT_REPLICATED"})
+NOT_ABOUT_RESULTS = FULL | UNREPLICATED | {"HALTED", "NOT_RESERVED", "STARTING", "STOPPING", "TOO_MANY_CONNECTIONS"}
 """Any other refusal of a commit fails the job."""
 AFTER_TIMEOUT = 0.05
 """The broker may notice a timeout a little earlier or later than the worker."""

@@ -4,7 +4,7 @@
 use super::delivery::{Delivery, HandlerError, Loss, Reject};
 use super::notice::Notice;
 use super::policy::{GiveBack, NoJob, Policy, Reservation};
-use super::slot::{Failures, Plan, is_temporary};
+use super::slot::{Failures, Plan, can_settle_later, is_temporary};
 use super::stopper::StopOnDrop;
 use crate::client::Client;
 use crate::error::{Code, Error};
@@ -97,7 +97,7 @@ impl<H: Fn(Delivery) -> Result<Transaction, HandlerError> + Sync> Policy for Han
     }
 
     fn repeats(&mut self, error: &Error, failures: u32) -> bool {
-        is_temporary(error) && (!self.plan.stopper.is_stopped() || failures < ATTEMPTS_AT_STOP)
+        can_settle_later(error) && (!self.plan.stopper.is_stopped() || failures < ATTEMPTS_AT_STOP)
     }
 }
 

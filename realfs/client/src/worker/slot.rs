@@ -221,7 +221,7 @@ impl<'a, P: Policy> Slot<'a, P> {
 /// Whether a confirmation has failed because of the handler's results, so that the worker still has the job.
 fn is_fault_of(results: &Transaction, error: &Error) -> bool {
     match error {
-        _ if results.parts() == 0 || is_temporary(error) => false,
+        _ if results.parts() == 0 || can_settle_later(error) => false,
         Error::JobChanged => false,
         // Unless the handler has added a confirmation of its own, this is about the job.
         _ if error.is(Code::NotReserved) => results.settles,
@@ -233,7 +233,16 @@ fn is_fault_of(results: &Transaction, error: &Error) -> bool {
 pub(super) fn is_temporary(error: &Error) -> bool {
     use Code::{DiskFull, Halted, OverCapacity, OverMemory, QueueFull, Starting, Stopping, TooManyConnections};
     let codes = [DiskFull, Halted, OverCapacity, OverMemory, QueueFull, Starting, Stopping, TooManyConnections];
-    error.is_indeterminate() || matches!(error, Error::Connect { .. }) || codes.into_iter().any(|code| error.is(code))
+    error.is_indeterminate()
+        || matches!(error, Error::Connect { .. })
+        || error.is(Code::NotReplicated)
+        || codes.into_iter().any(|code| error.is(code))
+}
+
+/// The same for a request that settles a job. It asks for `DURABLE`, so `NO_COPIES` comes from a pair that can't
+/// replicate just now, and not from a setting that needs copies.
+pub(super) fn can_settle_later(error: &Error) -> bool {
+    is_temporary(error) || error.is(Code::NoCopies)
 }
 
 fn text_of(panic: &(dyn Any + Send)) -> String {

@@ -541,6 +541,7 @@ impl<'a> CommandPolicy<'a> {
                 self.tell_full(&error);
                 self.shared.pause(PAUSE, Shared::is_stopping);
             }
+            Some(Code::NotReplicated) => self.shared.pause(PAUSE, Shared::is_stopping),
             Some(Code::Stopping | Code::Halted) => {
                 self.shared.pause(PAUSE, Shared::is_stopping);
                 self.connect_again(client, &error);
@@ -585,7 +586,10 @@ impl<'a> CommandPolicy<'a> {
             Settled::GivenBack => ("given back", &self.shared.given_back),
             Settled::Rejected => ("dead letter", &self.shared.dead),
             Settled::TimedOut => ("timed out", &self.shared.timed_out),
-            Settled::Unrecorded(error) if status.is_some() && (error.is_indeterminate() || error.is(Code::Halted)) => {
+            Settled::Unrecorded(error)
+                if status.is_some()
+                    && (error.is_indeterminate() || error.is(Code::Halted) || error.is(Code::NotReplicated)) =>
+            {
                 ("unknown", &self.shared.unknown)
             }
             Settled::Unrecorded(_) | Settled::LeaseLost(_) => ("lost", &self.shared.lost),

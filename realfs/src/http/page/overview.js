@@ -79,7 +79,10 @@ function pair() {
   const exposed = [...broker.topics.values()].filter(({ metrics }) => metrics.publishes_below_replicated_total);
   const links = exposed.slice(0, NAMED).flatMap(({ name }) => [named(name, address("topic", name)), " "]);
   const more = exposed.length > NAMED ? `and ${count(exposed.length - NAMED)} more` : "";
-  const risk = "A takeover can set aside the last messages of these topics, which get some below REPLICATED: ";
+  const [promise] = broker.status.pair_promise;
+  const risk = promise?.covers_durable
+    ? "A takeover can lose the last messages of these topics, which get some below DURABLE: "
+    : "A takeover can set aside the last messages of these topics, which get some below REPLICATED: ";
   return [
     el("h2", null, "The pair"),
     table([
@@ -88,7 +91,8 @@ function pair() {
       { head: "State", cell: (one) => one.state },
       { head: "Set aside", kind: "number", cell: (one) => (one.setAside ? count(one.setAside) : "–") },
     ], machines),
-    exposed.length ? el("p", null, risk, links, more) : note("No publish has asked for less than REPLICATED."),
+    ...(promise ? [el("p", null, `${promise.description[0].toUpperCase()}${promise.description.slice(1)}.`)] : []),
+    exposed.length ? el("p", null, risk, links, more) : note("Every publish has waited for replication."),
   ];
 }
 

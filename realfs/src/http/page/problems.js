@@ -63,6 +63,11 @@ function* ofBroker() {
       yield { level: "bad", what: "Set aside", where: machine, size, text };
     }
   }
+  for (const { state, description } of broker.status.pair_promise) {
+    if (state === "store" || state === "direct") continue;
+    const text = `${description[0].toUpperCase()}${description.slice(1)}.`;
+    yield { level: state === "refusing" ? "bad" : "warn", what: "Replication", where: "The pair", size, text };
+  }
   for (const one of broker.status.pair_difference) {
     if (one.accepted) continue;
     const text = `${one.description}. Give both machines the same, or run plimsoll pair accept.`;

@@ -32,6 +32,9 @@ commands! {
     /// Accepts the settings in which the machines of a pair differ.
     AcceptSettings verb "ACCEPTSETTINGS", needs Manage;
 
+    /// Lets a primary with direct replication answer without it, until it can replicate again.
+    ServeAlone verb "SERVEALONE", needs Manage;
+
     /// A standby has its primary run these bytes, with the client's rights. The result is empty if no response came.
     Forward { input: Rc<[u8]> } verb "TOPICS", needs None, returns Vec<u8> { Reply::Forwarded(output) => output };
 

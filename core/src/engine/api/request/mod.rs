@@ -158,6 +158,16 @@ impl Request {
         }
     }
 
+    /// Whether it creates a topic or a work queue. With direct replication that is a change too.
+    pub(crate) fn is_creation(&self) -> bool {
+        match self {
+            Request::Topic { command: TopicCommand::Create { .. } | TopicCommand::ExtendQueue { .. }, .. }
+            | Request::Queue { command: QueueCommand::Open { .. }, .. } => true,
+            Request::At { request, .. } | Request::As { request, .. } => request.is_creation(),
+            _ => false,
+        }
+    }
+
     /// The escaped name of its topic. A READ has that of its first one.
     pub(crate) fn topic(&self) -> Option<&str> {
         match self {

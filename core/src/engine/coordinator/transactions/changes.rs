@@ -274,7 +274,7 @@ impl Coordinator {
 
 /// Sends a result whose state is durable. A repeated request waits for the copies too, which may still lack that state.
 pub(super) fn answer(cx: &mut Context, operation: OperationId, result: Result<Reply, RequestError>) {
-    if cx.has_copies {
+    if cx.awaits_copies() {
         cx.notify(Notice::Replicate(ReplyAt::if_replicated(operation, result)));
     } else {
         cx.outbox.finish(operation, result);

@@ -23,8 +23,9 @@ use core::cell::OnceCell;
 
 /// See the module.
 pub(crate) struct LogStorage {
-    /// A takeover can come at any time, so readers of committed messages wait for the store (P24).
-    pub(crate) has_store: core::cell::Cell<bool>,
+    /// A takeover can come at any time, so readers of committed messages wait for the store (P24). Not while the
+    /// primary of a pair serves alone.
+    pub(crate) awaits_store: core::cell::Cell<bool>,
     /// The start has found only what the store has, because it follows a takeover.
     pub(crate) starts_as_store: core::cell::Cell<bool>,
     pub(crate) disk: DiskState,
@@ -37,7 +38,7 @@ pub(crate) struct LogStorage {
 impl LogStorage {
     pub(crate) fn new(config: &Config, memory: &Memory) -> Rc<LogStorage> {
         Rc::new(LogStorage {
-            has_store: false.into(),
+            awaits_store: false.into(),
             starts_as_store: false.into(),
             disk: DiskState::default(),
             sharing: Sharing::default(),

@@ -124,14 +124,14 @@ impl Queue {
             self.log().gather(&mut op.caller.usage().batch);
             self.answer_when_safe(cx, op, self.log().next() - 1);
         } else {
-            cx.answer_at(cx.has_copies.then_some(Level::Replicated), ReplyAt::confirmed(op.id, 0));
+            cx.answer_at(cx.awaits_copies().then_some(Level::Replicated), ReplyAt::confirmed(op.id, 0));
         }
         Ok(Outcome::Pending)
     }
 
     /// The same for the journal up to and including the record `at`, which is not durable yet.
     pub(super) fn answer_when_safe(&self, cx: &mut Context, op: &Operation, at: Offset) {
-        let answer = if cx.has_copies && !op.is_held_change {
+        let answer = if cx.awaits_copies() && !op.is_held_change {
             PendingReply::Confirmed { count: 0 }
         } else {
             cx.outbox.push(op.id, Output::Held(Reply::Confirmed { count: 0, level: None }));

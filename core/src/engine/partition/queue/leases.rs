@@ -16,6 +16,7 @@ use crate::engine::io::LogKey;
 use crate::engine::log::LogHandle;
 use crate::engine::log::admit::JournalAppend;
 use crate::engine::log::commit::PendingReply;
+use crate::engine::operation::ReplyAt;
 use crate::engine::operation::{HandlerResult, Operation, Outcome, Output, WakeCondition};
 use crate::engine::ordered::OrderedSet;
 use crate::engine::partition::topic::PartitionState;
@@ -47,6 +48,11 @@ impl Queue {
         offsets.dedup();
         if any {
             offsets.retain(|offset| self.share.is_unconfirmed(*offset));
+            // The earlier confirmation may not be replicated yet.
+            if offsets.is_empty() && cx.is_direct() {
+                cx.answer_at(level.map(|_| Level::Durable), ReplyAt::confirmed(op.id, 0));
+                return Ok(Outcome::Pending);
+            }
             if offsets.is_empty() {
                 return Ok(Outcome::Done(confirmed(0)));
             }

@@ -69,7 +69,8 @@ impl Replies {
     /// Stores the reply of a script.
     pub(in crate::engine::session) fn end_script(&mut self, cx: &Context, number: u64, finished: ScriptResult) {
         self.answer_with(number, finished.reply);
-        if let Some(fallback) = finished.fallback.filter(|_| cx.holds_changes) {
+        let waits = if finished.is_creation { cx.is_direct() } else { cx.holds_changes() };
+        if let Some(fallback) = finished.fallback.filter(|_| waits) {
             self.changes.add(number, fallback);
         }
     }

@@ -1,6 +1,7 @@
 //! Kafka's error codes, and which of them stands for each error of the broker. Clients decide by the code whether to try again.
 
 use crate::engine::api::{Level, Reply};
+use crate::engine::error::ErrorKind;
 use crate::engine::error::{Code, KafkaError, RequestError};
 use crate::engine::group_type::GroupType;
 use alloc::format;
@@ -110,6 +111,7 @@ impl Failure {
     /// For a request about a topic.
     pub(super) fn of_topic(error: RequestError) -> Failure {
         let code = match error.code() {
+            _ if error.kind == ErrorKind::NotReplicated => NOT_ENOUGH_REPLICAS_AFTER_APPEND,
             Code::NoTopic => UNKNOWN_TOPIC_OR_PARTITION,
             Code::BadName => INVALID_TOPIC,
             Code::OutOfRange => OFFSET_OUT_OF_RANGE,

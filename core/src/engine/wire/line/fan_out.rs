@@ -28,7 +28,10 @@ impl FanOut {
         let script = Script::new(ScriptOrder::Alone, async move |client| {
             let mut out = Vec::new();
             let result = self.run(&client, &mut out).await;
-            if self.request.is_change() {
+            if self.request.is_creation() {
+                client.mark_creation();
+            }
+            if self.request.is_change() || self.request.is_creation() {
                 client.tells_of_change(&result);
             }
             if let Err(error) = result {

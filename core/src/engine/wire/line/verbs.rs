@@ -23,7 +23,7 @@ const TOPICS_MAX: usize = 100;
 type Read = fn(&mut Words<'_>) -> Result<Request, RequestError>;
 
 /// The verbs whose requests are one line of words.
-static VERBS: [(Verb, Read); 44] = [
+static VERBS: [(Verb, Read); 45] = [
     (Verb { name: "FETCH", usage: "FETCH [@topic] <group> <max messages> <wait ms> [META]" }, |words| {
         Ok(command::Fetch {
             topic: words.topic()?,
@@ -250,6 +250,7 @@ static VERBS: [(Verb, Read); 44] = [
     }),
     (Verb { name: "SWITCHOVER", usage: "SWITCHOVER" }, |_| Ok(command::SwitchOver {}.into())),
     (Verb { name: "ACCEPTSETTINGS", usage: "ACCEPTSETTINGS" }, |_| Ok(command::AcceptSettings {}.into())),
+    (Verb { name: "SERVEALONE", usage: "SERVEALONE" }, |_| Ok(command::ServeAlone {}.into())),
     (Verb { name: "AUTH", usage: "AUTH <user> <password>" }, |words| {
         Ok(command::Auth { user: words.user()?, password: words.password()? }.into())
     }),

@@ -50,8 +50,7 @@ pub(super) trait Write {
     fn stream_refusal(&mut self, error: &RequestError, form: &StreamForm) {
         match form {
             StreamForm::Number if matches!(error.code(), Code::NoGroup | Code::NoTopic) => self.integer(0),
-            // After HALTED the transaction may have been carried out.
-            StreamForm::Executed(_) if !error.is(Code::Halted) => self.aborted(error),
+            StreamForm::Executed(_) if !error.may_have_taken_effect() => self.aborted(error),
             _ => self.refusal(error),
         }
     }

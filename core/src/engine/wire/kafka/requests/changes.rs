@@ -9,8 +9,8 @@ use crate::engine::wire::kafka::encode::Replacement;
 use crate::engine::wire::kafka::prelude::*;
 
 /// Success, and what a request gets that is repeated after it has taken effect.
-const MAY_MEAN_DONE: [i16; 5] =
-    [0, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, GROUP_ID_NOT_FOUND, INVALID_PARTITIONS];
+const MAY_MEAN_DONE: [i16; 6] =
+    [0, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, GROUP_ID_NOT_FOUND, INVALID_PARTITIONS, TOPIC_ALREADY_EXISTS];
 
 /// Runs the handler of a change to topics or configs.
 pub(super) async fn of_topics(

@@ -1,6 +1,7 @@
 //! CreateTopics creates topics. Any replication factor is accepted, and 1 is reported: copies are a matter of the
 //! broker.
 
+use super::changes;
 use crate::engine::access::Right;
 use crate::engine::acl::{AclOperation, Resource};
 use crate::engine::api::{DryRun, TopicConfigs, command};
@@ -14,8 +15,12 @@ use alloc::collections::VecDeque;
 use alloc::format;
 use alloc::sync::Arc;
 
-pub(super) const API: Api =
-    Api { key: 19, versions: 2..=7, flexible_from: Some(5), handle: |exchange| Box::pin(handle(exchange)) };
+pub(super) const API: Api = Api {
+    key: 19,
+    versions: 2..=7,
+    flexible_from: Some(5),
+    handle: |exchange| Box::pin(changes::of_topics(exchange, handle)),
+};
 
 /// So many topics of a request are created at the same time.
 const TOPICS_AT_ONCE: usize = 64;
@@ -75,6 +80,8 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let mut request: CreateTopicsRequest = exchange.request.read()?;
+    exchange.client.mark_creation();
+    changes::unless_validating(exchange, request.validate_only);
     let occurrences = duplicates::find(&request.topics, |topic| &topic.name);
     let occurrences = duplicates::remove_later(&mut request.topics, occurrences);
     let mut dry_run = request.validate_only.then(DryRun::default);

@@ -77,16 +77,20 @@ fn place(words: &mut Words<'_>, takes_mkstream: bool) -> Result<(Option<StreamPo
 
 fn create(setup: Setup, of: Group, words: &mut Words<'_>) -> Parsed {
     let (place, makes_topic) = place(words, true)?;
-    script(setup, async move |run, out| {
-        let extent =
-            if makes_topic { run.extent(&of.key).await?.unwrap_or_default() } else { run.existing(&of).await? };
-        let (at, (topic, group)) = (SeekTo::Offset(run.next_of(&of, place, extent).await?), of.parts());
-        match run.client.call(command::Open { topic, group, at, makes_topic, settings: None }).await? {
-            true => out.simple("OK"),
-            false => out.error("BUSYGROUP", "Consumer Group name already exists"),
-        }
-        Ok(())
-    })
+    script(
+        setup,
+        change(async move |run, out| {
+            run.client.mark_creation();
+            let extent =
+                if makes_topic { run.extent(&of.key).await?.unwrap_or_default() } else { run.existing(&of).await? };
+            let (at, (topic, group)) = (SeekTo::Offset(run.next_of(&of, place, extent).await?), of.parts());
+            match run.client.call(command::Open { topic, group, at, makes_topic, settings: None }).await? {
+                true => out.simple("OK"),
+                false => out.error("BUSYGROUP", "Consumer Group name already exists"),
+            }
+            Ok(())
+        }),
+    )
 }
 
 fn set_id(setup: Setup, of: Group, words: &mut Words<'_>) -> Parsed {

@@ -1,9 +1,11 @@
-//! `plimsoll pair accept`: the operator accepts the settings in which the machines of a pair differ.
+//! `plimsoll pair`: the operator accepts the settings in which the machines of a pair differ, or lets the primary serve
+//! alone.
 
 use super::connection::Connection;
 use super::failure::{Failure, exit_code, say};
 use super::{escape, pair};
 use plimsoll_client::{Client, Level};
+use plimsoll_core::engine::copies::PairPromise;
 use plimsoll_core::engine::pair::Difference;
 
 /// The settings that decide who gets in.
@@ -22,9 +24,26 @@ Examples:
 
 Exit codes: 0 accepted, 1 refused, 2 usage, 6 cannot connect, 7 the store does not have it yet.";
 
-/// Accept that the machines of a pair have different settings
+const ALONE_HELP: &str = "\
+With --replicate direct, a primary that reaches neither its standby nor the store refuses durable requests. After this \
+command it answers them from its own disk, also Kafka's acks=all and XADD. If that disk is lost, so are they, and \
+after a takeover they are set aside. That ends by itself when the store has caught up, and at a restart.
+
+This needs the right to manage the broker.
+
+Example:
+  plimsoll pair alone --address unix:/var/lib/plimsoll/socket
+
+Exit codes: 0 it serves alone, 1 refused, 2 usage, 6 cannot connect.";
+
+const PAIR_HELP: &str = "\
+Examples:
+  plimsoll pair accept
+  plimsoll pair alone";
+
+/// Accept different settings in a pair, or let its primary serve alone
 #[derive(clap::Args, Debug)]
-#[command(after_help = HELP)]
+#[command(after_help = PAIR_HELP)]
 pub(crate) struct Args {
     #[command(subcommand)]
     command: Command,
@@ -41,11 +60,25 @@ enum Command {
         #[command(flatten)]
         connection: Connection,
     },
+    /// Let a primary that can't replicate answer from its own disk
+    #[command(after_help = ALONE_HELP)]
+    Alone {
+        #[command(flatten)]
+        connection: Connection,
+    },
 }
 
 /// Runs the command.
-pub(crate) fn run(Args { command: Command::Accept { sign_in, connection } }: Args) -> i32 {
-    exit_code("pair accept", accept(&connection, sign_in))
+pub(crate) fn run(Args { command }: Args) -> i32 {
+    match command {
+        Command::Accept { sign_in, connection } => exit_code("pair accept", accept(&connection, sign_in)),
+        Command::Alone { connection } => exit_code("pair alone", serve_alone(&connection)),
+    }
+}
+
+fn serve_alone(connection: &Connection) -> Result<(), Failure> {
+    connection.for_primary()?.connect()?.serve_alone()?;
+    say(PairPromise::Alone.description())
 }
 
 fn accept(connection: &Connection, accepts_sign_in: bool) -> Result<(), Failure> {
