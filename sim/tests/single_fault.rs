@@ -38,7 +38,7 @@ fn p18_p19_p22_faults_of_the_link() {
 
 #[test]
 fn p22_the_standby_dies_just_before_the_primary_hands_over() {
-    let case = Case::all().into_iter().find(|case| case.to_string() == "kill/standby/switching/reboot").unwrap();
+    let case = Case::all().into_iter().find(|case| case.to_string() == "kill/standby/switching/reboot/store").unwrap();
     let verdict = single_fault::run(case, 5_521_135, &|_| {}).verdict;
     assert_eq!(verdict, Verdict::Clean);
 }

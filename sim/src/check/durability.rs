@@ -1,5 +1,6 @@
 //! What a reply has promised is on the platter (P3, P4, P5), and at `REPLICATED` in enough copies (P18).
 
+use super::relayed::store_with_relay_log;
 use crate::disk::SimDisk;
 use crate::excuse::Excuse;
 use crate::history::History;
@@ -24,14 +25,19 @@ pub(crate) struct Disks<'a> {
     pub(crate) machine: Option<&'a Machine>,
     /// How many directories `REPLICATED` needs.
     pub(crate) needed: u64,
+    /// With direct replication: the disk that can have a relay log.
+    pub(crate) standby: Option<&'a SimDisk>,
 }
 
 impl Disks<'_> {
     fn are_enough(&self, has_it: impl Fn(&SimDisk) -> bool) -> bool {
         let Some(machine) = self.machine else { return false };
         let directories = machine.directories.iter().filter(|directory| has_it(&directory.disk)).count();
-        let is_in_store = machine.store.is_none() || has_it(&machine.stored());
-        directories as u64 >= self.needed && is_in_store
+        let is_relayed = || {
+            let replayed = self.standby.and_then(|standby| store_with_relay_log(machine.stored(), standby));
+            replayed.is_some_and(|replayed| has_it(&replayed))
+        };
+        directories as u64 >= self.needed && (machine.store.is_none() || has_it(&machine.stored()) || is_relayed())
     }
 }
 

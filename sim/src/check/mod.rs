@@ -23,6 +23,7 @@
 //! | P14: ACLs and SCRAM credentials | `access.rs` |
 //! | P15: work queues and dead letters | `queues.rs` |
 //! | P15: acknowledgements and resets of share groups | `shares.rs` |
+//! | P18: the store and the relay log together have what was answered | `relayed.rs` |
 //! | P19: a primary that returns keeps what only it has | `set_aside.rs` |
 //! | P21: all or nothing | `atomicity.rs` |
 //! | P22: space is freed | `space.rs` |
@@ -51,6 +52,7 @@ pub(crate) mod queues;
 mod reading;
 pub(crate) mod recovery;
 mod refusals;
+mod relayed;
 pub(crate) mod removal;
 pub(crate) mod requests;
 pub(crate) mod set_aside;

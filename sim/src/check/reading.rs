@@ -29,7 +29,7 @@ pub(super) fn delivered(
         }
     }
     let waits_for_store = waits_for_store(history, sent, delivery);
-    let is_replicated = history.plan_of(log).shows_only_replicated || waits_for_store;
+    let is_replicated = history.shows_only_replicated(log) || waits_for_store;
     let level = if is_replicated { Level::Replicated } else { Level::Durable };
     for (offset, content) in &delivery.messages {
         if let Err(wrong) = offsets::seen(history, log, *offset, content) {

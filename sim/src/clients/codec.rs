@@ -27,16 +27,29 @@ pub(crate) trait Codec: Sync {
 }
 
 /// In a pair, an administrative change that is answered as done is replicated, though its reply names no level (P19).
+/// With direct replication so is everything that is answered as durable (P18).
 pub(super) fn with_implied_level(sent: &OpenRequest, history: &History, mut outcomes: Vec<Outcome>) -> Vec<Outcome> {
     for (operation, outcome) in sent.call.operations.iter().zip(&mut outcomes) {
         if let Outcome::Done { level, .. } = outcome
             && history.is_in_pair
-            && is_change(operation)
+            && (is_change(operation) || (history.is_direct && *level == Level::Durable && is_durable(operation)))
         {
             *level = Level::Replicated;
         }
     }
     outcomes
+}
+
+/// Whether it is no change, and its reply can say that it is durable.
+pub(crate) fn is_durable(operation: &Operation) -> bool {
+    match operation {
+        Operation::Log(_, LogOp::Queue(_, op)) => {
+            matches!(op, QueueOp::Open | QueueOp::Confirm { .. } | QueueOp::Reject { .. })
+        }
+        Operation::Log(_, op) => matches!(op, LogOp::Publish { .. } | LogOp::Commit { .. }),
+        Operation::Topic(_, op) => *op == TopicOp::Create,
+        _ => false,
+    }
 }
 
 /// By docs/protocol.md.

@@ -74,7 +74,11 @@ impl Codec for Line {
             line.ends_with(b"\n") && (!is_list || line.starts_with(b"END "))
         })?;
         let reply = text(received.drain(..length).as_slice());
-        Some(outcomes(sent, &reply).map(|it| codec::with_implied_level(sent, history, it)).ok_or(reply))
+        Some(
+            outcomes(sent, &reply, history.is_direct)
+                .map(|it| codec::with_implied_level(sent, history, it))
+                .ok_or(reply),
+        )
     }
 }
 
@@ -207,7 +211,7 @@ fn on_topic(topic: &str, plan: TopicPlan, op: TopicOp) -> String {
     }
 }
 
-fn outcomes(sent: &OpenRequest, reply: &str) -> Option<Vec<Outcome>> {
+fn outcomes(sent: &OpenRequest, reply: &str, is_direct: bool) -> Option<Vec<Outcome>> {
     let words: Vec<&str> = reply.lines().next()?.split(' ').collect();
     let level = words.iter().find_map(|word| Level::parse(word.as_bytes())).unwrap_or(Level::Durable);
     let numbered = |word: &&str| Some(Outcome::Done { level, value: Some(word.parse().ok()?) });
@@ -219,7 +223,12 @@ fn outcomes(sent: &OpenRequest, reply: &str) -> Option<Vec<Outcome>> {
         ["ERR", "STARTING", ..] if is_abort => Outcome::Refused(Refusal::Loading),
         ["ERR", "NO_COPIES", ..] if is_abort => Outcome::Unknown(Refusal::TooFewCopies),
         ["ERR", "NO_COPIES", ..] if is_cancel => Outcome::Refused(Refusal::TooFewCopies),
-        ["ERR", "NOT_REPLICATED", ..] if !is_abort && !codec::is_change(&sent.call.operations[0]) => return None,
+        ["ERR", "NO_COPIES", ..] if is_direct => {
+            return Some(vec![Outcome::Refused(Refusal::TooFewCopies); sent.call.operations.len()]);
+        }
+        ["ERR", "NOT_REPLICATED", ..] if !is_abort && !is_direct && !codec::is_change(&sent.call.operations[0]) => {
+            return None;
+        }
         ["ERR", code, ..] => return codec::refused(sent, code),
         _ if let Some((queue, QueueOp::GetState { .. })) = on_queue => state_of_job(queue, reply)?,
         ["COMMITTED", _, ref results @ ..] => {

@@ -74,7 +74,7 @@ impl Actor<'_> {
         let mut resets = Vec::new();
         for log in topic.logs.clone() {
             let mut to = self.offset(log).min(self.history.stable_min(log, u64::MAX));
-            if self.history.plan_of(log).shows_only_replicated {
+            if self.history.shows_only_replicated(log) {
                 to = 0;
             }
             resets.push(Operation::Log(log, LogOp::Queue(queue, QueueOp::Reset { to })));

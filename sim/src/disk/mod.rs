@@ -406,9 +406,10 @@ impl SimDisk {
         sectors.sum::<u64>() * self.unit()
     }
 
-    /// How many of them belong to this file in the root directory.
-    pub(crate) fn allocated_bytes(&self, name: &str) -> u64 {
-        let file = self.dirs[&ROOT].cached.get(name).and_then(|ino| self.files.get(ino));
+    /// How many of them belong to this file.
+    pub(crate) fn allocated_bytes(&self, path: &str) -> u64 {
+        let ino = path.split('/').try_fold(ROOT, |dir, name| self.dirs.get(&dir)?.cached.get(name).copied());
+        let file = ino.and_then(|ino| self.files.get(&ino));
         file.map_or(0, |file| file.cached.sectors.len() as u64 * self.unit())
     }
 

@@ -248,7 +248,13 @@ impl Machine {
                     continue;
                 }
                 self.received[client].extend_from_slice(&bytes);
-                let disks = Disks { primary: &self.process.disk, config: &self.config, machine: None, needed: 1 };
+                let disks = Disks {
+                    primary: &self.process.disk,
+                    config: &self.config,
+                    machine: None,
+                    needed: 1,
+                    standby: None,
+                };
                 clients.receive(client, &mut self.received[client], disks)?;
             }
         }

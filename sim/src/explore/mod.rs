@@ -28,6 +28,7 @@ mod coincidences;
 pub(crate) mod coverage;
 mod damage;
 mod detection;
+mod direct;
 mod disks;
 mod effects;
 mod episodes;

@@ -10,6 +10,7 @@ use crate::kafka::scram;
 use crate::trace::{Kind, Lane};
 use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::engine::effect::CopyId;
 
 /// How long a reply may take beyond the waits that the request and the settings name (P22).
 const REPLY_MS: u64 = 5000;
@@ -125,6 +126,9 @@ impl World {
     /// Takes what the broker has printed and answered. Call it after each event, before any disk does more.
     pub(super) fn observe(&mut self) -> Flow {
         self.partner_keeps_up()?;
+        if self.history.is_direct {
+            self.observe_relay_log()?;
+        }
         let now = self.machine.now();
         (self.history.now_ns, self.history.wall_ms) = (now.monotonic_ns, now.wall_ms);
         self.history.note_clock(now.wall_ms);
@@ -196,6 +200,7 @@ impl World {
             config: &self.machine.config,
             machine: self.plan.has_copies().then_some(&self.machine),
             needed: self.copies.needed,
+            standby: self.partner.as_ref().filter(|_| self.history.is_direct).map(|it| it.machine.disk(CopyId(0))),
         };
         requests::answered(&mut self.history, disks, &sent, &outcomes)?;
         if let Some(share) = &sent.call.share {

@@ -43,7 +43,8 @@ impl World {
         self.wait(self.replacement_ms())?;
         let was_calm = std::mem::replace(&mut self.is_calm, true);
         self.history.count("pairs");
-        self.restart_with(Some(PairState::new()))?;
+        let is_direct = self.dice.percent_aside("direct replication", 50);
+        self.restart_with(Some(PairState::new()), is_direct)?;
         let mut machine = self.new_machine();
         machine.pair = Some(PairState::new());
         self.partner = Some(Partner::new(machine, SimLink::default()));
@@ -80,13 +81,14 @@ impl World {
         }
         self.dice.scope = scope;
         self.partner = None;
-        self.restart_with(None)?;
+        self.restart_with(None, false)?;
         self.is_calm = was_calm;
         Ok(())
     }
 
-    fn restart_with(&mut self, pair: Option<PairState>) -> Flow {
+    fn restart_with(&mut self, pair: Option<PairState>, is_direct: bool) -> Flow {
         self.stop()?;
+        (self.history.is_direct, self.machine.config.replicates_directly) = (is_direct, is_direct);
         self.history.is_in_pair = pair.is_some();
         self.machine.pair = pair;
         self.serve()
@@ -188,11 +190,18 @@ impl World {
     // ---- the primary fails ----
 
     fn primary_is_lost(&mut self) -> Flow {
+        let has_outage = self.history.is_direct && self.dice.percent_aside("after an outage of the store", 40);
+        if has_outage {
+            self.serve_without_store()?;
+        }
         self.make_last_change()?;
         let hazard = self.dice.pick("how", &[Hazard::PowerLoss, Hazard::Kill]);
         self.partner().wire.is_cut = hazard == Hazard::PowerLoss;
         self.crash(hazard);
-        self.standby_takes_over(QUICK_MS)
+        if self.has_relay_record() {
+            self.history.count("takeovers with a relay log");
+        }
+        self.standby_takes_over(if has_outage { SLOW_MS } else { QUICK_MS })
     }
 
     /// An administrative change that is answered as done has to survive the takeover that follows at once (P19).
@@ -221,6 +230,9 @@ impl World {
     fn primary_is_cut_off(&mut self) -> Flow {
         self.partner().wire.is_cut = true;
         self.serve_without_store()?;
+        if self.history.is_direct && self.dice.percent_aside("it serves alone", 40) {
+            self.serve_alone()?;
+        }
         self.standby_takes_over(QUICK_MS)
     }
 
@@ -246,7 +258,7 @@ impl World {
         Ok(())
     }
 
-    fn publish_durably(&mut self) -> Flow {
+    pub(super) fn publish_durably(&mut self) -> Flow {
         for log in self.addressable_logs() {
             let call = self.plain_publish(log, Level::Durable);
             self.send(LINE, call)?;
@@ -301,7 +313,8 @@ impl World {
         if !self.has_successor() {
             self.start(false)?;
         }
-        if after_ms > 2_000 {
+        // With a relay log, it leaves the place to its standby.
+        if after_ms > 2_000 || self.history.is_direct {
             return self.machines_change_places(SLOW_MS, true);
         }
         self.keeps_place_for(QUICK_MS, "the primary restarts at once")

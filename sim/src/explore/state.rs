@@ -134,6 +134,8 @@ pub(super) struct ProcessState {
 /// What is known of the directories, across processes.
 #[derive(Default)]
 pub(super) struct Copies {
+    /// The store named a relay log when the world last looked.
+    pub(super) has_relay_record: bool,
     /// The directory that the last start has chosen.
     pub(super) primary: u32,
     /// How many starts have begun after that one.

@@ -142,13 +142,13 @@ impl History {
 
     /// No answer may say that this log ends earlier, whatever restarts came between.
     pub(crate) fn told_end_min(&self, log: usize, before: Moment) -> u64 {
-        let level = if self.plan_of(log).shows_only_replicated { Level::Replicated } else { Level::Durable };
+        let level = if self.shows_only_replicated(log) { Level::Replicated } else { Level::Durable };
         self.stable_end(log, self.kafka.last_break..before, level)
     }
 
     /// Everything below this offset is visible to a request of that moment, unless a transaction holds it back.
     pub(crate) fn visible_end(&self, log: usize, before: Moment) -> u64 {
-        if !self.plan_of(log).shows_only_replicated {
+        if !self.shows_only_replicated(log) {
             return u64::MAX;
         }
         let answered = self.last_replicated(log, self.process.started..before).map_or(0, |replicated| replicated.end);
@@ -159,7 +159,7 @@ impl History {
 
     /// Whether this process may not know yet how far the readers of this log get.
     pub(crate) fn may_await_copies(&self, log: usize, before: Moment) -> bool {
-        let needs_copies = self.plan_of(log).shows_only_replicated || (self.has_store && self.has_transactions(log));
+        let needs_copies = self.shows_only_replicated(log) || (self.has_store && self.has_transactions(log));
         needs_copies && self.last_replicated(log, self.process.started..before).is_none()
     }
 

@@ -68,6 +68,8 @@ pub(crate) struct History {
     pub(crate) has_store: bool,
     /// Administrative changes are answered only when the store has them.
     pub(crate) is_in_pair: bool,
+    /// The pair has `--replicate direct`: what is answered as durable is replicated, and consumers get nothing else.
+    pub(crate) is_direct: bool,
     /// The shortest timeout that a queue of this name may have. New partitions copy it.
     pub(crate) timeouts_ms: BTreeMap<Queue, u64>,
     /// The setting `--pad-forces`.
@@ -275,6 +277,10 @@ impl History {
 
     pub(crate) fn plan_of(&self, log: usize) -> TopicPlan {
         self.topic_of(log).plan
+    }
+
+    pub(crate) fn shows_only_replicated(&self, log: usize) -> bool {
+        self.is_direct || self.plan_of(log).shows_only_replicated
     }
 
     /// The topic that an operation is about.

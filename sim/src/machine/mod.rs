@@ -1,8 +1,10 @@
 //! A process that serves from one of several directories, each on a disk of its own.
 
+mod link_end;
 mod pair;
 #[cfg(test)]
 mod pair_tests;
+mod relay;
 mod stall;
 mod store;
 mod tools;

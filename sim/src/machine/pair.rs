@@ -1,10 +1,12 @@
 //! A machine of a pair: the steps of its process, as in `realfs/src/server/pair.rs`, and the link to the other one.
 
+use super::link_end::LinkEnd;
+use super::relay::RelayConnection;
 use super::{Ended, Machine, ProcessStage, Reach};
 use crate::disk::{Replay, SimDisk};
 use plimsoll_core::engine::broker::Broker;
 use plimsoll_core::engine::config::TAKEOVER_AFTER_MS_MIN;
-use plimsoll_core::engine::copies::{Choice, Chooser, Succession};
+use plimsoll_core::engine::copies::{Choice, Chooser, RelayChannel, Succession};
 use plimsoll_core::engine::effect::CopyId;
 use plimsoll_core::engine::event::{Event, LinkEvent};
 use plimsoll_core::engine::pair::{Decision, LinkTarget, PairStatus};
@@ -16,6 +18,8 @@ pub(crate) struct PairState {
     brokers: u32,
     target: Option<LinkTarget>,
     outbox: Option<Vec<u8>>,
+    /// What its broker wants of the connection for direct replication.
+    pub(super) relay: RelayChannel,
     /// The directory from which the last process has served.
     first: Option<CopyId>,
     /// That directory as the next process has found it.
@@ -31,6 +35,7 @@ impl PairState {
             brokers: 0,
             target: None,
             outbox: None,
+            relay: RelayChannel::default(),
             first: None,
             left_behind: None,
             last_refusal: None,
@@ -46,7 +51,7 @@ impl PairState {
 
     fn begin_broker(&mut self) {
         self.brokers += 1;
-        (self.target, self.outbox) = (None, None);
+        (self.target, self.outbox, self.relay) = (None, None, RelayChannel::default());
     }
 }
 
@@ -56,7 +61,7 @@ impl Machine {
         self.pair = Some(PairState::new());
     }
 
-    fn paired(&mut self) -> &mut PairState {
+    pub(super) fn paired(&mut self) -> &mut PairState {
         self.pair.as_mut().expect("it is in a pair")
     }
 
@@ -120,12 +125,24 @@ impl Machine {
             pair.target = target.cloned();
         }
         pair.outbox = message.or(pair.outbox.take());
+        let RelayChannel { is_wanted, must_close, outbox } = broker.take_relay_output();
+        (pair.relay.is_wanted, pair.relay.must_close) = (is_wanted, pair.relay.must_close || must_close);
+        pair.relay.outbox.extend(outbox);
     }
 
     /// The directory from which it has served last, as that process has left it.
     pub(crate) fn last_served(&self) -> &SimDisk {
         let pair = self.pair.as_ref().expect("it is in a pair");
         pair.first.map(|first| self.disk(first)).or(pair.left_behind.as_ref()).expect("it has served")
+    }
+
+    /// The operator sends the signal USR1.
+    #[cfg(test)]
+    pub(super) fn order_takeover(&mut self) {
+        let ProcessStage::StandingBy(broker) = &mut self.process else { panic!("it does not stand by") };
+        broker.order_takeover();
+        self.events.push_back(Event::Wake);
+        self.handle_events();
     }
 
     /// `None`: no broker runs.
@@ -143,16 +160,19 @@ impl Machine {
         Some((LinkEnd { machine: self.random, broker: pair.brokers }, pair.target.as_ref()?))
     }
 
+    /// Its present broker, or the last one.
+    pub(super) fn last_broker(&self) -> LinkEnd {
+        LinkEnd { machine: self.random, broker: self.pair.as_ref().map_or(0, |pair| pair.brokers) }
+    }
+
+    pub(super) fn runs(&self, broker: LinkEnd) -> bool {
+        self.link_end().is_some_and(|(end, _)| end == broker)
+    }
+
     fn tell_link(&mut self, event: LinkEvent) {
         self.events.push_back(Event::Link(event));
         self.handle_events();
     }
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-struct LinkEnd {
-    machine: u8,
-    broker: u32,
 }
 
 /// The link between two machines.
@@ -169,6 +189,8 @@ pub(crate) struct SimLink {
     connection: Option<[LinkEnd; 2]>,
     /// The broker that has got through last, until it is told that nobody listens any more.
     has_reached: Option<LinkEnd>,
+    relay: RelayConnection,
+    is_reset: bool,
 }
 
 impl SimLink {
@@ -187,12 +209,13 @@ impl SimLink {
         if !self.dial(one, other) && !self.dial(other, one) {
             self.connection = None;
         }
+        self.relay.carry([one, other], self.connection, std::mem::take(&mut self.is_reset) || self.is_refused);
         received
     }
 
     /// The connection ends, and has to be made again.
     pub(crate) fn reset(&mut self) {
-        self.connection = None;
+        (self.connection, self.is_reset) = (None, true);
     }
 
     /// Returns whether a message has arrived.

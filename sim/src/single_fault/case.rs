@@ -78,6 +78,8 @@ pub struct Case {
     pub moment: Moment,
     /// What follows.
     pub step: Step,
+    /// Both machines have `--replicate direct`.
+    pub is_direct: bool,
 }
 
 const FAULTS: [(Fault, &str); 9] = [
@@ -109,11 +111,12 @@ impl Case {
         for (fault, _) in FAULTS {
             for (place, _) in PLACES {
                 for (moment, _) in MOMENTS {
-                    all.extend(STEPS.map(|(step, _)| Case { fault, place, moment, step }));
+                    all.extend(STEPS.map(|(step, _)| Case { fault, place, moment, step, is_direct: false }));
                 }
             }
         }
-        all
+        let direct: Vec<Case> = all.iter().map(|case| Case { is_direct: true, ..*case }).collect();
+        [all, direct].concat()
     }
 
     /// Why this combination has no meaning, if so.
@@ -128,12 +131,12 @@ impl Case {
     }
 }
 
-/// As in `full-disk/standby/steady/reboot`.
+/// As in `full-disk/standby/steady/reboot/store`. The last word is the value of `--replicate`.
 impl fmt::Display for Case {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Case { fault, place, moment, step } = *self;
+        let Case { fault, place, moment, step, is_direct } = *self;
         let words = [name(&FAULTS, fault), name(&PLACES, place), name(&MOMENTS, moment), name(&STEPS, step)];
-        out.write_str(&words.join("/"))
+        write!(out, "{}/{}", words.join("/"), if is_direct { "direct" } else { "store" })
     }
 }
 

@@ -17,6 +17,7 @@ pub(super) const SLOW_DISK_MS: u64 = 10;
 /// A lost request is repeated after so long. The store's own seeds check that.
 const REPEAT_MS: u64 = 1_500;
 const SLOW_LINK_MS: u64 = 700;
+const YOUNG_IMAGE_MS: u64 = 400;
 /// Less than a takeover needs.
 const LITTLE_ROOM_BYTES: u64 = 8 << 10;
 
@@ -108,7 +109,11 @@ fn strike_machine(site: &mut Site, case: Case, index: usize) {
         Fault::FullDisk => {
             let disk = disk_of(site, index);
             // A machine that returns still has the ballast, which it is about to give up.
-            let kept = disk.allocated_bytes(layout::BALLAST) + disk.allocated_bytes(layout::RESERVE);
+            let mut kept = disk.allocated_bytes(layout::BALLAST) + disk.allocated_bytes(layout::RESERVE);
+            // A relay log is removed too.
+            for name in disk.cached_names(layout::RELAY).unwrap_or_default() {
+                kept += disk.allocated_bytes(&format!("{}/{name}", layout::RELAY));
+            }
             let used = disk.used_bytes();
             disk.set_capacity(Some(if is_primary { used } else { used - kept + LITTLE_ROOM_BYTES }));
         }
@@ -132,6 +137,15 @@ fn strike_machine(site: &mut Site, case: Case, index: usize) {
                 machine.config.topic_defaults.set(Setting::RetainMs, Some(5_000));
             }
             machine.reconfigure();
+        }
+        // It can be as new as the store, and still lack answered messages.
+        Fault::OldImage if case.is_direct && is_primary && site.choices.chance(1, 2) => {
+            let mut image = disk_of(site, index).clone();
+            image.crash(&mut site.choices);
+            site.run_for(YOUNG_IMAGE_MS);
+            site.note(&format!("machine {index} gets a young image of itself"));
+            site.lose_power(index, away_ms);
+            *disk_of(site, index) = image;
         }
         Fault::OldImage => {
             // The standby can also boot from an image of the primary, which goes on running.

@@ -18,8 +18,8 @@ pub(super) fn check(site: &mut Site, struck: &ActiveFault) -> Check {
     let messages = read_all(site, primary)?;
     let mut only_durable = 0;
     for stored in site.load.stored.iter().filter(|stored| messages.get(&stored.offset) != Some(&stored.number)) {
-        if stored.service == Service::Replicated {
-            return broken("P18", format!("offset {} was answered REPLICATED, and is lost", stored.offset));
+        if stored.service == Service::Replicated || struck.case.is_direct {
+            return broken("P18", format!("offset {} was answered {:?}, and is lost", stored.offset, stored.service));
         }
         only_durable += 1;
     }
@@ -34,6 +34,10 @@ pub(super) fn check(site: &mut Site, struck: &ActiveFault) -> Check {
     if set_aside > missing || (set_aside < only_durable && !has_lost_disk) {
         let truth = format!("{missing} are missing, of which {only_durable} were answered DURABLE");
         return broken("P19", format!("the status says that {set_aside} messages are set aside, and {truth}"));
+    }
+    // Of an image, nobody knows what it has answered.
+    if struck.case.is_direct && set_aside > 0 && !has_lost_disk {
+        return broken("P19", format!("{set_aside} messages are set aside, and none of them was answered"));
     }
     if let Some((answered, value)) = site.load.undone {
         return broken("P19", format!("a change of a setting to {answered} was answered, and then it is {value}"));

@@ -14,6 +14,8 @@ const BURST_MESSAGE_BYTES: usize = 16 << 10;
 /// What an answer shows that a machine does. Each includes those before it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Service {
+    /// It says that it can't replicate.
+    Refusal,
     /// It serves from a full disk, as a lone broker would (P11).
     DiskFull,
     Durable,
@@ -137,6 +139,7 @@ impl Load {
             ["OK", offset, "REPLICATED"] => (offset.parse().ok(), Service::Replicated),
             ["OK", offset, "DURABLE"] => (offset.parse().ok(), Service::Durable),
             ["ERR", "DISK_FULL", ..] => (None, Service::DiskFull),
+            ["ERR", "NO_COPIES", ..] => (None, Service::Refusal),
             ["ALTERED", ..] => return self.setting = self.setting.max(number),
             ["ERR", "BAD_REQUEST", ..] => panic!("the load checks nothing with this request: {reply}"),
             _ => return,

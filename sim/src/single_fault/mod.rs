@@ -4,6 +4,7 @@
 //!
 //! - somebody serves within the time and at the level that docs/pair.md gives (`expectation.rs`),
 //! - nothing that was answered `REPLICATED`, and no answered change of a setting, is lost (`ledger.rs`),
+//! - with direct replication, the same holds for `DURABLE`, and nothing is set aside,
 //! - the status is true: a standby is ready only if it can take over, and what is set aside is counted right.
 //!
 //! The seed chooses the exact instant, how long a killed process stays away, and what a power loss leaves.
@@ -46,7 +47,10 @@ pub struct Finished {
 
 /// Runs a case. `configure` changes the settings of both machines.
 pub fn run(case: Case, seed: u64, configure: &dyn Fn(&mut Config)) -> Finished {
-    let mut site = Site::new(seed, configure);
+    let mut site = Site::new(seed, &|config| {
+        config.replicates_directly = case.is_direct;
+        configure(config);
+    });
     let verdict = match panics::catch(|| go_through(&mut site, case)) {
         Ok(Ok(())) => Verdict::Clean,
         Ok(Err(broken)) => Verdict::Broken(broken),
@@ -117,6 +121,7 @@ fn strike_at_moment(site: &mut Site, case: Case) -> Result<ActiveFault, Broken> 
 /// Returns the machine that it has stopped.
 fn take_step(site: &mut Site, step: Step) -> Option<usize> {
     let machine = site.serving().unwrap_or(site.last_served);
+    site.has_taken_step = true;
     match step {
         Step::Nothing => return None,
         Step::SwitchOver => {

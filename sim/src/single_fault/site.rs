@@ -59,6 +59,8 @@ pub(super) struct Site {
     pub(super) link_free_at_ms: u64,
     pub(super) link_delay_ms: u64,
     pub(super) last_served: usize,
+    /// The operator has taken the step that follows the fault.
+    pub(super) has_taken_step: bool,
     /// When each broker has become ready, and on which machine.
     pub(super) starts: Vec<(u64, usize)>,
     /// When a broker has last given up its copy in the store.
@@ -106,6 +108,7 @@ impl Site {
             link_free_at_ms: 0,
             link_delay_ms: 0,
             last_served: 0,
+            has_taken_step: false,
             starts: Vec::new(),
             store_lost_at_ms: None,
             choices: Seeded::new(seed, 0),

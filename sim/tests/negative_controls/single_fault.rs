@@ -1,4 +1,4 @@
-//! The run over every single fault finds the faults that a pair once had.
+//! The run over every single fault finds the faults that a pair once had, and those that direct replication could have.
 
 use plimsoll_core::planted::Planted;
 use plimsoll_sim::single_fault::{self, Case};
@@ -6,16 +6,20 @@ use plimsoll_sim::world::Verdict;
 
 /// Each bug, with a case that shows it.
 pub(crate) const CASES: &[(Planted, &str)] = &[
-    (Planted::PastTakeoverTakesLostContent, "flipped-bit/store/steady/switch-over"),
-    (Planted::PastUnfitStandbyIsReady, "refusal/standby/steady/nothing"),
-    (Planted::PastFailedTakeoverLocksOut, "full-disk/standby/returning/reboot"),
-    (Planted::PastYoungImageServes, "old-image/standby/steady/nothing"),
-    (Planted::PastDamagedMirrorEndsLog, "flipped-bit/standby/steady/switch-over"),
-    (Planted::PastRestoredStoreIsTakenOver, "old-image/store/steady/sigterm"),
-    (Planted::PastOldPrimaryTrustsRestoredStore, "old-image/store/switching/reboot"),
-    (Planted::PastChangeIsAnsweredEarly, "refusal/primary/steady/nothing"),
-    (Planted::PastSuccessorGoesByOwnSettings, "other-settings/standby/steady/switch-over"),
-    (Planted::PastBurstDropsStore, "overload/primary/steady/nothing"),
+    (Planted::PastTakeoverTakesLostContent, "flipped-bit/store/steady/switch-over/store"),
+    (Planted::PastUnfitStandbyIsReady, "refusal/standby/steady/nothing/store"),
+    (Planted::PastFailedTakeoverLocksOut, "full-disk/standby/returning/reboot/store"),
+    (Planted::PastYoungImageServes, "old-image/standby/steady/nothing/store"),
+    (Planted::PastDamagedMirrorEndsLog, "flipped-bit/standby/steady/switch-over/store"),
+    (Planted::PastRestoredStoreIsTakenOver, "old-image/store/steady/sigterm/store"),
+    (Planted::PastOldPrimaryTrustsRestoredStore, "old-image/store/switching/reboot/store"),
+    (Planted::PastChangeIsAnsweredEarly, "refusal/primary/steady/nothing/store"),
+    (Planted::PastSuccessorGoesByOwnSettings, "other-settings/standby/steady/switch-over/store"),
+    (Planted::PastBurstDropsStore, "overload/primary/steady/nothing/store"),
+    (Planted::TakeoverSkipsRelayLog, "kill/primary/steady/nothing/direct"),
+    (Planted::StandbyWithoutRelayLogTakesOver, "old-image/standby/steady/reboot/direct"),
+    (Planted::RestartedPrimaryIgnoresRelayLog, "old-image/primary/steady/nothing/direct"),
+    (Planted::HungStandbyHoldsUpReplies, "hang/standby/steady/nothing/direct"),
 ];
 
 #[test]

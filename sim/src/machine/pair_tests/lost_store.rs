@@ -29,7 +29,7 @@ impl Site {
         assert_eq!(self.ask(0, "PUB REPLICATED new\n"), "OK 0 REPLICATED\n");
     }
 
-    fn set_aside(&self, machine: usize) -> u64 {
+    pub(super) fn set_aside(&self, machine: usize) -> u64 {
         self.machines[machine].pair_status().unwrap().set_aside
     }
 }

@@ -1,5 +1,6 @@
 //! Tests of a pair whose operator slips, or whose store is late.
 
+mod direct;
 mod late_claim;
 mod leader_lease;
 mod lost_store;
