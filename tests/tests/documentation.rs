@@ -164,6 +164,7 @@ pages_with_commands! {
     commands_of_kafka_acls: "docs/kafka-acls.md",
     commands_of_monitoring: "docs/monitoring.md",
     commands_of_pair: "docs/pair.md",
+    commands_of_pair_reference: "docs/pair-reference.md",
     commands_of_partitions: "docs/partitions.md",
     commands_of_performance: "docs/performance.md",
     commands_of_power_loss: "docs/power-loss.md",
@@ -213,7 +214,7 @@ fn run_page(page: &Path) {
         }
     }
     // Only the program for tests is built with object stores.
-    let needs_store = ["pair.md", "stores.md"].iter().any(|name| page.ends_with(name));
+    let needs_store = ["pair.md", "pair-reference.md", "stores.md"].iter().any(|name| page.ends_with(name));
     let mut shell = Shell::start(if needs_store { injecting_binary() } else { binary() });
     for block in blocks_of(page) {
         if let Some(file) = file_of(&block) {

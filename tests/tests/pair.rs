@@ -3,6 +3,7 @@
 
 mod backups;
 mod changes;
+mod direct;
 
 use crate::export::run;
 use crate::failover::{publish, values};
@@ -24,12 +25,14 @@ struct Site {
     /// Of the two machines.
     addresses: [String; 2],
     pages: [String; 2],
+    /// Further arguments of both.
+    flags: &'static [&'static str],
 }
 
 impl Site {
     fn new() -> Site {
         let [addresses, pages] = [(); 2].map(|()| [lasting_address(), lasting_address()]);
-        Site { s3: MockS3::start(1000), scratch: tempfile::tempdir().unwrap(), addresses, pages }
+        Site { s3: MockS3::start(1000), scratch: tempfile::tempdir().unwrap(), addresses, pages, flags: &[] }
     }
 
     fn data(&self, machine: usize) -> PathBuf {
@@ -39,7 +42,7 @@ impl Site {
     fn launch(&self, machine: usize) -> Broker {
         let (address, page) = (&self.addresses[machine], &self.pages[machine]);
         let link = ["--pair", STORE, "--pair-listen", "127.0.0.1:0"];
-        let args = [&link[..], &["--listen", address, "--http", page, "--ballast-bytes", "0"]].concat();
+        let args = [&link[..], &["--listen", address, "--http", page, "--ballast-bytes", "0"], self.flags].concat();
         Broker::launch(self.s3.configure(serve(injecting_binary(), &self.data(machine), &args)), None)
     }
 

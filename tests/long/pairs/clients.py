@@ -23,7 +23,7 @@ from confluent_kafka import (
     ShareConsumer,
     TopicPartition,
 )
-from machines import Failure, now
+from machines import IS_DIRECT, Failure, now
 from plimsoll import Client, Level, PlimsollError, Worker
 
 PARTITIONS = 2
@@ -31,15 +31,20 @@ PAUSE = 0.1
 log = logging.getLogger("clients")
 
 
+def tuned(options: dict[str, Any]) -> dict[str, Any]:
+    """With direct replication, clients need no setting."""
+    return {} if IS_DIRECT else options
+
+
 def settings(addresses: str) -> dict[str, Any]:
-    # With the defaults a client needs a minute to leave a frozen broker, and so would each such round.
-    return {"bootstrap.servers": addresses, "socket.timeout.ms": 5000, "socket.connection.setup.timeout.ms": 3000,
-            "reconnect.backoff.max.ms": 1000}
+    # With the defaults a client needs a minute to leave a frozen broker, and so does each such round.
+    quick = {"socket.timeout.ms": 5000, "socket.connection.setup.timeout.ms": 3000, "reconnect.backoff.max.ms": 1000}
+    return {"bootstrap.servers": addresses, **tuned(quick)}
 
 
 def committed_reader(addresses: str, group: str, topic: str, **more: Any) -> Consumer:
     # Longer than a takeover, or both brokers count as down. librdkafka 2.16 can deadlock then (its issue 5476).
-    timeouts = {"socket.timeout.ms": 10_000, "socket.connection.setup.timeout.ms": 10_000}
+    timeouts = tuned({"socket.timeout.ms": 10_000, "socket.connection.setup.timeout.ms": 10_000})
     consumer = Consumer({**settings(addresses), **timeouts, "group.id": group, "isolation.level": "read_committed",
                          "logger": log, "auto.offset.reset": "earliest", "enable.auto.commit": False, **more})
     consumer.assign([TopicPartition(topic, partition) for partition in range(PARTITIONS)])
@@ -94,7 +99,7 @@ class Clients:
             client.create("jobs")
             client.create_queue("share", topic="orders", lease_ms=5000)
             client.create_queue("work", topic="jobs", lease_ms=5000)
-        self._worker = Worker(Client(addresses, consumer="worker", timeout=5), "work",
+        self._worker = Worker(Client(addresses, consumer="worker", **tuned({"timeout": 5})), "work",
                               lambda job: self.done.append(job.value), topic="jobs", create_queue=False)
         self.publishers = [self._start(self._produce), self._start(self._publish)]
         self.consumers = [self._start(run) for run in (self._bill, self._read, self._share, self._worker.run)]
@@ -132,7 +137,7 @@ class Clients:
             self.orders.append(record.value())
 
         producer = Producer({**settings(self.addresses), "enable.idempotence": True, "acks": "all", "logger": log,
-                             "request.timeout.ms": 4000})
+                             **tuned({"request.timeout.ms": 4000})})
         for number in itertools.count():
             if not self._is_publishing:
                 break
@@ -145,7 +150,7 @@ class Clients:
         """Begins anew after an error that ends the transaction, as a restarted application would."""
         while self._is_consuming:
             producer = Producer({**settings(self.addresses), "transactional.id": "billing", "logger": log,
-                                 "request.timeout.ms": 4000})
+                                 **tuned({"request.timeout.ms": 4000})})
             consumer = None
             try:
                 # This comes first, because it ends the open transaction, and with that fixes the group's offsets.
@@ -212,12 +217,12 @@ class Clients:
                     log.warning("share group: %s", error)
 
     def _publish(self) -> None:
-        with Client(self.addresses, timeout=5, strict_level=True) as client:
+        with Client(self.addresses, **tuned({"timeout": 5, "strict_level": True})) as client:
             number = 0
             while self._is_publishing:
                 value = b"job-%d" % number
                 try:
-                    client.publish(value, topic="jobs", level=Level.REPLICATED, id=(1, number))
+                    client.publish(value, topic="jobs", id=(1, number), **tuned({"level": Level.REPLICATED}))
                     self.jobs.append(value)
                     number += 1
                 except PlimsollError as error:

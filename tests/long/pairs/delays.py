@@ -1,15 +1,18 @@
 """A proxy that makes a store as slow as S3: delays.py HOST PORT STORE_PORT
 
 It listens on HOST:PORT, and passes each request to that host's STORE_PORT. The store's own time comes on top.
+`GET /counts` is answered with how many requests of each kind it has passed.
 """
 
 from __future__ import annotations
 
+import json
 import random
 import socket
 import sys
 import threading
 import time
+from collections import Counter
 from contextlib import suppress
 
 PUT_SECONDS = 0.050
@@ -17,6 +20,7 @@ OTHER_SECONDS = 0.025
 SLOW_SECONDS = 0.300
 SLOW_SHARE = 0.01
 CHUNK_BYTES = 1 << 20
+COUNTS: Counter[str] = Counter()
 
 
 def delay(method: bytes) -> float:
@@ -36,7 +40,13 @@ def pass_requests(client: socket.socket, store: socket.socket) -> None:
                 name, _, value = line.lower().partition(b":")
                 if name == b"content-length":
                     left = int(value)
-            time.sleep(delay(head.partition(b" ")[0]))
+            method, target = head.split(b" ", 2)[:2]
+            if target == b"/counts":
+                body = json.dumps(COUNTS).encode()
+                client.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+                continue
+            COUNTS["LIST" if b"list-type=" in target else method.decode()] += 1
+            time.sleep(delay(method))
             store.sendall(head)
             while left and (chunk := requests.read1(min(left, CHUNK_BYTES))):
                 store.sendall(chunk)

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 
 from clients import Clients, read_committed
-from machines import Failure
+from machines import IS_DIRECT, Failure
 from plimsoll import Level
 from writer import Answer, Writer, read_log
 
@@ -36,11 +36,12 @@ def expect(problems: list[str]) -> None:
 
 
 def check_round(addresses: str, writers: Sequence[Writer], since: float, is_durable_kept: bool) -> list[str]:
-    """What was answered since that moment is in its place. Of DURABLE that holds unless a takeover was unordered."""
+    """What was answered since that moment is in its place. An unordered takeover can lack DURABLE, unless the
+    pair replicates directly."""
     problems = []
     for topic in ("replicated", "durable"):
         promised = [it for it in answers(writers, topic)
-                    if it.answered > since and (is_durable_kept or it.level == Level.REPLICATED)]
+                    if it.answered > since and (is_durable_kept or IS_DIRECT or it.level == Level.REPLICATED)]
         log = read_log(addresses, topic, min((it.offset for it in promised), default=0)) if promised else {}
         misplaced = (it for it in promised if log.get(it.offset) != it.value)
         problems += none(f"messages of {topic} are not at their offsets", misplaced)

@@ -14,6 +14,8 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "realfs/client/python"))
 
 PROGRAM = os.environ["PLIMSOLL_BIN"]
+REPLICATE = os.environ.get("PAIR_REPLICATE", "direct")
+IS_DIRECT = REPLICATE == "direct"
 BEGIN = time.monotonic()
 
 
@@ -43,6 +45,7 @@ class Machine:
         self.process: subprocess.Popen[str] | None = None
         self.role = ""
         self.is_ready = False
+        self.promise = ""
         self.takeovers: list[str] = []
 
     @property
@@ -63,7 +66,9 @@ class Machine:
                 log.write(f"{now():8.2f} {self.name} {line}")
                 word = line.partition(" ")[0].strip()
                 if word in ("READY", "STANDBY"):
-                    self.role, self.is_ready = word, False
+                    self.role, self.is_ready, self.promise = word, False, ""
+                elif word == "PAIR_PROMISE":
+                    self.promise = line.split()[1].removeprefix("state=")
                 elif word in ("PAIR_READY", "PAIR_NOT_READY"):
                     self.is_ready = word == "PAIR_READY"
                 elif word == "TAKING_OVER":

@@ -18,7 +18,7 @@ from signal import SIGCONT, SIGKILL, SIGSTOP, SIGTERM, signal
 from typing import Literal, NamedTuple
 
 # It must come first, because it finds our library.
-from machines import PROGRAM, Failure, Machine, Pair, now, plimsoll  # isort: skip
+from machines import IS_DIRECT, PROGRAM, REPLICATE, Failure, Machine, Pair, now, plimsoll  # isort: skip
 
 import ledger
 from clients import Clients
@@ -28,7 +28,7 @@ from writer import Writer, read_log
 HOSTS = {"a": "10.0.1.2", "b": "10.0.2.2"}
 CLIENTS, STORE = "10.0.0.2", "10.0.0.3"
 # This finds a pair that is stuck, also on a busy machine. tests/long/pair_times measures the goals.
-PATIENCE = 120
+PATIENCE = 240 if IS_DIRECT else 120
 # The waits double from the third takeover in a row, so a longer row would only make the test slow.
 ROW_MAX = 4
 # By then librdkafka has given up a broker, and has asked its bootstrap servers again.
@@ -177,6 +177,8 @@ class Test:
         since, before, told = now(), pair.takeovers(), ""
         time.sleep(pause)
         primary, standby = pair.settle(PATIENCE)
+        if IS_DIRECT:
+            pair.until("the relay log counts", lambda: primary.promise == "direct", PATIENCE)
         begun = now()
         logging.info("%s of %s at %.2f", name, primary.name, begun)
         with fault.inject(primary, standby):
@@ -224,6 +226,8 @@ class Test:
         durable = {it.value for it in ledger.answers(self.writers, "durable")}
         lacking = durable - set(read_log(pair.addresses, "durable").values())
         print(f"of {len(durable)} messages at DURABLE, {len(lacking)} need the import")
+        if IS_DIRECT and "set aside" in (status := plimsoll("status", "--address", pair.addresses)):
+            problems.append(f"nothing was to be set aside: {status}")
         for machine in pair.machines:
             logging.info(plimsoll("set-aside", "list", "--data", str(machine.data)))
             logging.info(plimsoll("set-aside", "import", "--data", str(machine.data), "--address", pair.addresses))
@@ -235,10 +239,11 @@ class Test:
 def main(scratch: Path, rounds: int, seed: int) -> int:
     logging.basicConfig(filename=scratch / "clients.log", level=logging.INFO, format="%(relativeCreated)8d %(message)s")
     serve = [PROGRAM, "serve", "--pair", "s3://plimsoll/pair", "--listen", "0.0.0.0:7717", "--insecure"]
+    serve += ["--replicate", REPLICATE]
     pair = Pair(*(Machine(name, f"{host}:7717", scratch, ["ip", "netns", "exec", name, *serve])
                   for name, host in HOSTS.items()))
     chance = random.Random(seed)
-    print(f"pair: {rounds} rounds with the seed {seed}", flush=True)
+    print(f"pair: {rounds} rounds with the seed {seed} and --replicate {REPLICATE}", flush=True)
     try:
         test = Test(pair)
         for number, name in enumerate(list(plan(rounds, chance)), 1):
