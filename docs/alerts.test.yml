@@ -136,6 +136,22 @@ tests:
         exp_samples: [{ labels: '{alertname="PlimsollPairDiffers", instance="a"}', value: 1 }]
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 14m, exp_samples: [] }
 
+  # A pair loses its standby, which another alert tells. Then it loses its store, refuses, and recovers.
+  - interval: 1m
+    input_series:
+      - series: plimsoll_pair_promise_covers_durable{instance="a", state="without-standby"}
+        values: 1x3 stale
+      - series: plimsoll_pair_promise_covers_durable{instance="a", state="without-store"}
+        values: _x4 1 stale
+      - series: plimsoll_pair_promise_covers_durable{instance="a", state="refusing"}
+        values: _x5 1x2 stale
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 3m, exp_samples: [] }
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{alertname="PlimsollPairCannotReplicate", instance="a"}', value: 1 }]
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 9m, exp_samples: [] }
+
   # A pair is not ready for two reasons in a row. Then its standby has messages, until they are imported.
   - interval: 1m
     input_series:

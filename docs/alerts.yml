@@ -32,6 +32,13 @@ groups:
           summary: The pair of {{ $labels.instance }} has no standby that could take over now.
           action: Run plimsoll status, which says why (docs/pair.md).
 
+      - alert: PlimsollPairCannotReplicate
+        expr: count by (instance) (plimsoll_pair_promise_covers_durable{state=~"without-store|refusing|alone"}) > 0
+        for: 1m
+        annotations:
+          summary: The pair of {{ $labels.instance }} lacks its store, so it refuses requests or is one fault away from that.
+          action: Run plimsoll status, which says what to do (docs/pair.md).
+
       # A change of one machine after the other takes some minutes.
       - alert: PlimsollPairDiffers
         expr: max by (instance) (plimsoll_pair_differences) > 0
