@@ -11,7 +11,9 @@ use super::topic::retains_consumed;
 use super::topic_names;
 use super::transactions::{self, Blocker, duration_cell};
 use crate::ages::value;
+use plimsoll_client::Measured;
 use plimsoll_client::{Client, Code, Error, TopicStatus};
+use plimsoll_core::engine::copies::PairPromise;
 use plimsoll_core::engine::pair::PairStatus;
 use std::collections::BTreeMap;
 
@@ -98,7 +100,7 @@ fn status(args: &Args) -> Result<(), Failure> {
         let topics = merge_rows(topics, |log| log.topic.clone(), add);
         let holders_of = |topic: &TopicStatus| holders.get(&topic.topic).map_or(&[][..], Vec::as_slice);
         let blockers_of = |topic: &TopicStatus| blockers.get(&topic.topic).map_or(&[][..], Vec::as_slice);
-        let notes = if args.topic.is_none() { broker_notes(client)? } else { Vec::new() };
+        let notes = if args.topic.is_none() { broker_notes(client)? } else { weakened_promise(client)? };
         if args.shown.json {
             for line in &notes {
                 eprintln!("plimsoll status: {line}");
@@ -135,13 +137,27 @@ fn status(args: &Args) -> Result<(), Failure> {
     })
 }
 
-/// Lines about the pair, and for each copy that the broker does not use. They are among the metrics, which not every
-/// user may see.
+/// Not every user may see them.
+fn visible_metrics(client: &mut Client) -> Result<Vec<Measured>, Error> {
+    match client.metrics() {
+        Err(Error::Broker(_)) => Ok(Vec::new()),
+        all => all,
+    }
+}
+
+/// A line if a pair refuses, serves alone or lacks its store, because that concerns every topic.
+fn weakened_promise(client: &mut Client) -> Result<Vec<String>, Error> {
+    match pair::status_in(&visible_metrics(client)?).and_then(|pair| pair.promise) {
+        Some(promise @ (PairPromise::WithoutStore | PairPromise::Refusing | PairPromise::Alone)) => {
+            Ok(vec![promise.description().to_owned()])
+        }
+        _ => Ok(Vec::new()),
+    }
+}
+
+/// Lines about the pair, and for each copy that the broker does not use.
 fn broker_notes(client: &mut Client) -> Result<Vec<String>, Error> {
-    let all = match client.metrics() {
-        Err(Error::Broker(_)) => Vec::new(),
-        all => all?,
-    };
+    let all = visible_metrics(client)?;
     let pair = pair::status_in(&all);
     let mut lines: Vec<String> =
         pair.iter().flat_map(describe_pair).map(|line| escape::text(line).to_string()).collect();

@@ -59,6 +59,7 @@ fn p18_a_primary_that_cannot_replicate_refuses_until_it_is_told_to_serve_alone()
     site.wait_for_status(0, "run plimsoll pair alone");
     let (code, said, error) = run(address, &["pub", "refused"], b"");
     assert!(code == 1 && error.contains("plimsoll pair alone"), "{code}: {said}{error}");
+    assert!(run(address, &["status", "--topic", "default"], b"").1.contains("run plimsoll pair alone"));
     assert!(add_to_stream(address, "refused").contains("NO_COPIES"));
 
     let (code, said, error) = run(address, &["pair", "alone"], b"");
@@ -68,6 +69,27 @@ fn p18_a_primary_that_cannot_replicate_refuses_until_it_is_told_to_serve_alone()
     assert_eq!(values(&primary), ["without the standby", "alone"]);
     site.s3.heal();
     site.wait_for_status(0, "waits for the store");
+}
+
+#[test]
+fn a_worker_goes_on_after_a_confirmation_that_was_not_replicated() {
+    let (site, [primary, standby]) = start();
+    drop(standby);
+    publish(&primary, &["job"]);
+    let scratch = tempfile::tempdir().unwrap();
+    let command = format!("cd {}; touch begun; until [ -e go ]; do sleep 0.05; done", scratch.path().display());
+    let address = &site.addresses[0];
+    let (code, said, error) = std::thread::scope(|scope| {
+        let worker = scope.spawn(|| run(address, &["queue", "work", "jobs", "--exec", &command, "--wait", "1s"], b""));
+        while !scratch.path().join("begun").exists() && !worker.is_finished() {
+            std::thread::sleep(std::time::Duration::from_millis(20));
+        }
+        site.s3.inject("PUT ", Fault::Refuse(403, "AccessDenied"), u64::MAX);
+        std::fs::write(scratch.path().join("go"), "").unwrap();
+        worker.join().unwrap()
+    });
+    assert!(code == 0 && said.contains("1 of unknown outcome"), "{code}: {said}{error}");
+    assert!(error.contains("NOT_REPLICATED") && !error.contains("NOT_RESERVED"), "{error}");
 }
 
 #[test]

@@ -314,6 +314,10 @@ class Slot:
                 await request()
                 return True
             except PlimsollError as error:
+                if isinstance(error, Refused) and error.code == "NOT_REPLICATED":
+                    # The primary has settled the job, so a repetition would only be told that it is not reserved.
+                    log.warning("%s: job %s is settled, but may run again after a takeover", self._shared, name)
+                    return True
                 is_taken = isinstance(error, Refused) and error.code == "NOT_RESERVED"
                 if is_taken and time.monotonic() + AFTER_TIMEOUT >= self._deadline:
                     self._has_timed_out = True

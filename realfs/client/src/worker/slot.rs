@@ -203,6 +203,8 @@ impl<'a, P: Policy> Slot<'a, P> {
         let mut failures = Failures::default();
         loop {
             let error = match request(lease, &mut self.client) {
+                // The primary has settled the job, so a repetition would only be told that it is not reserved.
+                Err(error) if error.is(Code::NotReplicated) => return Err(error),
                 Err(error) if self.policy.repeats(&error, failures.count) => error,
                 result => return result,
             };

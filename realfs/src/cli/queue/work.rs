@@ -536,12 +536,18 @@ impl<'a> CommandPolicy<'a> {
         };
         match code {
             // The queue has as many reserved messages as it may have, a record is damaged, the disk is full, or the broker is starting.
-            // That can change.
-            Some(Code::QueueFull | Code::OverMemory | Code::Corrupt | Code::DiskFull | Code::Starting) => {
+            // Or a pair can't replicate. That can change.
+            Some(
+                Code::QueueFull
+                | Code::OverMemory
+                | Code::Corrupt
+                | Code::DiskFull
+                | Code::Starting
+                | Code::NotReplicated,
+            ) => {
                 self.tell_full(&error);
                 self.shared.pause(PAUSE, Shared::is_stopping);
             }
-            Some(Code::NotReplicated) => self.shared.pause(PAUSE, Shared::is_stopping),
             Some(Code::Stopping | Code::Halted) => {
                 self.shared.pause(PAUSE, Shared::is_stopping);
                 self.connect_again(client, &error);
