@@ -96,7 +96,10 @@ fn has_cause(
         Refusal::Loading | Refusal::OldLeaderEpoch | Refusal::Rejoin | Refusal::JoinAs(_) => true,
         Refusal::UnknownEnd | Refusal::Unstable if may_need_leader_lease(history, disks, sent, operation) => true,
         Refusal::UnknownEnd => {
-            let is_poll = sent.call.wait_ms == 0 && sent.on_logs().all(|(_, op)| !matches!(op, LogOp::Publish { .. }));
+            // RETRY reads the dead letters, and has no field for a wait.
+            let is_retry = matches!(operation, Operation::Log(_, LogOp::Queue(_, QueueOp::Retry)));
+            let waits = sent.call.wait_ms > 0 && !is_retry;
+            let is_poll = !waits && sent.on_logs().all(|(_, op)| !matches!(op, LogOp::Publish { .. }));
             is_poll && sent.on_logs().any(|(log, _)| history.may_await_copies(log, sent.moment))
         }
         Refusal::NoSession => sent.call.share.as_ref().is_some_and(|share| share.is_wrong),
