@@ -41,7 +41,7 @@ Examples:
   plimsoll pair accept
   plimsoll pair alone";
 
-/// Accept different settings in a pair, or let its primary serve alone
+/// Accept a pair's different settings, or let it serve alone
 #[derive(clap::Args, Debug)]
 #[command(after_help = PAIR_HELP)]
 pub(crate) struct Args {

@@ -669,6 +669,7 @@ mod tests {
             "https://a.example",
             "a.example:9092",
             "replicated",
+            "direct",
             "1.2",
         ]
         .iter()

@@ -804,7 +804,7 @@ impl Copies {
         has_store && position < self.stream.position && begun_ns + age_ns <= now_ns
     }
 
-    /// Marks a copy as lost and schedules its rebuild. Returns the task that was working on it, for the caller to cancel.
+    /// Marks a copy as lost and schedules its rebuild. Returns its task, which the caller must cancel.
     pub(crate) fn lose(&mut self, id: CopyId, now_ns: u64) -> Option<TaskId> {
         let is_store = self.copies[&id].is_store;
         if is_store && !self.relay.counts() {

@@ -15,7 +15,7 @@
 //! renames each segment to one temporary name, and a start that finds this file takes the name away once more.
 
 use super::{PackFilter, PackResult, PackedFile, rewrite};
-use crate::engine::effect::FileId;
+use crate::engine::effect::{FileId, IoErrorKind};
 use crate::engine::format::frame::HEADER_BYTES;
 use crate::engine::format::log_file::LogFile;
 use crate::engine::format::{layout, packed};
@@ -163,7 +163,12 @@ pub(crate) async fn finish_removal(io: &Io, log: &LogHandle) -> IoResult<()> {
 }
 
 async fn take_name(io: &Io, dir: &str, base: u64) -> IoResult<()> {
-    io.rename(&layout::segment(dir, base), &packed::merged(dir)).await?;
+    let segment = layout::segment(dir, base);
+    match io.rename(&segment, &packed::merged(dir)).await {
+        // Somebody has deleted the file. The merged one has its frames, and the copies must lose theirs too.
+        Err(error) if error.kind == IoErrorKind::NotFound => io.remove(&segment).await?,
+        other => other?,
+    }
     io.force_dir(&layout::log(dir)).await
 }
 
