@@ -11,7 +11,7 @@ use crate::objects::{Backend, Gate};
 use crate::place::StoreLocation;
 use crate::probe::require_conditional_puts;
 use crate::verify::find_damage;
-use object_store::ObjectStoreExt;
+use object_store::{ObjectMeta, ObjectStoreExt};
 use plimsoll_core::engine::effect::{IoError, IoErrorKind};
 use slatedb::config::{
     CloseOptions, CompactionWorkerOptions, CompactorOptions, FlushOptions, FlushType, GarbageCollectorDirectoryOptions,
@@ -19,6 +19,7 @@ use slatedb::config::{
 };
 use slatedb::db_cache::DbCache;
 use slatedb::{Db, SstBlockSize, WalReader, WriteBatch, WriteHandle};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -69,11 +70,15 @@ impl Claim {
         let clock = Arc::new(WriterClock::new(place.host.clock()));
         if known.is_some() {
             let inventory = Inventory::take(place).await?.ok_or_else(emptied)?;
-            clock.advance_to(newest_timestamp(place, &inventory).await?, CLOCK_MARGIN);
-        }
-        require_conditional_puts(place, known.is_none()).await?;
-        if known.is_none() && !clear_debris(place).await? {
-            return Err(fenced());
+            let (newest, probed) =
+                tokio::join!(newest_timestamp(place, &inventory), require_conditional_puts(place, false));
+            clock.advance_to(newest?, CLOCK_MARGIN);
+            probed?;
+        } else {
+            require_conditional_puts(place, true).await?;
+            if !clear_debris(place).await? {
+                return Err(fenced());
+            }
         }
         let place = place.with_new_gate();
         let building = Db::builder(place.prefix.clone(), place.objects.clone())
@@ -294,11 +299,16 @@ fn settings(place: &StoreLocation, clock_lead: Duration) -> Settings {
 /// The latest of the times that the database compares with its clock: of rows, of tables and of merges. In milliseconds since 1970.
 async fn newest_timestamp(place: &StoreLocation, inventory: &Inventory) -> Result<i64, RequestError> {
     let Inventory { manifest, wal } = inventory;
-    let merges = admin(place).read_compactions(None).await?;
+    let merges = async { Ok(admin(place).read_compactions(None).await?) };
+    let (merges, newest_row) = tokio::try_join!(merges, newest_row_timestamp(place, wal))?;
     let mut ids: Vec<_> = manifest.all_sst_views().flat_map(|view| [view.id, view.sst.id.value()]).collect();
     ids.extend(manifest.last_compacted_l0_sst_view_id());
     ids.extend(merges.iter().flat_map(|merges| merges.recent_compactions()).map(|merge| merge.id()));
-    let mut newest = ids.iter().map(|id| id.timestamp_ms() as i64).fold(manifest.last_l0_clock_tick(), i64::max);
+    Ok(ids.iter().map(|id| id.timestamp_ms() as i64).fold(newest_row.max(manifest.last_l0_clock_tick()), i64::max))
+}
+
+async fn newest_row_timestamp(place: &StoreLocation, wal: &BTreeMap<u64, ObjectMeta>) -> Result<i64, RequestError> {
+    let mut newest = i64::MIN;
     // An empty object is a fence.
     if let Some((last, _)) = wal.iter().rfind(|(_, object)| object.size > 0) {
         let mut rows = WalReader::new(place.prefix.clone(), place.objects.clone()).get(*last).iterator().await?;

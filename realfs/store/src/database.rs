@@ -7,10 +7,11 @@ use crate::inventory::{ATTEMPTS, Inventory, refuse_foreign};
 use crate::place::StoreLocation;
 use crate::verify::{READ_AHEAD_BYTES, snapshot_reader};
 use bytes::Bytes;
+use futures::future::join_all;
 use plimsoll_core::engine::effect::IoError;
 use slatedb::config::ScanOptions;
 use slatedb::db_cache::moka::{MokaCache, MokaCacheOptions};
-use slatedb::{DbReader, DbSnapshot, ErrorKind};
+use slatedb::{CacheTarget, DbCacheManagerOps, DbReader, DbSnapshot, ErrorKind};
 use std::sync::{Arc, OnceLock};
 
 /// What the database has read stays in memory up to this size.
@@ -44,6 +45,24 @@ enum State {
 /// Closes the reader when the last read has ended. Its task would keep it in memory otherwise.
 pub(crate) struct Reader(Arc<DbReader>);
 
+impl Reader {
+    /// Fetches the newest tables whole, while a claim waits for its requests. A takeover then reads the end of each
+    /// log, which would take one request for each block.
+    async fn fill_cache(self: Arc<Reader>) {
+        let (manifest, mut room) = (self.0.manifest(), CACHE_BYTES * 3 / 4);
+        let mut tables = Vec::new();
+        for view in manifest.all_sst_views() {
+            if let Some(left) = room.checked_sub(view.estimate_size()) {
+                room = left;
+                tables.push(view.sst.id);
+            }
+        }
+        // After a failure, whoever needs a block fetches it.
+        let blocks = [CacheTarget::data::<&[u8], _>(..)];
+        join_all(tables.into_iter().map(|table| self.0.warm_sst(table, &blocks))).await;
+    }
+}
+
 impl Drop for Reader {
     fn drop(&mut self) {
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
@@ -65,7 +84,10 @@ impl Database {
         let known = match &self.state {
             State::Unread => return Err(self.unclaimed.clone()),
             State::Empty => None,
-            State::Reading(reader, _) => Some(reader.0.manifest().writer_epoch()),
+            State::Reading(reader, _) => {
+                tokio::spawn(reader.clone().fill_cache());
+                Some(reader.0.manifest().writer_epoch())
+            }
             State::Claimed(claim) => Some(claim.epoch),
         };
         self.close();
@@ -98,7 +120,14 @@ impl Database {
     }
 
     /// Reads what the store has now, and writes nothing. Returns false if that is what it had before.
-    pub(crate) async fn refresh(&mut self) -> Result<bool, IoError> {
+    /// `is_soon`: it was read a moment ago, so it is worth a quick check first.
+    pub(crate) async fn refresh(&mut self, is_soon: bool) -> Result<bool, IoError> {
+        if let State::Reading(_, before) = &self.state
+            && is_soon
+            && before.is_current(&self.place).await?
+        {
+            return Ok(false);
+        }
         for _ in 0..ATTEMPTS {
             if let Some(has_changed) = self.try_refresh().await? {
                 return Ok(has_changed);

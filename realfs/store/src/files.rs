@@ -29,6 +29,8 @@ const GATHERED_MAX: u64 = 4 << 20;
 const UNSTORED_MAX: u64 = 4 << 20;
 /// Without a claim, what is below the root directory can be so old, and older while a file is open.
 const FRESH: Duration = Duration::from_secs(2);
+/// A start or a takeover reads several files of the root directory, each within this time of the last.
+const SOON: Duration = Duration::from_millis(500);
 
 const ROOT: u64 = 0;
 
@@ -156,8 +158,8 @@ impl Files {
 
     /// Reads what the store has now.
     async fn look(&mut self) -> Result<(), IoError> {
-        self.looked = None;
-        if self.database.refresh().await? {
+        let is_soon = self.looked.take().is_some_and(|at| at.elapsed() < SOON);
+        if self.database.refresh(is_soon).await? {
             self.load().await.inspect_err(|_| self.database.close())?;
         }
         self.looked = Some(Instant::now());

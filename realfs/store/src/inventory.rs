@@ -30,15 +30,21 @@ pub(crate) struct Inventory {
 impl Inventory {
     /// `None`: there is no database, or only debris of one.
     pub(crate) async fn take(place: &StoreLocation) -> Result<Option<Inventory>, RequestError> {
-        // This request also tells why a store does not work. SlateDB retries its own for ever, and the reply to a HEAD has no reason.
-        let is_marked = async {
-            match place.objects.get(&place.path(INCOMPLETE)).await {
-                Err(object_store::Error::NotFound { .. }) => Ok(false),
-                found => Ok(found.map(|_| true)?),
-            }
-        };
+        let is_marked = async { Ok(is_marked_incomplete(place).await?) };
         let (inventory, is_marked) = tokio::try_join!(Inventory::of_objects(place), is_marked)?;
         Ok(inventory.filter(|_| !is_marked))
+    }
+
+    /// Whether [`Inventory::take`] would find the same again. That takes four round trips, and this one.
+    pub(crate) async fn is_current(&self, place: &StoreLocation) -> Result<bool, RequestError> {
+        let (manifests, wal, has_tables, is_marked) = tokio::try_join!(
+            list_paths::<Vec<Path>>(place, MANIFESTS),
+            list_wal(place, self.manifest.replay_after_wal_id()),
+            has_tables(place, &self.manifest),
+            is_marked_incomplete(place),
+        )?;
+        let is_same = manifests.iter().filter_map(number_of).max() == Some(self.manifest.id()) && wal == self.wal;
+        Ok(is_same && has_tables && !is_marked && self.has_wal(place).await?)
     }
 
     /// The same, but does not look whether a broker has marked the store as incomplete.
@@ -108,6 +114,15 @@ pub(crate) async fn list_wal(place: &StoreLocation, after: u64) -> object_store:
     let listed = place.objects.list_with_offset(Some(&place.path(WAL)), &wal_path(place, after));
     let numbered = |object: ObjectMeta| Some((number_of(&object.location).filter(|number| *number > after)?, object));
     listed.try_filter_map(|object| std::future::ready(Ok(numbered(object)))).try_collect().await
+}
+
+/// This request also tells why a store does not work. SlateDB retries its own for ever, and the reply to a HEAD has no
+/// reason.
+async fn is_marked_incomplete(place: &StoreLocation) -> object_store::Result<bool> {
+    match place.objects.get(&place.path(INCOMPLETE)).await {
+        Err(object_store::Error::NotFound { .. }) => Ok(false),
+        found => found.map(|_| true),
+    }
 }
 
 /// From now on the store reads as empty.
