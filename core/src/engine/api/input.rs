@@ -225,6 +225,7 @@ impl Input {
     }
 
     /// The byte at this position. Panics if there is none.
+    #[inline]
     pub fn byte(&self, position: usize) -> u8 {
         let mut rest = position;
         for piece in &self.pieces {
@@ -307,7 +308,18 @@ impl Input {
     }
 
     /// Drops the first `n` bytes, or all bytes if there are fewer. Returns how many it has dropped.
+    #[inline]
     pub fn skip(&mut self, n: usize) -> usize {
+        match self.pieces.front_mut() {
+            Some(piece) if n < piece.len() => piece.advance(n),
+            _ => return self.skip_pieces(n),
+        }
+        self.length -= n;
+        n
+    }
+
+    #[inline(never)]
+    fn skip_pieces(&mut self, n: usize) -> usize {
         let skipped = n.min(self.length);
         let mut rest = skipped;
         while let Some(piece) = self.pieces.front_mut()
@@ -326,6 +338,7 @@ impl Input {
     }
 
     /// Removes and returns up to `n` bytes of the first piece.
+    #[inline]
     fn take_of_first(&mut self, n: usize) -> Bytes {
         let piece = self.pieces.front_mut().expect("as many bytes as are taken");
         let taken =

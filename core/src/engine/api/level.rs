@@ -77,6 +77,7 @@ impl Level {
     }
 
     /// The level with this word. The word must be in capitals.
+    #[inline]
     pub fn parse(word: &[u8]) -> Option<Level> {
         Level::ALL.into_iter().find(|level| level.as_str().as_bytes() == word)
     }

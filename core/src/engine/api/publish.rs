@@ -120,6 +120,7 @@ impl Attributes {
     }
 
     /// The total size of the key and of the names and values of the headers, in bytes.
+    #[inline]
     pub fn bytes(&self) -> usize {
         let headers: usize = self.headers.iter().map(|(name, value)| name.len() + value.len()).sum();
         self.key.as_ref().map_or(0, Vec::len) + headers

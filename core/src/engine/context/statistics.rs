@@ -30,6 +30,7 @@ impl Default for Statistics {
 
 impl Statistics {
     /// A publish is answered.
+    #[inline]
     pub(crate) fn acknowledged(&mut self, level: Level, took_ns: u64) {
         self.acknowledged[level].observe(took_ns);
     }

@@ -173,6 +173,7 @@ impl Head<'_> {
     }
 
     /// How many bytes [`Head::encode`] appends.
+    #[inline]
     pub fn bytes(&self) -> usize {
         let headers: usize = self.headers.iter().map(|(name, value)| 6 + name.len() + value.len()).sum();
         self.producer.map_or(0, |_| 12)

@@ -450,6 +450,7 @@ impl Io {
     }
 
     /// Counts work. Returns whether the turn is over.
+    #[inline]
     pub(crate) fn spend(&self, work: u64) -> bool {
         let shared = &mut *self.shared.borrow_mut();
         // Small thresholds make turns short too, but still long enough for some requests.

@@ -338,6 +338,7 @@ impl Log {
     }
 
     /// The limits for the bytes of this log, and of all logs together. `None`: the message does not exceed them.
+    #[inline]
     fn keep_capacity(&mut self, size: u64) -> Option<Admission> {
         self.keep_own_capacity(size).or_else(|| self.over_total(size).map(Admission::OverTotal))
     }

@@ -218,6 +218,7 @@ impl Log {
 
     /// Updates the size. Must be called when segments have grown (`come`) or were removed (`gone`), and when the marks
     /// have moved.
+    #[inline]
     pub(super) fn resize(&mut self, come: u64, gone: u64) {
         let has_messages = self.start() < self.next();
         let size = &mut self.size;

@@ -288,6 +288,7 @@ impl GroupCommitState {
     }
 
     /// Whether a write failed because the disk was full, and must be repeated.
+    #[inline]
     pub(crate) fn write_blocked(&self) -> bool {
         self.writes.iter().any(|write| write.state == WriteState::Failed) || self.slot_failed
     }

@@ -33,6 +33,7 @@ pub(crate) struct Gather {
 
 impl Gather {
     /// Counts a connection that has put a message into the current batch.
+    #[inline]
     pub(crate) fn count(&mut self, log: LogKey, mark: &mut Option<LastBatchId>) {
         let now = LastBatchId { log, generation: self.generation };
         if *mark == Some(now) {

@@ -331,6 +331,7 @@ impl Log {
         self.visible().max(self.marks.recovered_end())
     }
 
+    #[inline]
     fn active(&self) -> &Segment {
         self.segments.active()
     }

@@ -164,6 +164,7 @@ impl Partitions {
         self.by_id.get(&id).map(Box::as_ref)
     }
 
+    #[inline]
     pub(crate) fn get_mut(&mut self, id: PartitionId) -> Option<&mut Partition> {
         self.by_id.get_mut(&id).map(Box::as_mut)
     }

@@ -679,6 +679,7 @@ impl LeaseTable {
     }
 
     /// Who has a lease for the message.
+    #[inline]
     pub(super) fn holder(&self, offset: Offset) -> Option<&Consumer> {
         let state = &self.pending.get(&offset)?.state;
         state.lease().and(state.consumer())
@@ -715,6 +716,7 @@ impl LeaseTable {
     }
 
     /// The same. `record`: the message's key goes on only when this record of the journal is forced.
+    #[inline]
     pub(super) fn finish_by(&mut self, offset: Offset, record: Option<Offset>) {
         self.backlog.finish(offset, record);
         self.error_bytes -= self.errors.remove(&offset.0).map_or(0, |error| error_bytes(&error));

@@ -605,10 +605,12 @@ fn with_level(out: &mut Vec<u8>, before: &str, value: u64, level: Option<Level>)
     }
 }
 
+#[inline]
 pub(super) fn number(out: &mut Vec<u8>, before: &str, value: impl itoa::Integer) {
     text(out, before, itoa::Buffer::new().format(value));
 }
 
+#[inline]
 pub(super) fn text(out: &mut Vec<u8>, before: &str, text: &str) {
     out.extend_from_slice(before.as_bytes());
     out.extend_from_slice(text.as_bytes());

@@ -48,6 +48,7 @@ enum ExpectedBody {
 }
 
 /// The text after `PUB`, if the line begins with this verb.
+#[inline]
 pub(super) fn behind_pub(line: &[u8]) -> Option<&[u8]> {
     let rest = match line {
         [b'P' | b'p', b'U' | b'u', b'B' | b'b', rest @ ..] => rest,
@@ -204,6 +205,7 @@ fn batch(
 }
 
 /// Checks that the key, headers and value of a message together are within the highest limit of all topics.
+#[inline]
 pub(in crate::engine::wire) fn check_size(
     attributes: &Attributes,
     value: usize,

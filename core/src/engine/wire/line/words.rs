@@ -76,6 +76,7 @@ impl<'a> Words<'a> {
         Some(word)
     }
 
+    #[inline]
     pub(super) fn expect(&mut self, what: &str) -> Result<&'a [u8], RequestError> {
         self.next().ok_or_else(|| self.verb.wrong(format_args!("{what} is missing")))
     }
@@ -215,6 +216,7 @@ impl<'a> Words<'a> {
     }
 
     /// Takes the next word if it is this one.
+    #[inline]
     pub(super) fn takes(&mut self, name: &str) -> bool {
         let mut ahead = self.clone();
         let is_there = ahead.next() == Some(name.as_bytes());
@@ -229,6 +231,7 @@ impl<'a> Words<'a> {
         if self.takes("end") { Ok(ReadFrom::End) } else { self.number("the offset").map(ReadFrom::Offset) }
     }
 
+    #[inline]
     pub(super) fn number(&mut self, what: &str) -> Result<u64, RequestError> {
         let word = self.expect(what)?;
         parse_number(word).ok_or_else(|| {
@@ -339,10 +342,12 @@ pub(super) fn split_word(text: &[u8]) -> (&[u8], &[u8]) {
 
 /// Reads a number. Only digits are allowed: no sign, no `_`.
 pub(crate) fn parse_number(word: &[u8]) -> Option<u64> {
-    if !word.iter().all(u8::is_ascii_digit) {
-        return None;
+    let mut number: u64 = 0;
+    for byte in word {
+        let digit = char::from(*byte).to_digit(10)?;
+        number = number.checked_mul(10)?.checked_add(u64::from(digit))?;
     }
-    str::from_utf8(word).ok()?.parse().ok()
+    (!word.is_empty()).then_some(number)
 }
 
 /// The partition and the offset. `None`: the word is no position.
@@ -368,6 +373,7 @@ pub(super) fn parse_time(word: &[u8]) -> Option<i64> {
 }
 
 /// A level in upper or lower case. [`Level::parse`] takes only upper case: in RESP, `durable` can be the name of a topic.
+#[inline]
 fn parse_level(word: &[u8]) -> Option<Level> {
     Level::ALL.into_iter().find(|level| level.as_str().as_bytes().eq_ignore_ascii_case(word))
 }
