@@ -128,6 +128,19 @@ fn a_snapshot_that_begins_during_a_merge_gets_all_its_files() {
     assert_eq!(segments(&h.disk).len(), 2);
 }
 
+#[test]
+fn p10_a_segment_that_somebody_deletes_during_a_merge_halts_nothing() {
+    let (mut h, c) = rolled("compact=yes");
+    h.hold(|effect, _| matches!(effect, Effect::Rename { from, .. } if from.ends_with(".log.tmp")));
+    h.advance_ms(3000);
+    assert_eq!(h.held(), 1);
+    h.disk.take_away("topics/default/log/00000000000000000005.log");
+    h.release();
+    h.advance_ms(100);
+    assert_eq!(segments(&h.disk).len(), 2);
+    assert_eq!(h.ask(c, b"READ 0 99\n"), all_from(0));
+}
+
 // ---- on a disk that loses power ----
 
 fn serving(machine: &mut Machine) -> ConnectionId {

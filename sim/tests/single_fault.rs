@@ -36,9 +36,17 @@ fn p18_p19_p22_faults_of_the_link() {
     is_clean_with_faults_in(Place::Link);
 }
 
+fn verdict_of(name: &str, seed: u64) -> Verdict {
+    let case = Case::all().into_iter().find(|case| case.to_string() == name).unwrap();
+    single_fault::run(case, seed, &|_| {}).verdict
+}
+
 #[test]
 fn p22_the_standby_dies_just_before_the_primary_hands_over() {
-    let case = Case::all().into_iter().find(|case| case.to_string() == "kill/standby/switching/reboot/store").unwrap();
-    let verdict = single_fault::run(case, 5_521_135, &|_| {}).verdict;
-    assert_eq!(verdict, Verdict::Clean);
+    assert_eq!(verdict_of("kill/standby/switching/reboot/store", 5_521_135), Verdict::Clean);
+}
+
+#[test]
+fn p19_nothing_is_set_aside_by_a_direct_primary_that_its_successor_has_never_heard() {
+    assert_eq!(verdict_of("refusal/primary/returning/sigterm/direct", 5_561_550), Verdict::Clean);
 }

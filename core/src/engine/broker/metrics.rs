@@ -7,8 +7,7 @@ use crate::engine::api::{GroupStatus, LEVELS, Level, QueueReport, QueueStatus, S
 use crate::engine::context::Context;
 use crate::engine::context::limits::Limit;
 use crate::engine::coordinator::TransactionStatus;
-use crate::engine::copies::CopyStatus;
-use crate::engine::copies::PairPromise;
+use crate::engine::copies::{CopyStatus, PairPromise};
 use crate::engine::error::Code;
 use crate::engine::format::names::unescape;
 use crate::engine::log::storage::DiskState;

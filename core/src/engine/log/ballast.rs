@@ -10,8 +10,7 @@
 //! (crash story: *the ballast that was spent*). It has room for the largest file that recovery replaces.
 
 use crate::engine::config::Config;
-use crate::engine::effect::ZEROED_BYTES_MAX;
-use crate::engine::effect::{Effect, FileId, IoErrorKind, Outcome};
+use crate::engine::effect::{Effect, FileId, IoErrorKind, Outcome, ZEROED_BYTES_MAX};
 use crate::engine::format::layout;
 use crate::engine::io::opened::OpenFile;
 use crate::engine::io::{Io, IoResult, StorageError};

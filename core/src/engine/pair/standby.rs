@@ -499,6 +499,7 @@ impl Standby {
         let mut known = self.succession.known();
         (known.from, known.is_ordered, known.serves_healthy) = (Some(set), is_ordered, cx.config.serve_healthy);
         known.start_bytes = ballast::start_bytes(&cx.io, &cx.config);
+        known.was_direct |= cx.config.replicates_directly;
         known.predecessor_link.clone_from(&alive.link_addresses);
         if let Some(primary) = self.link.last() {
             known.predecessor.clone_from(&primary.address);

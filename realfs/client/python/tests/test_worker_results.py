@@ -15,7 +15,10 @@ from .test_worker import WithTasks, WorkerCase
 
 
 class CutsFirstCommit(socketserver.BaseRequestHandler):
-    """A proxy that ends the connection in place of the first request or reply that begins with `server.cut`."""
+    """A proxy that ends the connection in place of the first request or reply that begins with `server.cut`.
+
+    With `server.instead` it sends those bytes, and goes on.
+    """
 
     def handle(self):
         with socket.create_connection(("127.0.0.1", self.server.broker.port)) as broker:
@@ -29,7 +32,8 @@ class CutsFirstCommit(socketserver.BaseRequestHandler):
             while data := source.recv(65536):
                 if self.server.cut and data.startswith(self.server.cut):
                     self.server.cut = None
-                    break
+                    if not (data := self.server.instead):
+                        break
                 sink.sendall(data)
         with contextlib.suppress(OSError):
             sink.shutdown(socket.SHUT_RDWR)
@@ -56,12 +60,28 @@ class Threads(WorkerCase):
         self.worker.stop()
         running.result(PATIENCE)
 
-    def test_a_lost_request_or_reply(self):
+    def start_proxy(self, instead=None):
         proxy = socketserver.ThreadingTCPServer(("127.0.0.1", 0), CutsFirstCommit)
-        proxy.broker, proxy.daemon_threads = self.broker, True
+        proxy.broker, proxy.instead, proxy.daemon_threads = self.broker, instead, True
         threading.Thread(target=proxy.serve_forever, args=[0.01]).start()
         self.addCleanup(proxy.server_close)
         self.addCleanup(proxy.shutdown)
+        return proxy
+
+    def test_a_commit_that_is_not_replicated_settles_its_job(self):
+        proxy = self.start_proxy(instead=b"ERR NOT_REPLICATED a takeover can undo it\n")
+        proxy.cut = b"COMMITTED "
+        self.gate.set()
+        self.client.publish("a")
+        running = self.work(self.echo, Client(f"127.0.0.1:{proxy.server_address[1]}"))
+        self.wait_for_log("is settled, but may run again")
+        self.client.publish("b")
+        self.finish(running, 2)
+        self.assertEqual(self.results(), ["a 1", "b 1"])
+        self.assertFalse([line for line in self.logged if "lease" in line])
+
+    def test_a_lost_request_or_reply(self):
+        proxy = self.start_proxy()
         self.gate.set()
         cases = [(None, b"TX "), (None, b"COMMITTED "), ("named", b"TX "), ("named", b"COMMITTED ")]
         for number, (name, cut) in enumerate(cases):

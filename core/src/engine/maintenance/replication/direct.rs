@@ -9,6 +9,7 @@ use crate::engine::event::RelayEvent;
 use crate::engine::log::create::new_log_id;
 use crate::engine::operation::WakeCondition;
 use crate::engine::partition::Partitions;
+use crate::engine::units::Instant;
 use core::mem;
 
 /// An idle standby says four times a second that it is there.
@@ -54,6 +55,11 @@ impl Replication {
     /// Prints the promise if it has changed. Call this only now and then: each start passes through several.
     pub(super) fn report_promise(&mut self, cx: &Context) {
         let promise = self.promise(cx);
+        // Until then requests only wait, as they do during the first copy to the store.
+        let is_patient = |since: Instant| cx.now().ms_since(since) < cx.config.replicated_wait_ms;
+        if promise == PairPromise::Refusing && self.lacks_copies_since(cx).is_some_and(is_patient) {
+            return;
+        }
         if mem::replace(&mut self.direct.reported, promise) != promise {
             let fields = [("state", promise.word()), ("reason", promise.description())];
             cx.report("PAIR_PROMISE", fields.map(|(name, text)| (name, FieldValue::Text(text.into()))));

@@ -1,8 +1,7 @@
 //! Kafka's error codes, and which of them stands for each error of the broker. Clients decide by the code whether to try again.
 
 use crate::engine::api::{Level, Reply};
-use crate::engine::error::ErrorKind;
-use crate::engine::error::{Code, KafkaError, RequestError};
+use crate::engine::error::{Code, ErrorKind, KafkaError, RequestError};
 use crate::engine::group_type::GroupType;
 use alloc::format;
 use alloc::rc::Rc;

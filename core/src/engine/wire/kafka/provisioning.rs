@@ -3,8 +3,7 @@
 use super::prelude::*;
 use crate::engine::acl::{AccessChange, Acl, ENTRIES_MAX, Pattern, UserRegistry, WILDCARD, show_host};
 use crate::engine::api::{Reply, Request, command};
-use crate::engine::error::ErrorKind;
-use crate::engine::error::{Code, RequestError};
+use crate::engine::error::{Code, ErrorKind, RequestError};
 use crate::engine::scram::Algorithm;
 use crate::engine::scripts::script::MemoryNeed;
 use alloc::format;
