@@ -12,9 +12,9 @@ use crate::engine::format::alive::PairHeartbeat;
 use crate::engine::format::copies_file::Membership;
 use crate::engine::format::frame::LogId;
 use crate::engine::format::{layout, old_primary, taken, topic_file};
-use crate::engine::io::opened::OpenFile;
 use crate::engine::io::{Io, IoResult, StorageError, side_by_side};
-use crate::engine::log::{ballast, files};
+use crate::engine::log::ballast;
+use crate::engine::log::files::{self, replace_in_store};
 use crate::engine::recovery::data_format::write_format;
 use crate::engine::recovery::inspect::{Conclusion, DirectoryInspection, LogInspection, inspect};
 use crate::engine::recovery::membership::{self, MembershipError};
@@ -28,7 +28,8 @@ use core::mem;
 use core::pin::pin;
 use core::task::{Poll, ready};
 
-const COPIED_AT_ONCE: usize = 16;
+/// The ends of many small logs share one block of the store's database, so few files would wait for the same request.
+const COPIED_AT_ONCE: usize = 96;
 const HEARTBEAT_NS: u64 = 4_000_000_000;
 
 /// Copies closed segments from the store into the empty `--data` directory while another broker uses the store, so that
@@ -179,13 +180,13 @@ async fn take_claimed(
 
     let run = before.run.max(before.tried) + 1;
     store.make_dir(layout::TAKEN).await.map_err(ResyncError::Source)?;
-    replace(&store, &layout::taken(&before.set), Bytes::from(ends)).await.map_err(ResyncError::Source)?;
+    replace_in_store(&store, &layout::taken(&before.set), Bytes::from(ends)).await.map_err(ResyncError::Source)?;
     // The record goes only now, so that another attempt finds in `taken/` whether this one has lost something.
     if had_relay_log {
         store.remove(layout::RELAY_RECORD).await.map_err(ResyncError::Source)?;
     }
     let owned = Membership { set, run, tried: run, ..before };
-    replace(&store, layout::COPIES, Bytes::from(owned.render_with(io.features())))
+    replace_in_store(&store, layout::COPIES, Bytes::from(owned.render_with(io.features())))
         .await
         .map_err(ResyncError::Source)?;
     if had_relay_log || pair.is_some_and(|pair| pair.known().relay_end.is_some()) {
@@ -367,14 +368,7 @@ pub(crate) async fn show_life(store: Io, alive: Option<PairHeartbeat>) -> IoResu
     // The time is included because another process could use the same number.
     let sign = format!("{} {}\n", store.now().wall_ms, store.unique());
     let Some(alive) = alive else { return replace(&store, layout::ALIVE, Bytes::from(sign)).await };
-    // A pair writes heartbeats more often. A store keeps all effects in order, so one force, and so one request, is
-    // enough.
-    let tmp = layout::tmp(layout::ALIVE);
-    store.remove(&tmp).await?;
-    let file = OpenFile::create(&store, tmp.clone()).await?;
-    store.write(file.file, 0, Bytes::from(sign + &alive.render())).await?;
-    store.rename(&tmp, layout::ALIVE).await?;
-    store.force_dir(layout::DATA).await
+    replace_in_store(&store, layout::ALIVE, Bytes::from(sign + &alive.render())).await
 }
 
 async fn replace(io: &Io, path: &str, bytes: Bytes) -> IoResult<()> {

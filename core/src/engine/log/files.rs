@@ -2,7 +2,8 @@
 
 use crate::engine::effect::{Effect, IoError, IoErrorKind};
 use crate::engine::format::layout;
-use crate::engine::io::{Io, StorageError};
+use crate::engine::io::opened::OpenFile;
+use crate::engine::io::{Io, IoResult, StorageError};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;
@@ -40,6 +41,16 @@ pub(crate) async fn replace(io: &Io, dir: &str, path: &str, bytes: Bytes) -> Res
     }
     io.rename(&tmp, path).await.map_err(StorageError::Halt)?;
     io.force_dir(dir).await.map_err(StorageError::Halt)
+}
+
+/// As [`replace`], in an object store. That keeps all effects in order, so one force, and so one request, is enough.
+pub(crate) async fn replace_in_store(store: &Io, path: &str, bytes: Bytes) -> IoResult<()> {
+    let tmp = layout::tmp(path);
+    store.remove(&tmp).await?;
+    let file = OpenFile::create(store, tmp.clone()).await?;
+    store.write(file.file, 0, bytes).await?;
+    store.rename(&tmp, path).await?;
+    store.force_dir(layout::parent(path)).await
 }
 
 /// Removes a file and forces the directory, so that no power loss can bring the file back.

@@ -597,7 +597,10 @@ impl Standby {
 
     fn poll_if_due(&mut self, cx: &mut Context) {
         let (now, store) = (cx.now(), store_of(&self.given));
-        let interval_ms = if self.is_in_doubt(now) { POLL_IN_DOUBT_MS } else { POLL_MS };
+        // The poll that can complete the silence is not put off until the next full interval.
+        let missing_ms = self.takeover_after_ms.checked_sub(self.watch.silent_ms()).filter(|ms| *ms > 0);
+        let in_doubt_ms = missing_ms.map_or(POLL_IN_DOUBT_MS, |ms| ms.min(POLL_IN_DOUBT_MS));
+        let interval_ms = if self.is_in_doubt(now) { in_doubt_ms } else { POLL_MS };
         if self.polled.is_none_or(|(asked, is_running)| !is_running && now.ms_since(asked) >= interval_ms) {
             self.polled = Some((now, true));
             self.tasks.spawn(

@@ -82,10 +82,10 @@ async fn replace_files(io: &Io, is_store: bool, membership: Membership) -> Resul
         true => membership.render_with_relay_log(io.features()),
         false => membership.render_with(io.features()),
     });
-    let replace = async |path| files::replace(io, layout::DATA, path, text.clone()).await;
     if is_store {
-        return replace(layout::COPIES).await;
+        return files::replace_in_store(io, layout::COPIES, text).await.map_err(StorageError::full_or_halt);
     }
+    let replace = async |path| files::replace(io, layout::DATA, path, text.clone()).await;
     let both = async {
         replace(layout::COPIES_SPARE).await?;
         replace(layout::COPIES).await
