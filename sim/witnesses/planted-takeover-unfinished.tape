@@ -3,7 +3,7 @@
 # P18 after step 26
 # all disks are there, and no directory is chosen: store can't be taken over: no such file or directory: topics
 plan, an object store: yes
-plan, topic 0, luck with the store: 3
+plan, topic 0, luck with the store: 2
 action 2, incident: kill
 action 3, incident: kill
 action 3, at a later effect: yes
