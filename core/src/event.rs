@@ -127,7 +127,7 @@ impl EventV2 {
             Event::Wake => engine::Event::Wake,
             Event::Completed { id, result } => engine::Event::Completed { id, result: engine_result(result) },
             Event::Connected { connection, peer, identity } => engine::Event::Connected { connection, peer, identity },
-            Event::Reached { connection, address } => engine::Event::Reached { connection, address },
+            Event::Reached { connection, address } => engine::Event::Reached { connection, address, listener: None },
             Event::Identified { connection, name } => engine::Event::Identified { connection, name },
             Event::Received { connection, bytes } => engine::Event::Received { connection, bytes },
             Event::InputEnded { connection } => engine::Event::InputEnded { connection },

@@ -31,6 +31,7 @@ mod job_commands;
 mod kafka_sign_in;
 mod kept_directories;
 mod like_redis;
+mod listeners;
 mod main_job;
 mod memory;
 mod missing_copies;

@@ -4,6 +4,7 @@
 mod backups;
 mod changes;
 mod direct;
+mod listeners;
 
 use crate::export::run;
 use crate::failover::{publish, values};
@@ -40,9 +41,15 @@ impl Site {
     }
 
     fn launch(&self, machine: usize) -> Broker {
+        self.launch_with(machine, &[])
+    }
+
+    /// `own`: further arguments of this machine.
+    fn launch_with(&self, machine: usize, own: &[&str]) -> Broker {
         let (address, page) = (&self.addresses[machine], &self.pages[machine]);
         let link = ["--pair", STORE, "--pair-listen", "127.0.0.1:0"];
-        let args = [&link[..], &["--listen", address, "--http", page, "--ballast-bytes", "0"], self.flags].concat();
+        let args =
+            [&link[..], &["--listen", address, "--http", page, "--ballast-bytes", "0"], self.flags, own].concat();
         Broker::launch(self.s3.configure(serve(injecting_binary(), &self.data(machine), &args)), None)
     }
 

@@ -2,6 +2,7 @@
 //! [effects](crate::engine::effect).
 
 use crate::engine::access::Identity;
+use crate::engine::addresses::{ListenerAddress, ListenerId};
 use crate::engine::config::Config;
 use crate::engine::effect::{ConnectionId, EffectId, IoError, Outcome};
 use alloc::boxed::Box;
@@ -68,6 +69,8 @@ pub enum Event {
         connection: ConnectionId,
         /// `host:port`.
         address: String,
+        /// The TCP listener by which it has come. `None`: it has come by another way.
+        listener: Option<ListenerId>,
     },
     /// A client that has connected has proved its name by a certificate.
     Identified {
@@ -110,6 +113,9 @@ pub enum LinkEvent {
         /// Where its clients can reach this one: `host:port`.
         own_address: String,
     },
+    /// The clients of these listeners reach this broker at other addresses than `own_address`. A later event replaces
+    /// the list.
+    Listeners(Vec<ListenerAddress>),
     /// A whole message has come.
     Received(Vec<u8>),
     /// Nobody listens any more where the other broker was reached last.

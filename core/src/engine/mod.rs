@@ -6,6 +6,7 @@
 
 pub mod access;
 mod acl;
+pub mod addresses;
 pub mod api;
 pub mod broker;
 mod budget;

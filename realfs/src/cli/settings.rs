@@ -8,7 +8,8 @@
 use super::topic_settings::{self, Flag};
 use super::values;
 use crate::server::{
-    HttpAddress, LogFormat, ProcessOptions, ReloadedSettings, ServeOptions, is_address, parse_advertised,
+    AdvertisedListener, HttpAddress, LogFormat, ProcessOptions, ReloadedSettings, ServeOptions, is_address,
+    parse_advertised,
 };
 use crate::text;
 use clap::{Arg, ArgAction, ArgMatches, Command};
@@ -77,7 +78,7 @@ fn defaults() -> ProcessOptions {
 }
 
 /// What the broker does not know: paths, addresses, threads.
-fn of_process() -> [Setting; 23] {
+fn of_process() -> [Setting; 24] {
     [
         text(
             "data",
@@ -217,6 +218,24 @@ fn of_process() -> [Setting; 23] {
                 Ok(())
             },
         ),
+        Setting {
+            several: true,
+            at_reload: AtReload::Applied,
+            ..text(
+                "advertise-listener",
+                "PORT=ADDR|off",
+                "As --advertise, for the clients of one listener: 29092=localhost:29092. PORT can also be a whole \
+                 value of --listen. Can be given several times",
+                |options| match &options.advertised_listeners[..] {
+                    [] => "off".to_owned(),
+                    values => Vec::from_iter(values.iter().map(AdvertisedListener::to_string)).join(","),
+                },
+                |options, text| {
+                    options.advertised_listeners = AdvertisedListener::parse_list(text)?;
+                    Ok(())
+                },
+            )
+        },
         path(
             "users",
             "File of users and their rights, which `plimsoll user` writes. Without it everybody may do everything. Read again at \
@@ -532,9 +551,11 @@ impl ResolvedSettings {
         Ok(())
     }
 
-    /// The core says which values go together.
+    /// Checks that the values go together. Each sentence about a mistake begins with the name of a setting.
     fn validate(&self) -> Result<(), String> {
-        self.options.config.validate().map_err(|sentence| {
+        let ProcessOptions { config, advertised_listeners, listen, .. } = &self.options;
+        let of_listeners = AdvertisedListener::check_all(advertised_listeners, listen);
+        config.validate().and(of_listeners.map_err(|why| format!("advertise-listener {why}"))).map_err(|sentence| {
             let (name, why) = sentence.split_once(' ').unwrap_or_default();
             let origin = SETTINGS.iter().position(|setting| setting.name == name).map(|at| &self.origins[at]);
             format!("{} {why}", origin.unwrap_or(&Origin::Default).subject(name))
@@ -581,13 +602,14 @@ pub(crate) fn resolve(given: &CommandLineSettings) -> Result<ResolvedSettings, S
 /// As [`resolve`].
 pub(crate) fn reload(given: &CommandLineSettings, first: &ProcessOptions) -> Result<ReloadedSettings, String> {
     let wanted = resolve(given)?.options;
-    let config = wanted.config.clone();
-    // The broker decides about its own. All the rest was used once, at the start.
+    let (config, advertised_listeners) = (wanted.config.clone(), wanted.advertised_listeners.clone());
+    // The broker decides about its own, and the event loop applies the addresses. All the rest was used once, at the start.
     let mut elsewhere = wanted;
     elsewhere.config = first.config.clone();
+    elsewhere.advertised_listeners.clone_from(&first.advertised_listeners);
     let differs = |setting: &&Setting| (setting.show)(first) != (setting.show)(&elsewhere);
     let kept = SETTINGS.iter().filter(differs).map(|setting| setting.name).collect();
-    Ok(ReloadedSettings { config, kept })
+    Ok(ReloadedSettings { config, advertised_listeners, kept })
 }
 
 fn read_file(resolved: &mut ResolvedSettings, path: &Path, text: &str) -> Result<(), String> {
@@ -668,6 +690,7 @@ mod tests {
             "s3://a/b",
             "https://a.example",
             "a.example:9092",
+            "7717=a.example:9092",
             "replicated",
             "direct",
             "1.2",
@@ -706,9 +729,10 @@ mod tests {
         for setting in SETTINGS.iter().filter(|setting| setting.name != "pair") {
             let text = (setting.show)(&changed(setting));
             let given = CommandLineSettings { file: None, flags: vec![(setting.name, text)] };
-            let ReloadedSettings { config, kept } = reload(&given, &defaults()).expect("settings");
+            let ReloadedSettings { config, advertised_listeners, kept } =
+                reload(&given, &defaults()).expect("settings");
             let of_broker = defaults().config.reload(&config);
-            let named = (of_broker.changed.len(), of_broker.kept.len() + kept.len());
+            let named = (of_broker.changed.len() + advertised_listeners.len(), of_broker.kept.len() + kept.len());
             assert_eq!(named, if setting.at_reload == AtReload::Applied { (1, 0) } else { (0, 1) }, "{}", setting.name);
         }
     }

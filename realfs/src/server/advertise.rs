@@ -46,10 +46,19 @@ pub(super) fn with_tls(
     Some(format!("{host}:{}", local.port()))
 }
 
-/// The address that the other broker of a pair tells clients with TLS. `None`: the IP address stays.
+/// The address of the listener `bound` that the other broker of a pair tells its clients. `link_ip`: where that broker
+/// reaches this one.
+pub(super) fn for_partner(mut bound: SocketAddr, link_ip: IpAddr, certificate: Option<&CertificateDer<'_>>) -> String {
+    if bound.ip().is_unspecified() {
+        bound.set_ip(link_ip);
+    }
+    certificate.and_then(|certificate| with_own_name(bound, certificate)).unwrap_or_else(|| bound.to_string())
+}
+
+/// The address with a name from the certificate. `None`: the IP address stays.
 ///
 /// Both machines can have one certificate, so the name of this machine goes before its other names.
-pub(super) fn for_partner(address: SocketAddr, certificate: &CertificateDer<'_>) -> Option<String> {
+fn with_own_name(address: SocketAddr, certificate: &CertificateDer<'_>) -> Option<String> {
     let certificate = webpki::EndEntityCert::try_from(certificate).ok()?;
     if certificate.verify_is_valid_for_subject_name(&ServerName::from(address.ip())).is_ok() {
         return None;

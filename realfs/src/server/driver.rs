@@ -10,6 +10,7 @@
 
 use super::Disk;
 use super::advertise;
+use super::advertiser::Advertiser;
 use super::backend::{Backend, ExitReason};
 use super::clock::{monotonic_ns, now};
 use super::copies::Storage;
@@ -120,12 +121,15 @@ pub(super) struct Driver<'a> {
     /// The broker was told to stop.
     stopping: bool,
     listeners: Vec<Listener>,
+    advertiser: Advertiser,
+    /// Where the other broker of the pair reaches this one.
+    link_ip: Option<IpAddr>,
     /// For the connections that are accepted from now on.
     tls: Option<ServerTls>,
     /// The connections before this one were accepted with earlier CAs.
     tls_since: ConnectionId,
     told_refusals: ToldRefusals,
-    /// The options of the start. They name the files that are read again at SIGHUP.
+    /// The options of the start, apart from `advertised_listeners`. They name the files that are read again at SIGHUP.
     options: ProcessOptions,
     /// Connections whose TLS handshake has begun, and when it must be finished, in order.
     handshakes: VecDeque<(u64, ConnectionId)>,
@@ -208,6 +212,8 @@ impl<'a> Driver<'a> {
             relay: None,
             partner_probe,
             stopping: false,
+            advertiser: Advertiser::new(&options, &listeners),
+            link_ip: None,
             listeners,
             tls,
             tls_since: ConnectionId(0),
@@ -377,11 +383,15 @@ impl<'a> Driver<'a> {
     fn talk_to_partner(&mut self) {
         let Some(Pairing { link, clients, .. }) = self.pairing else { return };
         while let Some(heard) = link.next() {
-            self.tell(Event::Link(match heard {
-                LinkNews::Connected(ip) => LinkEvent::Connected { own_address: self.own_address(ip, clients) },
-                LinkNews::Message(bytes) => LinkEvent::Received(bytes),
-                LinkNews::Refused => LinkEvent::Refused,
-            }));
+            match heard {
+                LinkNews::Connected(ip) => {
+                    self.link_ip = Some(ip);
+                    self.advertise_to_partner();
+                    self.tell(Event::Link(LinkEvent::Connected { own_address: self.own_address(ip, clients) }));
+                }
+                LinkNews::Message(bytes) => self.tell(Event::Link(LinkEvent::Received(bytes))),
+                LinkNews::Refused => self.tell(Event::Link(LinkEvent::Refused)),
+            }
         }
         let (target, message) = self.broker.link();
         link.carry_out(target, message);
@@ -431,13 +441,20 @@ impl<'a> Driver<'a> {
 
     /// Where the clients of the other broker reach this one. `link_ip`: where that broker itself does.
     fn own_address(&self, link_ip: IpAddr, clients: Option<SocketAddr>) -> String {
-        let Some(mut address) = clients else { return self.options.advertise.clone().unwrap_or_default() };
-        if address.ip().is_unspecified() {
-            address.set_ip(link_ip);
-        }
         let certificate = self.tls.as_ref().and_then(|tls| tls.chain.first());
-        let named = || advertise::for_partner(address, certificate?);
-        self.options.advertise.clone().or_else(named).unwrap_or_else(|| address.to_string())
+        let found = || Some(advertise::for_partner(clients?, link_ip, certificate));
+        self.options.advertise.clone().or_else(found).unwrap_or_default()
+    }
+
+    fn advertise_to_partner(&mut self) {
+        let Some(link_ip) = self.link_ip else { return };
+        let certificate = self.tls.as_ref().and_then(|tls| tls.chain.first());
+        self.tell(Event::Link(LinkEvent::Listeners(self.advertiser.for_partner(&self.options, link_ip, certificate))));
+    }
+
+    /// The options of the start, with what reloads have changed.
+    pub(super) fn current_options(&self) -> ProcessOptions {
+        ProcessOptions { config: self.broker.config().clone(), ..self.options.clone() }
     }
 
     pub(super) fn broker(&self) -> &Broker {
@@ -513,12 +530,9 @@ impl<'a> Driver<'a> {
             return;
         }
         self.next_connection += 1;
-        let reached = self.options.advertise.clone().or_else(|| Some(socket.local_address()?.to_string()));
         self.add(id, Connection::new(socket, self.send_stall));
         self.tell(Event::Connected { connection: id, peer, identity });
-        if let Some(address) = reached {
-            self.tell(Event::Reached { connection: id, address });
-        }
+        self.advertise_to(id);
     }
 
     fn watch(&self, id: ConnectionId, socket: &mut Socket) -> io::Result<()> {
@@ -558,7 +572,7 @@ impl<'a> Driver<'a> {
                     continue;
                 }
                 self.backend.flush_later(id);
-                self.advertise_name(id);
+                self.advertise_to(id);
                 self.identify(id, names);
             }
             match received {
@@ -605,16 +619,16 @@ impl<'a> Driver<'a> {
         }
     }
 
-    /// After a TLS handshake, replaces the IP address that the client would be told by a host name.
+    /// Tells the broker which address this client is to be told. A TLS handshake and a reload can change that.
     #[cold]
-    fn advertise_name(&mut self, id: ConnectionId) {
-        if self.options.advertise.is_none()
-            && let Some(certificate) = self.tls.as_ref().and_then(|tls| tls.chain.first())
-            && let Some(socket) = self.backend.connections.get_mut(&id).map(Connection::stream)
-            && let Some(local) = socket.local_address()
-            && let Some(address) = advertise::with_tls(local, socket.server_name(), certificate)
-        {
-            self.tell(Event::Reached { connection: id, address });
+    fn advertise_to(&mut self, id: ConnectionId) {
+        let Some(socket) = self.backend.connections.get_mut(&id).map(Connection::stream) else { return };
+        let local = socket.local_address();
+        let (listener, chosen) = self.advertiser.for_client(&self.options, local);
+        let certificate = self.tls.as_ref().and_then(|tls| tls.chain.first()).filter(|_| !socket.is_handshaking());
+        let named = || advertise::with_tls(local?, socket.server_name(), certificate?);
+        if let Some(address) = chosen.map(str::to_owned).or_else(named).or_else(|| Some(local?.to_string())) {
+            self.tell(Event::Reached { connection: id, address, listener });
         }
     }
 
@@ -779,10 +793,15 @@ impl<'a> Driver<'a> {
     fn read_configuration(&mut self) {
         let wanted = (self.reload)().and_then(|wanted| self.options.validate(&wanted.config).map(|()| wanted));
         match wanted.and_then(|wanted| Ok((wanted, secure::read(&self.options)?))) {
-            Ok((ReloadedSettings { mut config, kept }, secured)) => {
+            Ok((ReloadedSettings { mut config, advertised_listeners, kept }, secured)) => {
                 secured.warnings.into_iter().for_each(|warning| self.backend.log.warn(warning));
-                let changed_elsewhere = secure::changed(self.tls.as_ref(), secured.tls.as_ref());
+                let mut changed_elsewhere = secure::changed(self.tls.as_ref(), secured.tls.as_ref());
                 self.replace_tls(secured.tls);
+                if advertised_listeners != self.options.advertised_listeners {
+                    self.options.advertised_listeners = advertised_listeners;
+                    self.advertise_again();
+                    changed_elsewhere.push("advertise-listener");
+                }
                 (config.users, config.process) = (secured.users, secured.process);
                 config.memory_bytes = memory::budget(config.memory_bytes);
                 self.tell(Event::Reconfigure { config: Box::new(config), changed_elsewhere, kept_elsewhere: kept });
@@ -792,6 +811,14 @@ impl<'a> Driver<'a> {
                 self.backend.log.print(&Report { name: "CONFIG_REFUSED", fields });
             }
         }
+    }
+
+    /// Clients ask for addresses on the connections that they have.
+    fn advertise_again(&mut self) {
+        for id in self.backend.connections.keys().copied().collect::<Vec<_>>() {
+            self.advertise_to(id);
+        }
+        self.advertise_to_partner();
     }
 
     /// Also ends the connections that the new CAs would refuse. A handshake that has begun is checked when it ends.

@@ -4,6 +4,8 @@
 //! decides about offsets, acknowledgements, order or recovery, and can't name a level of acknowledgement (a house rule checks that).
 
 mod advertise;
+mod advertised_listeners;
+mod advertiser;
 mod backend;
 mod clock;
 mod compared;
@@ -49,6 +51,7 @@ use disk::Disk;
 use inject::Disk;
 
 pub(crate) use advertise::parse_advertised;
+pub(crate) use advertised_listeners::AdvertisedListener;
 pub(crate) use copies::address_of;
 pub(crate) use descriptors::{DescriptorLimits, raise_limit};
 pub(crate) use directory::{Directory, is_free};

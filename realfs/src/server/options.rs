@@ -1,5 +1,6 @@
 //! The settings of a broker process.
 
+use super::advertised_listeners::AdvertisedListener;
 use super::report::LogFormat;
 use crate::http::Allowed;
 use plimsoll_core::engine::config::Config;
@@ -69,6 +70,8 @@ pub(crate) struct ProcessOptions {
     pub(crate) http_allowed: Allowed,
     /// The `host:port` that Kafka's clients are told. `None`: the one that each has connected to.
     pub(crate) advertise: Option<String>,
+    /// These go before `advertise`.
+    pub(crate) advertised_listeners: Vec<AdvertisedListener>,
     /// A start is refused if no directory has data.
     pub(crate) require_data: bool,
     /// The object store of the pair that this machine belongs to.
@@ -102,6 +105,7 @@ impl From<ServeOptions> for ProcessOptions {
             disk_threads: options.disk_threads,
             http_allowed: Allowed::default(),
             advertise: None,
+            advertised_listeners: Vec::new(),
             require_data: false,
             pair: None,
             pair_listen: None,
@@ -194,6 +198,7 @@ pub type Reload = Box<dyn FnMut() -> Result<Reloaded, String>>;
 /// Every setting that was read again. [`Reloaded`] has the released ones.
 pub(crate) struct ReloadedSettings {
     pub(crate) config: Config,
+    pub(crate) advertised_listeners: Vec<AdvertisedListener>,
     pub(crate) kept: Vec<&'static str>,
 }
 

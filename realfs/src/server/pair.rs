@@ -109,16 +109,16 @@ fn stand_by(
     let run = || {
         let mut driver = Driver::new(broker, shared, (std::mem::take(entrance), addresses), storage)?;
         driver.run()?;
-        let (decision, config) = (driver.broker().decision().cloned(), driver.broker().config().clone());
+        let (decision, options) = (driver.broker().decision().cloned(), driver.current_options());
         *entrance = driver.release()?;
         // The next broker may use another directory.
         entrance.listeners.truncate(client_listeners);
-        Ok((decision, config))
+        Ok((decision, options))
     };
-    let (decision, config) =
+    let (decision, options) =
         run().map_err(|error: std::io::Error| halted(format!("cannot run the event loop: {error}")))?;
     // With what SIGHUP has changed meanwhile.
-    process.options.config = config;
+    process.options = options;
     process.read_secrets_again();
     process.signals.pass_on();
     Ok(decision)

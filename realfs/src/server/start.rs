@@ -20,7 +20,10 @@ use std::time::Duration;
 /// # Errors
 /// The broker could not start, or its event loop failed.
 pub fn serve(options: ServeOptions, mut reload: Reload) -> Result<i32, Refusal> {
-    let reload = move || reload().map(|Reloaded { config, kept }| ReloadedSettings { config: config.into(), kept });
+    let reload = move || {
+        let Reloaded { config, kept } = reload()?;
+        Ok(ReloadedSettings { config: config.into(), advertised_listeners: Vec::new(), kept })
+    };
     serve_process(options.into(), Box::new(reload))
 }
 

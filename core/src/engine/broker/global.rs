@@ -56,7 +56,7 @@ impl Broker {
                 }
                 let mut cluster = kafka::cluster(cx, partitions, op, topics.as_deref());
                 if let Some(primary) = paired::primary(&mut self.pair) {
-                    primary.describe(cx, op.id.connection, &mut cluster);
+                    primary.describe(cx, op, &mut cluster);
                 }
                 Ok(Outcome::Done(Reply::Cluster(Box::new(cluster))))
             }

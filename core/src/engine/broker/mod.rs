@@ -26,6 +26,7 @@ mod reprieves;
 mod routing;
 mod waits;
 
+use crate::engine::addresses::Reached;
 use crate::engine::commit_log::CommitLog;
 use crate::engine::config::Config;
 use crate::engine::context::tasks::Tasks;
@@ -358,7 +359,9 @@ impl Broker {
             }
             Event::Relay(event) => self.paired().relay_event(event),
             Event::Connected { connection, peer, identity } => sessions.connected(cx, connection, peer, identity),
-            Event::Reached { connection, address } => sessions.reached(connection, address),
+            Event::Reached { connection, address, listener } => {
+                sessions.reached(connection, Reached { address, listener });
+            }
             Event::Identified { connection, name } => sessions.identified(cx, connection, &name),
             Event::Received { connection, bytes } => sessions.received(cx, connection, bytes),
             Event::InputEnded { connection } => self.input_ended(connection),

@@ -7,6 +7,7 @@
 
 use super::replay::RelayEnd;
 use super::transfer::{ReadMode, ResyncError, bring, common_length, copy_range, keep_only, list, make_dirs};
+use crate::engine::addresses::ClientAddresses;
 use crate::engine::effect::{Effect, IoError, IoErrorKind, Version};
 use crate::engine::format::alive::{HeartbeatStage, PairHeartbeat};
 use crate::engine::format::copies_file::Membership;
@@ -44,8 +45,8 @@ pub(crate) struct StoreKnowledge {
     pub(crate) takeovers: u32,
     /// Where the other machine can reach this one.
     pub(crate) link_addresses: Vec<String>,
-    /// The address at which clients reached the previous primary. Empty: it is unknown.
-    pub(crate) predecessor: String,
+    /// Where clients reached the previous primary.
+    pub(crate) predecessor: ClientAddresses,
     /// The link addresses of the previous primary.
     pub(crate) predecessor_link: Vec<String>,
     /// What the store has, as a primary has confirmed. A store that has less was restored from an image.

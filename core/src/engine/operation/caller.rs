@@ -5,6 +5,7 @@
 use super::consumer::Consumer;
 use crate::engine::access::{User, Users, host};
 use crate::engine::acl::ProvisionedUser;
+use crate::engine::addresses::{ListenerId, Reached};
 use crate::engine::api::OperationId;
 use crate::engine::effect::ConnectionId;
 use crate::engine::io::{LogKey, PartitionId};
@@ -98,7 +99,7 @@ pub(crate) struct Caller(Rc<CallerState>);
 struct CallerState {
     connection: ConnectionId,
     peer: String,
-    reached: RefCell<String>,
+    reached: RefCell<Reached>,
     principal: RefCell<Principal>,
     /// The name under which it consumes, if it has given one.
     name: RefCell<Option<Rc<str>>>,
@@ -130,7 +131,11 @@ impl Caller {
 
     /// The host and the port under which it reaches the broker. Empty: it has come by another way.
     pub(crate) fn reached(&self) -> String {
-        self.0.reached.borrow().clone()
+        self.0.reached.borrow().address.clone()
+    }
+
+    pub(crate) fn listener(&self) -> Option<ListenerId> {
+        self.0.reached.borrow().listener
     }
 
     pub(crate) fn principal(&self) -> Ref<'_, Principal> {
@@ -236,8 +241,8 @@ impl CallerControl {
         &self.0.0
     }
 
-    pub(crate) fn set_reached(&self, address: String) {
-        self.state().reached.replace(address);
+    pub(crate) fn set_reached(&self, reached: Reached) {
+        self.state().reached.replace(reached);
     }
 
     pub(crate) fn set_principal(&self, principal: Principal) {

@@ -7,6 +7,7 @@ use super::forwarder::{Forwarder, LinkAvailability};
 use super::message::{LinkMessage, PeerState};
 use super::proxy::Proxy;
 use crate::engine::access::Users;
+use crate::engine::addresses::ClientAddresses;
 use crate::engine::context::Context;
 use crate::engine::copies::PairPromise;
 use crate::engine::copies::settings_file::SettingValues;
@@ -61,7 +62,7 @@ pub(crate) struct Link {
     /// The message that the backend has not taken yet.
     pub(crate) outbox: Option<Vec<u8>>,
     /// Where clients reach this broker.
-    own_address: String,
+    own_addresses: ClientAddresses,
     /// How many messages this machine has set aside.
     pub(super) set_aside: u64,
     /// The last message of the other broker, and when it came.
@@ -84,7 +85,8 @@ impl Link {
     /// Handles an event of the link. Returns the other broker's message, if the event carries a valid one.
     pub(super) fn take_in(&mut self, now: Instant, event: LinkEvent) -> Option<LinkMessage> {
         match event {
-            LinkEvent::Connected { own_address } => self.own_address = own_address,
+            LinkEvent::Connected { own_address } => self.own_addresses.default = own_address,
+            LinkEvent::Listeners(listeners) => self.own_addresses.listeners = listeners,
             LinkEvent::Refused | LinkEvent::Probed { .. } => {}
             LinkEvent::Received(bytes) => {
                 let mut message = LinkMessage::parse(&bytes)?;
@@ -100,7 +102,7 @@ impl Link {
     }
 
     pub(super) fn say(&mut self, message: LinkMessage) {
-        let message = LinkMessage { address: self.own_address.clone(), set_aside: self.set_aside, ..message };
+        let message = LinkMessage { addresses: self.own_addresses.clone(), set_aside: self.set_aside, ..message };
         let differences = if message.state == PeerState::Standby { Vec::new() } else { self.differences.clone() };
         let users = self.users.as_ref().filter(|_| self.last().is_some_and(|primary| primary.holds_users)).cloned();
         self.said = LinkMessage { settings: self.settings.clone(), differences, users, ..message }.render();
@@ -209,13 +211,13 @@ impl Link {
     }
 
     fn partner_address(&self) -> FieldValue {
-        FieldValue::Text(self.last().map(|message| message.address.clone()).unwrap_or_default())
+        FieldValue::Text(self.last().map(|message| message.addresses.default.clone()).unwrap_or_default())
     }
 
     pub(super) fn status(&self, now: Instant, is_primary: bool, obstacle: String) -> PairStatus {
         PairStatus {
             is_primary,
-            partner: self.last().map(|message| message.address.clone()).unwrap_or_default(),
+            partner: self.last().map(|message| message.addresses.default.clone()).unwrap_or_default(),
             is_linked: self.partner(now).is_some(),
             obstacle,
             set_aside: self.set_aside,

@@ -6,6 +6,7 @@ use super::compared::Difference;
 use crate::engine::access::Users;
 use crate::engine::acl::UserRegistry;
 use crate::engine::acl::record::{self, AccessRecord};
+use crate::engine::addresses::{ClientAddresses, ListenerAddress, ListenerId};
 use crate::engine::api::TopicView;
 use crate::engine::copies::{PairPromise, RelayState};
 use crate::engine::format::relay;
@@ -46,8 +47,8 @@ const STATES: [(PeerState, &str); 7] = [
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct LinkMessage {
     pub(super) state: PeerState,
-    /// Where clients reach the sender: `host:port`.
-    pub(super) address: String,
+    /// Where clients reach the sender.
+    pub(super) addresses: ClientAddresses,
     /// How many messages the sender has set aside.
     pub(super) set_aside: u64,
     /// Why no takeover or switch-over could happen now. Empty: it could.
@@ -120,7 +121,10 @@ impl TopicRow {
 impl LinkMessage {
     pub(super) fn render(&self) -> Vec<u8> {
         let (_, state) = STATES.iter().find(|(state, _)| *state == self.state).expect("each state has a row");
-        let mut text = format!("state {state}\naddress {}\nobstacle {}\n", self.address, self.obstacle);
+        let mut text = format!("state {state}\naddress {}\nobstacle {}\n", self.addresses.default, self.obstacle);
+        for ListenerAddress { listener: ListenerId { position, port }, address } in &self.addresses.listeners {
+            text += &format!("listener {position} {port} {address}\n");
+        }
         text += &format!("set-aside {}\nasked-ns {}\n", self.set_aside, self.asked_ns);
         text += &format!("topics-version {}\nfeatures {}\n", self.topics_version, self.features.join(" "));
         text += &format!("stalled-ms {}\ntakeovers {}\n", self.stalled_ms, self.takeovers);
@@ -172,7 +176,11 @@ impl LinkMessage {
             let mut words = value.split_whitespace();
             match name {
                 "state" => message.state = STATES.iter().find(|(_, word)| *word == value)?.0,
-                "address" => message.address = value.into(),
+                "address" => message.addresses.default = value.into(),
+                "listener" => message.addresses.listeners.push(ListenerAddress {
+                    listener: ListenerId { position: words.next()?.parse().ok()?, port: words.next()?.parse().ok()? },
+                    address: words.next()?.into(),
+                }),
                 "obstacle" => message.obstacle = value.into(),
                 "set-aside" => message.set_aside = value.parse().ok()?,
                 "asked-ns" => message.asked_ns = value.parse().ok()?,
@@ -244,9 +252,10 @@ mod tests {
         let rows = [("a".into(), row(false)), ("b".into(), None), ("c".into(), row(true))].into();
         let mut provisioned = UserRegistry::default();
         provisioned.apply(&record::parse("acl shop Allow Read Topic Literal a%20b *", "1").expect("an ACL"));
+        let of_host = ListenerAddress { listener: ListenerId { position: 1, port: 9092 }, address: "host:1".into() };
         let message = LinkMessage {
             state: PeerState::Released,
-            address: "[::1]:7717".into(),
+            addresses: ClientAddresses { default: "[::1]:7717".into(), listeners: Vec::from([of_host]) },
             set_aside: 1,
             obstacle: "a sentence with spaces".into(),
             asked_ns: 2,

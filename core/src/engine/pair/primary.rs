@@ -7,6 +7,7 @@ use super::message::{LinkMessage, PeerState, TopicList};
 use super::proxy::Proxy;
 use super::set_aside;
 use super::watch::patience;
+use crate::engine::addresses::ClientAddresses;
 use crate::engine::api::{Cluster, Node};
 use crate::engine::config::{Config, TAKEOVER_AFTER_MS_MIN};
 use crate::engine::context::tasks::Tasks;
@@ -38,8 +39,8 @@ pub(crate) struct Primary {
     pub(super) link: Link,
     link_addresses: Vec<String>,
     node: i32,
-    /// The address at which clients reached the previous primary. Empty: there was none.
-    predecessor: String,
+    /// Where clients reached the previous primary, if there was one.
+    predecessor: ClientAddresses,
     /// The directory of `--data`, if the broker serves from another one.
     home: Option<CopyId>,
     /// How many takeovers in a row have led to this broker, and when it first served.
@@ -194,7 +195,7 @@ impl Primary {
         if cx.is_serving() {
             self.report(cx);
         }
-        if standby.address.is_empty() { OrderedSet::new() } else { mem::take(&mut self.told_alone) }
+        if standby.addresses.default.is_empty() { OrderedSet::new() } else { mem::take(&mut self.told_alone) }
     }
 
     /// Why no switch-over could happen now. Empty: it could.
@@ -246,17 +247,17 @@ impl Primary {
     }
 
     /// Adds the pair to what a client is told of the cluster.
-    pub(crate) fn describe(&mut self, cx: &Context, connection: ConnectionId, cluster: &mut Cluster) {
-        let address = match self.link.last() {
-            Some(_) => self.standby(cx).map(|standby| &standby.address),
+    pub(crate) fn describe(&mut self, cx: &Context, op: &Operation, cluster: &mut Cluster) {
+        let addresses = match self.link.last() {
+            Some(_) => self.standby(cx).map(|standby| &standby.addresses),
             // The predecessor usually returns soon as the standby, and then no client has to be disconnected.
             None => self.is_new(cx).then_some(&self.predecessor),
         };
         cluster.leader.id = self.node;
-        let address = address.filter(|address| !address.is_empty());
-        cluster.standby = address.map(|address| Node { id: other_node(self.node), address: address.clone() });
+        let address = addresses.map(|all| all.for_client(op.caller.listener())).filter(|address| !address.is_empty());
+        cluster.standby = address.map(|address| Node { id: other_node(self.node), address: address.into() });
         if cluster.standby.is_none() {
-            self.told_alone.insert(connection);
+            self.told_alone.insert(op.id.connection);
         }
     }
 

@@ -502,7 +502,7 @@ impl Standby {
         known.was_direct |= cx.config.replicates_directly;
         known.predecessor_link.clone_from(&alive.link_addresses);
         if let Some(primary) = self.link.last() {
-            known.predecessor.clone_from(&primary.address);
+            known.predecessor.clone_from(&primary.addresses);
             known.predecessor_settings.clone_from(&primary.settings);
         }
         // A primary that hears of the takeover halts. If one of its writes arrives late, the wait must not begin anew.
@@ -846,7 +846,8 @@ impl Standby {
             Some(names) => names.to_vec(),
             None => topics.rows.keys().filter(|name| may(Right::Observe, name)).cloned().collect(),
         };
-        let leader = Node { id: node_of(target.key), address: primary.address.clone() };
+        let leader =
+            Node { id: node_of(target.key), address: primary.addresses.for_client(op.caller.listener()).into() };
         Ok(Outcome::Done(Reply::Cluster(Box::new(Cluster {
             id: topics.cluster_id,
             standby: Some(Node { id: other_node(leader.id), address: op.caller.reached() }),

@@ -32,6 +32,7 @@ pub(crate) use audit::{audit_configs, audit_kafka_group, audit_provisioning, aud
 pub use inheritance::InheritedClients;
 
 use crate::engine::access::{self, Identity, Users};
+use crate::engine::addresses::Reached;
 use crate::engine::api::{OperationId, Reply, Request, SessionCommand, SuspectedProducer};
 use crate::engine::budget::memory::MemoryCategory;
 use crate::engine::context::limits::Limit;
@@ -129,7 +130,7 @@ impl Sessions {
     // ---- events of connections ----
 
     pub(crate) fn connected(&mut self, cx: &mut Context, connection: ConnectionId, peer: String, identity: Identity) {
-        let newcomer = Newcomer { connection, peer, identity, certified: Vec::new(), reached: String::new() };
+        let newcomer = Newcomer { connection, peer, identity, certified: Vec::new(), reached: Reached::default() };
         if self.check_place(cx, &newcomer).is_ok() {
             self.admit(cx, newcomer);
         } else if let Some(oldest) = self.newcomers.add(cx, newcomer) {
@@ -205,11 +206,11 @@ impl Sessions {
         if is_operator { Ok(()) } else { cx.memory.check(MemoryCategory::Clients) }
     }
 
-    pub(crate) fn reached(&mut self, id: ConnectionId, address: String) {
+    pub(crate) fn reached(&mut self, id: ConnectionId, reached: Reached) {
         if let Some(session) = self.by_id.get(&id) {
-            session.caller.set_reached(address);
+            session.caller.set_reached(reached);
         } else if let Some(newcomer) = self.newcomers.get_mut(id) {
-            newcomer.reached = address;
+            newcomer.reached = reached;
         }
     }
 

@@ -5,6 +5,7 @@
 //! send something.
 
 use crate::engine::access::Identity;
+use crate::engine::addresses::Reached;
 use crate::engine::context::Context;
 use crate::engine::context::timers::Timer;
 use crate::engine::effect::ConnectionId;
@@ -24,8 +25,7 @@ pub(super) struct Newcomer {
     pub(super) identity: Identity,
     /// See [`Proofs::certified`](super::acls::Proofs::certified).
     pub(super) certified: Vec<String>,
-    /// The address under which it has reached the broker.
-    pub(super) reached: String,
+    pub(super) reached: Reached,
 }
 
 /// In order of arrival, each with the time of its [`Timer::Session`].
