@@ -114,6 +114,7 @@ fn p19_a_switch_over_and_a_stop_keep_what_was_durable() {
     let site = Site::new();
     let [first, mut second] = site.start();
     assert_eq!(site.readiness(), [200, 503]);
+    assert_eq!(site.pages.each_ref().map(|page| request(page, "GET /readyz?standby=ok", &[], "").0), [200, 200]);
     // The store lags behind from now on.
     site.s3.set_latency(Duration::from_millis(30));
     publish(&first, &["one", "two"]);

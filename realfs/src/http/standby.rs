@@ -7,7 +7,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
-use hyper::StatusCode;
+use hyper::{StatusCode, Uri};
 use plimsoll_client::Measured;
 use plimsoll_core::engine::broker::metrics::of_pair;
 use plimsoll_core::engine::metric::Value;
@@ -49,6 +49,7 @@ impl StandbyStatus {
 pub(super) fn router(status: StandbyStatus, data: PathBuf) -> Router {
     Router::new()
         .route("/healthz", any(unavailable).get(async || Answer::text("OK\n")))
+        .route("/readyz", any(unavailable).get(ready))
         .route("/metrics", any(unavailable).get(metrics))
         .route("/status.json", any(unavailable).get(status_json))
         .route("/", any(unavailable).get(page))
@@ -112,6 +113,20 @@ async fn status_json(State((status, data)): Standby) -> Answer {
     Answer::json(&json)
 }
 
+/// With `?standby=ok`, a standby that could take over counts as ready. A rolling update waits for that before it stops
+/// the other machine.
+async fn ready(State((status, _)): Standby, uri: Uri) -> Result<Answer, Refusal> {
+    let unavailable = |reason: &str| Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, reason));
+    let counts_standby = uri.query().is_some_and(|query| query.split('&').any(|pair| pair == "standby=ok"));
+    match status.get() {
+        (StandbyState::Watching(_), Some(pair)) if counts_standby && pair.obstacle.is_empty() => {
+            Ok(Answer::text("OK\n"))
+        }
+        (StandbyState::Watching(_), Some(pair)) if counts_standby => unavailable(&pair.obstacle),
+        (state, _) => unavailable(reason(state)),
+    }
+}
+
 async fn unavailable(State((status, _)): Standby) -> Refusal {
     Refusal::new(StatusCode::SERVICE_UNAVAILABLE, reason(status.get().0))
 }
@@ -152,7 +167,7 @@ mod tests {
         let mut router = router(StandbyStatus::default(), data.path().into());
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         for method in ["GET", "HEAD", "POST"] {
-            for path in ["/healthz", "/metrics", "/status.json", "/readyz", "/", "/v1/topics"] {
+            for path in ["/healthz", "/metrics", "/status.json", "/readyz", "/readyz?standby=ok", "/", "/v1/topics"] {
                 let request = Request::builder().method(method).uri(path).body(Body::empty()).unwrap();
                 let Ok(response) = runtime.block_on(router.call(request));
                 let is_served = method != "POST" && ["/healthz", "/metrics", "/status.json"].contains(&path);
